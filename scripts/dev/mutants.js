@@ -28,7 +28,7 @@ import { select } from './test.js'
  * @returns {Promise<number>} the exit status
  */
 export async function mutants(args) {
-  const { seed, count, long, places, tests } = options(args)
+  const { seed, count, jobs, searchS, long, places, tests } = options(args)
   if (!process.getBuiltinModule) throw new Failure('npm run mutants needs Node 20.16 or newer.')
   await setup({ build: false })
   await prebuild()
@@ -39,7 +39,7 @@ export async function mutants(args) {
   const instrumenter = await newInstrumenter()
   const chosen = await choose(instrumenter, files, seed, count)
 
-  const copies = Array.from({ length: availableParallelism() }, () => {
+  const copies = Array.from({ length: jobs }, () => {
     const copy = mkdtempSync(join(tmpdir(), 'mesos-mutants-'))
     chmodSync(copy, 0o755) // some tests run programs as other users
     return copy
@@ -60,7 +60,7 @@ export async function mutants(args) {
     say(
       `${planted.length} mistakes in ${changed.size} files; ${candidates.length} test files may notice them …`,
     )
-    return await judge(planted, candidates, copies, page)
+    return await judge(planted, candidates, copies, page, searchS)
   } finally {
     remove()
   }
@@ -75,20 +75,31 @@ function options(args) {
       options: {
         seed: { type: 'string', default: '1' },
         count: { type: 'string', default: '48' },
+        jobs: { type: 'string', default: String(availableParallelism()) },
+        search: { type: 'string', default: '240' },
         long: { type: 'boolean', default: false },
       },
     })
-    const numbers = [values.seed, values.count].map(Number)
+    const numbers = [values.seed, values.count, values.jobs, values.search].map(Number)
     if (!numbers.every(it => Number.isSafeInteger(it) && it >= 0))
-      throw new Error('--seed and --count are whole numbers')
-    const [seed = 1, count = 0] = numbers
+      throw new Error('--seed, --count, --jobs and --search are whole numbers')
+    const [seed = 1, count = 0, jobs = 1, searchS = 0] = numbers
+    if (jobs === 0) throw new Error('--jobs is at least 1')
     const places = positionals.filter(it => it.startsWith('src'))
     const tests = positionals.filter(it => !it.startsWith('src'))
     const { long } = values
-    return { seed, count, long, places: places.length > 0 ? places : ['src/'], tests }
+    return {
+      seed,
+      count,
+      jobs,
+      searchS,
+      long,
+      places: places.length > 0 ? places : ['src/'],
+      tests,
+    }
   } catch (error) {
     throw new Failure(
-      `${error instanceof Error ? error.message : String(error)}\nUsage: npm run mutants -- [--seed=N] [--count=N] [--long] [src/FOLDER…] [TEST…]`,
+      `${error instanceof Error ? error.message : String(error)}\nUsage: npm run mutants -- [--seed=N] [--count=N] [--jobs=J] [--search=SECONDS] [--long] [src/FOLDER…] [TEST…]`,
     )
   }
 }
@@ -99,8 +110,9 @@ function options(args) {
  * @param {string[]} files of tests
  * @param {string[]} copies
  * @param {import('./mutants/plant.js').Source[]} page
+ * @param {number} searchS a mistake has survived when tests of this length, as they take without it, have not noticed it
  */
-async function judge(planted, files, copies, page) {
+async function judge(planted, files, copies, page, searchS) {
   let caught = 0
   /** @type {Map<Planted, string[]>} those that no test noticed so far, with the test files that reach them */
   const left = new Map()
@@ -121,7 +133,7 @@ async function judge(planted, files, copies, page) {
   )
   const benches = new Map()
   await inParallel(planted, copies, async (mistake, copy) =>
-    note(mistake, await judgeBySingles(mistake, copy, singles, benches)),
+    note(mistake, await judgeBySingles(mistake, copy, singles, benches, searchS)),
   )
   endAll(benches.values())
 
@@ -129,7 +141,7 @@ async function judge(planted, files, copies, page) {
   if (whole.some(needsBuild)) await buildCommands(copies)
   const covered = await coverFiles(whole, copies, page)
   await inParallel([...left.keys()], copies, async (mistake, copy) =>
-    note(mistake, await judgeByFiles(mistake, copy, covered, page)),
+    note(mistake, await judgeByFiles(mistake, copy, covered, page, searchS)),
   )
 
   let unreached = 0

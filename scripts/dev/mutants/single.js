@@ -15,8 +15,8 @@ const PATIENCE = 8
 const PATIENCE_MS = 10_000
 /** To import a test file, and to run one of its tests without a mistake. */
 const LIMIT_MS = 60_000
-/** A mistake has survived when tests of this length, as they take without it, have not noticed it. */
-const SEARCH_MS = 60_000
+/** Single tests that take longer than this together are not worth the wait: the quick ones have seen the same lines. */
+const LONGEST_SEARCH_S = 60
 
 /**
  * @typedef {import('./plant.js').Planted} Planted
@@ -156,19 +156,21 @@ export async function coverSingles(files, copies) {
  * @param {string} copy
  * @param {Single[]} singles
  * @param {Map<string, Bench>} benches by copy
+ * @param {number} searchS
  * @returns {Promise<Verdict>}
  */
-export async function judgeBySingles({ id }, copy, singles, benches) {
+export async function judgeBySingles({ id }, copy, singles, benches, searchS) {
+  const searchMs = 1000 * Math.min(searchS, LONGEST_SEARCH_S)
   const direct = singles.filter(({ reached }) => reached.has(id))
   const shared = benches.get(copy) ?? new Bench(copy)
   benches.set(copy, shared)
-  const verdict = await search(id, direct, shared)
+  const verdict = await search(id, direct, shared, searchMs)
   if (verdict) return verdict
   const early = singles.filter(it => it.early.has(id))
   if (early.length > 0) {
     shared.end() // the file that tells a process its mistake is one for each copy
     const own = new Bench(copy, id)
-    const verdict = await search(id, early, own)
+    const verdict = await search(id, early, own, searchMs)
     own.end()
     if (verdict) return verdict
   }
@@ -179,12 +181,13 @@ export async function judgeBySingles({ id }, copy, singles, benches) {
  * @param {string} mistake
  * @param {Single[]} tests
  * @param {Bench} bench
+ * @param {number} searchMs
  * @returns {Promise<Verdict | undefined>}
  */
-async function search(mistake, tests, bench) {
+async function search(mistake, tests, bench, searchMs) {
   let spentMs = 0
   for (const { file, index, ms } of tests) {
-    if (spentMs > SEARCH_MS) return undefined
+    if (spentMs > searchMs) return undefined
     spentMs += ms
     const limitMs = ms * PATIENCE + PATIENCE_MS
     const answer = await bench.run({ file, index, mistake }, limitMs)

@@ -10,8 +10,6 @@ import { isInBrowser } from './reach.js'
 /** A test file gets this many times as long as without a mistake, and a while, before the mistake counts as an endless loop. */
 const PATIENCE = 4
 const PATIENCE_S = 10
-/** A mistake has survived when tests of this length, as they take without it, have not noticed it. */
-const SEARCH_S = 240
 
 /**
  * @typedef {import('./plant.js').Source} Source
@@ -82,16 +80,17 @@ export async function coverFiles(files, copies, page) {
  * @param {string} copy
  * @param {Covered[]} covered
  * @param {Source[]} page
+ * @param {number} searchS
  * @returns {Promise<Verdict>}
  */
-export async function judgeByFiles({ id, file: changed }, copy, covered, page) {
+export async function judgeByFiles({ id, file: changed }, copy, covered, page, searchS) {
   const inPage = changed.startsWith(PAGE)
   const tests = covered.filter(
     ({ file, mutants }) => mutants.has(id) || (inPage && isInBrowser(file)),
   )
   let spentS = 0
   for (const { file, seconds } of tests) {
-    if (spentS > SEARCH_S) break
+    if (spentS > searchS) break
     spentS += seconds
     const limitS = Math.ceil(seconds * PATIENCE + PATIENCE_S)
     const options = { env: { TMPDIR: join(copy, 'tmp'), TAP_BAIL: '1' }, limitS, graceMs: 1_000 }
