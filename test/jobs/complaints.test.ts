@@ -183,7 +183,10 @@ complaint(
     t.same(bed.startsOf('skip'), [one, four])
     t.same(bed.startsOf('queue'), [one, two])
     t.same(bed.startsOf('parallel'), [one, two, three, four])
-    const skipped = { status: 'Skipped', message: /an earlier run was not over/ }
+    const skipped = {
+      status: 'Skipped',
+      message: /skipped: it came while an earlier run was not over/,
+    }
     t.match(await bed.get('/job/history/skip'), [{ status: 'Running' }, skipped, skipped, {}])
   },
 )

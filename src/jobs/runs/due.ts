@@ -96,7 +96,7 @@ function decide(question: Question): Pick<Decision, 'action' | 'why'> | undefine
   if (isMissed && catchUp === 'none') return { action: 'skip', why: 'was found too late' }
   if (!isBusy || overlap === 'parallel') return { action: 'run' }
   if (catchUp === 'all' && (isMissed || overlap === 'queue')) return undefined
-  if (overlap === 'skip') return { action: 'skip', why: 'an earlier run was not over' }
+  if (overlap === 'skip') return { action: 'skip', why: 'came while an earlier run was not over' }
   return { action: hasWaiting ? 'merge' : 'wait' }
 }
 
