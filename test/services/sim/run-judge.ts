@@ -22,8 +22,9 @@ export class RunJudge {
   readonly #runs = new Map<string, Run>()
   readonly #jobs = new Map<string, Job>()
   readonly #positions = new Map<string, number | undefined>()
-  /** Each run that there ever was, and how its job treated overlapping runs when it was launched. */
-  readonly #known = new Map<string, Overlap>()
+  /** Each run that there ever was, how its job treated overlapping runs when it was launched, and which launch that was. */
+  readonly #known = new Map<string, { readonly overlap: Overlap; readonly launch: number }>()
+  #launches = 0
   /** Runs that somebody has asked for, also of jobs that are gone. */
   readonly #manual = new Set<string>()
   readonly #problem: (text: string) => void
@@ -57,7 +58,8 @@ export class RunJudge {
     if (run?.cause === 'manual') this.#manual.add(`${run.job} ${run.dueMs}`)
     const job = run && this.#jobs.get(run.job)
     const isLaunched = run?.state === 'launched' && this.#runs.get(key)?.state !== 'launched'
-    if (job && (isLaunched || !this.#known.has(key))) this.#known.set(key, overlapOf(job))
+    if (job && (isLaunched || !this.#known.has(key)))
+      this.#known.set(key, { overlap: overlapOf(job), launch: this.#launches++ })
     if (run) this.#runs.set(key, run)
     else {
       const last = this.#runs.get(key)
@@ -81,12 +83,15 @@ export class RunJudge {
   began(seen: Seen): void {
     const { job: name = '', dueMs, attempt, taskId } = seen
     const key = keyOf({ job: name, dueMs, attempt })
-    const overlap = this.#known.get(key)
-    if (!overlap) return this.#problem(`${taskId} begins, and was not written down`)
+    const own = this.#known.get(key)
+    if (!own) return this.#problem(`${taskId} begins, and was not written down`)
     // The task was launched before its job was deleted.
     if (!this.#runs.has(key)) return
     for (const other of this.#tasks().living) {
       if (other.job !== name || !this.#counts(other)) continue
+      // A task may begin long after its launch. The scheduler chose to let both run when it launched the later one.
+      const theirs = this.#known.get(keyOf({ ...other, job: name })) ?? own
+      const { overlap } = theirs.launch > own.launch ? theirs : own
       if (other.dueMs !== dueMs && overlap === 'parallel') continue
       this.#problem(`${taskId} begins while ${other.taskId} goes on`)
     }

@@ -1,0 +1,38 @@
+// The judge of the schedulers' simulation: which runs of a job may overlap.
+
+import t from 'tap'
+import { keyOf } from '../../src/jobs/runs/run.ts'
+import { RunJudge } from './sim/run-judge.ts'
+
+/** Launches two runs, each under its own policy, and lets their tasks begin in the given order. */
+function problemsOf(policies: readonly string[], order: readonly number[]) {
+  const problems: string[] = []
+  const living = new Set()
+  const judge = new RunJudge(
+    () => ({ living, all: new Map() }) as never,
+    text => problems.push(text),
+  )
+  for (const [dueMs, overlap] of policies.entries()) {
+    const run = { job: 'report', dueMs, attempt: 0, state: 'launched' }
+    judge.stored([
+      { table: 'jobs', key: 'report', value: { name: 'report', overlap } },
+      { table: 'runs', key: keyOf(run), value: run },
+    ])
+  }
+  for (const dueMs of order) {
+    const seen = { job: 'report', dueMs, attempt: 0, taskId: `run ${dueMs}` }
+    judge.began(seen as never)
+    living.add(seen)
+  }
+  return problems
+}
+
+t.test(
+  'the policy at the later launch says whether two runs may overlap, whichever task begins first',
+  async t => {
+    t.strictSame(problemsOf(['skip', 'parallel'], [0, 1]), [])
+    t.strictSame(problemsOf(['skip', 'parallel'], [1, 0]), [])
+    t.strictSame(problemsOf(['parallel', 'skip'], [0, 1]), ['run 1 begins while run 0 goes on'])
+    t.strictSame(problemsOf(['parallel', 'queue'], [1, 0]), ['run 0 begins while run 1 goes on'])
+  },
+)
