@@ -13,6 +13,7 @@ import { AGENT_CAPABILITIES, type AgentInfo } from '../../src/messages/agent.ts'
 import { AgentMaster, MasterAgent, type RunTask } from '../../src/messages/agent-registration.ts'
 import type { TaskState } from '../../src/messages/status.ts'
 import { serveCommands } from '../program.ts'
+import { UNUSED_ORDERS } from '../unused-orders.ts'
 
 /** All agents' counts together. */
 export interface AgentsCount {
@@ -44,6 +45,7 @@ class InstantAgent extends Actor {
 
   readonly serves = [
     serve(AgentMaster, {
+      ...UNUSED_ORDERS,
       registered: ({ agent_id }) => this.#registered(agent_id),
       reregistered: () => {
         reregistered++
@@ -62,16 +64,6 @@ class InstantAgent extends Actor {
       },
       kill_task: () => {},
       shutdown_framework: () => {},
-      shutdown_executor: () => {},
-      framework_message: () => {},
-      shutdown: ({ message }) => {
-        throw new Error(`the master shut the agent down: ${message}`)
-      },
-      run_task_group: () => {},
-      update_framework: () => {},
-      drain: () => {},
-      apply_operation: () => {},
-      operation_status_acknowledgement: () => {},
     }),
   ]
 

@@ -22,6 +22,7 @@ import { isTerminal, type TaskStatus } from '../../src/messages/status.ts'
 import type { TaskInfo } from '../../src/messages/task.ts'
 import { answerAt } from '../answering-port.ts'
 import { serveCommands } from '../program.ts'
+import { UNUSED_ORDERS } from '../unused-orders.ts'
 
 const REGISTER_AGAIN_MS = 5_000
 /** An update without an acknowledgement is repeated after this time. Its scheduler may have been away. */
@@ -55,6 +56,7 @@ class Host extends Actor {
 
   readonly serves = [
     serve(AgentMaster, {
+      ...UNUSED_ORDERS,
       registered: ({ agent_id }) => {
         if (!this.#id) registered++
         this.#id = agent_id
@@ -67,16 +69,6 @@ class Host extends Actor {
       kill_task: kill => this.#kill(kill),
       status_update_acknowledgement: ({ task_id, uuid }) => this.#acknowledged(task_id.value, uuid),
       shutdown_framework: ({ framework_id }) => this.#endAll(framework_id.value),
-      shutdown_executor: () => {},
-      framework_message: () => {},
-      shutdown: ({ message }) => {
-        throw new Error(`the master shut the agent down: ${message}`)
-      },
-      run_task_group: () => {},
-      update_framework: () => {},
-      drain: () => {},
-      apply_operation: () => {},
-      operation_status_acknowledgement: () => {},
     }),
   ]
 

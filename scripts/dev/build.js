@@ -27,6 +27,17 @@ const DECLARATIONS_STAMP = 'dist/package/.declared'
 /** Runs in a clone only. It has a file of its own, since what it shares with commands would otherwise be parted from them in the package. */
 const DEMO = 'examples/demo/main.ts'
 
+/** @satisfies {import('esbuild').BuildOptions} */
+const FOR_NODE = {
+  platform: 'node',
+  format: 'esm',
+  target: 'node20',
+  bundle: true,
+  sourcemap: true,
+  jsx: 'automatic',
+  jsxImportSource: 'preact',
+}
+
 const startedAtMs = Date.now()
 
 /** Entry points are found, not listed: a new command needs a new file and nothing here. */
@@ -82,20 +93,8 @@ export async function build() {
 
 /** Makes dist/demo.js, beside the commands that it starts. */
 export async function buildDemo() {
-  /** @type {import('esbuild').BuildOptions} */
-  const options = {
-    entryPoints: { demo: DEMO },
-    outdir: 'dist',
-    platform: 'node',
-    format: 'esm',
-    target: 'node20',
-    bundle: true,
-    packages: 'external',
-    sourcemap: true,
-    jsx: 'automatic',
-    jsxImportSource: 'preact',
-  }
-  await bundling(() => bundle(options))
+  const entryPoints = { demo: DEMO }
+  await bundling(() => bundle({ ...FOR_NODE, entryPoints, outdir: 'dist', packages: 'external' }))
 }
 
 /** Adds the type declarations of the entry points to dist/, unless those of these sources are there. */
@@ -142,18 +141,12 @@ async function buildPrograms() {
   const options = {
     entryPoints: { ...commands, ...entryPoints() },
     outdir: 'dist',
-    platform: 'node',
-    format: 'esm',
-    target: 'node20',
-    bundle: true,
+    ...FOR_NODE,
     // What a command imports later stays in files of its own, which `--help` or a refusal never reads. They lie beside
     // the commands, because modules look for other parts of dist/ relative to their own place.
     splitting: true,
     chunkNames: '[name]-[hash]',
-    sourcemap: true,
     minifySyntax: true,
-    jsx: 'automatic',
-    jsxImportSource: 'preact',
     // msgpackr's native helper is an optional add-on: found in node_modules it is used, otherwise done without. protobufjs does
     // without `long` too, whose objects nobody uses here.
     external: ['msgpackr-extract', 'long'],
@@ -270,14 +263,8 @@ export async function prebuild() {
       entryPoints,
       outdir: 'build',
       outbase: '.',
-      platform: 'node',
-      format: 'esm',
-      target: 'node20',
-      bundle: true,
+      ...FOR_NODE,
       packages: 'external',
-      sourcemap: true,
-      jsx: 'automatic',
-      jsxImportSource: 'preact',
       plugins: [
         {
           // esbuild keeps the specifiers of what it does not bundle, and the outputs are named .js

@@ -4,7 +4,6 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
-import { messageOf } from '../../src/base/errors.ts'
 import { SeededRandom } from '../../src/base/random.ts'
 import { freePorts } from '../../bench/ports.ts'
 import { whyNoZooKeeper, ZooKeeperServer } from '../process/zookeeper-server.ts'
@@ -14,7 +13,7 @@ import { distributionText, histogramText } from './distribution.ts'
 import { FAULT_KINDS, type FaultKind, kindsFor } from './faults.ts'
 import { type Hosts, insideHub, loopback, runInHub, whyNoLinks } from './hosts.ts'
 import { byTheLog, type Electing } from './masters.ts'
-import { some, whole } from './options.ts'
+import { some, whole, withOptions } from '../options.ts'
 import { runRounds } from './run.ts'
 
 const MASTERS = 3
@@ -45,8 +44,9 @@ interface Options {
 }
 
 /** Throws an `Error` that says what is wrong. */
-function readOptions(): Options | undefined {
+function readOptions(args: string[]): Options {
   const { values } = parseArgs({
+    args,
     options: {
       rounds: { type: 'string', default: '200' },
       seed: { type: 'string', default: String(Date.now() % 1_000_000) },
@@ -55,10 +55,8 @@ function readOptions(): Options | undefined {
       zk: { type: 'boolean', default: false },
       'no-links': { type: 'boolean', default: false },
       keep: { type: 'boolean', default: false },
-      help: { type: 'boolean', default: false },
     },
   })
-  if (values.help) return undefined
   const { kinds } = values
   return {
     rounds: whole(values, 'rounds', 1),
@@ -73,15 +71,7 @@ function readOptions(): Options | undefined {
 
 const say = (line: string): void => void process.stdout.write(`${line}\n`)
 
-async function main(): Promise<number> {
-  let options: Options | undefined
-  try {
-    options = readOptions()
-  } catch (error) {
-    process.stderr.write(`${messageOf(error)}\n\n${USAGE}`)
-    return 2
-  }
-  if (!options) return (say(USAGE), 0)
+async function main(options: Options): Promise<number> {
   const inside = insideHub(MASTERS)
   if (inside) return chaos(options, inside)
   // ZooKeeper is installed here, outside the hub, which has no network.
@@ -166,4 +156,5 @@ const MODES = new Map([
   ['agent', agentChaos],
   ['services', servicesChaos],
 ])
-process.exitCode = await (MODES.get(first ?? '')?.(rest) ?? main())
+process.exitCode = await (MODES.get(first ?? '')?.(rest) ??
+  withOptions(USAGE, process.argv.slice(2), readOptions, main))

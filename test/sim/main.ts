@@ -1,10 +1,15 @@
 // `npm run sim`: explores seeds until all are done or interrupted; exit status 1 if one failed.
 
 import { parseArgs } from 'node:util'
-import type { ExplorationReport } from '../../src/sim/exploration.ts'
+import {
+  explore,
+  type ExplorationOptions,
+  type ExplorationReport,
+} from '../../src/sim/exploration.ts'
 import { FAULT_KINDS, type FaultKind } from '../../src/sim/faults.ts'
 import { type Habit, HABITS } from '../../src/sim/tempers.ts'
-import { Seeds, serveSeeds, WORKER } from './seeds.ts'
+import { some, withOptions } from '../options.ts'
+import { exploreSeeds, serveSeeds, WORKER } from './seeds.ts'
 
 const USAGE = `Usage: npm run sim -- [--seed=N] [--seeds=COUNT] [--minutes=M] [--jobs=J] [OPTION…]
        npm run sim -- log …       the replicated log alone; \`npm run sim -- log --help\` says more
@@ -54,11 +59,12 @@ const NUMBERS = {
 } as const
 
 /** Throws an `Error` that says what is wrong. */
-function readOptions(): Options {
+function readOptions(args: string[]): Options {
   const numeric = Object.entries(NUMBERS).map(
     ([name, text]) => [name, { type: 'string', default: text }] as const,
   )
   const { values } = parseArgs({
+    args,
     options: {
       ...Object.fromEntries(numeric),
       kinds: { type: 'string' },
@@ -81,17 +87,9 @@ function readOptions(): Options {
     ...numbers,
     debug,
     quiet,
-    kinds: kinds === undefined ? undefined : chosen('kind of fault', FAULT_KINDS, kinds),
-    habits: habits === undefined ? undefined : chosen('habit', HABITS, habits),
+    kinds: kinds === undefined ? undefined : some(FAULT_KINDS, 'kinds', kinds),
+    habits: habits === undefined ? undefined : some(HABITS, 'habits', habits),
   }
-}
-
-function chosen<T extends string>(what: string, all: readonly T[], list: string): T[] {
-  return list.split(',').map(name => {
-    const one = all.find(it => it === name.trim())
-    if (one === undefined) throw new Error(`There is no ${what} '${name}'.`)
-    return one
-  })
 }
 
 function show(report: ExplorationReport, options: Options): void {
@@ -120,23 +118,18 @@ failed: ${failed.length === 0 ? 'none' : failed.sort((a, b) => a - b).join(', ')
 `)
 }
 
-async function main(): Promise<number> {
-  let options: Options
-  try {
-    options = readOptions()
-  } catch (error) {
-    process.stderr.write(`${error instanceof Error ? error.message : String(error)}\n\n${USAGE}`)
-    return 1
-  }
+async function main(options: Options): Promise<number> {
   const { agents, frameworks, kinds, habits } = options
   const tasks = options.tasks === 0 ? 10 * agents : options.tasks
   const started = performance.now()
   const reports: ExplorationReport[] = []
-  const seeds = new Seeds({
+  await exploreSeeds({
     first: options.seed,
     count: options.seeds === 0 ? Infinity : options.seeds,
-    jobs: Math.min(options.jobs, options.seeds || Infinity),
-    of: seed => ({
+    jobs: options.jobs,
+    command: [],
+    explore,
+    of: (seed): ExplorationOptions => ({
       seed,
       minutes: options.minutes,
       transcriptLines: options.lines,
@@ -150,19 +143,16 @@ async function main(): Promise<number> {
       reports.push({ ...report, transcript: [] })
     },
   })
-  process.once('SIGINT', () => seeds.stop())
-  await seeds.run()
   summarize(reports, (performance.now() - started) / 1_000)
   return reports.some(report => report.problems.length > 0) ? 1 : 0
 }
 
-if (process.argv[2] === WORKER) serveSeeds()
-else if (process.argv[2] === 'log') {
-  const { logCommand } = await import('../log/sim/command.ts')
-  const status = await logCommand(process.argv.slice(3))
-  if (status !== undefined) process.exitCode = status
-} else if (process.argv[2] === 'services') {
-  const { servicesCommand } = await import('../services/sim/command.ts')
-  const status = await servicesCommand(process.argv.slice(3))
-  if (status !== undefined) process.exitCode = status
-} else process.exitCode = await main()
+async function command(args: string[]): Promise<number> {
+  const [first, ...rest] = args
+  if (first === 'log') return (await import('../log/sim/command.ts')).logCommand(rest)
+  if (first === 'services')
+    return (await import('../services/sim/command.ts')).servicesCommand(rest)
+  return first === WORKER ? serveSeeds(explore) : withOptions(USAGE, args, readOptions, main)
+}
+
+process.exitCode = await command(process.argv.slice(2))

@@ -2,14 +2,10 @@
 // done with one.
 
 import { type ChildProcess, fork } from 'node:child_process'
+import { once } from 'node:events'
 import { fileURLToPath } from 'node:url'
-import {
-  explore,
-  type ExplorationOptions,
-  type ExplorationReport,
-} from '../../src/sim/exploration.ts'
 
-/** A job's process is started with this as its only argument. */
+/** A job's process is started with this as its last argument. */
 export const WORKER = '--worker'
 
 const ENTRY = fileURLToPath(new URL('./main.js', import.meta.url))
@@ -19,71 +15,69 @@ const ENTRY = fileURLToPath(new URL('./main.js', import.meta.url))
  */
 const NODE_FLAGS = ['--enable-source-maps', '--max-semi-space-size=64', '--single-threaded-gc']
 
-export interface SeedsOptions {
+interface Seeded {
+  readonly seed: number
+}
+
+export interface SeedsOptions<Run, Report> {
   readonly first: number
-  /** Infinity: until `stop`. */
+  /** Infinity: until Ctrl-C. */
   readonly count: number
   readonly jobs: number
-  readonly of: (seed: number) => ExplorationOptions
-  readonly done: (report: ExplorationReport) => void
+  /** The words that choose the simulation, as behind `npm run sim --`. */
+  readonly command: readonly string[]
+  readonly of: (seed: number) => Run
+  readonly explore: (run: Run) => Promise<Report>
+  readonly done: (report: Report) => void | Promise<void>
 }
 
-export class Seeds {
-  readonly #o: SeedsOptions
-  #next: number
-  #stopped = false
-
-  constructor(options: SeedsOptions) {
-    this.#o = options
-    this.#next = options.first
+/** Resolves when all seeds are done. After a Ctrl-C no further seed is begun. */
+export async function exploreSeeds<Run extends Seeded, Report>(
+  options: SeedsOptions<Run, Report>,
+): Promise<void> {
+  const { first, count, jobs, command, of, explore, done } = options
+  let next = first
+  let end = first + count
+  const serve = async (run: typeof explore): Promise<void> => {
+    while (next < end) await done(await run(of(next++)))
   }
-
-  /** No further seed is begun. */
-  stop(): void {
-    this.#stopped = true
-  }
-
-  async run(): Promise<void> {
-    const { jobs, count } = this.#o
-    // A debugger or profiler of this process sees a single seed.
-    if (count === 1) return this.#serve(explore)
-    await Promise.all(Array.from({ length: jobs }, () => this.#inChild()))
-  }
-
-  async #serve(run: (options: ExplorationOptions) => Promise<ExplorationReport>): Promise<void> {
-    const { first, count, of, done } = this.#o
-    while (!this.#stopped && this.#next < first + count) done(await run(of(this.#next++)))
-  }
-
-  async #inChild(): Promise<void> {
-    const child = fork(ENTRY, [WORKER], { execArgv: NODE_FLAGS, serialization: 'advanced' })
+  const inChild = async (): Promise<void> => {
+    const child = fork(ENTRY, [...command, WORKER], {
+      execArgv: NODE_FLAGS,
+      serialization: 'advanced',
+    })
     try {
-      await this.#serve(options => ask(child, options))
+      await serve(run => ask<Report>(child, run))
     } finally {
-      child.disconnect()
+      if (child.connected) child.disconnect()
     }
   }
+  // A debugger or profiler of this process sees a single seed.
+  if (count === 1) return serve(explore)
+  process.once('SIGINT', () => (end = next))
+  await Promise.all(Array.from({ length: Math.min(jobs, count) }, inChild))
 }
 
-function ask(child: ChildProcess, options: ExplorationOptions): Promise<ExplorationReport> {
+function ask<Report>(child: ChildProcess, run: Seeded): Promise<Report> {
   return new Promise((resolve, reject) => {
     const ended = (code: number | null): void =>
-      reject(new Error(`the process that explored seed ${options.seed} ended with status ${code}`))
+      reject(new Error(`the process that explored seed ${run.seed} ended with status ${code}`))
     child.once('exit', ended)
     child.once('message', report => {
       child.off('exit', ended)
-      resolve(report as ExplorationReport)
+      resolve(report as Report)
     })
-    child.send(options)
+    child.send(run)
   })
 }
 
 /** The other side: explores what it is asked to, and ends with the process that asks. */
-export function serveSeeds(): void {
+export async function serveSeeds(explore: (run: never) => Promise<object>): Promise<never> {
   // A Ctrl-C reaches all processes of the terminal; the first of them says when it is over.
   process.on('SIGINT', () => {})
-  process.once('disconnect', () => process.exit())
-  process.on('message', (options: ExplorationOptions) => {
-    void explore(options).then(report => process.connected && process.send!(report))
+  process.on('message', run => {
+    void explore(run as never).then(report => process.connected && process.send!(report))
   })
+  await once(process, 'disconnect')
+  return process.exit()
 }

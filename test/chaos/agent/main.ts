@@ -1,12 +1,10 @@
 // `npm run chaos -- agent`: agents, custom executors and masters are killed while tasks start, run and end.
 
-import { chmodSync, mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { rmSync } from 'node:fs'
 import { parseArgs } from 'node:util'
 import { whyNoCgroups } from '../../../src/agent/containers/launchers/linux/cgroup-tree.ts'
-import { messageOf } from '../../../src/base/errors.ts'
-import { some, whole } from '../options.ts'
+import { some, whole, withOptions } from '../../options.ts'
+import { openRunDirectory } from '../run-directory.ts'
 import type { Cluster } from './cluster.ts'
 import { STRIKE_KINDS, type StrikeKind } from './plan.ts'
 import { runAgentRounds, type Setting } from './run.ts'
@@ -39,9 +37,9 @@ interface Options {
 const say = (line: string): void => void process.stdout.write(`${line}\n`)
 
 /** Throws an `Error` that says what is wrong. */
-function readOptions(args: readonly string[]): Options | undefined {
+function readOptions(args: string[]): Options {
   const { values } = parseArgs({
-    args: [...args],
+    args,
     options: {
       rounds: { type: 'string', default: '20' },
       seed: { type: 'string', default: String(Date.now() % 1_000_000) },
@@ -52,10 +50,8 @@ function readOptions(args: readonly string[]): Options | undefined {
       launchers: { type: 'string' },
       gc_delay: { type: 'string', default: '10secs' },
       keep: { type: 'boolean', default: false },
-      help: { type: 'boolean', default: false },
     },
   })
-  if (values.help) return undefined
   const { launchers } = values
   return {
     rounds: whole(values, 'rounds', 1),
@@ -78,32 +74,13 @@ function launchersHere(): Setting['launcher'][] {
 }
 
 /** Runs the rounds, and resolves to the exit status. */
-export async function agentChaos(args: readonly string[]): Promise<number> {
-  let options: Options | undefined
-  try {
-    options = readOptions(args)
-  } catch (error) {
-    process.stderr.write(`${messageOf(error)}\n\n${USAGE}`)
-    return 2
-  }
-  if (!options) return (say(USAGE), 0)
+export const agentChaos = (args: readonly string[]): Promise<number> =>
+  withOptions(USAGE, args, readOptions, chaos)
+
+async function chaos(options: Options): Promise<number> {
   const { rounds, seed, first, launchers, keep } = options
-  const dir = mkdtempSync(join(tmpdir(), 'mesos-chaos-'))
-  chmodSync(dir, 0o755) // as an agent's work directory is: tasks of other accounts have to get to their sandboxes
   let running: Cluster | undefined
-  for (const [signal, number] of [
-    ['SIGINT', 2],
-    ['SIGTERM', 15],
-  ] as const) {
-    process.once(signal, () => {
-      const end = async (): Promise<void> => {
-        await running?.stop()
-        if (!keep) rmSync(dir, { recursive: true, force: true })
-        process.exit(128 + number)
-      }
-      void end()
-    })
-  }
+  const dir = openRunDirectory(keep, async () => void (await running?.stop()))
   say(`seed ${seed}, ${rounds} rounds`)
   if (keep) say(`in ${dir}`)
   const report = await runAgentRounds({

@@ -1,14 +1,13 @@
 // `npm run chaos -- services`: schedulers, masters and agents are killed and stand still while services change and jobs are due.
 
-import { chmodSync, mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
-import { messageOf } from '../../../src/base/errors.ts'
 import { freePorts } from '../../../bench/ports.ts'
 import { whyNoZooKeeper, ZooKeeperServer } from '../../process/zookeeper-server.ts'
 import { distributionText } from '../distribution.ts'
-import { some, whole } from '../options.ts'
+import { some, whole, withOptions } from '../../options.ts'
+import { openRunDirectory } from '../run-directory.ts'
 import type { Fleet } from './fleet.ts'
 import { STRIKE_KINDS, type StrikeKind } from './plan.ts'
 import { remainsOf } from './remains.ts'
@@ -35,20 +34,18 @@ interface Options {
 
 const say = (line: string): void => void process.stdout.write(`${line}\n`)
 
-/** Throws an `Error` that says what is wrong. Undefined: help is wanted. */
-function readOptions(args: readonly string[]): Options | undefined {
+/** Throws an `Error` that says what is wrong. */
+function readOptions(args: string[]): Options {
   const { values } = parseArgs({
-    args: [...args],
+    args,
     options: {
       rounds: { type: 'string', default: '200' },
       seed: { type: 'string', default: String(Date.now() % 1_000_000) },
       kinds: { type: 'string', default: STRIKE_KINDS.join() },
       zk: { type: 'boolean', default: false },
       keep: { type: 'boolean', default: false },
-      help: { type: 'boolean', default: false },
     },
   })
-  if (values.help) return undefined
   return {
     rounds: whole(values, 'rounds', 1),
     seed: whole(values, 'seed', 0),
@@ -59,39 +56,22 @@ function readOptions(args: readonly string[]): Options | undefined {
 }
 
 /** Runs the rounds, and resolves to the exit status. */
-export async function servicesChaos(args: readonly string[]): Promise<number> {
-  let options: Options | undefined
-  try {
-    options = readOptions(args)
-  } catch (error) {
-    process.stderr.write(`${messageOf(error)}\n\n${USAGE}`)
-    return 2
-  }
-  if (!options) return (say(USAGE), 0)
+export const servicesChaos = (args: readonly string[]): Promise<number> =>
+  withOptions(USAGE, args, readOptions, chaos)
+
+async function chaos(options: Options): Promise<number> {
   const { seed, rounds, zk, keep } = options
   const missing = zk ? whyNoZooKeeper() : undefined
   if (missing !== undefined) return (process.stderr.write(`${missing}\n`), 1)
-  const dir = mkdtempSync(join(tmpdir(), 'mesos-chaos-'))
-  chmodSync(dir, 0o755) // tasks of other accounts have to get to their sandboxes
+  let fleet: Fleet | undefined
+  const dir = openRunDirectory(keep, async () => {
+    await fleet?.stop()
+    if (fleet) await remainsOf(fleet, 'stopped')
+  })
   const [port = 0] = zk ? await freePorts(1) : []
   const zookeeper = zk ? new ZooKeeperServer(join(dir, 'zookeeper'), port) : undefined
   await zookeeper?.start()
   process.once('exit', () => void zookeeper?.kill())
-  let fleet: Fleet | undefined
-  for (const [signal, number] of [
-    ['SIGINT', 2],
-    ['SIGTERM', 15],
-  ] as const) {
-    process.once(signal, () => {
-      const end = async (): Promise<void> => {
-        await fleet?.stop()
-        if (fleet) await remainsOf(fleet, 'stopped')
-        if (!keep) rmSync(dir, { recursive: true, force: true })
-        process.exit(128 + number)
-      }
-      void end()
-    })
-  }
   say(`seed ${seed}, ${rounds} rounds${zk ? ', ZooKeeper elects' : ''}`)
   if (keep) say(`in ${dir}`)
   const report = await runServiceRounds({
