@@ -3,6 +3,8 @@
 import t from 'tap'
 import { bodyText } from '../../src/actors/http.ts'
 import type { Question } from '../../src/services/engine/checker.ts'
+import { Pace } from '../../src/services/engine/pace.ts'
+import { Marathon } from '../../src/services/marathon.ts'
 import { Services, type ShownTask } from './services.ts'
 
 const WEB = { id: '/web', cmd: 'serve $PORT', instances: 3, cpus: 0.1, mem: 32 }
@@ -119,7 +121,35 @@ t.test('the death of the scheduler ends no task, and starts none twice', async t
 })
 
 t.test('an instance that is ended while it is written down never starts', async t => {
-  for (let ms = 0; ms < 60; ms += 3) {
+  // Rounds of upkeep take no virtual time. On a busy machine they pause, and one round then has both the launch and the kill.
+  t.capture(Pace.prototype, 'restMs', () => 20)
+  const killed = new Set<string>()
+  const crossed: string[] = []
+  let dropped = 0
+  const { accept, kill }: Pick<Marathon, 'accept' | 'kill'> = Object.getPrototypeOf(
+    Marathon.prototype,
+  )
+  t.capture(
+    Marathon.prototype,
+    'kill',
+    function (this: Marathon, ...args: Parameters<typeof kill>) {
+      killed.add(args[0].value)
+      kill.apply(this, args)
+    },
+  )
+  t.capture(
+    Marathon.prototype,
+    'accept',
+    function (this: Marathon, ...args: Parameters<typeof accept>) {
+      const tasks = args[1].flatMap(it =>
+        it.type === 'LAUNCH' ? (it.launch.task_infos ?? []) : [],
+      )
+      if (tasks.length === 0) dropped++
+      crossed.push(...tasks.map(({ task_id }) => task_id.value).filter(id => killed.has(id)))
+      accept.apply(this, args)
+    },
+  )
+  for (let ms = 0; ms < 40; ms += 5) {
     let living = 0
     let most = 0
     const program = () => ({
@@ -137,6 +167,8 @@ t.test('an instance that is ended while it is written down never starts', async 
     t.same({ living, most }, { living: 1, most: 1 }, `changed after ${ms} ms`)
     await bed.stop()
   }
+  t.same(crossed, [], 'no task is launched after its kill')
+  t.ok(dropped > 0, 'some changes came before the launch')
 })
 
 t.test('a kill that is lost with its master is soon asked for again', async t => {
