@@ -60,6 +60,18 @@ class Ensemble {
     return fetch(`http://${address}${path}`, options).catch(() => undefined)
   }
 
+  /**
+   * Waits for the first leader, and meanwhile restarts masters as a supervisor does. A master that was elected ends if ZooKeeper stalls, and a new
+   * log begins only when all masters are there.
+   */
+  async firstLeader(): Promise<string> {
+    const supervisor = setInterval(() => {
+      for (const [address, { exit, output }] of this.masters)
+        if (exit && output.includes('ZooKeeper has not answered')) this.startMaster(address)
+    }, 200)
+    return this.leader().finally(() => clearInterval(supervisor))
+  }
+
   /** The address of the leading master: only that one serves the state itself. */
   async leader(...not: string[]): Promise<string> {
     let leader: string | undefined
@@ -117,7 +129,7 @@ async function running(
   const e = new Ensemble()
   try {
     await e.start()
-    const leader = await e.leader()
+    const leader = await e.firstLeader()
     await e.cluster.startAgent()
     const scheduler = new Batch(commands, { failover_timeout: 60 }, { again: true, master: e.url })
     await e.cluster.run(scheduler)
