@@ -133,7 +133,7 @@ t.test('a request is served in a turn of its actor', async t => {
         get(stage, '/master/end'),
         get(stage, '/master/state'),
       ),
-      ['503 master ended before it answered.\n', '200 bye', '404 '],
+      ['503 master ended before it answered.\n', '200 bye', '503 The actor has ended.\n'],
       'every request is answered',
     )
   })

@@ -18,8 +18,12 @@ import { Firewall } from './firewall.ts'
 import { whyForeign } from './foreign.ts'
 import type { IsOwnHost } from './host-names.ts'
 
-const { headers: TYPE, ...STATUS } = text(503, 'starting\n')
-const STARTING: HttpResponse = { ...STATUS, headers: { ...TYPE, 'retry-after': '1' } }
+function unavailable(why: string): HttpResponse {
+  const response = text(503, `${why}\n`)
+  return { ...response, headers: { ...response.headers, 'retry-after': '1' } }
+}
+const STARTING = unavailable('starting')
+const ENDING = unavailable('ending')
 
 /** The methods of requests that only look at something, unless their route says otherwise. */
 const LOOKS = new Set(['GET', 'HEAD'])
@@ -31,11 +35,13 @@ export interface RouterHost {
   /** The id of the actor that serves paths which name no actor. */
   delegate(): string | undefined
   isStarting(): boolean
+  isEnding(): boolean
   cell(id: string): RoutedCell | undefined
 }
 
 interface RoutedCell {
   readonly id: string
+  readonly hasBegun: boolean
   readonly routes: ReadonlyMap<string, Route>
   enqueue(event: ActorEvent): void
 }
@@ -69,7 +75,7 @@ export class Router {
       return text(403, `Endpoint '${path}' is disabled`)
     }
     const asset = route ? undefined : this.assets.get(path)
-    if (!route && !asset) return this.#host.isStarting() ? STARTING : NOT_FOUND
+    if (!route && !asset) return this.#withoutRoute(target !== undefined, cell)
     // The page belongs to what it shows: a browser asks for a name and a password before it has the page, and not again and again from
     // within.
     const acts = !LOOKS.has(asked.method) || (route === builtin && builtin?.actsOnGet === true)
@@ -87,5 +93,13 @@ export class Router {
     return new Promise(respond =>
       cell!.enqueue({ type: 'http', request, handler, respond, isUrgent }),
     )
+  }
+
+  /** Clients take a 404 for proof that a task or an app is gone. So only a process whose actors are all at work may say it. */
+  #withoutRoute(hasTarget: boolean, cell: RoutedCell | undefined): HttpResponse {
+    if (this.#host.isEnding()) return ENDING
+    if (this.#host.isStarting() || cell?.hasBegun === false) return STARTING
+    // A target without a cell is a delegate that has ended.
+    return hasTarget && !cell ? ENDING : NOT_FOUND
   }
 }

@@ -54,6 +54,8 @@ export class Cell {
   cleanups: Set<() => void> | undefined
   /** Whether the cell is in the run queue. */
   queued = false
+  /** Whether `initialize` has been called, which adds the actor's routes. */
+  hasBegun = false
   ended = false
   hooks: Hooks | undefined
 
@@ -184,6 +186,7 @@ export class Cell {
           // The timer of a `sleep` resolves what a handler awaits, and that handler goes on within this turn.
           return true
         case 'initialize':
+          this.hasBegun = true
           return this.#watch(this.hooks!.initialize())
         case 'resume':
           this.#note('resume', 'resume', '')
@@ -376,7 +379,7 @@ function refuse(event: ActorEvent): void {
   if (event.type === 'message') {
     event.charge?.served()
     event.reply?.fail('NO_SUCH_ACTOR', 'the actor has ended')
-  } else if (event.type === 'http') event.respond(text(404, ''))
+  } else if (event.type === 'http') event.respond(text(503, 'The actor has ended.\n'))
 }
 
 function isPromise<T>(value: T | Promise<T>): value is Promise<T> {

@@ -36,6 +36,7 @@ export class Runtime {
   /** Whether actors are still to come. Until then nothing is "not found": such requests are answered 503. */
   isStarting = false
 
+  #isEnding = false
   readonly #options: RuntimeOptions
   readonly #cells = new Map<string, Cell>()
   readonly #idCounts = new Map<string, number>()
@@ -67,6 +68,7 @@ export class Runtime {
       builtins: this.builtins,
       delegate: () => this.delegate,
       isStarting: () => this.isStarting,
+      isEnding: () => this.#isEnding,
       cell: id => this.#cells.get(id),
     })
     this.#countDropped()
@@ -279,6 +281,7 @@ export class Runtime {
 
   /** Ends all actors and connections, and stops listening. */
   async shutdown(): Promise<void> {
+    this.#isEnding = true
     // A loop, since an actor may start another one in its last turn.
     while (this.#cells.size > 0) {
       const cells = [...this.#cells.values()]
