@@ -30,7 +30,8 @@ export async function appsOf(
   group: string,
   version?: string,
 ): Promise<ReadonlyMap<string, App>> {
-  const path = version === undefined ? '' : `/versions/${version}`
+  // Without the slash, a group that is called `apps` would mean the list of its parent's apps.
+  const path = version === undefined ? '/' : `/versions/${version}`
   const answer = await answerOf(server, `/v2/groups${group}${path}`)
   if (answer.status === 404) return new Map()
   if (answer.status >= 400) throw refused(server, answer)

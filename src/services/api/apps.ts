@@ -35,7 +35,8 @@ export function apps(
     if (last === 'tasks') return tasks(service, request, id(1))
     if (last === 'versions') return versions(service, request, id(1))
   }
-  if (segments.length > 2) {
+  // A group has no tasks of its own: if `/shop` is a group, `/shop/tasks/mail` is the id of an app.
+  if (segments.length > 2 && !service.books.tree.groups.has(id(2))) {
     if (beforeLast === 'tasks') return tasks(service, request, id(2), last)
     if (beforeLast === 'versions') return versions(service, request, id(2), last)
   }

@@ -25,7 +25,8 @@ export async function groups(
   const [last, beforeLast] = segments.toReversed()
   if (last === 'versions') return versions(service, request, segments.slice(0, -1))
   if (beforeLast === 'versions') return versions(service, request, segments.slice(0, -2), last)
-  const onlyApps = last === 'apps'
+  // A group may be called `apps`. Only a GET without a slash at its end means the list of apps.
+  const onlyApps = request.method === 'GET' && last === 'apps' && !rest.endsWith('/')
   const id = `/${(onlyApps ? segments.slice(0, -1) : segments).join('/')}`
   const { books } = service
   const force = isSet(request, 'force')
