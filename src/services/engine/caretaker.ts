@@ -1,5 +1,5 @@
-// Brings every app to where it shall be, and keeps it there. Decides by the functions in upkeep/, for the apps on which something has
-// changed, and writes the results into the books. Whatever goes to the outside is returned, and happens when the books are stored.
+// Keeps the instances of every app as its definition says. For each app with news, the caretaker asks the functions in upkeep/ what to do,
+// and writes their decision into the books. It returns kills and events to the scheduler, which sends them once the books are stored.
 
 import { seconds } from '../../base/duration.ts'
 import { rank } from '../launch/kill-order.ts'
@@ -31,6 +31,8 @@ export interface Wanted {
   readonly start: number
   readonly resume: readonly Instance[]
   readonly sinceMs: number
+  /** Since when nothing but room is missing. The time begins anew after a back-off, and after a kill of an unhealthy instance. */
+  readonly seeksRoomSinceMs: number
   /** Failures hold back the next start until then. */
   readonly heldUntilMs?: number
 }
@@ -169,11 +171,13 @@ export class Caretaker {
       return known.decision
     changed.delete(app.id)
     const heldUntilMs = this.backoffs.until(app, nowMs)
+    const seeksRoomSinceMs = heldUntilMs ?? this.queue.get(app.id)?.seeksRoomSinceMs ?? nowMs
     const decision = decide(app, this.#books.instancesOf(app.id).values(), change, nowMs, {
       ...facts,
       definitionOf: instance => this.#books.definitionOf(instance),
       launchTimeoutMs: this.#settings.launchTimeoutMs,
       rank,
+      seeksRoomSinceMs,
       settleMs: this.#isLimited(app) ? SETTLE_MS : 0,
       ...(heldUntilMs !== undefined && { heldUntilMs }),
     })
@@ -198,7 +202,7 @@ export class Caretaker {
 
   #want(
     app: App,
-    { start, resume }: Decision,
+    { start, resume, kill }: Decision,
     heldUntilMs: number | undefined,
     nowMs: number,
   ): void {
@@ -206,9 +210,12 @@ export class Caretaker {
       this.queue.delete(app.id)
       return
     }
-    const sinceMs = this.queue.get(app.id)?.sinceMs ?? nowMs
+    const before = this.queue.get(app.id)
+    const sinceMs = before?.sinceMs ?? nowMs
+    const goesOn = before && !kill.some(({ why }) => why === 'unhealthy')
+    const seeksRoomSinceMs = heldUntilMs ?? (goesOn ? before.seeksRoomSinceMs : nowMs)
     const held = heldUntilMs === undefined ? {} : { heldUntilMs }
-    this.queue.set(app.id, { app, start, resume, sinceMs, ...held })
+    this.queue.set(app.id, { app, start, resume, sinceMs, seeksRoomSinceMs, ...held })
   }
 
   #put(instance: Instance): void {

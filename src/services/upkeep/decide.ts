@@ -9,6 +9,9 @@ import { isHealthy, isServing, wasHealthy } from './health.ts'
 import { take, weakestFirst } from './kill-order.ts'
 import { type Launches, waitsFor } from './waits.ts'
 
+/** After this time, instances that have found no room are not expected soon. */
+const NO_ROOM_MS = 60_000
+
 const NOTHING: Decision = {
   start: 0,
   resume: [],
@@ -20,8 +23,8 @@ const NOTHING: Decision = {
 }
 
 /**
- * Decides anew each time, and remembers nothing: it may be called as often as one likes, and after a failover goes on from where the other
- * process stopped. `instances` are all of the app, those of other versions too.
+ * The function keeps no state, so it may be called at any time, and a new leader goes on where the last one stopped. `instances` are all of
+ * the app, those of other versions too.
  */
 export function decide(
   app: App,
@@ -33,8 +36,8 @@ export function decide(
   if (change === 'StartApplication') return NOTHING
   const census = new Census(app, instances, nowMs, facts)
   if (change === 'StopApplication') return remove(app, census, facts)
-  killFailing(app, census)
-  // Old instances are there though nothing else than a scaling is planned: an upgrade before it was cancelled.
+  killFailing(app, census, nowMs, facts)
+  // A scaling finds old instances if an earlier upgrade was cancelled. It then finishes that upgrade.
   const isUpgrade = change !== null && (change === 'RestartApplication' || census.old.length > 0)
   const limits = isUpgrade ? upgradeCapacity(app) : capacity(app)
   if (isUpgrade) replaceOld(app, census, limits)
@@ -85,18 +88,23 @@ const wiped = (instance: Instance): Instance =>
 /**
  * Kills instances that have failed too many health checks.
  *
- * If many fail at once, mostly something else is to blame: a database, or a leader that is too busy to check. So of instances that have
- * served, a quarter may be missing at the same time, and at least one: an app that loses a quarter mostly still carries its load, and one
- * whose instances are all ill is through after four rounds. An instance is missing until its replacement has passed the checks. One that
- * has never served is no loss, and is killed at once.
+ * If many fail at once, mostly something else is to blame: a database, or a leader that is too busy to check. So at most a quarter of an app
+ * may be missing at the same time, and at least one instance. An instance is missing until its replacement has passed the checks. An instance
+ * that has never served is no loss, and is killed at once.
+ *
+ * Instances that find no room could be missing for ever. When they have waited for `NO_ROOM_MS`, only those that have room count.
  */
-function killFailing(app: App, census: Census): void {
-  const { failing, current, old } = census
+function killFailing(app: App, census: Census, nowMs: number, facts: Facts): void {
+  const { failing, current, old, ending } = census
   if (failing.length === 0) return
   const served = (instance: Instance): boolean => wasHealthy(census.definition(instance), instance)
   const serving = current.filter(served).length + old.filter(served).length
-  const missing = Math.max(app.instances, current.length + old.length) - serving
-  const share = Math.max(1, Math.floor(app.instances / 4))
+  const present = current.length + old.length
+  const noRoomAtMs = (facts.seeksRoomSinceMs ?? Infinity) + NO_ROOM_MS
+  if (nowMs < noRoomAtMs) census.wakeAt(noRoomAtMs)
+  const size = nowMs < noRoomAtMs ? app.instances : Math.min(app.instances, present + ending)
+  const missing = Math.max(size, present) - serving
+  const share = Math.max(1, Math.floor(size / 4))
   const killed = take(failing, failing.length, share - missing, served)
   const cause = (instance: Instance): string =>
     instance.health[census.failedCheck(instance)!.index]!.lastFailureCause ?? 'no answer'
@@ -150,7 +158,7 @@ function isUpgraded(app: App, census: Census): boolean {
   )
 }
 
-/** Instances that were there before the deployment are none of its business. */
+/** A scaling does not wait for the checks of instances that were started before it. */
 function isScaled(app: App, census: Census, { sinceMs = 0 }: Facts): boolean {
   const all = [...census.current, ...census.old]
   const isComplete = census.ending === 0 && all.length === app.instances

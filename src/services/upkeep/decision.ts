@@ -23,6 +23,8 @@ export interface Facts {
   readonly definitionOf?: (instance: Instance) => App | undefined
   /** Until when the back-off holds new instances (`Backoffs.until`). */
   readonly heldUntilMs?: number
+  /** Since when missing instances have looked for room (`Wanted.seeksRoomSinceMs`). */
+  readonly seeksRoomSinceMs?: number
   /**
    * For how long an instance without checks has to run until it counts in an upgrade. Default 0. With a limit of failures, a version that
    * ends right after its start must not take the place of one that works.
