@@ -10,21 +10,23 @@ import { messageOf } from '../../base/errors.ts'
 import { parseInSteps } from '../../base/json-steps.ts'
 import { type Logger, onceAWhile } from '../../base/log.ts'
 import type { Steps } from '../../base/steps.ts'
-import { readApps } from '../../naming/haproxy/apps.ts'
-import { type ProxyOptions, type ProxyText, proxyText } from '../../naming/haproxy/text.ts'
+import { type App, readApps } from '../../naming/haproxy/apps.ts'
+import { type ProxyOptions, proxyText } from '../../naming/haproxy/text.ts'
+import { Trials } from '../../naming/haproxy/trials.ts'
 import { type Caller, serverAt } from '../client/caller.ts'
 import { httpRequest } from '../client/http.ts'
 
 /**
- * After a reload, and after an attempt to reach Marathon that failed. HAProxy may go on with an old configuration beside the new one if it is
- * told to reload while it is still at the last one.
+ * The pause after a reload, and after a failed attempt to reach Marathon. If HAProxy is told to reload while the last reload goes on, an old
+ * process may keep serving beside the new one.
  */
 const PAUSE_MS = seconds(1)
 /**
- * After a look that changed nothing, the next one may come sooner: killed instances serve on for only a moment, and most kills follow on an
- * event that says nothing about instances. Looking takes no more than a fifth of the time.
+ * The pause after a request to Marathon that changed nothing. It is short, because a kill often comes right after such an event, and the
+ * killed instance serves on for only a moment.
  */
 const SHORT_PAUSE_MS = 100
+/** That pause is also this many times as long as the request took, so that requests take at most a fifth of the time. */
 const REST = 4
 const ANSWER_MS = seconds(10)
 const SILENCE_MS = seconds(30)
@@ -45,6 +47,7 @@ export interface ProxyFileOptions {
 export class ProxyFile {
   readonly #o: ProxyFileOptions
   readonly #complain = onceAWhile(() => Date.now(), COMPLAINT_MS)
+  readonly #trials = new Trials()
   /** host:port of Marathon, once it is known. */
   #marathon: string | undefined
   #request: ClientRequest | undefined
@@ -58,7 +61,7 @@ export class ProxyFile {
     this.#o = options
   }
 
-  /** To be called as often as one likes. */
+  /** Follows the Marathon at this address from now on. A call with the same address does nothing. */
   follow(marathon: string): void {
     if (marathon === this.#marathon) return
     const isFirst = this.#marathon === undefined
@@ -82,7 +85,7 @@ export class ProxyFile {
           response.on('data', () => this.#changed())
           response.on('error', () => {}).on('close', resolve)
         })
-        // A Marathon whose machine is gone ends no connection. One where nothing happens is silent, too, and asking it again costs little.
+        // If Marathon's machine dies, the connection stays open and silent. So silence leads to a new connection, which costs little.
         sent.setTimeout(this.#o.silenceMs ?? SILENCE_MS, () => sent.destroy())
         sent.on('error', () => resolve())
         this.#request = sent
@@ -106,6 +109,7 @@ export class ProxyFile {
       try {
         const hasChanged = await this.#update()
         const restMs = Math.max(SHORT_PAUSE_MS, REST * (Date.now() - sinceMs))
+        this.#isStale ||= this.#trials.isDue(Date.now())
         if (!hasChanged) pauseMs = Math.min(PAUSE_MS, restMs)
       } catch (error) {
         this.#isStale = true
@@ -134,8 +138,10 @@ export class ProxyFile {
       },
     )
     if (status !== 200) throw new Error(`Marathon at ${address} answered ${status}`)
-    const { text, problems } = await paced(systemClock, textFor(answer, proxy))
-    const told = problems.join('; ')
+    const apps = this.#trials.choose(await paced(systemClock, appsIn(answer)), Date.now())
+    const { text, problems } = await paced(systemClock, proxyText(apps, proxy))
+    const refused = this.#trials.refused.map(id => `${id}: HAProxy refuses its labels or ports`)
+    const told = [...problems, ...refused].join('; ')
     if (told !== '' && told !== this.#problems) log.warn({ problems: told }, 'not all is served')
     this.#problems = told
     const before = await readFile(path, 'utf8').catch(() => undefined)
@@ -144,8 +150,15 @@ export class ProxyFile {
       await rename(`${path}.new`, path)
       this.#isLoaded = false
     }
-    if (this.#isLoaded) return false
-    if (reload !== undefined) await run(reload)
+    const isNews = !this.#isLoaded
+    try {
+      if (isNews && reload !== undefined) await run(reload)
+    } catch (error) {
+      this.#trials.failed(Date.now())
+      throw error
+    }
+    this.#trials.loaded()
+    if (!isNews) return false
     this.#isLoaded = true
     log.info({ path }, 'HAProxy has a new configuration')
     return true
@@ -155,9 +168,9 @@ export class ProxyFile {
 /** Instances are in `apps`, in the `tasks` of each. */
 const INSTANCES_DEPTH = 4
 
-function* textFor(answer: string, proxy: ProxyOptions): Steps<ProxyText> {
+function* appsIn(answer: string): Steps<readonly App[]> {
   const said = yield* parseInSteps(Buffer.from(answer), INSTANCES_DEPTH)
-  return yield* proxyText(yield* readApps(said), proxy)
+  return yield* readApps(said)
 }
 
 const pause = (ms: number): Promise<void> => new Promise(resolve => setTimeout(resolve, ms))

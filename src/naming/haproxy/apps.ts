@@ -14,7 +14,10 @@ const Task = v.object({
 type Task = v.InferOutput<typeof Task>
 
 const Container = v.object({
-  portMappings: v.nullish(v.array(v.object({ containerPort: port, servicePort: port })), []),
+  portMappings: v.nullish(
+    v.array(v.object({ containerPort: port, hostPort: v.nullish(v.number()), servicePort: port })),
+    [],
+  ),
 })
 
 const App = v.object({
@@ -22,6 +25,7 @@ const App = v.object({
   labels: v.nullish(v.record(v.string(), v.string()), {}),
   ports: v.nullish(v.array(v.number()), []),
   container: v.nullish(Container),
+  networks: v.nullish(v.array(v.object({ mode: v.string() })), []),
   healthChecks: v.nullish(v.array(v.unknown()), []),
   tasks: v.nullish(v.array(v.unknown()), []),
 })
@@ -68,10 +72,13 @@ const isHealthy = ({ healthChecks }: App, { healthCheckResults: results }: Task)
   healthChecks.length === 0 || (results.length > 0 && results.every(({ alive }) => alive))
 
 /** A port of the agent if there is one, otherwise the container's own. */
-function placeOf({ container }: App, task: Task, index: number): Place | undefined {
-  const onAgent = task.ports[index]
+function placeOf({ container, networks }: App, task: Task, index: number): Place | undefined {
+  const mapping = container?.portMappings?.[index]
+  // For a port that is not mapped to the agent, `task.ports` has the container's number.
+  const isInside = networks[0]?.mode === 'container' && typeof mapping?.hostPort !== 'number'
+  const onAgent = isInside ? undefined : task.ports[index]
   if (onAgent) return { host: task.host, port: onAgent }
-  const inside = container?.portMappings?.[index]?.containerPort
+  const inside = mapping?.containerPort
   const ip = task.ipAddresses[0]?.ipAddress
   return inside && ip !== undefined ? { host: ip, port: inside } : undefined
 }

@@ -20,10 +20,11 @@ export interface ProxyText {
 
 /**
  * A connection that an instance refuses goes to another one (`redispatch`). The page with statistics is there so that the configuration is
- * valid without any app.
+ * valid without any app. Without `no strict-limits`, HAProxy does not start where it may open fewer files than twice `maxconn`.
  */
 export const DEFAULT_HEAD = `global
   maxconn 50000
+  no strict-limits
 defaults
   maxconn 10000
   retries 3
@@ -67,8 +68,13 @@ export function* proxyText(apps: readonly App[], options: ProxyOptions): Steps<P
       ? [byHost('marathon_https_in', `*:443 ssl${secure}`, named)]
       : []),
   ]
+  // HAProxy lets two frontends listen at one port, and gives each a part of the connections.
+  const ofHosts = named.length === 0 ? [] : secure === '' ? [80] : [80, 443]
   for (const each of served) {
-    parts.push(frontend(each), backend(each, secure !== ''))
+    const { address, port, hosts } = each.settings
+    if (address !== '*' || !ofHosts.includes(port)) parts.push(frontend(each))
+    else if (hosts.length === 0) problems.push(`${each.name}: virtual hosts have port ${port}`)
+    parts.push(backend(each, secure !== ''))
     yield
   }
   return { text: parts.join('\n'), problems }

@@ -1,0 +1,93 @@
+// Keeps one app from breaking the configuration of all. HAProxy refuses a whole file for one misspelt label, one missing certificate or one
+// port that is in use, and then goes on with instances that have long ended.
+//
+// So an app that is new, or has new labels or ports, is on trial until HAProxy has loaded it. If the load fails, the next configuration has
+// the app as it was loaded last, or not at all. The suspects are then tried one at a time.
+
+import { seconds } from '../../base/duration.ts'
+import { type App, servicePorts } from './apps.ts'
+
+/** An app that HAProxy has refused is tried again after this time: its port may be free by then. */
+const AGAIN_MS = seconds(60)
+
+interface Suspect {
+  readonly wishes: string
+  readonly dueMs: number
+  /** Whether a load has failed in which only this app was new. */
+  readonly isRefused: boolean
+}
+
+/** The parts of an app that HAProxy may refuse. */
+const wishesOf = (app: App): string =>
+  JSON.stringify([
+    servicePorts(app),
+    Object.entries(app.labels).filter(([name]) => name.startsWith('HAPROXY_')),
+  ])
+
+export class Trials {
+  /** The apps of the last configuration that HAProxy has loaded. Before the first one, nothing is known to work. */
+  #loaded: ReadonlyMap<string, App> | undefined
+  #chosen: readonly App[] = []
+  #onTrial: readonly App[] = []
+  #suspects = new Map<string, Suspect>()
+  #hasFailed = false
+  #waiting: readonly App[] = []
+
+  /** The ids of apps whose present labels or ports HAProxy does not take. */
+  get refused(): readonly string[] {
+    return [...this.#suspects].flatMap(([id, { isRefused }]) => (isRefused ? [id] : []))
+  }
+
+  /** Whether an app waits for a trial that could begin now. */
+  isDue(nowMs: number): boolean {
+    return this.#waiting.some(({ id }) => (this.#suspects.get(id)?.dueMs ?? nowMs) <= nowMs)
+  }
+
+  /** The apps for the next configuration. The caller reports its fate by `loaded` or `failed`. */
+  choose(apps: readonly App[], nowMs: number): readonly App[] {
+    const loaded = this.#loaded
+    if (!loaded) return (this.#chosen = apps)
+    const changed = apps.filter(app => {
+      const before = loaded.get(app.id)
+      return !before || wishesOf(before) !== wishesOf(app)
+    })
+    this.#suspects = new Map(
+      changed.flatMap(app => {
+        const suspect = this.#suspects.get(app.id)
+        return suspect?.wishes === wishesOf(app) ? [[app.id, suspect] as const] : []
+      }),
+    )
+    this.#onTrial = this.#hasFailed ? [] : this.#next(changed, nowMs)
+    const held = new Set(changed)
+    for (const app of this.#onTrial) held.delete(app)
+    this.#waiting = [...held]
+    return (this.#chosen = apps.flatMap(app => {
+      if (!held.has(app)) return [app]
+      const before = loaded.get(app.id)
+      return before ? [{ ...before, tasks: app.tasks }] : []
+    }))
+  }
+
+  loaded(): void {
+    this.#loaded = new Map(this.#chosen.map(app => [app.id, { ...app, tasks: [] }]))
+    for (const { id } of this.#onTrial) this.#suspects.delete(id)
+    this.#hasFailed = false
+  }
+
+  failed(nowMs: number): void {
+    // A configuration without anything new has failed, too. So no app is to blame.
+    if (this.#hasFailed) this.#suspects.clear()
+    const isRefused = this.#onTrial.length === 1
+    const dueMs = isRefused ? nowMs + AGAIN_MS : nowMs
+    for (const app of this.#onTrial)
+      this.#suspects.set(app.id, { wishes: wishesOf(app), dueMs, isRefused })
+    this.#hasFailed = true
+  }
+
+  /** All apps that are not suspected yet; without such apps, one suspect. */
+  #next(changed: readonly App[], nowMs: number): readonly App[] {
+    const fresh = changed.filter(({ id }) => !this.#suspects.has(id))
+    if (fresh.length > 0) return fresh
+    return changed.filter(({ id }) => this.#suspects.get(id)!.dueMs <= nowMs).slice(0, 1)
+  }
+}
