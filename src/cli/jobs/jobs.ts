@@ -5,12 +5,15 @@ import { UserError } from '../../base/errors.ts'
 import { defineFlags, flag } from '../../base/flags.ts'
 import type { Server } from '../client/caller.ts'
 import { chronosOf, jobsFlags } from '../client/scheduler.ts'
+import { type Asker, following } from '../services/following.ts'
 import type { Command } from '../shell/main.ts'
 import { jsonFlag, show } from '../shell/output.ts'
 import { clean, table } from '../shell/table.ts'
 import { ask, JOB, type Job, jobMeant, jobsAt, read } from './api.ts'
 
 const PAUSE_MS = 500
+/** A waiting command gives up after so many questions in a row that no scheduler has answered. That takes a minute. */
+const MOST_SILENCES = 120
 
 const Run = v.looseObject({
   taskId: v.string(),
@@ -104,7 +107,12 @@ export const runCommand: Command<typeof runFlags> = {
       show(given.json, { name, status: 'Queued' }, () => `${name} is to run.\n`)
       return 0
     }
-    const run = await endOf(server, name, before, given.json)
+    const run = await endOf(
+      following(server, () => chronosOf(given)),
+      name,
+      before,
+      given.json,
+    )
     const isGood = run.status === 'Success'
     const why = isGood || run.message === undefined ? '' : `: ${run.message}`
     const time = run.duration === 'N/A' ? '' : ` after ${run.duration}`
@@ -116,23 +124,37 @@ export const runCommand: Command<typeof runFlags> = {
   },
 }
 
+/** Repeats a question while the schedulers elect a new leader. */
+async function patiently<T>(asker: Asker, question: (server: Server) => Promise<T>): Promise<T> {
+  for (let silences = 1; ; silences++) {
+    try {
+      return await asker(question)
+    } catch (error) {
+      const isSilence =
+        error instanceof UserError && ['unreachable', 'unavailable'].includes(error.code)
+      if (!isSilence || silences === MOST_SILENCES) throw error
+    }
+    await new Promise(resolve => setTimeout(resolve, PAUSE_MS))
+  }
+}
+
 /** The last attempt at the first run that was not there before. */
 async function endOf(
-  server: Server,
+  asker: Asker,
   name: string,
   before: ReadonlySet<string>,
   isJson: boolean,
 ): Promise<Run> {
   for (let told = ''; ; await new Promise(resolve => setTimeout(resolve, PAUSE_MS))) {
     // The schedule may begin a run at the same time.
-    const runs = (await historyOf(server, name)).filter(
+    const runs = (await patiently(asker, server => historyOf(server, name))).filter(
       ({ taskId, cause }) => !before.has(taskId) && cause !== 'schedule',
     )
     const dueMs = Math.min(...runs.map(run => Date.parse(run.due)))
     const attempts = runs.filter(run => Date.parse(run.due) === dueMs)
     const last = attempts.toSorted((a, b) => b.attempt - a.attempt)[0]
     if (last && !['Idle', 'Running'].includes(last.status)) return last
-    const { state, reason } = await jobMeant(server, name)
+    const { state, reason } = await patiently(asker, server => jobMeant(server, name))
     const now = reason === undefined ? state : `${state}: ${reason}`
     if (now !== told && isJson) show(true, { name, state, reason }, () => '')
     else if (now !== told) process.stderr.write(`${clean(now)}\n`)

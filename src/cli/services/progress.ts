@@ -4,9 +4,11 @@ import * as v from 'valibot'
 import { UserError } from '../../base/errors.ts'
 import { flag } from '../../base/flags.ts'
 import type { Server } from '../client/caller.ts'
+import { marathonOf } from '../client/scheduler.ts'
 import { show } from '../shell/output.ts'
 import { clean } from '../shell/table.ts'
 import { type App, appsAt, type Begun, read } from './api.ts'
+import { type Asker, following } from './following.ts'
 
 const PAUSE_MS = 300
 /** A program with a mistake mostly ends at once, but without a health check it counts as soon as it runs. */
@@ -50,8 +52,9 @@ export async function follow(
   server: Server,
   begun: Begun,
   ids: readonly string[],
-  { wait, timeout: limitMs = Number.POSITIVE_INFINITY, json }: Waiting,
+  given: Waiting & Parameters<typeof marathonOf>[0],
 ): Promise<number> {
+  const { wait, timeout: limitMs = Number.POSITIVE_INFINITY, json } = given
   const { deploymentId: id, version } = begun
   for (const { path, message } of begun.warnings)
     process.stderr.write(`note: ${clean(`${path} ${message}`)}\n`)
@@ -63,8 +66,9 @@ export async function follow(
     )
     return 0
   }
-  await ended(server, begun, Date.now() + limitMs, json)
-  const changed = async () => (await appsAt(server)).filter(app => ids.includes(app.id))
+  const ask = following(server, () => marathonOf(given))
+  await ended(ask, begun, Date.now() + limitMs, json)
+  const changed = async () => (await ask(appsAt)).filter(app => ids.includes(app.id))
   let apps = await changed()
   if (apps.some(({ instances, healthChecks }) => instances > 0 && healthChecks.length === 0)) {
     await new Promise(resolve => setTimeout(resolve, SETTLE_MS))
@@ -79,19 +83,21 @@ export async function follow(
   return failures.length === 0 ? 0 : 1
 }
 
-/** Goes on over a change of the leading scheduler. Each thing is said once, since failing instances wait for the same again and again. */
+/** Waits for the end of the deployment, also under a new leader. It prints each line once, because failing instances repeat their states. */
 async function ended(
-  server: Server,
+  ask: Asker,
   { deploymentId: id, version }: Begun,
   endMs: number,
   json: boolean,
 ): Promise<void> {
   const told = new Set<string>()
   for (;;) {
-    const lines = await look(server, id, version).catch((error: unknown): readonly string[] => {
-      if (error instanceof UserError && error.code !== 'unauthenticated') return [error.message]
-      throw error
-    })
+    const lines = await ask(server => look(server, id, version)).catch(
+      (error: unknown): readonly string[] => {
+        if (error instanceof UserError && error.code !== 'unauthenticated') return [error.message]
+        throw error
+      },
+    )
     if (!lines) return
     const news = lines.filter(line => !told.has(line))
     for (const line of news) told.add(line)
@@ -130,7 +136,7 @@ async function look(
   ]
 }
 
-/** How an instance ended that has failed since then, as a sentence behind another one. */
+/** A sentence about the app's last failure, with a space before it. Empty if no instance has failed since `version`. */
 function lastFailure({ lastTaskFailure: last }: App, version: string): string {
   if (!last || last.timestamp < version) return ''
   return ` An instance on ${last.host} ended: ${last.message || last.state}`
