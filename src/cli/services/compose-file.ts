@@ -1,7 +1,7 @@
 // Finds a Compose file with what belongs to it: variables of the environment and of `.env`, and files that it names.
 
-import { readFileSync } from 'node:fs'
-import { basename, dirname, resolve } from 'node:path'
+import { existsSync, readFileSync, statSync } from 'node:fs'
+import { basename, delimiter, dirname, resolve } from 'node:path'
 import { messageOf, UserError } from '../../base/errors.ts'
 import { decodeText } from '../../base/text.ts'
 import type { Converted, Surroundings } from '../../services/compose/compose.ts'
@@ -19,6 +19,8 @@ export interface Chosen {
 
 export interface ComposeFile {
   readonly path: string
+  /** A file that Compose would put together with this one. It is not read. */
+  readonly override?: string
   /** May be called again, with the numbers of instances that there are now. */
   convert(instancesOf?: Surroundings['instancesOf']): Converted
 }
@@ -36,39 +38,58 @@ export async function composeFile(
   chosen: Chosen,
   env: NodeJS.ProcessEnv = process.env,
 ): Promise<ComposeFile> {
-  const { path, source } = find(chosen.path ?? env['COMPOSE_FILE'])
   const [{ readCompose }, { readVariables }] = await Promise.all([
     import('../../services/compose/compose.ts'),
     import('../../services/compose/variables.ts'),
   ])
-  const directory = dirname(resolve(path))
-  const envPath = chosen.env_file ?? resolve(directory, '.env')
-  const envText = textOf(envPath)
-  if (envText === undefined && chosen.env_file !== undefined) {
-    throw new UserError('path_missing', `The file of variables '${envPath}' cannot be read.`)
+  const variablesIn = (directory: string): Surroundings['variables'] => {
+    const more = readVariables(envText(chosen.env_file, directory), name => env[name])
+    return name => env[name] ?? more.get(name)
   }
-  const ofShell = (name: string): string | undefined => env[name]
-  const more = readVariables(envText ?? '', ofShell)
-  const variables = (name: string): string | undefined => env[name] ?? more.get(name)
+  // As in Compose, the `.env` of this directory may name the file, and an empty setting is none.
+  const said = chosen.path ?? (variablesIn('.')('COMPOSE_FILE') || undefined)
+  const { path, source } = find(said)
+  const override = said === undefined ? overrideOf(path) : undefined
+  const directory = dirname(resolve(path))
+  const variables = variablesIn(directory)
   const surroundings: Surroundings = {
     variables,
     readFile: name => textOf(resolve(directory, name)),
-    project: chosen.project_name ?? variables('COMPOSE_PROJECT_NAME'),
+    project: chosen.project_name ?? (variables('COMPOSE_PROJECT_NAME') || undefined),
     directory: basename(directory),
     profiles: chosen.profile ?? variables('COMPOSE_PROFILES')?.split(',') ?? [],
     containerizer: chosen.containerizer ?? 'docker',
   }
   const convert: ComposeFile['convert'] = instancesOf =>
     readCompose(source, { ...surroundings, ...(instancesOf && { instancesOf }) })
-  return { path, convert }
+  return { path, ...(override !== undefined && { override }), convert }
 }
+
+/** A `.env` need not be there. If it is there and cannot be read, services would be deployed without its values, so that is an error. */
+function envText(said: string | undefined, directory: string): string {
+  const path = said ?? resolve(directory, '.env')
+  const text = textOf(path)
+  if (text !== undefined) return text
+  // Python's virtual environments are often directories of this name.
+  if (said === undefined && (!existsSync(path) || statSync(path).isDirectory())) return ''
+  throw new UserError('path_missing', `The file of variables '${path}' cannot be read.`)
+}
+
+const overrideOf = (path: string): string | undefined =>
+  ['yaml', 'yml'].map(end => path.replace(/ya?ml$/, `override.${end}`)).find(existsSync)
+
+const SEVERAL = "'docker compose config' writes several files as one, and that can be deployed"
 
 function find(said: string | undefined): { readonly path: string; readonly source: string } {
   if (said !== undefined) {
     try {
       return { path: said, source: decodeText(readFileSync(said)) }
     } catch (error) {
-      throw new UserError('path_missing', `The file '${said}' cannot be read: ${messageOf(error)}`)
+      throw new UserError(
+        'path_missing',
+        `The file '${said}' cannot be read: ${messageOf(error)}`,
+        said.includes(delimiter) ? { hint: `${SEVERAL}.` } : {},
+      )
     }
   }
   for (const path of NAMES) {
@@ -88,5 +109,9 @@ export const notesText = (path: string, { notes }: Converted): string =>
       return `${clean(`${path}:${note.line}: ${words.join(' ')}`)}\n`
     })
     .join('')
+
+/** Empty if Compose would read no second file. */
+export const overrideText = ({ override }: ComposeFile): string =>
+  override === undefined ? '' : `${override}: note: is not read; ${SEVERAL}\n`
 
 const isNote = (isRefused: boolean): string => (isRefused ? '' : 'note:')

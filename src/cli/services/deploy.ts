@@ -7,7 +7,7 @@ import { isSure, yesFlag } from '../shell/confirm.ts'
 import type { Command } from '../shell/main.ts'
 import { jsonFlag, show } from '../shell/output.ts'
 import { change } from './api.ts'
-import { composeFile, notesText } from './compose-file.ts'
+import { composeFile, notesText, overrideText } from './compose-file.ts'
 import { appsOf, planJson, planOf, planText, summary } from './plan.ts'
 import { follow, forced, waitFlags } from './progress.ts'
 
@@ -61,7 +61,7 @@ export const deployCommand: Command<typeof flags> = {
     const present = await appsOf(server, id)
     const converted = file.convert(app => present.get(app)?.instances)
     const { group = first.group } = converted
-    process.stderr.write(notesText(file.path, converted))
+    process.stderr.write(overrideText(file) + notesText(file.path, converted))
     const steps = await planOf(server, id, group, present)
     if (steps.length === 0) {
       show(given.json, { group: id, steps }, () => `${id} is as ${file.path} says.\n`)

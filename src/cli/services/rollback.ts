@@ -44,7 +44,7 @@ export const rollbackCommand: Command<typeof flags> = {
     'mesos rollback shop --to=2026-12-21T19:30',
   ],
   run: async (given, { positional: [said] }) => {
-    const group = said === undefined ? await groupHere() : `/${said.replaceAll(/^\/+|\/+$/g, '')}`
+    const group = said === undefined ? await groupHere() : await groupNamed(said)
     const server = await marathonOf(given)
     const present = await appsOf(server, group)
     if (present.size === 0) throw new UserError('not_found', `There are no services in ${group}.`)
@@ -88,9 +88,17 @@ export const rollbackCommand: Command<typeof flags> = {
   },
 }
 
+/** The name of a project means the group that `mesos deploy` has made of it. */
+async function groupNamed(said: string): Promise<string> {
+  const { slug } = await import('../../services/compose/compose.ts')
+  const parts = said.split('/').filter(part => part !== '')
+  return `/${parts.map(part => slug(part) || encodeURIComponent(part)).join('/')}`
+}
+
+/** The file need not be fit to deploy: its variables may have been set only for `mesos deploy`. */
 async function groupHere(): Promise<string> {
-  const { group } = (await composeFile({})).convert()
-  if (group) return group.id
+  const { id } = (await composeFile({})).convert()
+  if (id !== undefined) return id
   throw new UserError(
     'invalid_value',
     'The Compose file of this directory has mistakes, so its group is not known.',

@@ -27,6 +27,8 @@ export interface Surroundings {
 }
 
 export interface Converted {
+  /** The id of the group. It is known for many files that are refused, too. */
+  readonly id?: string
   /** Absent if a note refuses the file. */
   readonly group?: { readonly id: string; readonly apps: readonly Given[] }
   /** Parts of the file that are not possible or have no effect in a cluster, in its order. */
@@ -55,7 +57,11 @@ export function readCompose(source: string, surroundings: Surroundings): Convert
     if (!(error instanceof NotYaml)) throw error
     notes.refuse({ line: error.line, path: '' }, `no YAML that can be read: ${messageOf(error)}`)
   }
-  return { ...(group && !notes.isRefused && { group }), notes: notes.all }
+  return {
+    ...(group && { id: group.id }),
+    ...(group && !notes.isRefused && { group }),
+    notes: notes.all,
+  }
 }
 
 const DEFAULT_MIB = 1_024
@@ -112,7 +118,11 @@ class File {
     const { project, directory = 'app' } = this.#surroundings
     const id = `/${slug(project ?? name ?? directory)}`
     const mistake = mistakeInId(id)
-    if (mistake !== undefined) this.#notes.refuse(this.#root, `the name of the project ${mistake}`)
+    if (mistake !== undefined) {
+      const advice = "choose another one with 'name:' or '--project_name'"
+      this.#notes.refuse(this.#root, `the name of the project ${mistake}; ${advice}`)
+      return undefined
+    }
     return { id, apps: this.#apps(id, services) }
   }
 
@@ -292,8 +302,8 @@ const isFirstForm = (node: Node): boolean =>
       value.kind === 'map' && (value.entries.has('image') || value.entries.has('build')),
   )
 
-/** A name as ids have it. */
-const slug = (name: string): string =>
+/** A name of Compose as a part of an id: `My_Shop` becomes `my-shop`. */
+export const slug = (name: string): string =>
   name
     .toLowerCase()
     .replaceAll(/[^a-z0-9.-]+/g, '-')
