@@ -19,7 +19,10 @@ function inDirectory(t: Test, files: Parameters<Test['testdir']>[0]): void {
 t.test('.env may name the file', async t => {
   inDirectory(t, { 'compose.yaml': FILE, 'live.yaml': FILE, '.env': 'COMPOSE_FILE=live.yaml\n' })
   t.equal((await composeFile({}, {})).path, 'live.yaml')
-  await t.rejects(composeFile({}, { COMPOSE_FILE: 'a.yaml:b.yaml' }), { hint: /compose config/ })
+  const refusal = await composeFile({}, { COMPOSE_FILE: 'a.yaml:b.yaml' }).catch(
+    (error: unknown) => error,
+  )
+  t.match(refusal, { hint: /compose config/ })
 })
 
 t.test('an empty setting is none, and a directory .env has no variables', async t => {
