@@ -33,6 +33,8 @@ export interface ChronosOptions {
   readonly address?: string
   /** Where people and commands find this scheduler, as the master tells them. */
   readonly url?: string
+  /** The name of this scheduler's machine, as the master shows it. */
+  readonly hostname?: string
 }
 
 /** The clock may be set, so the next due time is looked up again after this time. */
@@ -304,7 +306,13 @@ function idIn(tables: Tables): string | undefined {
   return tables.get('framework')?.get('id') as string | undefined
 }
 
-function describe({ flags, store, frameworkId, url }: ChronosOptions): FrameworkDescription {
+function describe({
+  flags,
+  store,
+  frameworkId,
+  url,
+  hostname,
+}: ChronosOptions): FrameworkDescription {
   const id = frameworkId ?? idIn(store.tables)
   const { mesos_authentication_principal: principal } = flags
   return {
@@ -315,6 +323,7 @@ function describe({ flags, store, frameworkId, url }: ChronosOptions): Framework
     failover_timeout: flags.failover_timeout,
     checkpoint: true,
     capabilities: [{ type: 'PARTITION_AWARE' }],
+    ...(hostname !== undefined && { hostname }),
     ...(url !== undefined && { webui_url: url }),
     ...(id !== undefined && { id: { value: id } }),
   }

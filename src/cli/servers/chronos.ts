@@ -48,6 +48,7 @@ export const chronosCommand: Command<typeof flags> = {
             master: values.master,
             flags: values,
             senders: [...webhooks(values, fetch), ...(mail ? [mailSender(mail)] : [])],
+            hostname,
             url: values.webui_url ?? `http://${runtime.address}`,
           })
         },

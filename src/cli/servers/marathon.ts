@@ -33,13 +33,13 @@ export const marathonCommand: Command<typeof flags> = {
       import('../../services/engine/agent-count.ts'),
       import('../../services/api/routes.ts'),
     ])
-    const { framework_name: name, failover_timeout, webui_url, master, hostname } = values
+    const { framework_name: name, failover_timeout, webui_url, master } = values
     const { mesos_authentication_principal: principal } = values
     return serveScheduler('marathon', values, warnings, {
       paths: PATHS,
       header: 'x-marathon-leader',
       page: 'services.html',
-      make: (store, { runtime, end, hostname: own }) =>
+      make: (store, { runtime, end, hostname }) =>
         new Marathon({
           store,
           master,
@@ -48,7 +48,7 @@ export const marathonCommand: Command<typeof flags> = {
             name,
             ...(principal !== undefined && { principal }),
             failover_timeout,
-            hostname: hostname ?? own,
+            hostname,
             webui_url: webui_url ?? `http://${runtime.address}`,
           },
           about: { name, version: VERSION, flags: printableFlags(flags, values) },
