@@ -3,7 +3,7 @@
 import type { Job } from '../definition/job.ts'
 import { showJob } from '../definition/show-job.ts'
 import { shownSchedule } from '../runs/jobs.ts'
-import { hasTask, isOpen, type Run, taskIdOf } from '../runs/run.ts'
+import { hasTask, type Run, taskIdOf } from '../runs/run.ts'
 import { next, timeText } from '../schedule/schedule.ts'
 import type { Board } from './board.ts'
 
@@ -128,7 +128,7 @@ export function historyOf({ books, historyLimit }: Board, name: string): Run[] {
 export function durationsOf({ books }: Board, name: string): number[] {
   return books
     .runsOf(name)
-    .filter(run => run.state === 'success' && !isOpen(run))
+    .filter(run => run.state === 'success')
     .map(({ dueMs, endedMs = dueMs }) => endedMs - dueMs)
     .sort((a, b) => a - b)
 }
