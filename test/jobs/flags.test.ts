@@ -76,3 +76,44 @@ t.test('flags that are gone say why', t => {
   t.match(foreignToChronos.get('mesos_checkpoint'), { isRefused: false, usual: ['true'] })
   t.end()
 })
+
+t.test('passwords and the addresses that contain them are secret', async t => {
+  const secret = Object.entries(chronosFlags).flatMap(([name, it]) => (it.secret ? name : []))
+  t.strictSame(secret.toSorted(), [
+    ...['http_notification_credentials', 'http_notification_url', 'mail_password'],
+    ...['mattermost_url', 'raven_dsn', 'slack_url'],
+  ])
+})
+
+t.test('the help has a sentence for each flag, in its group', async t => {
+  for (const [name, { group, help }] of Object.entries(chronosFlags)) {
+    t.match(group, /^(State|Framework|Jobs|Notices)$/, name)
+    t.match(help, /^[A-Z].*\.$/, name)
+  }
+})
+
+t.test('a value that is almost right is refused', async t => {
+  t.match(parse('--mail_from=ops@example.org'), {
+    values: { mail_ssl: false, catch_up: 'once', decline_offer_duration: 5_000 },
+  })
+  for (const wrong of [
+    ...['--task_epsilon=60s', '--task_epsilon=x60', '--mail_from=<a@b', '--mail_from=a@b>'],
+    ...['--mail_from=ops', '--reconciliation_interval=0', '--zk_path=/a//b'],
+  ])
+    t.notOk(parse(wrong).ok, wrong)
+  t.ok(parse('--task_epsilon=PT1M').ok)
+})
+
+t.test('a path of ZooKeeper keeps its inner slashes', async t => {
+  const parsed = parse('--zk_hosts=h1', '--zk_path=a/b')
+  t.equal(parsed.ok && zooKeeperOf(parsed.values), 'zk://h1/a/b')
+})
+
+t.test('a start script is refused for flags that it relies on, and warned of others', async t => {
+  const refused =
+    'zk_auth ssl_keystore_path http_address mesos_authentication_secret_file graphite_host_port'
+  const ignored =
+    'zk_timeout schedule_horizon cassandra_ttl https_port assets_path graphite_group_prefix revive_offers_for_new_jobs leader_max_idle_time'
+  for (const name of refused.split(' ')) t.equal(foreignToChronos.get(name)?.isRefused, true, name)
+  for (const name of ignored.split(' ')) t.equal(foreignToChronos.get(name)?.isRefused, false, name)
+})

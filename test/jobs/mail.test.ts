@@ -157,3 +157,106 @@ t.test('addresses of mail servers', async t => {
     t.equal(mailServer(wrong, false), undefined, wrong)
   }
 })
+
+t.test('a mail server has the usual port of its encryption, or any that exists', async t => {
+  t.strictSame(mailServer(' mail ', true), { host: 'mail', port: 465, isEncrypted: true })
+  t.equal(mailServer('mail:65535', false)?.port, 65_535)
+  t.equal(mailServer('[FE80::1]', false)?.host, 'FE80::1')
+  for (const wrong of ['mail:65536', 'mail:', '[x]']) t.equal(mailServer(wrong, false), undefined)
+})
+
+t.test('only the number of a machine stands in brackets', async t => {
+  const world = { nowMs: () => 0, dial: new Post().dial }
+  const from = (hostname: string) => mailOptions(FLAGS, { ...world, hostname })!.from
+  t.strictSame(['node1', '1node'].map(from), ['chronos@node1', 'chronos@1node'])
+  t.equal(mailOptions({ ...FLAGS, mail_server: undefined }, { ...world, hostname: 'h' }), undefined)
+})
+
+const NOTICE = {
+  ...{ subject: 'plain ~', message: 'x'.repeat(60), to: ['a@x'] },
+  job: readJob({ name: 'a' }, DEFAULTS, 0),
+}
+
+/** A mail server that gives these answers in their order, and then hangs up. */
+function scripted(answers: readonly string[], flags: object = {}, isEncrypted = false) {
+  const said: string[] = []
+  const dial = (): Promise<MailLine> => {
+    const left = [...answers]
+    said.push('(dial)')
+    return Promise.resolve({
+      isEncrypted,
+      read: () =>
+        left.length > 0 ? Promise.resolve(left.shift()!) : Promise.reject(new Error('gone')),
+      write: text => void said.push(text.trimEnd()),
+      encrypt: isStrict => Promise.resolve(void said.push(`(encrypt ${isStrict})`)),
+      end: () => void said.push('(end)'),
+    })
+  }
+  const given = { ...FLAGS, mail_from: 'jobs@x', ...flags }
+  return { said, send: mailSender(mailOptions(given, { hostname: 'h', nowMs: () => 7, dial })!) }
+}
+
+/** Answers to MAIL, one RCPT, DATA and the letter. */
+const TAKEN = ['250', '250', '354', '250']
+
+t.test('each letter has an id of its own, and its text in lines of base64', async t => {
+  const { said, send } = scripted(['220', '250', '250', ...TAKEN])
+  const notice = { ...NOTICE, to: ['a@x', 'b@x'] }
+  await send(notice)
+  t.strictSame(said.at(-3)!.split('\r\n'), [
+    ...['From: <jobs@x>', 'To: <a@x>,', ' <b@x>', 'Subject: plain ~'],
+    ...['Date: Thu, 01 Jan 1970 00:00:00 +0000', 'Message-ID: <7.1.chronos@h>'],
+    ...['Auto-Submitted: auto-generated', 'MIME-Version: 1.0'],
+    ...['Content-Type: text/plain; charset=utf-8', 'Content-Transfer-Encoding: base64', ''],
+    ...['eHh4'.repeat(19), 'eHh4', '.'],
+  ])
+  await send({ ...notice, message: '' })
+  t.match(said.at(-3), /<7\.2\.chronos@h>.*base64\r\n\r\n\.$/s)
+})
+
+t.test('an old server is greeted by HELO, but not one that has hung up', async t => {
+  const old = scripted(['220', '502 what', '250', ...TAKEN])
+  await old.send(NOTICE)
+  t.strictSame(old.said.slice(1, 4), ['EHLO h', 'HELO h', 'MAIL FROM:<jobs@x>'])
+  const gone = scripted(['220'])
+  await t.rejects(gone.send(NOTICE), /^gone$/)
+  t.strictSame(gone.said, ['(dial)', 'EHLO h', '(end)'])
+  await t.rejects(scripted(['220', '250', '250']).send(NOTICE), /^gone$/)
+})
+
+t.test('a line is encrypted once, and only if the server offers just that', async t => {
+  const open = scripted(['220', '250 starttls', '220', '250', ...TAKEN])
+  await open.send(NOTICE)
+  t.strictSame(open.said.slice(2, 5), ['STARTTLS', '(encrypt false)', 'EHLO h'])
+  for (const { said, send } of [
+    scripted(['220', '250 STARTTLS', ...TAKEN], {}, true),
+    scripted(['220', '250-XSTARTTLS', '250 STARTTLS2', ...TAKEN]),
+    scripted(['220', '250 AUTH PLAIN', ...TAKEN], { mail_user: 'user' }),
+    scripted(['220', '250 AUTH PLAIN', ...TAKEN], { mail_password: 'secret' }),
+  ]) {
+    await send(NOTICE)
+    t.equal(said[2], 'MAIL FROM:<jobs@x>')
+  }
+})
+
+t.test('a password is sent only in a way that the server names', async t => {
+  const user = { mail_user: 'user', mail_password: 'secret' }
+  for (const offer of ['250 XAUTH PLAIN', '250 AUTH XPLAIN LOGIN2'])
+    await t.rejects(scripted(['220', offer], user).send(NOTICE), /takes no password/)
+  const { said, send } = scripted(['220', '250 auth plain', '235', ...TAKEN], user)
+  await send(NOTICE)
+  t.match(said[2], /^AUTH PLAIN /)
+})
+
+t.test('an answer that is none, or has no end, is told in short', async t => {
+  const why = (...answers: string[]) => scripted(answers).send(NOTICE)
+  await t.rejects(why('hello 220'), /^the mail server said: hello 220$/)
+  await t.rejects(why('554 '.padEnd(300, 'x')), /said: 554 x{196}$/)
+  await t.rejects(why(...Array.from({ length: 101 }, (_, i) => `554-${i + 1}`)), /554-100$/)
+})
+
+t.test('the server is not called for owners of whom none has an address', async t => {
+  const { said, send } = scripted([])
+  await t.rejects(send({ ...NOTICE, to: ['<a@x', 'b@x>'] }), /^no mail was sent to <a@x, b@x>$/)
+  t.strictSame(said, [])
+})

@@ -4,6 +4,7 @@ import t from 'tap'
 import { readJob } from '../../src/jobs/definition/read-job.ts'
 import { noticeOf } from '../../src/jobs/notices/notice.ts'
 import { webhooks } from '../../src/jobs/notices/webhooks.ts'
+import type { News } from '../../src/jobs/runs/books.ts'
 import { TestBed } from './test-bed.ts'
 
 const DEFAULTS = { epsilon: 'PT60S', cpus: 0.1, mem: 128, disk: 256, user: 'root' }
@@ -87,4 +88,57 @@ t.test('owners hear of final failures, and of jobs that are disabled or deleted'
   await bed.ask('DELETE', '/v1/scheduler/job/bad')
   t.same(subjects.slice(3), ["job 'bad' disabled", "job 'bad' deleted"])
   await bed.stop()
+})
+
+t.test('a notice says what has happened to the job, to each of its owners', async t => {
+  const failing = { ...job, owner: ' a@x,, b@x ,', errorsSinceLastSuccess: 3 }
+  const of = (kind: News['kind'], message = 'why') => noticeOf({ kind, job: failing, message })
+  for (const [kind, message] of [
+    ['failed', 'has failed: why. 3 failures since the last success.'],
+    ['disabled', 'is disabled: why.'],
+    ['deleted', 'was deleted.'],
+  ] as const) {
+    t.strictSame(of(kind), {
+      ...{ job: failing, to: ['a@x', 'b@x'], subject: `job 'nightly' ${kind}` },
+      message: `The job 'nightly' ${message}`,
+    })
+  }
+  t.match(of('failed', '')!.message, 'has failed: no reason is known.')
+  for (const kind of ['skipped', 'merged'] as const)
+    t.equal(noticeOf({ kind, job, message: '' }, 'berlin'), undefined)
+})
+
+t.test('a channel gets a password only if its address has one', async t => {
+  const posted = async (urls: object) => {
+    const posts: object[] = []
+    const none = {
+      ...{ slack_url: undefined, mattermost_url: undefined, raven_dsn: undefined },
+      ...{ http_notification_url: undefined, http_notification_credentials: undefined },
+    }
+    const senders = webhooks({ ...none, ...urls }, (url, post) => {
+      posts.push({ url, ...post, body: JSON.parse(post.body) as unknown })
+      return Promise.resolve({ ok: true, status: 200 })
+    })
+    for (const send of senders) await send({ subject: 'S', message: 'M', job, to: [] })
+    return posts
+  }
+  const post = (url: string, headers: object = {}, body: object = { text: 'S\nM' }) => [
+    { url, method: 'POST', headers: { 'content-type': 'application/json', ...headers }, body },
+  ]
+  const basic = (text: string) => ({ authorization: `Basic ${btoa(text)}` })
+  t.strictSame(await posted({}), [])
+  t.strictSame(await posted({ mattermost_url: 'http://chat' }), post('http://chat'))
+  t.strictSame(await posted({ slack_url: 'http://u@chat/' }), post('http://chat/', basic('u:')))
+  t.strictSame(await posted({ slack_url: 'http://:p@chat/' }), post('http://chat/', basic(':p')))
+  t.strictSame(
+    await posted({ raven_dsn: 'http://key@sentry:9000/7' }),
+    post(
+      'http://sentry:9000/api/7/store/',
+      { 'x-sentry-auth': 'Sentry sentry_version=7, sentry_client=mesos-chronos/1, sentry_key=key' },
+      {
+        ...{ message: 'S\nM', level: 'error', logger: 'chronos', platform: 'other' },
+        tags: { job: 'nightly' },
+      },
+    ),
+  )
 })

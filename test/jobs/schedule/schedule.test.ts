@@ -1,7 +1,13 @@
 // When jobs are due: last days of months, and the nights on which clocks are changed.
 
 import t from 'tap'
-import { next, parseSchedule, scheduleText, timeText } from '../../../src/jobs/schedule/schedule.ts'
+import {
+  next,
+  parsePeriod,
+  parseSchedule,
+  scheduleText,
+  timeText,
+} from '../../../src/jobs/schedule/schedule.ts'
 
 const at = (text: string): number => Date.parse(text)
 const NOW = at('2024-01-01T00:00:00Z')
@@ -174,4 +180,127 @@ t.test('a schedule is shown from its next due time on, in its own zone', t => {
   t.equal(parseSchedule('R1//P', 'GMT+2', NOW).zone, '+02:00')
   t.equal(parseSchedule('R1//P', 'UTC-0330', NOW).zone, '-03:30')
   t.end()
+})
+
+t.test('a period has the length of all its parts, and a month has thirty days', async t => {
+  const DAY = 86_400_000
+  t.equal(parsePeriod('P2Y3M2W5DT6H7M8.009S'), (27 * 30 + 19) * DAY + 22_028_009)
+  for (const text of ['P', 'pt', 'PT0S']) t.equal(parsePeriod(text), 0, text)
+  for (const text of ['xP', 'PTx', 'T']) t.throws(() => parsePeriod(text), /is not a period/)
+})
+
+t.test('each part of a period counts as often as the run has come', async t => {
+  for (const [period, third] of [
+    ['P2Y', '2028-01-10T00:00Z'],
+    ['P1Y1M', '2026-03-10T00:00Z'],
+    ['P1M1W', '2024-03-24T00:00Z'],
+    ['P1W1D', '2024-01-26T00:00Z'],
+    ['P3W', '2024-02-21T00:00Z'],
+    ['P2DT2H3M', '2024-01-14T04:06Z'],
+    ['PT1S', '2024-01-10T00:00:02.000Z'],
+    ['PT2.25S', '2024-01-10T00:00:04.500Z'],
+  ])
+    t.equal(times(`R/2024-01-10/${period}`, 'UTC', '2024-01-01', 3)[2], third, period)
+})
+
+t.test('no due time is passed over, however long ago the start is', async t => {
+  for (const [period, after, due] of [
+    ['P1M', '2024-07-30T00:00Z', '2024-07-31T00:00Z'],
+    ['P1Y1M', '2015-01-01T00:00Z', '2015-03-31T00:00Z'],
+    ['P1M1W', '2000-03-08T00:00Z', '2000-04-14T00:00Z'],
+    ['P4W1D', '2001-01-01T00:00Z', '2001-01-13T00:00Z'],
+    ['P1DT12H', '2000-03-01T00:00Z', '2000-03-02T12:00Z'],
+    ['PT1S', '2024-01-01T00:00:59Z', '2024-01-01T00:01Z'],
+  ] as const)
+    t.strictSame(times(`R/2000-01-31/${period}`, 'UTC', after, 1), [due], period)
+})
+
+t.test('an interval ends with a period of zero, and where calendars end', async t => {
+  const count = (text: string) => times(text, 'UTC', '1969-01-01', 3).length
+  t.strictSame(['R1/1970-01-01/P', 'R0/1970-01-01/PT0S'].map(count), [1, 1])
+  t.strictSame(['R/1970-01-01/P300000Y', 'R/1970-01-01/PT2400000000H'].map(count), [1, 2])
+})
+
+t.test('a start may be a date alone, and may have its offset in each form', async t => {
+  for (const [start, zone, utc] of [
+    ['2024-03-01', 'UTC', '00:00'],
+    ['2024-03-01t05:00z', 'UTC', '05:00'],
+    ['2024-03-01T05:00', 'UTC', '05:00'],
+    ['2024-03-01T05:00+02', '+02:00', '03:00'],
+    ['2024-03-01T05:00-0130', '-01:30', '06:30'],
+    ['2024-03-01T05:00:00+01:30', '+01:30', '03:30'],
+  ]) {
+    const schedule = parseSchedule(` r/${start}/P1D `, undefined, NOW)
+    t.strictSame([schedule.zone, next(schedule, NOW)], [zone, at(`2024-03-01T${utc}Z`)], start)
+    t.notOk('count' in schedule)
+  }
+})
+
+t.test('a time zone may be an offset, with or without GMT or UTC before it', async t => {
+  const zoneOf = (name: string) => parseSchedule('@daily', name, NOW).zone
+  t.strictSame(['+5', '-11', 'GMT+5:30', 'UTC+1245', 'Z', 'Etc/GMT+2', ''].map(zoneOf), [
+    ...['+05:00', '-11:00', '+05:30', '+12:45', 'UTC', 'Etc/GMT+2', 'UTC'],
+  ])
+  for (const name of ['GMT+2x', '+25', 'constructor'])
+    t.throws(() => zoneOf(name), /not a time zone/)
+})
+
+t.test('each part of a schedule is refused with its own complaint', async t => {
+  for (const [text, message] of [
+    ['Rx/2024-01-01/P1D', /expected R\[n\]/],
+    ['RR/2024-01-01/P1D', /expected R\[n\]/],
+    ['R/2024-01-01/P1D/', /expected R\[n\]/],
+    ['run', /expected five fields/],
+    ['0 0 * * * *', /expected five fields/],
+    ['constructor', /expected five fields/],
+    ['R9007199254740992//P1D', /is too often/],
+    ['R2//P', /is zero/],
+    ['R//PT0.999S', /shorter than a second/],
+    ['R/2024-01-01T00:00+25/P1D', /is not a time/],
+    ['0 24 * * *', /^'24' is no hour: expected 0 to 23$/],
+    ['0 0 0 * *', /^'0' is no day of the month: expected 1 to 31$/],
+    ['0 0 * 13 *', /^'13' is no month: expected 1 to 12 or JAN to DEC$/],
+    ['0 0 * * 8', /^'8' is no day of the week: expected 0 to 7 or SUN to SAT$/],
+    ['0 0 31 apr,jun *', /never comes/],
+  ] as const)
+    t.throws(() => parseSchedule(text, undefined, NOW), message, text)
+  for (const part of ['*-5', '5-4', '5-0', '-5', '5-', '5/x', '5!', ''])
+    t.throws(() => parseSchedule(`1,${part} * * * *`, undefined, NOW), {
+      message: `'${part}' is no minute`,
+    })
+})
+
+t.test('a line of cron may have its values in any order, and names for each of them', async t => {
+  const days = (line: string, count: number) =>
+    times(line, 'UTC', '2024-05-01T00:00Z', count).map(time => time.slice(2, 16))
+  for (const [line, ...due] of [
+    ['59,9,10  23 * * *', '24-05-01T23:09', '24-05-01T23:10', '24-05-01T23:59'],
+    ['10-30/15 5 * * *', '24-05-01T05:10', '24-05-01T05:25', '24-05-02T05:10'],
+    ['0 0 * * 0-0', '24-05-05T00:00', '24-05-12T00:00'],
+    ['0 0 * * sun-sun', '24-05-05T00:00', '24-05-12T00:00'],
+    ['0 0 * * 7', '24-05-05T00:00', '24-05-12T00:00'],
+    ['0 0 */10 mar *', '25-03-01T00:00', '25-03-11T00:00'],
+    ['0 0 31 feb,dec *', '24-12-31T00:00'],
+    ['0 0 1,31 feb *', '25-02-01T00:00'],
+    ['0 0 31 feb mon', '25-02-03T00:00'],
+    ['0 0 */2 * mon', '24-05-13T00:00', '24-05-27T00:00'],
+    ['0 0 10 * */5', '24-05-10T00:00', '24-11-10T00:00'],
+    ['0 12 * jun *', '24-06-01T12:00'],
+    [' @Hourly ', '24-05-01T01:00'],
+  ] as const)
+    t.strictSame(days(line, due.length), due, line)
+  t.equal(scheduleText(parseSchedule(' 1  2 * * * ', undefined, NOW), NOW, 3), '1 2 * * *')
+})
+
+t.test('a run that is moved by a change of clocks comes after an earlier one', async t => {
+  const zone = 'Australia/Lord_Howe'
+  t.strictSame(times('20,35 2 * * *', zone, '2024-10-05T00:00Z', 3), [
+    '2024-10-06T02:35+11:00',
+    '2024-10-06T02:50+11:00',
+    '2024-10-07T02:20+11:00',
+  ])
+  t.strictSame(
+    times('0 * * * *', 'Europe/Berlin', '2024-10-27T00:30Z', 2),
+    ['02:00+01:00', '03:00+01:00'].map(time => `2024-10-27T${time}`),
+  )
 })

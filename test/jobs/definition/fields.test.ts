@@ -1,0 +1,131 @@
+// Each field of a job: its default, the forms that it may have, and the complaint about any other.
+
+import t from 'tap'
+import { BadRequest } from '../../../src/jobs/definition/fields.ts'
+import { jobOf } from '../desk.ts'
+
+function refused(json: object): string {
+  try {
+    jobOf(json)
+    return 'accepted'
+  } catch (error) {
+    return error instanceof BadRequest ? error.message : 'another error'
+  }
+}
+
+const PLAIN = {
+  ...{ name: 'a', command: '', shell: true, arguments: [], runAsUser: 'root' },
+  ...{ schedule: 'R1/2026-01-01T00:00:00.000Z/PT24H', scheduleTimeZone: '', epsilon: 'PT60S' },
+  ...{ async: false, retries: 2, disabled: false, softError: false, concurrent: false },
+  ...{ owner: '', ownerName: '', description: '', highPriority: false },
+  ...{ cpus: 0.1, mem: 128, disk: 256, maxCompletionTime: 0 },
+  ...{ fetch: [], environmentVariables: [], constraints: [] },
+  ...{ executor: '', executorFlags: '', taskInfoData: '', dataProcessingJobType: false },
+  ...{ successCount: 0, errorCount: 0, errorsSinceLastSuccess: 0, lastSuccess: '', lastError: '' },
+}
+
+t.test('a field that is absent or null has the default of Chronos', async t => {
+  t.strictSame(jobOf(), PLAIN)
+  const names = [...Object.keys(PLAIN).slice(1), 'parents', 'container', 'overlap', 'catchUp']
+  t.strictSame(jobOf(Object.fromEntries(names.map(name => [name, null]))), PLAIN)
+})
+
+t.test('texts, numbers and truth values may stand for each other', async t => {
+  const given = {
+    ...{ command: true, owner: 7, arguments: ['a', 1], cpus: ' 2 ', retries: '0' },
+    ...{ shell: 'false', async: 'true', disabled: '', overlap: 'Skip', catchUp: 'ALL' },
+    environmentVariables: [{ name: 'N', value: 1 }],
+    constraints: [
+      ['disks', 'equals', 4],
+      ['name', 'EQUALS', '('],
+    ],
+  }
+  t.strictSame(jobOf(given), {
+    ...{ ...PLAIN, command: 'true', owner: '7', arguments: ['a', '1'], cpus: 2, retries: 0 },
+    ...{ shell: false, async: true, overlap: 'skip', catchUp: 'all' },
+    environmentVariables: [{ name: 'N', value: '1' }],
+    constraints: [
+      ['disks', 'EQUALS', '4'],
+      ['name', 'EQUALS', '('],
+    ],
+  })
+})
+
+t.test('a field of the wrong kind is named with its whole path', async t => {
+  const amount = "'mem' has to be a number that is not negative"
+  const cases: [object, string][] = [
+    [{ command: [] }, "'command' has to be text"],
+    [{ shell: 1 }, "'shell' has to be true or false"],
+    ...[-1, '', ' ', 'Infinity', true, [1]].map((mem): [object, string] => [{ mem }, amount]),
+    [{ arguments: 'a' }, "'arguments' has to be a list"],
+    [{ arguments: [true] }, "'arguments' has to be a list of texts"],
+    [{ constraints: ['a'] }, "'constraints' has to be a list of lists"],
+    [{ fetch: [{}, null] }, "'fetch[1]' has to be a JSON object"],
+    [{ container: [] }, "'container' has to be a JSON object"],
+    [{ container: { image: 'x', type: 'rkt' } }, "'container.type' has to be DOCKER or MESOS"],
+    [{ catchUp: 'some' }, "'catchUp' has to be once or all or none"],
+  ]
+  for (const [json, message] of cases) t.equal(refused(json), message)
+  t.match(refused({ schedule: 'soon' }), /^'soon' is not a schedule/)
+  t.match(refused({ constraints: [['a', 'UNLIKE', '(']] }), /'\('/)
+  t.match(refused({ constraints: [['a', 'LIKE', '(a{1000}){1000}']] }), /a\{1000\}/)
+})
+
+t.test('a name has up to 200 characters that may stand in a path', async t => {
+  for (const name of ['a'.repeat(200), '.a', '..a', 'a..', 'A_1-b'])
+    t.equal(refused({ name }), 'accepted', name)
+  for (const name of ['.', '...', ' a', 'a ', 'a:b']) t.match(refused({ name }), 'not a name', name)
+})
+
+t.test('an empty start is filled in with the time of the zone', async t => {
+  const schedule = (json: object) => jobOf(json).schedule
+  t.equal(schedule({ schedule: ' r12//PT1H ' }), 'r12/2026-01-01T00:00:00.000Z/PT1H')
+  t.equal(
+    schedule({ schedule: 'R//P1D', scheduleTimeZone: 'Asia/Tokyo' }),
+    'R/2026-01-01T09:00:00.000+09:00/P1D',
+  )
+})
+
+t.test('parents count once each, and take the place of a schedule', async t => {
+  const { schedule: _, ...rest } = PLAIN
+  t.strictSame(jobOf({ parents: ['x', 'y', 'x'], schedule: 'nonsense' }), {
+    ...rest,
+    parents: ['x', 'y'],
+  })
+})
+
+t.test('files come from fetch or from uris, and from both only if these agree', async t => {
+  const usual = { executable: false, cache: false, extract: true }
+  const own = { uri: 'b', output_file: 'c', executable: true, cache: true, extract: false }
+  const fetch = [{ uri: 'a' }, own]
+  t.strictSame(jobOf({ uris: ['a'] }).fetch, [{ uri: 'a', ...usual }])
+  t.strictSame(jobOf({ fetch }).fetch, [{ uri: 'a', ...usual }, own])
+  t.strictSame(jobOf({ fetch, uris: ['a', 'b'] }).fetch, [{ uri: 'a', ...usual }, own])
+  for (const uris of [['a'], ['a', 'x'], ['a', 'b', 'c']])
+    t.match(refused({ fetch, uris }), 'give one of them')
+})
+
+t.test('a container keeps all that is said of it, and has defaults for the rest', async t => {
+  const pairs = [{ key: 'k', value: 'v' }]
+  const portMappings = [
+    { hostPort: 1, containerPort: 2, protocol: 'udp' },
+    { hostPort: 3, containerPort: 4 },
+  ]
+  const container = {
+    ...{ type: 'MESOS', image: 'alpine', network: 'USER', networkName: 'net' },
+    ...{ forcePullImage: true, parameters: pairs },
+    networkInfos: [
+      { name: 'n', labels: pairs, portMappings },
+      { labels: [], portMappings: [] },
+    ],
+    volumes: [
+      { containerPath: '/a', hostPath: '/b', mode: 'RO' },
+      { containerPath: '/c', mode: 'RW', external: { name: 'v', provider: 'nfs', options: pairs } },
+    ],
+  }
+  t.strictSame(jobOf({ container }).container, container)
+  t.strictSame(jobOf({ container: { image: 'alpine' } }).container, {
+    ...{ type: 'DOCKER', image: 'alpine', network: 'HOST', forcePullImage: false },
+    ...{ networkInfos: [], parameters: [], volumes: [] },
+  })
+})

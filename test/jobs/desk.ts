@@ -1,0 +1,130 @@
+// The records of the scheduler of jobs and its API, without a cluster. The test moves the clock, and says what becomes of tasks.
+
+import { bodyText, type HttpRequest, type HttpResponse } from '../../src/actors/http.ts'
+import { answer } from '../../src/jobs/api/api.ts'
+import type { Board } from '../../src/jobs/api/board.ts'
+import type { Job } from '../../src/jobs/definition/job.ts'
+import { readJob } from '../../src/jobs/definition/read-job.ts'
+import { Books, type Taken } from '../../src/jobs/runs/books.ts'
+import { postJob } from '../../src/jobs/runs/jobs.ts'
+import type { End } from '../../src/jobs/runs/outcome.ts'
+import { Progress, type ProgressOptions } from '../../src/jobs/runs/progress.ts'
+import { keyOf, type Run } from '../../src/jobs/runs/run.ts'
+
+export const SECOND = 1_000
+export const MINUTE = 60 * SECOND
+export const HOUR = 60 * MINUTE
+export const START = Date.parse('2026-01-01T00:00:00Z')
+export const HOURLY = 'R/2026-01-01T00:00:00Z/PT1H'
+/** A schedule that is not due in any test. */
+export const LATER = 'R/2030-01-01T00:00:00Z/P1D'
+
+const DEFAULTS = { epsilon: 'PT60S', cpus: 0.1, mem: 128, disk: 256, user: 'root' }
+
+/** A job named `a`, unless `json` says otherwise. */
+export const jobOf = (json: object = {}, nowMs = START): Job =>
+  readJob({ name: 'a', ...json }, DEFAULTS, nowMs)
+
+export const runOf = (more: Partial<Run> = {}): Run => ({
+  ...{ job: 'a', dueMs: START, attempt: 0, failures: 0, drops: 0, roots: { a: START } },
+  ...{ cause: 'schedule', state: 'queued' },
+  ...more,
+})
+
+export function requestOf(method: string, path: string, body: unknown = ''): HttpRequest {
+  const { pathname, searchParams: query } = new URL(path, 'http://scheduler')
+  const text = typeof body === 'string' ? body : JSON.stringify(body)
+  return { method, path: pathname, query, headers: {}, body: new TextEncoder().encode(text) }
+}
+
+export class Desk implements Board {
+  readonly books = new Books(new Map())
+  readonly progress: Progress
+  readonly defaults = DEFAULTS
+  readonly historyLimit = 3
+  readonly leader = 'leader:4400'
+  readonly cluster = { frameworkId: 'F1' }
+  isConnected = true
+  atMs = START
+  /** `save` and `kill KEY`, in their order. */
+  readonly effects: string[] = []
+  /** Results of each `save`. */
+  readonly saved: Taken[] = []
+
+  constructor(options: Partial<ProgressOptions> = {}) {
+    const usual = { retryMs: MINUTE, disableAfter: 0, catchUp: 'once', historyLimit: 20 } as const
+    this.progress = new Progress(this.books, { ...usual, ...options })
+  }
+
+  nowMs(): number {
+    return this.atMs
+  }
+
+  save(): Promise<void> {
+    this.saved.push(this.books.take())
+    this.effects.push('save')
+    return Promise.resolve()
+  }
+
+  kill(run: Run): void {
+    this.effects.push(`kill ${keyOf(run)}`)
+  }
+
+  /** Adds or replaces a job, and begins what is due of it. */
+  post(json: object = {}): this {
+    const job = jobOf(json, this.atMs)
+    postJob(this.books, job, this.atMs)
+    this.progress.advanceJob(job.name, this.atMs)
+    return this
+  }
+
+  job(name = 'a'): Job {
+    return this.books.jobs.get(name)!
+  }
+
+  /** Sets the clock to so long after `START`, and begins what is due. */
+  at(ms: number): this {
+    this.atMs = START + ms
+    this.progress.advance(this.atMs)
+    return this
+  }
+
+  runNow(name = 'a', text = ''): this {
+    this.progress.runNow(this.job(name), text, this.atMs)
+    return this
+  }
+
+  /** Gives the first queued run of a job a running task. */
+  launch(name = 'a', more: Partial<Run> = {}): Run {
+    const queued = this.books.openOf(name).find(({ state }) => state === 'queued')!
+    const where = { agentId: 'S1', host: 'node-1', startedMs: this.atMs }
+    const run: Run = { ...queued, state: 'running', ...where, ...more }
+    this.books.setRun(run)
+    return run
+  }
+
+  /** Ends the first running task of a job. Without one, a queued run gets its task first. */
+  end(end: End, name = 'a', message = ''): this {
+    const run = this.books.openOf(name).find(({ state }) => state === 'running')
+    this.progress.end(run ?? this.launch(name), end, message, this.atMs)
+    return this
+  }
+
+  states(name = 'a'): string[] {
+    return this.books.runsOf(name).map(({ state }) => state)
+  }
+
+  /** News since the last look. */
+  news(): string[] {
+    return this.books.take().news.map(({ kind, job, message }) => `${job.name} ${kind}: ${message}`)
+  }
+
+  ask(method: string, path: string, body?: unknown): Promise<HttpResponse> {
+    const request = requestOf(method, path, body)
+    return answer(this, request, request.path)
+  }
+
+  async get<T = unknown>(path: string): Promise<T> {
+    return JSON.parse(bodyText(await this.ask('GET', path))) as T
+  }
+}
