@@ -197,3 +197,105 @@ t.test('all records can be listed', async t => {
     ],
   })
 })
+
+const framework = (type: string, info: object) =>
+  event(type, { framework: { framework_info: info } })
+const F = { value: 'F' }
+const frameworksOf = (d: Directory) => [...d.listed()].map(({ name }) => name)
+
+t.test('names follow a framework that is renamed or removed', async t => {
+  const d = directoryOf({ agents: ['S1'], tasks: [task('a')] })
+  take(d, framework('FRAMEWORK_UPDATED', { id: F, name: 'shop', hostname: '10.0.0.8' }))
+  const names = ['web.marathon', 'marathon', 'web.shop', 'shop', '_framework._tcp.shop']
+  const existing = () => names.filter(name => d.book.has(`${name}.mesos`))
+  t.strictSame(existing(), ['web.shop', 'shop'])
+  t.strictSame([d.pagesOf('shop'), d.pagesOf('marathon')], [[], []])
+  take(d, framework('FRAMEWORK_ADDED', { name: 'without an id' }))
+  take(d, event('FRAMEWORK_REMOVED', { framework_info: {} }))
+  t.strictSame(frameworksOf(d), ['shop'])
+  take(d, event('FRAMEWORK_REMOVED', { framework_info: { id: F } }))
+  t.strictSame([existing(), frameworksOf(d)], [[], []])
+})
+
+t.test('a framework gets any name but those of the cluster itself', async t => {
+  const d = new Directory(NAMING)
+  const gets = (name: string) => {
+    take(d, framework('FRAMEWORK_ADDED', { id: F, name, webui_url: 'http://10.0.0.8' }))
+    return d.book.has(`${name}.mesos`)
+  }
+  const names = ['master', 'master12', 'slave', 'ns1', '', 'masters', 'webmaster']
+  t.strictSame(names.filter(gets), ['masters', 'webmaster'])
+  t.strictSame(d.pagesOf('marathon'), [])
+  take(d, framework('FRAMEWORK_ADDED', { id: F, name: 'nowhere' }))
+  t.notOk(d.book.has('mesos'))
+})
+
+t.test('a task gets its names when its framework and its agent are known', async t => {
+  const d = new Directory(NAMING)
+  take(d, updated('unknown', 'TASK_RUNNING'))
+  take(d, added(task('a')))
+  t.notOk(d.book.has('mesos'))
+  take(d, framework('FRAMEWORK_ADDED', { id: F, name: 'f' }))
+  const comes = (pid: string, id: object | undefined) =>
+    take(d, event('AGENT_ADDED', { agent: { agent_info: { id }, pid: `slave(1)@${pid}:5051` } }))
+  const ips = () => [ipsOf(d, 'web.f.mesos'), ipsOf(d, 'slave.mesos')].flat()
+  comes('10.0.0.7', undefined)
+  t.strictSame(ips(), [])
+  for (const ip of ['10.0.0.1', '10.0.0.2']) {
+    t.equal(comes(ip, { value: 'S1' }), undefined, 'none of its tasks is in doubt')
+    t.strictSame(ips(), [ip, ip])
+  }
+  t.strictSame(placesOf(d, '_slave._tcp.mesos'), ['slave.mesos:5051'])
+  comes('only-a-name', { value: 'S1' })
+  t.notOk(d.book.has('mesos'))
+})
+
+t.test(
+  'a new leader drops the frameworks that it does not name, unless they have tasks',
+  async t => {
+    const d = directoryOf({ agents: ['S1'], tasks: [task('a')] })
+    const info = (name: string, ip = 8) => ({ id: { value: name }, name, hostname: `10.0.0.${ip}` })
+    for (const name of ['kept', 'gone', 'other']) take(d, framework('FRAMEWORK_ADDED', info(name)))
+    const get_frameworks = {
+      frameworks: [{ framework_info: info('kept') }, { framework_info: {} }],
+      recovered_frameworks: [{ ...info('other', 7), name: 'kept' }, info('recovered')],
+    }
+    take(d, event('SUBSCRIBED', { get_state: { get_frameworks } }))
+    t.strictSame(frameworksOf(d), ['marathon', 'kept', 'kept', 'recovered'])
+    t.strictSame(ipsOf(d, 'kept.mesos'), ['10.0.0.8'], 'a recovered one has no scheduler')
+    take(d, event('SUBSCRIBED', {}))
+    t.strictSame(frameworksOf(d), ['marathon'])
+  },
+)
+
+t.test('a new leader that knows some agents says that the others are gone', async t => {
+  for (const [state, ips] of [
+    [{ agents: ['S1'] }, ['10.0.0.1']],
+    [{ recovered: ['S2'] }, ['10.0.0.2']],
+  ] as const) {
+    const d = directoryOf({ agents: ['S1', 'S2'] })
+    take(d, subscribed(state))
+    t.strictSame(ipsOf(d, 'slave.mesos'), ips)
+  }
+  const d = directoryOf({ agents: ['S1'] })
+  const get_agents = { agents: [{ agent_info: {} }], recovered_agents: [{}] }
+  take(d, event('SUBSCRIBED', { get_state: { get_agents } }))
+  t.strictSame(ipsOf(d, 'slave.mesos'), [])
+})
+
+t.test('an agent that is back settles only its own tasks, and only those in doubt', async t => {
+  const tasks = [task('a'), task('b', { agent: 'S2' })]
+  const d = directoryOf({ agents: ['S1', 'S2'], tasks })
+  take(d, subscribed({ recovered: ['S1', 'S2'] }))
+  drop(d, 'S1')
+  t.strictSame(ipsOf(d, 'web.marathon.mesos'), ['10.0.0.2'])
+  take(d, updated('b', 'TASK_FINISHED'))
+  take(d, updated('b', 'TASK_RUNNING'))
+  t.strictSame(ipsOf(d, 'web.marathon.mesos'), [], 'a task that has ended is forgotten')
+})
+
+t.test('only frameworks of the name that is asked for have their pages told', async t => {
+  const d = directoryOf({})
+  take(d, framework('FRAMEWORK_ADDED', { id: { value: 'G' }, name: 'x', webui_url: 'http://x' }))
+  t.strictSame(d.pagesOf('marathon'), ['http://10.0.0.9:8080'])
+})

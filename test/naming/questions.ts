@@ -1,0 +1,30 @@
+// Questions of DNS as clients send them.
+
+export interface Asked {
+  readonly type?: number
+  readonly class?: number
+  /** Default: the client wants recursion. */
+  readonly flags?: number
+  /** Records behind the question. */
+  readonly additional?: readonly (readonly number[])[]
+}
+
+/** Numbers of two bytes each. */
+export const shorts = (...values: number[]): number[] => values.flatMap(it => [it >> 8, it & 255])
+
+export const labelsOf = (name: string): number[] => [
+  ...name.split('.').flatMap(label => [label.length, ...Buffer.from(label)]),
+  0,
+]
+
+/** The record by which a client says how large an answer may be. */
+export const optOf = (bytes: number, version = 0): number[] => [
+  0,
+  ...shorts(41, bytes, version, 0, 0),
+]
+
+export function questionOf(name: string, asked: Asked = {}): Uint8Array {
+  const { type = 1, class: of = 1, flags = 0x0100, additional = [] } = asked
+  const head = shorts(0x0707, flags, 1, 0, 0, additional.length)
+  return Uint8Array.from([...head, ...labelsOf(name), ...shorts(type, of), ...additional.flat()])
+}
