@@ -78,3 +78,14 @@ t.test('a process too many ends, and says why; one that replaces another stays',
   t.equal(await countOf(trio, '10.0.0.5:80'), 1)
   await trio.world.stop()
 })
+
+t.test('a node that is older and has no address names no leader', async t => {
+  for (const text of ['no address', 'x'.repeat(70_000)]) {
+    const trio = new Trio({ usesZooKeeper: true })
+    trio.zk.put('/shared/counter-leader/process_-0000000001', text)
+    trio.start(HOSTS[0])
+    await trio.world.advance(1_000)
+    t.equal((await trio.ask(HOSTS[0])).status, 503)
+    await trio.world.stop()
+  }
+})
