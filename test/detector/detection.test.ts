@@ -1,15 +1,15 @@
 // From any one living master agents and schedulers find the leader, follow it as the masters change, and say why there is none.
 
 import t from 'tap'
-import { Actor } from '../../src/actors/actor.ts'
+import { Actor, type Context } from '../../src/actors/actor.ts'
 import { type Address, type Pid, pid } from '../../src/actors/pid.ts'
-import { serve } from '../../src/actors/protocol.ts'
+import { AskError, serve } from '../../src/actors/protocol.ts'
 import { collectingLogger } from '../../src/base/log.ts'
 import { type Detector, detectorOf } from '../../src/detector/detector.ts'
 import { search, whyNoLeader } from '../../src/detector/search.ts'
 import { Detector as MastersDetector } from '../../src/master/leadership/detector.ts'
 import type { MasterInfo } from '../../src/messages/agent.ts'
-import { DETECTOR_ID, MasterDetector } from '../../src/messages/detector.ts'
+import { type Detected, DETECTOR_ID, MasterDetector } from '../../src/messages/detector.ts'
 import { World } from '../../src/sim/world.ts'
 
 const [A, B, C, D, E] = [1, 2, 3, 4, 5].map(n => `10.0.0.${n}:5050`) as [
@@ -292,4 +292,155 @@ t.test('masters that name ever more masters are asked no more at some point', as
     Promise.resolve({ leads: false, leader: [], masters: [`m${++last}:1`] }),
   )
   t.equal(said.size, 64)
+})
+
+/** A master that answers each question at once with what the test says, and notes it. */
+class Answering extends Actor {
+  readonly asked: { readonly known?: string | undefined; readonly wait_ms?: number | undefined }[] =
+    []
+  said: Detected = {}
+  readonly serves = [
+    serve(MasterDetector, {
+      detect: async question => {
+        this.asked.push(question)
+        if (question.wait_ms) await this.sleep(1_000)
+        return this.said
+      },
+    }),
+  ]
+}
+
+/** Starts such a master at A. */
+function answering(s: Scene, said: Detected): Answering {
+  const master = Object.assign(new Answering(), { said })
+  s.world.start(A).spawn(master, DETECTOR_ID)
+  return master
+}
+
+t.test('a single master that leads is waited at for long, and never searched again', async t => {
+  const s = new Scene()
+  const master = answering(s, { id: infoOf(A).id, leader: infoOf(A), masters: ['no one'] })
+  const finder = s.find(A)
+  await s.world.advance(40_000)
+  t.strictSame(master.asked.splice(0, 1), [{ known: '', wait_ms: 0 }])
+  const waiting = { known: infoOf(A).id, wait_ms: 600_000 }
+  t.strictSame(
+    master.asked,
+    Array.from(master.asked, () => waiting),
+  )
+  t.strictSame(finder.heard, [`master@${A}`])
+  finder.detector.end()
+  master.asked.length = 0
+  await s.world.advance(5_000)
+  t.ok(master.asked.length <= 1, 'a detector that has ended asks no more')
+})
+
+t.test('a detector that has ended begins no search', async t => {
+  const s = new Scene()
+  const finder = s.find(A)
+  await s.world.advance(1_000)
+  finder.detector.end()
+  s.leader = A
+  s.start(A)
+  await s.world.advance(30_000)
+  t.strictSame(finder.heard, [])
+})
+
+t.test('a master that is named during a wait is asked when the first one is gone', async t => {
+  const s = new Scene()
+  const master = answering(s, { id: infoOf(A).id, leader: infoOf(A) })
+  const { heard } = s.find(A)
+  await s.world.advance(500)
+  master.said = { ...master.said, masters: [B] }
+  await s.world.advance(2_000)
+  t.equal(master.asked.at(-1)!.wait_ms, 5_000, 'it is not alone any more')
+  s.kill(A)
+  s.start(B)
+  await s.world.advance(1_000)
+  t.strictSame(heard, [`master@${A}`, `master@${B}`])
+})
+
+t.test('a leader is found by its host name if its own address leads nowhere', async t => {
+  const { pid: _, ...nameless } = infoOf(B)
+  for (const leader of [nameless, { ...nameless, pid: pid('master', E) }]) {
+    const s = new Scene()
+    answering(s, { id: 'a', leader, masters: ['no one'] })
+    s.members = []
+    s.start(B)
+    const { heard } = s.find(A)
+    await s.world.advance(100)
+    t.strictSame(heard, [`master@${B}`])
+  }
+})
+
+t.test('a detector names only real addresses when it finds no leader', async t => {
+  const leader = { id: 'x', ip: 0, port: 5050, hostname: 'no name' }
+  for (const said of [{ masters: ['no one'] }, { id: 'a', leader, masters: ['no one'] }]) {
+    const s = new Scene()
+    const master = answering(s, said)
+    const finder = s.find(A)
+    await s.world.advance(3_900)
+    t.equal(finder.detector.trouble, undefined)
+    await s.world.advance(200)
+    t.equal(finder.detector.trouble, `no leading master is found: ${A} answers that nobody leads`)
+    t.equal('known' in master.asked[1]!, 'leader' in said)
+  }
+})
+
+t.test('a detector remembers the sixteen masters that were named last', async t => {
+  const s = new Scene()
+  const masters = Array.from({ length: 20 }, (_, n) => `10.0.5.${n}:1`)
+  const master = answering(s, { masters })
+  const finder = s.find(A)
+  await s.world.advance(100)
+  master.said = { masters: masters.slice(4, 5) }
+  await s.world.advance(1_500)
+  s.kill(A)
+  await s.world.advance(10_000)
+  const silent = [A, ...masters.slice(5)].join(', ')
+  const why = `no leading master is found: ${silent} and ${masters[4]} do not answer`
+  t.equal(finder.detector.trouble, why)
+})
+
+t.test(
+  'silent masters are tried again within two seconds, a single one within fifteen',
+  async t => {
+    for (const [masters, mostMs] of [
+      [[A, B], 2_000],
+      [[A], 15_000],
+    ] as const) {
+      const delays: number[] = []
+      const context = {
+        clock: { now: () => 0 },
+        random: { next: () => 0.5 },
+        ref: () => ({ ask: () => Promise.reject(new AskError('TIMEOUT', 'silent')) }),
+        delay: (ms: number, run: () => void) => delays.push(ms) < 12 && run(),
+      } as unknown as Context
+      detectorOf({ context, masters, changed: () => {} }).begin()
+      await new Promise(resolve => setImmediate(resolve))
+      t.strictSame([...delays.slice(0, 4), delays.at(-1)], [0, 50, 100, 200, mostMs / 2])
+    }
+  },
+)
+
+t.test('the second address of a leader is asked once the first is known to be silent', async t => {
+  const places = ['silent:1', 'second:1', 'third:1']
+  for (const from of [
+    ['silent:1', 'a:1', 'b:1'],
+    ['a:1', 'silent:1'],
+    ['second:1', 'silent:1', 'a:1'],
+  ]) {
+    const { said } = await search(from, master =>
+      Promise.resolve(
+        master === 'silent:1' ? undefined : { leads: false, leader: places, masters: [] },
+      ),
+    )
+    t.ok(said.has('second:1'))
+    t.notOk(said.has('third:1'), from.join())
+  }
+})
+
+t.test('a master that is elected and does not lead yet is told as such', async t => {
+  const said = new Map([[A, { leads: false, leader: [A], masters: [] }]])
+  t.equal(whyNoLeader(said), `${A} is about to lead`)
 })

@@ -308,3 +308,78 @@ t.test('a refusal ends it after the callback, an interruption after shutdown', a
   t.equal(two.executor.heard.at(-1), 'shutdown')
   await two.world.stop()
 })
+
+t.test('an executor ends only when a slow callback is done', async t => {
+  for (const event of [{ type: 'SHUTDOWN' }, { type: 'ERROR', error: { message: '' } }] as const) {
+    class Slow extends Executor {
+      protected override launch(): void {}
+      protected override shutdown(): Promise<void> {
+        return this.sleep(3_000)
+      }
+      protected override error(): Promise<void> {
+        return this.sleep(3_000)
+      }
+    }
+    const world = new World({ log: collectingLogger() })
+    const agent = new ScriptedAgent()
+    world.start(AGENT).spawn(agent, 'slave(1)')
+    const runtime = world.start('nat-1:0')
+    runtime.spawn(new Slow(executorEnvironment(variables)))
+    await world.advance(100)
+    agent.say(event)
+    await world.advance(2_900)
+    t.equal(runtime.actors.length, 1, event.type)
+    await world.advance(200)
+    t.equal(runtime.actors.length, 0, event.type)
+    await world.stop()
+  }
+})
+
+t.test('an executor shuts down once, and within its grace period', async t => {
+  const { agent, executor, world, runtime } = await connected({
+    MESOS_EXECUTOR_SHUTDOWN_GRACE_PERIOD: '200ms',
+  })
+  agent.launch('a')
+  agent.say({ type: 'SHUTDOWN' })
+  agent.say({ type: 'SHUTDOWN' })
+  await world.advance(250)
+  t.strictSame([executor.heard, runtime.actors], [['registered', 'launch a', 'shutdown'], []])
+  await world.stop()
+})
+
+t.test(
+  'an agent that is back gets each update once, the tasks of groups, and no message',
+  async t => {
+    const { agent, executor, world } = await connected()
+    agent.say({ type: 'LAUNCH_GROUP', launch_group: { task_group: {} } })
+    agent.say({ type: 'LAUNCH_GROUP', launch_group: { task_group: { tasks: [taskOf('b')] } } })
+    await world.advance(10)
+    world.network.reset(AGENT)
+    await world.until(() => !executor.isSubscribed, 'the connection is lost')
+    agent.calls.length = 0
+    executor.sendMessage('lost')
+    executor.update({ task_id: { value: 'b' }, state: 'TASK_FINISHED' })
+    await world.advance(1_000)
+    t.equal(agent.calls.length, 1)
+    const { unacknowledged_tasks, unacknowledged_updates } = agent.of('SUBSCRIBE')[0]!.subscribe
+    t.strictSame(unacknowledged_tasks, [taskOf('b')])
+    t.strictSame(
+      unacknowledged_updates!.map(({ status }) => status.data),
+      ['aGk=', undefined],
+    )
+    await world.stop()
+  },
+)
+
+t.test('a second answer of the agent is no second registration', async t => {
+  const { agent, executor, world } = await connected()
+  const subscribed = {
+    executor_info: { executor_id: { value: 'E1' } },
+    framework_info: { name: 'f', user: 'u' },
+    agent_info: { hostname: 'h' },
+  }
+  agent.say({ type: 'SUBSCRIBED', subscribed })
+  await world.advance(10)
+  t.strictSame(executor.heard, ['registered'])
+  await world.stop()
+})

@@ -1,12 +1,16 @@
 // A scheduler and an executor as the process that a shell or an agent has started: how it ends, and with which exit status. The
 // master is scripted, and listens on loopback.
 
-import { writeFileSync } from 'node:fs'
+import { once as emitted } from 'node:events'
+import { chmodSync, writeFileSync } from 'node:fs'
+import { hostname, userInfo } from 'node:os'
 import { performance } from 'node:perf_hooks'
+import { PassThrough } from 'node:stream'
 import t, { type Test } from 'tap'
 import { systemRuntime, type Trust } from '../../src/actors/system-runtime.ts'
 import { silentLogger } from '../../src/base/log.ts'
 import { Executor } from '../../src/framework/executor.ts'
+import { EXIT_WITH_PARENT, onParentEnd } from '../../src/framework/process/parent.ts'
 import { type RunOptions, runExecutor, runScheduler } from '../../src/framework/process/run.ts'
 import { onStopSignal } from '../../src/framework/process/stop-signals.ts'
 import { Scheduler } from '../../src/framework/scheduler.ts'
@@ -135,7 +139,7 @@ t.test('the exit status of an executor says whether it was asked to end', async 
 
 t.test('a Ctrl-C that comes twice within moments is one; a later one ends at once', t => {
   let nowMs = 1_000
-  t.intercept(performance, 'now', { value: () => nowMs })
+  t.capture(performance, 'now', () => nowMs)
   const listeners = () => ['SIGINT', 'SIGTERM'].map(signal => process.listenerCount(signal))
   const before = listeners()
   const heard: string[] = []
@@ -154,4 +158,103 @@ t.test('a Ctrl-C that comes twice within moments is one; a later one ends at onc
   stopListening()
   t.strictSame(listeners(), before)
   t.end()
+})
+
+class Telling extends Scheduler {
+  level = ''
+
+  protected override subscribed(): void {
+    this.level = this.log.level
+    this.stop()
+  }
+}
+
+t.test('a scheduler has the user, the host and the log level of its process', async t => {
+  const { address } = await master(t)
+  for (const [variable, options, level] of [
+    ['Error', {}, 'error'],
+    ['WARNING', {}, 'warn'],
+    ['INFO', { logLevel: 'silent' }, 'silent'],
+  ] as const) {
+    environment(t, { MESOS_LOGGING_LEVEL: variable })
+    const scheduler = new Telling({ master: address, framework: { name: 'telling' } })
+    await runScheduler(scheduler, options)
+    t.equal(scheduler.level, level)
+    t.match(scheduler.framework, { user: userInfo().username, hostname: hostname() })
+  }
+})
+
+t.test('a secret may be in a file, which others should not be able to read', async t => {
+  const [secret = ''] = SECRETS
+  const { address } = await master(t, { secret })
+  const file = `${t.testdir({ secret })}/secret`
+  environment(t, { MESOS_CLUSTER_SECRET: `file://${file}` })
+  const written = t.capture(process.stderr, 'write', () => true)
+  for (const [mode, warnings] of [
+    [0o640, 0],
+    [0o604, 1],
+  ] as const) {
+    chmodSync(file, mode)
+    t.equal(await runScheduler(new Doing(address, self => self.stop())), 0)
+    t.equal(
+      written().filter(({ args }) => String(args[0]).includes('MESOS_CLUSTER_SECRET')).length,
+      warnings,
+    )
+  }
+})
+
+/** Puts a pipe in the place of standard input until the test ends. */
+function pipedInput(t: Test): PassThrough {
+  const before = Object.getOwnPropertyDescriptor(process, 'stdin')!
+  const value = new PassThrough()
+  Object.defineProperty(process, 'stdin', { value, configurable: true })
+  t.teardown(() => Object.defineProperty(process, 'stdin', before))
+  return value
+}
+
+t.test('the end of the parent is told once, and only if the parent has asked for that', async t => {
+  const stdin = Object.assign(pipedInput(t), { unref: () => void heard.push('unref') })
+  const heard: string[] = []
+  environment(t, {})
+  delete process.env[EXIT_WITH_PARENT]
+  onParentEnd(() => heard.push('unasked'))
+  environment(t, { [EXIT_WITH_PARENT]: '1' })
+  onParentEnd(() => heard.push('end'))
+  await emitted(stdin.end('ignored'), 'close')
+  t.strictSame(heard, ['unref', 'end'])
+})
+
+t.test(
+  'a scheduler whose parent ends is ended as by SIGTERM, unless a signal came first',
+  async t => {
+    const { address } = await master(t)
+    environment(t, { [EXIT_WITH_PARENT]: '1' })
+    for (const isInterrupted of [false, true]) {
+      const stdin = pipedInput(t)
+      const scheduler = new Doing(address, () => {
+        if (isInterrupted) process.emit('SIGINT')
+        stdin.emit('end')
+      })
+      t.equal(await runScheduler(scheduler, { logLevel: 'silent' }), isInterrupted ? 130 : 143)
+    }
+  },
+)
+
+t.test('a second signal ends the process at once, with the status of that signal', async t => {
+  const { address } = await master(t)
+  const exits = t.capture(process, 'exit', (() => {}) as typeof process.exit)
+  const now = performance.now.bind(performance)
+  let laterMs = 0
+  t.capture(performance, 'now', () => now() + laterMs)
+  const scheduler = new Doing(address, () => {
+    process.emit('SIGINT')
+    laterMs = 600
+    process.emit('SIGTERM')
+    laterMs = 0
+  })
+  await runScheduler(scheduler, { logLevel: 'silent' })
+  t.strictSame(
+    exits().map(({ args }) => args),
+    [[143]],
+  )
 })

@@ -61,7 +61,7 @@ class Recorder extends Scheduler {
   protected override failure(event: FailureEvent): void {
     this.heard.push(['failure', event.agent_id?.value, event.executor_id?.value, event.status])
   }
-  protected override error(message: string): void {
+  protected override error(message: string): void | Promise<void> {
     this.heard.push(['error', message])
   }
 }
@@ -701,3 +701,112 @@ t.test(
     await two.world.stop()
   },
 )
+
+t.test('roles are suppressed and revived one by one, or all at once', async t => {
+  const framework = { name: 'x', user: 'u', roles: ['a', 'b', 'c'] }
+  const { master, scheduler, world } = await connected(new Recorder({ framework }))
+  const suppressed = async (roles = framework.roles) => {
+    scheduler.updateFramework({ roles })
+    await world.advance(10)
+    return master.of('UPDATE_FRAMEWORK').at(-1)!.update_framework.suppressed_roles
+  }
+  scheduler.suppress(['a', 'b'])
+  t.strictSame(await suppressed(), ['a', 'b'])
+  t.strictSame(master.of('SUPPRESS')[0]!.suppress, { roles: ['a', 'b'] })
+  scheduler.revive(['a'])
+  t.strictSame(await suppressed(), ['b'])
+  scheduler.suppress()
+  t.strictSame(await suppressed(['a', 'b']), ['b', 'a'])
+  scheduler.revive()
+  t.strictSame(await suppressed(), [])
+  t.strictSame(master.of('REVIVE').at(-1)!.revive, { roles: [] })
+  t.throws(() => scheduler.revive(['d']), { hint: 'Its roles are a, b, c.' })
+  await world.stop()
+})
+
+t.test('an event without a list has an empty one, and a status may lack its agent', async t => {
+  const { master, scheduler, world } = await connected()
+  master.say({ type: 'OFFERS', offers: {} })
+  master.say({ type: 'INVERSE_OFFERS', inverse_offers: {} })
+  master.status({ task_id: { value: 't1' }, state: 'TASK_LOST', uuid })
+  master.status(status('TASK_LOST'))
+  await world.advance(10)
+  const update = ['update', 't1', 'TASK_LOST']
+  t.strictSame(scheduler.heard.slice(1), [['offers'], ['inverse offers'], update, update])
+  t.strictSame([master.calls.length, scheduler.ended, scheduler.isSubscribed], [1, undefined, true])
+  t.equal(scheduler.masterPage, `http://${MASTER}/`)
+  world.crash(MASTER)
+  await world.advance(10)
+  t.equal(scheduler.masterPage, undefined)
+  await world.stop()
+})
+
+t.test('a scheduler that was never accepted ends at once, and has lost nothing', async t => {
+  const world = new World({ log: collectingLogger() })
+  const scheduler = new Recorder()
+  world.start('nat-1:0').spawn(scheduler)
+  await world.advance(1_000)
+  scheduler.teardown()
+  scheduler.stop()
+  t.strictSame([scheduler.ended, scheduler.heard], ['teardown', []])
+  await world.stop()
+})
+
+t.test('a scheduler that waits to tear down hears nothing more', async t => {
+  const { scheduler, world, log } = await connected()
+  world.crash(MASTER)
+  await world.advance(50)
+  scheduler.teardown()
+  scheduler.teardown()
+  const back = new ScriptedMaster()
+  back.answer = { type: 'ERROR', error: { message: 'no' } }
+  world.start(MASTER).spawn(back, 'master')
+  await world.advance(4_900)
+  t.strictSame([scheduler.ended, scheduler.heard.slice(2)], [undefined, []])
+  t.equal(log.messages('warn').filter(text => text.includes('the master is away')).length, 1)
+  await world.stop()
+})
+
+t.test('a refused scheduler ends when its callback is done, and makes no more calls', async t => {
+  let release = () => {}
+  class Slow extends Recorder {
+    protected override error(): Promise<void> {
+      this.revive()
+      return this.wait(new Promise(resolve => (release = resolve)))
+    }
+  }
+  const { master, scheduler, world, runtime } = await connected(new Slow())
+  master.say({ type: 'ERROR', error: { message: 'no' } })
+  master.offer(offerOf('O1', 'S1', 1, 1))
+  await world.advance(100)
+  scheduler.teardown()
+  t.strictSame([runtime.actors.length, master.calls.length, scheduler.heard.length], [1, 1, 1])
+  release()
+  await world.advance(10)
+  t.strictSame([runtime.actors, scheduler.ended], [[], 'error'])
+  await world.stop()
+})
+
+t.test('a launch that could not be sent has a status that says why', async t => {
+  const { scheduler, world } = await connected()
+  world.crash(MASTER)
+  await world.advance(100)
+  const statuses: TaskStatus[] = []
+  scheduler.onUpdate = heard => void statuses.push(heard)
+  const executor = { executor_id: { value: 'e' } }
+  const ids = { task_id: { value: 't1' }, agent_id: { value: 'S1' } }
+  const timestamp = world.clock.wall() / 1_000
+  scheduler.accept(offerOf('O1', 'S1', 1, 1), [
+    { type: 'LAUNCH', launch: {} },
+    { type: 'LAUNCH_GROUP', launch_group: { executor, task_group: {} } },
+    { type: 'LAUNCH', launch: { task_infos: [{ name: 't', ...ids }] } },
+  ])
+  await world.advance(10)
+  t.strictSame(statuses, [
+    status('TASK_LOST', {
+      ...{ source: 'SOURCE_MASTER', reason: 'REASON_MASTER_DISCONNECTED', timestamp },
+      message: 'Master disconnected',
+    }),
+  ])
+  await world.stop()
+})

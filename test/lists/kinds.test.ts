@@ -141,6 +141,7 @@ t.test('tasks', async t => {
   const withStrange = finder(KINDS.tasks, [strange])
   t.equal(withStrange('state=running'), '', 'a state of a later version')
   t.equal(withStrange(''), 'e')
+  t.strictSame(KINDS.tasks.filters['state']!.names(strange), ['task_paused'])
   t.match(
     find('state=paused'),
     /^There is no state 'paused'. Expecting one or more of active, unre/,

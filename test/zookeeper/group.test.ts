@@ -6,7 +6,11 @@ import { collectingLogger } from '../../src/base/log.ts'
 import { World } from '../../src/sim/world.ts'
 import { Attendant, type AttendantOptions } from '../../src/zookeeper/attendant.ts'
 import { Group, type GroupOptions, type Member } from '../../src/zookeeper/group.ts'
-import { type SessionOptions, ZooKeeperError } from '../../src/zookeeper/session.ts'
+import {
+  type SessionEvents,
+  type SessionOptions,
+  ZooKeeperError,
+} from '../../src/zookeeper/session.ts'
 import { FakeZooKeeper } from './fake-zookeeper.ts'
 
 const SESSION_MS = 10_000
@@ -149,4 +153,212 @@ t.test('what ZooKeeper refuses is told, and tried again', async t => {
   const said = log.records.filter(({ level }) => level === 'warn')
   t.match(said, [{ message: 'ZooKeeper refuses what it is asked', fields: { error: 'odd' } }])
   t.equal(answers.length, 0)
+})
+
+type Question = 'exists' | 'children' | 'read' | 'create' | 'confirm'
+
+/** Opens sessions in which each question goes through `instead`, which may answer in the place of ZooKeeper. */
+function meddling(
+  zk: FakeZooKeeper,
+  instead: (question: Question, path: string) => Promise<unknown> | undefined,
+): GroupOptions['open'] {
+  return (options, events) => {
+    const session = zk.open(options, events)
+    for (const name of ['exists', 'children', 'read', 'create', 'confirm'] as const) {
+      const real = session[name].bind(session) as (...all: unknown[]) => Promise<unknown>
+      const ask = (path: string, ...rest: unknown[]) => instead(name, path) ?? real(path, ...rest)
+      Object.assign(session, { [name]: ask })
+    }
+    return session
+  }
+}
+
+const ENTRY = { label: 'log', data: new TextEncoder().encode('own') }
+
+function withMembers(zk: FakeZooKeeper, ...names: string[]): void {
+  for (const path of ['/a', '/a/b', ...names.map(name => `/a/b/${name}`)]) zk.put(path, 'other')
+}
+
+t.test('a member asks twice as often as a follower, and reads each node once', async t => {
+  for (const [more, first, round, rounds] of [
+    [{}, ['children', 'read'], ['children'], 4],
+    [
+      { entry: ENTRY },
+      ['exists', 'exists', 'children', 'create', 'confirm', 'children', 'read', 'read'],
+      ['confirm', 'children'],
+      8,
+    ],
+  ] as const) {
+    const { world, zk, follow, log } = scene()
+    withMembers(zk, 'old_-0000000001')
+    const asked: string[] = []
+    follow({ ...more, open: meddling(zk, question => void asked.push(question)) })
+    await world.advance(100)
+    t.strictSame(asked.splice(0).slice(0, first.length), first)
+    await world.advance(SESSION_MS)
+    t.strictSame(asked, Array.from({ length: rounds }, () => round).flat())
+    t.strictSame(log.messages('warn'), [])
+  }
+})
+
+t.test('a node that comes or goes between two questions is no fault', async t => {
+  const gone = (zk: FakeZooKeeper, path: string) => void zk.nodes.delete(path)
+  const cases: [Question, object, (zk: FakeZooKeeper, path: string) => void, string[]][] = [
+    ['read', {}, gone, []],
+    ['read', { entry: ENTRY }, gone, ['own']],
+    ['create', { entry: ENTRY }, (zk, path) => zk.put(path, ''), ['own']],
+    ['exists', {}, zk => withMembers(zk, 'log_0000000009'), ['other']],
+  ]
+  for (const [when, more, happen, texts] of cases) {
+    const { world, zk, follow, heard } = scene()
+    if (when === 'read') withMembers(zk, 'log_-0000000001')
+    let count = 0
+    const open = meddling(zk, (question, path) => {
+      if (question === when && count++ === 0) happen(zk, path)
+      return undefined
+    })
+    // Without the wait for a connection, only the group itself begins another round.
+    follow({ ...more, open: (options, events) => open(options, { ...events, connected() {} }) })
+    await world.advance(100)
+    t.strictSame(heard.at(-1)?.map(textOf), texts, when)
+  }
+})
+
+t.test('any question may be refused, and the round is then made again', async t => {
+  for (let failing = 0; failing < 11; failing++) {
+    for (const error of [new ZooKeeperError('OTHER', 'odd'), new Error('a bug')]) {
+      const { world, zk, follow, heard, log } = scene()
+      zk.put('/a/b/log_-0000000001', 'other')
+      let count = 0
+      const lost: string[] = []
+      const open = meddling(zk, () => (count++ === failing ? Promise.reject(error) : undefined))
+      const runtime = follow({ entry: ENTRY, open, lost: why => lost.push(why) })
+      await world.advance(2_000)
+      if (error instanceof ZooKeeperError) {
+        const said = [heard.map(members => members.map(textOf)), lost, log.messages('warn')]
+        t.strictSame(said, [[['other', 'own']], [], ['ZooKeeper refuses what it is asked']])
+      } else t.strictSame(runtime.actors, [], 'an error of another kind ends the actor')
+    }
+  }
+})
+
+t.test('a follower that may not read goes on, and a member that may not write ends', async t => {
+  for (const code of ['NO_AUTH', 'INVALID_ACL'] as const) {
+    const { world, zk, follow, attend, log } = scene()
+    zk.keepsSessions = true
+    const open = meddling(zk, () => Promise.reject(new ZooKeeperError(code, 'no')))
+    follow({ open })
+    await world.advance(40_000)
+    const complaint = 'ZooKeeper does not let this process read there'
+    t.strictSame(log.messages('warn'), [complaint, complaint])
+    attend('1', { open })
+    await world.advance(100)
+    t.match(world.fatalities, [{ error: { code: 'forbidden', hint: /check user and password/ } }])
+  }
+})
+
+t.test('a node that one server lists is lost if most servers do not know it', async t => {
+  for (const question of ['confirm', 'children'] as const) {
+    const { world, zk, follow, log } = scene()
+    let isGone = false
+    const lost: string[] = []
+    const open = meddling(zk, asked =>
+      asked === question && isGone ? Promise.reject(new ZooKeeperError('NO_NODE', '')) : undefined,
+    )
+    follow({ entry: ENTRY, open, lost: why => (isGone = lost.push(why) === 0) })
+    await world.advance(100)
+    isGone = true
+    await world.advance(2_000)
+    t.strictSame([lost, log.messages('warn')], [['somebody has removed its node'], []], question)
+  }
+})
+
+t.test('a silent connection is broken, unless something else is heard on it', async t => {
+  for (const isHeard of [false, true]) {
+    const { world, zk, follow, opened } = scene()
+    zk.keepsSessions = true
+    withMembers(zk)
+    follow()
+    await world.advance(100)
+    const [session] = zk.sessions
+    const reconnects = t.capture(session!, 'reconnect', () => {})
+    zk.isUp = false
+    for (let ms = 0; ms < 9_000; ms += 500) {
+      if (isHeard) session!.heard++
+      await world.advance(500)
+    }
+    t.strictSame([reconnects().length, opened.length], [isHeard ? 0 : 2, 1])
+    await world.advance(2_000)
+    t.equal(opened.length, 2, 'the session is given up after its time')
+  }
+})
+
+t.test('a broken connection is no sign of life, but a refusal is', async t => {
+  for (const [code, sessions] of [
+    ['CONNECTION_LOSS', 2],
+    ['OTHER', 1],
+  ] as const) {
+    const { world, zk, follow, opened } = scene()
+    zk.keepsSessions = true
+    withMembers(zk)
+    let fails = false
+    const open = meddling(zk, () =>
+      fails ? Promise.reject(new ZooKeeperError(code, '')) : undefined,
+    )
+    follow({ open: (options, events) => (opened.push(options), open(options, events)) })
+    await world.advance(100)
+    fails = true
+    await world.advance(SESSION_MS)
+    fails = false
+    zk.isUp = false
+    await world.advance(6_000)
+    t.equal(opened.length, sessions, code)
+  }
+})
+
+t.test('a session that was given up has no say any more', async t => {
+  const { world, zk, follow } = scene()
+  const all: SessionEvents[] = []
+  const lost: string[] = []
+  const open: GroupOptions['open'] = (options, events) => (
+    all.push(events), zk.open(options, events)
+  )
+  follow({ entry: ENTRY, open, lost: why => lost.push(why) })
+  await world.advance(100)
+  zk.expire([...zk.sessions][0]!)
+  await world.advance(500)
+  const [session] = zk.sessions
+  const { asked } = session!
+  all[0]!.changed()
+  all[0]!.ended('late')
+  await world.advance(200)
+  t.strictSame([lost, all.length, session!.asked], [['expired'], 2, asked])
+  all[1]!.connected()
+  await world.advance(10)
+  t.ok(session!.asked > asked, 'a new connection begins a round')
+})
+
+t.test('a follower has no node to lose, and opens no session after its end', async t => {
+  const { world, zk, follow, opened, heard } = scene()
+  const runtime = follow({ lost: () => t.fail('it has no node') })
+  await world.advance(100)
+  zk.expire([...zk.sessions][0]!)
+  await world.advance(200)
+  t.equal(opened.length, 2)
+  zk.expire([...zk.sessions][0]!)
+  void runtime.shutdown()
+  await world.advance(SESSION_MS)
+  t.strictSame([opened.length, heard], [2, [[]]])
+})
+
+t.test('the data of a member has 64 KiB at most', async t => {
+  const { world, zk, follow, heard } = scene()
+  withMembers(zk)
+  for (const n of [0, 1]) zk.put(`/a/b/log_000000000${n}`, 'x'.repeat(64 * 1024 + n))
+  follow()
+  await world.advance(100)
+  t.strictSame(
+    heard[0]!.map(({ data }) => data?.length),
+    [64 * 1024, undefined],
+  )
 })

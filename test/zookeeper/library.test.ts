@@ -4,7 +4,12 @@ import { createServer, type Server, type Socket } from 'node:net'
 import fc from 'fast-check'
 import t from 'tap'
 import { Frames, openSession } from '../../src/zookeeper/library.ts'
-import { type Session, type SessionOptions, ZooKeeperError } from '../../src/zookeeper/session.ts'
+import {
+  type Session,
+  type SessionEvents,
+  type SessionOptions,
+  ZooKeeperError,
+} from '../../src/zookeeper/session.ts'
 import { KEPT, wireZooKeeper } from './wire-zookeeper.ts'
 
 /** A frame's length, and its content. */
@@ -32,6 +37,7 @@ async function against<T>(
   answers: (socket: Socket) => void,
   use: (session: Session, server: Server) => Promise<T>,
   options: Partial<SessionOptions> = {},
+  listeners: Partial<SessionEvents> = {},
 ): Promise<T> {
   const sockets = new Set<Socket>()
   const server = createServer(socket => {
@@ -41,7 +47,7 @@ async function against<T>(
   })
   await new Promise<void>(done => server.listen(0, '127.0.0.1', done))
   const { port } = server.address() as { port: number }
-  const events = { connected: () => {}, ended: () => {}, changed: () => {} }
+  const events = { connected: () => {}, ended: () => {}, changed: () => {}, ...listeners }
   const servers = [`127.0.0.1:${port}`]
   const session = openSession({ servers, timeoutMs: 4_000, ...options }, events)
   try {
@@ -210,6 +216,7 @@ t.test('errors have their names', async t => {
     [-101, 'NO_NODE'],
     [-102, 'NO_AUTH'],
     [-110, 'NODE_EXISTS'],
+    [-114, 'INVALID_ACL'],
     [-6, 'OTHER'],
   ] as const) {
     await against(saying(reply(number)), async session => {
@@ -234,4 +241,82 @@ t.test('frames are cut alike, however their bytes arrive', async () => {
       return Buffer.concat(out).equals(Buffer.concat(whole)) && out.length === whole.length
     }),
   )
+})
+
+t.test('a frame has up to 8 MiB', async t => {
+  const lengthOf = (size: number) => Buffer.from([size >> 24, size >> 16, size >> 8, size])
+  t.strictSame(new Frames().push(lengthOf(8 << 20)), [])
+  for (const size of [(8 << 20) + 1, -1])
+    t.throws(() => new Frames().push(lengthOf(size)), { message: `a frame of ${size} bytes` })
+})
+
+t.test('a session that is closed says so to ZooKeeper, and answers what waits', async t => {
+  const CLOSE = -11
+  let closed = (): void => {}
+  const isClosed = new Promise<void>(resolve => (closed = resolve))
+  let asked = (): void => {}
+  const isAsked = new Promise<void>(resolve => (asked = resolve))
+  const answers = (socket: Socket): void => {
+    const frames = new Frames()
+    let count = 0
+    socket.on('data', chunk => {
+      for (const each of frames.push(chunk)) {
+        if (count++ === 0) socket.write(CONNECTED)
+        else if (each.readInt32BE(8) === CLOSE) closed()
+        else asked()
+      }
+    })
+  }
+  await against(answers, async session => {
+    const answer = session.children('/mesos')
+    await isAsked
+    session.close()
+    await t.rejects(answer, { code: 'SESSION_ENDED', message: 'the session is closed' })
+    await isClosed
+  })
+})
+
+t.test('a session that ZooKeeper has expired says so once, and answers what waits', async t => {
+  const expired = frame(
+    Buffer.concat([Buffer.alloc(16), Buffer.from([0, 0, 0, 16]), Buffer.alloc(16)]),
+  )
+  const ended: string[] = []
+  const why = 'ZooKeeper has expired the session'
+  await against(
+    socket => socket.once('data', () => socket.write(expired)),
+    session => t.rejects(session.children('/mesos'), { code: 'SESSION_ENDED' }),
+    {},
+    { ended: text => void ended.push(text) },
+  )
+  t.strictSame(ended, [why])
+})
+
+t.test('a session that is given up hangs up, and tells nobody of its end', async t => {
+  let hungUp: Promise<unknown> | undefined
+  let connected = (): void => {}
+  const isConnected = new Promise<void>(resolve => (connected = resolve))
+  const answers = (socket: Socket): void => {
+    hungUp = new Promise(resolve => socket.on('close', resolve))
+    saying()(socket)
+  }
+  const use = async (session: Session): Promise<void> => {
+    await isConnected
+    t.equal(session.heard, 1)
+    session.abandon()
+    await hungUp
+  }
+  await against(answers, use, {}, { connected, ended: () => t.fail('it was given up') })
+})
+
+t.test('a silent connection is broken on request, with what waits on it', async t => {
+  let asked = (): void => {}
+  const isAsked = new Promise<void>(resolve => (asked = resolve))
+  const answers = (socket: Socket): void =>
+    void socket.once('data', () => socket.once('data', asked).write(CONNECTED))
+  await against(answers, async session => {
+    const answer = session.children('/mesos')
+    await isAsked
+    session.reconnect()
+    await t.rejects(answer, { code: 'CONNECTION_LOSS' })
+  })
 })

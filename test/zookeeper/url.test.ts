@@ -79,3 +79,33 @@ t.test('members, the oldest first; whatever else is there is none', async t => {
     ],
   )
 })
+
+t.test('a refusal names the part that is wrong, and the form that is right', async t => {
+  const hint = 'Write zk://[user:password@]host1:port1,host2:port2/path.'
+  for (const [text, message] of [
+    ['zk://@h/a', /^before the @/],
+    ['zk://:x@h/a', /^before the @/],
+    ['zk://ada:secret/a', /^'ada' is not a server/],
+    ['zk://h:1:2/a', /^'h' is not a server/],
+    ['zk://h/a/./b', /^'\/a\/\.\/b' is not the path/],
+    ['zk://h/a:bc//d@e', /^'<secret>@e' is not the path/],
+    ['zk://h//', /^it needs the path/],
+  ] as const)
+    t.throws(() => parseZooKeeperUrl(text), { message, hint }, text)
+  t.strictSame(parseZooKeeperUrl('zk://a:@h:1/b//'), {
+    ...{ servers: ['h:1'], path: '/b', credentials: { user: 'a', password: '' } },
+  })
+})
+
+t.test('only a password is hidden', async t => {
+  t.equal(hidePassword('zk://ada:a:b@c@h:1/x'), 'zk://ada:<secret>@h:1/x')
+  for (const text of ['zk://h:1/a@b', 'file:///zk://a:b@c']) t.equal(hidePassword(text), text)
+})
+
+t.test('a number has ten digits, and members with the same one go by their names', async t => {
+  const names = ['b_0000000001', 'c_0000000001', 'a_0000000001', 'x0000000001', '00000000012']
+  t.strictSame(
+    memberNames(names).map(({ label }) => label),
+    ['a', 'b', 'c'],
+  )
+})
