@@ -24,7 +24,10 @@ t.test('a master has to be named, and ZooKeeper may be', async t => {
   t.match(parse('--master=h', '--zk=zk://z'), /it needs the path of a node/)
   t.match(parse('--master=h', '--zk_session_timeout=999ms'), /zk_session_timeout/)
   t.strictSame([flags.master.group, flags.zk.group], ['Cluster', 'State'])
-  t.throws(() => parseMasters('h:x'), { hint: /^Write host:port/ })
+  t.match(
+    t.throws(() => parseMasters('h:x')),
+    { hint: /^Write host:port/ },
+  )
 })
 
 t.test('the client of ZooKeeper is loaded only for masters that need it', async t => {

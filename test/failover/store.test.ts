@@ -47,7 +47,7 @@ async function started(t: Test, disk = new MemoryDisk()) {
     disk.crash()
     return started(t, disk)
   }
-  return { world, runtime, log, store, other, done, entries, commit, restarted }
+  return { world, runtime, store, other, done, entries, commit, restarted }
 }
 
 const records = (count: number, value?: unknown, from = 0): Change[] =>
@@ -124,8 +124,8 @@ t.test('a process ends when another writer has its log', async t => {
 })
 
 t.test('a process ends with its log', async t => {
-  const { world, log } = await started(t)
-  log.terminate()
+  const { world, runtime } = await started(t)
+  runtime.terminate(pid('log(1)', HOST))
   await world.advance(5_000)
   t.match(world.fatalities, [
     { error: { message: /^The replicated log, .* has ended/, hint: /./ } },

@@ -126,3 +126,33 @@ t.test('never more than was offered, and nothing left that would have fitted', a
     ),
   )
 })
+
+t.test('a task without room is no reason to pass over one that needs other things', async t => {
+  const of = (value: string, needs: Record<string, number>) => ({
+    name: '',
+    task_id: { value },
+    needs,
+  })
+  const executor = { executor_id: { value: 'e' }, needs: { cpus: 1 } }
+  const requests = [
+    { ...of('with a large executor', { cpus: 0.5 }), executor },
+    of('without one', { cpus: 0.5 }),
+    of('much memory', { cpus: 0.1, mem: 200 }),
+    of('little memory', { cpus: 0.1, mem: 10 }),
+    of('no memory', { cpus: 0.1 }),
+  ]
+  const { tasks } = pack(offerOf('O1', 'S1', 1, 100), requests)
+  t.strictSame(
+    tasks.map(({ task_id }) => task_id.value),
+    ['without one', 'little memory', 'no memory'],
+  )
+})
+
+t.test('an executor has its needs as resources of the role that got the offer', async t => {
+  const executor_id = { value: 'e' }
+  const executor = { executor_id, needs: { mem: 10 } }
+  const request = { name: '', task_id: { value: 't' }, needs: { cpus: 1 }, executor }
+  const mem = { name: 'mem', type: 'SCALAR', scalar: { value: 10 }, allocation_info: { role: '*' } }
+  const [task] = pack(offerOf('O1', 'S1', 1, 10), [request]).tasks
+  t.strictSame(task!.executor, { executor_id, resources: [mem] })
+})

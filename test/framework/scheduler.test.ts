@@ -720,7 +720,10 @@ t.test('roles are suppressed and revived one by one, or all at once', async t =>
   scheduler.revive()
   t.strictSame(await suppressed(), [])
   t.strictSame(master.of('REVIVE').at(-1)!.revive, { roles: [] })
-  t.throws(() => scheduler.revive(['d']), { hint: 'Its roles are a, b, c.' })
+  t.match(
+    t.throws(() => scheduler.revive(['d'])),
+    { hint: 'Its roles are a, b, c.' },
+  )
   await world.stop()
 })
 

@@ -33,6 +33,10 @@ class Client extends Subscriber {
     this.dispatch(() => void this.confirmSubscription(from, heartbeatSeconds))
   }
 
+  end(): void {
+    this.terminate()
+  }
+
   hear(from: Pid): boolean {
     return this.believes(from)
   }
@@ -64,11 +68,15 @@ function scene(t: Test, ...living: string[]) {
     await world.advance(100)
     return client
   }
+  let seen = 0
+  /** Warnings since the last look. */
   const warnings = () =>
-    log.records.splice(0).flatMap(({ message, fields: { reason } }) => {
-      if (message.startsWith('no master leads')) return []
-      return reason ?? message
-    })
+    log.records
+      .slice(seen, (seen = log.records.length))
+      .flatMap(({ message, fields: { reason } }) => {
+        if (message.startsWith('no master leads')) return []
+        return reason ?? message
+      })
   let count = 0
   /** Another process leads, as ZooKeeper says. */
   const elect = (leader: Pid) => {
@@ -183,7 +191,7 @@ t.test('nobody is asked until a master leads, and each new one is asked at once'
   t.strictSame(client.lost, [], 'the end of an earlier leader does not matter')
   await elect(AT_A)
   t.equal(client.lost[0], true)
-  client.terminate()
+  client.end()
   await world.advance(10)
   t.equal(zk.sessions.size, 0)
 })

@@ -82,7 +82,7 @@ const launched = (master: ScriptedMaster) =>
   master
     .of('ACCEPT')
     .flatMap(({ accept }) => accept.operations ?? [])
-    .flatMap(({ launch }) => launch?.task_infos ?? [])
+    .flatMap(operation => (operation.type === 'LAUNCH' ? (operation.launch.task_infos ?? []) : []))
     .map(({ task_id, agent_id }) => `${agent_id.value} ${task_id.value}`)
 
 t.test('the framework is described as the flags say, and its id is stored once', async t => {

@@ -69,3 +69,17 @@ t.test('names are found while the state of the next leader is taken in', async t
   take(directory, subscribed({ agents, tasks: [] }))
   t.strictSame(ipsOf(directory, 'web.marathon.mesos'), [])
 })
+
+t.test('an event is refused if a part that names are made from has the wrong form', async t => {
+  const state = (get_state: object) => ({ subscribed: { get_state } })
+  for (const part of [
+    state({ get_tasks: { tasks: 1 } }),
+    state({ get_frameworks: { frameworks: [{}] } }),
+    state({ get_frameworks: { recovered_frameworks: [{ name: [] }] } }),
+    state({ get_agents: { agents: [{}] } }),
+    state({ get_agents: { recovered_agents: [{ id: 1 }] } }),
+    ...['task_updated', 'agent_added', 'agent_removed'].map(name => ({ [name]: {} })),
+    ...['added', 'updated', 'removed'].map(name => ({ [`framework_${name}`]: {} })),
+  ])
+    t.throws(() => atOnce(readEvent({ type: 'ANY', ...part }, () => {})), { name: 'ValiError' })
+})

@@ -58,7 +58,7 @@ const [A, AAAA] = [address('w.mesos', '10.0.0.1'), address('w.mesos', 'fd00::1')
 const SRV = service('w.mesos', 'w.mesos', 80)
 const NS = { name: 'mesos', type: 'NS', target: 'ns1.mesos' } as const
 const SOA = {
-  ...{ name: 'mesos', type: 'SOA', nameserver: 'ns1.mesos', mailbox: 'root.ns1.mesos' },
+  ...{ name: 'mesos', type: 'SOA' as const, nameserver: 'ns1.mesos', mailbox: 'root.ns1.mesos' },
   ...{ serial: 0x01020304, minimum: 9 },
 } as const
 

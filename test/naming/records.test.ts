@@ -150,7 +150,7 @@ t.test('a framework is where its page is, or else on its host', async t => {
     ['xhttp://10.0.0.1', hostname, 0],
     [undefined, hostname, 0],
   ] as const)
-    t.strictSame(frameworkEndpoint({ webui_url, hostname }), { ip, port }, webui_url)
+    t.strictSame(frameworkEndpoint({ webui_url, hostname }), { ip, port }, String(webui_url))
   t.equal(frameworkEndpoint({ hostname: 'example.org' }), undefined)
   t.strictSame(agentEndpoint({ agent_info: { hostname } }), { ip: hostname, port: 0 })
 })

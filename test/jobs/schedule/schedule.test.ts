@@ -199,7 +199,7 @@ t.test('each part of a period counts as often as the run has come', async t => {
     ['P2DT2H3M', '2024-01-14T04:06Z'],
     ['PT1S', '2024-01-10T00:00:02.000Z'],
     ['PT2.25S', '2024-01-10T00:00:04.500Z'],
-  ])
+  ] as const)
     t.equal(times(`R/2024-01-10/${period}`, 'UTC', '2024-01-01', 3)[2], third, period)
 })
 
@@ -229,7 +229,7 @@ t.test('a start may be a date alone, and may have its offset in each form', asyn
     ['2024-03-01T05:00+02', '+02:00', '03:00'],
     ['2024-03-01T05:00-0130', '-01:30', '06:30'],
     ['2024-03-01T05:00:00+01:30', '+01:30', '03:30'],
-  ]) {
+  ] as const) {
     const schedule = parseSchedule(` r/${start}/P1D `, undefined, NOW)
     t.strictSame([schedule.zone, next(schedule, NOW)], [zone, at(`2024-03-01T${utc}Z`)], start)
     t.notOk('count' in schedule)

@@ -1,0 +1,32 @@
+// Processes that elect a leader among themselves: who holds the leadership, and who ends.
+
+import t from 'tap'
+import { silentLogger } from '../../src/base/log.ts'
+import { leadsByElection } from '../../src/failover/leadership.ts'
+import { World } from '../../src/sim/world.ts'
+import { HOSTS } from './trio.ts'
+
+t.test('a leader that is cut off from the others ends, and these know of none', async t => {
+  const world = new World({ log: silentLogger })
+  const [first, ...others] = HOSTS
+  const told: (string | undefined)[] = []
+  const all = HOSTS.map(host =>
+    leadsByElection(world.start(host), {
+      ...{ kind: 'master', members: HOSTS, about: host, able: () => host === first },
+      read: about => `at ${about}`,
+      changed: leader => void (host === others[0] && told.push(leader)),
+    }),
+  )
+  await world.until(() => all[1]!.leader() !== undefined, 'a leader')
+  t.strictSame(
+    all.map(({ holds }) => holds()),
+    [true, false, false],
+  )
+  world.partition([first], others)
+  await world.advance(20_000)
+  t.match(world.fatalities, [
+    { error: { message: /^too few of the other masters have confirmed/ } },
+  ])
+  t.strictSame(told.slice(-2), [`at ${first}`, undefined])
+  await world.stop()
+})
