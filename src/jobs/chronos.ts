@@ -243,10 +243,10 @@ export class Chronos extends Scheduler {
     const report = reportOf(status, run ?? { state: 'running' })
     const isAlive = report === 'staging' || report === 'running'
     const isFound = report !== 'lost' && report !== 'dropped'
-    const isOver = !run || (!hasTask(run) && !(isFound && this.#progress.revive(run)))
+    const isOver = !run || (!hasTask(run) && !(isFound && this.#progress.revive(run, isAlive)))
     if (isOver || run.isUnwanted) {
       if (isAlive) this.kill(task_id, agent_id)
-      if (isOver) return
+      if (isOver) return this.#save()
     }
     const current = this.#runOf(task_id.value)!
     const nowMs = this.#nowMs()

@@ -95,9 +95,16 @@ t.test('the framework is described as the flags say, and its id is stored once',
   t.strictSame(plain.commits, [[{ table: 'framework', key: 'id', value: 'F1' }]])
 
   const argv = ['--mesos_authentication_principal=ada', '--mesos_role=batch']
-  const again = await started(t, { argv, storedId: 'F1', url: 'http://jobs/', address: 'jobs:80' })
+  const again = await started(t, {
+    argv,
+    storedId: 'F1',
+    url: 'http://jobs/',
+    hostname: 'jobs.example',
+    address: 'jobs:80',
+  })
   t.match(again.master.of('SUBSCRIBE')[0]!.subscribe.framework_info, {
     ...{ id: { value: 'F1' }, principal: 'ada', roles: ['batch'], webui_url: 'http://jobs/' },
+    hostname: 'jobs.example',
   })
   t.strictSame(again.commits, [])
   t.strictSame(await again.ask('GET', '/leader'), { leader: 'jobs:80' })

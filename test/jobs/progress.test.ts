@@ -295,7 +295,7 @@ t.test('a lost task that is back goes on, in the place of the next attempt', asy
   const other = runOf({ dueMs: START + HOUR, attempt: 5, state: 'running' })
   desk.books.setRun(other)
   const [failed, lost] = desk.books.runsOf('a')
-  t.equal(desk.progress.revive(lost!), true)
+  t.equal(desk.progress.revive(lost!, true), true)
   t.strictSame(desk.states(), ['failure', 'running', 'queued', 'running'])
   t.strictSame(desk.books.runsOf('a').slice(0, 2), [failed, running])
 })
@@ -314,7 +314,7 @@ t.test('a task that is back stays ended if it was not lost, or is replaced', asy
     const desk = new Desk().post()
     prepare(desk)
     desk.books.take()
-    t.equal(desk.progress.revive(desk.books.runsOf('a')[0]!), false, why)
+    t.equal(desk.progress.revive(desk.books.runsOf('a')[0]!, true), false, why)
     t.strictSame(desk.books.take().changes, [], why)
   }
 })

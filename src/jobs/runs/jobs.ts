@@ -2,10 +2,10 @@
 
 import { BadRequest } from '../definition/fields.ts'
 import type { Job } from '../definition/job.ts'
-import { next, scheduleText } from '../schedule/schedule.ts'
+import { next, scheduleText, timeText } from '../schedule/schedule.ts'
 import type { Books } from './books.ts'
 import { firstPosition, type Position, positionOf } from './due.ts'
-import { lineUp } from './line-up.ts'
+import { cancel, lineUp } from './line-up.ts'
 import { adopted, checkParents } from './parents.ts'
 import { hasTask, type Run } from './run.ts'
 
@@ -33,7 +33,9 @@ export function postJob(books: Books, posted: Job, nowMs: number): void {
   const goesOn =
     old?.schedule !== undefined &&
     posted.scheduleTimeZone === old.scheduleTimeZone &&
-    (posted.schedule === old.schedule || posted.schedule === shownSchedule(books, old))
+    (posted.schedule === old.schedule ||
+      posted.schedule === shownSchedule(books, old) ||
+      keepsRhythm(books, posted, nowMs))
   const job = goesOn ? { ...posted, schedule: old.schedule } : posted
   books.setJob(job)
   const schedule = books.scheduleOf(job.name)
@@ -52,11 +54,12 @@ export function postJob(books: Books, posted: Job, nowMs: number): void {
   }
 }
 
-/** Ends the runs of a disabled job that have no task. */
-function cancel(books: Books, name: string, nowMs: number): void {
-  for (const run of books.openOf(name).filter(open => !hasTask(open))) {
-    books.setRun({ ...run, state: 'skipped', endedMs: nowMs, message: 'The job was disabled' })
-  }
+/** Whether the posted schedule has an empty start (`R//PT15M`), and the job already repeats for ever with that period. */
+function keepsRhythm(books: Books, { name, schedule: text }: Job, nowMs: number): boolean {
+  const old = books.scheduleOf(name)
+  if (old?.kind !== 'repeating' || old.count !== undefined || old.startMs > nowMs) return false
+  // `readJob` has put the present time in place of an empty start.
+  return text === `R/${timeText(nowMs, old.zone)}/${old.periodText}`
 }
 
 /** Returns the runs whose tasks have to be killed. */

@@ -3,7 +3,7 @@
 import { type CatchUp, type Job, overlapOf } from '../definition/job.ts'
 import type { Books } from './books.ts'
 import { type Decision, planDue } from './due.ts'
-import { lineUp } from './line-up.ts'
+import { cancel, lineUp } from './line-up.ts'
 import { type End, outcomeOf, type Rules } from './outcome.ts'
 import { startOf, withSuccess } from './parents.ts'
 import { hasTask, isOpen, type Roots, type Run } from './run.ts'
@@ -111,7 +111,8 @@ export class Progress {
     books.setRun(outcome.run)
     books.setJob(outcome.job)
     if (outcome.retry && !job.disabled) books.setRun(outcome.retry)
-    lineUp(books, job)
+    if (outcome.job.disabled) cancel(books, job.name, nowMs)
+    else lineUp(books, job)
     if (outcome.isFinalFailure) {
       books.tell({ kind: 'failed', job: outcome.job, message })
       if (outcome.job.disabled && !job.disabled) {
@@ -134,18 +135,25 @@ export class Progress {
   }
 
   /**
-   * A task that was given up for lost is back. True if its run goes on; false if another attempt has taken its place, or somebody wanted
-   * its end.
+   * A task that was given up for lost is back. True if its run goes on; false if another attempt has taken its place, if somebody wanted
+   * its end, or if it still runs beside a later run that must not overlap with it.
    */
-  revive(run: Run): boolean {
+  revive(run: Run, isAlive: boolean): boolean {
+    const job = this.#books.jobs.get(run.job)
     const later = this.#books
       .runsOf(run.job)
       .filter(({ dueMs, attempt }) => dueMs === run.dueMs && attempt > run.attempt)
     const isReplaced = later.some(other => hasTask(other) || !isOpen(other))
-    if (!run.isLost || run.isUnwanted || isReplaced) return false
+    if (!job || !run.isLost || run.isUnwanted || isReplaced) return false
+    if (isAlive && overlapOf(job) !== 'parallel' && this.#books.openOf(job.name).some(hasTask)) {
+      // The task is killed now. Its end must not count as the end of this run.
+      this.#books.setRun({ ...run, isUnwanted: true })
+      return false
+    }
     for (const other of later) this.#books.removeRun(other)
     const { endedMs: _, message: __, isLost: ___, ...rest } = run
     this.#books.setRun({ ...rest, state: 'running' })
+    lineUp(this.#books, job)
     return true
   }
 

@@ -1,0 +1,71 @@
+// Which runs of a job may start when the job changes, is disabled, or gets a lost task back.
+
+import t from 'tap'
+import { Desk, HOUR, HOURLY, MINUTE, START } from './desk.ts'
+
+/** The task of the first run is lost for good, and the second run is due. */
+function afterLoss(overlap: string) {
+  const desk = new Desk().post({ schedule: HOURLY, retries: 0, overlap }).end('lost').at(HOUR)
+  return { desk, lost: desk.books.runsOf('a')[0]! }
+}
+
+t.test(
+  'a lost task that comes back does not run beside a later run, unless runs may overlap',
+  async t => {
+    for (const [overlap, isAlive, goesOn] of [
+      ['queue', true, false],
+      ['skip', true, false],
+      ['parallel', true, true],
+      ['queue', false, true],
+    ] as const) {
+      const { desk, lost } = afterLoss(overlap)
+      desk.launch()
+      t.equal(desk.progress.revive(lost, isAlive), goesOn, `${overlap}, alive: ${isAlive}`)
+      t.strictSame(desk.states(), [goesOn ? 'running' : 'failure', 'running'])
+    }
+  },
+)
+
+t.test('a later run without a task waits for a lost task that has come back', async t => {
+  const { desk, lost } = afterLoss('queue')
+  t.ok(desk.progress.revive(lost, true))
+  t.strictSame(desk.states(), ['running', 'waiting'])
+  t.strictSame(desk.end('success').states(), ['success', 'queued'])
+})
+
+t.test('a job that its failures disable does not start the run that waited', async t => {
+  const desk = new Desk({ disableAfter: 1 }).post({ schedule: HOURLY, retries: 0 })
+  desk.launch()
+  t.strictSame(desk.at(HOUR).end('failure').states(), ['failure', 'skipped'])
+})
+
+t.test('a waiting run starts when its job comes to allow overlap', async t => {
+  const desk = new Desk().post({ schedule: HOURLY })
+  desk.launch()
+  t.strictSame(desk.at(HOUR).states(), ['running', 'waiting'])
+  t.strictSame(desk.post({ schedule: HOURLY, overlap: 'parallel' }).states(), ['running', 'queued'])
+})
+
+t.test('an empty start that is posted again keeps the rhythm of a job without end', async t => {
+  const FUTURE = 'R/2026-01-01T00:10:00Z/PT15M'
+  for (const [first, second, nextMinute] of [
+    ['R//PT15M', 'R//PT15M', 15],
+    ['R//PT15M', 'R//PT20M', 21],
+    ['R//PT15M', 'R5//PT15M', 16],
+    ['R5//PT15M', 'R//PT15M', 16],
+    [FUTURE, 'R//PT15M', 16],
+  ] as const) {
+    for (const scheduleTimeZone of ['', 'Asia/Kathmandu']) {
+      const desk = new Desk().post({
+        schedule: first,
+        scheduleTimeZone: first === FUTURE ? '' : scheduleTimeZone,
+      })
+      desk.at(MINUTE).post({ schedule: second, scheduleTimeZone })
+      t.equal(
+        desk.books.positionOf('a').nextMs,
+        START + nextMinute * MINUTE,
+        `${first}, then ${second}`,
+      )
+    }
+  }
+})
