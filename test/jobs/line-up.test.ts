@@ -22,6 +22,11 @@ t.test(
       desk.launch()
       t.equal(desk.progress.revive(lost, isAlive), goesOn, `${overlap}, alive: ${isAlive}`)
       t.strictSame(desk.states(), [goesOn ? 'running' : 'failure', 'running'])
+      if (!goesOn)
+        t.notOk(
+          desk.progress.revive(desk.books.runsOf('a')[0]!, false),
+          'its end counts for nothing',
+        )
     }
   },
 )
