@@ -137,3 +137,72 @@ t.test("files of Windows' editors", async t => {
   const { notes } = read('services:\n\tweb:\n\t\timage: x\n')
   t.match(notes, [{ line: 2, message: /tab characters/ }])
 })
+
+t.test('each kind of value is put together in its own way', async t => {
+  const files: Readonly<Record<string, string>> = { one: 'A=1', two: 'B=2' }
+  const app = (keys: string, base = '') =>
+    read(
+      `services: {web: {extends: x-base, ${keys}}, x-base: {image: x, ${base}}, a: {image: x}, b: {image: x}}`,
+      { readFile: name => files[name] },
+    ).group?.apps[0]
+  const cases: readonly (readonly [base: string, own: string, whole: string])[] = [
+    ['user: a', 'user: b', 'user: b'],
+    ['user: a', 'user: ~', 'user: a'],
+    ['labels: ~', 'labels: [a=b]', 'labels: [a=b]'],
+    ['entrypoint: [a, b]', 'entrypoint: [c]', 'entrypoint: [c]'],
+    [
+      'healthcheck: {test: [CMD, a], retries: 9}',
+      'healthcheck: {test: [CMD, b]}',
+      'healthcheck: {test: b, retries: 9}',
+    ],
+    ['labels: [a=1, b=2=3, c]', 'labels: [a=4, b]', 'labels: {a: 4, b: 2=3, c: ""}'],
+    ['depends_on: [a]', 'depends_on: {b: ~}', 'depends_on: [a, b]'],
+    ['dns: a', 'dns: b', 'dns: [a, b]'],
+    ['dns: [a, b]', 'dns: a', 'dns: [b, a]'],
+    ['env_file: one', 'env_file: two', 'environment: {A: 1, B: 2}'],
+    ['cap_add: [a]', 'cap_add: b', 'cap_add: b'],
+    ['cap_add: a', 'cap_add: [b]', 'cap_add: b'],
+    ['ulimits: {a: {soft: 1}}', 'ulimits: {a: 2}', 'ulimits: {a: 2}'],
+    ['ulimits: {a: 2}', 'ulimits: {a: {soft: 1}}', 'ulimits: {a: {soft: 1}}'],
+    ['ports: ["1:80"]', 'ports: ["2:80"]', 'ports: ["1:80", "2:80"]'],
+    ['volumes: [{source: /a, target: /x}]', 'volumes: ["/b:/x"]', 'volumes: ["/b:/x"]'],
+    ['volumes: ["/a:/x", "/a:/y"]', 'volumes: [/x]', 'volumes: ["/a:/y"]'],
+  ]
+  for (const [base, own, whole] of cases) {
+    t.ok(app(whole), whole)
+    t.strictSame(app(own, base), app(whole), `${own} over ${base}`)
+  }
+})
+
+t.test('paths in another file begin at that file, which is read once', async t => {
+  const files: Readonly<Record<string, string>> = {
+    'a/one.yaml': 'services: {s: {extends: {file: b/two.yaml, service: s}, env_file: [x, /y]}}',
+    'a/b/two.yaml': 'services: {s: {image: x, env_file: [{path: z}, {required: false}]}}',
+  }
+  const asked: string[] = []
+  const readFile = (name: string) => {
+    asked.push(name)
+    return files[name] ?? ''
+  }
+  const service = '{extends: {file: a/one.yaml, service: s}}'
+  const { notes } = read(`services: {a: ${service}, b: ${service}}`, { readFile })
+  t.strictSame(notes, [])
+  const variables = ['/y', 'a/x', 'a/b/z']
+  t.strictSame(asked, ['a/one.yaml', 'a/b/two.yaml', ...variables, ...variables])
+})
+
+t.test('a note has the line of the value, or of the place that names its file', async t => {
+  const readFile = () => '\n\n\n\n\n\n\n\nservices: {s: {image: x, ports: [a, {target: 1, b: c}]}}'
+  const lines = (source: string) => read(source, { readFile }).notes.map(({ line }) => line)
+  t.strictSame(lines('services:\n  a:\n    extends: {file: f, service: s}'), [3, 3])
+  t.strictSame(lines('services:\n  x-s: {image: x, ports: [a]}\n  a:\n    extends: x-s'), [2])
+})
+
+t.test('a service may extend through twenty others', async t => {
+  const chain = (length: number) => {
+    const links = Array.from({ length }, (_, i) => `x-${i + 1}: {extends: x-${i}}`)
+    return read(`services: {x-0: {image: x}, ${links.join()}, web: {extends: x-${length}}}`)
+  }
+  t.strictSame(chain(19).notes, [])
+  t.match(chain(20).notes[0], { path: 'services.web.extends', message: /too many services/ })
+})

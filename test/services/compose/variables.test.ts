@@ -50,3 +50,44 @@ A
     A: 'a',
   })
 })
+
+t.test('a variable that is not set is named only where its value is used', async t => {
+  const cases: readonly (readonly [string, string, ...string[]])[] = [
+    ['${B}}', '}', 'B'],
+    ['${B:-$C}', '', 'C'],
+    ['${A:+$C}', '', 'C'],
+    ['${B:+$C}', ''],
+    ['$EMPTY${EMPTY?no}', ''],
+    ['$A_1.x', '.x', 'A_1'],
+  ]
+  for (const [source, text, ...unset] of cases)
+    t.strictSame(expand(source, lookup), { text, unset }, source)
+})
+
+t.test('a text with a mistake stands for nothing', async t => {
+  const nested = (depth: number) => `${'${B:-'.repeat(depth)}x${'}'.repeat(depth)}`
+  t.equal(expand(nested(10), lookup).text, 'x')
+  const wrong = {
+    [nested(11)]: 'more than 10 variables stand in each other',
+    '$C${B:-x': "a '${' has no '}'",
+    '${EMPTY:?}': 'the variable EMPTY has to be set',
+  }
+  for (const [source, mistake] of Object.entries(wrong))
+    t.strictSame(expand(source, lookup), { text: '', unset: [], mistake })
+})
+
+t.test('blanks, quotes and comments in a file of variables', async t => {
+  const lines: readonly (readonly [string, Record<string, string>])[] = [
+    [' \t export  x.y-z \t=  b  ', { 'x.y-z': 'b' }],
+    ['B:  "c"', { B: 'c' }],
+    ['B=#c', { B: '' }],
+    ['# B=c', {}],
+    ['UNSET', {}],
+    [String.raw`B="\t\r\"\\\x"`, { B: '\t\r"\\\\x' }],
+    ['B="1\n2"', { B: '1\n2' }],
+    ['B=costs 5$', { B: 'costs 5$' }],
+    ['A=file\nB=$A', { A: 'file', B: 'a' }],
+  ]
+  for (const [source, values] of lines)
+    t.strictSame(Object.fromEntries(readVariables(source, lookup)), values, source)
+})
