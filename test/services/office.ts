@@ -1,0 +1,160 @@
+// The API and the engine without a cluster: the test says what time it is, which offers come and which instances run.
+
+import { bodyText, type HttpHandler, type HttpResponse } from '../../src/actors/http.ts'
+import type { BodyStream } from '../../src/actors/http-stream.ts'
+import { SeededRandom } from '../../src/base/random.ts'
+import type { Offer } from '../../src/messages/offer.ts'
+import { installRoutes } from '../../src/services/api/routes.ts'
+import { Books } from '../../src/services/engine/books.ts'
+import { Caretaker, type Errands } from '../../src/services/engine/caretaker.ts'
+import { Changes } from '../../src/services/engine/changes.ts'
+import type { Reply } from '../../src/services/engine/checker.ts'
+import { Desk } from '../../src/services/engine/desk.ts'
+import { Listeners } from '../../src/services/engine/listeners.ts'
+import { type Placed, Placements } from '../../src/services/engine/placements.ts'
+import type { ServiceEvent } from '../../src/services/engine/service.ts'
+import { DEFAULT_SETTINGS, type Settings } from '../../src/services/engine/settings.ts'
+import { OfferedAgents } from '../../src/services/launch/offered-agents.ts'
+import type { App } from '../../src/services/model/app.ts'
+import type { Instance } from '../../src/services/model/instance.ts'
+import { instanceOf, NOW } from './upkeep/samples.ts'
+
+export const WEB = { id: '/web', cmd: 'serve', cpus: 0.1, mem: 32 }
+
+export const timeAt = (ms: number): string => new Date(NOW + ms).toISOString()
+
+export interface Answer {
+  readonly status: number
+  readonly headers: HttpResponse['headers']
+  readonly text: string
+  // oxlint-disable-next-line typescript/no-explicit-any -- tests look into answers of every shape
+  readonly json: any
+}
+
+export class Office {
+  nowMs = NOW
+  masterPage: string | undefined = 'http://master:5050/'
+  agentCount: number | undefined
+  resigned = 0
+  readonly books = new Books(new Map())
+  readonly agents = new OfferedAgents()
+  readonly caretaker: Caretaker
+  readonly changes: Changes
+  readonly placements: Placements
+  readonly desk: Desk
+  readonly responses = new Map<string, Reply>()
+  /** Arguments of each change of the log's level. */
+  readonly levels: unknown[][] = []
+  readonly streams: { readonly written: string[]; readonly close: () => void }[] = []
+  readonly kills: Instance[] = []
+  readonly #events: ServiceEvent[] = []
+  readonly #routes = new Map<string, HttpHandler>()
+
+  constructor(given: Partial<Settings> = {}) {
+    const settings = { ...DEFAULT_SETTINGS, ...given }
+    const { books, agents, responses } = this
+    const caretaker = new Caretaker(books, settings, agents)
+    const changes = new Changes(books, settings)
+    const placements = new Placements(books, settings, new SeededRandom(1), agents)
+    this.caretaker = caretaker
+    this.changes = changes
+    this.placements = placements
+    const flags = { zk: 'zk://a/b', zk_timeout: 5, mesos_zk: 1 }
+    let deployments = 0
+    this.desk = new Desk({
+      ...{ books, caretaker, changes, placements, responses },
+      listeners: new Listeners(() => this.nowMs),
+      log: { level: 'info', setLevel: (...change) => this.levels.push(change) },
+      nowMs: () => this.nowMs,
+      uuid: () => `d${++deployments}`,
+      about: () => ({
+        ...{ name: 'marathon', version: '1', leader: '[::1]:8080', flags },
+        masterPage: this.masterPage,
+      }),
+      settle: async () => void this.settle(),
+      countAgents: async () => this.agentCount,
+      seeAgents: async () => {},
+      resign: () => this.resigned++,
+    })
+    this.desk.listen(event => this.#events.push(event))
+    installRoutes(this.desk, {
+      route: (path, _, handler) => this.#routes.set(path, handler),
+      open: close => {
+        const written: string[] = []
+        this.streams.push({ written, close })
+        return { write: (text: string) => written.push(text) } as unknown as BodyStream
+      },
+    })
+  }
+
+  /** A round of upkeep. */
+  settle(): Errands {
+    const errands = this.caretaker.settle(this.nowMs)
+    this.kills.push(...errands.kills)
+    this.desk.tell(...errands.events)
+    return errands
+  }
+
+  /** A round of offers. */
+  offer(...offers: readonly Offer[]): Placed {
+    const spaces = this.agents.offered(offers, this.nowMs)
+    const placed = this.placements.place(spaces, this.caretaker.queue, this.nowMs)
+    for (const [id, left] of placed.left) this.caretaker.placed(id, left)
+    return placed
+  }
+
+  /** The events since the last call. */
+  heard(): ServiceEvent[] {
+    return this.#events.splice(0)
+  }
+
+  app(id = '/web'): App {
+    return this.books.tree.apps.get(id)!
+  }
+
+  /** Adds an app whose instances run, one for each of `instances`. They are named `web-0`, `web-1` and so on. */
+  async run(fields: object = {}, ...instances: readonly Partial<Instance>[]): Promise<App> {
+    const given = { ...WEB, instances: instances.length, ...fields }
+    const { status, text } = await this.ask('POST /v2/apps', given)
+    if (status !== 201) throw new Error(text)
+    const app = this.app(given.id)
+    for (const [i, own] of instances.entries()) {
+      const id = `${app.id.slice(1).replaceAll('/', '_')}-${i}`
+      this.put({ id, appId: app.id, version: app.version, ...own })
+    }
+    this.settle()
+    return app
+  }
+
+  put(fields: Partial<Instance>): void {
+    const instance = instanceOf(fields)
+    this.books.put(instance)
+    this.caretaker.changed(instance.appId)
+  }
+
+  /** `line`: method and path. A body that is no text is sent as JSON. */
+  async ask(line: string, body?: unknown, headers: Record<string, string> = {}): Promise<Answer> {
+    const [method = '', url = ''] = line.split(' ')
+    const { pathname: path, searchParams: query } = new URL(url, 'http://scheduler')
+    const [, handler] = [...this.#routes].find(([start]) => path.startsWith(start))!
+    const response = await handler({
+      ...{ method, path, query, clientIp: '10.0.0.7' },
+      headers: { 'content-type': 'application/json', ...headers },
+      body: Buffer.from(typeof body === 'string' ? body : (JSON.stringify(body) ?? '')),
+    })
+    const text = bodyText(response)
+    const json: unknown = /^[[{]/.test(text) ? JSON.parse(text) : undefined
+    return { status: response.status, headers: response.headers, text, json }
+  }
+
+  async get(path: string): Promise<Answer['json']> {
+    return (await this.ask(`GET ${path}`)).json
+  }
+
+  async status(line: string, body?: unknown): Promise<number> {
+    return (await this.ask(line, body)).status
+  }
+}
+
+export const idsOf = (list: readonly { readonly id: string }[]): string[] =>
+  list.map(({ id }) => id)
