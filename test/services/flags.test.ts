@@ -2,7 +2,8 @@
 
 import t from 'tap'
 import { parseFlags } from '../../src/base/flags.ts'
-import { marathonFlags, settingsOf } from '../../src/services/flags.ts'
+import { type MarathonFlags, marathonFlags, settingsOf } from '../../src/services/flags.ts'
+import { foreignToMarathon as foreign } from '../../src/services/foreign-flags.ts'
 
 function settings(...argv: string[]) {
   const parsed = parseFlags(marathonFlags, { argv, env: {}, readFile: () => '' })
@@ -61,4 +62,49 @@ t.test('each flag has its effect', t => {
   })
   t.match(settings('--enable_features=pods'), [/'pods' is none of external_volumes/])
   t.end()
+})
+
+t.test('settings that nobody gives are absent', async t => {
+  const { values } = parseFlags(marathonFlags, { argv: [], env: {}, readFile: () => '' }) as {
+    values: MarathonFlags
+  }
+  const { limits, defaults, features } = settingsOf(values)
+  t.equal(features.size, 0)
+  t.strictSame([limits, defaults], [{}, { drainingMs: 0, shutdownDelayMs: 2_000 }])
+  t.match(values, { framework_name: 'marathon', failover_timeout: 604_800 })
+})
+
+t.test('numbers that make no sense are refused', async t => {
+  const wrong = [
+    ...['local_port_min=0', 'local_port_max=65536', 'failover_timeout=-1', 'shutdown_delay=-1'],
+    ...['deployment_timeout=0', 'deployment_max_failures=-1', 'max_instances_per_offer=0'],
+    ...['task_launch_timeout=-1', 'reconciliation_interval=999', 'draining_seconds=-1'],
+  ]
+  for (const flag of wrong) t.match(settings(`--${flag}`), [flag.split('=')[0]], flag)
+})
+
+t.test('an old start script goes on, unless it relies on something that is not here', async t => {
+  const verdict = (flag: string): string => {
+    const input = { argv: [`--${flag}`], env: {}, readFile: () => '', foreign }
+    const parsed = parseFlags(marathonFlags, input)
+    if (!parsed.ok) return parsed.errors.join()
+    return parsed.warnings.length === 0 ? 'as usual' : 'ignored'
+  }
+  const verdicts: readonly (readonly [string | RegExp, ...string[]])[] = [
+    ['as usual', 'ha', 'checkpoint', 'http_address=0.0.0.0', 'executor=//cmd'],
+    ['as usual', 'new_group_enforce_role=off', 'mesos_bridge_name=mesos-bridge'],
+    ['ignored', 'zk_timeout=1', 'health_check_timeout=1', 'scale_apps_interval=1', 'metrics'],
+    ['ignored', 'task_lost_expunge_gc=1', 'launch_tokens=1', 'leader_proxy_read_timeout=1'],
+    [/proxy/, 'https_port=443', 'access_control_allow_origin=a'],
+    [/--credentials/, 'http_credentials=a:b'],
+    [/--cluster_secret/, 'mesos_authentication'],
+    [/no plugins/, 'plugin_dir=a'],
+    [/Prometheus/, 'reporter_graphite=a'],
+    [/\/v2\/events/, 'event_subscriber=http_callback'],
+    [/fetch/, 'artifact_store=a'],
+    [/mesos log backup/, 'backup_location=a'],
+    [/no limit/, 'max_apps=1'],
+  ]
+  for (const [expected, ...flags] of verdicts)
+    for (const flag of flags) t.match(verdict(flag), expected, flag)
 })

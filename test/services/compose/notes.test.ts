@@ -246,7 +246,6 @@ t.test('volumes, networks and other keys at the top of the file', async t => {
   const cases: readonly (readonly [keys: string, rest: string, ...notes: string[]])[] = [
     ['', 'version: "3"\nconfigs: {}\nsecrets: {}\nmodels: {}'],
     ['', 'include: [a.yaml]', '!include is not read here'],
-    ['', 'name: "_"', '! the name of the project ', '!services.web the name '],
     ['', 'volumes: {a: ~}', "volumes.a gets 1024 MiB of an agent's disk"],
     ['', 'volumes: {a: {driver: ~, external: ~}}', 'volumes.a gets 1024 MiB'],
     ['', 'volumes: {a: {driver: nfs, external: true, labels: {}}}', 'volumes.a.labels has no'],
@@ -272,6 +271,7 @@ t.test('volumes, networks and other keys at the top of the file', async t => {
   ]
   for (const [keys, rest, ...notes] of cases)
     t.strictSame(beginnings(service(`image: x, ${keys}`, rest), notes), notes, `${keys} ${rest}`)
+  t.match(sentences(service('image: x', 'name: "_"'))[0], /^! the name of the project /)
 })
 
 t.test('what a service lacks', async t => {

@@ -28,7 +28,11 @@ t.test('offers are asked for when an app wants more than before, or another vers
   const appetite = new Appetite()
   const app = appOf()
   const look = (wanted: Partial<Wanted>) =>
-    appetite.look(new Map([['/web', { app, start: 2, resume: [], sinceMs: 0, ...wanted }]]), 0, NOW)
+    appetite.look(
+      new Map([['/web', { app, start: 2, resume: [], sinceMs: 0, ...wanted } as Wanted]]),
+      0,
+      NOW,
+    )
   const steps: readonly (readonly [Partial<Wanted>, string])[] = [
     [{}, 'more'],
     [{}, 'enough'],
