@@ -32,8 +32,9 @@ export class Notes {
     this.#add(place, message, false)
   }
 
+  /** Whether no further note can make a difference. */
   get isFull(): boolean {
-    return this.#notes.size >= MOST
+    return this.#notes.size >= MOST && this.isRefused
   }
 
   get isRefused(): boolean {
@@ -46,7 +47,8 @@ export class Notes {
   }
 
   #add({ line, path }: Place, message: string, isRefused: boolean): void {
-    if (!this.isFull) {
+    // The first refusal is kept however many notes come before it.
+    if (this.#notes.size < MOST || (isRefused && !this.isRefused)) {
       this.#notes.set(`${line} ${path} ${message}`, { line, path, message, isRefused })
     }
   }

@@ -316,3 +316,12 @@ t.test('notes come in the order of the file, and 200 at most', async t => {
   const keys = Array.from({ length: 300 }, (_, i) => `a${i}: 1`)
   t.equal(service(`image: x, networks: {default: {${keys.join()}}}`).notes.length, 200)
 })
+
+t.test('a file is refused however many notes come before its mistake', async t => {
+  const options = Array.from({ length: 200 }, (_, i) => `a${i}: 1`)
+  for (const key of ['secrets', 'unknown']) {
+    const keys = `image: x, networks: {default: {${options.join()}}}, ${key}: a, gpus: 1`
+    const { group, notes } = service(keys)
+    t.strictSame([group, notes.length, notes[200]?.path], [undefined, 201, `services.web.${key}`])
+  }
+})
