@@ -62,6 +62,7 @@ export function readService(field: Field, reader: Reader, sources: Sources): Dra
   const { notes } = reader
   const files: Field[] = []
   let build: Field | undefined
+  let line: Field | undefined
   const words = (at: Field): readonly string[] | undefined => {
     if (at.node.kind === 'list') return reader.texts(at)
     const found = wordsIn(reader.text(at) ?? '')
@@ -79,6 +80,7 @@ export function readService(field: Field, reader: Reader, sources: Sources): Dra
     build: at => (build = at),
     image: at => (draft.image = reader.text(at)),
     command: at => {
+      if (at.node.kind === 'text') line = at
       if (at.node.kind !== 'nothing')
         draft.command = at.node.kind === 'list' ? reader.texts(at) : reader.text(at)
     },
@@ -157,6 +159,9 @@ export function readService(field: Field, reader: Reader, sources: Sources): Dra
   })
   // If two files have the same variable, the later one counts.
   for (const file of files.toReversed()) readEnvironmentFile(file, draft, reader, sources)
+  // A command without an image or an entry point goes to a shell as it is. All others are split into words.
+  const isSplit = draft.image !== undefined || draft.entrypoint !== undefined
+  if (line && isSplit) words(line)
   if (build) noteBuild(build, draft, reader)
   else if (draft.image === undefined && draft.command === undefined) {
     notes.refuse(field, "needs an 'image', or a 'command' that runs on the agent itself")

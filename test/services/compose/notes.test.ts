@@ -325,3 +325,10 @@ t.test('a file is refused however many notes come before its mistake', async t =
     t.strictSame([group, notes.length, notes[200]?.path], [undefined, 201, `services.web.${key}`])
   }
 })
+
+t.test('a command with an open quote is refused, unless a shell gets it as it is', async t => {
+  const notes = (keys: string) => sentences(service(`command: "run # it's", ${keys}`))
+  for (const keys of ['image: x', 'entrypoint: a'])
+    t.strictSame(notes(keys), ['!command has a quote that is not closed'])
+  t.strictSame(notes(''), [])
+})
