@@ -80,10 +80,14 @@ t.test('a definition has to be JSON, and to say so', async t => {
     status: 400,
     json: { message: 'Invalid JSON', details: /JSON/ },
   })
+  t.throws(() => refusal(new Error('a bug')), { message: 'a bug' })
+})
+
+t.test('a body may have 8 MiB', async t => {
+  const office = new Office()
   const largest = '[]'.padEnd(8 * 1024 * 1024)
   t.equal(await office.status('PUT /v2/apps', largest), 200)
   t.equal(await office.status('PUT /v2/apps', `${largest} `), 413)
-  t.throws(() => refusal(new Error('a bug')), { message: 'a bug' })
 })
 
 t.test('a parameter is set by true, or by its name alone', async t => {

@@ -239,7 +239,9 @@ t.test('an app that has failed waits, unless somebody ends its delay', async t =
   office.settle()
   const [held] = (await office.get('/v2/queue')).queue
   t.strictSame(held.delay, { timeLeftSeconds: 10, overdue: false })
-  t.notMatch(held.waitsFor, /no offer suits/)
+  t.equal(held.waitsFor, '1 held back for a while, because others have failed')
+  t.equal((await office.get('/v2/apps/web')).app.waitsFor, held.waitsFor)
+  t.equal(office.settle().againAtMs, NOW + 10_000)
   t.equal(office.offer(offerOf('h')).left.size, 0)
   t.equal(await office.status('DELETE /v2/queue/web/delay'), 204)
   t.equal(office.offer(offerOf('h')).left.size, 1)

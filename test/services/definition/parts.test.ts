@@ -213,3 +213,9 @@ t.test('a change keeps ports, networks and strategies that it does not name', as
   t.strictSame(change(resident, plain), read(plain).app)
   t.strictSame(change({ networks: BRIDGE }, { networks: [] })?.networks, HOST)
 })
+
+t.test('unknown fields are found in values that may be a text or an object', async t => {
+  t.match(read({ unreachableStrategy: { inactiveAfter: 5 } }).warnings, [
+    { path: '/unreachableStrategy/inactiveAfter' },
+  ])
+})

@@ -50,6 +50,7 @@ t.test('a value of the wrong type is told what would be right', async t => {
     [{ labels: 'a' }, '/labels must be an object, not "a"'],
     [{ labels: ['a'] }, '/labels must be an object, not a list'],
     [{ labels: [] }],
+    [{ secrets: [{ source: '' }] }, '/secrets must be an object, not a list'],
     [{ check: 5 }, '/check must be an object, not 5'],
     [{ healthChecks: [[{}]] }, '/healthChecks(0) must be an object, not a list'],
     [{ env: { A: ['a'] } }, '/env/A must be an object, not a list'],

@@ -302,3 +302,65 @@ t.test('an instance that rests waits for an offer of its own agent', async t => 
   t.match(office.books.instances.get('web-0'), { goal: 'run', taskId: 'web-0._app.2' })
   t.equal(office.caretaker.queue.get('/web')?.resume.length, 1)
 })
+
+t.test('a new instance has to prove itself only where failures are limited', async t => {
+  const kills = async (limits: object, labels: object) => {
+    const office = new Office({ limits })
+    await office.run({ labels }, {})
+    await office.ask('PUT /v2/apps/web', { cmd: 'next' })
+    office.put({ version: office.app().version, startedAtMs: NOW })
+    const atOnce = office.settle().kills.length
+    office.nowMs += 10_000
+    return [atOnce, idsOf(office.settle().kills)[0]]
+  }
+  t.equal((await kills({}, {}))[0], 1)
+  t.strictSame(await kills({ maxFailures: 1 }, {}), [0, 'web-0'])
+  t.strictSame(await kills({}, { MARATHON_DEPLOYMENT_MAX_FAILURES: '1' }), [0, 'web-0'])
+})
+
+t.test('an app wants no instances before its step, and then those of its new version', async t => {
+  const office = new Office()
+  const web = { ...WEB, dependencies: ['/db'] }
+  const wanted = () => [...office.caretaker.queue.values()].map(({ app }) => `${app.id} ${app.cmd}`)
+  await office.ask('PUT /v2/apps', [{ ...WEB, id: '/db' }, web])
+  t.strictSame(wanted(), ['/db serve'])
+  office.put({ appId: '/db', version: timeAt(0) })
+  office.settle()
+  t.strictSame(wanted(), ['/web serve'])
+  await office.ask('PUT /v2/apps?force=true', [
+    { id: '/db', instances: 2 },
+    { id: '/web', cmd: 'next' },
+  ])
+  t.strictSame(wanted().toSorted(), ['/db serve', '/web serve'])
+  office.put({ appId: '/db', version: timeAt(0) })
+  office.settle()
+  t.strictSame(wanted(), ['/web next'])
+  await office.ask('DELETE /v2/apps/web')
+  t.strictSame([wanted(), office.caretaker.waitsFor('/web')], [[], ''])
+})
+
+t.test('an instance that has ended since it was chosen does not come back', async t => {
+  const office = new Office()
+  await office.desk.end([instanceOf()], false)
+  t.equal(office.books.instances.size, 0)
+})
+
+t.test('new instances with data avoid agents on which others rest', async t => {
+  const office = new Office({ role: 'data' })
+  const volumes = [{ containerPath: 'a', persistent: { size: 1 } }]
+  const localVolumes = [{ containerPath: 'a', uuid: 'u', persistenceId: 'p' }]
+  const resting = { goal: 'rest', state: 'TASK_FAILED', agentId: 'S-a', localVolumes } as const
+  await office.run(
+    { instances: 6, container: { type: 'MESOS', volumes } },
+    resting,
+    resting,
+    resting,
+  )
+  const { uses } = office.offer(...['a', 'b'].map(host => offerOf(host, { role: 'data' })))
+  t.strictSame(
+    uses.map(({ operations }) => operations.length > 0),
+    [false, true],
+  )
+  office.caretaker.placed('/web', { start: 1, resume: [instanceOf()] })
+  t.equal(office.caretaker.queue.get('/web')?.start, 1)
+})

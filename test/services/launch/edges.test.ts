@@ -254,3 +254,15 @@ t.test('each volume gets a disk of its own, which may be just large enough', asy
   ]
   t.equal(roots({ type: 'path', constraints }), '/b')
 })
+
+t.test('CLUSTER with a value does not follow instances that run elsewhere', async t => {
+  const app = appWith({ constraints: [['rack', 'CLUSTER', 'b']] })
+  t.ok('instance' in new Round([on('a')]).place(app, agent('b')))
+})
+
+t.test('an offer without processors and without a place for a volume lacks processors', async t => {
+  const space = spaceOf('h', { resources: 'mem:999', role: 'shop' })
+  t.match(new Round().place(appWith({ ...VOLUME, role: 'shop' }), space), {
+    reason: 'InsufficientCpus',
+  })
+})

@@ -165,6 +165,8 @@ t.test('checks on the agent keep to the settings of the app', async t => {
   t.match(healthCheck(appWith({ healthChecks: [{ ...CHECK, path: '/a' }] }), [portOf(1)]), {
     http: { port: 80, path: /^\/a$/ },
   })
+  const secure = appWith({ healthChecks: [{ ...CHECK, protocol: 'MESOS_HTTPS' }] })
+  t.equal(healthCheck(secure, [])?.http?.scheme, 'https')
   const times = { delaySeconds: 1, intervalSeconds: 2, timeoutSeconds: 3 }
   const pace = { delay_seconds: 1, interval_seconds: 2, timeout_seconds: 3 }
   t.strictSame(checkInfo({ ...times, http: {} }, [portOf(1)]), {
