@@ -198,6 +198,7 @@ t.test('a failure delays the next start, and a drained agent ends that delay', a
     1: { instanceId: second.id, condition: 'Failed' },
     length: 2,
   })
+  t.match(scheduler.books.failures.get('/web'), { taskId: second.taskId })
   await tell(third.taskId, 'TASK_RUNNING')
   t.equal(isHeld(), true)
   await tell(third.taskId, 'TASK_KILLED', { reason: 'REASON_AGENT_DRAINING' })
@@ -312,4 +313,28 @@ t.test('a master that does not say how many agents it has holds no change up', a
     await calls()
     t.equal((await answer).status, 201)
   }
+})
+
+t.test('a failed check is told, and a task of a forgotten version is heard', async t => {
+  const [checked, orphan] = [instanceOf(), instanceOf({ version: 'forgotten' })]
+  const apps = [appOf({ instances: 2, healthChecks: [COMMAND] })]
+  const { tell, events } = await started(t, { apps, instances: [checked, orphan] })
+  await tell(checked.taskId, 'TASK_RUNNING', { healthy: false })
+  t.match(events[2], { eventType: 'failed_health_check_event', taskId: checked.taskId })
+  await tell(orphan.taskId, 'TASK_RUNNING', { healthy: false })
+  t.match(events, { 0: { taskId: orphan.taskId }, length: 2 })
+})
+
+t.test('a deployment that is not done in time is led back, and says why', async t => {
+  const settings = { ...DEFAULT_SETTINGS, limits: { timeoutMs: 5_000 } }
+  const { send, calls, events, changes } = await started(t, { apps: [appOf()] }, { settings })
+  void send('PUT /v2/apps/web', { cmd: 'next' })
+  await calls(4_900)
+  events.length = 0
+  await calls(300)
+  t.match(changes.findLast(({ table }) => table === 'deployments')?.value, {
+    rollbackOf: /not done after 5 s/,
+    after: { '/web': { cmd: 'sleep 1000' } },
+  })
+  t.ok(events.some(({ eventType }) => eventType === 'deployment_info'))
 })

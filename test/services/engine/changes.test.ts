@@ -364,3 +364,26 @@ t.test('new instances with data avoid agents on which others rest', async t => {
   office.caretaker.placed('/web', { start: 1, resume: [instanceOf()] })
   t.equal(office.caretaker.queue.get('/web')?.start, 1)
 })
+
+t.test('instances that rest go with their app, and their volumes are given back', async t => {
+  const office = new Office()
+  const localVolumes = [{ containerPath: 'a', uuid: 'u', persistenceId: 'p' }]
+  await office.run({ instances: 0 }, { goal: 'rest', localVolumes })
+  office.put({ goal: 'stop', killedAtMs: NOW })
+  await office.ask('DELETE /v2/apps/web')
+  t.strictSame(
+    [office.books.instances.has('web-0'), [...office.books.abandoned]],
+    [false, ['agent-1']],
+  )
+})
+
+t.test('all apps are decided anew when the clock is set back', async t => {
+  const office = new Office()
+  const app = await office.run({ instances: 1 })
+  office.caretaker.backoffs.failed(app, NOW)
+  office.caretaker.changed('/web')
+  office.settle()
+  office.nowMs -= 3_600_000
+  office.settle()
+  t.notOk('heldUntilMs' in office.caretaker.queue.get('/web')!)
+})

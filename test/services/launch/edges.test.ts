@@ -266,3 +266,18 @@ t.test('an offer without processors and without a place for a volume lacks proce
     reason: 'InsufficientCpus',
   })
 })
+
+t.test('a rack that has more than its share leaves the others equal shares', async t => {
+  const spaces = ['a', 'b', 'c'].map(host => agent(host))
+  const app = appWith({ instances: 13, constraints: [BY_RACK] })
+  const round = new Round(
+    Array.from({ length: 9 }, () => on('a')),
+    spaces,
+  )
+  t.equal(round.fill(app, 4, [spaces[1]!]).length, 2)
+})
+
+t.test('a rack that was not known gets its share as soon as it is offered', async t => {
+  const app = appWith({ instances: 4, constraints: [BY_RACK] })
+  t.equal(new Round([], [agent('a')]).fill(app, 4, [agent('b')]).length, 2)
+})

@@ -299,3 +299,16 @@ t.test('only apps that are not done can run out of time, also those that go', as
   )
   t.equal(reason, '/web is not done after 1 s: 1 being killed')
 })
+
+t.test('an upgrade is not done while an old instance has to stay', async t => {
+  const fresh = { version: V2, health: [{ ...ILL, consecutiveFailures: 1 }] }
+  const app = appOf({ healthChecks: [CHECK] }, V2)
+  const decision = decided(app, [{}, fresh], 'RestartApplication', { before: appOf() })
+  t.strictSame([kills(decision), decision.isDone], ['', false])
+})
+
+t.test('an even spread does not cost an instance that has to serve', async t => {
+  const rank = (_: App, all: readonly Instance[]) => all.toReversed()
+  const app = appOf({ healthChecks: [CHECK] })
+  t.equal(kills(decided(app, [{ health: [GOOD] }, {}], null, { rank })), '1 surplus')
+})
