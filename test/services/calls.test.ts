@@ -6,7 +6,7 @@ import type { Change } from '../../src/failover/store.ts'
 import type { TaskState, TaskStatus } from '../../src/messages/status.ts'
 import { DEFAULT_SETTINGS } from '../../src/services/engine/settings.ts'
 import { Marathon, type MarathonOptions } from '../../src/services/marathon.ts'
-import type { App } from '../../src/services/model/app.ts'
+import type { App, ReadinessCheck } from '../../src/services/model/app.ts'
 import type { Instance } from '../../src/services/model/instance.ts'
 import { World } from '../../src/sim/world.ts'
 import { offerOf, ScriptedMaster, subscribedEvent } from '../framework/scripted-master.ts'
@@ -236,10 +236,10 @@ t.test(
 )
 
 t.test('a new leader goes on with the checks of the last one', async t => {
-  const ready = {
+  const ready: ReadinessCheck = {
     ...{ name: 'r', protocol: 'HTTP', path: '/', portName: 'api', preserveLastResponse: false },
     ...{ intervalSeconds: 5, timeoutSeconds: 1, httpStatusCodesForReady: [200] },
-  } as const
+  }
   const portDefinitions = [{ port: 0, protocol: 'tcp', name: 'api', labels: {} }] as const
   const apps = [appOf({ healthChecks: CHECKS, readinessChecks: [ready], portDefinitions })]
   const instance = instanceOf({ ports: [1], isReady: false })

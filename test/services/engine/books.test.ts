@@ -141,3 +141,11 @@ t.test('an agent is noted if an instance leaves volumes there', async t => {
   books.remove(resident)
   t.strictSame([[...books.abandoned], books.instances.size], [['disk'], 0])
 })
+
+t.test('an app that comes again has none of the versions of the one before', async t => {
+  const books = new Books(new Map())
+  plant(books, 'v1', appOf({}, 'v1'))
+  plant(books, 'v2')
+  for (const version of ['v3', 'v4']) plant(books, version, appOf({}, version))
+  t.strictSame(books.versionsOf('/web'), ['v4', 'v3'])
+})
