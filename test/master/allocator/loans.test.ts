@@ -1,0 +1,317 @@
+// What is lent, what is kept for guarantees, and which loans come back for them.
+
+import t from 'tap'
+import { missingShare, propose } from '../../../src/master/allocator/above-share.ts'
+import {
+  awaitsLoans,
+  boundsOf,
+  lendable,
+  loanFor,
+  neededHeadroom,
+  portionFor,
+  within,
+} from '../../../src/master/allocator/portions.ts'
+import { forgottenOffers, loansToCall } from '../../../src/master/allocator/reclaims.ts'
+import type { FrameworkTerms, Reclaim } from '../../../src/master/allocator/terms.ts'
+import type { Resources } from '../../../src/resources/resources.ts'
+import { Bed, BORROWS, lent, onlyOn, Q, R, shown, told } from './bed.ts'
+
+const ALL = 'cpus:8;mem:800'
+
+const named = (all: readonly Reclaim[]) =>
+  all.map(it => `${it.frameworkId} ${it.agentId} ${told(it.resources)} for ${it.forRole}`)
+
+/** Framework `x` borrows two CPUs on each agent: on `old` since 1 s, on `young` since 3 s, on `middle` since 2 s. */
+function borrowed() {
+  const bed = new Bed()
+  bed.join('x', BORROWS)
+  for (const [id, sinceMs] of Object.entries({ old: 1_000, young: 3_000, middle: 2_000 })) {
+    bed.addAgent(id, 'cpus:2')
+    bed.nowMs = sinceMs
+    bed.use('x', id, lent('cpus:2'))
+  }
+  bed.nowMs = 60_000
+  const wants = (role: string, guarantee: string, terms: Partial<FrameworkTerms> = {}) => {
+    const framework = bed.join(role, terms)
+    bed.quota(role, guarantee)
+    return framework
+  }
+  return { bed, wants, called: () => named(loansToCall(bed.books)) }
+}
+
+t.test('for a guarantee offers come back first, then the youngest loans', async t => {
+  const { bed, wants, called } = borrowed()
+  for (const id of ['o1', 'o2']) {
+    bed.addAgent(id, 'cpus:2')
+    bed.offer('x', id, lent('cpus:1'))
+  }
+  bed.use('x', 'o1', 'cpus:1')
+  bed.offer('x', 'o2', 'cpus:1')
+  wants('db', 'cpus:5')
+  t.strictSame(called(), [
+    'x o1 lent cpus:1 for db',
+    'x o2 lent cpus:1 for db',
+    'x young lent cpus:2 for db',
+    'x middle lent cpus:1 for db',
+  ])
+})
+
+t.test('no loan is called for two roles, and free resources count once', async t => {
+  const { bed, wants, called } = borrowed()
+  bed.addAgent('free', 'cpus:2')
+  wants('a', 'cpus:1')
+  t.strictSame(called(), [])
+  wants('b', 'cpus:1.5')
+  wants('c', 'cpus:1')
+  wants('d', 'cpus:2')
+  t.strictSame(called(), [
+    'x young lent cpus:0.5 for b',
+    'x young lent cpus:1 for c',
+    'x young lent cpus:0.5 for d',
+    'x middle lent cpus:1.5 for d',
+  ])
+})
+
+t.test('loans come back only from agents that the owner can use', async t => {
+  const { bed, wants, called } = borrowed()
+  bed.addAgent('free', 'cpus:1')
+  wants('a', 'cpus:1', onlyOn('a', 'old'))
+  wants('b', 'cpus:1', onlyOn('b', 'middle'))
+  bed.join('idle', {}, 'a').wants = false
+  t.strictSame(called(), ['x old lent cpus:1 for a', 'x middle lent cpus:1 for b'])
+  bed.agent('old').withheld = 'away'
+  t.strictSame(called(), ['x middle lent cpus:1 for b'])
+})
+
+t.test('roles that can use the same agents are told from those that cannot', async t => {
+  const { bed, wants, called } = borrowed()
+  bed.addAgent('gpu', 'cpus:2;gpus:1')
+  bed.offer('x', 'gpu', lent('cpus:2'))
+  wants('a', 'cpus:1')
+  wants('b', 'cpus:1', { takesGpus: true })
+  wants('c', 'cpus:1')
+  bed.join('idle in b', {}, 'b').wants = false
+  bed.join('idle in c', { takesGpus: true }, 'c').wants = false
+  t.strictSame(called(), [
+    'x young lent cpus:1 for a',
+    'x gpu lent cpus:1 for b',
+    'x young lent cpus:1 for c',
+  ])
+})
+
+t.test('nothing comes back for an owner that sleeps, or from the owner itself', async t => {
+  const { bed, wants, called } = borrowed()
+  const db = wants('db', 'cpus:1')
+  bed.books.accounts.isIncomplete = true
+  t.strictSame(called(), [])
+  bed.books.accounts.isIncomplete = false
+  db.wants = false
+  t.strictSame(called(), [])
+  bed.quota('x', 'cpus:1')
+  t.strictSame(called(), [])
+  db.wants = true
+  bed.use('x', 'young', lent('cpus:2'), -1)
+  bed.use('x', 'young', 'cpus:2')
+  t.strictSame(called(), ['x middle lent cpus:1 for db'])
+  t.strictSame(
+    Array.from(bed.books.lenders, ({ id }) => id),
+    ['old', 'middle'],
+  )
+})
+
+t.test('what comes back grows each second for which the owner goes on wanting', async t => {
+  const { bed, wants } = borrowed()
+  const db = wants('db', 'cpus:5')
+  const idle = bed.join('idle', {}, 'db')
+  idle.wants = false
+  db.need = Q('cpus:0.001')
+  db.wake(60_000)
+  const at = (ms: number) => {
+    bed.nowMs = 60_000 + ms
+    return loansToCall(bed.books).reduce((sum, it) => sum + it.resources.get('cpus'), 0)
+  }
+  t.strictSame([0, 999, 1_000, 4_999, 5_000].map(at), [0.004, 0.004, 0.016, 1.024, 5])
+  db.wake(65_000, true)
+  t.equal(at(5_000), 5, 'it has only asked again')
+  db.wants = false
+  db.wake(65_000, true)
+  t.equal(at(5_000), 0.004, 'it had declined an offer')
+  idle.need = Q('cpus:0.5')
+  idle.wake(65_000)
+  t.equal(at(5_000), 2.004)
+  t.equal(at(6_000), 5, 'never more than the guarantee')
+})
+
+t.test('an old offer is taken back only for somebody who would get it', async t => {
+  const after = (change: (bed: Bed) => unknown, terms = {}, total = ALL) => {
+    const bed = new Bed()
+    bed.addAgent('a', total)
+    bed.join('holder')
+    bed.join('f', terms)
+    bed.offer('holder', 'a', total)
+    bed.nowMs = 60_000
+    change(bed)
+    return named(forgottenOffers(bed.books))
+  }
+  const same = () => {}
+  t.strictSame(after(same), [`holder a ${ALL} for f`])
+  t.strictSame(
+    after(bed => bed.join('g')),
+    [`holder a ${ALL} for f`],
+  )
+  for (const [why, found] of Object.entries({
+    'the agent is away': after(bed => (bed.agent('a').withheld = 'away')),
+    'it has declined its last offer': after(bed => (bed.framework('f').wants = false)),
+    'it has refused this one': after(bed => bed.refuse('f', 'a', ALL)),
+    'it is at its limit': after(bed => bed.quota('f', '', 'cpus:0')),
+    'it wants another host': after(same, onlyOn('f', 'b')),
+    'all is reserved': after(same, {}, 'cpus(holder):1'),
+    'the offer is used': after(bed => bed.books.use(bed.agent('a'), bed.seat('holder'), R(ALL))),
+  })) {
+    t.strictSame(found, [], why)
+  }
+})
+
+t.test('a bound that leaves no CPUs or no memory leaves only what is reserved', async t => {
+  const left = (text: string, bound: string) => told(within(R(text), Q(bound)))
+  t.equal(left(ALL, 'cpus:2'), 'cpus:2;mem:800')
+  t.equal(left(ALL, 'cpus:0'), '')
+  t.equal(left(`${ALL};disk(x):5`, 'mem:0'), 'disk:5')
+  t.equal(left('mem:800;disk:5', 'disk:0'), 'mem:800')
+})
+
+t.test('a role may have what its limit allows and the guarantees of others leave', async t => {
+  const bed = new Bed()
+  const agent = bed.addAgent('a', ALL)
+  const { terms } = bed.join('f')
+  const bounds = (role: string) => {
+    const { limit, headroom } = boundsOf(bed.books, agent, role)
+    return [shown(limit), shown(headroom), told(portionFor(bed.books, agent, role, terms))]
+  }
+  t.strictSame(bounds('f'), [undefined, undefined, ALL])
+  bed.quota('eng', '', 'cpus:7')
+  t.strictSame(bounds('f'), [undefined, undefined, ALL])
+  t.strictSame([...bed.books.limited], [])
+  t.strictSame(bounds('eng/dev'), ['cpus:7', undefined, 'cpus:7;mem:800'])
+  t.strictSame([...bed.books.limited], ['eng'])
+  bed.quota('db', 'cpus:3;mem:100')
+  t.strictSame(bounds('db/x'), [undefined, undefined, ALL])
+  t.strictSame(bounds('eng/dev'), ['cpus:7', 'cpus:5;mem:700', 'cpus:5;mem:700'])
+  bed.quota('web', 'cpus:1')
+  t.strictSame(bounds('db'), [undefined, 'cpus:7', 'cpus:7;mem:800'])
+  for (const role of ['eng', 'db', 'web']) bed.books.accounts.setQuota(role, undefined)
+  t.strictSame(bounds('f'), [undefined, undefined, ALL])
+})
+
+t.test('headroom is lent as far as its owners sleep, beside all that is not kept', async t => {
+  const bed = new Bed()
+  const agent = bed.addAgent('a', R(`${ALL};disk(f):9`).add(lent('mem:5')))
+  const loan = (most: string, role = 'f') => told(loanFor(bed.books, agent, role, Q(most)))
+  t.equal(loan(ALL), '', 'nothing is kept')
+  bed.quota('db', 'cpus:3;mem:100')
+  t.equal(loan(ALL), 'cpus:5;mem:700 + lent cpus:3', 'the agent has revocable memory itself')
+  t.equal(loan('cpus:1'), 'cpus:5;mem:700 + lent cpus:1')
+  t.equal(loan('mem:100'), '')
+  t.equal(loan(ALL, 'db/x'), '', 'the owner borrows nothing')
+  bed.quota('f', '', 'cpus:4')
+  t.equal(loan(ALL), 'cpus:1;mem:700 + lent cpus:3')
+
+  t.equal(shown(lendable(bed.books)), 'cpus:3;mem:100')
+  bed.quota('strict', 'cpus:1', '', false)
+  t.equal(shown(lendable(bed.books)), 'cpus:3;mem:100')
+  const db = bed.join('db')
+  t.equal(shown(lendable(bed.books)), '')
+  bed.join('f', BORROWS)
+  bed.use('f', 'a', lent('cpus:2'))
+  t.equal(shown(neededHeadroom(bed.books)), 'cpus:4;mem:100')
+  db.wants = false
+  t.equal(shown(neededHeadroom(bed.books)), 'cpus:2;mem:100')
+})
+
+t.test('an owner that declines too little waits only if loans have to come back', async t => {
+  const waits = (left: string, guarantee: string, change?: (bed: Bed) => unknown) => {
+    const bed = new Bed()
+    bed.addAgent('a', 'cpus:4;mem:800')
+    bed.join('x', BORROWS)
+    bed.use('x', 'a', lent('cpus:4'))
+    const db = bed.join('db')
+    db.need = Q('cpus:2;mem:100')
+    bed.quota('db', guarantee)
+    change?.(bed)
+    return awaitsLoans(bed.books, db, 'db', R(left))
+  }
+  t.ok(waits('cpus:1;mem:100', 'cpus:2'))
+  t.ok(waits('cpus:1;mem:1', 'cpus:2;mem:50'), 'one of what it lacks is lent')
+  t.notOk(waits('cpus:2;mem:100', 'cpus:3'), 'its task had room')
+  t.notOk(waits('cpus:2;mem:1', 'cpus:3'), 'it is promised no memory')
+  t.notOk(waits('cpus:2;mem:1', 'cpus:3;mem:50'), 'its memory is free')
+  t.notOk(waits('cpus:1;mem:100', 'cpus:1'), 'it has left all that it is promised')
+  t.notOk(waits('cpus:1;mem:100', ''))
+  t.notOk(waits('cpus:1;mem:100', 'cpus:2', bed => bed.books.lenders.clear()))
+  const declined = (bed: Bed) => {
+    bed.join('twin', {}, 'db')
+    bed.framework('db').wants = false
+  }
+  t.notOk(waits('cpus:1;mem:100', 'cpus:2', declined))
+})
+
+/** Two roles share an agent. `offer` is what `f` gets if all that is free goes to it. */
+function shared(total: string | Resources = ALL, terms: Partial<FrameworkTerms> = BORROWS) {
+  const bed = new Bed()
+  const agent = bed.addAgent('a', total)
+  const f = bed.join('f', terms)
+  bed.join('g')
+  const offer = () => {
+    const { offer, refusal } = propose(bed.books, agent, f, 'f', agent.free)
+    return `${refusal ? 'refused: ' : ''}${told(offer)}`
+  }
+  return { bed, f, offer }
+}
+
+t.test('a role gets the larger of its share and its guarantee for good', async t => {
+  t.equal(shared().offer(), 'cpus:4;mem:400 + lent cpus:4;mem:400')
+  t.equal(shared(ALL, {}).offer(), ALL, 'it takes no loans')
+  t.equal(shared('cpus:3;gpus:3').offer(), 'cpus:1.5;gpus:1 + lent cpus:1.5;gpus:2')
+  t.equal(shared(R(ALL).add(lent('mem:2'))).offer(), 'cpus:4;mem:800 + lent cpus:4;mem:2')
+  const { bed, offer } = shared()
+  bed.use('f', 'a', lent('cpus:2', 'cpus:1;mem:500'))
+  t.equal(offer(), 'cpus:3 + lent cpus:2;mem:300', 'its loans do not count')
+  bed.quota('f', 'cpus:5')
+  t.equal(offer(), 'cpus:4 + lent cpus:1;mem:300')
+  bed.use('g', 'a', 'cpus:1;mem:300')
+  t.equal(offer(), 'cpus:4')
+
+  const alone = shared()
+  alone.bed.books.shares.leave('g', 'g')
+  alone.bed.join('twin', {}, 'f')
+  alone.bed.use('twin', 'a', 'cpus:1')
+  alone.bed.agent('a').total = R('cpus:20')
+  t.equal(alone.offer(), 'cpus:19', 'there is no other role')
+})
+
+t.test('who declines an offer in two parts may borrow all of it', async t => {
+  const mixed = lent('cpus:4;mem:400', 'cpus:4;mem:400')
+  const { bed, f, offer } = shared()
+  bed.refuse('f', 'a', mixed)
+  t.equal(offer(), `lent ${ALL}`)
+  f.need = Q('cpus:9')
+  t.equal(offer(), `refused: ${told(mixed)}`, 'its task would not fit')
+  f.need = Q('cpus:8')
+  bed.refuse('f', 'a', lent(ALL))
+  t.equal(offer(), `refused: ${told(mixed)}`)
+
+  const plain = shared(ALL, {})
+  plain.bed.refuse('f', 'a', ALL)
+  t.equal(plain.offer(), `refused: ${ALL}`)
+  const own = shared(R(ALL).add(lent('mem:2')))
+  own.bed.refuse('f', 'a', lent('cpus:4;mem:2', 'cpus:4;mem:800'))
+  t.equal(own.offer(), 'mem:800 + lent cpus:8;mem:2')
+})
+
+t.test('a role that has its share of one resource misses nothing', async t => {
+  const { bed } = shared()
+  bed.use('f', 'a', 'cpus:1;mem:399')
+  t.equal(shown(missingShare(bed.books, 'f')), 'cpus:3;mem:1')
+  bed.use('f', 'a', 'mem:1')
+  t.equal(missingShare(bed.books, 'f'), undefined)
+})
