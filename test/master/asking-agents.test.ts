@@ -84,7 +84,10 @@ t.test('only those agents are asked that run what somebody wants to know', async
 t.test('a long answer about the use of tasks is one document', async t => {
   const { c, running } = await measured()
   for (const hostname of ['one', 'two']) {
-    running.set(hostname, Array(300).fill(['a', 'x'.repeat(200)]))
+    running.set(
+      hostname,
+      Array.from({ length: 300 }, () => ['a', 'x'.repeat(200)]),
+    )
   }
   const { tasks, silent } = await c.json('/usage')
   t.strictSame([tasks.length, silent], [600, []])
@@ -244,7 +247,7 @@ t.test('a run of a task is told by its last container, and its end by its last s
 /** The files of an agent, by their last names. Those in `silent` are not answered in time. */
 function filesOf(
   files: Readonly<Record<string, string>>,
-  silent = (_: string, __: number) => false,
+  silent: (name: string, offset: number) => boolean = () => false,
 ) {
   const ask = async (_: string, { path, offset }: { path: string; offset: number }) => {
     const name = path.slice(path.lastIndexOf('/') + 1)

@@ -79,8 +79,12 @@ t.test('an agent is told who wants an operation', async t => {
   await said(c, '/reserve', form, { principal: 'ops' })
   await said(c, '/reserve', form)
   t.strictSame(
-    agent.of('apply_operation').map(({ uuid: _, operation: __, ...who }) => who),
-    [{ framework_id: { value: db.id }, by: 'db' }, { by: 'ops' }, {}],
+    agent.of('apply_operation').map(({ framework_id, by }) => [framework_id?.value, by]),
+    [
+      [db.id, 'db'],
+      [undefined, 'ops'],
+      [undefined, undefined],
+    ],
   )
 })
 

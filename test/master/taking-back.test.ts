@@ -181,7 +181,7 @@ t.test('a framework is asked for all machines that it uses in one event', async 
   const { c, tasks, executors, asked, begin } = await scheduled()
   await begin()
   const [ofTasks, ofExecutors] = [await asked(tasks), await asked(executors)]
-  t.strictSame(hosts([...ofTasks, ...ofExecutors]), Array(2).fill(['host-1', 'host-2']))
+  for (const events of [ofTasks, ofExecutors]) t.strictSame(hosts(events), [['host-1', 'host-2']])
   t.equal(new Set([...ofTasks, ...ofExecutors].flat().map(({ id }) => id.value)).size, 4)
   tasks.subscribe()
   await c.settle()
