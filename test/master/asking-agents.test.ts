@@ -197,7 +197,7 @@ t.test('a terminal is of whoever opened it, and takes a new size without input',
 })
 
 t.test('terminals that are being opened count for the limit', async t => {
-  let answer = (_: object) => {}
+  let answer: (body: object) => void = () => {}
   const waiting = new Promise<object>(resolve => (answer = resolve))
   const { c, form, open } = await shell(() => waiting)
   t.match(await said(c, '/terminal', form.replace('task=t', 'task=')), /^400 Expecting/)
