@@ -193,7 +193,9 @@ export class DrfSorter<T> {
   #updateUse(client: Client<T>): void {
     const usedShare = dominantShare(client.used, this.#totals.rounded) / client.weight
     if (usedShare === client.usedShare) return
-    client.past -= (usedShare - client.usedShare) * this.#weightOfNow()
+    // A new epoch changes `past`, so `past` is read after this.
+    const weightOfNow = this.#weightOfNow()
+    client.past -= (usedShare - client.usedShare) * weightOfNow
     client.usedShare = usedShare
   }
 

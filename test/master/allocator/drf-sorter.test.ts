@@ -254,3 +254,45 @@ t.test('the order that is kept is the order that sorting anew would give', async
   })
   t.doesNotThrow(() => fc.assert(property, { numRuns: 100 }))
 })
+
+t.test('past use is still remembered after the clock has run for hours', async t => {
+  const { sorter } = sorterOf(scalars(100, 100), { a: 1, b: 1, c: 1 })
+  const had = (name: string, cpus: number) => {
+    sorter.change(name, 'used', scalars(cpus, 0), 1)
+    nowMs += 10_000
+    sorter.change(name, 'used', scalars(cpus, 0), -1)
+  }
+  // Weights of use grow with the time, and begin anew after about 6,908 s.
+  nowMs += 6_890_000
+  had('b', 30)
+  had('a', 30)
+  had('c', 1)
+  t.same(order(sorter), ['c', 'b', 'a'])
+  nowMs += 48 * 3_600_000
+  had('b', 1)
+  t.same(order(sorter), ['a', 'c', 'b'])
+})
+
+t.test('past use counts as if a new weight had always held', async t => {
+  const { sorter } = sorterOf(scalars(100, 100), { a: 1, b: 1, c: 1 })
+  for (const [name, cpus] of Object.entries({ a: 30, b: 10, c: 5 })) {
+    sorter.change(name, 'used', scalars(cpus, 0), 1)
+  }
+  nowMs += 60_000
+  sorter.change('a', 'used', scalars(30, 0), -1)
+  t.same(order(sorter), ['c', 'b', 'a'])
+  sorter.setWeight('a', 4)
+  t.same(order(sorter), ['c', 'a', 'b'])
+  sorter.setWeight('b', 4)
+  t.same(order(sorter), ['b', 'c', 'a'])
+})
+
+t.test('use is measured against what the cluster has from then on', async t => {
+  const { sorter, totals } = sorterOf(scalars(100, 100), { cpus: 1, mem: 1 })
+  sorter.change('cpus', 'used', scalars(10, 0), 1)
+  sorter.change('mem', 'used', scalars(0, 20), 1)
+  totals.change(quantities(scalars(0, 900)), 1)
+  order(sorter)
+  nowMs += 600_000
+  t.same(order(sorter), ['mem', 'cpus'])
+})
