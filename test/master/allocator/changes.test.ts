@@ -4,7 +4,11 @@ import t from 'tap'
 import { Allocator } from '../../../src/master/allocator/allocator.ts'
 import { Expiries } from '../../../src/master/allocator/expiries.ts'
 import { refusedUntilMs } from '../../../src/master/allocator/refusals.ts'
-import type { AllocatorOptions, FrameworkTerms } from '../../../src/master/allocator/terms.ts'
+import type {
+  AllocatorOptions,
+  FrameworkTerms,
+  Grant,
+} from '../../../src/master/allocator/terms.ts'
 import { dominantShare, Totals } from '../../../src/master/allocator/totals.ts'
 import { BORROWS, lent, onlyOn, optionsOf, Q, R, shown, termsOf, told } from './bed.ts'
 
@@ -330,4 +334,41 @@ t.test('shares follow totals that have changed by more than a hundredth', async 
     [dominantShare([5, 1, 1], [0, 4, 10]), dominantShare([1], [4, 10], [0, 5])],
     [0.25, 0.5],
   )
+})
+
+t.test('headroom that is needed no more is offered, though its agent has not changed', async t => {
+  const { a, agent, join, quota, grants } = allocator()
+  quota('db', ALL)
+  join('f')
+  t.strictSame(grants(), [])
+  join('db', onlyOn('db', 'b'))
+  t.strictSame(grants(), [])
+  agent('b')
+  t.strictSame(grants(), [`db b ${ALL}`, `f a ${ALL}`])
+  a.removeAgent('a')
+  t.strictSame(grants(), [])
+})
+
+t.test('a guarantee that has been lowered keeps less, on an agent that is left alone', async t => {
+  const { join, quota, grants } = allocator()
+  quota('db', 'cpus:6')
+  join('f')
+  t.strictSame(grants(), ['f a cpus:2;mem:800'])
+  quota('db', 'cpus:0')
+  t.strictSame(grants(), ['f a cpus:6'])
+})
+
+t.test('frameworks that take turns are told apart by their offers, not their tasks', async t => {
+  const { a, join } = allocator()
+  for (const id of ['f', 'g']) join(id, {}, 'x')
+  const next = () => {
+    const [{ frameworkId, resources }] = a.allocate() as [Grant]
+    a.recover(frameworkId, 'a', 'x', resources)
+    return frameworkId
+  }
+  for (let i = 0; i < 3; i++) {
+    a.adopt('f', 'a', 'x', R('cpus:1'))
+    a.ended('f', 'a', 'x', R('cpus:1'))
+  }
+  t.strictSame([next(), next(), next()], ['f', 'g', 'f'])
 })

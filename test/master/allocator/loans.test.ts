@@ -1,7 +1,7 @@
 // What is lent, what is kept for guarantees, and which loans come back for them.
 
 import t from 'tap'
-import { missingShare, propose } from '../../../src/master/allocator/above-share.ts'
+import { isKeptFor, missingShare, propose } from '../../../src/master/allocator/above-share.ts'
 import {
   awaitsLoans,
   boundsOf,
@@ -314,4 +314,24 @@ t.test('a role that has its share of one resource misses nothing', async t => {
   t.equal(shown(missingShare(bed.books, 'f')), 'cpus:3;mem:1')
   bed.use('f', 'a', 'mem:1')
   t.equal(missingShare(bed.books, 'f'), undefined)
+})
+
+t.test('an agent whose loans come back for a role is lent to that role only', async t => {
+  const agent = shared().bed.agent('a')
+  const keptFor = () => [
+    isKeptFor(agent, 'f', lent('cpus:1')),
+    isKeptFor(agent, 'f', R('cpus:1')),
+    isKeptFor(agent, 'g', lent('cpus:1')),
+  ]
+  t.strictSame(keptFor(), [undefined, undefined, undefined])
+  agent.calledFor = 'g'
+  t.strictSame(keptFor(), ['g', undefined, undefined])
+})
+
+t.test('a framework that is alone borrows nothing, however many roles it has', async t => {
+  const { bed, offer } = shared()
+  bed.books.frameworks.delete('g')
+  bed.books.shares.leave('g', 'g')
+  bed.books.shares.enter('g', 'f', true)
+  t.equal(offer(), ALL)
 })

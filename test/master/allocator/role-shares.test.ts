@@ -147,3 +147,17 @@ t.test('a few frameworks are sorted as all of them are served', async t => {
   )
   t.ok(shares.some(({ role }) => role === 'ops'))
 })
+
+t.test('teams share all of their department while its own frameworks want nothing', async t => {
+  let nowMs = 0
+  const shares = new RoleShares(() => nowMs, new Map())
+  shares.changeTotal(Q(''), Q('cpus:100'))
+  for (const role of ['eng', 'eng/new', 'eng/old']) shares.enter(role, 'f', true)
+  shares.change(seat('eng/old', 'f'), 'used', Q('cpus:35'), 1)
+  nowMs = 600_000
+  shares.change(seat('eng/new', 'f'), 'used', Q('cpus:45'), 1)
+  const order = () => visited(each => shares.some(each))
+  t.strictSame(order(), ['eng f', 'eng/old f', 'eng/new f'], 'both have more than a third')
+  shares.setActive('eng', 'f', false)
+  t.strictSame(order(), ['eng/new f', 'eng/old f'], 'neither has more than half')
+})
