@@ -73,7 +73,7 @@ t.test('only those agents are asked that run what somebody wants to know', async
     [`agent=${two.id}`, 'bz', 'two'],
     [`agent=${two.id}&framework=a`, '', ''],
     [`agent=${idle.id}`, '', ''],
-  ]) {
+  ] as const) {
     await c.world.advance(2_000)
     const rows = (await c.json(`/usage?${query}`)).tasks
     const found = rows.map(({ framework_id, id }: Record<string, string>) => `${framework_id}${id}`)

@@ -465,7 +465,7 @@ t.test('a role gives back its own reservations, the refined ones first', async t
 t.test('five of the volumes are named that keep a role from giving back', async t => {
   const { c, operator } = await cluster()
   await operator('RESERVE_RESOURCES', { resources: reserved('disk:600') })
-  await operator('CREATE_VOLUMES', { volumes: [...'abcdef'].map(id => volume(id)) })
+  await operator('CREATE_VOLUMES', { volumes: 'a b c d e f'.split(' ').map(id => volume(id)) })
   t.equal(
     await said(c, '/give-back', 'role=db&keep_data=true'),
     "409 There is data in volumes of role 'db': a, b, c, d, e",
@@ -534,4 +534,29 @@ t.test('a reservation is shown with who made it, and whether that framework is l
   t.strictSame(await shown(), [ofDb({ exists: false }), ofWeb])
   c.books.state.removedFrameworks.clear()
   t.strictSame(await shown(), [ofDb({}), ofWeb], 'a new master cannot know yet')
+})
+
+t.test('a shared volume is in use until the last of its tasks has ended', async t => {
+  const c = await Cluster.start()
+  const agent = await c.registered(MACHINE)
+  const db = await c.subscribed({ roles: ['db'], capabilities: SHARES })
+  const offer = await c.offer(db)
+  const shared = volume('v', 100, { shared: {} })
+  const task_infos = ['a', 'b'].map(id => task(id, offer, { resources: [shared] }))
+  db.operate(
+    [offer],
+    reserve('disk:100'),
+    { type: 'CREATE', create: { volumes: [shared] } },
+    { type: 'LAUNCH', launch: { task_infos } },
+  )
+  db.say({ type: 'SUPPRESS' })
+  await c.settle()
+  db.decline(db.unused)
+  const free: number[] = []
+  for (const id of ['a', 'b']) {
+    agent.update(id, 'TASK_FINISHED')
+    await c.settle()
+    free.push(c.books.allocator.free(agent.id!).get('disk'))
+  }
+  t.strictSame(free, [900, 1000])
 })

@@ -26,7 +26,7 @@ t.test('a master shows its own log, and no other file', async t => {
     t.strictSame(await c.json(`/files/browse?path=${path}`), [{ ...file, mtime: 0 }])
   }
   const read = '/files/read?path=/master/log'
-  for (const [path, answer] of [
+  for (const [path = '', answer] of [
     ['/files/browse', NO_PATH],
     ['/files/download?path=', NO_PATH],
     ['/files/browse?path=/other', '404'],
@@ -43,7 +43,7 @@ t.test('a master shows its own log, and no other file', async t => {
       `400 Failed to parse length: Failed to convert '${given}' to number.`,
     ]),
   ]) {
-    t.equal(await said(c, path!), answer, path)
+    t.equal(await said(c, path), answer, path)
   }
   t.strictSame((await c.get('/files/download?path=/master/log')).headers, {
     'content-type': 'application/octet-stream',

@@ -1,6 +1,7 @@
 // What a master makes of an agent's registration: its id, its parts, its tasks and executors, and its counters.
 
 import t from 'tap'
+import { bodyText } from '../../src/actors/http.ts'
 import type { Pid } from '../../src/actors/pid.ts'
 import { collectingLogger } from '../../src/base/log.ts'
 import { askHolder } from '../../src/master/agents/holder.ts'
@@ -259,7 +260,7 @@ t.test('the holder of an id has to answer twice, within ten seconds', async t =>
 
 t.test('a whitelist is taken when its hosts are others, however they are separated', async t => {
   const log = collectingLogger()
-  const state: { whitelist?: Set<string>; agents: Map<string, never> } = { agents: new Map() }
+  const state: { whitelist?: Set<string>; agents: Map<string, object> } = { agents: new Map() }
   const m = { state, log, delay: () => {} } as unknown as MasterContext
   const after = async (text: string) => {
     const before = state.whitelist
@@ -435,4 +436,73 @@ t.test('offers of two roles are not accepted together, and come back', async t =
   t.strictSame([scheduler.unused.length, scheduler.statuses.length], [1, 1], 'that is a decline')
   const counters = await counted(c, /frameworks\/.*\/offers\//)
   t.strictSame(Object.values(counters), [1, 4], 'accepted and sent')
+})
+
+t.test('a task that was out of reach ends with the reason why its agent is gone', async t => {
+  const c = await Cluster.start()
+  const agent = await c.registered()
+  const scheduler = await c.subscribed(PARTITION_AWARE)
+  await c.running(scheduler, agent, 't')
+  c.world.crash(HOST)
+  await c.settle()
+  await c.registered({ address: HOST })
+  t.match(await c.status(scheduler, 't', 'TASK_GONE'), {
+    reason: 'REASON_AGENT_REMOVED',
+    message: 'Agent host-1 removed: a new agent registered at the same address',
+  })
+})
+
+t.test('the answer to a registration is not for the next process at the address', async t => {
+  const disk = new MemoryDisk()
+  const c = await Cluster.start({ disk })
+  await c.settle()
+  disk.syncMs = 1_000
+  c.agent({ address: HOST }).register()
+  await c.world.advance(300)
+  c.world.crash(HOST)
+  await c.settle()
+  const next = c.agent({ address: HOST })
+  await c.world.advance(5_000)
+  t.strictSame([next.id, (await c.json('/state')).deactivated_slaves], [undefined, 1])
+})
+
+t.test('a new agent skips the ids of agents that are here or out of reach', async t => {
+  const c = await Cluster.start({ flags: { max_agent_ping_timeouts: '1' } })
+  const idOf = (n: number) => `${c.books.info.id}-S${n}`
+  for (const n of [0, 1]) {
+    const agent = c.agent()
+    agent.id = idOf(n)
+    agent.answersPings = n === 0
+    await c.reregister(agent)
+  }
+  await c.world.advance(16_000)
+  t.equal((await c.registered()).id, idOf(2))
+})
+
+t.test('gauges of memory and disk are in bytes for Prometheus, and count what is held', async t => {
+  const c = await Cluster.start()
+  const agent = await c.registered({ resources: 'cpus:4;mem:64;disk:2' })
+  const scheduler = await c.subscribed()
+  const offer = await c.offer(scheduler)
+  scheduler.acknowledges = false
+  scheduler.accept([offer], [task('runs', offer), task('ended', offer)], 1000)
+  scheduler.say({ type: 'SUPPRESS' })
+  const launch_group = { executor: executor('e', 'cpus:1'), task_group: {} }
+  scheduler.operate([], { type: 'LAUNCH_GROUP', launch_group })
+  scheduler.operate([], { type: 'RESERVE', reserve: {} })
+  await c.settle()
+  agent.update('ended', 'TASK_FINISHED')
+  t.strictSame(await counted(c, /messages_(launch|decline)/), { messages_launch_tasks: 2 })
+  const metrics = await c.json('/metrics/snapshot')
+  for (const queue of ['messages', 'dispatches', 'http_requests']) {
+    t.equal(metrics[`master/event_queue_${queue}`], 0, queue)
+  }
+  t.ok(metrics['master/uptime_secs'] > 0 && metrics['master/uptime_secs'] < 5)
+  const lines = bodyText(await c.get('/metrics')).split('\n')
+  const megabytes = (name: string) =>
+    lines
+      .filter(line => new RegExp(`^(master|allocator)\\w*_${name}_\\w*bytes\\w* [^0]`).test(line))
+      .map(line => Number(line.split(' ')[1]) / 1024 ** 2)
+      .sort((a, b) => a - b)
+  t.strictSame(['cpus', 'mem', 'disk'].map(megabytes), [[], [32, 32, 64, 64], [2, 2]])
 })

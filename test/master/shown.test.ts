@@ -1,6 +1,7 @@
 // Roles, counts, lists and events as operators are shown them, in a cluster with more than one of everything.
 
 import t from 'tap'
+import { bodyText, type Pieces } from '../../src/actors/http.ts'
 import { RecordDecoder } from '../../src/base/record-io.ts'
 import { atOnce } from '../../src/base/steps.ts'
 import type { MasterContext } from '../../src/master/books/context.ts'
@@ -8,6 +9,7 @@ import { whyNoOffer } from '../../src/master/offers/why.ts'
 import { LiveLists } from '../../src/master/views/live-lists.ts'
 import { amountsOf, ownAmounts, Sums } from '../../src/master/views/sums.ts'
 import type { Offer } from '../../src/messages/offer.ts'
+import { masterResponse } from '../../src/messages/v1/codecs.ts'
 import type { Why } from '../../src/messages/why.ts'
 import { parseResources } from '../../src/resources/parse.ts'
 import { Resources } from '../../src/resources/resources.ts'
@@ -18,6 +20,7 @@ import {
   executor,
   type FakeAgent,
   type FakeScheduler,
+  JSON_TYPE,
   MULTI_ROLE,
   PARTITION_AWARE,
   reborn,
@@ -522,4 +525,20 @@ t.test('a question about a task finds its last run, in whichever framework', asy
   c.world.crash(one.runtime.address)
   await c.reregister(reborn(c, one, one.runtime.address))
   t.match(await c.json('/why?agent=host-1'), { about: `agent host-1 (${one.id})`, agents: 1 })
+})
+
+t.test('each part of the state says the same in protobuf as in JSON', async t => {
+  const { c, one, a } = await busy()
+  one.update('a3', 'TASK_FINISHED')
+  await called(c, 'DRAIN_AGENT', { agent_id: { value: one.id } })
+  a.say({ type: 'TEARDOWN' })
+  await c.settle()
+  const { body } = await c.call('GET_STATE', undefined, {
+    ...JSON_TYPE,
+    accept: 'application/x-protobuf',
+  })
+  const read = masterResponse.fromProtobuf((body as Pieces).joined())
+  const inJson = masterResponse.fromJson(Buffer.from(bodyText(await c.call('GET_STATE'))))
+  t.strictSame(JSON.parse(masterResponse.toJson(read)), JSON.parse(masterResponse.toJson(inJson)))
+  t.equal(masterResponse.toProtobuf(read).length, (body as Pieces).joined().length)
 })

@@ -165,8 +165,9 @@ t.test('a line of the journal has its tasks, their number, and why', async t => 
   })
   const lines = () => {
     const [[ms, run] = [0, () => {}]] = timers.splice(0)
+    const before = log.records.length
     run()
-    return [ms, log.records.splice(0).map(({ fields }) => fields)] as const
+    return [ms, log.records.slice(before).map(({ fields }) => fields)] as const
   }
   const why = { reason: 'REASON_AGENT_DRAINING', message: 'drained' } as const
   for (const task of [of('a'), of('b', 'S', 'G'), of('c')]) journal.note('launched', task)
@@ -186,9 +187,10 @@ t.test('a line of the journal has its tasks, their number, and why', async t => 
     ],
   ])
   const many = (count: number, agents = 1) => {
+    const before = log.records.length
     for (let i = 0; i < count; i++) journal.note('launched', of(`t${i}`, `S${i % agents}`))
-    const [ms, all] = lines()
-    return [ms, all.map(fields => fields['tasks'])]
+    const [ms] = lines()
+    return [ms, log.records.slice(before).map(({ fields }) => fields['tasks'])]
   }
   t.strictSame(many(50), [100, [50]])
   t.strictSame(many(51), [100, [51]])

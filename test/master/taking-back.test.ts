@@ -311,7 +311,7 @@ t.test(
     const c = await Cluster.start({ disk: new MemoryDisk(), syncMs: 5 })
     const agent = await c.registered()
     const agent_id = { value: agent.id }
-    const writes = t.capture(c.books, 'registry', c.books.registry)
+    const writes = t.capture(c.books, 'registry', c.books.registry.bind(c.books))
     await Promise.all([1, 2].map(() => called(c, 'DRAIN_AGENT', { agent_id })))
     await c.world.advance(500)
     t.strictSame(
