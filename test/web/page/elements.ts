@@ -235,8 +235,9 @@ export class PageElement extends Target {
     return this.querySelectorAll(selector)[0] ?? null
   }
 
-  focus(): void {
+  focus({ preventScroll = false } = {}): void {
     this.ownerDocument.activeElement = this
+    if (!preventScroll) this.ownerDocument.scrolledTo = this
   }
 
   blur(): void {
@@ -253,13 +254,17 @@ export class PageElement extends Target {
   }
 
   getBoundingClientRect(): object {
-    return { left: 0, width: 400 }
+    return { left: 100, width: 800 }
   }
 }
 
 export class InputElement extends PageElement {
   #value = ''
-  select(): void {}
+  isSelected = false
+
+  select(): void {
+    this.isSelected = true
+  }
 
   get value(): string {
     return this.#value
@@ -289,6 +294,8 @@ function isOne(element: PageElement, selector: string): boolean {
 export class PageDocument extends Target {
   readonly body = new PageElement(this, 'body')
   activeElement: PageElement = this.body
+  /** The element that the focus has brought into view last. */
+  scrolledTo: PageElement | undefined
   title = ''
   hidden = false
 
@@ -298,7 +305,7 @@ export class PageDocument extends Target {
   }
 
   createElement(name: string): PageElement {
-    return new (name === 'input' ? InputElement : PageElement)(this, name)
+    return new (name === 'input' || name === 'textarea' ? InputElement : PageElement)(this, name)
   }
 
   createElementNS(_space: string, name: string): PageElement {

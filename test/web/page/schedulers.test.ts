@@ -2,16 +2,12 @@
 
 import t from 'tap'
 import { reply, unreachable, VirtualWorld } from './virtual-world.ts'
-import { pageFrom, PageWindow } from './window.ts'
+import { PageWindow, schedulerPage } from './window.ts'
 
-const pageOf = (name: string, file: string) =>
-  pageFrom(`
-    import { render } from 'preact'
-    import { Frame } from './schedulers/frame.tsx'
-    import { ${name} } from './schedulers/${file}/pages.tsx'
-    render(<Frame world={world} host="here:8080" pages={${name}} />, document.body)
-  `)
-const [services, jobs] = await Promise.all([pageOf('SERVICES', 'services'), pageOf('JOBS', 'jobs')])
+const [services, jobs] = await Promise.all([
+  schedulerPage('SERVICES', 'services'),
+  schedulerPage('JOBS', 'jobs'),
+])
 
 async function open(start: typeof services, url: string, facts: Readonly<Record<string, unknown>>) {
   const world = Object.assign(new VirtualWorld(), { peer: 'scheduler' })

@@ -7,6 +7,9 @@ export type Answer = (path: string, headers: Readonly<Record<string, string>>) =
 /** An answer that makes `fetch` reject, as when the master cannot be reached. */
 export const unreachable: Answer = () => Promise.reject(new TypeError('Failed to fetch'))
 
+/** The headers with which `answer` gets a request that changes something. */
+export const POSTED = {}
+
 export class VirtualWorld implements World {
   answer: Answer = unreachable
   /** All requested paths, in order. */
@@ -41,7 +44,7 @@ export class VirtualWorld implements World {
 
   post(path: string, type: string, body: string, method?: Method): Promise<Reply> {
     this.posted.push({ path, type, body, ...(method && { method }) })
-    return this.answer(path, {})
+    return this.answer(path, POSTED)
   }
 
   get pendingTimers(): number {

@@ -42,6 +42,15 @@ const dashboard = await pageFrom(`
   render(<App world={world} host="here:5050" />, document.body)
 `)
 
+/** Builds the page of a scheduler: `schedulerPage('JOBS', 'jobs')`. */
+export const schedulerPage = (name: string, folder: string) =>
+  pageFrom(`
+    import { render } from 'preact'
+    import { Frame } from './schedulers/frame.tsx'
+    import { ${name} } from './schedulers/${folder}/pages.tsx'
+    render(<Frame world={world} host="here:8080" pages={${name}} />, document.body)
+  `)
+
 interface Entry {
   url: string
   state: unknown
@@ -50,6 +59,10 @@ interface Entry {
 export class PageWindow extends Target {
   readonly document = new PageDocument()
   readonly copied: string[] = []
+  /** A test takes the clipboard away, as browsers do for plain http. */
+  readonly navigator: { clipboard?: object } = {
+    clipboard: { writeText: async (text: string) => void this.copied.push(text) },
+  }
   scrollY = 0
   readonly #world: VirtualWorld
   readonly #entries: Entry[]
@@ -62,8 +75,7 @@ export class PageWindow extends Target {
     this.document.parentNode = this
     const timer = (fn: () => void, ms = 0) => world.delay(ms, fn)
     const cancel = (one?: { cancel(): void }) => one?.cancel()
-    const { document, location, history, copied } = this
-    const navigator = { clipboard: { writeText: async (text: string) => void copied.push(text) } }
+    const { document, location, history, navigator } = this
     start(
       ...[world, this, document, location, history, navigator],
       ...[PageElement, InputElement, timer, cancel, timer, cancel],
@@ -71,6 +83,7 @@ export class PageWindow extends Target {
   }
 
   readonly location = Object.defineProperties({} as { hash: string; search: string }, {
+    host: { value: 'here:8080' },
     hash: { get: () => /#.*/.exec(this.url)?.[0] ?? '' },
     search: { get: () => /^\?[^#]*/.exec(this.url)?.[0] ?? '' },
   })

@@ -1,0 +1,328 @@
+// The pages of an agent and of a framework: their facts, their offers, a drain, and the questions before a change.
+
+import t from 'tap'
+import type { AgentDrain } from '../../../src/messages/draining.ts'
+import type { AgentState, ListedAgent, ListedFramework } from '../../../src/messages/list.ts'
+import { confirm, factsOf, outlineOf, said, Table, wordsOf } from './reading.ts'
+import {
+  amounts,
+  inMinutes,
+  listedAgent,
+  listedFramework,
+  listedTask,
+  minutesAgo,
+  visit,
+} from './visit.ts'
+
+const NO_REASONS = { offered: [], reasons: [] }
+const TASKS = ['Active tasks 0', 'Completed tasks 0']
+
+const openAgent = (more: Partial<ListedAgent>, answers: Record<string, unknown> = {}) =>
+  visit('#/agents/S', { agents: [listedAgent(more)], answers })
+const openFramework = (more: Partial<ListedFramework>, answers: Record<string, unknown> = {}) =>
+  visit('#/frameworks/F', { frameworks: [listedFramework(more)], answers })
+
+t.test('an agent that is away has no use, no address and no offers, but a note', async t => {
+  const answers = {
+    'why?agent=S': NO_REASONS,
+    'slaves?slave_id=S': { slaves: [{ version: '1.2.3', resources: {} }] },
+  }
+  const { page, known } = await openAgent({}, answers)
+  const seen = async (state: AgentState, more: Partial<ListedAgent> = {}) => {
+    known.agents = [listedAgent({ state, ...more })]
+    await page.pass(1000)
+    return {
+      parts: outlineOf(page).slice(2),
+      facts: factsOf(page),
+      notes: said(page, 'note'),
+      buttons: said(page, 'act').join(' '),
+    }
+  }
+  const here = {
+    parts: ['facts boxed', 'Resources', ...TASKS, 'Who is offered this agent, and why not 0'],
+    facts: { ID: 'S', Version: '1.2.3' },
+    notes: [],
+    buttons: 'Drain… Deactivate… Mark gone…',
+  }
+  t.strictSame(await seen('active'), here)
+  t.strictSame(await seen('disconnected'), here)
+  t.strictSame(await seen('drained'), { ...here, buttons: 'Reactivate… Mark gone…' })
+  t.strictSame(await seen('unfit', { unfit: 'Its disk is full.' }), {
+    ...here,
+    facts: { ...here.facts, 'Cannot launch': 'Its disk is full.' },
+  })
+  const away = { ...here, parts: ['note', 'facts boxed', ...TASKS], facts: { ID: 'S' } }
+  t.strictSame(await seen('awaited'), {
+    ...away,
+    notes: [
+      'It has not come back since this master was elected. Its tasks are known when it is back; if it stays away, they are unreachable.',
+    ],
+  })
+  t.strictSame(await seen('gone', { since: minutesAgo(5) }), {
+    ...away,
+    notes: [
+      'An operator marked it gone. It never comes back under this id, and its tasks are over. Since 5 min ago.',
+    ],
+    buttons: '',
+  })
+})
+
+t.test('an agent shows since when it is there, and how full it is', async t => {
+  const { page } = await openAgent(
+    {
+      ...{
+        registered_time: minutesAgo(9),
+        reregistered_time: minutesAgo(4),
+        attributes: { rack: 'r1' },
+      },
+      ...{
+        resources: amounts(8, 0, 512, 100),
+        used_resources: amounts(2, 0, 256, 20),
+        offered_resources: amounts(1, 0, 56, 30),
+      },
+    },
+    {
+      'slaves?slave_id=S': {
+        slaves: [{ pid: 'slave(1)@10.0.0.7:5051', resources: { ports: '[1-2]' } }],
+      },
+    },
+  )
+  t.strictSame(factsOf(page), {
+    ID: 'S',
+    Address: '10.0.0.7:5051',
+    Ports: '[1-2]',
+    rack: 'r1',
+    Registered: '9 min ago',
+    'Re-registered': '4 min ago',
+  })
+  t.strictSame(said(page, 'usage-legend'), [
+    'Used 2 Offered 1 Free 5',
+    'Used 256 MB Offered 56 MB Free 200 MB',
+    'Used 20 MB Offered 30 MB Free 50 MB',
+  ])
+})
+
+t.test('the questions about an agent count its tasks, and know whether it is away', async t => {
+  const agent = await openAgent({})
+  const asked = async (button: string, state: AgentState, tasks: number) => {
+    agent.known.agents = [listedAgent({ state, tasks })]
+    await agent.page.pass(1000)
+    return confirm(agent, `${button}…`)
+  }
+  const call = (type: string) =>
+    `POST api/v1 ${JSON.stringify({ type, [type.toLowerCase()]: { agent_id: { value: 'S' } } })}`
+  const stays =
+    'Nothing is launched there until you reactivate the agent. Reservations and volumes stay.'
+  const field = 'Most seconds that a task may take to end Leave it'
+  t.strictSame(await asked('Drain', 'active', 1), {
+    asks: `Drain the agent? node:5051 runs 1 task. It is killed. ${stays} ${field} Drain it, and kill 1 task`,
+    isFinal: false,
+    sends: call('DRAIN_AGENT'),
+    after: 'Drain the agent? The agent is being drained. Its page shows what is left. Close',
+  })
+  t.equal(
+    (await asked('Drain', 'disconnected', 0)).asks,
+    `Drain the agent? node:5051 runs no task. ${stays} The agent is away now: this happens when it is back. ${field} Drain the agent`,
+  )
+
+  t.match(await asked('Deactivate', 'active', 0), {
+    asks: 'No task ends. Leave it',
+    sends: call('DEACTIVATE_AGENT'),
+  })
+  t.match(await asked('Deactivate', 'active', 1), {
+    asks: 'No task ends: 1 task there goes on. Leave it',
+  })
+  t.match(await asked('Reactivate', 'deactivated', 0), {
+    asks: 'node:5051 is offered to frameworks again',
+    sends: call('REACTIVATE_AGENT'),
+  })
+
+  const ends = (when: string) =>
+    `The process of the agent ends${when}, and with it whatever runs there.`
+  const final = 'This cannot be taken back. Do it if the machine is lost. Leave it Mark it gone'
+  const gone = async (state: AgentState, tasks: number) => {
+    const { asks, isFinal, sends } = await asked('Mark gone', state, tasks)
+    t.strictSame([isFinal, sends], [true, call('MARK_AGENT_GONE')])
+    return asks!.split('lost to the cluster. ')[1]
+  }
+  t.equal(await gone('active', 0), `It runs no task. ${ends('')} ${final}`)
+  t.equal(
+    await gone('unreachable', 0),
+    `The master knows of no task there. ${ends(' if it connects again')} ${final}`,
+  )
+  t.equal(
+    await gone('active', 1),
+    `Frameworks are told that 1 task is gone. ${ends('')} ${final}, and give up 1 task`,
+  )
+})
+
+t.test('a drain says how far it is, on the page of its own agent only', async t => {
+  const { page, known } = await openAgent({ state: 'draining' })
+  const shown = async (more: Partial<AgentDrain>) => {
+    const drain = {
+      agent_id: 'S',
+      state: 'draining',
+      mark_gone: false,
+      tasks: 0,
+      left: [],
+      ...more,
+    }
+    known.answers = { drains: { drains: [drain] } }
+    await page.click('Pause')
+    await page.click('Resume')
+    return said(page, 'drain')[0]
+  }
+  const until = inMinutes(20)
+  const task = { framework_id: 'F', framework: 'shop', id: 'T', name: '', state: 'TASK_KILLING' }
+  const left = '{waiting ◌ Killing} [T](#/tasks/F/T) of [shop](#/frameworks/F)'
+  t.equal(await shown({ agent_id: 'other' }), undefined)
+  t.equal(await shown({ until }), 'Draining: no task is left.')
+  t.equal(page.document.querySelector('main ul'), null)
+  t.equal(await shown({ tasks: 2 }), 'Draining: 2 tasks are left.')
+  t.equal(
+    await shown({ tasks: 1, left: [task], until, mark_gone: true }),
+    `Draining: 1 task is left, and is killed for good in 20 min. The agent is marked gone as soon as it is empty. ${left}`,
+  )
+  t.equal(
+    await shown({ tasks: 3, left: [{ ...task, until }], waits_for: 'they are slow' }),
+    `Draining: 3 tasks are left. It waits: they are slow. ${left}, killed for good in 20 min and 2 more`,
+  )
+  const drained =
+    'Drained, begun 5 min ago: nothing runs there. Reactivate it when the machine is ready.'
+  t.equal(await shown({ state: 'drained', since: minutesAgo(5), mark_gone: true }), drained)
+  await page.go('#/maintenance')
+  t.strictSame(said(page, 'Drains'), [`Drains 1 [S](#/agents/S) ${drained}`])
+})
+
+t.test('the facts of a framework leave out what it does not have', async t => {
+  const answers = { 'why?framework=F': NO_REASONS }
+  const { page } = await openFramework({}, answers)
+  const least = { ID: 'F', Roles: '', User: '–', Uses: 'nothing', 'Failover timeout': '1 min' }
+  t.strictSame(factsOf(page), least)
+  t.strictSame(outlineOf(page).slice(2), [
+    'facts boxed',
+    'What it is offered, and why not more 0',
+    ...TASKS,
+  ])
+  const ended = await openFramework(
+    {
+      ...{
+        state: 'completed',
+        roles: ['web/eu', 'db'],
+        user: 'ann',
+        principal: 'ops',
+        hostname: 'box',
+        webui_url: 'https://shop/',
+      },
+      ...{
+        used_resources: amounts(2, 0, 64),
+        registered_time: minutesAgo(9),
+        reregistered_time: minutesAgo(8),
+        unregistered_time: minutesAgo(7),
+      },
+    },
+    answers,
+  )
+  t.strictSame(factsOf(ended.page), {
+    ...least,
+    ...{
+      Roles: '[web/eu](#/roles/web%2Feu)[db](#/roles/db)',
+      User: 'ann',
+      Principal: 'ops',
+      Host: 'box',
+    },
+    ...{ 'Web page': '[https://shop/](https://shop/)', Uses: '2 CPUs, 64 MB memory' },
+    ...{ Registered: '9 min ago', 'Re-registered': '8 min ago', Unregistered: '7 min ago' },
+  })
+  t.strictSame(said(ended.page, 'title'), ['shop {ended ■ Completed}'])
+  t.strictSame(outlineOf(ended.page).slice(2), ['facts boxed', ...TASKS])
+})
+
+t.test('a framework shows its own tasks only', async t => {
+  const tasks = [listedTask(), listedTask({ name: 'other', framework_id: 'G' })]
+  const frameworks = [
+    listedFramework({ id: 'G', name: 'bank', registered_time: 1 }),
+    listedFramework(),
+  ]
+  const { page } = await visit('#/frameworks/F', { tasks, frameworks })
+  t.equal(wordsOf(page.document.querySelector('h1')), 'shop {good ● Active}')
+  t.strictSame(new Table(page, 'Active tasks').names, ['till'])
+})
+
+t.test('the question before the end of a framework counts its tasks', async t => {
+  const asked = async (tasks: number) => confirm(await openFramework({ tasks }), 'Tear down…')
+  t.match(await asked(0), {
+    asks: /shop ends for good\. It has no tasks\. .* Leave it End the framework$/,
+    isFinal: true,
+    sends: /^POST teardown frameworkId=F$/,
+  })
+  t.match(
+    (await asked(2)).asks,
+    /shop ends for good\. All 2 tasks of it are killed\. .* End it, and kill 2 tasks$/,
+  )
+})
+
+const WHY = {
+  offered: [
+    { framework_id: 'F', framework: 'shop', role: 'web', agents: 2, resources: { cpus: 2 } },
+  ],
+  reasons: [
+    {
+      reason: 'a quota is full',
+      framework_id: 'G',
+      framework: 'bank',
+      role: 'db',
+      agents: 1200,
+      amounts: { cpus: 5 },
+      remedy: 'raise it',
+    },
+    { reason: 'nothing is free', agents: 1 },
+  ],
+}
+
+t.test('an agent says to whom it is offered, and why not to others', async t => {
+  const { page } = await openAgent({}, { 'why?agent=S': WHY })
+  const table = new Table(page, 'Who is offered this agent, and why not')
+  t.strictSame(table.rows, [
+    {
+      '#': '1',
+      Framework: '[shop](#/frameworks/F)',
+      Role: 'web',
+      Why: 'it is offered this now',
+      'How much': '2 CPUs',
+      'What helps': '–',
+    },
+    {
+      '#': '2',
+      Framework: '[bank](#/frameworks/G)',
+      Role: 'db',
+      Why: 'a quota is full',
+      'How much': '5 CPUs',
+      'What helps': 'raise it',
+    },
+    {
+      '#': '3',
+      Framework: '–',
+      Role: '–',
+      Why: 'nothing is free',
+      'How much': '–',
+      'What helps': '–',
+    },
+  ])
+  t.strictSame(await table.orders(), {
+    '#': '3, then 1',
+    Framework: '3, then 1',
+    Role: '3, then 1',
+    Why: '2, then 3',
+    'How much': '3, then 2',
+    'What helps': '1, then 2',
+  })
+  t.strictSame(await table.finds('bank', 'free'), { bank: ['2'], free: ['3'] })
+})
+
+t.test('a framework says on how many agents each reason holds', async t => {
+  const { page } = await openFramework({}, { 'why?framework=F': WHY })
+  const table = new Table(page, 'What it is offered, and why not more')
+  t.strictSame(table.column('Agents'), ['2', '1,200', '1'])
+  t.equal((await table.orders())['Agents'], '3, then 2')
+})

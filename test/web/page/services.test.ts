@@ -1,0 +1,443 @@
+// The page of the scheduler of services: every table, the buttons that a service has, and what each sends.
+
+import t from 'tap'
+import type { App, Deployment, Task } from '../../../src/web/page/schedulers/services/answers.ts'
+import {
+  classOf,
+  confirm,
+  factsOf,
+  itemsOf,
+  outlineOf,
+  partsNamed,
+  said,
+  Table,
+  viewOf,
+  wordsOf,
+} from './reading.ts'
+import { Refused } from './renderer.ts'
+import { iso, minutesAgo, SILENCE, visit } from './visit.ts'
+import { schedulerPage } from './window.ts'
+
+const services = await schedulerPage('SERVICES', 'services')
+const LIST = 'v2/apps?embed=apps.lastTaskFailure'
+const QUEUE = 'v2/queue?embed=lastUnusedOffers'
+const ago = (minutes: number) => iso(minutesAgo(minutes))
+
+const app = (more: Partial<App> = {}): App => ({
+  ...{ id: '/web', cmd: 'serve', instances: 2, cpus: 0.5, mem: 64, version: ago(5) },
+  ...{ healthChecks: [], tasksRunning: 1, tasksHealthy: 0, deployments: [], ...more },
+})
+const failure = (minutes: number) => ({
+  taskId: 'web.0',
+  state: 'TASK_FAILED',
+  message: 'It broke.',
+  host: 'node',
+  timestamp: ago(minutes),
+})
+const deployment = (id: string, minutes: number, ...affectedApps: string[]): Deployment => ({
+  ...{ id, version: ago(minutes), affectedApps, currentActions: [], currentStep: 1, totalSteps: 2 },
+})
+
+const open = (url: string, answers: Record<string, unknown>) => visit(url, { answers }, services)
+const openService = (more: Partial<App> = {}, answers: Record<string, unknown> = {}) =>
+  open('#/%2Fweb', { 'v2/apps/web': { app: app(more) }, ...answers })
+
+t.test(
+  'services are listed by name, with their state and all that their instances have',
+  async t => {
+    const apps = [
+      app({
+        id: '/b',
+        instances: 4,
+        tasksRunning: 3,
+        tasksHealthy: 2,
+        healthChecks: [{}],
+        lastTaskFailure: failure(9),
+      }),
+      app({ id: '/d', cmd: 'idle', instances: 0, cpus: 9, mem: 999, tasksRunning: 0 }),
+      app({ id: '/c', cpus: 2, deployments: [{}], waitsFor: 'room', lastTaskFailure: failure(3) }),
+      app({ id: '/a', mem: 512, waitsFor: 'room' }),
+    ]
+    const { page } = await open('#/', { [LIST]: { apps } })
+    const table = new Table(page, 'Services')
+    const waiting = { Running: '1 of 2', Healthy: '–', 'Last failure': '–', 'Waits for': 'room' }
+    t.strictSame(table.rows, [
+      { ...waiting, Name: '[/a](#/%2Fa)', State: '{unsure ? Waiting}', CPUs: '1', Mem: '1.0 GB' },
+      {
+        Name: '[/b](#/%2Fb)',
+        State: '{good ● Running}',
+        Running: '3 of 4',
+        Healthy: '2',
+        CPUs: '2',
+        Mem: '256 MB',
+        'Last failure': '9 min ago',
+        'Waits for': '',
+      },
+      {
+        ...waiting,
+        Name: '[/c](#/%2Fc)',
+        State: '{waiting ◌ Changing}',
+        CPUs: '4',
+        Mem: '128 MB',
+        'Last failure': '3 min ago',
+      },
+      {
+        ...waiting,
+        Name: '[/d](#/%2Fd)',
+        State: '{ended ■ Suspended}',
+        Running: '0 of 0',
+        CPUs: '0',
+        Mem: '0 B',
+        'Waits for': '',
+      },
+    ])
+    t.strictSame(await table.orders(), {
+      Name: '/d, then /a',
+      State: '/c, then /a',
+      Running: '/b, then /d',
+      Healthy: '/b, then /d',
+      CPUs: '/c, then /d',
+      Mem: '/a, then /d',
+      'Last failure': '/c, then /b',
+    })
+    t.strictSame(await table.finds('idle', 'changing'), { idle: ['/d'], changing: ['/c'] })
+    t.strictSame(outlineOf(page), ['visually-hidden', 'Services 4'])
+  },
+)
+
+t.test('deployments are listed with the latest first, and a service has its own only', async t => {
+  const currentActions = [
+    { action: 'KillAllOldTasksOf', app: '/web', waitsFor: 'their end' },
+    { action: 'StopApplication', app: '/db' },
+  ]
+  const all = [
+    deployment('D1', 9, '/bank'),
+    { ...deployment('D/2', 3, '/web', '/db'), currentActions },
+  ]
+  const opened = await open('#/', {
+    [LIST]: { apps: [] },
+    'v2/deployments': all,
+    'v2/apps/web': { app: app() },
+  })
+  const { page } = opened
+  const table = new Table(page, 'Deployments')
+  const latest = {
+    Services: '[/web](#/%2Fweb)[/db](#/%2Fdb)',
+    Begun: '3 min ago',
+    Step: '1 of 2',
+    Now: 'Kill all old tasks of /web: their end; Stop /db',
+    'Way back': 'Roll back…',
+  }
+  t.strictSame(table.rows, [
+    latest,
+    { ...latest, Services: '[/bank](#/%2Fbank)', Begun: '9 min ago', Now: '' },
+  ])
+  t.strictSame(await table.orders(), {
+    Services: '/bank, then /web/db',
+    Begun: '/web/db, then /bank',
+  })
+  t.strictSame(await table.finds('db'), { db: ['/web/db'] })
+  await page.go('#/%2Fweb')
+  t.strictSame(table.rows, [latest])
+  t.match(await confirm(opened, 'Roll back…'), {
+    asks: 'back? /web, /db: a new deployment begins',
+    sends: 'DELETE v2/deployments/D%2F2 {}',
+  })
+})
+
+t.test('a service that is well shows its facts and its instances, and no more', async t => {
+  const { page, world } = await openService({ portTable: [] })
+  t.strictSame(outlineOf(page), ['Where you are', 'title', 'facts boxed', 'Instances 0'])
+  t.strictSame(factsOf(page), {
+    Runs: 'serve',
+    Running: '1 of 2',
+    Healthy: '–',
+    'Each has': '0.5 CPUs, 64 MB',
+  })
+  t.notOk(world.asked.includes(QUEUE))
+  const container = { docker: { image: 'nginx' } }
+  const other = await openService({
+    cmd: null,
+    args: ['-g', 'on'],
+    container,
+    lastTaskFailure: failure(3),
+  })
+  t.strictSame(outlineOf(other.page), outlineOf(page))
+  t.strictSame(factsOf(other.page), {
+    ...factsOf(page),
+    Runs: 'nginx: -g on',
+    'Last failure': '3 min ago on node: It broke. web.0',
+  })
+})
+
+t.test(
+  'instances are listed with the latest first, and are healthy if all checks pass',
+  async t => {
+    const task = (id: string, more: Partial<Task>, ...checks: boolean[]): Task => ({
+      ...{
+        id,
+        state: 'TASK_RUNNING',
+        host: 'node',
+        ports: [],
+        stagedAt: ago(30),
+        version: ago(40),
+      },
+      ...{ healthCheckResults: checks.map(alive => ({ alive })), ...more },
+    })
+    const { healthCheckResults: _, ...unchecked } = task('d', {})
+    const tasks = [
+      task('b', { startedAt: ago(20), ports: [80, 81], version: ago(50) }, true, true),
+      task('c', { startedAt: ago(10), host: 'box' }, true, false),
+      task('a', { state: 'TASK_STAGING', stagedAt: ago(1), version: ago(2) }),
+      unchecked,
+    ]
+    const { page } = await openService({ tasks })
+    const table = new Table(page, 'Instances')
+    const usual = { State: '{good ● Running}', Health: '–', Address: 'node', Version: '40 min ago' }
+    t.strictSame(table.rows, [
+      {
+        ...usual,
+        Task: 'a',
+        State: '{waiting ◌ Staging}',
+        Started: '1 min ago',
+        Version: '2 min ago',
+      },
+      { ...usual, Task: 'c', Health: 'Not healthy', Address: 'box', Started: '10 min ago' },
+      {
+        ...usual,
+        Task: 'b',
+        Health: 'Healthy',
+        Address: 'node:80',
+        Started: '20 min ago',
+        Version: '50 min ago',
+      },
+      { ...usual, Task: 'd', Started: '30 min ago' },
+    ])
+    t.strictSame(await table.orders(), {
+      Task: 'a, then d',
+      State: 'b, then a',
+      Health: 'a, then c',
+      Address: 'c, then b',
+      Started: 'a, then d',
+      Version: 'a, then b',
+    })
+    t.strictSame(await table.finds('box', 'staging'), { box: ['c'], staging: ['a'] })
+  },
+)
+
+t.test('each port has its three numbers', async t => {
+  const portTable = [
+    {
+      variable: 'PORT1',
+      protocol: 'udp',
+      containerPort: 'as hostPort',
+      hostPort: 53,
+      servicePort: 10_001,
+    },
+    {
+      variable: 'PORT0',
+      name: 'http',
+      protocol: 'tcp',
+      containerPort: 80,
+      hostPort: 'random',
+      servicePort: 10_000,
+    },
+  ] as const
+  const table = new Table((await openService({ portTable })).page, 'Ports')
+  t.strictSame(table.rows, [
+    {
+      Port: 'http',
+      'The program listens at': '80',
+      'On agents': 'another one each time',
+      'For load balancers': '10000',
+      Protocol: 'tcp',
+    },
+    {
+      Port: 'PORT1',
+      'The program listens at': '$PORT1',
+      'On agents': '53',
+      'For load balancers': '10001',
+      Protocol: 'udp',
+    },
+  ])
+  t.strictSame(await table.orders(), { Port: 'PORT1, then http' })
+  t.strictSame(await table.finds('port1'), { port1: ['PORT1'] })
+})
+
+t.test('versions are listed with the latest first, and each older one has a way back', async t => {
+  const answers = {
+    'v2/apps/web/versions': { versions: [ago(9), ago(5)] },
+    [`v2/apps/web/versions/${ago(9)}`]: app({ cmd: 'old', instances: 1 }),
+  }
+  const opened = await openService({}, answers)
+  const table = new Table(opened.page, 'Versions')
+  t.strictSame(table.rows, [
+    { Version: '5 min ago', Runs: '', 'Way back': 'now' },
+    { Version: '9 min ago', Runs: '1 instance of old', 'Way back': 'Go back…' },
+  ])
+  t.strictSame(await table.orders(), { Version: '9 min ago, then 5 min ago' })
+  opened.known.answers = { ...answers, 'v2/apps/web': { app: app({ deployments: [{}] }) } }
+  await opened.page.pass(1000)
+  t.match(await confirm(opened, 'Go back…'), {
+    asks: `/web becomes what it was at ${ago(9)}, with as many instances as it had then. The deployment that is under way ends`,
+    sends: `PUT v2/apps/web?force=true {"version":"${ago(9)}"}`,
+  })
+})
+
+const everywhere = { labels: { MARATHON_ON_EVERY_AGENT: 'true' } }
+
+t.test('a service has only the buttons that would change something', async t => {
+  const { page, known } = await openService()
+  const buttons = async (more: Partial<App>) => {
+    known.answers = { 'v2/apps/web': { app: app(more) } }
+    await page.pass(1000)
+    return said(page, 'actions')[0]
+  }
+  t.equal(
+    await buttons({ labels: { MARATHON_ON_EVERY_AGENT: 'false' } }),
+    'Scale… Spread… Restart…',
+  )
+  t.equal(await buttons({ instances: 0 }), 'Scale…')
+  for (const more of [{ instances: 1 }, everywhere, { deployments: [{}] }]) {
+    t.equal(await buttons(more), 'Scale… Restart…', JSON.stringify(more))
+  }
+})
+
+t.test('scaling and restarting say what happens to the instances', async t => {
+  const opened = await openService()
+  t.strictSame(await confirm(opened, 'Scale…', '7'), {
+    asks: 'Scale the service? /web has 2 instances. More are started where there is room; surplus ones are killed. With 0 it is suspended. Instances Leave it Scale it',
+    isFinal: false,
+    sends: 'PUT v2/apps/web {"instances":7}',
+    after:
+      'Scale the service? The change has begun. The page of the service shows how far it is. Close',
+  })
+  t.match(await confirm(opened, 'Restart…'), {
+    asks: /upgrade strategy says\. Leave it Restart 2 instances$/,
+    sends: 'POST v2/apps/web/restart {}',
+  })
+  t.match(
+    (await confirm(await openService(everywhere), 'Scale…', '0')).asks,
+    '/web has an instance on every agent.',
+  )
+
+  await opened.page.click('Scale…')
+  const field = opened.page.field('dialog input')
+  t.strictSame(
+    [field.getAttribute('placeholder'), field.getAttribute('inputMode')],
+    ['2', 'numeric'],
+  )
+  opened.world.answer = () => new Promise(() => {})
+  await opened.page.click('Scale it')
+  t.match(opened.page.text, /Asking the scheduler… Leave it Scale it$/)
+})
+
+t.test('a service that waits names the last five reasons, each once, the latest first', async t => {
+  const waitsFor = '1 to be placed (no offer suits: too small)'
+  const unused = (hostname: string, minutes: number) => ({
+    offer: { hostname },
+    message: 'too small',
+    timestamp: ago(minutes),
+  })
+  const lastUnusedOffers = ['a', 'b', 'c', 'd', 'e', 'f', 'a'].map((host, i) => unused(host, 9 - i))
+  const other = { app: { id: '/db' }, lastUnusedOffers: [unused('z', 1)] }
+  const why = async (words: string, queue: readonly object[]) => {
+    const [section] = partsNamed(
+      (await openService({ waitsFor: words }, { [QUEUE]: { queue } })).page,
+      'Why it waits',
+    )
+    return [wordsOf(section!.querySelector('p')), ...itemsOf(section)!]
+  }
+  const queue = [other, { app: { id: '/web' }, lastUnusedOffers }]
+  t.strictSame(await why(waitsFor, queue), [
+    'Waits: 1 to be placed',
+    ...['a', 'f', 'e', 'd', 'c'].map((host, i) => `✕${host}: too small (${3 + i} min ago)`),
+  ])
+  t.strictSame(await why(waitsFor, [other]), [`Waits: ${waitsFor}`])
+  t.equal((await why(`${waitsFor}, 1 not healthy`, queue))[0], `Waits: ${waitsFor}, 1 not healthy`)
+})
+
+t.test(
+  'a service stays on the page while the scheduler has trouble, and goes when it is removed',
+  async t => {
+    const { page, known } = await openService()
+    const after = async (answer: Refused) => {
+      known.answers = { 'v2/apps/web': answer }
+      await page.pass(1000)
+      return outlineOf(page)[0]
+    }
+    t.equal(await after(new Refused(503, 'It recovers.')), 'Where you are')
+    t.equal(await after(new Refused(404, 'It does not exist.')), 'empty')
+  },
+)
+
+t.test(
+  'the top of the page says whether the scheduler answers, and leads to its cluster',
+  async t => {
+    const seen = async (instead: unknown, url = '#/') => {
+      const { page } = await visit(url, { instead }, services)
+      const [fresh] = partsNamed(page, 'fresh', page.document.body)
+      return [
+        wordsOf(fresh),
+        classOf(fresh!),
+        wordsOf(page.document.querySelector('div[role=alert]')),
+        classOf(viewOf(page)),
+        wordsOf(viewOf(page)),
+      ]
+    }
+    t.strictSame(await seen(SILENCE), [
+      'Connecting',
+      'fresh ',
+      undefined,
+      '',
+      'Asking the scheduler…',
+    ])
+    t.equal((await seen(SILENCE, '#/web')).at(-1), 'Asking the scheduler… [All services](#/)')
+    const refusal = 'The scheduler answered 500.'
+    t.strictSame(await seen(new Refused(500, '')), [
+      'Stale',
+      'fresh lost',
+      `${refusal} The page tries again by itself.`,
+      'stale',
+      refusal,
+    ])
+
+    const { page, known } = await openService(
+      { lastTaskFailure: failure(1) },
+      { 'v2/info': { marathon_config: {} } },
+    )
+    const links = async (frameworkId: string | null, dashboard?: string) => {
+      known.answers!['v2/info'] = {
+        frameworkId,
+        marathon_config: { mesos_leader_ui_url: dashboard },
+      }
+      await page.pass(1000)
+      return [
+        wordsOf(page.document.querySelector('header')),
+        factsOf(page)['Last failure'].split('broke. ')[1],
+      ]
+    }
+    const top = (link: string) => `[ Services](#/) ${link}Live`
+    t.strictSame(await links('F'), [top(''), 'web.0'])
+    t.strictSame(await links(null, '//m/'), [top('[Cluster](//m/) '), 'web.0'])
+    t.strictSame(await links('F', '//m/'), [
+      top('[Cluster](//m/#/frameworks/F) '),
+      '[web.0](//m/#/tasks/F/web.0)',
+    ])
+  },
+)
+
+t.test('the page has a title and a first step, and asks nothing while it is hidden', async t => {
+  const { page, world } = await open('', { [LIST]: { apps: [] } })
+  t.equal(page.document.title, 'Services · here:8080')
+  t.equal(viewOf(page).getAttribute('tabIndex'), '-1')
+  t.match(said(page, 'empty'), ['http://here:8080/v2/apps -d'])
+  const askedIn = async (isHidden: boolean) => {
+    page.document.hidden = isHidden
+    page.document.dispatch('visibilitychange')
+    world.asked.length = 0
+    await page.pass(3000)
+    return world.asked.filter(path => path === LIST).length
+  }
+  t.strictSame([await askedIn(true), await askedIn(false)], [0, 3])
+})

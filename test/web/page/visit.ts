@@ -1,0 +1,105 @@
+// A page in front of a server that has just the answers which a test gives it.
+
+import { KINDS, type ListKind } from '../../../src/lists/kinds.ts'
+import { type AnyRow, pageOfRows } from '../../../src/lists/live-list.ts'
+import { queryOf } from '../../../src/lists/query.ts'
+import type {
+  ListedAgent,
+  ListedAmounts,
+  ListedFramework,
+  ListedTask,
+  Lists,
+  Overview,
+} from '../../../src/messages/list.ts'
+import type { Reply } from '../../../src/web/page/world.ts'
+import { cluster } from '../canned.ts'
+import { overviewOf } from '../lists.ts'
+import { Refused } from './renderer.ts'
+import { POSTED, reply, VirtualWorld } from './virtual-world.ts'
+import { type pageFrom, PageWindow } from './window.ts'
+
+/** The time at which a page is opened, in seconds. */
+export const now = new VirtualWorld().now() / 1000
+export const minutesAgo = (minutes: number): number => now - 60 * minutes
+/** Half a minute is added, so that the words for it stay the same during a test. */
+export const inMinutes = (minutes: number): number => now + 60 * minutes + 30
+export const iso = (seconds: number): string => new Date(seconds * 1000).toISOString()
+
+/** An answer that never comes. */
+export const SILENCE = Symbol('silence')
+
+type Rows = { -readonly [K in keyof Lists]?: readonly Lists[K][] }
+
+/** All that the server knows. A test may change it at any time. */
+export interface Known extends Rows {
+  overview?: Partial<Overview>
+  /** By path: a value, `Refused` or `SILENCE`. Other paths get no answer. */
+  answers?: Record<string, unknown>
+  /** Texts by the id of their agent and their path, `S:/a/b`; `:/a/b` for the master's. */
+  files?: Record<string, string>
+  /** The answer to everything but the overview. */
+  instead?: unknown
+}
+
+export const pathWith = (path: string, query: Readonly<Record<string, string>>): string =>
+  `${path}?${new URLSearchParams(query)}`
+
+function answerOf(known: Known, path: string): unknown {
+  const [route = '', text] = path.split('?')
+  const query = new URLSearchParams(text)
+  if (route === 'list/overview') return { ...overviewOf(cluster()), ...known.overview }
+  const given = known.instead ?? known.answers?.[path]
+  if (given !== undefined) return given
+  if (route.startsWith('list/')) {
+    const name = route.slice('list/'.length) as keyof Lists
+    const kind = KINDS[name] as unknown as ListKind<AnyRow>
+    query.delete('position')
+    const asked = queryOf(kind, query)
+    if (typeof asked === 'string') return new Refused(400, asked)
+    return pageOfRows(kind, known[name] ?? [], asked)
+  }
+  const file = known.files?.[`${query.get('agent_id') ?? ''}:${query.get('path')}`]
+  if (route !== 'files/read' || file === undefined) return SILENCE
+  const offset = Number(query.get('offset'))
+  if (offset < 0) return { offset: file.length, data: '' }
+  return { offset, data: file.slice(offset, offset + Number(query.get('length'))) }
+}
+
+async function replyWith(answer: unknown): Promise<Reply> {
+  if (answer === SILENCE) return new Promise(() => {})
+  return answer instanceof Refused ? reply(answer.status, answer.text) : reply(200, answer)
+}
+
+/** Opens the dashboard, or the page of a scheduler, at an address. Every change is accepted. */
+export async function visit(
+  url: string,
+  known: Known = {},
+  scheduler?: Awaited<ReturnType<typeof pageFrom>>,
+) {
+  const world = Object.assign(new VirtualWorld(), scheduler && { peer: 'scheduler' })
+  world.answer = (path, headers) => replyWith(headers === POSTED ? '' : answerOf(known, path))
+  const page = new PageWindow(world, url, scheduler)
+  await page.pass()
+  return { page, world, known }
+}
+
+export const amounts = (cpus = 0, gpus = 0, mem = 0, disk = 0): ListedAmounts => ({
+  ...{ cpus, gpus, mem, disk },
+})
+
+export const listedTask = (more: Partial<ListedTask> = {}): ListedTask => ({
+  ...{ id: 'T', name: 'till', framework_id: 'F', framework: 'shop', slave_id: 'S' },
+  ...{ hostname: 'node', port: 5051, state: 'TASK_RUNNING', role: 'web', user: 'ann' },
+  ...{ resources: amounts(1), message: '', ...more },
+})
+
+export const listedAgent = (more: Partial<ListedAgent> = {}): ListedAgent => ({
+  ...{ id: 'S', hostname: 'node', port: 5051, state: 'active', tasks: 0 },
+  ...{ resources: amounts(), used_resources: amounts(), offered_resources: amounts(), ...more },
+})
+
+export const listedFramework = (more: Partial<ListedFramework> = {}): ListedFramework => ({
+  ...{ id: 'F', name: 'shop', state: 'active', hostname: '', webui_url: '', user: '' },
+  ...{ principal: '', roles: [], tasks: 0, failover_timeout: 60 },
+  ...{ used_resources: amounts(), offered_resources: amounts(), ...more },
+})
