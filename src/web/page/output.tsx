@@ -25,6 +25,8 @@ export function Output({ world, agentId, path }: OutputProps) {
     const pre = box.current
     if (!pre) return
     if (atEnd) pre.scrollTop = pre.scrollHeight
+    // A look back leaves the end at once, and its text comes later.
+    else if (heightBefore.current === pre.scrollHeight) return
     else if (heightBefore.current > 0) pre.scrollTop += pre.scrollHeight - heightBefore.current
     heightBefore.current = 0
   }, [view?.text, atEnd])

@@ -74,3 +74,32 @@ t.test('stays at the end, unless one reads further up', async t => {
   await page.click('Show 32 KB before')
   t.match(said(), /^Following from byte 34,464 of 98 KBShow 32 KB beforeTo the endx/)
 })
+
+t.test('the text that one reads stays in place when earlier text comes above it', async t => {
+  const { page, said, box, file } = await openOutput('x'.repeat(40_000))
+  const scrollTo = async (top: number) => {
+    Object.assign(box(), { scrollTop: top, scrollHeight: 500, clientHeight: 100 })
+    box().dispatch('scroll')
+    await page.pass()
+    return said()!.includes('To the end')
+  }
+  t.strictSame(
+    [await scrollTo(376), await scrollTo(377)],
+    [true, false],
+    'a line above the end is the end',
+  )
+  // The box is as high as its text is long.
+  Object.defineProperty(box(), 'scrollHeight', { get: () => box().textContent.length })
+  box().scrollTop = 10
+  page.find('Show 7 KB before').dispatch('click')
+  await page.pass()
+  t.equal(box().scrollTop, 10 + 7232)
+  t.match(said(), /^Following 39 KBTo the endx/)
+  file.text += 'y'
+  await page.pass(1000)
+  t.equal(box().scrollTop, 10 + 7232)
+})
+
+t.test('a file that has never been read is not called empty', async t => {
+  t.equal((await openOutput(undefined)).said(), 'Cannot read it: No such file. … trying again.')
+})
