@@ -8,18 +8,14 @@ export interface IdProps {
   readonly id: string
   /** For the button's name: `agent id`. */
   readonly what: string
-  readonly href?: string
 }
 
-export function Id({ id, what, href }: IdProps) {
-  const text = (
-    <span class="id" title={id}>
-      {shortId(id)}
-    </span>
-  )
+export function Id({ id, what }: IdProps) {
   return (
     <span class="with-copy">
-      {href ? <a href={href}>{text}</a> : text}
+      <span class="id" title={id}>
+        {shortId(id)}
+      </span>
       <CopyButton text={id} what={what} />
     </span>
   )
