@@ -51,3 +51,21 @@ t.test('a refusal is told in the master’s own words, if it has any', async t =
   t.match(why(503, ''), /does not lead any more/)
   t.match(why(401, 'x'), /--credentials/, 'without a scheme the browser can prove nothing')
 })
+
+t.test(
+  'only an answer of success counts as done, and the words of a scheduler come out of its JSON',
+  async t => {
+    const world = Object.assign(new VirtualWorld(), { peer: 'scheduler' })
+    const after = async (status: number, body: string) => {
+      world.answer = async () => reply(status, body)
+      const { isDone, text } = await act(world, tearDown('F'))
+      return [isDone, text]
+    }
+    t.strictSame(await after(200, '{"id":"D"}'), [true, ''])
+    t.strictSame(await after(300, ''), [false, 'The scheduler answered 300. Nothing was done.'])
+    t.strictSame(await after(409, '{"message":"It is locked."}\n'), [false, 'It is locked.'])
+    t.strictSame(await after(409, '{ is missing\n'), [false, '{ is missing'])
+    t.strictSame(await after(409, '42'), [false, '42'])
+    t.match(whyNot({ status: 401, challenge: 'Bearer realm="basic"' }, ''), /--credentials/)
+  },
+)

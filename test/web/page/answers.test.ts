@@ -151,3 +151,59 @@ t.test('answers to thirty paths are kept, and those that are shown longest', asy
   const kept = ['shown', 'p0', 'p1', 'p29'].map(path => answers.get(path).value)
   t.strictSame(kept, [{ path: 'shown' }, undefined, { path: 'p1' }, { path: 'p29' }])
 })
+
+t.test('nothing is asked before the page is live, nor for a path that nobody shows', async t => {
+  const world = new VirtualWorld()
+  world.answer = async () => reply(200, 1)
+  const answers = new Answers(world)
+  answers.watch('left', 1000, () => {})()
+  answers.watch('list/tasks', 1000, () => {})
+  answers.watch('why', 1000, () => {})
+  t.strictSame(world.asked, [])
+  answers.rest(false)
+  answers.rest(false)
+  t.strictSame(world.asked.splice(0), ['list/tasks', 'why'])
+  answers.renew('list/')
+  t.strictSame(world.asked, ['list/tasks'])
+})
+
+t.test('a tag outlasts a lost answer, and not a refusal', async t => {
+  const { world, answers, seen, use } = start()
+  const script = [
+    reply(200, 1, { etag: '"1"' }),
+    undefined,
+    reply(304, ''),
+    reply(500, ''),
+    reply(200, 2),
+  ]
+  const tags: object[] = []
+  world.answer = (path, headers) => {
+    const next = script[tags.push(headers) - 1]
+    return next ? Promise.resolve(next) : unreachable(path, headers)
+  }
+  answers.watch('a', 1000, use)
+  await world.advance(4000)
+  const tag = { 'If-None-Match': '"1"' }
+  t.strictSame(tags, [{}, tag, tag, tag, {}])
+  t.strictSame(
+    seen.map(({ value, problem }) => [value, problem?.status]),
+    [
+      [1, undefined],
+      [1, 0],
+      [1, undefined],
+      [1, 500],
+      [2, undefined],
+    ],
+  )
+})
+
+t.test('a difference of clocks is told once', async t => {
+  const world = new VirtualWorld()
+  const told: number[] = []
+  const answers = new Answers(world, skewMs => told.push(skewMs))
+  world.answer = async () => reply(200, 1, { serverTimeMs: world.now() + 60_000 })
+  answers.rest(false)
+  answers.watch('a', 1000, () => {})
+  await world.advance(3000)
+  t.strictSame(told, [60_000])
+})

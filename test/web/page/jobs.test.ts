@@ -198,3 +198,10 @@ t.test('the questions about a job say what it does at present', async t => {
     after: 'The job is enabled.',
   })
 })
+
+t.test('an address that was typed may lack its slash, and have a query', async t => {
+  const { page } = await open('#tidy', { [SUMMARY]: { jobs: [] } })
+  t.equal(page.document.title, 'tidy · Jobs · here:8080')
+  await page.go('#/a%2Fb?runs.page=2')
+  t.equal(page.document.title, 'a/b · Jobs · here:8080')
+})

@@ -183,3 +183,57 @@ t.test('goes where the slider is: one question at a time, then the latest', asyn
   await world.advance(1000)
   t.equal(world.asked.length, 4, 'and then once a second, as ever')
 })
+
+t.test('a master is taken to stand by only if it says so', async t => {
+  const kindWith = async (status: number, leader: ReturnType<typeof reply>) => {
+    const { world, poller, kind } = start()
+    world.answer = async path => (path === 'leader' ? leader : reply(status, ''))
+    poller.start()
+    await world.advance(0)
+    return kind()
+  }
+  const standby = { id: 'a', leading: false }
+  t.equal(await kindWith(503, reply(200, standby)), 'standby')
+  t.equal(await kindWith(500, reply(200, standby)), 'refused')
+  t.equal(await kindWith(503, reply(404, standby)), 'refused')
+  t.equal(await kindWith(503, reply(200, { ...standby, leading: true })), 'refused')
+})
+
+t.test(
+  'the tag is sent as long as the master confirms it, and not for another position',
+  async t => {
+    const { world, poller } = start()
+    const tags: object[] = []
+    world.answer = async (_path, headers) =>
+      tags.push(headers) === 1 ? reply(200, cluster(), { etag: '"1"' }) : reply(304, '')
+    t.strictSame(poller.feed, {
+      connection: { kind: 'connecting' },
+      overview: undefined,
+      confirmedAtMs: undefined,
+      skewMs: 0,
+    })
+    poller.follow('list/overview')
+    t.strictSame(tags, [], 'it is there already')
+    poller.start()
+    await world.advance(2000)
+    poller.follow('list/overview?position=1')
+    const tag = { 'If-None-Match': '"1"' }
+    t.strictSame(tags, [{}, tag, tag, {}])
+  },
+)
+
+t.test(
+  'a new position is asked for at once after a stop, and an overtaken answer starts no second round',
+  async t => {
+    const { world, poller } = start()
+    world.answer = () => new Promise(done => world.delay(100, () => done(reply(200, cluster()))))
+    poller.start()
+    poller.stop('silent')
+    poller.follow('a')
+    poller.follow('b')
+    await world.advance(1199)
+    t.strictSame(world.asked, ['list/overview', 'a', 'b'])
+    await world.advance(1)
+    t.equal(world.asked.length, 4)
+  },
+)

@@ -146,3 +146,69 @@ t.test('a torn character waits for its rest; binary data does not hold up', asyn
 t.test('colours of a terminal are left out', async t => {
   t.equal(plainText('\u001b[1;31merror\u001b[0m: no\u001b[K'), 'error: no')
 })
+
+t.test(
+  'a refusal without words is told by its status, and tried again later each time',
+  async t => {
+    const { world, last } = follow(async () => reply(500, '\n'))
+    await world.advance(6999)
+    t.strictSame(last(), {
+      text: '',
+      startBytes: 0,
+      endBytes: 0,
+      status: 'failed',
+      problem: 'the master answered 500',
+      restarted: false,
+    })
+    t.equal(world.asked.length, 3, 'at 0, 1 and 3 s')
+  },
+)
+
+t.test('a tail that is stopped during a request shows nothing of it, and asks no more', async t => {
+  const big = fileOf(() => utf8('x'.repeat(3 * stepBytes)))
+  for (const [answer, looksBack] of [
+    [big, false],
+    [unreachable, false],
+    [big, true],
+  ] as const) {
+    const { world, tail, last } = follow(big)
+    if (looksBack) await world.advance(0)
+    const [shown, asked] = [last(), world.asked.length]
+    world.answer = (path, headers) => {
+      tail.stop()
+      return answer(path, headers)
+    }
+    tail.earlier()
+    await world.advance(0)
+    t.equal(last(), shown)
+    t.strictSame([world.asked.length - asked, world.pendingTimers], [1, 0])
+  }
+})
+
+t.test(
+  'a tail asks for nothing that it has, and does not press for what the agent does not give',
+  async t => {
+    const { world, tail, last } = follow(fileOf(() => utf8('text')))
+    tail.start()
+    await world.advance(0)
+    tail.earlier()
+    await world.advance(0)
+    t.strictSame(
+      world.asked.splice(0).map(path => path.split('&offset=')[1]),
+      ['-1', '0&length=4'],
+    )
+    world.answer = async () => reply(200, { offset: 9, data: '' })
+    await world.advance(1000)
+    t.equal(world.asked.length, 2)
+    t.match(last(), { endBytes: 4, restarted: false })
+  },
+)
+
+t.test('a tail keeps as much as it may', async t => {
+  let size = 0
+  const { world, last } = follow(fileOf(() => utf8('x'.repeat(size))))
+  await world.advance(0)
+  size = keptBytes + stepBytes
+  await world.advance(1000)
+  t.match(last(), { startBytes: stepBytes, endBytes: size })
+})

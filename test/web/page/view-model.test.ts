@@ -14,6 +14,7 @@ import {
   summaryOf,
   usageOf,
 } from '../../../src/web/page/summary.ts'
+import { skewOf } from '../../../src/web/page/skew.ts'
 import { isTerminal } from '../../../src/web/page/task-state.ts'
 import { sandboxPath, timelineOf } from '../../../src/web/page/timeline.ts'
 import { titleOf } from '../../../src/web/page/titles.ts'
@@ -261,3 +262,45 @@ t.test('which states are an end; a state unknown to the page is none', async t =
     t.notOk(isTerminal(state), state)
   for (const state of ['TASK_FINISHED', 'TASK_KILLED', 'TASK_LOST']) t.ok(isTerminal(state), state)
 })
+
+t.test('an address may lack its marks or have spare slashes, but no part too many', async t => {
+  for (const hash of ['#roles', '/roles', 'roles', '#//roles/'])
+    t.strictSame(parseRoute(hash), { page: 'roles' }, hash)
+  t.strictSame(parseRoute('#/roles/100%'), { page: 'role', name: '100%' })
+  for (const hash of [
+    '#/offers/O',
+    '#/roles/a/b',
+    '#/frameworks/F/x',
+    '#/tasks',
+    '#/other/F/T',
+    '#/other/F',
+    'roles#',
+  ]) {
+    t.strictSame(parseRoute(hash), { page: 'unknown', hash })
+  }
+  t.equal(queryIn('#/?a=b?c').get('a'), 'b?c')
+})
+
+t.test('only Mesos’ own message about memory is put in other words', async t => {
+  const message = 'Memory limit exceeded: Requested: 1.5MB Maximum Used: 2MBit'
+  t.match(saidIn(message).sentence, 'its limit is 1.5MB, and it had 2MBit when')
+  t.strictSame(saidIn(`No: ${message}`), { sentence: `No: ${message}`, details: '' })
+  t.strictSame(saidIn('one\ntwo\n\n  anon 7'), { sentence: 'one\ntwo', details: 'anon 7' })
+})
+
+t.test(
+  'a difference of clocks counts from three seconds on, and stays while answers fit to it',
+  async t => {
+    const skew = (ahead: number, known: number) => skewOf(1e6 + ahead, 1e6, known)
+    t.strictSame(
+      [2999, 3000, -2999, -3000].map(ahead => skew(ahead, 0)),
+      [0, 3000, 0, -3000],
+    )
+    t.strictSame(
+      [12_999, 13_000, 7001, 7000].map(ahead => skew(ahead, 10_000)),
+      [10_000, 13_000, 10_000, 7000],
+    )
+    t.equal(skew(2000, 4000), 0)
+    t.equal(skewOf(undefined, 1e6, 10_000), 10_000)
+  },
+)

@@ -13,7 +13,7 @@ const screens: Plugin = {
   setup(build) {
     build.onResolve({ filter: /^@xterm/ }, ({ path }) => ({ path, namespace: 'screen' }))
     build.onLoad({ filter: /./, namespace: 'screen' }, () => ({
-      contents: 'export class FitAddon { fit() {} }; export const Terminal = Screen',
+      contents: 'export const FitAddon = Screen.Fit, Terminal = Screen',
     }))
   },
 }
@@ -37,14 +37,47 @@ interface Sent {
   readonly body: string
 }
 
-async function open(referrer: string, refused?: Response) {
+/** The ways in which a browser, or its master, differs from the usual ones. */
+interface Unusual {
+  readonly hash?: string
+  readonly width?: number
+  /** Number of other terminals that are open in this browser. */
+  readonly neighbours?: number
+  readonly task?: Response
+}
+
+interface Options {
+  theme: Readonly<Record<string, string>>
+  readonly fontSize: number
+  readonly cursorBlink: boolean
+}
+
+async function open(referrer: string, refused?: Response, unusual: Unusual = {}) {
   const world = new VirtualWorld()
   const window = new Target()
   const sent: Sent[] = []
   const shown = { text: '', type: (_text: string) => {}, resize: (_size: object) => {} }
   let answer: ReadableStreamDefaultController<Uint8Array> | undefined
   const body = new ReadableStream<Uint8Array>({ start: controller => void (answer = controller) })
+  const browser = {
+    ...{ options: {} as Options, fits: 0, reloads: 0, resize: () => {} },
+    /** Messages of this page to other terminals. */
+    told: [] as string[],
+    hear: (_data: string) => {},
+    dark: Object.assign(new Target(), { matches: false }),
+  }
+  const master = {
+    requests: [] as (readonly [string, object])[],
+    input: async () => new Response(null, { status: 204 }),
+  }
   class Screen {
+    static readonly Fit = class {
+      fit = () => void browser.fits++
+    }
+    readonly options: Options
+    constructor(options: Options) {
+      this.options = browser.options = options
+    }
     readonly rows = 24
     readonly cols = 80
     onData = (type: (text: string) => void) => void (shown.type = type)
@@ -59,13 +92,15 @@ async function open(referrer: string, refused?: Response) {
     reset() {}
   }
   const fetch = async (path: string, request: { body?: unknown }) => {
-    if (path.startsWith('task?')) {
-      return Response.json({ task: { name: 'web' }, hostname: 'node-0', port: 5051 })
+    master.requests.push([path, request])
+    if (path === 'task?framework=F&task=T') {
+      return (
+        unusual.task ?? Response.json({ task: { name: 'web' }, hostname: 'node-0', port: 5051 })
+      )
     }
+    if (path.startsWith('task?')) return new Response('none', { status: 404 })
     sent.push({ path, body: String(request.body) })
-    return path === 'terminal'
-      ? (refused ?? new Response(body))
-      : new Response(null, { status: 204 })
+    return path === 'terminal' ? (refused ?? new Response(body)) : master.input()
   }
   const document = Object.assign(new PageDocument(), { referrer, documentElement: null })
   const [link, said, button] = ['task', 'said', 'open', 'screen'].map(id => {
@@ -74,11 +109,27 @@ async function open(referrer: string, refused?: Response) {
     document.body.append(element)
     return element
   })
-  const location = { hash: '#/tasks/F/T', origin: 'http://m1:5050' }
+  const location = {
+    hash: unusual.hash ?? '#/tasks/F/T',
+    origin: 'http://m1:5050',
+    reload: () => void browser.reloads++,
+  }
   class Channel extends Target {
-    postMessage() {}
+    constructor() {
+      super()
+      browser.hear = data => void this.dispatch('message', { data })
+    }
+    postMessage(what: string) {
+      browser.told.push(what)
+      for (let i = 0; what === 'who?' && i < (unusual.neighbours ?? 0); i++) {
+        world.delay(10, () => browser.hear('here'))
+      }
+    }
   }
   class Observer {
+    constructor(resize: () => void) {
+      browser.resize = resize
+    }
     observe() {}
   }
   start(
@@ -87,7 +138,8 @@ async function open(referrer: string, refused?: Response) {
       (fn: () => void, ms: number) => world.delay(ms, fn),
       (one?: { cancel(): void }) => one?.cancel(),
     ],
-    ...[() => new Target(), () => ({ getPropertyValue: () => '' }), 1000, Channel, Observer],
+    ...[() => browser.dark, () => ({ getPropertyValue: () => '' }), unusual.width ?? 1000],
+    ...[Channel, Observer],
     window.addEventListener.bind(window),
   )
   const pass = async () => {
@@ -102,6 +154,8 @@ async function open(referrer: string, refused?: Response) {
   return {
     document,
     window,
+    browser,
+    master,
     sent,
     shown,
     link: link!,
@@ -190,4 +244,129 @@ t.test('without a shell, or without its end, the page says why', async t => {
   silent.answer.error(new Error('reset'))
   await silent.pass()
   t.equal(silent.said.textContent, 'The master does not answer.')
+})
+
+t.test(
+  'the request for a shell says that it comes from the page, and a refusal what is missing',
+  async t => {
+    const headers = { 'WWW-Authenticate': 'Basic realm="master"' }
+    const { said, master } = await open(OWN, new Response('', { status: 401, headers }))
+    t.match(master.requests.find(([path]) => path === 'terminal')![1], {
+      method: 'POST',
+      headers: { 'X-Requested-With': 'mesos' },
+      redirect: 'manual',
+    })
+    t.match(said.textContent, /^This needs the name and the password/)
+    t.equal(said.getAttribute('class'), 'over')
+    const empty = await open(OWN, new Response(null))
+    t.equal(empty.said.textContent, 'The master answered 200. Nothing was done.')
+  },
+)
+
+t.test('input that does not arrive is reported while the shell lives', async t => {
+  const { said, master, shown, tell, pass, answer } = await open(OWN)
+  await tell({ terminal: 'N' })
+  const after = async (input: () => Promise<Response>) => {
+    master.input = input
+    shown.type('a')
+    await pass()
+    return [said.textContent, said.getAttribute('class')]
+  }
+  t.strictSame(await after(async () => new Response('Too much.\n', { status: 413 })), [
+    'Too much.',
+    '',
+  ])
+  t.strictSame(await after(() => Promise.reject(new Error('reset'))), [
+    'The master does not answer. What was typed may be lost.',
+    '',
+  ])
+
+  let refuse = () => {}
+  await after(
+    () => new Promise(done => (refuse = () => done(new Response('None.', { status: 404 })))),
+  )
+  shown.type('b')
+  answer.error(new Error('reset'))
+  await pass()
+  const asked = master.requests.length
+  refuse()
+  await pass()
+  t.match(said.textContent, /^The connection to the master is lost/, 'the end says more')
+  t.equal(master.requests.length, asked, 'nothing is sent to a shell that has ended')
+})
+
+t.test('the master hears of each 32 KiB that have been shown', async t => {
+  const { sent, tell } = await open(OWN)
+  await tell({ terminal: 'N' })
+  for (const size of [32_764, 4, 32_764, 4]) await tell({ data: 'A'.repeat(size) })
+  t.strictSame(
+    sent.slice(2).map(({ path }) => path.split('&')[1]),
+    ['shown=32768', 'shown=65536'],
+  )
+})
+
+t.test('a browser opens four terminals of a master, and no more', async t => {
+  const fifth = await open(OWN, undefined, { neighbours: 4 })
+  t.match(fifth.said.textContent, /^This browser has four terminals/)
+  t.strictSame(fifth.sent, [])
+  const { browser, sent, tell } = await open(OWN, undefined, { neighbours: 3 })
+  t.equal(sent.length, 1)
+  const answerTo = (message: string) => {
+    browser.told.length = 0
+    browser.hear(message)
+    return browser.told
+  }
+  t.strictSame(answerTo('who?'), [], 'its shell has not begun')
+  await tell({ terminal: 'N' })
+  t.strictSame(answerTo('who?'), ['here'])
+  t.strictSame(answerTo('here'), [])
+  await tell({ end: 'It has ended.' })
+  t.strictSame(answerTo('who?'), [])
+})
+
+t.test('a task that the master does not describe is named by its id', async t => {
+  const name = async (unusual: Unusual) => {
+    const { link, document } = await open('', undefined, unusual)
+    return [link.textContent, document.title]
+  }
+  const plain = ['T', 'T · Terminal · Mesos']
+  t.strictSame(
+    await name({ task: Response.json({ task: { name: 'web' } }, { status: 503 }) }),
+    plain,
+  )
+  t.strictSame(await name({ task: Response.json({ task: { name: '' } }) }), plain)
+  t.strictSame(await name({ hash: '#/agents' }), ['', ' · Terminal · Mesos'])
+})
+
+/** The contrast between two colours `#rrggbb`, as WCAG measures it. */
+function contrast(...colours: readonly [string, string]): number {
+  const [one, other] = colours.map(colour => {
+    const [red, green, blue] = [...Buffer.from(colour.slice(1), 'hex')].map(
+      part => ((part / 255 + 0.055) / 1.055) ** 2.4,
+    )
+    return 0.2126 * red! + 0.7152 * green! + 0.0722 * blue! + 0.05
+  })
+  return Math.max(one! / other!, other! / one!)
+}
+
+t.test('the terminal follows the window: its size, its colours and its address', async t => {
+  const { browser, window } = await open('', undefined, { width: 600 })
+  t.match(browser.options, { fontSize: 14, cursorBlink: true })
+  t.equal((await open('', undefined, { width: 599 })).browser.options.fontSize, 12)
+  const light = browser.options.theme
+  browser.dark.matches = true
+  browser.dark.dispatch('change')
+  const dark = browser.options.theme
+  t.ok(contrast(light['background']!, '#000000') > contrast(dark['background']!, '#000000'))
+  for (const theme of [light, dark]) {
+    const texts = ['foreground', 'red', 'green', 'yellow', 'blue', 'magenta', 'cyan', 'white']
+    t.strictSame(
+      texts.filter(name => contrast(theme[name]!, theme['background']!) < 4.5),
+      [],
+      'all can be read',
+    )
+  }
+  browser.resize()
+  window.dispatch('hashchange')
+  t.strictSame([browser.fits, browser.reloads], [2, 1])
 })

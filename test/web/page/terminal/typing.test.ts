@@ -77,3 +77,15 @@ t.test(
     t.equal(said.length, 1)
   },
 )
+
+t.test('a part ends before the first half of a character, and after the second', async t => {
+  const part = 16 * 1024
+  const firstPart = (before: number, character: string) => {
+    const { typing, sent } = start()
+    typing.type(`${'x'.repeat(before)}${character}y`)
+    return sent[0]![0].length
+  }
+  t.equal(firstPart(part - 1, '\u{10000}'), part - 1)
+  t.equal(firstPart(part - 2, '\u{10000}'), part)
+  t.equal(firstPart(part - 1, 'é'), part)
+})
