@@ -187,3 +187,10 @@ t.test(
     t.equal(await heightAt('#/agents?agents.sort=id'), 300)
   },
 )
+
+t.test('an address keeps its page, and has no order of a column that does not sort', async t => {
+  const url = '#/?active.page=2&active.sort=Output'
+  const { page } = await visit(url, { tasks: numbered(51) })
+  await page.pass(150)
+  t.strictSame([page.url, new Table(page, 'Active tasks').names], [url, ['t50']])
+})

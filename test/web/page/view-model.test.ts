@@ -15,6 +15,7 @@ import {
   usageOf,
 } from '../../../src/web/page/summary.ts'
 import { skewOf } from '../../../src/web/page/skew.ts'
+import { amounts } from '../../../src/web/page/state.ts'
 import { isTerminal } from '../../../src/web/page/task-state.ts'
 import { sandboxPath, timelineOf } from '../../../src/web/page/timeline.ts'
 import { titleOf } from '../../../src/web/page/titles.ts'
@@ -114,6 +115,7 @@ t.test('an address that was typed, or is old, shows the table as usual', async t
     ...{ search: 'a b', sort: { title: 'cpus', descending: true }, page: 2 },
   })
   t.strictSame(chosen('agents.sort=name'), { ...plain, sort: { title: 'name', descending: false } })
+  t.equal(chosen('agents.page=120').page, 119)
   t.strictSame(chosen('gone.search=a&gone.sort=cpus&gone.page=3'), plain, 'of another table')
   for (const sort of ['', '-', 'colour', 'CPUs', '--cpus']) {
     t.strictSame(chosen(`agents.sort=${sort}`), plain, sort)
@@ -304,3 +306,9 @@ t.test(
     t.equal(skewOf(undefined, 1e6, 10_000), 10_000)
   },
 )
+
+t.test('a resource that is missing counts as none', async t => {
+  const all = { cpus: 1, gpus: 2, mem: 3, disk: 4 }
+  t.strictSame(amounts({ ...all, ports: '[1-2]' }), all)
+  t.strictSame(amounts({}), { cpus: 0, gpus: 0, mem: 0, disk: 0 })
+})
