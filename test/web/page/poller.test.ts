@@ -104,7 +104,7 @@ t.test('shows what a master says that has no state to give', async t => {
   t.match(last()?.connection, {
     kind: 'refused',
     status: 503,
-    text: 'Master has not finished recovery',
+    text: /^Master has not finished recovery$/,
   })
   world.answer = async () => reply(200, cluster())
   await world.advance(2000)

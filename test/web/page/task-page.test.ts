@@ -139,7 +139,7 @@ t.test('the facts of a task leave out what it does not have', async t => {
 
 t.test('the question before a kill names the task and its machine', async t => {
   const named = await open(details('RUNNING', {}, { hostname: 'node', port: 5051 }))
-  t.strictSame(await confirm(named, 'Kill the task…', '2.5'), {
+  t.strictSame(await confirm(named, 'Kill the task…', ' 2.5 '), {
     asks:
       'Kill the task? till of framework shop on node:5051 gets SIGTERM, and SIGKILL if it has not ended in time. ' +
       'The framework is told that an operator killed it, and may start another one in its place. ' +
