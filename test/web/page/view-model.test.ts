@@ -14,6 +14,8 @@ import {
   summaryOf,
   usageOf,
 } from '../../../src/web/page/summary.ts'
+import { skewOf } from '../../../src/web/page/skew.ts'
+import { amounts } from '../../../src/web/page/state.ts'
 import { isTerminal } from '../../../src/web/page/task-state.ts'
 import { sandboxPath, timelineOf } from '../../../src/web/page/timeline.ts'
 import { titleOf } from '../../../src/web/page/titles.ts'
@@ -113,6 +115,7 @@ t.test('an address that was typed, or is old, shows the table as usual', async t
     ...{ search: 'a b', sort: { title: 'cpus', descending: true }, page: 2 },
   })
   t.strictSame(chosen('agents.sort=name'), { ...plain, sort: { title: 'name', descending: false } })
+  t.equal(chosen('agents.page=120').page, 119)
   t.strictSame(chosen('gone.search=a&gone.sort=cpus&gone.page=3'), plain, 'of another table')
   for (const sort of ['', '-', 'colour', 'CPUs', '--cpus']) {
     t.strictSame(chosen(`agents.sort=${sort}`), plain, sort)
@@ -260,4 +263,52 @@ t.test('which states are an end; a state unknown to the page is none', async t =
   for (const state of ['TASK_OF_TOMORROW', 'TASK_RUNNING', 'TASK_KILLING', 'TASK_UNREACHABLE'])
     t.notOk(isTerminal(state), state)
   for (const state of ['TASK_FINISHED', 'TASK_KILLED', 'TASK_LOST']) t.ok(isTerminal(state), state)
+})
+
+t.test('an address may lack its marks or have spare slashes, but no part too many', async t => {
+  for (const hash of ['#roles', '/roles', 'roles', '#//roles/'])
+    t.strictSame(parseRoute(hash), { page: 'roles' }, hash)
+  t.strictSame(parseRoute('#/roles/100%'), { page: 'role', name: '100%' })
+  for (const hash of [
+    '#/offers/O',
+    '#/roles/a/b',
+    '#/frameworks/F/x',
+    '#/tasks',
+    '#/other/F/T',
+    '#/other/F',
+    'roles#',
+  ]) {
+    t.strictSame(parseRoute(hash), { page: 'unknown', hash })
+  }
+  t.equal(queryIn('#/?a=b?c').get('a'), 'b?c')
+})
+
+t.test('only Mesos’ own message about memory is put in other words', async t => {
+  const message = 'Memory limit exceeded: Requested: 1.5MB Maximum Used: 2MBit'
+  t.match(saidIn(message).sentence, 'its limit is 1.5MB, and it had 2MBit when')
+  t.strictSame(saidIn(`No: ${message}`), { sentence: `No: ${message}`, details: '' })
+  t.strictSame(saidIn('one\ntwo\n\n  anon 7'), { sentence: 'one\ntwo', details: 'anon 7' })
+})
+
+t.test(
+  'a difference of clocks counts from three seconds on, and stays while answers fit to it',
+  async t => {
+    const skew = (ahead: number, known: number) => skewOf(1e6 + ahead, 1e6, known)
+    t.strictSame(
+      [2999, 3000, -2999, -3000].map(ahead => skew(ahead, 0)),
+      [0, 3000, 0, -3000],
+    )
+    t.strictSame(
+      [12_999, 13_000, 7001, 7000].map(ahead => skew(ahead, 10_000)),
+      [10_000, 13_000, 10_000, 7000],
+    )
+    t.equal(skew(2000, 4000), 0)
+    t.equal(skewOf(undefined, 1e6, 10_000), 10_000)
+  },
+)
+
+t.test('a resource that is missing counts as none', async t => {
+  const all = { cpus: 1, gpus: 2, mem: 3, disk: 4 }
+  t.strictSame(amounts({ ...all, ports: '[1-2]' }), all)
+  t.strictSame(amounts({}), { cpus: 0, gpus: 0, mem: 0, disk: 0 })
 })
