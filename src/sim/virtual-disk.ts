@@ -246,7 +246,7 @@ export class VirtualDisk {
       },
       write: async (bytes, offset, length, position) => {
         const fits = this.full ? this.#random.integer(length) : length
-        if (fits === 0) throw error('ENOSPC', 'ENOSPC: no space left on device, write')
+        if (this.full && fits === 0) throw error('ENOSPC', 'ENOSPC: no space left on device, write')
         inode.writes.push({ at: position, bytes: bytes.slice(offset, offset + fits) })
         return { bytesWritten: fits }
       },
