@@ -37,6 +37,8 @@ t.test('where a replica may vote', async t => {
     [list('a:1', ...three), list('a:1', 'c:1', 'a:1', 'b:1')],
     [list('a:1', ...three), live('a:1', 2)],
     [live('a:1', 2), live('b:1', 2)],
+    [list('a:1', ...three), live('b:1', 2)],
+    [live('a:1', 2), list('b:1', ...three), 1],
     [live('a:1', 2), live('a:1', 3)],
     [live('a:1', 3), live('a:1', 2)],
     [live('a:1', 2), list('b:1', ...three)],
@@ -48,6 +50,15 @@ t.test('where a replica may vote', async t => {
     [alone('a:1'), list('a:1', ...three), /written by a master alone.*--masters=a:1.*--add/],
     [list('a:1', 'a:1'), list('a:1', ...three), /by the masters a:1, .*--add/],
     [alone('a:1'), live('a:1', 2), /a quorum of 2/],
+    [alone('a:1'), { ...list('a:1', 'a:1', 'b:1'), quorum: 1 }, /is now to be that of a:1,b:1\./],
+    [
+      { ...list('a:1', 'a:1', 'b:1'), quorum: 1 },
+      alone('a:1'),
+      /that of one alone\. Start it with/,
+    ],
+    [live('a:1', 2), live('a:1', 1), /with a quorum of 2, .* quorum of 1\. Start it as before/],
+    [live('a:1', 3), list('a:1', ...three), /Start it as before/],
+    [list('a:1', 'a:1'), list('b:1', 'b:1'), /belongs to the process at a:1/, 1],
     [list('a:1', ...three), alone('a:1'), /Alone it would write another log/],
     [list('a:1', ...three), list('a:1', 'a:1', 'b:1', 'd:1'), /mesos-log members/],
     [list('a:1', ...three), live('a:1', 3), /a quorum of 3/],
@@ -64,6 +75,9 @@ t.test('where a replica may vote', async t => {
   t.doesNotThrow(() => checkHome(now, grown, { status: 'RECOVERING', version: 0 }))
   const others = list('a:1', 'a:1', 'e:1', 'f:1')
   t.throws(() => checkHome(now, others, { status: 'RECOVERING', version: 0 }), { code: 'conflict' })
+  // Neither the old nor the new address of this replica counts as another member.
+  const renamed = list('b:1', 'a:1', 'b:1', 'e:1')
+  t.throws(() => checkHome(now, renamed, { status: 'RECOVERING', version: 0 }), /is now to be/)
   t.doesNotThrow(() => checkHome(alone('a:1'), now, { status: 'EMPTY', version: 0 }))
   t.doesNotThrow(() => checkHome(undefined, now, { status: 'VOTING', version: 0 }))
 })

@@ -1,6 +1,6 @@
 // A log's directory, as operators see it: which entries are truncated, which are chosen, and why a log cannot be read.
 
-import { rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs'
+import { appendFileSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t, { type Test } from 'tap'
 import {
@@ -12,7 +12,7 @@ import {
 import { indexName, segmentName } from '../../src/log/disk/segment.ts'
 import { SegmentIndex } from '../../src/log/disk/segment-index.ts'
 import { appendOf } from '../../src/log/disk/storage.ts'
-import { viewLog } from '../../src/log/inspect/read-log.ts'
+import { type LogEntry, readLog, viewLog } from '../../src/log/inspect/read-log.ts'
 import { surveyLog } from '../../src/log/inspect/survey.ts'
 import type { Value } from '../../src/messages/log.ts'
 
@@ -137,4 +137,114 @@ t.test('a survey reports the first hundred records that no replica may write', a
   const { breaches } = await surveyLog(directoryOf(t, 1, votes))
   t.equal(breaches.length, 100)
   t.match(breaches[0], { offset: HEADER_BYTES, message: /EMPTY votes at position 0$/ })
+})
+
+async function all(entries: AsyncIterable<LogEntry>, into: LogEntry[] = []): Promise<LogEntry[]> {
+  for await (const each of entries) into.push(each)
+  return into
+}
+
+t.test('an entry shows the highest promise, the last vote, and whether that is chosen', async t => {
+  const NOP: Value = { type: 'NOP' }
+  const open = { learned: false }
+  const view = await viewLog(
+    directoryOf(t, 1, [
+      written(10, NOP, open),
+      { type: 'promise', position: 10, promised: 5 },
+      { type: 'learned', position: 10, proposal: 2 },
+      { type: 'promise', position: 9, promised: 7 },
+      written(9, NOP, { proposal: 3 }),
+      { type: 'held', position: 9, held: { promised: 1 } },
+      { type: 'held', position: 11, held: { promised: 4 } },
+      { type: 'promise', position: 12, promised: 6 },
+      written(13, NOP, open),
+      { type: 'learned', position: 13, proposal: 1 },
+      { type: 'truncated', begin: 10 },
+      { type: 'truncated', begin: 3 },
+    ]),
+  )
+  const present = { learned: false, truncated: false }
+  t.strictSame(await all(view.entries()), [
+    { position: 9, promised: 7, performed: 3, learned: true, truncated: true, ...NOP },
+    { position: 10, promised: 5, performed: 1, ...present, ...NOP },
+    { position: 11, promised: 4, ...present },
+    { position: 12, promised: 6, ...present },
+    { position: 13, promised: 1, performed: 1, ...present, learned: true, ...NOP },
+  ])
+  t.strictSame([view.metadata, view.warnings], [{ status: 'EMPTY', promised: 0 }, []])
+})
+
+t.test('a torn tail is left out with a warning, and damage ends the reading', async t => {
+  const directory = directoryOf(t, 1, [entry(0)], [entry(1)])
+  const [first, last] = [1, 2].map(at => join(directory, segmentName(at))) as [string, string]
+  const validBytes = statSync(last).size
+  appendFileSync(last, 'torn')
+  const cut: number[] = []
+  const read = await all(readLog(directory, { onWarning: ({ cutBytes }) => cut.push(cutBytes) }))
+  t.strictSame([read.length, cut], [2, [4]])
+  t.strictSame((await surveyLog(directory)).segments[1], {
+    file: last,
+    sequence: 2,
+    fileBytes: validBytes + 4,
+    validBytes,
+    tornBytes: 4,
+    batches: 1,
+    records: 1,
+    first: 1,
+    last: 1,
+    replicaId: '0'.repeat(32),
+  })
+
+  appendFileSync(first, 'junk')
+  const before: LogEntry[] = []
+  await t.rejects(all(readLog(directory), before), { file: first, offset: validBytes })
+  t.equal(before.length, 1)
+  const { segments, damages } = await surveyLog(directory)
+  t.match(damages, [{ file: first, offset: validBytes, message: /though later segments exist/ }])
+  t.strictSame(
+    [damages.length, segments.length, segments[0]?.validBytes, 'replicaId' in segments[0]!],
+    [1, 2, validBytes, false],
+  )
+  writeFileSync(join(directory, 'starting-over'), '')
+  t.match((await surveyLog(directory)).damages, [{ message: /being put aside/ }, { file: first }])
+})
+
+t.test(
+  'a value that vanishes while the log is read is damage, unless it was given back',
+  async t => {
+    const directory = directoryOf(t, 1, [entry(0)], [entry(1)], [entry(2)])
+    const view = await viewLog(directory)
+    const [first, second] = [1, 2].map(at => join(directory, segmentName(at))) as [string, string]
+    const bytes = readFileSync(second)
+    rmSync(second)
+    await t.rejects(all(view.entries()), { file: second, message: /whole a moment ago/ })
+    t.match((await viewLog(directory)).damage, { message: /is missing/ })
+    writeFileSync(second, bytes.subarray(0, -1))
+    await t.rejects(all(view.entries()), { file: second, offset: HEADER_BYTES })
+    for (const file of [first, second]) rmSync(file)
+    t.match(await all(view.entries()), { length: 1, 0: { position: 2 } })
+    t.match((await viewLog(directory)).damage, { message: /it was still needed/ })
+  },
+)
+
+t.test('behind a gap a survey believes what a segment restates', async t => {
+  const metadata = (promised: number) => ({ type: 'metadata', status: 'VOTING', promised }) as const
+  const restated: StoredRecord[] = [
+    { type: 'closed', sizeBytes: 1 },
+    metadata(2),
+    { type: 'released', through: 0 },
+  ]
+  const breaches = async (harm: (second: string) => void): Promise<number> => {
+    const directory = directoryOf(t, 1, [metadata(9)], [{ type: 'sealed' }], restated)
+    harm(join(directory, segmentName(2)))
+    return (await surveyLog(directory)).breaches.length
+  }
+  t.equal(await breaches(() => {}), 1)
+  t.equal(await breaches(file => appendFileSync(file, 'junk')), 0)
+  t.equal(await breaches(rmSync), 0)
+  const removedMeanwhile = (file: string): void => {
+    rmSync(file)
+    symlinkSync('gone', file)
+  }
+  t.equal(await breaches(removedMeanwhile), 0)
 })

@@ -66,3 +66,16 @@ t.test('an index that is damaged, cut, or of another segment is not decoded', as
       t.notOk(SegmentIndex.decodeSummary(flipped, 3), `byte ${at} of the header`)
   }
 })
+
+t.test('a few late places are in the file too, and the later of two counts', async t => {
+  const index = new SegmentIndex()
+  for (const [nth, position] of [5, 9, 9, 7, 2].entries())
+    index.add(position, { offset: 0, length: 1, nth })
+  const read = SegmentIndex.decode(index.encode(summary), 3)!
+  t.strictSame(
+    [0, 2, 5, 7, 9].map(position => read.index.find(position)?.nth),
+    [undefined, 4, 0, 3, 2],
+  )
+  t.strictSame([read.summary.count, read.summary.first], [4, 2])
+  t.equal(index.find(0), undefined)
+})
