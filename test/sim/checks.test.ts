@@ -1,5 +1,6 @@
 // Where the checks of an exploration draw their lines: what they refuse, and what they let pass.
 
+import { deepEqual } from 'node:assert/strict'
 import t from 'tap'
 import type { LaunchSpec } from '../../src/agent/containers/spec/processes.ts'
 import type { MasterContext } from '../../src/master/books/context.ts'
@@ -161,7 +162,7 @@ async function audited() {
   const [books, lists] = [new BooksCheck(), new ListsCheck()]
   const problems: string[] = []
   const storage = new StorageCheck(text => void problems.push(text))
-  t.strictSame([books.lookAtAll(), books.agents(), lists.look()], [[], [], []], 'without a master')
+  deepEqual([books.lookAtAll(), books.agents(), lists.look()], [[], [], []], 'without a master')
   let m!: MasterContext
   const cluster = new Cluster(1, {
     inspect: context => {
@@ -176,7 +177,7 @@ async function audited() {
   const { scheduler } = cluster.run(new Batch(['sleep 1000', 'sleep 1000', 'true']))
   await cluster.until(() => scheduler.count('TASK_FINISHED') === 1, 'a task ends')
   await cluster.world.advance(100)
-  t.strictSame([books.lookAtAll(), lists.look(), problems], [[], [], []])
+  deepEqual([books.lookAtAll(), lists.look(), problems], [[], [], []])
   const [agent, framework] = [books.agents()[0]!, [...m.state.frameworks.values()][0]!]
   return { cluster, books, lists, storage, problems, m, agent, framework }
 }

@@ -1,5 +1,6 @@
 // Connections of the simulated network at their edges, HTTP over them, and the gateway of schedulers that speak HTTP.
 
+import { deepEqual } from 'node:assert/strict'
 import t from 'tap'
 import type { HttpRequest, HttpResponse } from '../../src/actors/http.ts'
 import type { Channel } from '../../src/actors/peers/transport.ts'
@@ -48,7 +49,7 @@ function wired() {
 async function connected() {
   const it = wired()
   it.dial()
-  t.strictSame(await it.after(), ['10 B open', '20 A open'])
+  deepEqual(await it.after(), ['10 B open', '20 A open'])
   return it
 }
 

@@ -1,5 +1,6 @@
 // Each simulated framework behaves as its temper says. Its calls are written down here, and reach no master.
 
+import { deepEqual } from 'node:assert/strict'
 import t from 'tap'
 import { idsOf, type Offers } from '../../src/framework/offers.ts'
 import type { TaskID } from '../../src/messages/ids.ts'
@@ -449,7 +450,7 @@ function frameworksOf(mayBeAbandoned = true) {
   const aware = frameworks.launch(temperOf('greedy'))
   const http = frameworks.launch(temperOf('moody', { http: 'json', partitionAware: false }))
   const happened = async () => clock.advance(10).then(() => lines.splice(0))
-  t.strictSame(lines.splice(0), ['0 run s1:0 actor', '0 run s2:1 json'])
+  deepEqual(lines.splice(0), ['0 run s1:0 actor', '0 run s2:1 json'])
   return { frameworks, aware, http, happened, problems }
 }
 

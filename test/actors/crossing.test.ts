@@ -1,0 +1,318 @@
+// Which of two connections with one process stays, step by step; and why a connection is given up.
+
+import { deepEqual } from 'node:assert/strict'
+import t from 'tap'
+import { Complaints } from '../../src/actors/limits/complaints.ts'
+import { DEFAULT_LIMITS, type Limits } from '../../src/actors/limits/limits.ts'
+import { Metrics } from '../../src/actors/metrics.ts'
+import { Peers } from '../../src/actors/peers/peers.ts'
+import { Refusals } from '../../src/actors/peers/refusals.ts'
+import { BROKEN, type Channel, type ChannelEvents } from '../../src/actors/peers/transport.ts'
+import { decodeFrames, encode } from '../../src/actors/wire/codec.ts'
+import { FRAME, type Frame, type Hello, WIRE_VERSION } from '../../src/actors/wire/frames.ts'
+import { collectingLogger } from '../../src/base/log.ts'
+import { VirtualClock } from '../../src/sim/virtual-clock.ts'
+
+/** This process' address lies between the two others. */
+const [LOW, SELF, HIGH] = ['a:1', 'm:1', 'z:1']
+const DUPLICATE = `closed: duplicate of ${SELF}`
+const KINDS = Object.fromEntries(Object.entries(FRAME).map(([name, kind]) => [kind, name]))
+
+/** One connection, from the side of the other process. */
+class Wire implements Channel {
+  readonly remote = '192.0.2.1:40000'
+  bufferedBytes = 0
+  isPaused = false
+  events!: Omit<ChannelEvents, 'opened'>
+  opened = (): this => this
+  readonly #got: string[] = []
+
+  /** What has come since the last look. */
+  get got(): string[] {
+    return this.#got.splice(0)
+  }
+
+  send(bytes: Uint8Array): void {
+    for (const [kind, first] of decodeFrames(bytes) as Frame[]) {
+      const detail = kind === FRAME.hello ? (first as Hello).generation : (first ?? '')
+      this.#got.push(`${KINDS[kind]} ${detail as string}`.trim())
+    }
+  }
+
+  pause(paused: boolean): void {
+    this.isPaused = paused
+  }
+
+  close(reason: string, atOnce = false): void {
+    this.#got.push(`closed${atOnce ? ' at once' : ''}: ${reason}`)
+  }
+
+  says(...frames: readonly unknown[]): this {
+    this.events.message(encode(frames))
+    return this
+  }
+
+  greets(address: string, generation = 0, incarnation = address): this {
+    return this.says([
+      FRAME.hello,
+      { address, incarnation, generation, version: WIRE_VERSION, features: [] },
+    ])
+  }
+}
+
+function started(limits: Partial<Limits> = {}) {
+  const clock = new VirtualClock(0)
+  const log = collectingLogger()
+  const metrics = new Metrics()
+  const dials: Wire[] = []
+  const told: string[] = []
+  let accept!: (channel: Channel) => Wire['events']
+  const peers: Peers = new Peers({
+    address: SELF,
+    incarnation: SELF,
+    clock,
+    log,
+    complaints: new Complaints(log, clock),
+    refusals: new Refusals(clock),
+    limits: { ...DEFAULT_LIMITS, ...limits },
+    metrics: metrics.scope(),
+    transport: {
+      dial: (_, events) => {
+        const wire = Object.assign(new Wire(), { events })
+        wire.opened = () => (events.opened(wire), wire)
+        dials.push(wire)
+      },
+      onChannel: taker => void (accept = taker),
+      close: async () => {},
+    },
+    host: {
+      arrived: () => reads.now && peers.inbox.next(),
+      received: (_, [, id]) => void told.push(`heard ${id}`),
+      delivered: () => {},
+      lost: (peer, reason) => void told.push(`lost ${peer.label}: ${reason}`),
+    },
+  })
+  const reads = { now: true }
+  /** Has something sent to an address. Returns the dial, if that causes one. */
+  const tell = (address: string, id = 'x'): Wire => {
+    peers.sending.send(peers.at(address), [FRAME.link, id])
+    peers.sending.flush()
+    return dials.pop()!
+  }
+  const incoming = (): Wire => {
+    const wire = new Wire()
+    wire.events = accept(wire)
+    return wire
+  }
+  const connected = (address: string): Wire => {
+    const wire = incoming().greets(address)
+    deepEqual(wire.got, ['hello 0'])
+    return wire
+  }
+  const cutOffs = async (): Promise<string[]> =>
+    Object.entries(await metrics.snapshot(clock)).flatMap(([name, count]) =>
+      name.includes('cut_off/') && count ? [`${name.split('/').at(-1)} ${count}`] : [],
+    )
+  const warnings = (): number => log.messages('warn').length
+  return { clock, peers, reads, told, tell, incoming, connected, cutOffs, warnings }
+}
+
+t.test('of crossing dials the smaller address keeps its own, if it has greeted', async t => {
+  const { tell, incoming, told } = started()
+  const own = tell(HIGH).opened()
+  t.strictSame(incoming().greets(HIGH).got, [DUPLICATE])
+  t.strictSame(own.greets(HIGH).got, ['hello 0', 'link x'])
+  const late = tell('y:1')
+  t.strictSame(incoming().greets('y:1').got, ['hello 0', 'link x'])
+  t.strictSame([late.opened().got, told], [['closed: given up'], []])
+})
+
+t.test(
+  'the greater address lets the latest crossing dial wait for the outcome of its own',
+  async t => {
+    const outcomes: readonly (readonly [(own: Wire) => unknown, string[], string[]])[] = [
+      [own => own.greets(LOW), ['link x'], [DUPLICATE]],
+      [own => own.events.closed(`duplicate of ${LOW}`), [DUPLICATE], ['hello 0', 'link x']],
+      [own => own.events.closed(BROKEN), [DUPLICATE], ['hello 0', 'link x']],
+    ]
+    for (const [outcome, ownGot, otherGot] of outcomes) {
+      const { tell, incoming, told } = started()
+      const own = tell(LOW).opened()
+      const [first, second] = [incoming().greets(LOW), incoming().greets(LOW)]
+      t.strictSame([own.got, first.got, second.got], [['hello 0'], [DUPLICATE], []])
+      outcome(own)
+      t.strictSame([own.got, second.got, told], [ownGot, otherGot, []])
+    }
+  },
+)
+
+t.test('a crossing dial that has ended does not take over', async t => {
+  const { tell, incoming, told } = started()
+  const own = tell(LOW).opened()
+  incoming().greets(LOW).events.closed(BROKEN)
+  told.length = 0
+  own.events.closed(BROKEN)
+  t.strictSame(told, [`lost ${LOW}: ${BROKEN}`])
+})
+
+t.test(
+  'what waited for a refused dial goes over the connection that is there, or comes',
+  async t => {
+    const { tell, incoming, connected, told, warnings } = started()
+    const there = connected(LOW)
+    tell('alias:1').opened().events.closed(`duplicate of ${LOW}`)
+    t.strictSame(there.got, ['link x'])
+    t.strictSame([tell('alias:1', 'y'), there.got], [undefined, ['link y']])
+    for (const name of [HIGH, 'other:1']) {
+      const address = name === HIGH ? HIGH : 'b:1'
+      const refused = tell(name).opened()
+      refused.events.closed(`duplicate of ${address}`)
+      refused.says([FRAME.link, 'ignored'])
+      t.strictSame(incoming().greets(address).got, ['hello 0', 'link x'])
+    }
+    t.strictSame([told, warnings()], [[], 0])
+  },
+)
+
+t.test('a new connection replaces an open one only if its sender has seen that', async t => {
+  const { tell, incoming, connected, told, reads, peers } = started()
+  const old = connected(LOW)
+  t.strictSame(incoming().greets(LOW, 0).got, [DUPLICATE])
+  reads.now = false
+  const next = incoming().greets(LOW, 1)
+  old.says([FRAME.link, 'last words'])
+  peers.inbox.next()
+  const REPLACED = 'replaced by a new connection'
+  t.strictSame([old.got, next.got], [[`closed: ${REPLACED}`], ['hello 1']])
+  t.strictSame(told, ['heard last words', `lost ${LOW}: ${REPLACED}`])
+  next.events.closed(BROKEN)
+  t.strictSame(tell(LOW).opened().got, ['hello 2'], 'the next dial counts both')
+})
+
+t.test('a dial that is accepted replaces what was open, also of an earlier process', async t => {
+  for (const [incarnation, reason] of [
+    [LOW, 'replaced by a new connection'],
+    ['next', 'the process has been restarted'],
+  ]) {
+    const { tell, connected } = started()
+    const old = connected(LOW)
+    const own = tell('alias:1').opened().greets(LOW, 0, incarnation)
+    t.strictSame([old.got, own.got], [[`closed: ${reason}`], ['hello 0', 'link x']])
+  }
+})
+
+t.test('the latest rival for an address gets it when its holder has not answered', async t => {
+  const { clock, peers, incoming, connected, tell } = started()
+  const holder = connected(LOW)
+  const [first, second] = [incoming().greets(LOW, 0, 'one'), incoming().greets(LOW, 0, 'two')]
+  peers.sending.flush()
+  await clock.advance(4_999)
+  t.match(first.got, [/^closed: another process lives at a:1/])
+  t.strictSame([holder.got, second.got], [['ping'], []])
+  await clock.advance(1)
+  tell(LOW)
+  t.strictSame(holder.got, ['closed: no answer to a ping within 5000 ms'])
+  t.strictSame(second.got, ['hello 0', 'link x'])
+  await clock.advance(10_000)
+  t.notMatch(second.got.join(), /closed/)
+})
+
+t.test('a doubt waits while nothing is read, and concerns only open connections', async t => {
+  const { clock, peers, connected, tell, told } = started()
+  const wire = connected(LOW)
+  const dial = tell(HIGH)
+  for (const address of [LOW, HIGH, 'nobody:1']) peers.doubt(address, 100)
+  peers.pause(true)
+  await clock.advance(250)
+  t.strictSame([told, wire.isPaused, dial.opened().isPaused], [[], true, true])
+  peers.pause(false)
+  await clock.advance(50)
+  t.strictSame([told, dial.isPaused], [[`lost ${LOW}: no answer to a ping within 100 ms`], false])
+})
+
+t.test(
+  'only what an operator should look into is warned of, and counted by its reason',
+  async t => {
+    type Bench = ReturnType<typeof started>
+    const cases: readonly (readonly [(it: Bench) => unknown, number, ...string[]])[] = [
+      [it => it.tell(LOW).events.closed('connect ECONNREFUSED'), 0],
+      [it => it.tell(LOW).opened().events.closed(BROKEN), 0],
+      [it => it.tell(LOW).opened().events.closed('wrong version'), 1],
+      [it => it.incoming().events.closed(`duplicate of ${LOW}`), 0],
+      [it => it.tell(LOW).opened().greets(LOW).events.closed(`duplicate of ${LOW}`), 0],
+      [
+        it => it.connected(LOW).events.closed('too large', 'message_too_large'),
+        1,
+        'message_too_large 1',
+      ],
+      [it => (it.tell(LOW), it.clock.advance(10_000)), 0],
+      [it => (it.incoming(), it.clock.advance(10_000)), 1, 'greeting 1'],
+      [it => it.incoming().says([FRAME.ping]), 1, 'greeting 1'],
+      [it => it.incoming().greets(SELF), 1, 'greeting 1'],
+      [it => it.connected(LOW).events.message(encode('no list')), 1, 'malformed 1'],
+      [it => (it.connected(LOW), it.clock.advance(100_000)), 0, 'silent 1'],
+    ]
+    for (const [happen, warnings, ...cutOffs] of cases) {
+      const it = started()
+      await happen(it)
+      t.strictSame(
+        [it.told.length, it.warnings(), await it.cutOffs()],
+        [1, warnings, cutOffs],
+        String(happen),
+      )
+    }
+  },
+)
+
+t.test('a place among the half-open is free again after a greeting, or an end', async t => {
+  const { incoming, connected, cutOffs } = started({ maxHalfOpen: 1 })
+  connected(LOW)
+  const waiting = incoming()
+  const refused = incoming().greets(HIGH)
+  refused.events.closed(BROKEN)
+  t.strictSame(refused.got, ['closed: too many connections wait to be accepted'])
+  waiting.events.closed(BROKEN)
+  connected(HIGH)
+  t.strictSame(await cutOffs(), ['half_open 1'])
+})
+
+t.test('a full queue ends its connection at once, and its process is not dialled', async t => {
+  const { tell, connected, cutOffs, told } = started({ maxQueuedBytes: 1_000 })
+  const wire = connected(LOW)
+  wire.bufferedBytes = 850
+  tell(LOW)
+  t.equal(wire.got[0], 'closed at once: queue full')
+  t.strictSame([tell(LOW), await cutOffs()], [undefined, ['queue_full 2']])
+  t.match(told[1], /it did not read what was sent to it before$/)
+})
+
+t.test('a process that shuts down sends what is left, and takes no connection', async t => {
+  const { clock, peers, tell, incoming, connected, told } = started()
+  const wire = connected(HIGH)
+  const rival = incoming().greets(HIGH, 0, 'rival')
+  const own = tell(LOW).opened()
+  const crossing = incoming().greets(LOW)
+  peers.sending.send(peers.at(HIGH), [FRAME.link, 'last'])
+  peers.close()
+  const DOWN = 'closed: shutting down'
+  t.strictSame(
+    [wire.got, rival.got, own.got, crossing.got],
+    [['ping', 'link last', DOWN], [DOWN], ['hello 0', DOWN], [DOWN]],
+  )
+  t.equal(tell('b:1'), undefined)
+  await clock.settle()
+  t.strictSame(
+    [told.at(-1), peers.find('b:1'), clock.pending],
+    ['lost b:1: shutting down', undefined, 0],
+  )
+})
+
+t.test('an address without a port is not dialled', async t => {
+  const { clock, tell, told } = started()
+  t.strictSame([tell('nat:0'), tell('nonsense')], [undefined, undefined])
+  await clock.settle()
+  t.strictSame(
+    told,
+    ['nat:0', 'nonsense'].map(it => `lost ${it}: it has no port to dial and no connection`),
+  )
+})
