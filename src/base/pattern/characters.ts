@@ -106,16 +106,21 @@ const POSIX: Readonly<Record<string, Test>> = {
 
 /** Also accepts the other case of each letter. */
 export function inAnyCase(test: Test): Test {
-  return char => test(char) || test(char.toLowerCase()) || test(char.toUpperCase())
+  // The other case of `ß` is two letters, and so no character.
+  const accepts: Test = other => Array.from(other).length === 1 && test(other)
+  return char => test(char) || accepts(char.toLowerCase()) || accepts(char.toUpperCase())
 }
 
+/** All characters outside of a set. Where case is ignored, neither case of its letters is among them. */
+const outside = (test: Test, anyCase: boolean): Test => not(anyCase ? inAnyCase(test) : test)
+
 /** `\d`, `\W`, `\pL`, `\P{Greek}`, after the backslash; undefined if no set follows. */
-export function takeSet(from: Reader): Test | undefined {
+export function takeSet(from: Reader, anyCase: boolean): Test | undefined {
   const name = from.next ?? ''
   const perl = PERL[name.toLowerCase()]
   if (perl) {
     from.take()
-    return name === name.toLowerCase() ? perl : not(perl)
+    return name === name.toLowerCase() ? perl : outside(perl, anyCase)
   }
   if (name !== 'p' && name !== 'P') return undefined
   from.take()
@@ -123,7 +128,7 @@ export function takeSet(from: Reader): Test | undefined {
   const negated = given?.startsWith('^') ?? false
   const property = unicode(negated ? given!.slice(1) : (given ?? ''))
   if (!property) throw new SyntaxError(`invalid character class range: \\${name}{${given ?? ''}}`)
-  return negated !== (name === 'P') ? not(property) : property
+  return negated !== (name === 'P') ? outside(property, anyCase) : property
 }
 
 /** A general category or a script of Unicode. */
@@ -179,20 +184,20 @@ export function takeEscaped(from: Reader): string {
 }
 
 /** `[a-z_[:digit:]\w]`, after the opening bracket. */
-export function takeClass(from: Reader): Test {
+export function takeClass(from: Reader, anyCase: boolean): Test {
   const start = from.at
   const negated = from.takes('^')
   const tests: Test[] = []
   const missing = (): SyntaxError => new SyntaxError(`missing ]: [${from.since(start, Infinity)}`)
   for (let isFirst = true; isFirst || !from.takes(']'); isFirst = false) {
     if (from.isAtEnd) throw missing()
-    tests.push(takePosix(from) ?? takeRange(from, missing))
+    tests.push(takePosix(from, anyCase) ?? takeRange(from, anyCase, missing))
   }
   const any = oneOf(...tests)
-  return negated ? not(any) : any
+  return negated ? outside(any, anyCase) : any
 }
 
-function takePosix(from: Reader): Test | undefined {
+function takePosix(from: Reader, anyCase: boolean): Test | undefined {
   const start = from.at
   const name = from.takes('[:') ? from.until(':]') : undefined
   if (name === undefined) {
@@ -204,13 +209,13 @@ function takePosix(from: Reader): Test | undefined {
   // Every object has a `constructor`, but no class of characters has that name.
   const test = Object.hasOwn(POSIX, set) ? POSIX[set] : undefined
   if (!test) throw new SyntaxError(`invalid character class range: [:${name}:]`)
-  return name.startsWith('^') ? not(test) : test
+  return name.startsWith('^') ? outside(test, anyCase) : test
 }
 
-function takeRange(from: Reader, missing: () => SyntaxError): Test {
+function takeRange(from: Reader, anyCase: boolean, missing: () => SyntaxError): Test {
   const start = from.at
   if (from.takes('\\')) {
-    const set = takeSet(from)
+    const set = takeSet(from, anyCase)
     if (set) return set
     from.at = start
   }

@@ -101,7 +101,7 @@ class Parser {
       case '(':
         return this.#group(flags)
       case '[':
-        return one(takeClass(reader), flags.i)
+        return one(takeClass(reader, flags.i), flags.i)
       case '.':
         return one(flags.s ? () => true : c => c !== '\n', false)
       case '^':
@@ -117,7 +117,7 @@ class Parser {
         if (reader.takes('z')) return { type: 'place', place: 'text ends' }
         if (reader.takes('b')) return { type: 'place', place: 'word edge' }
         if (reader.takes('B')) return { type: 'place', place: 'no word edge' }
-        return one(takeSet(reader) ?? range(takeEscaped(reader)), flags.i)
+        return one(takeSet(reader, flags.i) ?? range(takeEscaped(reader)), flags.i)
       default:
         return one(range(char), flags.i)
     }
