@@ -8,6 +8,7 @@ import { Cluster, MASTER } from '../../src/sim/cluster.ts'
 import { SimulatedCluster } from '../../src/sim/simulated-cluster.ts'
 import { EXECUTOR_COMMAND, Staff } from '../../src/sim/staff.ts'
 import { TaskRuns } from '../../src/sim/task-runs.ts'
+import { VirtualDisk } from '../../src/sim/virtual-disk.ts'
 import { Batch } from '../cluster/batch.ts'
 
 /** A framework whose tasks run in one executor of its own. */
@@ -168,6 +169,17 @@ t.test(
     await cluster.stop()
   },
 )
+
+t.test('a simulated cluster fails its test when a master cannot start', async t => {
+  const unreadable = { open: () => Promise.reject(new Error('unreadable')) } as never
+  t.capture(VirtualDisk.prototype, 'storage', () => unreadable)
+  const cluster = new SimulatedCluster({ agents: 0 })
+  await t.rejects(
+    cluster.until(() => false),
+    /^the log did not open: .*unreadable/,
+  )
+  t.equal(cluster.elapsedMs, 0)
+})
 
 t.test('a simulated cluster has the flags that it is given', async t => {
   t.throws(() => new SimulatedCluster({ masterFlags: ['--nonsense'] }), /nonsense/)

@@ -247,3 +247,42 @@ t.test('all that is wrong at rest, and after the end, is reported', async t => {
   t.match(problems, wanted)
   t.strictSame([problems.length, looks], [wanted.length, 90])
 })
+
+t.test('seeds choose two to five agents, and some of them further disks', async t => {
+  const machines: boolean[] = []
+  replace(t, Cluster, 'startMaster', () => async () => {})
+  replace(t, StorageCheck, 'startAgent', () => (_, hasDisks) => void machines.push(hasDisks))
+  replace(t, Faults, 'calm', () => () => {
+    throw new Error('enough')
+  })
+  const counts = new Set<number>()
+  let withDisks = 0
+  for (let seed = 0; seed < 40; seed++) {
+    await explore({ ...QUIET, seed, minutes: 0 })
+    if (machines[0]) withDisks++
+    counts.add(machines.splice(0).length)
+  }
+  t.strictSame(
+    [...counts].toSorted((a, b) => a - b),
+    [2, 3, 4, 5],
+  )
+  t.ok(withDisks > 4 && withDisks < 20, `${withDisks} of 40`)
+})
+
+t.test('a transcript is short and without details, unless more is asked for', async t => {
+  replace(
+    t,
+    Cluster,
+    'startMaster',
+    () =>
+      async function (this: Cluster) {
+        const { log } = this.world.start('a:1')
+        for (let i = 0; i < 400; i++) log.info('news')
+        log.debug('a detail')
+        throw new Error('enough')
+      },
+  )
+  const { transcript } = await explore(QUIET)
+  t.strictSame([transcript.length, transcript.at(-2)?.endsWith('news')], [300, true])
+  t.match((await explore({ ...QUIET, level: 'debug' })).transcript.at(-2), /a detail$/)
+})

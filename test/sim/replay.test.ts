@@ -312,6 +312,30 @@ t.test('an actor that only reads the clock more or less often is the same', asyn
   t.equal((await replay(record, other)).departure, undefined)
 })
 
+t.test('a departure shows the beginning of a long message, and bytes as text', async t => {
+  const long = { quirk: (self: Worker) => self.say('x'.repeat(3_000)) }
+  const { departure } = await replay(await recorded(['quirk'], long), new Worker())
+  t.match(departure?.recorded, /^.{2000}…$/)
+  class Deaf extends Worker {
+    override say(text: string): void {
+      if (!text.startsWith('external')) super.say(text)
+    }
+  }
+  const deaf = await replay(await recorded(['hello', 'external']), new Deaf())
+  t.equal(deaf.departure?.input, '{"on":"deferred","op":0,"args":[3,{"bytes":"AAA="}]}')
+})
+
+t.test('an actor that reads the clock more often than on record sees the nearest time', async t => {
+  const times: number[] = []
+  const look = (self: Worker) => void times.push(self.look())
+  let turn = 0
+  const record = await recorded(['quirk', 'quirk', 'quirk'], {
+    quirk: self => turn++ === 1 && look(self),
+  })
+  await replay(record, new Worker({ quirk: look }))
+  t.strictSame(times, Array(4).fill(times[0]))
+})
+
 t.test('an actor that does not serve or ask for what is on record departs', async t => {
   class Mute extends Worker {
     override readonly serves = [] as never

@@ -61,6 +61,8 @@ t.test('a record of an agent is the result of its operations', t => {
   t.strictSame(write([reserved(10)], reserve), [])
   t.strictSame(write([reserved(6), volume('v', 4)], reserve, create), [])
   t.strictSame(write([reserved(6), volume('v', 4)]), [], 'both are acknowledged')
+  const failed: Operation = { ...reserve, latest_status: { state: 'OPERATION_FAILED' } }
+  t.strictSame(write([reserved(6), volume('v', 4)], { ...failed, uuid: { value: '9' } }), [])
   t.match(write([reserved(6)]), [/^after nothing there is .*disk.*:6, not .*v/], 'a volume is lost')
   t.match(write([reserved(16)], reserve), [/^RESERVE was performed twice$/])
   const destroy = done('3', { type: 'DESTROY', destroy: { volumes: [volume('v', 4)] } })
@@ -109,6 +111,8 @@ t.test('data that is lost, or in the wrong hands', async t => {
     return { ...resource, disk: { ...resource.disk, source } }
   }
   await volumes.make(whole('a'))
+  volumes.find(whole('a'))
+  t.strictSame(found, [])
   volumes.find(whole('b'))
   t.match(found, [/^\/disk has data of role a$/])
 })

@@ -361,3 +361,17 @@ t.test('a world reports twenty problems at most, and gives up waiting on time', 
   await world.settle()
   t.equal(world.clock.served, 1)
 })
+
+t.test('a fatal failure ends its process, and is reported once', async t => {
+  const world = new World({ log: silentLogger })
+  const runtime = world.start(A)
+  for (const text of ['first', 'second']) {
+    const initialize = () => {
+      throw new Error(text)
+    }
+    runtime.spawn(new Probe({ initialize, failureEnds: 'process' }), text)
+  }
+  await world.settle()
+  t.match(world.fatalities, { length: 1, 0: { actor: `first@${A}`, error: { message: 'first' } } })
+  t.strictSame([world.isAlive(A), world.clock.wall()], [false, world.clock.now()])
+})
