@@ -67,13 +67,14 @@ function started(limits: Partial<Limits> = {}) {
   const dials: Wire[] = []
   const told: string[] = []
   let accept!: (channel: Channel) => Wire['events']
+  const refusals = new Refusals(clock)
   const peers: Peers = new Peers({
     address: SELF,
     incarnation: SELF,
     clock,
     log,
     complaints: new Complaints(log, clock),
-    refusals: new Refusals(clock),
+    refusals,
     limits: { ...DEFAULT_LIMITS, ...limits },
     metrics: metrics.scope(),
     transport: {
@@ -87,7 +88,10 @@ function started(limits: Partial<Limits> = {}) {
     },
     host: {
       arrived: () => reads.now && peers.inbox.next(),
-      received: (_, [, id]) => void told.push(`heard ${id}`),
+      received: (peer, [, id]) => {
+        told.push(`heard ${id}`)
+        if (id === 'question') peers.sending.send(peer, [FRAME.link, 'answer'])
+      },
       delivered: () => {},
       lost: (peer, reason) => void told.push(`lost ${peer.label}: ${reason}`),
     },
@@ -114,7 +118,19 @@ function started(limits: Partial<Limits> = {}) {
       name.includes('cut_off/') && count ? [`${name.split('/').at(-1)} ${count}`] : [],
     )
   const warnings = (): number => log.messages('warn').length
-  return { clock, peers, reads, told, tell, incoming, connected, cutOffs, warnings }
+  return {
+    clock,
+    metrics,
+    refusals,
+    peers,
+    reads,
+    told,
+    tell,
+    incoming,
+    connected,
+    cutOffs,
+    warnings,
+  }
 }
 
 t.test('of crossing dials the smaller address keeps its own, if it has greeted', async t => {
@@ -315,4 +331,77 @@ t.test('an address without a port is not dialled', async t => {
     told,
     ['nat:0', 'nonsense'].map(it => `lost ${it}: it has no port to dial and no connection`),
   )
+})
+
+t.test('a peer that was quiet is answered at once while others wait to be read', async t => {
+  const { peers, reads, connected } = started()
+  const [busy, quiet] = [connected(LOW), connected(HIGH)]
+  reads.now = false
+  const answered = (): number[] => {
+    peers.inbox.next()
+    return [busy.got.length, quiet.got.length]
+  }
+  // Each of these messages uses up a turn.
+  const padding = Array.from({ length: 16 }, () => [FRAME.link, 'x'.repeat(1_020)])
+  for (let i = 0; i < 3; i++) busy.says([FRAME.link, 'question'], ...padding)
+  t.strictSame(answered(), [1, 0])
+  quiet.says([FRAME.link, 'question'])
+  t.strictSame(answered(), [0, 1])
+  while (peers.inbox.unread > 0) t.strictSame(answered(), [0, 0])
+  peers.sending.flush()
+  t.equal(busy.got.length, 2)
+  quiet.says([FRAME.link, 'question'])
+  t.strictSame(answered(), [0, 0], 'without others the end of the run is soon enough')
+})
+
+t.test(
+  'a process without a proof is listed under the address that it claims, until it is accepted',
+  async t => {
+    const { refusals, incoming, connected } = started()
+    const auth = { scheme: 's', principal: 'p', nonce: 'n' }
+    const hello = {
+      address: LOW,
+      incarnation: 'i',
+      generation: 0,
+      version: WIRE_VERSION,
+      features: [],
+    }
+    incoming().says([FRAME.hello, { ...hello, address: HIGH, version: 0 }])
+    incoming().says([FRAME.hello, { ...hello, auth }])
+    t.match(refusals.list, { length: 1, 0: { address: LOW, reason: /must prove who it is/ } })
+    connected(LOW)
+    t.strictSame(refusals.list, [])
+  },
+)
+
+t.test('gauges count connections by their state, and what waits in both directions', async t => {
+  const { clock, metrics, peers, reads, tell, incoming, connected } = started({
+    maxWaitingEvents: 1,
+  })
+  const wire = connected(LOW)
+  for (const address of [HIGH, 'b:1']) connected(address)
+  tell('dialling:1')
+  incoming()
+  for (const address of [HIGH, 'dialling:1']) peers.at(address).isByOldSecret = true
+  wire.bufferedBytes = 1_000
+  reads.now = false
+  wire.says([FRAME.ping]).says([FRAME.ping])
+  const values = await metrics.snapshot(clock)
+  const names = [
+    'connected',
+    'by_old_secret',
+    'half_open',
+    'waiting_events',
+    'waiting_bytes',
+    'paused',
+    'pauses',
+  ]
+  t.strictSame(
+    names.map(name => values[`actors/peers/${name}`]),
+    [3, 1, 1, 2, 606, 1, 1],
+  )
+  t.equal(values['actors/peers/queued_bytes'], 1_000 + peers.at('dialling:1').queuedBytes)
+  const text = await metrics.prometheus(clock)
+  t.match(text, '\nactors_peers_pauses_total 1\n')
+  t.match(text, '\nactors_peers_cut_off_total{reason="silent"} 0\n')
 })

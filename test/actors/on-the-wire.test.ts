@@ -122,6 +122,8 @@ t.test('each message that cannot be delivered is counted, and its asker is told 
     ],
   )
   t.strictSame(runtime.dropped, { malformed: 1, oversized: 0, unknown: 2 })
+  const metrics = await runtime.metrics.prometheus(runtime.clock)
+  t.match(metrics, '\nactors_dropped_total{reason="unknown"} 2\n')
   runtime.terminate(pid('one', B))
   t.equal(await runtime.wait(pid('one', B)), false, 'an actor of another process is none of these')
   await frames()

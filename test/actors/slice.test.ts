@@ -1,6 +1,7 @@
 // Pieces of work of a few milliseconds, and how HTTP requests share them with all else. Each turn takes as long as the test says.
 
 import t from 'tap'
+import { paced } from '../../src/actors/paced.ts'
 import type { Cell } from '../../src/actors/runtime/cell.ts'
 import { Requests } from '../../src/actors/runtime/requests.ts'
 import { Slice } from '../../src/actors/runtime/slice.ts'
@@ -83,4 +84,23 @@ t.test('after a request with promises to wait for, others wait for these too', t
   }
   t.notOk(requests.serve(), 'their time is added up')
   t.end()
+})
+
+t.test('long work lets sockets have their turn every four milliseconds', async t => {
+  let nowMs = 100
+  const pauses: unknown[] = []
+  const soon = (run: () => void, letOthers?: boolean): void => {
+    pauses.push([nowMs, letOthers])
+    nowMs += 50
+    run()
+  }
+  function* work() {
+    for (let i = 0; i < 9; i++) yield void nowMs++
+    return 'done'
+  }
+  t.equal(await paced({ now: () => nowMs, soon }, work()), 'done')
+  t.strictSame(pauses, [
+    [104, true],
+    [158, true],
+  ])
 })

@@ -102,6 +102,17 @@ t.test('a message is read at once, unless continuations or sockets are to come f
   t.strictSame([turns.nowMs, turns.startMs()], [10, 1_050])
 })
 
+t.test('what is delivered waits for a run, and for the continuations of the last turn', async t => {
+  const { time, turns, actor, inbox, seen, run } = started()
+  actor('idle', 1, () => (time.nowMs += 5))
+  turns.delivered()
+  t.equal(seen(), '')
+  t.equal(run(), 'idle send')
+  actor('a', 2, () => true)
+  inbox.unread = 1
+  t.equal(run(1), '| a read')
+})
+
 t.test('a slice ends by its events, by its time, or by the bytes that it has sent', async t => {
   const events = started()
   events.actor('a', 2_500)

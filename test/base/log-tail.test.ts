@@ -54,3 +54,14 @@ t.test('a line is kept until four megabytes follow it', async t => {
   tail.write(half)
   t.equal(tail.read(0, 4).offset, 4 + half.length)
 })
+
+t.test('a log that has turned over several times still has its last four megabytes', async t => {
+  const tail = new LogTail()
+  const megabyte = 1024 * 1024
+  for (const [i, letter] of 'abcdefghijkl'.split('').entries()) {
+    tail.write(letter.repeat(megabyte))
+    const { offset, bytes } = tail.read(0, 1)
+    const oldest = Math.max(0, i - 4)
+    t.strictSame([offset, bytes[0]], [oldest * megabyte, 'a'.charCodeAt(0) + oldest])
+  }
+})

@@ -93,7 +93,7 @@ t.test('a last batch is sealed unless other replicas can tell all of it again', 
     storage.note(records)
     await storage.seal()
     const writes = (await done()).filter(step => step.startsWith('write'))
-    t.equal(writes.length, isSealed ? 2 : 1, records[0]?.type)
+    t.equal(writes.length, isSealed ? 2 : 1, records[0]!.type)
   }
 })
 

@@ -197,7 +197,11 @@ t.test('a torn tail is left out with a warning, and damage ends the reading', as
 
   appendFileSync(first, 'junk')
   const before: LogEntry[] = []
-  await t.rejects(all(readLog(directory), before), { file: first, offset: validBytes })
+  await t.rejects(all(readLog(directory), before), {
+    code: 'data_damaged',
+    file: first,
+    offset: validBytes,
+  })
   t.equal(before.length, 1)
   const { segments, damages } = await surveyLog(directory)
   t.match(damages, [{ file: first, offset: validBytes, message: /though later segments exist/ }])
@@ -220,7 +224,11 @@ t.test(
     await t.rejects(all(view.entries()), { file: second, message: /whole a moment ago/ })
     t.match((await viewLog(directory)).damage, { message: /is missing/ })
     writeFileSync(second, bytes.subarray(0, -1))
-    await t.rejects(all(view.entries()), { file: second, offset: HEADER_BYTES })
+    await t.rejects(all(view.entries()), {
+      code: 'data_damaged',
+      file: second,
+      offset: HEADER_BYTES,
+    })
     for (const file of [first, second]) rmSync(file)
     t.match(await all(view.entries()), { length: 1, 0: { position: 2 } })
     t.match((await viewLog(directory)).damage, { message: /it was still needed/ })

@@ -114,7 +114,7 @@ t.test('a machine knows how a task ended by itself, while its agent lives', asyn
   const runs = new TaskRuns(() => {})
   const run = (id: string, waitStatus: number, signals: string[] = [], more: object = {}) => {
     const env = { MESOS_FRAMEWORK_ID: 'F', MESOS_EXECUTOR_ID: id }
-    const program = runs.program(host, { argv: ['true'], env, ...more } as LaunchSpec)
+    const program = runs.program(host, { argv: ['true'], env, ...more } as unknown as LaunchSpec)
     program.onStart?.({ signals } as unknown as VirtualProcess)
     program.onEnd?.(waitStatus)
     return program
