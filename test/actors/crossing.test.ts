@@ -9,7 +9,7 @@ import { Peers } from '../../src/actors/peers/peers.ts'
 import { Refusals } from '../../src/actors/peers/refusals.ts'
 import { BROKEN, type Channel, type ChannelEvents } from '../../src/actors/peers/transport.ts'
 import { decodeFrames, encode } from '../../src/actors/wire/codec.ts'
-import { FRAME, type Frame, type Hello, WIRE_VERSION } from '../../src/actors/wire/frames.ts'
+import { FRAME, type Frame, WIRE_VERSION } from '../../src/actors/wire/frames.ts'
 import { collectingLogger } from '../../src/base/log.ts'
 import { VirtualClock } from '../../src/sim/virtual-clock.ts'
 
@@ -34,7 +34,7 @@ class Wire implements Channel {
 
   send(bytes: Uint8Array): void {
     for (const [kind, first] of decodeFrames(bytes) as Frame[]) {
-      const detail = kind === FRAME.hello ? (first as Hello).generation : (first ?? '')
+      const detail = kind === FRAME.hello ? first.generation : (first ?? '')
       this.#got.push(`${KINDS[kind]} ${detail as string}`.trim())
     }
   }

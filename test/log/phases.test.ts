@@ -249,7 +249,7 @@ async function leading(own: Script = {}) {
   const coordinator = new Coordinator(it.host)
   await it.result(coordinator.elect())
   const append = (count = 1, bytes = 0) =>
-    coordinator.append(Array<Uint8Array>(count).fill(new Uint8Array(bytes)))
+    coordinator.append(Array.from({ length: count }, () => new Uint8Array(bytes)))
   const sizes = async () => {
     await it.clock.settle()
     return it.requests('write').map(([, , request]) => (request as WriteRequest).values.length)

@@ -68,7 +68,10 @@ t.test('a file of the disk is read and written at any place', async t => {
 
 t.test('the disk lists, moves, removes and locks, and refuses what is not there', async t => {
   const { disk, files, keep, text, done } = diskOf()
-  t.strictSame(['/d', '/d/sub', '/dd'].map(files.makeDirectory), [false, true, true])
+  t.strictSame(
+    ['/d', '/d/sub', '/dd'].map(path => files.makeDirectory(path)),
+    [false, true, true],
+  )
   await keep('/d/a', 'one')
   await keep('/d/b', 'two')
   await files.rename('/d/a', '/d/sub/c')
