@@ -313,3 +313,65 @@ t.test('a process that stands still is given up by its links, and then finds tha
   await world.stop()
   t.strictSame(world.leftovers(), [])
 })
+
+t.test('a machine keeps the time that it was set to, and its rate, through a restart', async t => {
+  const world = new World({ log: silentLogger })
+  const ahead = () => world.process(A).wall() - world.clock.now()
+  t.throws(ahead, /nothing was ever started at/)
+  world.setClock(A, 100)
+  world.skew(B, { rate: 2 })
+  world.setClock(B, 5)
+  world.start(A, { boot: () => {} })
+  world.start(B)
+  world.setClock(A, 20)
+  t.equal(ahead(), 120)
+  world.restart(A)
+  t.equal(ahead(), 120)
+  await world.advance(10)
+  t.equal(world.process(B).now() - world.clock.now(), 15)
+  const fired: string[] = []
+  world.process(B).soon(() => void fired.push('soon'))
+  await world.settle()
+  t.strictSame(fired, ['soon'], 'a wrong clock delays nothing that is due at once')
+})
+
+t.test('a world counts questions among its leftovers, and nothing of the dead', async t => {
+  const world = new World({ log: silentLogger })
+  const probe = new Probe()
+  world.start(A).spawn(probe)
+  world.start(B)
+  world.pause(B)
+  await world.settle()
+  probe.link(`probe(1)@${B}` as never)
+  void outcome(probe.chat(`probe(1)@${B}` as never).ask('echo', { text: '' }))
+  t.ok(world.leftovers().includes(`${A}: 1 questions`))
+  world.crash(A)
+  await world.stop()
+  t.strictSame(world.leftovers(), [])
+})
+
+t.test('a world reports twenty problems at most, and gives up waiting on time', async t => {
+  const world = new World({ log: silentLogger })
+  const startMs = world.clock.now()
+  await t.rejects(world.until(() => false, 'nothing', 100))
+  t.equal(world.clock.now() - startMs, 100)
+  world.check('many', () => Array.from({ length: 30 }, String))
+  world.clock.soon(() => {})
+  t.equal(await world.settle().catch((error: Error) => error.message.split('\n').length), 20)
+  await world.settle()
+  t.equal(world.clock.served, 1)
+})
+
+t.test('a fatal failure ends its process, and is reported once', async t => {
+  const world = new World({ log: silentLogger })
+  const runtime = world.start(A)
+  for (const text of ['first', 'second']) {
+    const initialize = () => {
+      throw new Error(text)
+    }
+    runtime.spawn(new Probe({ initialize, failureEnds: 'process' }), text)
+  }
+  await world.settle()
+  t.match(world.fatalities, { length: 1, 0: { actor: `first@${A}`, error: { message: 'first' } } })
+  t.strictSame([world.isAlive(A), world.clock.wall()], [false, world.clock.now()])
+})
