@@ -1,0 +1,304 @@
+// mesos deploy and mesos rollback: the file and its surroundings, the plan, the question, and versions of a group.
+
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import t, { type Test } from 'tap'
+import { composeFile } from '../../src/cli/services/compose-file.ts'
+import { deployCommand } from '../../src/cli/services/deploy.ts'
+import { rollbackCommand } from '../../src/cli/services/rollback.ts'
+import { ON_EVERY_AGENT } from '../../src/services/model/app.ts'
+import { replace } from './here.ts'
+import {
+  answerWith,
+  countedPauses,
+  failureOf,
+  jsonLines,
+  printed,
+  refusal,
+  type Script,
+  scripted,
+} from './scripted.ts'
+
+const app = (name: string, more: object = {}) => ({
+  id: `/shop/${name}`,
+  instances: 1,
+  tasksRunning: 1,
+  version: 'v1',
+  cmd: name,
+  healthChecks: [{}],
+  ...more,
+})
+const group = (...apps: object[]) => ({ apps, groups: [] })
+const planned = (actions: Record<string, string>, ...apps: object[]) => ({
+  steps: Object.entries(actions).map(([name, action]) => ({
+    actions: ['StartApplication', action].map(each => ({ action: each, app: `/shop/${name}` })),
+  })),
+  apps,
+})
+const FILE = 'name: shop\nservices:\n  web: {command: serve}\n'
+
+/** Makes a directory with these files the present one, in an empty environment. */
+function within(t: Test, files: Record<string, string>): string {
+  const [before, directory] = [process.cwd(), t.testdir(files)]
+  process.chdir(directory)
+  t.teardown(() => process.chdir(before))
+  replace(t, process, 'env', {})
+  return directory
+}
+
+async function marathon(t: Test, script: Script, file = FILE) {
+  const server = await scripted(t, ['marathon'], {
+    'PUT /v2/groups/shop': { version: 'v9', deploymentId: 'D1' },
+    'GET /v2/deployments': [],
+    ...script,
+  })
+  within(t, { 'compose.yaml': file })
+  const real = () => server.changes().filter(line => !line.includes('dryRun'))
+  return { ...server, real, pauses: countedPauses(t) }
+}
+
+const gap = (minimumHealthCapacity: number) => ({ upgradeStrategy: { minimumHealthCapacity } })
+const ALL_KINDS: Script = {
+  'GET /v2/groups/shop': {
+    apps: [app('grows'), app('tuned', { backoff: 1 }), app('old', { instances: 3 })],
+    groups: [{ apps: [app('safe', gap(1))], groups: [group(app('gap', gap(0.5)), app('plain'))] }],
+  },
+  'PUT /v2/groups/shop?dryRun=true': planned(
+    {
+      new: 'Scale',
+      daemon: 'Scale',
+      safe: 'RestartApplication',
+      gap: 'RestartApplication',
+      plain: 'RestartApplication',
+      grows: 'Scale',
+      tuned: 'Scale',
+      old: 'Stop',
+    },
+    app('new', { labels: { [ON_EVERY_AGENT]: 'false' } }),
+    app('daemon', { labels: { [ON_EVERY_AGENT]: 'true' } }),
+    app('safe', gap(1)),
+    app('gap', gap(0.5)),
+    app('plain', { cmd: 'a\tb' }),
+    app('grows', { instances: 4 }),
+    app('tuned', { backoff: 2 }),
+  ),
+}
+
+t.test('a plan has a sentence for each kind of step, and the question counts them', async t => {
+  const { told, real, address } = await marathon(t, ALL_KINDS)
+  t.strictSame(
+    await told(deployCommand, '--dry_run'),
+    printed(`+ /shop/new: starts 1 instance of new
++ /shop/daemon: starts an instance of daemon on every agent
+~ /shop/safe: is replaced, new instances before old ones
+~ /shop/gap: is replaced, old instances before new ones
+~ /shop/plain: is replaced, new instances before old ones
+    cmd plain → a?b
+~ /shop/grows: gets 4 instances, and has 1
+    instances 1 → 4
+~ /shop/tuned: changes while it runs on
+    backoff 1 → 2
+- /shop/old: stops, with its 3 instances
+`),
+  )
+  const what = `starts 2 services, replaces 3 services, scales 1 service, changes 1 service, stops 1 service in /shop at ${address}`
+  t.equal(
+    await told(deployCommand),
+    `invalid_flags: Nothing was done, since nobody can be asked. This ${what}.`,
+  )
+  answerWith(t, 'n')
+  t.match(await told(deployCommand), { status: 1, err: 'Nothing was changed.' })
+  t.strictSame(real(), [])
+})
+
+t.test('a deployment is judged by the services that it leaves running', async t => {
+  const { told, real, pauses } = await marathon(t, {
+    'GET /v2/groups/shop': group(app('old')),
+    'GET /v2/groups/shop/versions': ['v0'],
+    'PUT /v2/groups/shop?dryRun=true': planned(
+      { old: 'Stop', web: 'Scale', db: 'Scale' },
+      app('web'),
+      app('db'),
+    ),
+    'GET /v2/apps': {
+      apps: [
+        app('old'),
+        app('db', { version: 'v9' }),
+        app('web', { version: 'v9', tasksRunning: 0, healthChecks: [] }),
+      ],
+    },
+  })
+  const step = (name: string, action: string) => ({ id: `/shop/${name}`, action, changes: [] })
+  const steps = [step('old', 'stop'), step('web', 'start'), step('db', 'start')]
+  const end = {
+    deployment_id: 'D1',
+    version: 'v9',
+    state: 'failed',
+    failures: ['/shop/web has 0 of 1 instances.'],
+  }
+  t.strictSame(await told(deployCommand, '--yes', '--json', '--force'), {
+    status: 1,
+    out: jsonLines({ group: '/shop', steps }, end),
+    err: '',
+  })
+  t.match(real(), { length: 1, 0: /^PUT \/v2\/groups\/shop\?force=true \{"id":"\/shop",.*"serve"/ })
+  t.strictSame(pauses(), [2_000])
+  t.strictSame(await told(rollbackCommand, '--yes', '--json', '--to=0'), {
+    status: 1,
+    out: jsonLines({ group: '/shop', version: 'v0', steps }, end),
+    err: '',
+  })
+  t.strictSame(real(), ['PUT /v2/groups/shop {"version":"v0"}'])
+})
+
+t.test('a service without a number in the file keeps the instances that it has', async t => {
+  const { told, changes } = await marathon(t, {
+    'GET /v2/groups/shop': group(app('web', { instances: 7 })),
+    'PUT /v2/groups/shop?dryRun=true': planned({}),
+  })
+  t.strictSame(
+    await told(deployCommand, '--json'),
+    printed(jsonLines({ group: '/shop', steps: [] })),
+  )
+  t.match(changes(), { length: 1, 0: '"instances":7' })
+  t.ok(deployCommand.hasHyphens, "people who know Compose write '--dry-run'")
+})
+
+t.test('a scheduler that refuses the group or its plan is told, and nothing changes', async t => {
+  const { told, script, real, address } = await marathon(t, {
+    'PUT /v2/groups/shop?dryRun=true': refusal(400, { message: 'No plan' }),
+  })
+  t.equal(await told(deployCommand, '--yes'), 'unavailable: No plan')
+  script['PUT /v2/groups/shop?dryRun=true'] = { steps: [{ actions: [{}] }], apps: [] }
+  t.equal(
+    await told(deployCommand, '--yes'),
+    `invalid_value: What ${address} answers is not what mesos-marathon does.`,
+  )
+  script['GET /v2/groups/shop'] = refusal(400, { message: 'No group' })
+  t.equal(await told(deployCommand, '--yes'), 'unavailable: No group')
+  t.strictSame(real(), [])
+})
+
+t.test('notes on a file are told with their lines, and only mistakes if it has some', async t => {
+  const noted = `${FILE}  db: {command: keep, container_name: x}\n`
+  const { told } = await marathon(t, { 'PUT /v2/groups/shop?dryRun=true': planned({}) }, noted)
+  t.match(await told(deployCommand), {
+    status: 0,
+    out: /^\/shop is as compose\.yaml says\.\n$/,
+    err: /^compose\.yaml:4: note: services\.db\.container_name \S[^\n]+\n$/,
+  })
+  writeFileSync('compose.yaml', `${noted}  app: {image: a, build: 5, ports: x}\n`)
+  const said = await told(deployCommand)
+  t.match(said, /^invalid_value: Nothing was changed\.(\ncompose\.yaml:5: services\.app\.[^\n]+)+$/)
+  t.equal(
+    await told(rollbackCommand),
+    'invalid_value: The Compose file of this directory has mistakes, so its group is not known.',
+  )
+})
+
+t.test('the Compose file is the one that is named, or the first of the usual names', async t => {
+  within(t, { 'mine.yaml': FILE, 'env.yaml': FILE })
+  const found = (chosen = {}, env = {}) =>
+    composeFile(chosen, env).then(({ path }) => path, failureOf)
+  t.equal(await found(), 'path_missing: There is no compose.yaml in this directory.')
+  for (const name of ['docker-compose.yml', 'docker-compose.yaml', 'compose.yml', 'compose.yaml']) {
+    writeFileSync(name, FILE)
+    t.equal(await found(), name)
+  }
+  t.equal(await found({}, { COMPOSE_FILE: 'env.yaml' }), 'env.yaml')
+  t.equal(await found({ path: 'mine.yaml' }, { COMPOSE_FILE: 'env.yaml' }), 'mine.yaml')
+  t.equal(
+    await found({ env_file: 'none' }),
+    "path_missing: The file of variables 'none' cannot be read.",
+  )
+})
+
+t.test('flags count before the environment, and that before files of variables', async t => {
+  const directory = t.testdir({
+    store: {
+      'compose.yaml': `services:
+  web: {image: "web:\${TAG:-none}", env_file: web.env}
+  debug: {image: debug, profiles: [debug]}
+  tools: {image: tools, profiles: [tools]}
+`,
+      'web.env': 'MODE=fast\n',
+      '.env': 'TAG=${BASE:-dot}\n',
+    },
+    'other.env': 'TAG=other\nCOMPOSE_PROJECT_NAME=named\nCOMPOSE_PROFILES=debug,tools\n',
+  })
+  const read = async (chosen: object, env = {}) => {
+    const file = await composeFile({ path: join(directory, 'store/compose.yaml'), ...chosen }, env)
+    const text = JSON.stringify(file.convert().group)
+    t.match(text, '"MODE":"fast"')
+    return [
+      file.convert().group?.id,
+      /"type":"(DOCKER|MESOS)"/.exec(text)?.[1],
+      ...[...text.matchAll(/"image":"(.*?)"/g)].map(([, image]) => image),
+    ].join(' ')
+  }
+  const env_file = join(directory, 'other.env')
+  t.equal(await read({}), '/store DOCKER web:dot')
+  t.equal(await read({}, { BASE: 'base' }), '/store DOCKER web:base')
+  t.equal(await read({ containerizer: 'mesos' }, { TAG: 'shell' }), '/store MESOS web:shell')
+  t.equal(await read({ env_file }), '/named DOCKER web:other debug tools')
+  t.equal(
+    await read({ env_file, project_name: 'given', profile: ['tools'] }),
+    '/given DOCKER web:other tools',
+  )
+})
+
+const web = (version: string) => app('web', { version })
+const PAST: Script = {
+  'GET /v2/groups/shop': group(web('v5'), app('db')),
+  'GET /v2/groups/shop/versions': ['v6', 'v4', 'v3', 'v2', 'v1'],
+  // Only another group has changed here.
+  'GET /v2/groups/shop/versions/v6': group(app('db'), web('v5')),
+  'GET /v2/groups/shop/versions/v4': group(web('v3'), app('db')),
+  'GET /v2/groups/shop/versions/v3': group(web('v3'), app('db')),
+  'GET /v2/groups/shop/versions/v2': group(),
+  'GET /v2/groups/shop/versions/v1': group(web('v1')),
+}
+
+t.test('only versions in which the group was different are earlier ones', async t => {
+  const { told, script, changes } = await marathon(t, PAST)
+  const list = printed('VERSION  SERVICES\nv4       web@v3 db@v1\nv1       web@v1\n')
+  for (const argv of [[], ['shop'], ['//shop//']])
+    t.strictSame(await told(rollbackCommand, ...argv, '--list'), list)
+  const service = (name: string, version: string) => ({ id: `/shop/${name}`, version })
+  t.strictSame(
+    await told(rollbackCommand, '--list', '--json'),
+    printed(
+      jsonLines([
+        { version: 'v4', services: [service('web', 'v3'), service('db', 'v1')] },
+        { version: 'v1', services: [service('web', 'v1')] },
+      ]),
+    ),
+  )
+  t.equal(await told(rollbackCommand, 'a/b/'), 'not_found: There are no services in /a/b.')
+  script['GET /v2/groups/shop/versions'] = ['v6']
+  t.strictSame(await told(rollbackCommand, '--list'), printed('/shop has no earlier version.\n'))
+  t.equal(await told(rollbackCommand), 'not_found: /shop has no earlier version.')
+  t.strictSame(changes(), [])
+})
+
+t.test('a group goes back to the last version that differs, if a person agrees', async t => {
+  const { told, script, asked, changes, real } = await marathon(t, {
+    ...PAST,
+    'PUT /v2/groups/shop?dryRun=true': planned({}),
+  })
+  t.strictSame(await told(rollbackCommand), printed('/shop is as it was then.\n'))
+  t.notOk(asked.includes('GET /v2/groups/shop/versions/v3'), 'older versions are not read')
+  t.strictSame(changes(), ['PUT /v2/groups/shop?dryRun=true {"version":"v4"}'])
+  t.strictSame(
+    await told(rollbackCommand, '--to=v1', '--json'),
+    printed(jsonLines({ group: '/shop', version: 'v1', steps: [] })),
+  )
+  script['PUT /v2/groups/shop?dryRun=true'] = planned({ db: 'Stop' })
+  answerWith(t, 'n')
+  t.match(await told(rollbackCommand), {
+    status: 1,
+    out: /^Back to v4:\n- \/shop\/db: stops, with its 1 instance\n$/,
+    err: 'This stops 1 service in /shop at',
+  })
+  t.strictSame(real(), [])
+})

@@ -1,0 +1,118 @@
+// The commands of servers in the test's own process, at a loopback port of their choice.
+
+import { syncBuiltinESMExports } from 'node:module'
+import { type AddressInfo, Server } from 'node:net'
+import type { Test } from 'tap'
+import { parseFlags } from '../../src/base/flags.ts'
+import { httpRequest, parseJson } from '../../src/cli/client/http.ts'
+import type { AnyCommand } from '../../src/cli/shell/main.ts'
+import { Log } from '../../src/log/log.ts'
+import { forgetSignals, replace } from './here.ts'
+
+const wait = globalThis.setTimeout
+
+/** Resolves when `holds` does. */
+export async function until(holds: () => unknown): Promise<void> {
+  while (!(await holds())) await new Promise(resolve => wait(resolve, 2))
+}
+
+/** All that is wrong with a command line. */
+export function errorsOf(
+  { flags, check, positionals = [] }: AnyCommand,
+  ...argv: string[]
+): readonly string[] {
+  const parsed = parseFlags(flags, { argv, env: {}, readFile: () => '', positionals })
+  return parsed.ok ? (check?.(parsed.values, parsed.positional) ?? []) : parsed.errors
+}
+
+export function begin({ flags, run }: AnyCommand, ...argv: string[]): Promise<number> {
+  const parsed = parseFlags(flags, { argv, env: {}, readFile: () => '' })
+  if (!parsed.ok) throw new Error(parsed.errors.join('\n'))
+  return run(parsed.values, parsed)
+}
+
+/** Returns what sends a signal to the commands that are started from now on, and to nobody else. */
+export function signals(t: Test, signal: 'SIGTERM' | 'SIGINT' | 'SIGHUP' = 'SIGTERM'): () => void {
+  forgetSignals(t)
+  const before = process.listeners(signal)
+  return () => {
+    const added = process.listeners(signal).filter(each => !before.includes(each))
+    before.push(...added)
+    for (const each of added) each(signal)
+  }
+}
+
+/** Starts a server, and resolves when it listens. It is ended with the test at the latest. */
+export async function running(t: Test, command: AnyCommand, ...argv: string[]) {
+  const servers: Server[] = []
+  const { listen } = Server.prototype as { listen: (...args: unknown[]) => Server }
+  replace(t, Server.prototype, 'listen', function (this: Server, ...args: unknown[]) {
+    servers.push(this)
+    return listen.apply(this, args)
+  })
+  const logs: Log[] = []
+  const open = Log.open.bind(Log)
+  replace(t, Log, 'open', async (options: Parameters<typeof open>[0]) => {
+    logs.push(await open(options))
+    return logs.at(-1)
+  })
+  const terminate = signals(t)
+  // A process of its own would end now. Here the log has to let go of its directory.
+  const ended = begin(command, '--ip=127.0.0.1', '--port=0', '--quiet', ...argv).then(
+    async status => {
+      await logs[0]?.closed
+      return status
+    },
+  )
+  let isOver = false
+  const over = ended.catch(() => {}).finally(() => (isOver = true))
+  t.teardown(() => (terminate(), over))
+  /** The port of the first, or a later, of the sockets at which it listens. */
+  const portOf = async (index: number): Promise<number> => {
+    await until(() => isOver || servers[index]?.listening)
+    if (isOver) throw new Error(`the server has ended with ${await ended}`)
+    return (servers[index]!.address() as AddressInfo).port
+  }
+  const address = `127.0.0.1:${await portOf(0)}`
+  const ask = (path: string, method = 'GET', body?: object) =>
+    httpRequest(`http://${address}${path}`, {
+      method,
+      headers: { 'content-type': 'application/json' },
+      body: body && JSON.stringify(body),
+      signal: AbortSignal.timeout(60_000),
+    })
+  /** The JSON of a path, as soon as it is served. */
+  const read = async (path: string): Promise<unknown> => {
+    let answer!: Awaited<ReturnType<typeof ask>>
+    // An actor has its paths only after its first turn.
+    await until(async () => ![503, 404].includes((answer = await ask(path)).status))
+    return answer.status === 200 ? parseJson(answer.text) : answer.status
+  }
+  return { address, portOf, ask, read, ended, stop: () => (terminate(), ended) }
+}
+
+/** Changes a function of one of Node's modules for the time of a test, also for those who have imported it by name. */
+export function replaceBuiltin(t: Test, module: object, name: string, value: unknown): void {
+  const original: unknown = Reflect.get(module, name)
+  const set = (to: unknown): void => {
+    Reflect.set(module, name, to)
+    syncBuiltinESMExports()
+  }
+  set(value)
+  t.teardown(() => set(original))
+}
+
+/** Pauses for which `isHeld` holds last until the test ends them. Those that it leaves last for ever, and their loops with them. */
+export function heldPauses(t: Test, isHeld: (ms: number) => boolean = () => true) {
+  const held: { readonly ms: number; readonly end: () => void }[] = []
+  replace(t, globalThis, 'setTimeout', (end: () => void, ms = 0) => {
+    if (!isHeld(ms)) return wait(end, ms)
+    held.push({ ms, end })
+    return wait(() => {}, 0)
+  })
+  /** Resolves with the next pause that somebody makes. */
+  return async () => {
+    await until(() => held.length > 0)
+    return held.shift()!
+  }
+}

@@ -1,0 +1,471 @@
+// Commands for one service: what they ask of the scheduler, how they wait, and what they make of its answers.
+
+import t, { type Test } from 'tap'
+import { candidates } from '../../src/cli/autocomplete.ts'
+import { COMMANDS } from '../../src/cli/commands.ts'
+import { restartCommand, rollbackCommand, scaleCommand } from '../../src/cli/services/change.ts'
+import { changesBetween } from '../../src/cli/services/differences.ts'
+import { historyCommand } from '../../src/cli/services/history.ts'
+import { inspectCommand, listCommand } from '../../src/cli/services/list.ts'
+import { logsCommand } from '../../src/cli/services/logs.ts'
+import { Refused } from './answering-master.ts'
+import { replace } from './here.ts'
+import {
+  countedPauses,
+  inTurn,
+  jsonLines,
+  printed,
+  refusal,
+  type Script,
+  scripted,
+} from './scripted.ts'
+
+const [V0, V1, V2, V3] = ['2026-01-01', '2026-02-01', '2026-02-15', '2026-03-01'] as const
+const BEGUN = { version: V2, deploymentId: 'D1' }
+const WEB = { id: '/shop/web', instances: 2, tasksRunning: 2, version: V2, healthChecks: [{}] }
+const OTHER = { id: '/shop/web-admin', instances: 1, version: V0 }
+const apps = (more: object = {}, ...others: object[]) => ({
+  apps: [{ ...WEB, ...more }, ...others],
+})
+const GOES_ON = printed('Deployment D1 goes on.\n')
+
+async function marathon(t: Test, script: Script = {}) {
+  const server = await scripted(t, ['marathon', 'master'], {
+    'GET /v2/apps': apps({}, OTHER),
+    'GET /v2/deployments': [],
+    'PUT /v2/apps/shop/web': BEGUN,
+    'POST /v2/apps/shop/web/restart': BEGUN,
+    'GET /v2/apps/shop/web/versions': { versions: [V2, V1, V0] },
+    ...script,
+  })
+  return { ...server, pauses: countedPauses(t) }
+}
+
+t.test('a number of instances is absolute, or counts from those that there are', async t => {
+  const { told, changes } = await marathon(t)
+  for (const [count, instances] of [
+    ['5', 5],
+    ['0', 0],
+    ['+12', 14],
+    ['-1', 1],
+    ['-9', 0],
+    ['999999', 999_999],
+  ] as const) {
+    t.strictSame(await told(scaleCommand, '--no-wait', '--', 'web', count), GOES_ON)
+    t.strictSame(changes(), [`PUT /v2/apps/shop/web {"instances":${instances}}`])
+  }
+  for (const count of ['x5', '5x', '1.5', '1000000', '+', '*2']) {
+    t.strictSame(await told(scaleCommand, 'web', count), [
+      `'${count}' is no number of instances, such as 5 or +2.`,
+    ])
+  }
+  t.strictSame(
+    await told(scaleCommand, 'web', '+0', '--json'),
+    printed(jsonLines({ id: '/shop/web', instances: 2 })),
+  )
+  t.strictSame(changes(), [])
+})
+
+t.test('a change is forced or rebalances only if a flag says so', async t => {
+  const { told, changes } = await marathon(t)
+  for (const [command, argv, expected] of [
+    [restartCommand, [], 'POST /v2/apps/shop/web/restart {}'],
+    [restartCommand, ['--force'], 'POST /v2/apps/shop/web/restart?force=true {}'],
+    [restartCommand, ['--rebalance'], 'POST /v2/apps/shop/web/restart?rebalance=true {}'],
+    [
+      restartCommand,
+      ['--rebalance', '--force'],
+      'POST /v2/apps/shop/web/restart?rebalance=true&force=true {}',
+    ],
+    [scaleCommand, ['1', '--force'], 'PUT /v2/apps/shop/web?force=true {"instances":1}'],
+    [rollbackCommand, [], `PUT /v2/apps/shop/web {"version":"${V1}"}`],
+    [rollbackCommand, ['01-01', '--force'], `PUT /v2/apps/shop/web?force=true {"version":"${V0}"}`],
+  ] as const) {
+    t.strictSame(await told(command, 'web', ...argv), printed('Done.\n'))
+    t.strictSame(changes(), [expected])
+  }
+})
+
+t.test('a service goes back only to one earlier version that is clearly meant', async t => {
+  const { told, script, changes } = await marathon(t)
+  t.equal(await told(rollbackCommand, 'web', V2), `not_found: There is no earlier version '${V2}'.`)
+  t.equal(
+    await told(rollbackCommand, 'web', '2026'),
+    `invalid_value: '2026' may mean 2 versions:\n  ${V1}\n  ${V0}`,
+  )
+  script['GET /v2/apps/shop/web/versions'] = { versions: [V2] }
+  t.equal(await told(rollbackCommand, 'web'), 'not_found: /shop/web has no earlier version.')
+  t.strictSame(changes(), [])
+})
+
+t.test('a service is meant by its last name, or by its id without the first slash', async t => {
+  const ids = ['/shop/web', '/shop/web-admin', '/old/shop/web-admin']
+  const { told, script, address } = await marathon(t, {
+    'GET /v2/apps': { apps: ids.map(id => ({ ...WEB, id })) },
+  })
+  for (const id of ids) script[`GET /v2/apps${id}`] = { app: { id, more: 1 } }
+  const inspected = (id: string) => printed(jsonLines({ id, more: 1 }))
+  t.strictSame(await told(inspectCommand, 'web', '--json'), inspected('/shop/web'))
+  t.strictSame(await told(inspectCommand, 'shop/web-admin', '--json'), inspected('/shop/web-admin'))
+  t.strictSame(
+    await told(inspectCommand, 'old'),
+    printed('{\n    "id": "/old/shop/web-admin",\n    "more": 1\n}\n'),
+  )
+  t.match(await told(inspectCommand, 'web-admin'), "'web-admin' may mean 2 services")
+  replace(t, process, 'env', { MESOS_CLI_CONFIG: `${t.testdir({ config: '' })}/config` })
+  const words = ['service', 'inspect', `--marathon=${address}`]
+  t.strictSame(await candidates('w', words, COMMANDS, []), ['web', 'web-admin'])
+  t.strictSame(await candidates('/s', words, COMMANDS, []), ids.slice(0, 2))
+})
+
+t.test('a command for one service does not run without its name', async t => {
+  const { told } = await marathon(t)
+  for (const command of [
+    restartCommand,
+    rollbackCommand,
+    historyCommand,
+    inspectCommand,
+    logsCommand,
+  ])
+    t.match(await told(command), [/SERVICE/], command.name)
+  t.match(await told(scaleCommand, 'web'), [/INSTANCES/])
+  t.strictSame(historyCommand.short, { n: 'lines' })
+  t.strictSame(logsCommand.short, { f: 'follow', n: 'lines' })
+})
+
+t.test('a refusal of the scheduler is told with all its reasons', async t => {
+  const { told, script, address } = await marathon(t)
+  const details = [
+    { path: '/cpus', errors: ['is negative', 'is no number'] },
+    { path: '/id', errors: ['is empty'] },
+  ]
+  for (const [answer, expected] of [
+    [
+      refusal(422, { message: 'Invalid', details }),
+      'invalid_value: Invalid\n  /cpus is negative\n  /cpus is no number\n  /id is empty',
+    ],
+    [refusal(400, { message: 'No JSON', details: 'at 3' }), 'unavailable: No JSON\n  at 3'],
+    [refusal(404, { message: 'Gone' }), 'not_found: Gone'],
+    [
+      refusal(409, { message: 'App is locked' }),
+      'conflict: Another deployment changes the same services.',
+    ],
+    [refusal(409, { message: 'It exists' }), 'conflict: It exists'],
+    [refusal(503, { message: 'The disk is locked' }), 'unavailable: The disk is locked'],
+    [refusal(300, { message: 'Elsewhere' }), 'unavailable: Elsewhere'],
+    [refusal(401, { message: 'Who?' }), `unauthenticated: ${address} wants to know who asks.`],
+    [refusal(500, { error: 1 }), `unavailable: ${address} answered 500: {"error":1}`],
+    [new Refused(502, 'proxy'), `unavailable: ${address} answered 502: proxy`],
+    [{ version: V2 }, `invalid_value: What ${address} answers is not what mesos-marathon does.`],
+  ] as const) {
+    script['PUT /v2/apps/shop/web'] = answer
+    t.equal(await told(scaleCommand, 'web', '3'), expected)
+  }
+  script['PUT /v2/apps/shop/web'] = refusal(201, {
+    ...BEGUN,
+    warnings: [{ path: '/mem', message: 'is\tsmall' }],
+  })
+  t.strictSame(
+    await told(scaleCommand, 'web', '3', '--no-wait', '--json'),
+    printed(
+      jsonLines({ deployment_id: 'D1', version: V2, state: 'running' }),
+      'note: /mem is?small\n',
+    ),
+  )
+  script['GET /v2/apps'] = refusal(400, { message: 'No such embed' })
+  t.equal(await told(listCommand), 'unavailable: No such embed')
+})
+
+const deployment = (
+  step: readonly [number, number],
+  waits: Record<string, string | undefined>,
+  id = 'D1',
+) => ({
+  id,
+  affectedApps: Object.keys(waits),
+  currentStep: step[0],
+  totalSteps: step[1],
+  currentActions: Object.entries(waits).map(([app, waitsFor]) => ({
+    action: 'Scale',
+    app,
+    waitsFor,
+  })),
+})
+const failure = (timestamp: string, message?: string) => ({
+  lastTaskFailure: { host: 'h1', state: 'TASK_FAILED', message, timestamp },
+})
+
+t.test(
+  'each thing that a deployment waits for is told once, also over a change of the leader',
+  async t => {
+    const { told, script, pauses } = await marathon(t, {
+      'GET /v2/apps': apps(
+        failure(V2, 'status 3'),
+        { ...OTHER, ...failure(V3, 'not of this step') },
+        { ...OTHER, id: '/db', ...failure(V1, 'long ago') },
+      ),
+    })
+    const foreign = deployment([1, 1], { '/x': 'of another one' }, 'D0')
+    const steps = () =>
+      inTurn(
+        [foreign, deployment([1, 1], { '/shop/web': '1 to be placed', '/db': undefined })],
+        [deployment([1, 1], { '/shop/web': '1 to be placed' })],
+        refusal(503, { message: 'No leader' }),
+        [deployment([2, 3], { '/shop/web': '1 failed', '/db': '1 to start' })],
+        [foreign],
+      )
+    const said = [
+      ['/shop/web: 1 to be placed'],
+      ['No leader'],
+      [
+        '[2/3] /shop/web: 1 failed',
+        '[2/3] /db: 1 to start',
+        '/shop/web: An instance on h1 ended: status 3',
+      ],
+    ]
+    script['GET /v2/deployments'] = steps()
+    t.strictSame(
+      await told(restartCommand, 'web'),
+      printed('Done.\n', `${said.flat().join('\n')}\n`),
+    )
+    t.strictSame(pauses(), [300, 300, 300, 300])
+    script['GET /v2/deployments'] = steps()
+    t.strictSame(
+      await told(restartCommand, 'web', '--json'),
+      printed(
+        jsonLines(
+          ...said.map(waits_for => ({ deployment_id: 'D1', state: 'running', waits_for })),
+          {
+            deployment_id: 'D1',
+            version: V2,
+            state: 'done',
+            failures: [],
+          },
+        ),
+      ),
+    )
+  },
+)
+
+t.test(
+  'the wait for a deployment ends at its time limit, or if the caller is not known',
+  async t => {
+    const { told, script, pauses } = await marathon(t, {
+      'GET /v2/deployments': [deployment([1, 1], {})],
+    })
+    t.equal(
+      await told(restartCommand, 'web', '--timeout=600ms'),
+      'timeout: Deployment D1 has not ended yet. It goes on.',
+    )
+    t.strictSame(pauses(), [300, 300, 300])
+    script['GET /v2/deployments'] = new Refused(401)
+    t.match(await told(restartCommand, 'web'), /^unauthenticated: /)
+    t.strictSame(pauses(), [])
+  },
+)
+
+t.test('a service that is not what it was to become is a failure', async t => {
+  const { told, script } = await marathon(t)
+  const fewer = '/shop/web has 1 of 2 instances.'
+  const changed = '/shop/web was changed again meanwhile, or went back to what it was.'
+  for (const [now, why] of [
+    [{ tasksRunning: 1 }, fewer],
+    [{ tasksRunning: 1, ...failure(V1, 'long ago') }, fewer],
+    [{ tasksRunning: 1, ...failure(V2, 'status 3') }, `${fewer} An instance on h1 ended: status 3`],
+    [{ version: V3 }, changed],
+    [{ version: V1, ...failure(V3) }, `${changed} An instance on h1 ended: TASK_FAILED`],
+  ] as const) {
+    script['GET /v2/apps'] = apps(now, OTHER)
+    t.strictSame(await told(restartCommand, 'web'), { status: 1, out: '', err: `${why}\n` })
+  }
+  script['GET /v2/apps'] = apps({ tasksRunning: 1 })
+  const failed = {
+    status: 1,
+    out: jsonLines({ deployment_id: 'D1', version: V2, state: 'failed', failures: [fewer] }),
+    err: '',
+  }
+  t.strictSame(await told(restartCommand, 'web', '--json'), failed)
+  t.strictSame(await told(scaleCommand, 'web', '7', '--json'), failed)
+  t.strictSame(await told(rollbackCommand, 'web', '--json'), failed)
+})
+
+t.test('instances without a health check have to last for a moment', async t => {
+  const { told, script, pauses } = await marathon(t)
+  for (const [now, status, waited] of [
+    [{}, 0, []],
+    [{ healthChecks: undefined, instances: 0 }, 0, []],
+    [{ healthChecks: undefined }, 1, [2_000]],
+  ] as const) {
+    script['GET /v2/apps'] = inTurn(apps(now), apps(now), apps({ ...now, tasksRunning: 0 }))
+    t.match(await told(restartCommand, 'web'), { status })
+    t.strictSame(pauses(), waited)
+  }
+})
+
+t.test('the history has the newest versions, each with what it changed', async t => {
+  const at = (version: string) => `GET /v2/apps/shop/web/versions/${version}`
+  const { told, asked } = await marathon(t, {
+    [at(V2)]: { cmd: 'b', instances: 2, version: V2 },
+    [at(V1)]: { cmd: 'b', instances: 2, version: V1 },
+    [at(V0)]: { cmd: 'a', instances: 1, version: V0 },
+  })
+  t.strictSame(
+    await told(historyCommand, 'web', '--lines=1', '--json'),
+    printed(jsonLines([{ version: V2, is_present: true, changes: [] }])),
+  )
+  t.notOk(asked.includes(at(V0)), 'only the one before the last line is read')
+  t.strictSame(
+    await told(historyCommand, 'web'),
+    printed(`VERSION          CHANGES
+${V2}  now  restarted
+${V1}       cmd a → b, instances 1 → 2
+${V0}       new
+`),
+  )
+  t.match(await told(historyCommand, 'web', '--lines=0'), [/--lines/])
+})
+
+t.test('a change is told with its values, if these are short and no secrets', async t => {
+  const long = 'x'.repeat(40)
+  for (const [before, after, ...expected] of [
+    [{ a: 1, b: true }, { b: false, c: 'x' }, 'a 1 → -', 'b true → false', 'c - → x'],
+    [{ a: '' }, { a: long }, `a  → ${long}`],
+    [{ a: 'x' }, { a: `${long}y` }, 'a'],
+    [{ a: `${long}y` }, { a: 'x' }, 'a'],
+    [{ a: [1], b: [1] }, { a: [2], b: [1] }, 'a'],
+    [{ a: null }, { a: { b: 1 } }, 'a'],
+    [{ a: { b: 1 } }, { a: 'x' }, 'a'],
+    [{ a: { b: 1, same: 1 } }, { a: { c: 2, same: 1 } }, 'a.b 1 → -', 'a.c - → 2'],
+    [{ a: { b: { c: 1 } } }, { a: { b: { c: 2 } } }, 'a.b.c 1 → 2'],
+    [{ a: { b: { c: { d: 1 } } } }, { a: { b: { c: { d: 2 } } } }, 'a.b.c'],
+    [
+      { env: { K: 'a' }, secrets: { s: { source: 'a' } } },
+      { env: { K: 'b' }, secrets: { s: { source: 'b' } } },
+      'env.K',
+      'secrets.s.source',
+    ],
+    [
+      { tasksRunning: 1, version: V0 },
+      { tasksRunning: 2, version: V1 },
+    ],
+  ] as const) {
+    t.strictSame(changesBetween(before, after), expected)
+  }
+})
+
+t.test('the list has the ports of services, and gives programs all that is known', async t => {
+  const { told } = await marathon(t, {
+    'GET /v2/apps': apps(
+      { ports: [80, 443], tasksRunning: 3, args: ['a', 'b'], more: 1 },
+      { ...OTHER, id: '/db', container: { docker: { image: 'pg' } } },
+    ),
+  })
+  t.strictSame(
+    await told(listCommand),
+    printed(`SERVICE    RUNNING  PROGRAM  SERVICE PORTS  STATE
+/db        0/1      pg       -              starting
+/shop/web  3/2      a b      80,443         running
+`),
+  )
+  const { out } = (await told(listCommand, '--json')) as { out: string }
+  t.match(JSON.parse(out), [{ id: '/db' }, { id: '/shop/web', more: 1 }])
+})
+
+const instance = (id: string, state = 'TASK_RUNNING') => ({ id, host: 'h', state, ports: [] })
+
+/** Answers of a master whose tasks have written their ids and the names of their streams, in three lines without a last ending. */
+const sandboxes = (state: string): Script => ({
+  'GET /leader': { leading: true },
+  'GET /master/health': 'ok',
+  'GET /files/browse': [],
+  'GET /tasks': {
+    tasks: ['a', 'b'].map(id => ({
+      id,
+      name: 'web',
+      framework_id: 'F',
+      executor_id: '',
+      slave_id: 'S',
+      state,
+      statuses: [{ state }],
+    })),
+  },
+  'GET /files/read': (query: URLSearchParams) => {
+    const stream = /\/(stdout|stderr)$/.exec(query.get('path')!)?.[1]
+    if (!stream) return undefined
+    const [bytes, offset] = [Buffer.from(`first\n${stream}\nlast`), Number(query.get('offset'))]
+    if (offset < 0) return { offset: bytes.length, data: '' }
+    return { offset, data: bytes.subarray(offset).toString('base64') }
+  },
+})
+
+t.test('the last lines of instances that run are printed behind their ids', async t => {
+  const { told, script } = await marathon(t, {
+    ...sandboxes('TASK_RUNNING'),
+    'GET /v2/apps/shop/web/tasks': { tasks: [instance('a'), instance('b', 'TASK_STAGING')] },
+  })
+  t.strictSame(
+    await told(logsCommand, 'web'),
+    printed('a | first\na | stdout\na | last\n', 'a | first\na | stderr\na | last\n'),
+  )
+  t.strictSame(
+    await told(logsCommand, 'web', '--lines=1', '--json'),
+    printed(jsonLines({ file: 'a stdout', line: 'last' }, { file: 'a stderr', line: 'last' })),
+  )
+  script['GET /v2/apps/shop/web/tasks'] = { tasks: [] }
+  for (const [more, why] of [
+    [{}, ''],
+    [failure(V1, 'status 3'), ' The last one ended: status 3.'],
+    [failure(V1), ' The last one ended: TASK_FAILED.'],
+  ] as const) {
+    script['GET /v2/apps'] = apps(more)
+    t.equal(await told(logsCommand, 'web'), `not_found: No instance of /shop/web runs.${why}`)
+  }
+})
+
+t.test('who follows a service gets each instance once, also one that starts later', async t => {
+  const { address } = await scripted(t, [], sandboxes('TASK_FINISHED'))
+  const lines: string[] = []
+  let hear = (): void => {}
+  const after = async (count: number, answer: unknown) => {
+    while (lines.length < count) await new Promise<void>(resolve => (hear = resolve))
+    return answer
+  }
+  const answers = inTurn(
+    () => ({ tasks: [instance('a')] }),
+    () => after(2, { tasks: [instance('a'), instance('b')] }),
+    () => after(4, { tasks: [instance('a'), instance('lost')] }),
+    () => after(5, refusal(404, { message: 'The app is deleted' })),
+  )
+  const { told, address: own } = await scripted(t, [], {
+    'GET /v2/apps': apps(),
+    'GET /v2/apps/shop/web/tasks': () => (answers() as () => unknown)(),
+  })
+  countedPauses(t)
+  for (const stream of [process.stdout, process.stderr]) {
+    const write = stream.write.bind(stream)
+    const note = (text: string | Uint8Array, ...rest: never[]): boolean => {
+      if (/^(\w \||mesos service logs:) /.test(String(text))) lines.push(String(text))
+      hear()
+      return write(text, ...rest)
+    }
+    t.capture(stream, 'write', note as typeof write)
+  }
+  t.equal(
+    await told(
+      logsCommand,
+      'web',
+      '--follow',
+      '--lines=2',
+      `--master=${address}`,
+      `--marathon=${own}`,
+    ),
+    'not_found: The app is deleted',
+  )
+  t.strictSame(lines.slice(0, 4).toSorted(), [
+    'a | stderr\n',
+    'a | stdout\n',
+    'b | stderr\n',
+    'b | stdout\n',
+  ])
+  t.match(lines.slice(4), { length: 1, 0: /^mesos service logs: .*'lost'/ })
+})
