@@ -11,7 +11,7 @@ import { AGENTS_ON_MACHINE } from '../../src/agent/machine/default-resources.ts'
 import { claim, type ClusterOptions, startCluster } from '../../src/cli/cluster/cluster.ts'
 import { localCommand, withCluster } from '../../src/cli/cluster/local.ts'
 import { replace, withoutPauses } from './here.ts'
-import { errorsOf, replaceBuiltin, signals, until } from './running.ts'
+import { errorsOf, heldPauses, ownProcess, replaceBuiltin, signals, until } from './running.ts'
 import { failureOf, inTurn, printed, scripted } from './scripted.ts'
 
 interface Program {
@@ -217,3 +217,89 @@ t.test(
     await t.rejects(withCluster({ ...options, port: port + 2 }, work), { code: 'address_in_use' })
   },
 )
+
+let starts = 0
+
+/** Runs `npm start` until its framework has been started. */
+async function npmStart(t: Test, isTTY: boolean) {
+  const { programs, address } = await machine(t, agents(true, true, true))
+  const { outcome, said } = ownProcess(t)
+  const nextPause = heldPauses(t, ms => ms === 20 || ms === 500)
+  const interrupt = signals(t, 'SIGINT')
+  const workDir = t.testdir()
+  replace(t, process.stdout, 'isTTY', isTTY)
+  replace(t, process, 'argv', [
+    'node',
+    'start',
+    '--port=0',
+    `--work_dir=${workDir}`,
+    '--total_tasks=2',
+  ])
+  // The file is a program: each import with another query runs it again.
+  const ended = outcome(
+    () => import(new URL(`../../src/cli/start.js?${starts++}`, import.meta.url).href),
+  )
+  await until(() => programs.length === 5)
+  const framework = programs[4]!
+  const say = async (...lines: string[]) => {
+    framework.stdout.write(lines.map(line => `${line}\n`).join(''))
+    await new Promise(setImmediate)
+  }
+  const greeting = `One master and 3 agents are running; logs: ${workDir}/*.log
+Dashboard: http://${address}
+
+The example framework runs 2 tasks (examples/test-framework):
+`
+  /** Ends the framework, and the cluster when that is told. */
+  const end = async (status: number) => {
+    framework.exit(status)
+    await until(() => said.out.endsWith('Ctrl-C ends it.\n'))
+    interrupt()
+    return ended
+  }
+  const advice = `The cluster goes on: http://${address}   Try in another terminal:
+  npx mesos-execute --master=${address} --name=hello --command='echo hi; sleep 1'
+  npx test-framework ${address}
+Ctrl-C ends it.
+`
+  return { framework, address, say, nextPause, greeting, advice, end, interrupt, ended }
+}
+
+t.test('npm start tells the progress of its example in a few lines', async t => {
+  const { framework, address, say, nextPause, greeting, advice, end } = await npmStart(t, false)
+  const pauses: number[] = []
+  const pause = async () => {
+    const next = await nextPause()
+    pauses.push(next.ms)
+    next.end()
+  }
+  await say('Subscribed', 'Task 0 TASK_STAGING', 'Task 1 TASK_RUNNING')
+  await pause()
+  await say('Task 0 TASK_STARTING')
+  await pause()
+  await say('Task 0 TASK_FINISHED', 'Task 1 TASK_FINISHED')
+  const progress = '1 staging, 1 running, 0 of 2 finished\n2 of 2 finished\n'
+  t.strictSame(await end(0), printed(`${greeting}${progress}\nAll tasks have finished.\n${advice}`))
+  t.strictSame(pauses, [20, 500])
+  t.equal(framework.line, `main ${address} --total_tasks=2 --task_duration=2000ms`)
+})
+
+t.test(
+  'npm start shows a bar in a terminal, and the last words of an example that fails',
+  async t => {
+    const { say, greeting, advice, end } = await npmStart(t, true)
+    await say('Subscribed', 'Task 0 TASK_FAILED')
+    const bar = `${'·'.repeat(30)}  1 waiting, 1 failed, 0 of 2 finished`.padEnd(80)
+    t.strictSame(await end(3), {
+      status: 1,
+      out: `${greeting}\r${bar}\n1\n2\n3\nmain says\n\nNot all tasks have finished.\n${advice}`,
+      err: '',
+    })
+  },
+)
+
+t.test('npm start ends without more words if its example is interrupted', async t => {
+  const { greeting, interrupt, ended } = await npmStart(t, false)
+  interrupt()
+  t.strictSame(await ended, printed(greeting))
+})

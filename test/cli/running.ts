@@ -105,8 +105,9 @@ export function replaceBuiltin(t: Test, module: object, name: string, value: unk
 /** Pauses for which `isHeld` holds last until the test ends them. Those that it leaves last for ever, and their loops with them. */
 export function heldPauses(t: Test, isHeld: (ms: number) => boolean = () => true) {
   const held: { readonly ms: number; readonly end: () => void }[] = []
+  const others = globalThis.setTimeout
   replace(t, globalThis, 'setTimeout', (end: () => void, ms = 0) => {
-    if (!isHeld(ms)) return wait(end, ms)
+    if (!isHeld(ms)) return others(end, ms)
     held.push({ ms, end })
     return wait(() => {}, 0)
   })
@@ -115,4 +116,48 @@ export function heldPauses(t: Test, isHeld: (ms: number) => boolean = () => true
     await until(() => held.length > 0)
     return held.shift()!
   }
+}
+
+/** Lets whole programs run in the test's process: they neither end it, nor change its exit status, nor listen to its errors. */
+export function ownProcess(t: Test) {
+  const listeners = new Map<string, (error: Error) => void>()
+  for (const [emitter, ...events] of [
+    [process, 'uncaughtException', 'unhandledRejection'],
+    [process.stdout, 'error'],
+  ] as [NodeJS.EventEmitter, ...string[]][]) {
+    const on = emitter.on.bind(emitter)
+    replace(t, emitter, 'on', (event: string, listener: (error: Error) => void) => {
+      if (!events.includes(event)) return on(event, listener)
+      listeners.set(event, listener)
+      return emitter
+    })
+  }
+  const exits: unknown[] = []
+  replace(t, process, 'exit', (status: unknown) => exits.push(status))
+  const nextLinger = heldPauses(t, ms => ms === 500)
+  const said = { out: '', err: '' }
+  const write = process.stdout.write.bind(process.stdout)
+  let isRunning = false
+  // The results of the test go to standard output, too.
+  replace(t, process.stdout, 'write', (text: string, then?: () => void) => {
+    if (!isRunning) return write(text, then)
+    said.out += text
+    then?.()
+    return true
+  })
+  replace(t, process.stderr, 'write', (text: string) => ((said.err += text), true))
+  const outcome = async (run: () => Promise<unknown>) => {
+    const before = process.exitCode
+    Object.assign(said, { out: '', err: '' })
+    process.exitCode = 0
+    isRunning = true
+    try {
+      await run()
+      return { status: process.exitCode, ...said }
+    } finally {
+      isRunning = false
+      process.exitCode = before
+    }
+  }
+  return { outcome, said, listeners, nextLinger, exits: () => exits.splice(0) }
 }

@@ -36,10 +36,20 @@ export async function scripted(t: Test, flags: readonly string[], script: Script
     return response.end(typeof known === 'string' ? known : JSON.stringify(known))
   }
   const { host: address } = new URL(await serve(t, (one, other) => void answer(one, other)))
+  // Output of commands stays out of the test's results.
+  let isRunning = false
+  const write = process.stdout.write.bind(process.stdout)
+  replace(t, process.stdout, 'write', (text: string, then?: () => void) =>
+    isRunning ? (then?.(), true) : write(text, then),
+  )
   const { outcome } = commandsHere(t, ...flags.map(flag => `--${flag}=${address}`))
   /** The outcome of a command, the errors of its command line, or the code and the message of its failure. */
-  const told = (command: AnyCommand, ...argv: string[]): Promise<unknown> =>
-    outcome(command, ...argv).catch(failureOf)
+  const told = (command: AnyCommand, ...argv: string[]): Promise<unknown> => {
+    isRunning = true
+    return outcome(command, ...argv)
+      .catch(failureOf)
+      .finally(() => (isRunning = false))
+  }
   /** The requests since the last call that do more than read. */
   const changes = (): string[] => asked.splice(0).filter(line => !line.startsWith('GET '))
   return { address, script, asked, changes, told }
