@@ -53,9 +53,12 @@ t.test('a process that does not end in time is killed', async t => {
   const deaf = await ready("process.on('SIGTERM', () => {})")
   await deaf.stop('SIGTERM', 1)
   t.equal(await deaf.ended, 'SIGKILL')
-  const missing = start(t, '', { program: '/none', logFile: join(t.testdirName, 'other') })
+  const missing = start(t, '', {
+    program: join(t.testdirName, 'none'),
+    logFile: join(t.testdirName, 'other'),
+  })
   t.equal(await missing.ended, 1)
-  t.match(missing.lastWords(), /Cannot find module '\/none'/)
+  t.match(missing.lastWords(), /Cannot find module '.*\/none'/)
 })
 
 const options = {
@@ -84,7 +87,7 @@ t.test('a cluster that cannot start leaves nothing behind', async t => {
     code: 'address_in_use',
     message: `Port ${port} on 127.0.0.1 is in use by another process.`,
   })
-  await t.rejects(begin({ workDir: '/none/here' }), { code: 'path_missing' })
+  await t.rejects(begin({ workDir: join(workDir, 'none') }), { code: 'path_missing' })
 })
 
 t.test('flags of a cluster', async t => {

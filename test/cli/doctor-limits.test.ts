@@ -147,12 +147,10 @@ t.test('this machine knows its addresses, its files, and its settings', async t 
     [disk(0, -1), disk(100, 5), disk(100, 4)],
     [[], [], ['a: the disk with /w has room for only 4 more files']],
   )
+  const setting = `MESOS_WORK_DIR="${t.testdir()}/none"`
   const count = (text: string) =>
     serviceFindings('master', [], t.testdir({ 'mesos-master': text })).length
-  t.strictSame(
-    ['#MESOS_WORK_DIR=/none', 'MESOS_WORK_DIR="/none" x', 'MESOS_WORK_DIR="/none"'].map(count),
-    [1, 1, 2],
-  )
+  t.strictSame([`#${setting}`, `${setting} x`, setting].map(count), [1, 1, 2])
 })
 
 const version = { git_tag: `mesos-ts-${VERSION}` }
@@ -225,7 +223,7 @@ async function cluster(t: Test, agentScript: Script, ...hosts: string[]) {
 
 t.test('agents are asked without credentials, and told of in the order of their names', async t => {
   const callers = new Set<unknown>()
-  const flags = { flags: { work_dir: '/none/here' } }
+  const flags = { flags: { work_dir: `${t.testdir()}/none` } }
   const { found, script, address } = await cluster(
     t,
     {

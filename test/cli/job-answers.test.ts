@@ -80,7 +80,7 @@ other   idle    fresh     -                          -
   )
   t.strictSame(await told(listCommand, '--json'), printed(jsonLines(all)))
   t.equal(await told(killCommand, 'e'), "invalid_value: 'e' may mean 2 jobs:\n  report\n  other")
-  replace(t, process, 'env', { MESOS_CLI_CONFIG: `${t.testdir({ config: '' })}/config` })
+  replace(t, process, 'env', { MESOS_CLI_CONFIG: '/dev/null', MESOS_MASTER: address })
   t.strictSame(await candidates('t', ['job', 'run', `--chronos=${address}`], COMMANDS, []), [
     'tidy',
   ])

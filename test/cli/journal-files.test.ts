@@ -66,3 +66,80 @@ t.test('a disk that refuses is left alone for a while, and complained of once', 
   await files.written()
   t.same(await read(), ['kept'])
 })
+
+const sizesIn = (directory: string) =>
+  Object.fromEntries(
+    readdirSync(directory).map(name => [name, statSync(join(directory, name)).size]),
+  )
+
+t.test('each file has a quarter of the space, and no record is larger', async t => {
+  const directory = join(t.testdir(), 'kept')
+  const { files } = made(directory, 80)
+  const after = async (...lengths: number[]) => {
+    for (const length of lengths) files.append(new Uint8Array(length))
+    await files.written()
+    return sizesIn(directory)
+  }
+  t.strictSame(await after(17, 16, 6, 6, 7), { 1: 20, 2: 20, 3: 11 })
+  t.equal(statSync(directory).mode & 0o777, 0o700)
+  t.strictSame(await after(5, 16), { 1: 20, 2: 20, 3: 20, 4: 20 })
+  t.strictSame(await after(0), { 2: 20, 3: 20, 4: 20, 5: 4 })
+  t.strictSame(
+    (await made(directory).files.read()).map(({ length }) => length),
+    [6, 6, 7, 5, 16, 0],
+  )
+})
+
+t.test('files are read in the order of their numbers, and others are left alone', async t => {
+  const record = (text: string) => `\u0001\0\0\0${text}`
+  const strangers = { x9: record('x'), '9x': record('y') }
+  const directory = t.testdir({
+    10: record('b'),
+    9: record('a'),
+    100: `${record('c')}\u0001`,
+    ...strangers,
+  })
+  const { read, complaints } = made(directory)
+  t.strictSame([await read(), complaints], [['a', 'b', 'c'], []])
+  // With less space than before, all old files give way to the new one.
+  const { files } = made(directory, 20)
+  writeFileSync(join(directory, '100'), 'x'.repeat(30))
+  files.append(new Uint8Array(1))
+  await files.written()
+  t.strictSame(sizesIn(directory), { 101: 5, x9: 5, '9x': 5 })
+  const none = made(join(directory, 'none'), 0)
+  t.strictSame([await none.read(), none.complaints], [[], []])
+})
+
+t.test('no more than 4 MB wait for the disk', async t => {
+  const { files } = made(join(t.testdir(), 'kept'), 2 ** 25)
+  // The first one is on its way at once, and does not wait.
+  for (const length of [5, 2 ** 22 - 1, 2, 1, 1]) files.append(new Uint8Array(length))
+  await files.written()
+  files.append(new Uint8Array(3))
+  await files.written()
+  t.strictSame(
+    (await files.read()).map(({ length }) => length),
+    [5, 2 ** 22 - 1, 1, 3],
+  )
+})
+
+t.test('a disk rests for ten seconds after an error, and a new error is told anew', async t => {
+  const directory = join(t.testdir(), 'kept')
+  writeFileSync(directory, 'a file')
+  const { files, complaints, clock, read, add } = made(directory)
+  const addAt = async (ms: number, ...texts: string[]) => {
+    clock.ms = ms
+    for (const text of texts) add(text)
+    await files.written()
+  }
+  t.strictSame([await read(), complaints.length], [[], 1])
+  rmSync(directory)
+  await addAt(9_999, 'too early')
+  await addAt(10_000, 'in time')
+  t.strictSame(await read(), ['in time'])
+  rmSync(directory, { recursive: true })
+  await addAt(10_000, 'lost', 'lost with it')
+  await addAt(20_000, 'again')
+  t.strictSame([await read(), complaints.length], [['again'], 2])
+})

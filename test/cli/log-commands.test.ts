@@ -412,17 +412,10 @@ t.test('initialize, and benchmark what was initialized', async t => {
 })
 
 t.test('a command line that cannot be is refused with what to do', async t => {
+  const dir = directory(t)
   const cases: readonly (readonly [readonly string[], RegExp])[] = [
     [['verify'], /'--work_dir' and '--path' is required/],
-    [['benchmark', '--path=x', '--input=/nowhere'], /'--input': .*nowhere/],
-    [['benchmark', '--path=x', '--replicas=1.1.1.1:1,1.1.1.2:1'], /give '--port'/],
-    [['replica', '--path=x', '--quorum=1', '--replicas=1.1.1.1:1,1.1.1.2:1'], /from 2 to 2/],
-    [['replica', '--path=x', '--servers=a:1'], /'--znode' is required.*\n.*'--quorum' is required/],
-    [
-      ['replica', '--path=x', '--servers=a:1', '--znode=/', '--quorum=1'],
-      /'\/' itself is not supported/,
-    ],
-    [['replay', '--path=x', '--serve=here'], /is not an address/],
+    [['benchmark', `--path=${dir}`, `--input=${dir}/nowhere`], /'--input': .*nowhere/],
     [['verfy'], /Did you mean 'verify'/],
   ]
   const check = async ([args, words]: (typeof cases)[number]): Promise<void> => {

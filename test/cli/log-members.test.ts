@@ -11,15 +11,18 @@ import { membersCommand } from '../../src/cli/log/replica/members.ts'
 import { relocateCommand } from '../../src/cli/log/replica/relocate.ts'
 import { replicaCommand } from '../../src/cli/log/replica/replica.ts'
 import { withinTime } from '../../src/cli/log/time-limit.ts'
+import type { AnyCommand } from '../../src/cli/shell/main.ts'
 import {
   type ChangeResult,
   LOG_MEMBERSHIP_ID,
   LogMembershipService,
 } from '../../src/messages/log-membership.ts'
 import { commandsHere, withoutPauses } from './here.ts'
+import { errorsOf } from './running.ts'
 
 t.test('which flags of a replica go together', async t => {
-  const { outcome } = commandsHere(t, '--path=/x')
+  const errorsAt = (command: AnyCommand, ...argv: string[]) =>
+    errorsOf(command, '--path=/x', ...argv)
   const three = '--replicas=a:1,b:1,c:1'
   const [servers, znode] = ['--servers=z:1', '--znode=/log']
   const quorum = (said: number, size: number, majority: number) =>
@@ -36,14 +39,14 @@ t.test('which flags of a replica go together', async t => {
       "Flags '--servers' and '--replicas' are two ways to the same: leave out one of them.",
     ],
   ] as const) {
-    t.strictSame(await outcome(replicaCommand, ...argv), errors, argv.join(' '))
+    t.strictSame(errorsAt(replicaCommand, ...argv), errors, argv.join(' '))
   }
-  t.match(await outcome(replicaCommand, servers, '--znode=/', '--quorum=1'), [
+  t.match(errorsAt(replicaCommand, servers, '--znode=/', '--quorum=1'), [
     /^Flags '--servers' and '--znode': .*not supported$/,
   ])
-  t.match(await outcome(replicaCommand, '--replicas=a:1,a:1'), [/each once, with commas/])
-  t.match(await outcome(benchmarkCommand, three), [/the port has to be known/])
-  t.strictSame(await outcome(relocateCommand, '--masters=a:1,b:1', '--self=c:1'), [
+  t.match(errorsAt(replicaCommand, '--replicas=a:1,a:1'), [/each once, with commas/])
+  t.match(errorsAt(benchmarkCommand, three), [/the port has to be known/])
+  t.strictSame(errorsAt(relocateCommand, '--masters=a:1,b:1', '--self=c:1'), [
     "Flag '--self': c:1 is none of --masters.",
   ])
 })

@@ -228,10 +228,10 @@ t.test('the flags of mesos-dns decide about names, other servers and Marathon', 
   t.equal(await addressesOf('a.example'), 'ENOTFOUND')
   t.strictSame(followed, ['given:1'])
   const own = [
-    `--master=${ip}:${other.port}`,
+    `--master=${ip}:${await listen(t, createServer())}`,
     '--http_port=0',
     `--port=${other.port}`,
-    `--resolvers=${ip}:1,${ip}:${other.port}`,
+    `--resolvers=${ip}:${(await byDatagrams(t, () => [])).port},${ip}:${other.port}`,
   ]
   t.equal(
     await begin(namesCommand, `--ip=${ip}`, '--quiet', ...own).catch(failureOf),

@@ -15,10 +15,18 @@ t.test('flags of Mesos that a master does not have are told', async t => {
     out: /^$/,
     err: /^mesos-master: Flag '--acls': Nobody would check these rules[^\n]+\nTry 'mesos-master --help'\.\n$/,
   })
-  t.match(await master.run('--registry=in_memory', '--whitelist=/none'), {
-    status: 1,
-    err: /^mesos-master: Flag '--whitelist': ENOENT/,
-  })
+  t.match(
+    await master.run(
+      '--registry=in_memory',
+      '--ip=127.0.0.1',
+      '--port=0',
+      `--whitelist=${directory(t)}/none`,
+    ),
+    {
+      status: 1,
+      err: /^mesos-master: Flag '--whitelist': ENOENT/,
+    },
+  )
   master.close()
 })
 
@@ -29,8 +37,9 @@ t.test('an agent that cannot start leaves its directory to the next one', async 
   const dir = directory(t)
   mkdirSync(join(dir, 'work'))
   const key = join(dir, 'key')
-  const start = () =>
+  const start = (...more: string[]) =>
     agent.run(
+      ...more,
       ...[`--master=127.0.0.1:${port}`, '--ip=127.0.0.1', '--port=0', '--quiet'],
       ...[`--work_dir=${dir}/work`, `--runtime_dir=${dir}/run`, `--jwt_secret_key=${key}`],
     )
@@ -42,5 +51,25 @@ t.test('an agent that cannot start leaves its directory to the next one', async 
   t.match(await start(), refused('ENOENT'))
   writeFileSync(key, '')
   t.match(await start(), refused(`the file ${key} is empty.`))
+  const sockets = '--http_executor_domain_sockets'
+  t.match(await start(sockets), refused(`the file ${key} is empty.`))
+  t.match(await start(sockets, `--domain_socket_location=${dir}/key/s`), {
+    status: 1,
+    err: `${dir}/key/s`,
+  })
+  const elsewhere = (...more: string[]) =>
+    agent.run(
+      `--master=127.0.0.1:${port}`,
+      '--ip=127.0.0.1',
+      '--port=0',
+      `--jwt_secret_key=${key}`,
+      ...more,
+    )
+  const long = `--runtime_dir=${dir}/${'r'.repeat(100)}`
+  t.match(await elsewhere(`--work_dir=${dir}/work`, long, sockets), {
+    err: /^mesos-agent: The socket of .* cannot be .*r\/agent\.sock: it has \d+ bytes/,
+  })
+  t.match(await elsewhere(`--work_dir=${dir}/work`, long, '--quiet'), refused('the file'))
+  t.match(await elsewhere(`--work_dir=${dir}/none`, long), { err: `${dir}/none does not exist.` })
   agent.close()
 })

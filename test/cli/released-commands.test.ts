@@ -9,7 +9,7 @@ import { topCommand } from '../../src/cli/desk/top.ts'
 import { actorsCommand } from '../../src/cli/operator/actors.ts'
 import { scheduleCommand } from '../../src/cli/operator/maintenance.ts'
 import { quotaCommand } from '../../src/cli/operator/sharing.ts'
-import { commandsHere } from './here.ts'
+import { errorsOf } from './running.ts'
 import { backupCommand } from '../../src/cli/log/backup/backup.ts'
 import { restoreCommand } from '../../src/cli/log/backup/restore.ts'
 import { benchmarkCommand } from '../../src/cli/log/benchmark/benchmark.ts'
@@ -171,7 +171,6 @@ t.test('released commands take what they took', async t => {
 })
 
 t.test('values that no command can use are refused before it asks anybody', async t => {
-  const { outcome } = commandsHere(t)
   const address = "'x' is not host:port."
   for (const [command, argv, said] of [
     [psCommand, ['--master=a:b:c'], "'a:b:c' is not the address of a master, host:port"],
@@ -191,7 +190,7 @@ t.test('values that no command can use are refused before it asks anybody', asyn
     [benchmarkCommand, ['--path=/x', '--outstanding=0'], 'expected'],
     [readCommand, ['--path=/x', '--from=-1'], 'expected'],
   ] as const) {
-    const errors = await outcome(command as AnyCommand, ...argv)
+    const errors = errorsOf(command, ...argv)
     t.match(errors, [said], `${command.name} ${argv.join(' ')}`)
     t.match(errors, { length: 1 })
   }

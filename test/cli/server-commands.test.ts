@@ -4,6 +4,8 @@ import dns from 'node:dns/promises'
 import fs, { existsSync, readdirSync } from 'node:fs'
 import promises from 'node:fs/promises'
 import { createServer } from 'node:net'
+import threads from 'node:worker_threads'
+import { EventEmitter } from 'node:events'
 import os from 'node:os'
 import { join } from 'node:path'
 import t, { type Test } from 'tap'
@@ -15,7 +17,11 @@ import { chronosCommand } from '../../src/cli/servers/chronos.ts'
 import { marathonCommand } from '../../src/cli/servers/marathon.ts'
 import { masterCommand } from '../../src/cli/servers/master.ts'
 import { measureDisk, measureProcess } from '../../src/cli/servers/own-metrics.ts'
-import { addresses } from '../../src/cli/servers/server.ts'
+import { addresses, serve } from '../../src/cli/servers/server.ts'
+import { Actor } from '../../src/actors/actor.ts'
+import { LogThread } from '../../src/base/output/log-thread.ts'
+import { openLog } from '../../src/cli/servers/server-log.ts'
+import { wireZooKeeper } from '../zookeeper/wire-zookeeper.ts'
 import { checkDirectory } from '../../src/cli/servers/work-dir.ts'
 import { Scheduler } from '../../src/framework/scheduler.ts'
 import { viewLog } from '../../src/log/log.ts'
@@ -343,4 +349,121 @@ t.test('the advice for a directory depends on what the system refuses', async t 
     `cannot be looked at (EACCES). ${chown(process.getuid!())}`,
   )
   t.strictSame(readdirSync(work), [], 'no probe stays')
+})
+
+function serverFlags(...argv: string[]) {
+  const given = ['--ip=127.0.0.1', '--port=0', '--quiet', ...argv]
+  const parsed = parseFlags(masterCommand.flags, { argv: given, env: {}, readFile: () => '' })
+  if (!parsed.ok) throw new Error(parsed.errors.join())
+  return parsed.values
+}
+
+t.test('a server that loses an essential actor ends with a failure', async t => {
+  class Essential extends Actor {
+    override readonly failureEnds = 'process'
+    readonly serves = []
+    protected override initialize(): void {
+      throw new Error('broken')
+    }
+  }
+  forgetSignals(t)
+  const socket = join(directory(t), 'socket')
+  const status = await serve(
+    'agent',
+    serverFlags(),
+    [],
+    async ({ runtime }) => {
+      t.ok(existsSync(socket), 'it listens at its Unix socket, too')
+      runtime.spawn(new Essential(), 'essential')
+    },
+    { socket },
+  )
+  t.equal(status, 1)
+})
+
+t.test(
+  'with --log_dir a thread writes the log, and a disk that hangs does not keep the process',
+  async t => {
+    const workers: (EventEmitter & { options: unknown })[] = []
+    replaceBuiltin(t, threads, 'Worker', function (_: URL, options: unknown) {
+      workers.push(Object.assign(new EventEmitter(), { options, unref: () => {} }))
+      return workers.at(-1)
+    })
+    const hooks = t.capture(process, 'once', () => process)
+    const said = t.capture(process.stderr, 'write', () => true)
+    const { log, logFile, lostLines } = openLog(
+      'master',
+      serverFlags('--log_dir=/logs', '--log_dir_size=2MB'),
+    )
+    t.equal(logFile, '/logs/mesos-master.INFO')
+    t.match(workers[0]!.options, {
+      workerData: { files: { directory: '/logs', program: 'mesos-master', maxBytes: 2 ** 21 } },
+    })
+    workers[0]!.emit('error', new Error('full'))
+    t.strictSame(
+      said().map(({ args }) => args[0]),
+      ['mesos-master: no more of the log is written to /logs: full\n'],
+    )
+    log.info('lost')
+    t.equal(lostLines!(), 1)
+    const atExit = hooks()[0]!.args[1] as () => void
+    const killed = t.capture(process, 'kill', () => true as const)
+    for (const isDrained of [true, false]) {
+      replace(t, LogThread.prototype, 'drain', () => isDrained)
+      atExit()
+      t.strictSame(
+        killed().map(({ args }) => args),
+        isDrained ? [] : [[process.pid, 'SIGKILL']],
+      )
+    }
+    const external = openLog('master', serverFlags('--log_dir=/logs', '--external_log_file=/other'))
+    t.strictSame([external.logFile, external.lostLines!()], ['/other', 0])
+    const master = await running(t, masterCommand, '--registry=in_memory', '--log_dir=/logs')
+    t.match(await master.read('/metrics/snapshot'), { 'process/lost_log_lines': 0 })
+  },
+)
+
+t.test('servers that are given ZooKeeper enter themselves there', async t => {
+  const { address, nodes } = await wireZooKeeper(t)
+  const master = `--master=${await silent(t)}`
+  for (const [command, argv, ...folders] of [
+    [
+      masterCommand,
+      [`--zk=zk://${address}/m`, `--work_dir=${directory(t)}`],
+      '/m/json.info_',
+      '/m/log_replicas/',
+    ],
+    [
+      chronosCommand,
+      [`--zk_hosts=${address}`, '--zk_path=/c', `--work_dir=${directory(t)}`, master],
+      '/c/chronos-leader/',
+      '/c/chronos-log/',
+    ],
+    [replicaCommand, [`--servers=${address}`, '--znode=/r', `--path=${directory(t)}`], '/r/'],
+  ] as const) {
+    const server = await running(t, command, '--quorum=2', ...argv)
+    await until(() =>
+      folders.every(folder => [...nodes.keys()].some(path => path.startsWith(folder))),
+    )
+    t.equal(await server.stop(), 0)
+  }
+})
+
+t.test('one scheduler of three calls the others, and serves nothing by itself', async t => {
+  let isCalled = false
+  const other = await listen(
+    t,
+    createServer(() => (isCalled = true)),
+  )
+  const own = await silent(t)
+  const members = `--members=${own},127.0.0.1:${other},${await silent(t)}`
+  const flags = [`--master=${await silent(t)}`, `--work_dir=${directory(t)}`, members]
+  const { ask } = await running(
+    t,
+    marathonCommand,
+    ...flags,
+    `--advertise_port=${own.split(':')[1]}`,
+  )
+  await until(async () => isCalled && (await ask('/v2/apps')).status !== 404)
+  t.match(await ask('/v2/apps'), { status: 503 })
 })

@@ -112,7 +112,7 @@ t.test('a service is meant by its last name, or by its id without the first slas
     printed('{\n    "id": "/old/shop/web-admin",\n    "more": 1\n}\n'),
   )
   t.match(await told(inspectCommand, 'web-admin'), "'web-admin' may mean 2 services")
-  replace(t, process, 'env', { MESOS_CLI_CONFIG: `${t.testdir({ config: '' })}/config` })
+  replace(t, process, 'env', { MESOS_CLI_CONFIG: '/dev/null', MESOS_MASTER: address })
   const words = ['service', 'inspect', `--marathon=${address}`]
   t.strictSame(await candidates('w', words, COMMANDS, []), ['web', 'web-admin'])
   t.strictSame(await candidates('/s', words, COMMANDS, []), ids.slice(0, 2))

@@ -1,10 +1,13 @@
 // The output of mesos-execute while its task runs, against a server that answers as a master does.
 
 import t from 'tap'
+import { executeCommand } from '../../src/cli/execute/execute.ts'
+import { ExecuteScheduler } from '../../src/cli/execute/scheduler.ts'
 import { executeFlags } from '../../src/cli/execute/flags.ts'
 import { statusText, whyText } from '../../src/cli/execute/text.ts'
 import { Terminal } from '../../src/cli/execute/terminal.ts'
 import { type Answers, answeringMaster } from './answering-master.ts'
+import { replace } from './here.ts'
 
 /** `asked`: called with the path of each file that is read. */
 const filesOf = (
@@ -147,4 +150,32 @@ t.test('a status is told with all that is known of it', async t => {
     '  check status: {"type":"COMMAND"}',
     '  resource limit violation: mem:64',
   ])
+})
+
+t.test('mesos-execute exits with 1 if its task failed, or with its status if one asks', async t => {
+  const master = await answeringMaster(t, {})
+  let [failure, ending]: [object | undefined, string] = [undefined, 'stop']
+  const seen: unknown[] = []
+  // The scheduler ends in its first turn, as if its task had.
+  replace(t, ExecuteScheduler.prototype, 'initialize', function (this: ExecuteScheduler) {
+    seen.push({ master: this.master, roles: this.framework.roles })
+    Object.defineProperties(this, { firstFailure: { value: failure }, ended: { value: ending } })
+    this.stop()
+  })
+  const status = async (...argv: string[]) => {
+    const ended = await master.outcome(
+      executeCommand,
+      '--name=a',
+      '--command=b',
+      '--role=eng',
+      ...argv,
+    )
+    return 'status' in ended ? ended.status : ended
+  }
+  t.strictSame([await status(), await status('--exit_status')], [0, 0])
+  t.strictSame(seen[0], { master: master.address, roles: ['eng'] })
+  failure = { state: 'TASK_FAILED', message: 'Command exited with status 3' }
+  t.strictSame([await status(), await status('--exit_status')], [1, 3])
+  ;[failure, ending] = [undefined, 'error']
+  t.equal(await status(), 1, 'the master has refused it')
 })
