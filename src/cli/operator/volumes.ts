@@ -130,13 +130,13 @@ export const destroyCommand: Command<typeof destroyFlags> = {
   run: async (given, { positional: [said = ''] }) => {
     const leader = await leaderOf(given)
     const volumes = await volumesAt(leader)
-    // Two agents may have volumes with one id.
+    // A whole id counts before a part of another one. Two agents may have volumes with one id.
     const same = volumes.filter(({ volume }) => volume === said)
     const byPlace = {
       ...VOLUMES,
       idOf: ({ hostname, volume }: VolumeRow) => `${hostname}/${volume}`,
     }
-    const found = chosen(said, same.length > 1 ? same : volumes, byPlace)
+    const found = chosen(said, same.length > 0 ? same : volumes, byPlace)
     if (!found) {
       throw new UserError('not_found', `There is no volume '${said}'.`, {
         hint: "List them with 'mesos volume list'.",
