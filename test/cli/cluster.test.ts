@@ -1,7 +1,9 @@
 // The processes of a cluster on one machine: their output, and their end, after which none is left behind.
 
+import childProcess from 'node:child_process'
+import { EventEmitter } from 'node:events'
 import { createServer } from 'node:net'
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t, { type Test } from 'tap'
 import { Child } from '../../src/cli/cluster/children.ts'
@@ -10,6 +12,7 @@ import { clusterFlags, clusterOptions } from '../../src/cli/cluster/local.ts'
 import { Progress } from '../../src/cli/cluster/progress.ts'
 import { parseFlags } from '../../src/base/flags.ts'
 import { listen } from '../agent/web-servers.ts'
+import { replaceBuiltin } from './running.ts'
 
 /** Starts a program with this code. */
 function start(t: Test, code: string, more: Partial<ConstructorParameters<typeof Child>[0]> = {}) {
@@ -60,6 +63,30 @@ t.test('a process that does not end in time is killed', async t => {
   t.equal(await missing.ended, 1)
   t.match(missing.lastWords(), /Cannot find module '.*\/none'/)
 })
+
+t.test(
+  'the group of a child ends with it, and a child that cannot be started has failed',
+  async t => {
+    const sent: string[] = []
+    const spawned = Object.assign(new EventEmitter(), {
+      pid: 7 as number | undefined,
+      kill: (signal: string) => sent.push(signal),
+    })
+    let given: unknown
+    replaceBuiltin(t, childProcess, 'spawn', (...args: unknown[]) => ((given = args[2]), spawned))
+    const killed = t.capture(process, 'kill', () => true as const)
+    const child = start(t, '')
+    t.match(given, { detached: true, stdio: ['pipe', Number, Number] })
+    spawned.emit('error', new Error('no memory'))
+    t.equal(await child.ended, 1)
+    await child.stop()
+    spawned.pid = undefined
+    await child.stop()
+    t.strictSame([sent, killed().map(({ args }) => args)], [[], [[-7, 'SIGKILL']]])
+    rmSync(child.logFile)
+    t.equal(child.lastWords(), '')
+  },
+)
 
 const options = {
   ip: '127.0.0.1',
@@ -118,8 +145,9 @@ t.test('flags of a cluster', async t => {
 t.test('the progress of tasks, on a line and as a bar', async t => {
   const progress = new Progress(6)
   const say = (...states: readonly string[]) =>
-    states.map((state, i) => progress.take(`Task ${i} TASK_${state}`))
+    states.map((state, i) => progress.take(`Task no.${i} TASK_${state}`))
   const bar = (signs: string, text: string) => `${signs.padEnd(30, '·')}  ${text}`.padEnd(80)
+  t.notOk(progress.take('Not Task 0 TASK_RUNNING'))
   t.equal(progress.bar(), bar('', '6 waiting, 0 of 6 finished'))
   t.strictSame(say('STAGING', 'STARTING', 'RUNNING', 'FINISHED'), [true, true, true, true])
   const text = '2 waiting, 2 staging, 1 running, 1 of 6 finished'

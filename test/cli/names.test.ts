@@ -425,6 +425,12 @@ t.test('HAProxy is reloaded once for each change, and again if that failed', asy
   t.equal((await look({})).length, 2, 'a problem is told once')
   t.equal((await look({ apps: [app('/new')] })).length, 2)
   const closed = once(events!, 'close')
-  file.end()
+  let isNextAsked = false
+  const next = await serve(t, () => (isNextAsked = true))
+  file.follow(new URL(next).host)
   await closed
+  ;(await nextPause()).end()
+  await until(() => isNextAsked)
+  file.end()
+  t.equal((await nextPause()).ms, 1_000, 'its end closes the connection')
 })
