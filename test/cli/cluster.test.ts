@@ -69,7 +69,7 @@ t.test(
   async t => {
     const sent: string[] = []
     const spawned = Object.assign(new EventEmitter(), {
-      pid: 7 as number | undefined,
+      pid: 7,
       kill: (signal: string) => sent.push(signal),
     })
     let given: unknown
@@ -80,7 +80,7 @@ t.test(
     spawned.emit('error', new Error('no memory'))
     t.equal(await child.ended, 1)
     await child.stop()
-    spawned.pid = undefined
+    Object.assign(spawned, { pid: undefined })
     await child.stop()
     t.strictSame([sent, killed().map(({ args }) => args)], [[], [[-7, 'SIGKILL']]])
     rmSync(child.logFile)

@@ -64,7 +64,7 @@ t.test('each command says what it cannot do without', async t => {
     [replicaCommand, '--path'],
     [diffCommand, 'A', 'B'],
   ] as const) {
-    t.match(errorsOf(command), { length: needed.length, ...needed }, command.name)
+    t.match(errorsOf(command), { ...(needed as object), length: needed.length }, command.name)
   }
   for (const command of [readCommand, exportCommand, replayCommand, statCommand, dumpStateCommand])
     t.match(errorsOf(command), { length: 1, 0: "One of '--work_dir' and '--path' is required" })

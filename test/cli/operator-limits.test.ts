@@ -57,7 +57,11 @@ t.test('each command says which arguments it cannot do without', async t => {
     ['completion', 'SHELL'],
   ] as const) {
     for (const name of names.split(','))
-      t.match(errorsOf(await COMMANDS[name]!.load()), { length: needed.length, ...needed }, name)
+      t.match(
+        errorsOf(await COMMANDS[name]!.load()),
+        { ...(needed as object), length: needed.length },
+        name,
+      )
   }
   t.strictSame(await candidates('', ['completion'], COMMANDS, []), ['bash', 'zsh', 'fish'])
   for (const argv of ['--remove', '--force', '--lend=no'])
