@@ -18,6 +18,7 @@ import { bytesText } from '../../src/cli/desk/words.ts'
 import { stampText } from '../../src/cli/shell/when.ts'
 import { AgentCalls, ContainerInput } from '../../src/cli/task/agent-calls.ts'
 import { passInput, requireTerminal, windowSize } from '../../src/cli/task/conversation.ts'
+import { runningTask } from '../../src/cli/task/find-task.ts'
 import { inspectCommand } from '../../src/cli/task/inspect.ts'
 import { killCommand } from '../../src/cli/task/kill.ts'
 import { logsCommand } from '../../src/cli/task/logs.ts'
@@ -434,3 +435,19 @@ t.test(
     t.strictSame(windowSize(), { rows: 24, columns: 80 })
   },
 )
+
+t.test('nobody talks to a task whose container or agent is not known yet', async t => {
+  const statuses = [{ state: 'TASK_RUNNING', container_status: { container_id: { value: 'C' } } }]
+  const { script, address } = await master(t)
+  const slaves = [{ id: 'S', hostname: 'h', pid: `slave(1)@${address}`, active: true }]
+  for (const [known, agents] of [
+    [task(), slaves],
+    [task('TASK_RUNNING', { statuses }), []],
+  ]) {
+    Object.assign(script, { 'GET /tasks': { tasks: [known] }, 'GET /slaves': { slaves: agents } })
+    t.equal(
+      await runningTask({ master: address }, 'web').catch(failureOf),
+      "unavailable: The master does not know yet where task 'web' runs.",
+    )
+  }
+})

@@ -189,11 +189,11 @@ async function names(t: Test, ...argv: string[]) {
     await leader.send(event)
     await until(async () => (await addressesOf(`ns1.${domain}`)) !== 'ESERVFAIL')
   }
-  return { ...server, port, followed, addressesOf, know }
+  return { ...server, followed, addressesOf, know }
 }
 
 t.test('mesos-dns answers for the tasks of its master, and tells HAProxy of Marathon', async t => {
-  const { read, know, addressesOf, followed, stop, port } = await names(t, '--haproxy=/unused')
+  const { read, know, addressesOf, followed, stop, listens } = await names(t, '--haproxy=/unused')
   await know(
     subscribed('https://secure:1', 'x http://odd:1', 'http://first:1/ui', 'http://second:1'),
     'mesos',
@@ -210,7 +210,7 @@ t.test('mesos-dns answers for the tasks of its master, and tells HAProxy of Mara
   await until(() => followed.length > 0)
   t.strictSame([...new Set(followed)], ['first:1'])
   t.equal(await stop(), 0)
-  await t.rejects(once(connect({ host: ip, port }), 'connect'), { code: 'ECONNREFUSED' })
+  t.notOk(listens())
 })
 
 t.test('the flags of mesos-dns decide about names, other servers and Marathon', async t => {

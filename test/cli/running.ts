@@ -88,7 +88,8 @@ export async function running(t: Test, command: AnyCommand, ...argv: string[]) {
     await until(async () => ![503, 404].includes((answer = await ask(path)).status))
     return answer.status === 200 ? parseJson(answer.text) : answer.status
   }
-  return { address, portOf, ask, read, ended, stop: () => (terminate(), ended) }
+  const listens = () => servers.some(({ listening }) => listening)
+  return { address, listens, portOf, ask, read, ended, stop: () => (terminate(), ended) }
 }
 
 /** Changes a function of one of Node's modules for the time of a test, also for those who have imported it by name. */

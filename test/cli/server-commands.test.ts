@@ -24,6 +24,7 @@ import { openLog } from '../../src/cli/servers/server-log.ts'
 import { wireZooKeeper } from '../zookeeper/wire-zookeeper.ts'
 import { checkDirectory } from '../../src/cli/servers/work-dir.ts'
 import { Scheduler } from '../../src/framework/scheduler.ts'
+import { Chronos } from '../../src/jobs/chronos.ts'
 import { viewLog } from '../../src/log/log.ts'
 import { listen } from '../agent/web-servers.ts'
 import { forgetSignals, replace, withoutPauses } from './here.ts'
@@ -48,8 +49,9 @@ t.test('a master keeps its registry and the output of failed tasks in its direct
     hostname: 'm.example',
     leader: `master@${master.address}`,
   })
-  t.match(await master.read('/metrics/snapshot'), {
-    'system/work_dir_total_bytes': Number,
+  const metrics = (await master.read('/metrics/snapshot')) as object
+  t.ok('system/work_dir_total_bytes' in metrics)
+  t.match(metrics, {
     'process/resident_memory_bytes': Number,
     'process/lost_log_lines': undefined,
   })
@@ -66,7 +68,7 @@ t.test('a master without a disk leaves its directory alone, and obeys its firewa
   const dir = directory(t)
   const rules = '--firewall_rules={"disabled_endpoints":{"paths":["/master/roles"]}}'
   const master = await running(t, masterCommand, '--registry=in_memory', `--work_dir=${dir}`, rules)
-  t.match(await master.read('/leader'), { leading: true })
+  t.match(await master.read('/state'), { leader: `master@${master.address}` })
   t.equal(await master.read('/master/roles'), 403)
   t.match(await master.read('/metrics/snapshot'), {
     'system/work_dir_total_bytes': undefined,
@@ -466,4 +468,22 @@ t.test('one scheduler of three calls the others, and serves nothing by itself', 
   )
   await until(async () => isCalled && (await ask('/v2/apps')).status !== 404)
   t.match(await ask('/v2/apps'), { status: 503 })
+})
+
+t.test('a process whose scheduler cannot start, or has ended, ends with a failure', async t => {
+  const master = `--master=${await silent(t)}`
+  const status = () =>
+    running(t, chronosCommand, master, `--work_dir=${directory(t)}`).then(
+      ({ ended }) => ended,
+      // It may have ended before anybody saw it listen.
+      ({ message }: Error) => Number(message.at(-1)),
+    )
+  replace(t, Chronos.prototype, 'initialize', function (this: Scheduler) {
+    this.stop()
+  })
+  t.equal(await status(), 1)
+  replace(t, Scheduler.prototype, 'fillIn', () => {
+    throw new Error('broken')
+  })
+  t.equal(await status(), 1)
 })

@@ -448,7 +448,7 @@ t.test('who follows a service gets each instance once, also one that starts late
       hear()
       return write(text, ...rest)
     }
-    t.capture(stream, 'write', note)
+    replace(t, stream, 'write', note)
   }
   t.equal(
     await told(
