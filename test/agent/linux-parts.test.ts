@@ -1,0 +1,447 @@
+// Parts of the linux launcher that need no container: the program that guards devices, copies of programs, files that stay open, and
+// control groups whose kernel a test plays.
+
+import childProcess from 'node:child_process'
+import fs, {
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs'
+import { dirname } from 'node:path'
+import t, { type Test } from 'tap'
+import type { Isolator } from '../../src/agent/containers/isolators/isolator.ts'
+import { splitEnvironment } from '../../src/agent/containers/launchers/late-environment.ts'
+import { CgroupTree, whyNoCgroups } from '../../src/agent/containers/launchers/linux/cgroup-tree.ts'
+import { closed } from '../../src/agent/containers/launchers/linux/closed-program.ts'
+import {
+  DeviceFiles,
+  DevicePrograms,
+} from '../../src/agent/containers/launchers/linux/device-lists.ts'
+import { deviceProgram } from '../../src/agent/containers/launchers/linux/device-program.ts'
+import { KeptFiles } from '../../src/agent/containers/launchers/linux/kept-files.ts'
+import { PLAIN_PATH } from '../../src/agent/containers/launchers/linux/mount-script.ts'
+import { linuxPrograms } from '../../src/agent/containers/launchers/linux/programs.ts'
+import { rehearse } from '../../src/agent/containers/launchers/linux/rehearsal.ts'
+import { linkingOf } from '../../src/agent/containers/launchers/linux/toolbox.ts'
+import { inTerminal } from '../../src/agent/containers/launchers/terminal.ts'
+import type { Cgroups } from '../../src/agent/containers/spec/cgroups.ts'
+import { opened, PretendedMachine, replace, stateOf, systemError } from './pretended-machine.ts'
+
+/** The sections of an ELF file by their names, as elf(5) describes them. */
+function sectionsOf(file: Buffer) {
+  const [first, size] = [Number(file.readBigUInt64LE(40)), file.readUInt16LE(58)]
+  const all = Array.from({ length: file.readUInt16LE(60) }, (_, index) => {
+    const header = file.subarray(first + index * size)
+    const [flags, at, length, align, entry] = [8, 24, 32, 48, 56].map(offset =>
+      Number(header.readBigUInt64LE(offset)),
+    )
+    const [name, type, link, info] = [0, 4, 40, 44].map(offset => header.readUInt32LE(offset))
+    const content = file.subarray(at, at! + length!)
+    return { name: name!, at: at!, content, facts: { type, flags, link, info, align, entry } }
+  })
+  const names = all[file.readUInt16LE(62)]!.content.toString('latin1')
+  const nameAt = (at: number): string => names.slice(at).split('\0')[0]!
+  return { nameAt, sections: new Map(all.map(section => [nameAt(section.name), section])) }
+}
+
+/** Runs the program of an object file as the kernel would (RFC 9669), for a question such as `c 1:3 rw`. */
+function allows(file: Buffer, question: string): boolean {
+  const program = sectionsOf(file).sections.get('cgroup/dev')!.content
+  const [kind, major, minor, access] = question.split(/[ :]/) as [string, string, string, string]
+  const bits = access.split('').reduce((sum, letter) => sum + 2 ** 'mrw'.indexOf(letter), 0)
+  const context = [(bits << 16) | (kind === 'b' ? 1 : 2), Number(major), Number(minor)]
+  const registers = new Map<number, number>()
+  const read = (register: number): number => {
+    if (!registers.has(register)) throw new Error(`register ${register} has no value`)
+    return registers.get(register)!
+  }
+  for (let at = 0; ; at += 8) {
+    const [code, to, from] = [program.readUInt8(at), program[at + 1]! & 15, program[at + 1]! >> 4]
+    const [offset, value] = [program.readInt16LE(at + 2), program.readInt32LE(at + 4)]
+    if (code === 0x95) return read(0) === 1
+    if (code === 0x55 && offset >= 0) at += read(to) === value ? 0 : 8 * offset
+    else if (code === 0x61 && from === 1) registers.set(to, context[offset / 4]!)
+    else if (code === 0xbf) registers.set(to, read(from))
+    else if (code === 0xb7) registers.set(to, value)
+    else if (code === 0x57) registers.set(to, read(to) & value)
+    else if (code === 0x77) registers.set(to, read(to) >>> value)
+    else throw new Error(`instruction ${code} is refused`)
+  }
+}
+
+t.test(
+  'the program for a list of devices allows what the list names, and nothing else',
+  async t => {
+    const cases: [entries: string[], allowed: string[], refused: string[]][] = [
+      [[], [], ['c 1:3 r']],
+      [['c 1:3 rwm'], ['c 1:3 r', 'c 1:3 rwm'], ['b 1:3 r', 'c 2:3 r', 'c 1:4 r', 'c 3:1 r']],
+      [['b 259:10 r'], ['b 259:10 r'], ['b 259:10 w', 'b 259:10 rw', 'b 259:10 m', 'c 259:10 r']],
+      [['c 136:* rw'], ['c 136:0 w', 'c 136:77 rw'], ['c 137:0 r', 'c 136:0 m']],
+      [['c *:5 w'], ['c 1:5 w', 'c 9:5 w'], ['c 1:6 w', 'c 1:5 r']],
+      [['a *:* m'], ['b 8:0 m', 'c 1:3 m'], ['b 8:0 r', 'c 1:3 w']],
+      [
+        ['c *:* m', 'c 1:3 r', 'b 8:* w'],
+        ['c 5:5 m', 'c 1:3 r', 'b 8:1 w'],
+        ['c 1:3 w', 'b 8:1 m'],
+      ],
+      [['xc 1:3 r', 'c 1:3 rx', 'c 1 r'], [], ['c 1:3 r']],
+    ]
+    for (const [entries, allowed, refused] of cases) {
+      const file = deviceProgram(entries)
+      const answers = [...allowed, ...refused].filter(question => allows(file, question))
+      t.strictSame(answers, allowed, entries.join())
+    }
+  },
+)
+
+t.test('the program is in an object file that bpftool can load', async t => {
+  const file = deviceProgram(['c 1:3 rwm'])
+  t.equal(file.toString('latin1', 0, 7), '\x7fELF\x02\x01\x01')
+  const [relocatable, bpf] = [1, 247]
+  t.strictSame(
+    [16, 18, 20, 52].map(at => file.readUInt16LE(at)),
+    [relocatable, bpf, 1, 64],
+  )
+  const { sections, nameAt } = sectionsOf(file)
+  const plain = { flags: 0, link: 0, info: 0, align: 8, entry: 0 }
+  t.strictSame(Object.fromEntries([...sections].map(([name, { facts }]) => [name, facts])), {
+    '': { ...plain, type: 0, align: 0 },
+    '.strtab': { ...plain, type: 3 },
+    '.symtab': { ...plain, type: 2, link: 1, info: 1, entry: 24 },
+    'cgroup/dev': { ...plain, type: 1, flags: 6 },
+    license: { ...plain, type: 1, flags: 3 },
+  })
+  t.ok([...sections.values()].every(({ at }) => at % 8 === 0))
+  t.equal(String(sections.get('license')!.content), 'GPL\0')
+  const symbol = sections.get('.symtab')!.content.subarray(24)
+  t.strictSame(
+    [nameAt(symbol.readUInt32LE(0)), symbol[4], symbol.readUInt16LE(6), symbol.length],
+    ['mesos_devices', 0x12, 3, 24],
+  )
+  t.equal(Number(symbol.readBigUInt64LE(16)), sections.get('cgroup/dev')!.content.length)
+})
+
+t.test('v2: a new list of devices is attached before the old one goes', async t => {
+  const top = t.testdir({ a: {} })
+  const calls: string[] = []
+  const loaded: { readonly path: string; readonly file: Buffer }[] = []
+  let shown = ''
+  replace(t, childProcess, 'execFileSync', (tool: string, words: string[], options: object) => {
+    t.strictSame(options, { encoding: 'utf8', stdio: ['ignore', 'pipe', 'pipe'] })
+    if (words[1] === 'load') loaded.push({ path: words[2]!, file: readFileSync(words[2]!) })
+    const line = [tool, ...words].join(' ').replace(/\S*\/program /, 'FILE ')
+    calls.push(line.replace(/\/sys\/fs\/bpf\/mesos-devices-\w{6} /, 'PIN '))
+    return words[0] === '--json' ? shown : ''
+  })
+  const lists = new DevicePrograms({
+    bpftool: 'bpftool',
+    groupOf: id => `/groups/${id}`,
+    recordOf: id => `${top}/${id}/devices`,
+  })
+  const attaching = [
+    'bpftool prog load FILE PIN type cgroup/dev',
+    'bpftool cgroup attach /groups/a device pinned PIN multi',
+  ]
+  t.strictSame(lists.controllers, [])
+  lists.begin('a', ['c 1:3 rwm', 'c 1:5 r'])
+  t.strictSame(calls.splice(0), attaching)
+  shown = '[{"id":7,"attach_type":"cgroup_device"},{"id":8,"attach_type":"cgroup_inet_egress"}]'
+  lists.change('a', ['c 195:0 rw'], ['c 1:5 r'])
+  const show = 'bpftool --json cgroup show /groups/a'
+  const detach = 'bpftool cgroup detach /groups/a device id 7'
+  t.strictSame(calls.splice(0), [show, ...attaching, detach])
+  t.strictSame(lists.allowed('a'), ['c 1:3 rwm', 'c 195:0 rw'])
+  const answers = ['c 1:3 w', 'c 1:5 r', 'c 195:0 w'].map(it => allows(loaded[1]!.file, it))
+  t.strictSame(answers, [true, false, true])
+  shown = ''
+  lists.change('a', [], [])
+  t.strictSame(calls.splice(0), [show, ...attaching])
+  lists.begin('trial', [])
+  t.strictSame(readdirSync(top), ['a'], 'the trial at the start has no records')
+  for (const { path } of loaded) t.notOk(existsSync(dirname(path)))
+})
+
+t.test('v1: all devices are denied first, and then some are allowed', async t => {
+  const written: string[] = []
+  const of = (id: string, controller: string) => ({
+    write: (file: string, value: string) => written.push(`${id} ${controller} ${file} ${value}`),
+    read: () => 'c 1:3 rwm\nc 1:5 r\n',
+  })
+  const lists = new DeviceFiles({ of } as unknown as Cgroups)
+  lists.begin('a', ['c 1:3 rwm'])
+  lists.change('a', ['c 1:5 r'], ['c 1:7 r'])
+  t.strictSame(written, [
+    'a devices devices.deny a',
+    'a devices devices.allow c 1:3 rwm',
+    'a devices devices.allow c 1:5 r',
+    'a devices devices.deny c 1:7 r',
+  ])
+  t.strictSame([lists.controllers, lists.allowed('a')], [['devices'], ['c 1:3 rwm', 'c 1:5 r']])
+})
+
+t.test('copies of programs name no file and no library of an image', async t => {
+  const copy = (text: string): string => closed(Buffer.from(text, 'latin1')).toString('latin1')
+  t.equal(copy('\xff/etc/passwd\0/etc/passwd\0'), '\xff/dev/null\0\0\0/dev/null\0\0\0')
+  t.equal(copy('/etc/ld.so.preload\0'), `${'/dev/null'.padEnd(16, '\0')}ad\0`)
+  t.equal(copy('/etc/nsswitch.co|nf'), `${'/dev/null'.padEnd(16, '\0')}|nf`, 'a path in pieces')
+  for (const path of [
+    '/lib/',
+    '/lib32/',
+    '/libx32/',
+    '/usr/lib64/',
+    '/usr/local/lib/',
+    '/lib/x86_64-linux-gnu/',
+    '/usr/lib/a.b/tls/',
+  ]) {
+    t.equal(copy(`\0${path}\0`), `\0${'/dev'.padEnd(path.length, '/')}\0`, path)
+  }
+  for (const text of ['/lib/libc.so.6\0', '/usr/share/\0', '/library/\0', '/etc/hosts\0']) {
+    t.equal(copy(text), text)
+  }
+})
+
+t.test('lines of ldd that name no file are passed over', async t => {
+  const of = (...lines: string[]) => linkingOf(lines.join('\n'))
+  t.strictSame(of('libz.so => not found', 'see /etc/x (0x1)'), { loader: undefined, libraries: [] })
+  t.strictSame(of('a.so => /lib/a.so (0x1)', '    c.so => /lib/ld-musl.so.1 (0x2)'), {
+    loader: '/lib/ld-musl.so.1',
+    libraries: ['/lib/a.so'],
+  })
+  t.strictSame(of('/lib/loader (0x1)', '\tx => /lib/ld-other (0x2)'), {
+    loader: '/lib/loader',
+    libraries: ['/lib/ld-other'],
+  })
+  t.ok(PLAIN_PATH.test('/dev/.mesos/lib/libstdc++.so-6'))
+  for (const path of ['', 'a b', '$a', 'a;']) t.notOk(PLAIN_PATH.test(path), path)
+})
+
+t.test('a pid namespace ends with the process that waits for it', async t => {
+  const { pidFlags } = linuxPrograms()
+  t.strictSame(pidFlags, ['--pid', '--fork', '--kill-child', '--mount-proc'])
+})
+
+t.test('a terminal is given to the account of its container', async t => {
+  const lines = (more: { uid?: number }): string[] => {
+    const options = { size: { rows: 3, columns: 4 }, noted: '/noted', ...more }
+    const command = inTerminal(['run', "it's"], options)
+    return command[5]!.replaceAll(/\/(usr\/)?bin\//g, '').split('\n')
+  }
+  const last = ['unset name', `exec 'run' 'it'\\''s'`]
+  t.strictSame(lines({}).slice(1), ['stty rows 3 cols 4 echo', ...last])
+  t.strictSame(lines({ uid: 0 }).slice(2), ['chown 0 "$name"', ...last])
+})
+
+t.test('only whole names of variables are held back from the programs before a task', async t => {
+  const early = (names: string[]): string[] =>
+    Object.keys(splitEnvironment(Object.fromEntries(names.map(it => [it, ''])), false).initially)
+  const late = ['BLKID_FILE', 'LIBBLKID_DEBUG', 'BASH', 'BASH_ENV', 'RANDOM', 'PS3', 'EPOCHSECONDS']
+  t.strictSame(early(late), [])
+  const plain = ['ENVY', 'OLD_PRELOAD', 'MY_PWD', 'PS5', 'jobstatus', 'names', 'A', '_a1']
+  t.strictSame(early(plain), plain)
+})
+
+t.test('files that are read often stay open, as long as descriptors are plenty', async t => {
+  const machine = new PretendedMachine(t, { files: { a: 'one', b: 'two', c: 'three' } })
+  const files = `${machine.top}/files`
+  const open = (): string[] => opened(files).map(path => path.slice(files.length + 1))
+  machine.show(
+    '/proc/self/limits',
+    'Max processes  99  99\nMax open files            4  100  files\n',
+  )
+  const kept = new KeptFiles()
+  const read = (owner: string, name: string): string => kept.read(owner, `${files}/${name}`)
+  t.strictSame([read('x', 'a'), read('x', 'a'), read('x', 'b')], ['one', 'one', 'two'])
+  t.equal(read('y', 'c'), 'three')
+  t.strictSame(open().toSorted(), ['a', 'b'], 'half of the limit')
+  writeFileSync(`${files}/a`, '1')
+  t.equal(read('x', 'a'), '1')
+  kept.drop('y')
+  kept.drop('x')
+  kept.drop('x')
+  t.strictSame(open(), [])
+  for (const name of ['c', 'b', 'a']) read('y', name)
+  t.strictSame(open().toSorted(), ['b', 'c'])
+  kept.drop('y')
+  t.throws(() => read('y', 'none'), { code: 'ENOENT' })
+
+  for (const limits of ['Max open files  1024  1024\n', undefined]) {
+    machine.show('/proc/self/limits', limits)
+    const many = new KeptFiles()
+    for (let owner = 0; owner < 20; owner++) many.read(String(owner), `${files}/a`)
+    t.equal(open().length, 20)
+    for (let owner = 0; owner < 20; owner++) many.drop(String(owner))
+  }
+})
+
+const HANDED = 'cgroup.subtree_control'
+
+/** A hierarchy of control groups in a plain directory, for a process that takes itself for root. */
+function hierarchyOf(t: Test, groups: object, root = 'mesos') {
+  const machine = new PretendedMachine(t, { groups } as never)
+  replace(t, process, 'geteuid', () => 0)
+  const hierarchy = `${machine.top}/groups`
+  const written: string[] = []
+  const kernel = { refuses: (_path: string): boolean => false }
+  const write = replace(t, fs, 'writeFileSync', (path: string, text: string, options?: object) => {
+    if (path.startsWith(hierarchy) && options) {
+      if (kernel.refuses(path)) throw systemError('EBUSY')
+      write(path, text, options)
+      written.push(`${path.slice(hierarchy.length + 1)} ${text}`)
+    } else write(path, text, options)
+  })
+  return { machine, hierarchy, written, kernel, tree: CgroupTree.open({ hierarchy, root }) }
+}
+
+t.test('control groups are for root, where a group can be made', async t => {
+  const { hierarchy } = hierarchyOf(t, { freezer: { tasks: '' } })
+  t.equal(whyNoCgroups(hierarchy), undefined)
+  t.strictSame(readdirSync(`${hierarchy}/freezer`), ['tasks'])
+  writeFileSync(`${hierarchy}/freezer/mesos-trial-${process.pid}`, '')
+  t.match(whyNoCgroups(hierarchy), /^no group can be made: EEXIST/)
+  replace(t, process, 'geteuid', () => 1_000)
+  t.equal(whyNoCgroups(hierarchy), 'this process does not run as root')
+})
+
+t.test('a container is frozen while its processes are killed, in all groups inside it', async t => {
+  const group = { 'freezer.state': '', 'cgroup.kill': '', 'cgroup.procs': '', in: { empty: {} } }
+  const { machine, hierarchy, written, tree } = hierarchyOf(t, {
+    freezer: { tasks: '', mesos: { a: group } },
+  })
+  const [one, two] = [machine.add('one'), machine.add('two')]
+  writeFileSync(`${hierarchy}/freezer/mesos/a/cgroup.procs`, `4999999\n${one}\n`)
+  writeFileSync(`${hierarchy}/freezer/mesos/a/in/cgroup.procs`, `${two}\n`)
+  t.strictSame([tree.members('a'), tree.members('none')], [[4_999_999, one, two], []])
+  machine.onSignal = () => void written.push(...machine.signals())
+  tree.kill('a')
+  t.strictSame(written, [
+    'freezer/mesos/a/freezer.state FROZEN',
+    'SIGKILL 4999999',
+    'SIGKILL one',
+    'SIGKILL two',
+    'freezer/mesos/a/freezer.state THAWED',
+  ])
+})
+
+t.test('v2: a kernel that kills groups needs no freezing', async t => {
+  const { hierarchy, written, tree } = hierarchyOf(t, {
+    'cgroup.controllers': 'cpu\n',
+    mesos: { a: { 'cgroup.freeze': '', 'cpu.stat': 'usage 1' } },
+  })
+  tree.kill('a')
+  t.strictSame(written.splice(0), ['mesos/a/cgroup.freeze 1', 'mesos/a/cgroup.freeze 0'])
+  writeFileSync(`${hierarchy}/mesos/a/cgroup.kill`, '')
+  tree.kill('a')
+  t.strictSame(written, ['mesos/a/cgroup.kill 1'])
+  t.equal(tree.of('a', 'cpu').measure('cpu.stat'), 'usage 1')
+  tree.remove('a', [])
+  t.strictSame(opened(hierarchy), [], 'files that were measured are closed')
+})
+
+t.test('v1: a new cpuset gets the processors and memory nodes of the group above', async t => {
+  const sets = { 'cpuset.cpus': '0-3\n', 'cpuset.mems': '0\n' }
+  const own = { 'cpuset.cpus': '1\n', 'cpuset.mems': '\n' }
+  const groups = { freezer: { tasks: '' }, cpuset: { ...sets, agents: own } }
+  const { hierarchy, written, tree } = hierarchyOf(t, groups, 'agents/mesos')
+  const make = replace(t, fs, 'mkdirSync', (path: string, options?: object) => {
+    make(path, options)
+    if (!path.startsWith(`${hierarchy}/cpuset/`)) return
+    for (const name of Object.keys(sets)) writeFileSync(`${path}/${name}`, '\n')
+  })
+  tree.create('a', ['cpuset'])
+  t.strictSame(written, [
+    'cpuset/agents/cpuset.mems 0',
+    'cpuset/agents/mesos/cpuset.cpus 1',
+    'cpuset/agents/mesos/cpuset.mems 0',
+    'cpuset/agents/mesos/a/cpuset.cpus 1',
+    'cpuset/agents/mesos/a/cpuset.mems 0',
+  ])
+})
+
+t.test('a group is tried four times while others remove its root or make it again', async t => {
+  const { hierarchy, tree } = hierarchyOf(t, { freezer: { tasks: '', mesos: { busy: { x: '' } } } })
+  t.throws(() => tree.create('busy', []), /^EEXIST, mkdir '.*busy'$/)
+  const failures: string[] = []
+  const make = replace(t, fs, 'mkdirSync', (path: string, options?: object) => {
+    const code = options ? undefined : failures.shift()
+    if (code === 'EEXIST') make(path)
+    if (code !== undefined) throw systemError(code)
+    make(path, options)
+  })
+  const outcome = (...codes: string[]): string => {
+    rmSync(`${hierarchy}/freezer/mesos/a`, { recursive: true, force: true })
+    failures.splice(0, failures.length, ...codes)
+    try {
+      tree.create('a', [])
+      return existsSync(`${hierarchy}/freezer/mesos/a`) ? 'made' : 'missing'
+    } catch (error) {
+      return (error as Error).message.split(',')[0]!
+    }
+  }
+  for (const code of ['ENOENT', 'EEXIST']) {
+    t.equal(outcome(code, code, code), 'made')
+    t.equal(outcome(code, code, code, code), code)
+  }
+  t.equal(outcome('EROFS'), 'EROFS')
+})
+
+t.test(
+  "v2: only the agent's own group is cleared so that it can hand down controllers",
+  async t => {
+    const service = { [HANDED]: '', 'cgroup.procs': '7\n8\n', init: { 'cgroup.procs': '' } }
+    const groups = {
+      'cgroup.controllers': 'cpu',
+      [HANDED]: 'cpu',
+      service: { ...service, mesos: { [HANDED]: '' } },
+    }
+    const { machine, written, kernel, tree } = hierarchyOf(t, groups, 'service/mesos')
+    kernel.refuses = path => path.endsWith(`/service/${HANDED}`) && written.length === 0
+    for (const own of ['0::/other\n', '1:cpu:/service\n', '10::/service\n']) {
+      machine.show('/proc/self/cgroup', own)
+      t.throws(() => tree.create('a', ['cpu']), { code: 'EBUSY' }, own)
+    }
+    machine.show('/proc/self/cgroup', '1:cpu:/\n0::/service\n')
+    tree.create('a', ['cpu'])
+    t.strictSame(written, [
+      'service/init/cgroup.procs 7',
+      'service/init/cgroup.procs 8',
+      `service/${HANDED} +cpu`,
+      `service/mesos/${HANDED} +cpu`,
+    ])
+  },
+)
+
+t.test('the trial at the start asks isolators of control groups, and gives advice', async t => {
+  const { time, top } = new PretendedMachine(t, { door: '' })
+  const asked: unknown[] = []
+  let [busy, door] = [0, `${top}/door`]
+  const tree = { create: () => {}, doors: () => [door], remove: () => busy-- <= 0 }
+  const trial = (...isolators: Isolator[]) => rehearse(tree as unknown as CgroupTree, [], isolators)
+  const noting = (name: string): Isolator => ({ name, prepare: it => void asked.push([name, it]) })
+  await trial(noting('cgroups/mem'), noting('posix/mem'), { name: 'cgroups/plain' })
+  const containerId = `agent.trial.${process.pid}`
+  const resources = { cpus: 0.1, memMb: 32 }
+  t.strictSame(asked, [['cgroups/mem', { containerId, resources, limits: {} }]])
+  t.equal(readFileSync(door, 'utf8'), '0\n')
+
+  const failing = (why: string) =>
+    trial({ name: 'cgroups/mem', prepare: () => Promise.reject(new Error(why)) })
+  await t.rejects(failing('memory.swap.max'), { code: 'not_permitted', hint: /swapaccount=1/ })
+  await t.rejects(failing(`EBUSY ${HANDED}`), { hint: /^Processes are in a group/ })
+  mkdirSync((door = `${top}/closed`))
+  await t.rejects(trial(), { hint: /^Leave the isolator out/ })
+
+  for (const [tries, waitedMs] of [
+    [2, 10],
+    [Infinity, 500],
+  ] as const) {
+    busy = tries
+    const ended = failing('x').catch(() => 'ended')
+    await time.pass(waitedMs - 1)
+    t.equal(await stateOf(ended), 'pending')
+    await time.pass(1)
+    t.equal(await stateOf(ended), 'ended')
+  }
+})
