@@ -224,14 +224,19 @@ export class PretendedMachine {
       this.onSignal(pid, signal)
       if (pid > 0 && !fs.existsSync(`/proc/${pid}`)) throw systemError('ESRCH')
     })
-    replace(t, childProcess, 'spawn', (program: string, args: string[], options: SpawnOptions) => {
-      const argv = [program, ...args]
-      const pid = this.add(`child ${this.children.length}`, { argv, env: options.env ?? {} })
-      const child = new Child(pid, argv, options, () => this.remove(pid))
-      this.children.push(child)
-      this.onSpawn(child)
-      return child
-    })
+    replace(
+      t,
+      childProcess,
+      'spawn',
+      (program: string, args: string[], options: SpawnOptions = {}) => {
+        const argv = [program, ...args]
+        const pid = this.add(`child ${this.children.length}`, { argv, env: options.env ?? {} })
+        const child = new Child(pid, argv, options, () => this.remove(pid))
+        this.children.push(child)
+        this.onSpawn(child)
+        return child
+      },
+    )
   }
 
   #real(path: unknown): unknown {
