@@ -206,9 +206,10 @@ t.test('a file of the machine is read by a program of the account', async t => {
     (path: string) => !path.endsWith('/setpriv') && exists(path),
   )
   await read(account)
-  const [own, , whole, plain] = machine.children.map(
-    ({ argv, options: { signal: _, ...rest } }) => [argv.slice(-3), rest],
-  )
+  const [own, , whole, plain] = machine.children.map(({ argv, options }) => [
+    argv.slice(-3),
+    Object.fromEntries(Object.entries(options).filter(([name]) => name !== 'signal')),
+  ])
   const options = { env: CLEAN, cwd: '/', stdio: ['ignore', 'pipe', 'pipe'], killSignal: 'SIGKILL' }
   t.strictSame(own, [['cat', '--', '/a'], options])
   if (hasSetpriv) t.strictSame(whole, own, 'setpriv(1) takes the account')

@@ -48,7 +48,7 @@ async function planned(isolators: Awaited<ReturnType<typeof start>>, more: objec
 }
 
 t.test('isolators are made in their own order', async t => {
-  const { tree } = groups(2)
+  const { tree } = groups(1)
   const all =
     'linux/nnp,linux/capabilities,posix/rlimits,disk/du,network/ports,cgroups/all,namespaces/ipc,namespaces/pid,namespaces/mnt,docker/runtime,process'
   const made = await start(tree, all)
