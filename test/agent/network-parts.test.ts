@@ -1,6 +1,14 @@
 // The parts of network/cni one by one. No plugin runs, and no namespace is made.
 
-import fs, { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
+import fs, {
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs'
+import { dirname } from 'node:path'
 import t, { type Test } from 'tap'
 import { attach } from '../../src/agent/containers/networks/attach.ts'
 import { parseNetworkConfig } from '../../src/agent/containers/networks/config.ts'
@@ -15,6 +23,7 @@ import { startCni } from '../../src/agent/containers/networks/start.ts'
 import type { ContainerConfig } from '../../src/agent/containers/spec/container.ts'
 import { emptyPlan } from '../../src/agent/containers/spec/launch-plan.ts'
 import { inRoot } from '../../src/agent/containers/spec/mount.ts'
+import { survivesPath } from '../../src/agent/machine/disk/paths.ts'
 import { silentLogger } from '../../src/base/log.ts'
 import { flagsOf } from './flags.ts'
 import {
@@ -22,7 +31,7 @@ import {
   opened,
   PretendedMachine,
   replace,
-  soon,
+  START,
   stateOf,
   turns,
 } from './pretended-machine.ts'
@@ -280,14 +289,15 @@ t.test('by default networks are kept in the runtime directory, and are measured'
   const directory = `${top}/run/isolators/network/cni/c`
   t.match(JSON.parse(readFileSync(`${directory}/record`, 'utf8')), { owner: 'me' })
   t.equal(machine.children[0]?.options.env?.['PATH'], PATH)
+  const at = inRoot(fs.realpathSync('/etc/hosts'))
   t.strictSame(
-    plan.mounts.map(({ at }) => at),
-    [inRoot(fs.realpathSync('/etc/hosts'))],
+    plan.mounts,
+    [{ kind: 'bind', isFile: true, source: `${directory}/hosts`, at, isReadOnly: true }],
     'a file that the machine lacks is not made',
   )
   t.equal(await received(), 5)
   await isolator.close!()
-  await soon(() => !existsSync(directory), 'the network of a container that ends with its agent')
+  t.notOk(existsSync(directory), 'the container ends with its agent')
 })
 
 t.test('flags move the records of networks, end their measuring and name servers', async t => {
@@ -303,4 +313,21 @@ t.test('flags move the records of networks, end their measuring and name servers
   t.equal(resolv, 'nameserver 10.0.0.9\n')
   t.equal(machine.children[0]?.options.env?.['PATH'], `/mine:${PATH}`)
   t.equal(await received(), undefined)
+})
+
+t.test('networks of survivors and of agents at work stay, and others are collected', async t => {
+  const { machine, top, isolator } = await joined(t, {})
+  const root = `${top}/run/isolators/network/cni`
+  const write = (path: string, text: string) => {
+    mkdirSync(dirname(path), { recursive: true })
+    writeFileSync(path, text)
+  }
+  for (const owner of ['dead', 'alive']) {
+    write(`${root}/${owner}/record`, JSON.stringify({ ...RECORD, owner }))
+  }
+  write(`${top}/run/guards/alive`, `${machine.add('guard')} ${START}\n`)
+  write(survivesPath(`${top}/run`, 'c'), 'me')
+  await isolator.recovered!()
+  await isolator.close!()
+  t.strictSame(readdirSync(root).toSorted(), ['alive', 'c'])
 })

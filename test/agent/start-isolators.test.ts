@@ -1,15 +1,18 @@
 // The isolators that an agent starts, as its flags want them. The control groups only remember what is written to them.
 
+import { existsSync } from 'node:fs'
 import t from 'tap'
 import type { ContainerizerStart } from '../../src/agent/containers/containerizer/start.ts'
 import { startIsolators } from '../../src/agent/containers/containerizer/start-isolators.ts'
 import type { CgroupTree } from '../../src/agent/containers/launchers/linux/cgroup-tree.ts'
 import type { ContainerConfig } from '../../src/agent/containers/spec/container.ts'
 import { emptyPlan } from '../../src/agent/containers/spec/launch-plan.ts'
+import { systemSockets } from '../../src/agent/machine/processes/sockets.ts'
 import { isolationOf } from '../../src/agent/options.ts'
 import { silentLogger } from '../../src/base/log.ts'
 import { VirtualClock } from '../../src/sim/virtual-clock.ts'
 import { flagsOf } from './flags.ts'
+import { replace, turns } from './pretended-machine.ts'
 
 function groups(version: 1 | 2, ...missing: string[]) {
   const files: Record<string, string> = {}
@@ -20,16 +23,24 @@ function groups(version: 1 | 2, ...missing: string[]) {
       write: (file: string, value: string) => void (files[file] = value),
       read: (file: string) => files[file] ?? '-1',
     }),
-    members: () => [],
+    members: () => [1],
   }
   return { files, tree: tree as unknown as CgroupTree }
 }
 
-const start = (cgroups: CgroupTree | undefined, isolation: string, ...argv: string[]) => {
+const start = (cgroups: CgroupTree | undefined, isolation: string, ...argv: string[]) =>
+  startWith({}, cgroups, isolation, ...argv)
+
+function startWith(
+  more: Partial<ContainerizerStart>,
+  cgroups: CgroupTree | undefined,
+  isolation: string,
+  ...argv: string[]
+) {
   const flags = flagsOf(`--isolation=${isolation}`, ...argv)
   const rest = { runtimeDir: '/none', token: 'me', clock: new VirtualClock(), log: silentLogger }
   const its = { flags, launcher: 'linux', isolation: isolationOf(flags.isolation), ...rest }
-  const machine = { machineBytes: 2 ** 33, ports: [{ begin: 1, end: 9 }] }
+  const machine = { machineBytes: 2 ** 33, ports: [{ begin: 1, end: 9 }], ...more }
   return startIsolators({ ...its, ...machine } as ContainerizerStart & { token: string }, cgroups)
 }
 
@@ -146,4 +157,65 @@ t.test('the flags of namespaces and privileges', async t => {
     '--ambient-caps=-all',
     '--',
   ])
+})
+
+t.test('the flags of ports say which of them are looked at, and how often', async t => {
+  const listening = new Map([5, 20, 30].map(port => [`socket ${port}`, port]))
+  replace(t, systemSockets, 'listening', async () => listening)
+  replace(t, systemSockets, 'of', async () => [...listening.keys()])
+  const found = async (...argv: string[]) => {
+    const looks: [number, () => void][] = []
+    const clock = { delay: (ms: number, look: () => void) => void looks.push([ms, look]) }
+    const flags = ['--container_ports_watch_interval=7ms', ...argv]
+    const made = await startWith({ clock } as never, groups(2).tree, 'network/ports', ...flags)
+    await planned(made)
+    t.equal(looks[0]?.[0], 7)
+    looks[0]![1]()
+    await turns()
+    const said = made[0]!.limitation!('c')?.message.split(': ')[1]
+    await made[0]!.cleanup!('c')
+    looks[1]![1]()
+    await turns()
+    t.equal(looks.length, 2, 'nothing is looked at without containers')
+    return said
+  }
+  const enforced = '--enforce_container_ports'
+  t.equal(await found(), undefined)
+  t.equal(await found(enforced), '5, 20, 30')
+  t.equal(await found(enforced, '--check_agent_port_range_only'), '5')
+  t.equal(await found(enforced, '--container_ports_isolated_range=[10-25]'), '20')
+})
+
+t.test('a container with a GPU may open its device, and those for control', async t => {
+  const opened = async (more: Partial<ContainerizerStart>, gpus: number) => {
+    const written: string[] = []
+    const of = () => ({ write: (_: string, entry: string) => void written.push(entry) })
+    const tree = { ...groups(1).tree, of } as unknown as CgroupTree
+    const made = await startWith(more, tree, 'cgroups/devices,gpu/nvidia')
+    const its = made.filter(({ name }) => name === 'gpu/nvidia')
+    await planned(its, { resources: { ...CONFIG.resources, gpus } })
+    return written
+  }
+  const gpus = { devices: ['/dev/zero'], control: ['/dev/full'] }
+  t.strictSame(await opened({ gpus } as never, 1), ['c 1:7 rw', 'c 1:5 rw'])
+  await t.rejects(opened({}, 1), { message: /only 0 are free/ })
+})
+
+t.test('isolators for volumes and networks get their places from the agent', async t => {
+  const top = t.testdir({ made: {} })
+  const isolation = new Set(['volume/secret', 'volume/host_path', 'volume/sandbox_path'] as const)
+  const made = await startWith(
+    { runtimeDir: `${top}/run`, isolation },
+    groups(2).tree,
+    'process',
+    `--host_path_volume_force_creation=${top}/made`,
+  )
+  t.ok(existsSync(`${top}/run`), 'the mount point of secrets')
+  const volumes = [`${top}/made/new`, 'own'].map(host_path => ({ host_path, container_path: 'v' }))
+  const its = made.filter(({ name }) => name.startsWith('volume/'))
+  const { mounts } = await planned(its, { info: { type: 'MESOS', volumes } })
+  t.equal(mounts.length, 2)
+  t.ok(existsSync(`${top}/made/new`))
+  const places = [`--network_cni_plugins_dir=${top}`, `--network_cni_config_dir=${top}`]
+  await t.rejects(start(groups(2).tree, 'network/cni', ...places), /no plugin 'loopback'/)
 })
