@@ -3,14 +3,17 @@
 import t from 'tap'
 import { completedTasks } from '../../src/agent/api/completed-tasks.ts'
 import { modeOf, modeText } from '../../src/agent/api/file-mode.ts'
+import { addRoutes } from '../../src/agent/api/routes.ts'
+import { StandaloneContainers } from '../../src/agent/api/standalone.ts'
 import { shownCommand, taskCommand } from '../../src/agent/api/task-command.ts'
 import { taskRecord } from '../../src/agent/state/task-record.ts'
+import { collectingLogger } from '../../src/base/log.ts'
 import { encode } from '../../src/actors/wire/codec.ts'
 import { deferred } from '../../src/base/deferred.ts'
 import { encodeRecord } from '../../src/base/record-io.ts'
 import { apiScene, bytes, JSON_TYPE, post, session } from './api-scene.ts'
 import { HttpExecutor } from './http-executor.ts'
-import { stateOf } from './pretended-machine.ts'
+import { stateOf, turns } from './pretended-machine.ts'
 import { AWARE, command, custom, scene } from './world.ts'
 
 t.test('the command of a task is found wherever the agent keeps the task', t => {
@@ -157,4 +160,58 @@ t.test('an executor of an agent with another id is sent away', async t => {
   const executor = new HttpExecutor(s)
   await executor.subscribe({ agent_id: { value: 'other' } })
   t.strictSame([executor.seen, executor.isOpen], [['SHUTDOWN'], false])
+})
+
+/** The routes of an agent that has nothing but stored resources. Whatever else a route asks of it fails. */
+function routes(stored: object) {
+  const handlers = new Map<string, (request: object) => Promise<object>>()
+  const delays: [ms: number, act: () => void][] = []
+  const actor = {
+    route: (path: string, _: string, handler: never) => handlers.set(path, handler),
+    delay: (ms: number, act: () => void) => delays.push([ms, act]),
+    resume: (work: unknown) => work,
+  }
+  const log = collectingLogger()
+  addRoutes({ actor, log, options: {}, state: { stored } } as never, {} as never, {} as never)
+  return { delays, log, ask: (path: string, request = {}) => handlers.get(path)!(request) }
+}
+
+t.test('/state waits for operations that have arrived, for half a second', async t => {
+  for (const ends of ['the operations', 'the time']) {
+    const idle = deferred<void>()
+    const { ask, delays } = routes({ arrived: new Set(['one']), idle: idle.promise })
+    const asked = ask('/state')
+    t.equal(await stateOf(asked), 'pending')
+    t.equal(delays[0]?.[0], 500)
+    if (ends === 'the time') delays[0]![1]()
+    else idle.resolve()
+    t.not(await stateOf(asked), 'pending', ends)
+  }
+})
+
+t.test('a call that fails inside of the agent is answered, and logged', async t => {
+  const { ask, log } = routes({})
+  const request = { method: 'POST', headers: JSON_TYPE, body: bytes('{"type":"GET_TASKS"}') }
+  t.match(await ask('/api/v1', request), { status: 500, body: /its log says why/ })
+  t.strictSame(log.messages('error'), ['a call failed'])
+})
+
+t.test('removals of one standalone container take turns', async t => {
+  const discards: ((isGone: boolean) => void)[] = []
+  const files = { status: async () => ({}), list: async () => ['one', 'one2'] }
+  const gc = { discard: () => new Promise(resolve => discards.push(resolve)) }
+  const agent = { options: { workDir: '/w', files, gc }, attachments: { attach: () => {} } }
+  const containers = new StandaloneContainers(agent as never)
+  const removals = [containers.remove('one'), containers.remove('one')]
+  await turns()
+  t.equal(discards.length, 1)
+  discards[0]!(false)
+  await turns()
+  removals.push(containers.remove('one'))
+  await turns()
+  t.equal(discards.length, 2)
+  discards[1]!(true)
+  await turns()
+  discards[2]!(true)
+  t.strictSame(await Promise.all(removals), ['failed', 'removed', 'removed'])
 })
