@@ -123,7 +123,7 @@ t.test('programs that are asked for an answer', async t => {
   setImmediate(() => stop.abort())
   t.match(await stopped, { ...killed, why: 'it is not wanted any more' })
   t.match(await ask('sleep 1000', { stop: stop.signal }), { why: 'it is not wanted any more' })
-  t.match(await programs.run({ argv: ['/none'], env }), { code: undefined, why: /ENOENT/ })
+  t.match(await programs.run({ argv: ['/proc/none'], env }), { code: undefined, why: /ENOENT/ })
   t.match(await ask('echo done; sleep 1000 &'), { code: 0, stdout: 'done\n' }, 'what it left runs')
   await t.rejects(programs.run({ argv: ['/bin/echo', 'a\0b'], env }))
 })
@@ -159,7 +159,7 @@ t.test('programs that run to their end', async t => {
   const slow = status('sleep 1000', stop.signal)
   setImmediate(() => stop.abort())
   t.equal(await slow, endedBySignal(9))
-  await t.rejects(runProgram({ argv: ['/none'], env, cwd: '/' }, never), {
+  await t.rejects(runProgram({ argv: ['/proc/none'], env, cwd: '/' }, never), {
     name: 'UserError',
     message: /^It could not be started: .*ENOENT/,
   })
@@ -168,7 +168,7 @@ t.test('programs that run to their end', async t => {
   t.teardown(() => delete process.env['MESOS_TEST_OF_THE_AGENT'])
   const alone = '[ "$LC_ALL" = C ] && [ -z "$MESOS_TEST_OF_THE_AGENT" ]'
   await t.resolves(run('/bin/sh', '-c', alone), "nothing of the agent's environment goes there")
-  await t.rejects(run('/bin/ls', '/none'), /No such file/)
+  await t.rejects(run('/bin/ls', '/proc/none'), /No such file/)
 })
 
 t.test('the processes of a container, also those that left it', async t => {

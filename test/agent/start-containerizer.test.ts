@@ -55,7 +55,7 @@ function scene(t: Test) {
   const start = (more: Partial<ContainerizerStart>, ...argv: string[]) => {
     const flags = flagsOf('--no-systemd_enable_support', ...argv)
     const isolation = isolationOf(flags.isolation)
-    const machine = { runtimeDir: '/none', machineBytes: 2 ** 33, ports: [] }
+    const machine = { runtimeDir: '/proc/none', machineBytes: 2 ** 33, ports: [] }
     const clock = new VirtualClock()
     const launcher = flags.launcher ?? 'posix'
     return startContainerizer({ flags, launcher, isolation, ...machine, clock, log, ...more })
@@ -70,7 +70,7 @@ t.test('the guard is told the token, and how long containers may be alone', asyn
   t.notOk('recoveryTimeoutMs' in guarded[0]!)
   t.match(guarded, [
     { token: /./, doors: { length: 0 } },
-    { token: 'me', recoveryTimeoutMs: 7, runtimeDir: '/none' },
+    { token: 'me', recoveryTimeoutMs: 7, runtimeDir: '/proc/none' },
   ])
   t.strictSame(log.records, [])
 })

@@ -38,7 +38,12 @@ function startWith(
   ...argv: string[]
 ) {
   const flags = flagsOf(`--isolation=${isolation}`, ...argv)
-  const rest = { runtimeDir: '/none', token: 'me', clock: new VirtualClock(), log: silentLogger }
+  const rest = {
+    runtimeDir: '/proc/none',
+    token: 'me',
+    clock: new VirtualClock(),
+    log: silentLogger,
+  }
   const its = { flags, launcher: 'linux', isolation: isolationOf(flags.isolation), ...rest }
   const machine = { machineBytes: 2 ** 33, ports: [{ begin: 1, end: 9 }], ...more }
   return startIsolators({ ...its, ...machine } as ContainerizerStart & { token: string }, cgroups)
