@@ -135,7 +135,7 @@ t.test('the older calls for nested containers kill and remove them', async t => 
 
 t.test('executors that subscribe before their start is known wait for it', async t => {
   const s = await scene({ program: () => ({}) })
-  const known = deferred<void>()
+  const known = deferred()
   const launch = s.processes.launch.bind(s.processes)
   s.processes.launch = async spec => {
     const process = await launch(spec)
@@ -178,7 +178,7 @@ function routes(stored: object) {
 
 t.test('/state waits for operations that have arrived, for half a second', async t => {
   for (const ends of ['the operations', 'the time']) {
-    const idle = deferred<void>()
+    const idle = deferred()
     const { ask, delays } = routes({ arrived: new Set(['one']), idle: idle.promise })
     const asked = ask('/state')
     t.equal(await stateOf(asked), 'pending')

@@ -433,9 +433,9 @@ t.test('volumes in the sandbox may lie in a persistent volume', async t => {
 
 t.test('names of options and protocols are taken whole', async t => {
   const ports = [
-    { name: 'other', type: 'RANGES', ranges: { range: [{ begin: 2, end: 2 }] } },
-    { name: 'ports', type: 'RANGES', ranges: { range: [{ begin: 1, end: 1 }] } },
-  ] as const
+    { name: 'other', type: 'RANGES' as const, ranges: { range: [{ begin: 2, end: 2 }] } },
+    { name: 'ports', type: 'RANGES' as const, ranges: { range: [{ begin: 1, end: 1 }] } },
+  ]
   const why = (docker: object) =>
     whyNotInDocker({ type: 'DOCKER', docker: { image: 'i-', ...docker } }, { value: 'x' }, ports)
   const published = (host_port: number, protocol = 'udp') =>
@@ -467,7 +467,7 @@ function containerizer() {
           },
       },
     )
-  const client = { pid: 5, exited: new Promise(() => {}) as Promise<unknown> }
+  const client = { pid: 5, exited: new Promise<unknown>(() => {}) }
   const [launched, recovered]: [LaunchSpec[], unknown[]] = [[], []]
   const fetching = { signal: undefined as AbortSignal | undefined }
   const inner = part('inner', {

@@ -66,7 +66,8 @@ t.test('by default downloads have a minute to go on, and ten gigabytes', async t
   const flags = { ...parsed.values, fetcher_cache_dir: `${top}/cache` }
   const counting: string[] = []
   startFetcher({ flags, workDir: top, token: 'me', log: silentLogger } as never).measure({
-    gauge: (name, _, more) => void (typeof more === 'object' && more.counts && counting.push(name)),
+    gauge: (name, _, more) =>
+      void (typeof more === 'object' && more?.counts && counting.push(name)),
   })
   t.match(counting, { length: 2, 0: /succeeded$/, 1: /failed$/ })
   t.strictSame(

@@ -188,7 +188,7 @@ t.test('an image says what runs, unless the agent ignores that', async t => {
   const image = { entrypoint: ['/e'], cmd: ['c'], env: ['A=b'], workingDir: '/w', user: '' }
   const planned = async (ignores: boolean, config: object, root: object | undefined = {}) => {
     const plan = { ...emptyPlan(), root } as never as ReturnType<typeof emptyPlan>
-    await dockerRuntimeIsolator(ignores).prepare!(config as never, plan)
+    await dockerRuntimeIsolator(ignores).prepare(config as never, plan)
     return [plan.program?.argv, plan.env, plan.root]
   }
   const command = { shell: false }
@@ -505,14 +505,13 @@ t.test('a layer may be as large as its manifest says', async t => {
 })
 
 t.test('names of registries, and challenges with blanks', async t => {
-  const baseOf = (host: string) =>
-    remoteOf({ name: `${host}/a` } as never, 'http://usual.test//').base
+  const baseOf = (host: string) => remoteOf({ name: `${host}/a` }, 'http://usual.test//').base
   for (const host of ['localhost:5000', '127.10.20.30']) t.equal(baseOf(host), `http://${host}`)
   for (const host of ['my.localhost', 'localhost.test', '127.0.0.1.test', '127.x.y.z']) {
     t.equal(baseOf(host), `https://${host}`)
   }
   t.equal(baseOf('team'), 'http://usual.test')
-  t.equal(remoteOf({ name: 'app.v2' } as never, 'http://usual.test').repository, 'app.v2')
+  t.equal(remoteOf({ name: 'app.v2' }, 'http://usual.test').repository, 'app.v2')
   for (const url of ['xhttp://r.test', 'httpss://r.test'])
     t.match(whyNoRegistryUrl(url), /not a URL/)
   t.strictSame(['http://r', '/images/a://b'].map(isUrl), [true, false])

@@ -280,7 +280,7 @@ const HANDED = 'cgroup.subtree_control'
 
 /** A hierarchy of control groups in a plain directory, for a process that takes itself for root. */
 function hierarchyOf(t: Test, groups: object, root = 'mesos') {
-  const machine = new PretendedMachine(t, { groups } as never)
+  const machine = new PretendedMachine(t, { groups })
   replace(t, process, 'geteuid', () => 0)
   const hierarchy = `${machine.top}/groups`
   const written: string[] = []
@@ -419,8 +419,11 @@ t.test('the trial at the start asks isolators of control groups, and gives advic
   let [busy, door] = [0, `${top}/door`]
   const tree = { create: () => {}, doors: () => [door], remove: () => busy-- <= 0 }
   const trial = (...isolators: Isolator[]) => rehearse(tree as unknown as CgroupTree, [], isolators)
-  const noting = (name: string): Isolator => ({ name, prepare: it => void asked.push([name, it]) })
-  await trial(noting('cgroups/mem'), noting('posix/mem'), { name: 'cgroups/plain' })
+  const noting = (name: Isolator['name']): Isolator => ({
+    name,
+    prepare: it => void asked.push([name, it]),
+  })
+  await trial(noting('cgroups/mem'), noting('posix/mem'), { name: 'cgroups/cpuset' } as Isolator)
   const containerId = `agent.trial.${process.pid}`
   const resources = { cpus: 0.1, memMb: 32 }
   t.strictSame(asked, [['cgroups/mem', { containerId, resources, limits: {} }]])
@@ -429,9 +432,12 @@ t.test('the trial at the start asks isolators of control groups, and gives advic
   const failing = (why: string) =>
     trial({ name: 'cgroups/mem', prepare: () => Promise.reject(new Error(why)) })
   await t.rejects(failing('memory.swap.max'), { code: 'not_permitted', hint: /swapaccount=1/ })
-  await t.rejects(failing(`EBUSY ${HANDED}`), { hint: /^Processes are in a group/ })
+  await t.rejects(failing(`EBUSY ${HANDED}`), {
+    code: 'not_permitted',
+    hint: /^Processes are in a group/,
+  })
   mkdirSync((door = `${top}/closed`))
-  await t.rejects(trial(), { hint: /^Leave the isolator out/ })
+  await t.rejects(trial(), { code: 'not_permitted', hint: /^Leave the isolator out/ })
 
   for (const [tries, waitedMs] of [
     [2, 10],

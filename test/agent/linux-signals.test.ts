@@ -154,12 +154,13 @@ t.test('the end of a container is read from its status file and its first proces
     [true, undefined, 1, 'SIGKILL', killed],
   ]
   for (const [index, [survives, status, exit, kill, wanted]] of cases.entries()) {
-    const { child, pid, exited, whyNeverRan } = await launch(`c${index}`, { survives })
+    const launched = await launch(`c${index}`, { survives })
+    const { child, pid, exited } = launched
     if (status !== undefined) writeFileSync(path(`c${index}`, 'status'), status)
     if (kill) launcher.killTree(pid, kill)
     child.exit(exit)
     const how = describeWaitStatus(await exited)
-    t.equal(whyNeverRan?.() ?? how, wanted, `case ${index}`)
+    t.equal(launched.whyNeverRan?.() ?? how, wanted, `case ${index}`)
   }
   const last = await launch('last')
   guard.isClosed = true

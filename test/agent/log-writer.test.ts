@@ -137,12 +137,13 @@ t.test('the agent asks for FIFOs, opens them, and says when the container has th
   t.equal(await stateOf(opening), 'pending')
   pipes('a', 'stdout', 'stderr')
   say({ opened: 'a' })
-  const { stdout, stderr, close } = await opening
+  const outputs = await opening
+  const { stdout, stderr } = outputs
   t.strictSame(time.due, [])
   t.equal(fstatSync(stdout).ino, statSync(`${directory}/containers/a/stdout`).ino)
   t.equal(fstatSync(stderr).ino, statSync(`${directory}/containers/a/stderr`).ino)
   t.strictSame(await requests(), [])
-  close()
+  outputs.close()
   t.strictSame([await requests(), opened(directory)], [[{ start: 'a' }], []])
 
   const half = t.rejects(logger.open(specOf('b'), undefined), { code: 'ENOENT' })

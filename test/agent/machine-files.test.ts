@@ -98,7 +98,7 @@ t.test('devices with large numbers, and block devices', async t => {
   const stat = replace(t, fs, 'statSync', (path: string, ...rest: []) =>
     path === '/dev/large' ? disk : stat(path, ...rest),
   )
-  t.equal(deviceName('/dev/large'), `b 259:${0x123456}`)
+  t.equal(deviceName('/dev/large'), 'b 259:1193046')
 })
 
 t.test(

@@ -361,7 +361,10 @@ t.test('a helper keeps the agent alive only while it is needed', async t => {
 
 t.test('a child without streams, or a system without files, is an error of the start', async t => {
   const machine = new PretendedMachine(t)
-  machine.onSpawn = child => Object.assign(child, { stdin: undefined }).fail('EMFILE')
+  machine.onSpawn = child => {
+    Object.assign(child, { stdin: undefined })
+    child.fail('EMFILE')
+  }
   t.throws(() => spawnPiped('a', []), { code: 'unavailable', message: /^a could not .*ulimit -n/ })
   await turns()
   machine.show('/dev/null')

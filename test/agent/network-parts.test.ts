@@ -97,7 +97,7 @@ t.test('resolv.conf has only the lines for which a network says something', t =>
 t.test('columns of interfaces may touch their names, be far apart or be missing', t => {
   const statistics = { net_rx_bytes: 1 }
   const text = 'x eth0: 9 9\neth0:10  20\n    eth1:    100    200 3\n'
-  addNetworkUsage(text, new Set(['eth0', 'eth1']), statistics as never)
+  addNetworkUsage(text, new Set(['eth0', 'eth1']), statistics)
   t.match(statistics, { net_rx_bytes: 111, net_rx_packets: 220, net_rx_errors: 3, net_tx_bytes: 0 })
   t.end()
 })
@@ -274,9 +274,9 @@ async function joined(t: Test, more: object, ...argv: string[]) {
   await isolator.prepare({ containerId: 'c', info } as ContainerConfig, plan)
   const pid = machine.add('task')
   machine.show(`/proc/${pid}/net/dev`, 'eth0: 5\nlo: 7\n')
-  const received = async () => {
+  const received = () => {
     const statistics: { net_rx_bytes?: number } = {}
-    await isolator.usage!('c', pid, statistics as never)
+    isolator.usage!('c', pid, statistics)
     return statistics.net_rx_bytes
   }
   return { machine, top, isolator, plan, received }
@@ -295,7 +295,7 @@ t.test('by default networks are kept in the runtime directory, and are measured'
     [{ kind: 'bind', isFile: true, source: `${directory}/hosts`, at, isReadOnly: true }],
     'a file that the machine lacks is not made',
   )
-  t.equal(await received(), 5)
+  t.equal(received(), 5)
   await isolator.close!()
   t.notOk(existsSync(directory), 'the container ends with its agent')
 })
@@ -312,7 +312,7 @@ t.test('flags move the records of networks, end their measuring and name servers
   const resolv = readFileSync(`${top}/work/isolators/network/cni/c/resolv.conf`, 'utf8')
   t.equal(resolv, 'nameserver 10.0.0.9\n')
   t.equal(machine.children[0]?.options.env?.['PATH'], `/mine:${PATH}`)
-  t.equal(await received(), undefined)
+  t.equal(received(), undefined)
 })
 
 t.test('networks of survivors and of agents at work stay, and others are collected', async t => {

@@ -26,7 +26,7 @@ type Files = Record<string, unknown>
 
 /** A machine whose guards say that they watch, and end with their input. `run`: what is in the runtime directory. */
 function guarded(t: Test, run: Files = {}) {
-  const machine = new PretendedMachine(t, { run } as never)
+  const machine = new PretendedMachine(t, { run })
   machine.set(process.pid, {})
   machine.show(BOOT_ID, 'this boot\n')
   const runtimeDir = `${machine.top}/run`
@@ -83,7 +83,8 @@ t.test('an agent has a lease, and launches nothing before its guard watches', as
   await closing
   t.strictSame(holding(), [false, false, false], 'the guard goes on for tasks that survive')
   t.notOk(existsSync(guard.leasePath))
-  await t.resolves(Promise.all([child.exit(0), guard.close()]))
+  child.exit(0)
+  await t.resolves(guard.close())
 })
 
 t.test('a guard that has ended is started again, unless it ends at once', async t => {

@@ -206,7 +206,7 @@ export class PretendedMachine {
   readonly #shown = new Map<string, string>()
 
   /** `files`: more for the test's directory, which is `top`. */
-  constructor(t: Test, files: Parameters<Test['testdir']>[0] & object = {}) {
+  constructor(t: Test, files: object = {}) {
     this.top = t.testdir({ ...files, proc: {} })
     this.time = new PretendedTime(t)
     const lead = <O extends object>(object: O, name: keyof O): void => {

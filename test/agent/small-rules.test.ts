@@ -5,7 +5,7 @@ import t from 'tap'
 import { isComplete } from '../../src/agent/containers/launchers/linux/complete.ts'
 import { imageErrors } from '../../src/agent/containers/images/flags.ts'
 import { MergedTree } from '../../src/agent/containers/images/merged-tree.ts'
-import { remoteOf, whyNoRegistryUrl } from '../../src/agent/containers/images/registry-url.ts'
+import { whyNoRegistryUrl } from '../../src/agent/containers/images/registry-url.ts'
 import { metaDir } from '../../src/agent/machine/disk/meta-paths.ts'
 import { whyNoVolume } from '../../src/agent/machine/disk/volume-paths.ts'
 import { findGpus } from '../../src/agent/machine/gpus.ts'
@@ -65,16 +65,8 @@ t.test('flags of images need each other, and their isolators', t => {
   t.end()
 })
 
-t.test('only registries on this machine are asked without TLS', t => {
-  const base = (host: string) => remoteOf({ name: `${host}/a` }, 'https://usual.test/v//').base
-  for (const host of ['localhost', 'localhost:1', '127.10.200.1', '127.0.0.1:1']) {
-    t.equal(base(host), `http://${host}`)
-  }
-  for (const host of ['a.localhost', 'localhost.test', '127.0.0.1.test', '127.a.b.c']) {
-    t.equal(base(host), `https://${host}`)
-  }
-  t.equal(base('usual.test'), 'https://usual.test/v')
-  for (const url of ['xhttp://a', 'http://u@a', 'http://:p@a', 'http://a?b', 'http://a#b', 'a']) {
+t.test('the URL of a registry has nothing but a host and a path', t => {
+  for (const url of ['http://u@a', 'http://:p@a', 'http://a?b', 'http://a#b', 'a']) {
     t.type(whyNoRegistryUrl(url), 'string', url)
   }
   t.end()

@@ -195,14 +195,14 @@ t.test('a container with a GPU may open its device, and those for control', asyn
   const opened = async (more: Partial<ContainerizerStart>, gpus: number) => {
     const written: string[] = []
     const of = () => ({ write: (_: string, entry: string) => void written.push(entry) })
-    const tree = { ...groups(1).tree, of } as unknown as CgroupTree
+    const tree = Object.assign(groups(1).tree, { of })
     const made = await startWith(more, tree, 'cgroups/devices,gpu/nvidia')
     const its = made.filter(({ name }) => name === 'gpu/nvidia')
     await planned(its, { resources: { ...CONFIG.resources, gpus } })
     return written
   }
   const gpus = { devices: ['/dev/zero'], control: ['/dev/full'] }
-  t.strictSame(await opened({ gpus } as never, 1), ['c 1:7 rw', 'c 1:5 rw'])
+  t.strictSame(await opened({ gpus }, 1), ['c 1:7 rw', 'c 1:5 rw'])
   await t.rejects(opened({}, 1), { message: /only 0 are free/ })
 })
 

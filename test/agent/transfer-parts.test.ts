@@ -402,7 +402,10 @@ t.test('which files of certificates count for what', async t => {
   const machine = new Map<string, string>()
   for (const name of ['stat', 'readFile'] as const) {
     const real = replace(t, fs.promises, name, (path: string, ...rest: []) =>
-      real(path.startsWith('/etc/') ? `${top}/${machine.get(path) ?? 'none'}` : path, ...rest),
+      (real as (path: string) => unknown)(
+        path.startsWith('/etc/') ? `${top}/${machine.get(path) ?? 'none'}` : path,
+        ...rest,
+      ),
     )
   }
   replace(t, tls, 'createSecureContext', (options: unknown) => options)
