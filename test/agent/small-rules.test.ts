@@ -2,6 +2,7 @@
 
 import fs from 'node:fs'
 import t from 'tap'
+import { chooseLauncher } from '../../src/agent/containers/launchers/choose-launcher.ts'
 import { isComplete } from '../../src/agent/containers/launchers/linux/complete.ts'
 import { imageErrors } from '../../src/agent/containers/images/flags.ts'
 import { MergedTree } from '../../src/agent/containers/images/merged-tree.ts'
@@ -10,6 +11,8 @@ import { metaDir } from '../../src/agent/machine/disk/meta-paths.ts'
 import { whyNoVolume } from '../../src/agent/machine/disk/volume-paths.ts'
 import { findGpus } from '../../src/agent/machine/gpus.ts'
 import { AdoptedProcesses } from '../../src/agent/machine/processes/adopted-processes.ts'
+import { isolationOf } from '../../src/agent/options.ts'
+import { collectingLogger } from '../../src/base/log.ts'
 import { flagsOf } from './flags.ts'
 import { PretendedMachine, replace, START, stateOf } from './pretended-machine.ts'
 
@@ -109,4 +112,15 @@ t.test("an earlier agent's process is looked at only while it lives", async t =>
   await machine.time.pass(1)
   t.equal(await stateOf(ended), undefined)
   t.strictSame(machine.time.due, [])
+})
+
+t.test('control groups are not enough for the linux launcher: it needs its programs', t => {
+  const hierarchy = t.testdir({ 'cgroup.controllers': '' })
+  const log = collectingLogger()
+  const rest = { isolation: isolationOf('process'), runtimeDir: hierarchy, token: 'me', log }
+  replace(t, process, 'geteuid', () => 0)
+  replace(t, fs, 'existsSync', (path: string) => path.startsWith(hierarchy))
+  t.equal(chooseLauncher({ given: undefined, hierarchy, ...rest }), 'posix')
+  t.match(log.records, [{ fields: { why: /^There is no program/ } }])
+  t.end()
 })

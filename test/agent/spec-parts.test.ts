@@ -14,6 +14,7 @@ import {
 import { Dns } from '../../src/agent/containers/spec/dns.ts'
 import { ImageConfig, mergeRuntime } from '../../src/agent/containers/spec/image-config.ts'
 import { parseReference } from '../../src/agent/containers/spec/image-reference.ts'
+import { parseIsolation } from '../../src/agent/containers/spec/isolation.ts'
 import { isolationErrors, readGpus } from '../../src/agent/containers/spec/isolation-flags.ts'
 import { persistentVolumes } from '../../src/agent/containers/spec/persistent-volumes.ts'
 import { DEFAULT_RECOVERY_TIMEOUT_MS } from '../../src/agent/containers/spec/processes.ts'
@@ -215,5 +216,15 @@ t.test('a container without volumes has no mounts for them', t => {
   const halves = disks.map(disk => ({ name: 'disk', type: 'SCALAR', disk }))
   t.strictSame(persistentVolumes(halves as never, '/work'), [])
   t.strictSame(persistentVolumes(undefined, '/work'), [])
+  t.end()
+})
+
+t.test('other names of isolators', t => {
+  const meant: [string, string[]][] = [
+    ['posix/disk', ['disk/du']],
+    [' cgroups , filesystem/posix', ['cgroups/cpu', 'cgroups/mem']],
+    ['filesystem/linux', ['filesystem/linux', 'volume/sandbox_path', 'volume/host_path']],
+  ]
+  for (const [text, names] of meant) t.strictSame(parseIsolation(text), new Set(names))
   t.end()
 })

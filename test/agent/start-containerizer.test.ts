@@ -14,6 +14,8 @@ import { CgroupTree } from '../../src/agent/containers/launchers/linux/cgroup-tr
 import { LinuxLauncher } from '../../src/agent/containers/launchers/linux/linux-launcher.ts'
 import { PosixLauncher } from '../../src/agent/containers/launchers/posix/posix-launcher.ts'
 import type { LaunchSpec } from '../../src/agent/containers/spec/processes.ts'
+import { SystemAccounts } from '../../src/agent/machine/accounts.ts'
+import { programAt } from '../../src/agent/machine/programs.ts'
 import { isolationOf } from '../../src/agent/options.ts'
 import { collectingLogger } from '../../src/base/log.ts'
 import { VirtualClock } from '../../src/sim/virtual-clock.ts'
@@ -140,4 +142,19 @@ t.test('idle containers are measured again at different times, within twenty sec
     [10_000, 10_625, 19_375, 10_000],
   )
   t.end()
+})
+
+t.test('containers of other accounts can be launched if the machine has setpriv', async t => {
+  const { start } = scene(t)
+  replace(t, SystemAccounts.prototype, 'find', async () => ({ uid: 7, gid: 8, groups: [] }))
+  replace(t, SystemAccounts.prototype, 'give', async () => {})
+  const launch = async () => (await start({})).launch({ ...SPEC, user: 'ann' })
+  if (programAt('setpriv') !== undefined) t.equal((await launch()).pid, 5_000_000)
+  const exists = replace(
+    t,
+    fs,
+    'existsSync',
+    (at: string) => !at.endsWith('/setpriv') && exists(at),
+  )
+  await t.rejects(launch(), { message: /there is no setpriv/ })
 })
