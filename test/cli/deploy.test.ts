@@ -59,7 +59,7 @@ async function marathon(t: Test, script: Script, file = FILE) {
 
 const gap = (minimumHealthCapacity: number) => ({ upgradeStrategy: { minimumHealthCapacity } })
 const ALL_KINDS: Script = {
-  'GET /v2/groups/shop': {
+  'GET /v2/groups/shop/': {
     apps: [app('grows'), app('tuned', { backoff: 1 }), app('old', { instances: 3 })],
     groups: [{ apps: [app('safe', gap(1))], groups: [group(app('gap', gap(0.5)), app('plain'))] }],
   },
@@ -113,7 +113,7 @@ t.test('a plan has a sentence for each kind of step, and the question counts the
 
 t.test('a deployment is judged by the services that it leaves running', async t => {
   const { told, real, pauses } = await marathon(t, {
-    'GET /v2/groups/shop': group(app('old')),
+    'GET /v2/groups/shop/': group(app('old')),
     'GET /v2/groups/shop/versions': ['v0'],
     'PUT /v2/groups/shop?dryRun=true': planned(
       { old: 'Stop', web: 'Scale', db: 'Scale' },
@@ -153,7 +153,7 @@ t.test('a deployment is judged by the services that it leaves running', async t 
 
 t.test('a service without a number in the file keeps the instances that it has', async t => {
   const { told, changes } = await marathon(t, {
-    'GET /v2/groups/shop': group(app('web', { instances: 7 })),
+    'GET /v2/groups/shop/': group(app('web', { instances: 7 })),
     'PUT /v2/groups/shop?dryRun=true': planned({}),
   })
   t.strictSame(
@@ -174,7 +174,7 @@ t.test('a scheduler that refuses the group or its plan is told, and nothing chan
     await told(deployCommand, '--yes'),
     `invalid_value: What ${address} answers is not what mesos-marathon does.`,
   )
-  script['GET /v2/groups/shop'] = refusal(400, { message: 'No group' })
+  script['GET /v2/groups/shop/'] = refusal(400, { message: 'No group' })
   t.equal(await told(deployCommand, '--yes'), 'unavailable: No group')
   t.strictSame(real(), [])
 })
@@ -190,6 +190,8 @@ t.test('notes on a file are told with their lines, and only mistakes if it has s
   writeFileSync('compose.yaml', `${noted}  app: {image: a, build: 5, ports: x}\n`)
   const said = await told(deployCommand)
   t.match(said, /^invalid_value: Nothing was changed\.(\ncompose\.yaml:5: services\.app\.[^\n]+)+$/)
+  t.equal(await told(rollbackCommand), 'not_found: There are no services in /shop.')
+  writeFileSync('compose.yaml', 'services: [')
   t.equal(
     await told(rollbackCommand),
     'invalid_value: The Compose file of this directory has mistakes, so its group is not known.',
@@ -249,7 +251,7 @@ t.test('flags count before the environment, and that before files of variables',
 
 const web = (version: string) => app('web', { version })
 const PAST: Script = {
-  'GET /v2/groups/shop': group(web('v5'), app('db')),
+  'GET /v2/groups/shop/': group(web('v5'), app('db')),
   'GET /v2/groups/shop/versions': ['v6', 'v4', 'v3', 'v2', 'v1'],
   // Only another group has changed here.
   'GET /v2/groups/shop/versions/v6': group(app('db'), web('v5')),

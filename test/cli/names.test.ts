@@ -414,9 +414,16 @@ t.test('HAProxy is reloaded once for each change, and again if that failed', asy
   t.match(readFileSync(path, 'utf8'), 'backend new_10001')
   nowMs += 30_000
   writeFileSync(join(dir, 'broken'), '')
-  t.match(await look({}, false), [1_000, 1, { reason: /^'--reload' failed: Command failed/ }])
+  t.match(await look({}, false), [
+    1_000,
+    1,
+    { problems: '/new: HAProxy refuses its labels or ports' },
+    { reason: /^'--reload' failed: Command failed/ },
+  ])
   rmSync(join(dir, 'broken'))
-  t.strictSame(await look({}, false), [1_000, 2])
+  t.strictSame(await look({}, false), [1_000, 2], 'first without the new app')
+  t.strictSame(await look({}, false), [1_000, 3], 'which was not to blame')
+  t.match(readFileSync(path, 'utf8'), 'backend new_10001')
 
   t.match(await look({ apps: [app('/new'), app('/other')] }), {
     length: 3,
