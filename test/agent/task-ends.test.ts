@@ -575,3 +575,93 @@ t.test('the completion time of an adopted command counts from its start', async 
   await s.world.advance(500)
   t.equal(s.master.last('a')?.reason, 'REASON_MAX_COMPLETION_TIME_REACHED')
 })
+
+t.test('an executor without tasks may subscribe again, and stays', async t => {
+  const s = await lasting()
+  const first = await overHttp(s, AWARE, 'a')
+  await first.update('a', 'TASK_FINISHED')
+  const second = new HttpExecutor(s)
+  await second.subscribe()
+  await s.world.advance(20_000)
+  t.strictSame([second.seen.slice(0, 1), s.processes.alive], [['SUBSCRIBED'], 1])
+})
+
+t.test('a kill waits for the executor of an earlier agent to come back', async t => {
+  const s = await lasting()
+  const first = await overHttp(s, KEEPS, 'a')
+  await first.update('a', 'TASK_RUNNING')
+  await restart(s)
+  s.master.kill(KEEPS, 'a')
+  await moment(s)
+  const second = new HttpExecutor(s)
+  await second.subscribe()
+  t.strictSame(second.seen, ['SUBSCRIBED', 'KILL'])
+})
+
+t.test('a drained agent gives its reason to kills only, and ends a task once', async t => {
+  const s = await lasting()
+  const executor = await overHttp(s, AWARE, 'a', 'b')
+  s.master.say.tell('drain', { drain: { mark_gone: true } })
+  await moment(s)
+  await executor.update('b', 'TASK_KILLING')
+  await executor.update('b', 'TASK_KILLED')
+  await moment(s)
+  s.master.acknowledges = false
+  await executor.update('a', 'TASK_FINISHED')
+  await executor.update('a', 'TASK_FAILED')
+  await moment(s)
+  t.strictSame(
+    s.master.updates.map(({ status }) => [status.state, status.reason]),
+    [
+      ['TASK_KILLING', 'REASON_AGENT_DRAINING'],
+      ['TASK_GONE_BY_OPERATOR', 'REASON_AGENT_DRAINING'],
+      ['TASK_FINISHED', undefined],
+    ],
+  )
+  t.strictSame([await count(s, 'tasks_finished'), await count(s, 'tasks_failed')], [1, 0])
+  t.ok(s.master.last('a')?.container_status?.network_infos, 'its executor is still there')
+})
+
+t.test('a command whose end was on disk is not reported as gone', async t => {
+  const s = await lasting()
+  s.master.runGroup(KEEPS, podExecutor(), [member('b')])
+  s.master.run(KEEPS, command('a', 'work'))
+  await s.world.advance(200)
+  s.master.acknowledges = false
+  for (const id of ['a', 'b']) processOf(s, id).end(exitedWith(0))
+  await moment(s)
+  await restart(s)
+  t.notOk(s.log.messages('warn').some(text => text.startsWith('nothing is left')))
+  t.equal(await count(s, 'executors_terminated'), 0)
+  t.strictSame(await frameworksOf(s), ['F1'])
+  for (const id of ['a', 'b']) s.master.acknowledge(s.master.of(id).at(-1))
+  await moment(s)
+  t.strictSame([await frameworksOf(s), meta(s)], [[], []])
+})
+
+t.test('a token is written down only for an executor that outlives its agent', async t => {
+  const executorTokens = { areNeeded: false, make: () => 'token', check: () => 'valid' as const }
+  const s = await lasting({ options: { executorTokens } })
+  const written = () => [...s.checkpoints.files.values()].filter(text => text.includes('"tokens"'))
+  s.master.run(framework('F2'), custom('a'))
+  s.master.run(KEEPS, command('b', 'work'))
+  await moment(s)
+  t.strictSame(written(), [])
+  s.master.run(KEEPS, custom('c'))
+  await moment(s)
+  t.equal(written().length, 1)
+})
+
+t.test('a container is resized only while its executor has a process', async t => {
+  const s = await lasting({ launchMs: 500 })
+  const processes: Processes = s.processes
+  const sizes: number[] = []
+  processes.update = (_, { memMb }) => void sizes.push(memMb)
+  s.master.run(AWARE, custom('a'), custom('b'))
+  await s.world.advance(600)
+  s.master.run(AWARE, custom('c'))
+  await moment(s)
+  s.processes.launched[0]!.end()
+  await moment(s)
+  t.strictSame(sizes, [128])
+})
