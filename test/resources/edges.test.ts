@@ -5,6 +5,7 @@ import type { Resource } from '../../src/messages/resource.ts'
 import type { Attribute } from '../../src/messages/values.ts'
 import { describeResource, formatResources, stateAttributes } from '../../src/resources/format.ts'
 import { canonical } from '../../src/resources/kind.ts'
+import { originNow } from '../../src/resources/origins.ts'
 import {
   parseAgentResources,
   parseAttributes,
@@ -356,5 +357,12 @@ t.test('labels without a list are shown as an empty one', t => {
       { cpus: 0, disk: 0, gpus: 0, mem: 0, ports: '[1-2]' },
     ],
   )
+  t.end()
+})
+
+t.test('an origin names a framework and a principal only if there are any', t => {
+  const framework_id = { value: 'F' }
+  t.strictSame(originNow(1, undefined, undefined), { made_ms: 1 })
+  t.strictSame(originNow(1, framework_id, 'ada'), { made_ms: 1, framework_id, by: 'ada' })
   t.end()
 })
