@@ -3,14 +3,16 @@
 import t from 'tap'
 import { Checkpoints } from '../../src/agent/checkpoint/checkpoints.ts'
 import { type PastTask, PastTasks, readPastTasks } from '../../src/agent/checkpoint/past-tasks.ts'
+import { fromOneLine } from '../../src/agent/checkpoint/lines.ts'
 import { recover } from '../../src/agent/checkpoint/recover.ts'
 import { recoverTokens } from '../../src/agent/checkpoint/tokens.ts'
 import type { CheckpointDisk } from '../../src/agent/machine/disk/checkpoint-disk.ts'
 import { deferred } from '../../src/base/deferred.ts'
 import { collectingLogger } from '../../src/base/log.ts'
+import type { Resource } from '../../src/messages/resource.ts'
 import { MemoryCheckpoints } from '../../src/sim/memory-checkpoints.ts'
 import { World } from '../../src/sim/world.ts'
-import { AWARE, command, custom } from './world.ts'
+import { AWARE, command, createVolumes, custom, scene } from './world.ts'
 
 const INFO = { id: { value: 'S0' }, hostname: 'here' }
 const RUN = { agentId: 'S0', frameworkId: 'F1', executorId: 'ex', containerId: 'C1' }
@@ -180,4 +182,23 @@ t.test('a disk that takes no past tasks is complained of twice a minute', async 
     await world.advance(10_000)
   }
   t.equal(log.messages('warn').length, 2)
+})
+
+t.test('a volume whose data is deleted is not written down for the next agent', async t => {
+  const s = await scene()
+  const volume: Resource = {
+    name: 'disk',
+    type: 'SCALAR',
+    scalar: { value: 10 },
+    reservations: [{ type: 'DYNAMIC', role: 'conf' }],
+    disk: { persistence: { id: 'v' }, volume: { container_path: 'data', mode: 'RW' } },
+  }
+  await createVolumes(s, volume)
+  const removing: number[] = []
+  s.checkpoints.watch = (_, text) =>
+    removing.push((fromOneLine(text) as { removing: unknown[] }).removing.length)
+  const operation = { type: 'DESTROY' as const, destroy: { volumes: [volume] } }
+  s.master.say.tell('apply_operation', { uuid: 'AAAA', operation })
+  await s.world.advance(100)
+  t.strictSame(removing, [1, 0])
 })

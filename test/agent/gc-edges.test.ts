@@ -33,7 +33,7 @@ t.test('a sandbox goes at the look at which it is as old as it may be, and once'
   t.strictSame(removed, ['/discarded', '/found', '/ended'])
   const counts: Record<string, unknown> = {}
   gc.measure({
-    gauge: (name, _, about) => void (counts[name] = typeof about === 'object' && about.counts),
+    gauge: (name, _, about) => void (counts[name] = typeof about === 'object' && about?.counts),
   })
   t.strictSame(
     Object.keys(counts).filter(name => counts[name]),

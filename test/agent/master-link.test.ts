@@ -4,6 +4,7 @@ import t from 'tap'
 import type { Pid } from '../../src/actors/pid.ts'
 import { unregisterAgent } from '../../src/agent/spawn-agent.ts'
 import { reregistration } from '../../src/agent/registration/reregistration.ts'
+import { agentCapabilities } from '../../src/agent/state/agent-capabilities.ts'
 import { DEFAULT_SETTINGS } from '../../src/agent/state/settings.ts'
 import { taskRecord } from '../../src/agent/state/task-record.ts'
 import { FakeMaster } from './fake-master.ts'
@@ -223,4 +224,56 @@ t.test('the status of an operation is sent to a master that is back, at once', a
   )
   await s.world.advance(10_000)
   t.equal(s.master.operationStatuses.length, 3, 'it is repeated by one timer')
+})
+
+t.test('an agent says that it keeps limits only if it keeps both kinds', t => {
+  const says = (...isolators: ('cgroups/cpu' | 'cgroups/mem')[]) =>
+    agentCapabilities(new Set(isolators)).includes('TASK_RESOURCE_LIMITS')
+  t.strictSame(
+    [says(), says('cgroups/cpu'), says('cgroups/mem'), says('cgroups/cpu', 'cgroups/mem')],
+    [false, false, false, true],
+  )
+  t.end()
+})
+
+t.test('an agent that can launch nothing says so without waiting for a ping', async t => {
+  const s = await scene({ options: { triesLaunches: true } })
+  s.master.pings = false
+  s.processes.failure = new Error('no more processes')
+  s.master.run(AWARE, command('a', 'true'))
+  await s.world.advance(200)
+  t.strictSame([s.master.unfit, s.master.pongs], ['no more processes', 1])
+  s.world.crash(MASTER)
+  const next = s.startMaster()
+  next.pings = false
+  await s.world.until(() => next.reregistrations.length > 0, 'the agent is back')
+  await moment(s)
+  t.equal(next.unfit, 'no more processes')
+})
+
+t.test('an agent that ends looks at its machine no more', async t => {
+  let looks = 0
+  const machineHas = async () => {
+    looks++
+    return []
+  }
+  const s = await scene({ options: { machineHas }, program: () => ({ ignoresSigterm: true }) })
+  const kill_policy = { grace_period: { nanoseconds: 200e9 } }
+  s.master.run(AWARE, command('a', 'work', { kill_policy }))
+  await s.world.advance(61_000)
+  s.master.say.tell('shutdown', { message: 'enough' })
+  await s.world.advance(120_000)
+  t.strictSame([looks, s.shutdowns], [1, []])
+})
+
+t.test('an agent that starts anew has its launchers end all that was left', async t => {
+  const s = await scene()
+  const asked = t.capture(s.processes, 'recover', async () => new Map())
+  s.crashAgent()
+  s.checkpoints.links.clear()
+  await s.restartAgent()
+  t.strictSame(
+    asked().map(({ args }) => args),
+    [[[]]],
+  )
 })

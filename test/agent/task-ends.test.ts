@@ -343,11 +343,7 @@ t.test('an executor that is ended before its sandbox is ready is never started',
   const release = slowDisk(s)
   s.master.run(KEEPS, custom('a'))
   await moment(s)
-  s.master.say.tell('shutdown_executor', {
-    framework_id: F1,
-    executor_id: EX,
-    agent_id: { value: 'S0' },
-  })
+  s.master.say.tell('shutdown_executor', { framework_id: F1, executor_id: EX })
   await moment(s)
   await release()
   t.strictSame(s.master.states('a'), ['TASK_FAILED'])
@@ -389,7 +385,7 @@ t.test('checkpoints go with each task, executor and framework that is over', asy
   const s = await lasting()
   s.master.run(KEEPS, command('c', 'work'))
   const executor = await overHttp(s, KEEPS, 'a', 'b')
-  const tasks = () => meta(s, '/task.info').map(path => path.split('/').at(-2))
+  const tasks = () => meta(s, '/task.info').map(path => path.split('/').at(-2)!)
   t.strictSame(tasks().toSorted(), ['a', 'b', 'c'])
   t.equal(meta(s, '/executor.info').length, 1, 'that of a command is made from its task')
   await executor.update('a', 'TASK_FINISHED')
@@ -664,4 +660,104 @@ t.test('a container is resized only while its executor has a process', async t =
   s.processes.launched[0]!.end()
   await moment(s)
   t.strictSame(sizes, [128])
+})
+
+t.test('an executor that names this agent may subscribe', async t => {
+  const s = await lasting()
+  s.master.run(AWARE, custom('a'))
+  await moment(s)
+  const executor = new TestExecutor('ex')
+  s.world.start(EXECUTOR).spawn(executor, 'executor(1)')
+  await moment(s)
+  executor.call({ type: 'SUBSCRIBE', subscribe: { agent_id: { value: 'S0' } } })
+  await moment(s)
+  t.equal(executor.seen.at(-1), 'SUBSCRIBED')
+})
+
+t.test('an executor that is asked to end gets no task that was still being written', async t => {
+  const s = await lasting()
+  const executor = await overHttp(s, KEEPS, 'a')
+  const release = slowDisk(s)
+  s.master.run(KEEPS, custom('b'))
+  s.master.say.tell('shutdown_executor', { framework_id: F1, executor_id: EX })
+  await moment(s)
+  await release()
+  t.strictSame(executor.seen, ['SUBSCRIBED', 'LAUNCH', 'SHUTDOWN'])
+})
+
+t.test('a group is not delivered while one of its tasks is not on disk', async t => {
+  const s = await lasting()
+  const first = await overHttp(s, KEEPS, 'a')
+  await first.update('a', 'TASK_RUNNING')
+  const written = deferred()
+  const write = s.checkpoints.write.bind(s.checkpoints)
+  s.checkpoints.write = async (path, text) => {
+    if (path.endsWith('/slow/task.info')) await written.promise
+    return write(path, text)
+  }
+  s.master.runGroup(KEEPS, custom('a').executor!, [member('quick'), member('slow')], false)
+  await moment(s)
+  const second = new HttpExecutor(s)
+  await second.subscribe()
+  t.strictSame(second.seen, ['SUBSCRIBED'])
+  written.resolve()
+  await moment(s)
+  t.strictSame(second.seen, ['SUBSCRIBED', 'LAUNCH_GROUP'])
+})
+
+t.test('launchers forget the tasks of a default executor that is killed', async t => {
+  const s = await scene({ program: () => ({ ignoresSigterm: true }) })
+  const executor = podExecutor('pod', { shutdown_grace_period: { nanoseconds: 1e8 } })
+  s.master.runGroup(KEEPS, executor, [member('a'), member('b')])
+  await s.world.advance(200)
+  s.master.say.tell('shutdown_executor', { framework_id: F1, executor_id: { value: 'pod' } })
+  await s.world.advance(500)
+  t.strictSame([s.processes.alive, s.processes.remembered], [0, []])
+})
+
+t.test('the time of an adopted command begins with TASK_RUNNING, not before', async t => {
+  const s = await lasting()
+  s.master.run(KEEPS, command('a', 'work', { max_completion_time: { nanoseconds: 2e9 } }))
+  await s.world.advance(1_500)
+  await restart(s, () => {
+    const path = meta(s, '/task.updates')[0]!
+    s.checkpoints.files.set(path, `${s.checkpoints.files.get(path)!.split('\n')[0]}\n`)
+  })
+  await s.world.advance(1_500)
+  t.equal(s.processes.alive, 1)
+  await s.world.advance(500)
+  t.equal(s.processes.alive, 0)
+})
+
+t.test('a drain leaves a task its own policy if that takes just as long as it allows', async t => {
+  const s = await lasting()
+  const longest = { nanoseconds: 4e9 }
+  s.master.run(AWARE, { ...custom('a'), kill_policy: { grace_period: longest } })
+  const executor = await overHttp(s)
+  s.master.say.tell('drain', { drain: { max_grace_period: longest } })
+  await moment(s)
+  t.strictSame(executor.events.at(-1), { type: 'KILL', kill: { task_id: { value: 'a' } } })
+})
+
+t.test('an image says what to run only to a command without a shell', async t => {
+  const s = await lasting()
+  const image = { type: 'DOCKER' as const, docker: { name: 'x' } }
+  const container = { type: 'MESOS' as const, mesos: { image } }
+  s.master.run(AWARE, command('shell', '', { container }))
+  s.master.run(AWARE, command('plain', '', { container, command: { shell: false } }))
+  await moment(s)
+  t.match(s.master.last('shell')?.message, /nothing to run/)
+  t.match(s.master.last('plain')?.message, /this agent does not support/)
+})
+
+t.test('a default executor with a container of its own takes a second group', async t => {
+  const s = await lasting()
+  const executor = podExecutor('pod', { container: { type: 'MESOS' } })
+  s.master.runGroup(AWARE, executor, [member('a')])
+  s.master.runGroup(AWARE, executor, [member('b')], false)
+  await s.world.advance(200)
+  t.strictSame(
+    ['a', 'b'].map(id => s.master.last(id)?.state),
+    ['TASK_RUNNING', 'TASK_RUNNING'],
+  )
 })
