@@ -28,7 +28,6 @@ import { loggerErrors, loggerFlags } from './containers/logger/flags.ts'
 import { dockerErrors, dockerFlags } from './containers/docker/flags.ts'
 import { parseAgentResources, parseAttributes } from '../resources/parse.ts'
 import { DEFAULT_ROLE, validateRole } from '../resources/roles.ts'
-import { validateGpus } from '../resources/validate.ts'
 import { DEFAULT_SETTINGS } from './state/settings.ts'
 
 export const DEFAULT_AGENT_PORT = 5051
@@ -198,8 +197,6 @@ export function whyNoResources(text: string): string | undefined {
   const problem = problemWith(parseAgentResources)(text)
   if (problem !== undefined) return problem
   const list = parseAgentResources(text)
-  const gpus = list.map(validateGpus).find(why => why !== undefined)
-  if (gpus !== undefined) return gpus
   for (const { name, ranges } of list) {
     if (name !== 'ports') continue
     for (const { begin, end } of ranges?.range ?? []) {
