@@ -1,8 +1,10 @@
 // How checkpoints reach the disk: which of them outlive a loss of power, and what follows a write that failed.
 
 import t from 'tap'
+import * as v from 'valibot'
 import { Checkpoints } from '../../src/agent/checkpoint/checkpoints.ts'
 import { type PastTask, PastTasks, readPastTasks } from '../../src/agent/checkpoint/past-tasks.ts'
+import * as forms from '../../src/agent/checkpoint/forms.ts'
 import { fromOneLine } from '../../src/agent/checkpoint/lines.ts'
 import { recover } from '../../src/agent/checkpoint/recover.ts'
 import { recoverTokens } from '../../src/agent/checkpoint/tokens.ts'
@@ -201,4 +203,18 @@ t.test('a volume whose data is deleted is not written down for the next agent', 
   s.master.say.tell('apply_operation', { uuid: 'AAAA', operation })
   await s.world.advance(100)
   t.strictSame(removing, [1, 0])
+})
+
+t.test('a record that lacks its fields is damaged', t => {
+  for (const [name, form] of Object.entries(forms)) t.notOk(v.is(form, {}), name)
+  for (const type of ['UPDATE', 'ACK']) t.notOk(v.is(forms.UpdateRecord, { type }), type)
+  t.end()
+})
+
+t.test('updates of a task that an earlier agent wrote down go behind its whole lines', async t => {
+  const { disk, checkpoints } = bench()
+  disk.files.set('/w/updates', `whole\n${'half'.repeat(200)}`)
+  checkpoints.follow('F1', 't', { path: '/w/updates', bytes: 6, isTorn: true, terminal: undefined })
+  await checkpoints.acknowledgement('F1', 't', 'AAAA')
+  t.strictSame(fromOneLine(disk.files.get('/w/updates')!.slice(6)), { type: 'ACK', uuid: 'AAAA' })
 })

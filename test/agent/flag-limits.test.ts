@@ -99,3 +99,8 @@ t.test('the ports and isolators of an agent are those of its flags', t => {
   t.strictSame([...isolationOf('no/such')], [])
   t.end()
 })
+
+t.test('the key for tokens may be named as in older versions of Mesos', t => {
+  t.equal(flagsOf('--executor_secret_key=/key').jwt_secret_key, '/key')
+  t.end()
+})

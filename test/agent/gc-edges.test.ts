@@ -1,6 +1,6 @@
 // The collector of old sandboxes at the limits of time and of names.
 
-import { existsSync, mkdirSync, readdirSync, symlinkSync } from 'node:fs'
+import { existsSync, mkdirSync, readdirSync, symlinkSync, utimesSync } from 'node:fs'
 import t from 'tap'
 import { SandboxGc } from '../../src/agent/gc/sandbox-gc.ts'
 import { SystemGarbageDisk } from '../../src/agent/gc/system-garbage-disk.ts'
@@ -82,4 +82,15 @@ t.test('a sandbox that is gone already takes its empty directories along', async
   mkdirSync(executors, { recursive: true })
   await new SystemGarbageDisk(workDir).remove(`${executors}/e/runs/r1`)
   t.strictSame([existsSync(`${workDir}/slaves/S0`), existsSync(`${workDir}/slaves`)], [false, true])
+})
+
+t.test('sandboxes have an age on a disk that takes no new file', async t => {
+  const workDir = t.testdir()
+  const run = `${workDir}/slaves/S0/frameworks/F/executors/e/runs/r1`
+  mkdirSync(run, { recursive: true })
+  utimesSync(run, 0, 0)
+  // A directory in the file's place refuses it as a full disk does.
+  mkdirSync(`${workDir}/.now.${process.pid}`)
+  const [found] = await new SystemGarbageDisk(workDir).find()
+  t.ok(found!.ageMs > 365 * 24 * 3_600_000)
 })
