@@ -5,12 +5,12 @@ import type { AddressInfo } from 'node:net'
 import type { Browser, Page } from 'playwright-core'
 import type { Test } from 'tap'
 import { until } from '../process/real-cluster.ts'
-import type { Operated } from './operated.ts'
+import { type Operated, STRANGER } from './operated.ts'
 
 /** Kills the task of a cluster that `withOperators` has started. */
 export async function killsTask(t: Test, browser: Browser, operated: Operated): Promise<void> {
   const { address, scheduler, httpCredentials } = operated
-  const stranger = await browser.newPage()
+  const stranger = await browser.newPage({ httpCredentials: STRANGER })
   await openTask(stranger, address)
   await kill(stranger)
   await stranger.getByText('needs the name and the password of an operator').waitFor()

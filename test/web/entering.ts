@@ -3,15 +3,12 @@
 import type { Browser, Page } from 'playwright-core'
 import type { Test } from 'tap'
 import { until } from '../process/real-cluster.ts'
-import type { Operated } from './operated.ts'
+import { type Operated, STRANGER } from './operated.ts'
 
 /** Enters the task of a cluster that `withOperators` has started. */
 export async function entersTask(t: Test, browser: Browser, operated: Operated): Promise<void> {
   const { address, master, agent, httpCredentials } = operated
-  // Without any credentials the whole Chromium would wait for a person to type some.
-  const stranger = await browser.newPage({
-    httpCredentials: { username: 'nobody', password: 'wrong' },
-  })
+  const stranger = await browser.newPage({ httpCredentials: STRANGER })
   const refused = await openTerminal(stranger, address)
   await refused.getByText('needs the name and the password of an operator').waitFor()
   await stranger.close()

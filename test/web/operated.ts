@@ -6,6 +6,9 @@ import type { Test } from 'tap'
 import { Batch } from '../cluster/batch.ts'
 import { type Command, RealCluster, until } from '../process/real-cluster.ts'
 
+/** Credentials that no master accepts. Without any, the whole Chromium would wait for a person to type some. */
+export const STRANGER = { username: 'nobody', password: 'wrong' }
+
 export interface Operated {
   readonly address: string
   readonly master: Command
