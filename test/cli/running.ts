@@ -84,8 +84,7 @@ export async function running(t: Test, command: AnyCommand, ...argv: string[]) {
   /** The JSON of a path, as soon as it is served. */
   const read = async (path: string): Promise<unknown> => {
     let answer!: Awaited<ReturnType<typeof ask>>
-    // An actor has its paths only after its first turn.
-    await until(async () => ![503, 404].includes((answer = await ask(path)).status))
+    await until(async () => (answer = await ask(path)).status !== 503)
     return answer.status === 200 ? parseJson(answer.text) : answer.status
   }
   const listens = () => servers.some(({ listening }) => listening)

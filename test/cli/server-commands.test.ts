@@ -466,7 +466,7 @@ t.test('one scheduler of three calls the others, and serves nothing by itself', 
     ...flags,
     `--advertise_port=${own.split(':')[1]}`,
   )
-  await until(async () => isCalled && (await ask('/v2/apps')).status !== 404)
+  await until(() => isCalled)
   t.match(await ask('/v2/apps'), { status: 503 })
 })
 

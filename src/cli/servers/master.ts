@@ -104,7 +104,9 @@ export const masterCommand: Command<typeof masterFlags> = {
       })
       for (const [path, asset] of dashboard(dashboardDirectory)) runtime.provide(path, asset)
       const port = runtime.address.split(':').at(-1)
-      void leading(runtime).then(() => log.info(`dashboard: http://${hostname}:${port}`))
+      void leading(runtime).then(serves => {
+        if (serves) log.info(`dashboard: http://${hostname}:${port}`)
+      })
     })
   },
 }
@@ -138,8 +140,8 @@ function problemsWithZk(
 
 const POLL_MS = 5
 
-/** Resolves when the master has read its registry. Until then it answers 503. */
-async function leading(runtime: Runtime): Promise<void> {
+/** Resolves to true when the master has read its registry, and to false if it ends before. Until then it answers 503. */
+async function leading(runtime: Runtime): Promise<boolean> {
   const query = new URLSearchParams()
   const request = {
     method: 'GET',
@@ -149,10 +151,11 @@ async function leading(runtime: Runtime): Promise<void> {
     body: new Uint8Array(),
     principal: 'mesos-master',
   }
-  for (;;) {
+  while (runtime.actors.length > 0) {
     const { status } = await runtime.http(request)
     // Other statuses end the wait too: 403 comes from the firewall, and 307 means that another master leads.
-    if (status !== 503) return
+    if (status !== 503) return true
     await new Promise(resolve => setTimeout(resolve, POLL_MS))
   }
+  return false
 }
