@@ -16,7 +16,7 @@ const FOLDERS =
   /^test[/](actors|agent|base|cli|cluster|detector|failover|framework|jobs|lists|log|master|messages|naming|resources|services|sim|web[/]page|zookeeper)[/]/
 /** Such a file starts itself once more. */
 const STARTS_ITSELF = /process\.argv/
-const MOST_FILES = 12
+const MOST_FILES = 20
 /** For all files of a process. */
 const LIMIT_S = 600
 const MAIN = fileURLToPath(new URL('./main.js', import.meta.url))
