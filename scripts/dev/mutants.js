@@ -8,6 +8,7 @@ import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { prebuild } from './build.js'
 import { unmountBelow } from './leavings.js'
+import { needsConfinement, runConfined } from './mutants/confine.js'
 import { inParallel, say } from './mutants/parallel.js'
 import { buildCommands, choose, newInstrumenter, plant } from './mutants/plant.js'
 import { mayNotice, needsBuild } from './mutants/reach.js'
@@ -31,6 +32,7 @@ export async function mutants(args) {
   const { seed, count, jobs, searchS, long, places, tests } = options(args)
   if (!process.getBuiltinModule) throw new Failure('npm run mutants needs Node 20.16 or newer.')
   await setup({ build: false })
+  if (needsConfinement()) return runConfined()
   await prebuild()
   const files = filesBelow('src').filter(
     file => /\.tsx?$/.test(file) && places.some(place => file.startsWith(place)),
