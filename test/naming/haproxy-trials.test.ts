@@ -78,6 +78,28 @@ t.test('while every reload fails, no app is blamed', async t => {
   t.strictSame(trials.choose(apps, 3_000), apps)
 })
 
+t.test('an app that has stopped loading can be mended by new labels', async t => {
+  const trials = new Trials()
+  const withCertificate = (file: string) => [
+    app('/web', 1, { labels: { HAPROXY_0_SSL_CERT: file } }),
+  ]
+  const [gone, misspelt, right] = ['/gone.pem', '/nwe.pem', '/new.pem'].map(withCertificate)
+  const fails = (apps: readonly App[], nowMs: number): readonly App[] => {
+    const chosen = trials.choose(apps, nowMs)
+    trials.failed(nowMs)
+    return chosen
+  }
+  trials.choose(gone!, 0)
+  trials.loaded()
+  fails(gone!, 0)
+  t.strictSame(fails(misspelt!, 1_000), misspelt)
+  t.strictSame(fails(misspelt!, 2_000), gone)
+  t.strictSame(fails(right!, 60_000), gone, 'one such trial a minute')
+  t.strictSame(trials.choose([...right!, app('/new', 2)], 61_000), right, 'a new app mends nothing')
+  trials.loaded()
+  t.strictSame([trials.refused, trials.isDue(61_000)], [[], true])
+})
+
 t.test('a low limit of open files does not keep HAProxy from starting', async t => {
   t.match(textOf().text, /^ {2}no strict-limits$/m)
 })

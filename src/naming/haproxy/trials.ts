@@ -3,6 +3,8 @@
 //
 // So an app that is new, or has new labels or ports, is on trial until HAProxy has loaded it. If the load fails, the next configuration has
 // the app as it was loaded last, or not at all. The suspects are then tried one at a time.
+//
+// An app that was loaded can break later, when its certificate is removed. Then every load fails, and new labels or ports may be the remedy.
 
 import { seconds } from '../../base/duration.ts'
 import { type App, servicePorts } from './apps.ts'
@@ -31,6 +33,9 @@ export class Trials {
   #onTrial: readonly App[] = []
   #suspects = new Map<string, Suspect>()
   #hasFailed = false
+  /** Whether the last load has failed with no app on trial. */
+  #isBroken = false
+  #remediesDueMs = 0
   #waiting: readonly App[] = []
 
   /** The ids of apps whose present labels or ports HAProxy does not take. */
@@ -57,7 +62,7 @@ export class Trials {
         return suspect?.wishes === wishesOf(app) ? [[app.id, suspect] as const] : []
       }),
     )
-    this.#onTrial = this.#hasFailed ? [] : this.#next(changed, nowMs)
+    this.#onTrial = this.#hasFailed ? this.#remedies(changed, nowMs) : this.#next(changed, nowMs)
     const held = new Set(changed)
     for (const app of this.#onTrial) held.delete(app)
     this.#waiting = [...held]
@@ -75,13 +80,24 @@ export class Trials {
   }
 
   failed(nowMs: number): void {
-    // A configuration without anything new has failed, too. So no app is to blame.
-    if (this.#hasFailed) this.#suspects.clear()
+    this.#isBroken = this.#onTrial.length === 0
+    if (this.#hasFailed) {
+      // A configuration without anything new has failed, too. So no app is to blame.
+      this.#suspects.clear()
+      if (!this.#isBroken) this.#remediesDueMs = nowMs + AGAIN_MS
+      return
+    }
     const isRefused = this.#onTrial.length === 1
     const dueMs = isRefused ? nowMs + AGAIN_MS : nowMs
     for (const app of this.#onTrial)
       this.#suspects.set(app.id, { wishes: wishesOf(app), dueMs, isRefused })
     this.#hasFailed = true
+  }
+
+  /** While the apps fail as they were loaded, the changes to those apps are tried all together. */
+  #remedies(changed: readonly App[], nowMs: number): readonly App[] {
+    if (!this.#isBroken || nowMs < this.#remediesDueMs) return []
+    return changed.filter(({ id }) => this.#loaded!.has(id))
   }
 
   /** All apps that are not suspected yet; without such apps, one suspect. */
