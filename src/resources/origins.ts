@@ -1,4 +1,4 @@
-// Since when reservations and volumes are there, and who made them. Agent and master keep this beside the resources, with these functions.
+// An origin records when a reservation or a volume was made, and by whom. Agent and master both keep origins with these functions.
 
 import type { FrameworkID } from '../messages/ids.ts'
 import type { OfferOperation } from '../messages/operation.ts'
@@ -24,7 +24,7 @@ export const originNow = (
   ...(by !== undefined && { by }),
 })
 
-/** The origins after an operation, which leaves the agent with `resources`. Who adds to a reservation that is there changes nothing. */
+/** The origins after an operation that leaves the agent with `resources`. Adding to an existing reservation keeps its origin. */
 export function originsAfter(
   before: Held,
   operation: OfferOperation,
@@ -32,7 +32,7 @@ export function originsAfter(
   resources: Resources,
 ): readonly Origin[] {
   const left = before.origins.filter(origin => has(resources, origin))
-  // Other operations leave volumes smaller, larger, or as the disk that was reserved for them.
+  // Other operations make no new origin: they resize a volume, or turn it back into reserved disk.
   if (operation.type !== 'RESERVE' && operation.type !== 'CREATE') return left
   const conversion = convert(operation)
   if ('error' in conversion) return left
@@ -44,7 +44,7 @@ export function originsAfter(
       reservations: [...reservations],
       ...(volume !== undefined && { volume }),
     }
-    // A reservation or volume without an origin is older than the records of origins.
+    // This asks the resources, not the origins: a reservation or volume made before origins were recorded has none, and gets none now.
     if (!has(before.resources, origin)) made.set(canonical([reservations, volume]), origin)
   }
   return [...left, ...made.values()]
@@ -62,7 +62,7 @@ export function originOf(
   )
 }
 
-/** Whether a reservation or a volume is there. A reservation is, as long as a volume or a refined reservation has it. */
+/** Whether a reservation or a volume exists. A reservation also exists while only a volume or a refined reservation is built on it. */
 function has(resources: Resources, { reservations = [], volume }: Origin): boolean {
   return resources.kinds().some(({ disk, reservations: stack }) => {
     if (volume !== undefined && volume !== disk?.persistence?.id) return false

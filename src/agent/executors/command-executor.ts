@@ -26,7 +26,7 @@ export interface CommandExecutorOptions extends BuiltInExecutorOptions {
   readonly parent?: LaunchSpec['parent']
   /** How long a killed command may take to end, if neither the command nor the kill says so. */
   readonly killGraceMs?: number
-  /** Writes a kill down before the command is signalled. Resolves when the kill is on disk, or cannot be. */
+  /** Checkpoints a kill before the command is signalled. Resolves when the kill is on disk, or when the write has failed. */
   readonly noteKill?: (kill: KillRecord) => Promise<void>
   /** Present if an earlier agent launched the command. */
   readonly adopted?: AdoptedCommand
@@ -46,7 +46,7 @@ export interface AdoptedCommand {
   readonly kill: KillRecord | undefined
 }
 
-/** One task, one process. Ends when the agent keeps the task's last update, or has no task for it. */
+/** One task, one process. The executor ends when the agent acknowledges the task's terminal update, or shuts it down before it has a task. */
 export class CommandExecutor extends BuiltInExecutor<CommandExecutorOptions> {
   override readonly idPrefix = 'command-executor'
   override readonly serves: readonly Served[] = [this.serveAgent()]
@@ -89,8 +89,8 @@ export class CommandExecutor extends BuiltInExecutor<CommandExecutorOptions> {
   }
 
   protected override shutdown(): void {
-    // A task still has its last update to come, and with that the end. Shutdown delays are left out: the agent ends an executor by force
-    // if it takes too long.
+    // With a task, the executor ends once the terminal update is acknowledged. The shutdown delay is skipped, because the agent kills an
+    // executor that takes too long.
     if (this.#task) this.#kill(WITHOUT_DELAY)
     else this.terminate()
   }
@@ -165,7 +165,7 @@ export class CommandExecutor extends BuiltInExecutor<CommandExecutorOptions> {
       resume: promise => this.resume(promise),
       onHealth: kills => {
         this.#update('TASK_RUNNING', { reason: 'REASON_TASK_HEALTH_CHECK_STATUS_UPDATED' })
-        // Clients do not look for a task that fails its checks.
+        // No shutdown delay: service discovery sends no clients to an unhealthy task.
         if (kills) this.#kill(WITHOUT_DELAY)
       },
       onCheck: () => this.#update('TASK_RUNNING', { reason: 'REASON_TASK_CHECK_STATUS_UPDATED' }),
@@ -181,7 +181,7 @@ export class CommandExecutor extends BuiltInExecutor<CommandExecutorOptions> {
     if (state === 'TASK_STAGING') this.#update('TASK_STARTING')
     if (state === 'TASK_STAGING' || state === 'TASK_STARTING') this.#runs()
     if (kill) {
-      // The earlier agent may have died before it said so, or sent the signal.
+      // The earlier agent may have died before it reported TASK_KILLING, or before it sent the signal.
       this.#killing = this.#killingBy(kill)
       if (state !== 'TASK_KILLING') this.#tellKilling()
       this.#killing.begin()
@@ -256,7 +256,7 @@ export class CommandExecutor extends BuiltInExecutor<CommandExecutorOptions> {
     }
     const grace = asked ?? own?.grace_period
     const graceMs = grace ? durationMs(grace) : (this.options.killGraceMs ?? DEFAULT_KILL_GRACE_MS)
-    // No client has found a command that does not run yet.
+    // A command that does not run yet has no clients, so it needs no shutdown delay.
     const isFound = this.#process !== undefined || this.options.adopted !== undefined
     this.#begin('request', { graceMs, delayMs: isFound ? shutdownDelayMs(policy, own) : 0 })
   }
@@ -278,7 +278,7 @@ export class CommandExecutor extends BuiltInExecutor<CommandExecutorOptions> {
     else killing.begin()
   }
 
-  /** The kill is written down first: if the agent dies in between, the next one knows why the command ended. */
+  /** The kill is checkpointed first: if the agent dies in between, the next one knows why the command ended. */
   async #killAfter(noted: Promise<void>, killing: Killing): Promise<void> {
     await this.resume(noted)
     if (this.#process) killing.begin()
@@ -332,7 +332,7 @@ export class CommandExecutor extends BuiltInExecutor<CommandExecutorOptions> {
     const pid = this.#process?.pid ?? this.#ended?.pid
     const networks = this.#process?.presence?.networks ?? this.#ended?.networks
     const known = {
-      // A process id of 0 stands for a process that had ended when this agent came.
+      // A process id of 0 stands for a process that had already ended when this agent started.
       ...(pid && { executor_pid: pid }),
       ...(networks && { network_infos: [...networks] }),
     }

@@ -1,4 +1,4 @@
-// The updates of one task on their way to its scheduler: in order, one in flight, none twice. Timers and the disk are the matter of
+// The updates of one task on their way to its scheduler: in order, one in flight, none twice. Retry timers and checkpoints are in
 // task-status-update-manager.ts.
 
 import type { StatusUpdate } from '../../messages/agent-registration.ts'
@@ -93,7 +93,7 @@ export class StatusUpdateStream {
 
 /** A record of updates and acknowledgements that survives the agent. */
 export interface StatusUpdateStore {
-  /** Undefined for a task whose updates are not written down. */
+  /** Returns undefined for a task whose updates are not checkpointed. */
   update(update: AcknowledgeableUpdate): Promise<void> | undefined
   acknowledgement(frameworkId: string, taskId: string, uuid: string): Promise<void> | undefined
 }

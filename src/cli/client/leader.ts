@@ -17,8 +17,8 @@ const PAUSE_MS = 100
 
 /**
  * Finds the leader through any master that lives, or through ZooKeeper. Searches until there is a leader, and rejects with a
- * `UserError` after `limitMs`. A command that asks again and again passes the same `learned` each time, which remembers masters
- * that others have named, for the time when those of `text` are gone.
+ * `UserError` after `limitMs`. A command that asks repeatedly passes the same `learned` each time. That set collects the
+ * addresses that masters report, so the leader is still found when all masters in `text` are gone.
  */
 export async function leaderAddress(
   text: string,

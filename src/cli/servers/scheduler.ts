@@ -77,7 +77,7 @@ interface Flags extends ServerFlags, ElectionFlags {
   readonly work_dir: string | undefined
 }
 
-/** Errors in the flags that say who the processes are. `by`: the flag that was given for `zk`. */
+/** Errors in the combination of `--members`, `--zk` and `--quorum`. `by`: the name under which the user gave `--zk`. */
 export function checkElection(
   { members, zk, quorum }: ElectionFlags,
   by = '--zk',
@@ -102,7 +102,7 @@ export function checkElection(
 export interface Served {
   /** Paths that a standby passes on to the leader. */
   readonly paths: readonly string[]
-  /** Name of the header by which a standby says who has answered. */
+  /** Name of the response header in which a standby gives the leader's address. */
   readonly header: string
   readonly page: 'services.html' | 'jobs.html'
   /** Makes the scheduler, once this process leads. */

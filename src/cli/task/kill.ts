@@ -1,4 +1,4 @@
-// mesos task kill: ends tasks, whatever their frameworks want.
+// mesos task kill: kills tasks as an operator, without asking their frameworks.
 
 import { messageOf, UserError } from '../../base/errors.ts'
 import { defineFlags, flag } from '../../base/flags.ts'
@@ -56,7 +56,7 @@ export const killCommand: Command<typeof flags> = {
   },
 }
 
-/** Resolves with what the master has to say about it. */
+/** Resolves with the master's note on the kill, which may be empty. */
 async function kill(master: Server, task: MeantTask, graceMs: number | undefined): Promise<string> {
   const form = {
     framework: task.framework_id,

@@ -16,13 +16,13 @@ import type { Port } from './ports.ts'
 /** The network of apps in bridge mode that do not run in Docker: operators configure a CNI network with this name. */
 const BRIDGE = 'mesos-bridge'
 
-/** Undefined if the app asks for nothing that needs one. */
+/** Undefined if the app needs no `ContainerInfo`: it has no container, no TTY, and uses the host's network. */
 export function containerInfo(app: App, ports: readonly Port[]): ContainerInfo | undefined {
   const { container, tty } = app
   if (!container && !tty && isOnHost(app)) return undefined
   const type = container?.type ?? 'MESOS'
   const volumes = (container?.volumes ?? []).flatMap(volume => volumeInfo(app, volume) ?? [])
-  // Docker gets the mappings for itself, and not for a network.
+  // For Docker, port mappings go into `docker.port_mappings`, not into the network infos.
   const networks = networkInfos(app, type === 'DOCKER' ? [] : ports)
   return {
     type,
@@ -129,7 +129,7 @@ function externalVolume({ containerPath, mode, external }: ExternalVolume): Volu
   return { container_path: containerPath, mode, source: { type: 'DOCKER_VOLUME', docker_volume } }
 }
 
-/** An agent that cannot mount it says so. As a volume of Docker it would be a new one, on one machine. */
+/** An agent that cannot mount a CSI volume reports an error. Sent as a Docker volume, it would silently become a new, local volume. */
 function csiVolume(
   container_path: string,
   mode: Volume['mode'],

@@ -1,12 +1,12 @@
-// The progress of a deployment through its steps, and the way back if its apps fail again and again.
+// The progress of a deployment through its steps, and its rollback if its apps keep failing.
 
 import { type App, type AppId, MAX_FAILURES, numberIn, TIMEOUT_SECONDS } from '../model/app.ts'
 import type { Action, Deployment } from '../model/deployment.ts'
 import type { Change, Decision, Facts } from './decision.ts'
 
-/** The state to which an app is kept or brought while a deployment runs. */
+/** The target state of one app at the present step of a deployment. */
 export interface Duty {
-  /** The definition that holds now: until the app's step comes, the one before. */
+  /** The definition in force. It is the old one until the deployment reaches the app's step. */
   readonly app: App
   readonly change: Change
   readonly facts: Pick<Facts, 'sinceMs' | 'before'>
@@ -14,9 +14,9 @@ export interface Duty {
 
 /** When a deployment is given up. Without limits it goes on until somebody ends it. */
 export interface Limits {
-  /** `--deployment_max_failures`; the label of an app comes first. */
+  /** `--deployment_max_failures`. An app's label overrides it. */
   readonly maxFailures?: number
-  /** `--deployment_timeout`; the label of an app comes first, and counts seconds. */
+  /** `--deployment_timeout`. An app's label, which is in seconds, overrides it. */
   readonly timeoutMs?: number
 }
 
@@ -29,11 +29,11 @@ export interface Progress {
   /** Why it failed, for people. */
   readonly reason?: string
   /**
-   * The apps that a failed deployment leads back to, as they were. An app that did not exist before is not among them: it stays, shown as
+   * The definitions that a failed deployment is rolled back to. An app that did not exist before is not among them: it stays, shown as
    * failed. Empty: nothing is to be done.
    */
   readonly back: Readonly<Record<AppId, App>>
-  /** When to ask again though nothing has happened by then. */
+  /** When to call `advance` again, even if nothing has happened by then. */
   readonly againAtMs?: number
 }
 
@@ -76,7 +76,7 @@ export function advance(
   return { ...common, state: 'running', ...(againAtMs !== Infinity && { againAtMs }) }
 }
 
-/** An app's action, and the index of its step. StartApplication does nothing, and is no turn. */
+/** An app's action, and the index of its step. StartApplication does nothing, so it gets no `Turn`. */
 interface Turn {
   readonly step: number
   readonly action: Action['action']
@@ -99,7 +99,7 @@ const affected = ({ before, after }: Deployment): Set<AppId> =>
 const keptUntilStep = ({ before, kept = {} }: Deployment, id: AppId): App | null =>
   (Object.hasOwn(kept, id) ? kept[id] : before[id]) ?? null
 
-/** For a deployment that takes the place of others: the definitions of apps to which these have not come yet. */
+/** For a deployment that replaces others: the definitions still in force for the apps whose steps the replaced ones had not reached. */
 export function keptFrom(
   replaced: readonly Deployment[],
   ids: readonly AppId[],
@@ -138,7 +138,7 @@ function givenUp(
   nowMs: number,
 ): { readonly reason?: string; readonly atMs: number } {
   const { steps, currentStep, after, failures = {}, startedAtMs, rollbackOf } = deployment
-  // There is nothing further back, and half of a way back helps nobody.
+  // A rollback is never given up: there is no earlier version to return to, and half a rollback helps nobody.
   if (rollbackOf !== undefined) return { atMs: Infinity }
   const own = (id: AppId, label: string): number | undefined => {
     const app = after[id]
