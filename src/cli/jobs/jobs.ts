@@ -12,7 +12,7 @@ import { clean, table } from '../shell/table.ts'
 import { ask, JOB, type Job, jobMeant, jobsAt, read } from './api.ts'
 
 const PAUSE_MS = 500
-/** A waiting command gives up after so many questions in a row that no scheduler has answered. That takes a minute. */
+/** A waiting command gives up after so many questions in a row that no scheduler has answered. That takes a minute or longer. */
 const MOST_SILENCES = 120
 
 const Run = v.looseObject({
