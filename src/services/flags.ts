@@ -1,4 +1,4 @@
-// The flags of the scheduler of services, spelled as in Marathon. Those of the process (address, log, other schedulers) are not here.
+// The flags of the scheduler of services, spelled as in Marathon. The flags of the process (address, log, other schedulers) are not here.
 
 import { days, minutes, seconds } from '../base/duration.ts'
 import { defineFlags, type FlagValues, flag } from '../base/flags.ts'

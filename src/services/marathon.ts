@@ -1,4 +1,4 @@
-// The scheduler of long-running services: Marathon's API, its behaviour, and a memory that survives this process.
+// The scheduler of long-running services: Marathon's API, its behaviour, and state that survives this process.
 
 import type { Timer } from '../actors/clock.ts'
 import { addressOf } from '../actors/pid.ts'
@@ -39,9 +39,9 @@ import type { Instance } from './model/instance.ts'
 import { checked } from './upkeep/health.ts'
 import { heard } from './upkeep/heard.ts'
 
-/** Deadlines that fall together are served together. */
+/** Minimum delay of the upkeep timer, so that deadlines close to each other are handled in one round. */
 const LEAST_PAUSE_MS = 100
-/** The master makes offers each second, if it has any. */
+/** Timeout of the wait for offers. The master makes offers each second, if it has any. */
 const OFFERS_MS = 5_000
 
 export interface MarathonOptions {
@@ -50,9 +50,9 @@ export interface MarathonOptions {
   readonly framework: Omit<FrameworkDescription, 'id' | 'roles' | 'role' | 'checkpoint'>
   readonly settings: Settings
   readonly about: Omit<About, 'leader'>
-  /** Makes checks that agents cannot do. */
+  /** Sends the requests of checks that agents cannot do. */
   readonly ask: Ask
-  /** How many agents the master with this page knows at most; undefined if it does not say. */
+  /** Asks the master at this URL for an upper bound of the number of agents; undefined if it does not say. */
   readonly countAgents?: (masterPage: string) => Promise<number | undefined>
   /** Ends this process, so that another one leads. */
   readonly resign: () => void
@@ -72,7 +72,7 @@ export class Marathon extends Scheduler {
   #round: Deferred<void> | undefined
   readonly #pace = new Pace()
   #again: Timer | undefined
-  /** Waits for the next offers. */
+  /** Resolved when the next offers arrive. */
   #offered: Deferred<void> | undefined
   readonly #appetite = new Appetite()
   readonly #reviver = new Reviver({
@@ -162,7 +162,7 @@ export class Marathon extends Scheduler {
     return count && this.resume(count.catch(() => undefined))
   }
 
-  /** Declined offers come back, and show what agents have free. */
+  /** Revives offers and waits for them, to learn which resources the agents have free. */
   async #seeAgents(): Promise<void> {
     const offered = deferred()
     this.#offered = offered
@@ -222,13 +222,13 @@ export class Marathon extends Scheduler {
     if (this.#lookEverywhere()) await this.settle()
     const { uses, left, isCut } = this.#placements.place(spaces, this.caretaker.queue, nowMs)
     for (const [id, wanted] of left) this.caretaker.placed(id, wanted)
-    // At once: an app that comes while something is stored asks for all offers again, and must not be too early.
+    // Decline at once: an app that is added during the write below revives offers, and a later decline would undo that revive.
     for (const { offer, operations } of uses)
       if (operations.length === 0)
         this.decline(offer, { refuse_seconds: this.settings.declineMs / 1000 })
     const launches = uses.filter(({ operations }) => operations.length > 0)
     if (launches.length === 0) return
-    // Written before it is launched, so that the next leader knows of each task that may run.
+    // Instances are stored before they are launched, so that the next leader knows of each task that may run.
     await this.settle()
     for (const { offer, operations } of launches)
       this.accept(offer, stillWanted(operations, this.books.instances), { refuse_seconds: 0 })
@@ -300,7 +300,7 @@ export class Marathon extends Scheduler {
     if (found) this.#checker.watch(found.instance, found.app)
   }
 
-  /** The leader has learned something about an instance by itself. */
+  /** Records the result of a health or readiness check that the leader did itself. */
   #know(before: Instance, after: Instance): void {
     this.books.put(after)
     this.caretaker.changed(after.appId)
@@ -316,7 +316,7 @@ export class Marathon extends Scheduler {
         agent_id: { value: agentId },
       }))
       if (tasks.length > 0) this.reconcile(tasks)
-      // Without a list, the master tells of all tasks: also of those that are not in the books.
+      // Without a list, the master reports all tasks, including those that are not in the books.
       this.reconcile()
       this.#reconcileIn(this.settings.reconciliationMs)
     })
@@ -326,7 +326,7 @@ export class Marathon extends Scheduler {
 
   /**
    * Decides what follows from all changes so far, stores it, and does it. Changes that wait in the mailbox are served first, so that many of
-   * them cost one decision and one write. With thousands of instances a round waits a little for more of them.
+   * them cost one decision and one write. With thousands of instances a round waits a little for more changes.
    */
   settle(): Promise<void> {
     if (!this.#round) {
@@ -369,7 +369,7 @@ export class Marathon extends Scheduler {
     this.#ask()
   }
 
-  /** Asks for offers when more instances are to be placed, and for none when there are none. */
+  /** Revives offers when more instances are to be placed, and suppresses offers when none are needed. */
   #ask(): void {
     if (!this.isSubscribed) return
     const { size } = this.books.abandoned

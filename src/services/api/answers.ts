@@ -27,7 +27,7 @@ export function isSet({ query }: HttpRequest, name: string, fallback = false): b
   return value === null ? fallback : value === '' || value.toLowerCase() === 'true'
 }
 
-/** IP address of whoever asks, also behind proxies and standbys. */
+/** IP address of the client, also behind proxies and standbys. */
 export const clientOf = ({ headers, clientIp = '' }: HttpRequest): string =>
   headers['x-forwarded-for']?.split(',')[0]?.trim() ?? clientIp
 
@@ -35,10 +35,10 @@ export const clientOf = ({ headers, clientIp = '' }: HttpRequest): string =>
 export const strictly = (request: HttpRequest, terms: Terms): Terms =>
   isSet(request, 'strict') ? { ...terms, strict: true } : terms
 
-/** A change is stored several times at once: as the next definition, in the deployment, and for a way back. All of that is one entry of the log. */
+/** A change is stored several times at once: as the next definition, in the deployment, and for a rollback. All of that is one entry of the log. */
 const MOST_BYTES = 8 * 1024 * 1024
 
-/** The body as JSON. Throws `Invalid` if it is none, or too large. */
+/** The body as JSON. Throws `Invalid` if it is not JSON, or too large. */
 export function bodyOf({ body }: HttpRequest): unknown {
   if (body.length > MOST_BYTES)
     throw new Invalid(

@@ -1,4 +1,4 @@
-// /logging: how much this process logs. Marathon has a level for each of its parts; here one level holds for all.
+// /logging: how much this process logs. Marathon has a level for each logger; here one level applies to everything.
 
 import * as v from 'valibot'
 import { type HttpRequest, type HttpResponse, json, methodNotAllowed } from '../../actors/http.ts'

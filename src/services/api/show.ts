@@ -62,8 +62,8 @@ const healthResults = ({ id, health }: Instance): readonly Shown[] =>
   })
 
 /**
- * Whether people see this instance as a task. A place that only keeps volumes has none. A task that was given up with its agent is remembered
- * in case it comes back, but load balancers must not take it for an address.
+ * Whether the API shows this instance as a task. A resting instance, which only keeps volumes, has no task. A task that was given up with its agent
+ * is remembered in case it comes back, but load balancers must not take it for an address.
  */
 export const isShown = ({ goal }: Instance): boolean => goal === 'run' || goal === 'stop'
 

@@ -77,7 +77,7 @@ async function remove(service: Service, request: HttpRequest): Promise<HttpRespo
   return scaled ?? json({ tasks: chosen.map(task => showTask(apps.get(task.appId), task)) })
 }
 
-/** Ends tasks. With `scale=true` nothing takes their places, and the answer is that of a deployment. */
+/** Ends tasks. With `scale=true` they are not replaced, and the answer names the deployment. */
 export async function endTasks(
   service: Service,
   request: HttpRequest,

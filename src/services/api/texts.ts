@@ -1,5 +1,5 @@
-// Apps and tasks as JSON text. Pages ask for thousands of them every few seconds, and most are as they were before. So each text is kept for
-// as long as its object: an app or an instance is never changed, but replaced.
+// Apps and tasks as JSON text. Pages ask for thousands of them every few seconds, and most are as they were before. So each text is cached for as
+// long as its object lives: an app or an instance is never changed, but replaced.
 
 import { type HttpResponse, jsonText, Pieces } from '../../actors/http.ts'
 import type { Service } from '../engine/service.ts'
@@ -11,7 +11,7 @@ const encoder = new TextEncoder()
 const definitions = new WeakMap<App, string>()
 const tasks = new WeakMap<Instance, { readonly app: App; readonly text: string }>()
 
-/** For a long text the system has to find new memory, which takes ten times as long as all the rest. */
+/** Answers are encoded in pieces of about this length: allocating memory for one long text takes ten times as long as all the rest. */
 const PIECE_LENGTH = 65_536
 
 /** The answer that consists of these texts. */

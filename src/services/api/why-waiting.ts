@@ -1,4 +1,4 @@
-// Why an app is not as it shall be, in one sentence: what it waits for, and if that is room, why the best offer gives none.
+// Why an app is not as it shall be, in one sentence: what it waits for, and if that is an offer, why the best offer does not fit.
 
 import type { Service } from '../engine/service.ts'
 import { REASONS } from '../launch/reason.ts'
@@ -11,7 +11,7 @@ export function whyWaiting({ caretaker, notes, about }: Service, id: AppId): str
   const wanted = caretaker.queue.get(id)
   if (!wanted || wanted.heldUntilMs !== undefined) return waits
   if (about.masterPage === undefined) return `${waits} (no master is connected)`
-  // An offer that misses a later point has met all those before it.
+  // An offer that was declined for a later reason has passed all earlier tests.
   const [best] = (notes.of(id)?.offers ?? []).toSorted(
     (a, b) => REASONS.indexOf(b.miss.reason) - REASONS.indexOf(a.miss.reason) || b.atMs - a.atMs,
   )

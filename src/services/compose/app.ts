@@ -6,7 +6,7 @@ import type { Notes, Place } from './notes.ts'
 import { mappingsOf } from './ports.ts'
 import { lineOf, wordsIn } from './units.ts'
 
-/** One of the file's volumes. `driver`: of a plugin, which finds the data from every agent. */
+/** One of the file's volumes. `driver` names a volume plugin, which finds the data from every agent. */
 export type Volume =
   | { readonly mebibytes: number }
   | {
@@ -91,7 +91,7 @@ function resourcesOf(
   return { cpus, mem, ...(Object.keys(resourceLimits).length > 0 && { resourceLimits }) }
 }
 
-/** Shares are rounded so that the scheduler, which rounds as well, comes to whole instances. */
+/** Clamps a share to 0…1. Callers round it so that the scheduler, which rounds as well, arrives at whole instances. */
 const share = (part: number): number => Math.min(1, Math.max(0, part))
 
 /** Whether an instance needs certain ports of its machine, and so has no place beside an old one. */
@@ -99,7 +99,7 @@ const isFixed = ({ image, network, ports }: Draft): boolean =>
   ports.some(({ isOnMachine }) => isOnMachine) ||
   (image !== undefined && network.mode === 'host' && ports.length > 0)
 
-/** One by one, the new before the old if both have room, unless the file says something else. */
+/** Instances are replaced one by one, each new one starting before the old one stops if both have room, unless the file says something else. */
 function upgradeOf(
   draft: Draft,
   instances: number,
@@ -118,7 +118,7 @@ function upgradeOf(
 function networkOf(draft: Draft): Pick<Given, 'networks' | 'portDefinitions' | 'requirePorts'> {
   const { image, network, ports } = draft
   if (image !== undefined && network.mode !== 'host') return { networks: [network] }
-  // A program in a container has its port built in. One without listens where $PORT says.
+  // A program in a container has its port built in. A program without a container listens where $PORT says.
   const requirePorts = isFixed(draft)
   const portDefinitions = ports.map(({ target, published, protocol, name }) => ({
     port: image === undefined ? (published ?? (requirePorts ? target : 0)) : target,

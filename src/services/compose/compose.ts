@@ -16,9 +16,9 @@ export interface Surroundings {
   readonly variables: Lookup
   /** The content of a file beside the Compose file. Undefined if it cannot be read. */
   readonly readFile?: (path: string) => string | undefined
-  /** Name of the group, which counts more than the one in the file. */
+  /** Name of the group, which overrides the name in the file. */
   readonly project?: string | undefined
-  /** Name of the group if nobody gives one: that of the file's directory. */
+  /** Name of the group if no other is given: the name of the file's directory. */
   readonly directory?: string
   readonly profiles?: readonly string[]
   /** How many instances an app has now. It keeps them if the file does not say. */
@@ -31,7 +31,7 @@ export interface Converted {
   readonly id?: string
   /** Absent if a note refuses the file. */
   readonly group?: { readonly id: string; readonly apps: readonly Given[] }
-  /** Parts of the file that are not possible or have no effect in a cluster, in its order. */
+  /** Parts of the file that are not possible or have no effect in a cluster, in file order. */
   readonly notes: readonly Note[]
 }
 
@@ -184,7 +184,7 @@ class File {
     return own.length === 0 || chosen.includes('*') || own.some(name => chosen.includes(name))
   }
 
-  /** Services that share a volume in Compose would each find one of their own. `owners`: who has a volume, by its name. */
+  /** Services that share a volume in Compose would each find one of their own. `owners`: the service that has each volume, by the volume's name. */
   #noteShared({ mounts }: Draft, service: string, owners: Map<string, string>): void {
     for (const { place, volume = '' } of mounts) {
       const found = this.#volumes.get(volume)
@@ -199,7 +199,7 @@ class File {
     }
   }
 
-  /** Puts a service into the network of the agents that it names. */
+  /** Joins a service to the network that it names, if that is a network on the agents (`external`). */
   #join(draft: Draft): void {
     for (const place of draft.networks) {
       if (!this.#networks.has(place.name)) {
@@ -293,7 +293,7 @@ class File {
   }
 }
 
-/** Whether services stand at the top, as in the first form of these files. */
+/** Whether services stand at the top, as in version 1 of the Compose format. */
 const isFirstForm = (node: Node): boolean =>
   node.kind === 'map' &&
   !node.entries.has('services') &&

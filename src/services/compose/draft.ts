@@ -10,7 +10,7 @@ export interface Port {
   readonly published?: number
   readonly protocol: 'tcp' | 'udp'
   readonly name?: string
-  /** The machine itself has this port open, and no load balancer. */
+  /** The port is opened on the agent itself, not on a load balancer. */
   readonly isOnMachine: boolean
 }
 
@@ -24,7 +24,7 @@ export interface Mount {
   readonly volume?: string
 }
 
-/** MiB of memory. */
+/** Processors, and memory in MiB. */
 export interface Amounts {
   cpus?: number | undefined
   mem?: number | undefined
@@ -38,7 +38,7 @@ export interface Draft {
   image?: string | undefined
   isPulled?: boolean | undefined
   isPrivileged?: boolean | undefined
-  /** The line of a shell, or words. */
+  /** A shell command line, or a list of arguments. */
   command?: string | readonly string[] | undefined
   entrypoint?: readonly string[] | undefined
   user?: string | undefined

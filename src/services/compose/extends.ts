@@ -1,4 +1,4 @@
-// `extends`: a service takes over what another one says, in this file or in another one. Its own words count more.
+// `extends`: a service inherits the settings of another service, in this file or in another file. Its own settings win.
 
 import { messageOf } from '../../base/errors.ts'
 import type { Field } from './fields.ts'
@@ -16,14 +16,14 @@ interface Source {
 
 export interface World {
   readonly readFile: (path: string) => string | undefined
-  /** Puts variables into a text; the place is where people are told of mistakes. */
+  /** Substitutes variables in a text; errors are reported at `place`. */
   readonly expand: (text: string, place: Place) => string
   readonly notes: Notes
 }
 
-/** Nobody reads through more. */
+/** Longest chain of `extends`; no real file has a longer one. */
 const MAX_DEPTH = 20
-/** Values that are copied: a few lines that extend a large service could stand for billions. */
+/** Limit on the number of copied values: a few lines that extend a large service could stand for billions. */
 const MAX_VALUES = 100_000
 
 /** Lists that are replaced as a whole. */
@@ -44,7 +44,7 @@ export class Extender {
     this.#own = { services: entriesOf(services), path: '' }
   }
 
-  /** The service with all that it takes over. */
+  /** The service with all that it inherits. */
   whole(field: Field): Field {
     const { node } = field
     if (node.kind !== 'map' || !node.entries.has('extends')) return field
@@ -165,7 +165,7 @@ function wanted(node: Node): { readonly name: string; readonly file?: string } {
 const beside = (from: string, path: string): string =>
   path.startsWith('/') ? path : from.slice(0, from.lastIndexOf('/') + 1) + path
 
-/** `env_file` of the file `from`. */
+/** Makes the paths in an `env_file` of the file `from` relative to the file that is deployed. */
 function located(node: Node, from: string): Node {
   if (from === '') return node
   if (node.kind === 'text') return { ...node, text: beside(from, node.text) }
@@ -193,7 +193,7 @@ function shaped(key: string, node: Node): Node {
   return { kind: 'map', line: node.line, entries: new Map(entries) }
 }
 
-/** Two mounts at one path are one, and so are two equal texts. */
+/** The identity of a list item in a merge: mounts with the same target are the same item, and so are equal texts. */
 function targetOf(key: string, item: Node): unknown {
   const text = textIn(item)
   if (text === undefined) return textIn(entriesOf(item).get('target')?.value) ?? item

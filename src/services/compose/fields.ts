@@ -1,4 +1,4 @@
-// Reads values of a Compose file in each of the forms that they may have. What has another form is refused, with its line.
+// Reads values of a Compose file in each of the forms that they may have. A value of any other form is refused, with its line.
 
 import { nearest } from '../../base/nearest.ts'
 import type { Notes, Place } from './notes.ts'

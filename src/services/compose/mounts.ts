@@ -3,7 +3,7 @@
 import type { Mount } from './draft.ts'
 import type { Field, Reader } from './fields.ts'
 
-/** Modes for the file systems of other machines, which Compose ignores as well. */
+/** Modes that need no note: `rw`, `ro`, and modes for the file systems of other platforms, which Compose ignores as well. */
 const NO_MODES = new Set(['cached', 'delegated', 'consistent', 'rw', 'ro'])
 
 export function readMounts(

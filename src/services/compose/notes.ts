@@ -16,7 +16,7 @@ export interface Place {
   readonly path: string
 }
 
-/** A file with so many mistakes is none, and nobody reads them all. */
+/** Limit on the number of notes. A file with so many mistakes is no Compose file, and nobody reads them all. */
 const MOST = 200
 
 export class Notes {

@@ -79,7 +79,7 @@ function longPort(field: Field, reader: Reader): readonly Port[] {
     name: at => (name = reader.text(at)),
     mode: at => (isOnMachine = reader.word(at, 'host', 'ingress') === 'host'),
     host_ip: at => noteAddress(at, reader.text(at) ?? '', reader),
-    // Says what is spoken there, for people.
+    // Only documents the application protocol.
     app_protocol: at => reader.text(at),
   })
   if (target === undefined) {
@@ -106,7 +106,7 @@ function noteAddress(field: Field, address: string, reader: Reader): void {
   )
 }
 
-/** The ports of an app whose container has a network of its own. A port for both protocols is one. */
+/** The ports of an app whose container has a network of its own. A port for both protocols becomes one mapping. */
 export function mappingsOf(ports: readonly Port[]) {
   const all = new Map<string, Port & { readonly protocols: string[] }>()
   for (const port of ports) {

@@ -172,7 +172,7 @@ export function readService(field: Field, reader: Reader, sources: Sources): Dra
 function noteBuild(build: Field, draft: Draft, { notes }: Reader): void {
   const { image } = draft
   if (image === undefined) {
-    // Nothing more is said of the image that is missing.
+    // A placeholder, so that the missing image causes no further notes.
     draft.image = 'missing'
     notes.refuse(
       build,
@@ -186,7 +186,7 @@ function noteBuild(build: Field, draft: Draft, { notes }: Reader): void {
   }
 }
 
-/** Variables that the service itself names count more. */
+/** Variables in the service's `environment` override those of the file. */
 function readEnvironmentFile(
   field: Field,
   draft: Draft,
@@ -264,7 +264,7 @@ function readNetworks(field: Field, draft: Draft, reader: Reader): void {
   }
 }
 
-/** A service that a variable has as a host. `POSTGRES_DB: db` names none. */
+/** The service that a variable's value names as a host. `POSTGRES_DB: db` names none. */
 function hostIn(name: string, value: string, services: Sources['services']): string | undefined {
   if (/(HOST|HOSTNAME|SERVER|ADDR|ADDRESS)S?$/i.test(name) && services.has(value)) return value
   const hosts = value.matchAll(/(?:^|[/@,\s])([A-Za-z0-9][\w.-]*)(?=:\d|\/|,|$)/g)

@@ -32,7 +32,7 @@ export class NotYaml extends Error {
   }
 }
 
-/** Longer files are none that people write. */
+/** No hand-written file is longer. */
 const MAX_LENGTH = 1_000_000
 /** Values that a file may have once all aliases are written out: a few lines of aliases can stand for billions. */
 const MAX_VALUES = 100_000
@@ -209,7 +209,7 @@ class Builder {
   }
 }
 
-/** Keys that are there already count more than merged ones. */
+/** Existing keys override merged keys. */
 function merge(entries: Map<string, Entry>, node: Node, line: number): void {
   if (node.kind !== 'map') throw new NotYaml(line, "'<<' takes a mapping, or a list of them")
   for (const [key, entry] of node.entries) if (!entries.has(key)) entries.set(key, entry)

@@ -69,7 +69,7 @@ class Expansion {
     return name
   }
 
-  /** Reads what begins with a dollar sign. */
+  /** Reads a variable reference or `$$`. */
   #variable(depth: number): string {
     this.#at++
     if (this.#is('$')) {

@@ -57,7 +57,9 @@ function versionIn(json: unknown, problems: Problems): Version | undefined {
   return undefined
 }
 
-/** The app with the given fields in place of its own, and without those that the given ones replace in another form. */
+/**
+ * The app with the given fields in place of its own, and without the fields that a given field replaces in another form, as `uris` replaces `fetch`.
+ */
 function merge(app: App, given: Given, problems: Problems): Given {
   const own = showApp(app) as Given
   const networks = givenNetworks(given, problems)

@@ -6,7 +6,7 @@ import type { ReadOptions } from './options.ts'
 import { present } from './present.ts'
 import type { Problems } from './problems.ts'
 
-/** Files with these ends are unpacked if they are named in `uris`, the old form of `fetch`. */
+/** Files with these extensions are unpacked if they are named in `uris`, the old form of `fetch`. */
 const ARCHIVE = /\.(tar|tar\.gz|tar\.bz2|tar\.xz|gz|tgz|tbz2|txz|zip)$/
 const EXECUTOR = /^(|\/\/cmd|\/?[^/]+(\/[^/]+)*)$/
 
@@ -42,7 +42,7 @@ export function readCommand(given: Given, options: ReadOptions, problems: Proble
   })
 }
 
-/** MAX_ARG_STRLEN of Linux, with the byte at the end. */
+/** MAX_ARG_STRLEN of Linux, including the terminating NUL byte. */
 const MOST_VARIABLE_BYTES = 128 * 1024
 
 function readEnvironment({ env = {}, secrets }: Given, problems: Problems): App['env'] {

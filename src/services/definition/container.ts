@@ -16,7 +16,7 @@ export function readContainer(
 ): Container | undefined {
   const { container } = given
   if (!container) {
-    // A network of its own needs a container, even if nobody wrote one down.
+    // A network of its own needs a container, even if the definition has none.
     return isOnHost({ networks })
       ? undefined
       : { type: 'MESOS', portMappings: portMappings ?? [], volumes: [] }

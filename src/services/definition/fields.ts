@@ -78,7 +78,7 @@ export const limit = leaf('a number from 0, or "unlimited"', value => {
 
 export const port = whole(0, 65_535)
 
-/** One of some words, in any case. */
+/** One of the given words, case-insensitive. */
 export const word = <const W extends string>(
   ...words: readonly W[]
 ): v.GenericSchema<unknown, W> => {
@@ -118,7 +118,7 @@ export function fields<const E extends v.ObjectEntries>(entries: E): Fields<E> {
   )
 }
 
-/** Text, or else an object: so each has its own message. */
+/** Text or an object. The schema is chosen by the type of the value, so each form has its own error message. */
 export const textOr = <T, const S extends Schema>(
   schema: v.GenericSchema<unknown, T>,
   object: S,

@@ -1,4 +1,4 @@
-// The fields that a definition may have, in the newest form and in those before it. Rules between fields stand elsewhere.
+// The fields that a definition may have, in the newest form and in older forms. Rules between fields are checked elsewhere.
 
 import * as v from 'valibot'
 import {

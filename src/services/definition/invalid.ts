@@ -1,6 +1,6 @@
 // Why a definition is refused, in the shape of Marathon's answers.
 
-/** `path`: `/container/portMappings(0)/name`; `/` for the whole. */
+/** `path`: `/container/portMappings(0)/name`; `/` for the whole definition. */
 export interface Detail {
   readonly path: string
   readonly errors: readonly string[]

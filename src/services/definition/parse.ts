@@ -7,11 +7,11 @@ import type { Problems } from './problems.ts'
 
 /** Deeper JSON is refused: no definition needs it, and it could exhaust the stack. */
 const DEEPEST = 64
-/** For so many unknown fields the one that was meant is looked for. */
+/** At most this many unknown fields get a "do you mean" hint. */
 const MOST_GUESSES = 20
 const LONGEST_GUESS = 40
 
-/** Parts of answers, which people send back with a definition. They cannot be set. */
+/** Read-only fields of answers, which clients send back with a definition. They cannot be set. */
 const ANSWERED = new Set([
   'version',
   'versionInfo',
@@ -88,7 +88,7 @@ interface Parts {
   readonly getter: (value: unknown) => Parts
 }
 
-/** Warns of unknown fields, and finds lists in the place of objects, which have fields as well. An empty one is taken for an empty object. */
+/** Warns of unknown fields, and reports lists in the place of objects, which the schema would accept. An empty list counts as an empty object. */
 function inspect(schema: unknown, json: unknown, problems: Problems, wrong: Set<unknown>): void {
   let guesses = 0
   const warn = (name: string, path: string, known: readonly string[]): void => {

@@ -9,7 +9,7 @@ export interface PortRow {
   readonly protocol: Protocol
   /** Where the program listens inside of its container. */
   readonly containerPort: number | 'as hostPort'
-  /** Where the agent is reached. `random`: each instance gets another one from its offer. */
+  /** The port on the agent. `random`: each instance gets a port from its offer. */
   readonly hostPort: number | 'random' | 'none'
   /** Where load balancers listen. Nothing binds it on agents. */
   readonly servicePort: number

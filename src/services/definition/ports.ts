@@ -109,7 +109,7 @@ function givenMappings(
     }
     problems.add('/ipAddress/discovery/ports', `must not stand beside ${path.slice(1)}`)
   }
-  // Old readers name service ports beside the mappings; more of them than mappings mean more ports.
+  // Old clients list service ports beside the mappings; each service port beyond the number of mappings adds a port.
   const services = given.portDefinitions?.map(({ port = 0 }) => port) ?? given.ports ?? []
   const mappings = current ?? (services.length > 0 ? [] : [{}])
   const more = services.slice(mappings.length).map(servicePort => ({ servicePort }))

@@ -41,5 +41,5 @@ export class Problems {
 export const notValid = (details: readonly Detail[]): Invalid =>
   new Invalid(422, 'Object is not valid', details)
 
-/** Puts the place of a definition before the places in it: `/apps(0)` and `/id` give `/apps(0)/id`. */
+/** Prefixes a path inside a definition with the definition's place in the request: `/apps(0)` and `/id` give `/apps(0)/id`. */
 export const below = (place: string, path: string): string => (path === '/' ? place : place + path)

@@ -4,7 +4,7 @@ import type { App } from '../model/app.ts'
 import type { Draft } from './options.ts'
 
 export interface ShowOptions {
-  /** Adds the fields `ports` and `uris`, which readers made for old versions want. */
+  /** Adds the fields `ports` and `uris`, which clients of old Marathon versions expect. */
   readonly old?: boolean
 }
 

@@ -1,4 +1,4 @@
-// Whether the master has to be asked for offers. Declined offers come back by themselves after a while, so it is asked only when an app wants
+// Whether the master has to be asked for offers. Declined offers come back by themselves after a while, so the master is asked only when an app wants
 // more than before, or another version. Otherwise an app that fits nowhere would have all agents offered again and again.
 
 import type { App, AppId } from '../model/app.ts'
@@ -10,8 +10,8 @@ export class Appetite {
   #abandoned = 0
 
   /**
-   * `more`: ask now. `enough`: wait for the offers that come. `none`: no offer is of any use. `abandoned`: how many agents have something that
-   * is to be given back. `isWatching`: some apps want every agent that comes.
+   * `more`: ask now. `enough`: wait for the offers that come. `none`: no offer is of any use. `abandoned`: how many agents have volumes or
+   * reservations to release. `isWatching`: offers are needed even with an empty queue, as for apps that run on every agent.
    */
   look(
     queue: ReadonlyMap<AppId, Wanted>,
@@ -34,7 +34,7 @@ export class Appetite {
     return isMore ? 'more' : 'enough'
   }
 
-  /** The master has forgotten what it was asked. */
+  /** Forgets the earlier requests for offers, because the master has forgotten them too. */
   forget(): void {
     this.#asked.clear()
     this.#abandoned = 0

@@ -1,14 +1,14 @@
-// All that the service must not forget, in memory. Each change is also noted as a change of records, for the replicated log.
+// The persistent state of the service, held in memory. Each change is also noted as a change of records, for the replicated log.
 
 import type { Change, Tables } from '../../failover/store.ts'
 import type { App, AppId, Group, Tree, Version } from '../model/app.ts'
 import type { Deployment } from '../model/deployment.ts'
 import type { Failure, Instance } from '../model/instance.ts'
 
-/** How many versions of an app, and of the whole tree, are kept for a way back. */
+/** How many versions of an app, and of the whole tree, are kept for rollbacks. */
 const DEFAULT_VERSIONS = 50
 
-/** A version of the whole tree. The apps are stored by themselves. */
+/** A version of the whole tree. The apps are stored separately. */
 interface TreeRecord {
   readonly version: Version
   readonly apps: Readonly<Record<AppId, Version>>
@@ -32,7 +32,7 @@ export class Books {
   readonly #mostVersions: number
   #tree: Tree
   #frameworkId: string | undefined
-  /** By table and key: of several changes of a record only the last one is stored. */
+  /** Pending writes, by table and key. If a record changes several times, only the last change is stored. */
   readonly #changes = new Map<string, Change>()
 
   constructor(tables: Tables, mostVersions = DEFAULT_VERSIONS) {
@@ -61,7 +61,7 @@ export class Books {
     for (const instance of records<Instance>('instances').values()) this.#index(instance)
   }
 
-  /** Agents that keep volumes of instances that are gone, until an offer comes by which they are given back. */
+  /** Agents that still hold volumes of removed instances. The volumes are released with the agent's next offer. */
   readonly abandoned = new Set<string>()
 
   get tree(): Tree {
@@ -140,7 +140,7 @@ export class Books {
     for (const [id, version] of Object.entries(past)) this.#forgetUnused(id, version)
   }
 
-  /** Versions of an app that are still stored, the newest first. Those of an app that had the same id before are not among them. */
+  /** Versions of an app that are still stored, the newest first. Versions of a deleted app with the same id are left out. */
   versionsOf(id: AppId): readonly Version[] {
     const without = this.treeVersions.find(
       version => !Object.hasOwn(this.#trees.get(version)!.apps, id),
@@ -153,7 +153,7 @@ export class Books {
     return this.#versions.get(id)?.get(version)
   }
 
-  /** The definition that an instance was started with, as far as it has not changed in place since. */
+  /** The definition that an instance was started with, including later changes that needed no restart. */
   definitionOf({ appId, version }: Instance): App | undefined {
     const app = this.#tree.apps.get(appId)
     if (app?.versionInfo.lastConfigChangeAt === version) return app
@@ -228,7 +228,7 @@ export class Books {
     if (this.failures.delete(id)) this.#note('failures', id)
   }
 
-  /** Forgets a version of an app that is gone, unless there is still a way back to a tree with it. */
+  /** Forgets a version of an app that is gone, unless a stored version of the tree still refers to it. */
   #forgetUnused(id: AppId, version: Version): void {
     const versions = this.#versions.get(id)
     if (this.#tree.apps.has(id) || !versions?.has(version)) return

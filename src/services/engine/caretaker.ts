@@ -1,4 +1,4 @@
-// Keeps the instances of every app as its definition says. For each app with news, the caretaker asks the functions in upkeep/ what to do,
+// Keeps the instances of every app as its definition says. For each app that has changed, the caretaker asks the functions in upkeep/ what to do,
 // and writes their decision into the books. It returns kills and events to the scheduler, which sends them once the books are stored.
 
 import { seconds } from '../../base/duration.ts'
@@ -31,19 +31,19 @@ export interface Wanted {
   readonly start: number
   readonly resume: readonly Instance[]
   readonly sinceMs: number
-  /** Since when nothing but room is missing. The time begins anew after a back-off, and after a kill of an unhealthy instance. */
+  /** Since when the instances wait only for a fitting offer. The time is reset after a back-off, and after a kill of an unhealthy instance. */
   readonly seeksRoomSinceMs: number
-  /** Failures hold back the next start until then. */
+  /** End of the back-off: no instance is started before this time. */
   readonly heldUntilMs?: number
 }
 
-/** Errands for the scheduler, once the books are stored. */
+/** Work for the scheduler to do once the books are stored. */
 export interface Errands {
   readonly kills: readonly Instance[]
   readonly events: readonly ServiceEvent[]
-  /** Failed deployments, each with the apps that it leads back to. */
+  /** Failed deployments, each with the app definitions to roll back to. */
   readonly failed: readonly Pick<Progress, 'deployment' | 'reason' | 'back'>[]
-  /** When to look again though nothing happens by then. */
+  /** When to call `settle` again, even if nothing has happened by then. */
   readonly againAtMs: number
 }
 
@@ -53,9 +53,9 @@ interface Known {
   readonly decision: Decision
 }
 
-/** Programs that cannot work mostly end within this time. */
+/** A broken program usually exits within this time. */
 const SETTLE_MS = seconds(10)
-/** No app needs more rounds than this to come to rest in one moment. */
+/** Limit of rounds in one call of `settle`. No app needs more to reach a stable state. */
 const MOST_ROUNDS = 10
 
 export class Caretaker {
@@ -80,7 +80,7 @@ export class Caretaker {
     for (const { appId } of books.instances.values()) this.#changed.add(appId)
   }
 
-  /** Something is new about this app or its instances. */
+  /** Notes that this app or one of its instances has changed. */
   changed(id: AppId): void {
     this.#changed.add(id)
   }
@@ -93,7 +93,7 @@ export class Caretaker {
     else if (wanted) this.queue.set(id, { ...wanted, ...left })
   }
 
-  /** Notes a failure, also against the deployment that is to blame. */
+  /** Records a failure, and counts it against the deployment that is to blame. */
   blame(failure: Failure): void {
     this.#books.failed(failure)
     for (const deployment of this.#books.deployments.values())
@@ -163,7 +163,7 @@ export class Caretaker {
     this.queue.delete(id)
   }
 
-  /** The last decision, if nothing has changed since then. A new one is carried out at once. */
+  /** Returns the last decision if nothing has changed since. Otherwise a new decision is made and carried out at once. */
   #decided({ change, facts, ...duty }: Duty, changed: Set<AppId>, nowMs: number): Decision {
     const app = this.everywhere.sized(duty.app, nowMs)
     const known = this.#known.get(app.id)

@@ -1,4 +1,4 @@
-// Changes of what is meant to run. Each one becomes a deployment, which locks its apps until it ends.
+// Changes of the desired state. Each one becomes a deployment, which locks its apps until it ends.
 
 import { Invalid } from '../definition/invalid.ts'
 import type { Warning } from '../definition/options.ts'
@@ -33,7 +33,7 @@ export interface Begun {
   readonly deploymentId: string
   readonly warnings: readonly Warning[]
   readonly events: readonly ServiceEvent[]
-  /** The apps that the deployment changes, and then those of deployments that it has replaced: nobody cares for these any more. */
+  /** The apps that the deployment changes, followed by the apps of the deployments that it has replaced, which no deployment handles any more. */
   readonly apps: readonly AppId[]
 }
 
@@ -41,10 +41,10 @@ export interface ChangeTerms {
   readonly nowMs: number
   /** Id of the deployment. */
   readonly id: string
-  /** Ends deployments that lock the apps, wherever they are. */
+  /** Stops deployments that lock the apps, at whatever step they are. */
   readonly force: boolean
   readonly rollbackOf?: string
-  /** A deployment that has just ended without coming to all of its apps. */
+  /** A deployment that has just ended without reaching all of its apps. */
   readonly failed?: Deployment
 }
 
@@ -57,7 +57,7 @@ export class Changes {
     this.#settings = settings
   }
 
-  /** `change`: of the present tree. Throws `Invalid` or `Locked`, and then nothing has changed. */
+  /** Starts a deployment for a change of the current tree. Throws `Invalid` or `Locked`, and then nothing has changed. */
   begin(
     { tree, warnings, ids }: Omit<Change, 'needsAgents'>,
     { nowMs, id, force, rollbackOf, failed }: ChangeTerms,
@@ -101,7 +101,7 @@ export class Changes {
     return { version: tree.version, deploymentId: id, warnings, events, apps: all }
   }
 
-  /** The app, if it is as before, but an upgrade to it was stopped, and instances of older versions are left. */
+  /** Returns the app if it is unchanged, but an upgrade to it was stopped, and instances of older versions are left. */
   #halfDone(id: AppId, { apps }: Tree): readonly App[] {
     const books = this.#books
     const app = apps.get(id)
@@ -112,13 +112,13 @@ export class Changes {
     return isLeft && locking(books.deployments.values(), [id]).length === 0 ? [app] : []
   }
 
-  /** Leads back to the apps as they were before the deployment, by another one. */
+  /** Starts a new deployment that restores the apps as they were before `deployment`. */
   rollBack(deployment: Deployment, terms: Omit<ChangeTerms, 'force'>): Begun {
     const back = revert(this.#books.tree, deployment, this.terms(terms.nowMs))
     return this.begin(back, { ...terms, force: true })
   }
 
-  /** Replaces these instances of an app, which stays as it is. Throws as `begin` does, and then no instance moves. */
+  /** Replaces these instances of an app without changing its definition. Throws as `begin` does, and then no instance moves. */
   move(id: AppId, instances: readonly Instance[], terms: ChangeTerms): Begun {
     const books = this.#books
     const rivals = locking(books.deployments.values(), [id])

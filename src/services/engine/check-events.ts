@@ -6,7 +6,7 @@ import type { Deployment } from '../model/deployment.ts'
 import type { Instance } from '../model/instance.ts'
 import type { ServiceEvent } from './events.ts'
 
-/** Checks that begin and end with a deployment. */
+/** Events for the health checks that a deployment adds or removes. */
 export function checkChanges({
   before,
   after,
@@ -31,7 +31,7 @@ export function checkChanges({
   })
 }
 
-/** Checks that have failed since the instance was as `before`. */
+/** Events for the health checks that have failed since the instance's earlier state `before`. */
 export function failedChecks(
   app: App,
   before: Pick<Instance, 'health'>,

@@ -7,7 +7,7 @@ import { agentChecks, type App, type HealthCheck, type ReadinessCheck } from '..
 import type { Instance } from '../model/instance.ts'
 import type { Result } from '../upkeep/health.ts'
 
-/** A question to a port. `page` is absent for a mere connection. */
+/** A probe of a port. `page` is absent for a plain TCP check. */
 export interface Question {
   readonly host: string
   readonly port: number
@@ -22,8 +22,8 @@ export interface Reply {
 }
 
 /**
- * The answer of the page; status 200 for a connection that was made. Rejects if nothing answers before `signal` is aborted. The body is wanted
- * only if `keepsBody`.
+ * Resolves to the HTTP response, or to status 200 if a TCP check has connected. Rejects if nothing answers before `signal` is aborted. The body is
+ * wanted only if `keepsBody`.
  */
 export type Ask = (question: Question, signal: AbortSignal) => Promise<Reply>
 
@@ -33,7 +33,7 @@ export interface CheckerHost {
   find(id: string): { readonly instance: Instance; readonly app: App } | undefined
   delay(ms: number, run: () => unknown): Timer
   resume<T>(promise: Promise<T>): Promise<T>
-  /** `index`: of the health check. */
+  /** Reports a result of the health check with this index. */
   healthy(instance: Instance, index: number, result: Result): void
   ready(instance: Instance): void
 }
@@ -42,16 +42,16 @@ const READY = -1
 
 export class Checker {
   readonly #host: CheckerHost
-  /** Instance and index of each check that goes on. */
+  /** Instance and index of each active check. */
   readonly #going = new Set<string>()
-  /** Last answers to readiness checks that keep them, by instance. They go with this process, as in Marathon. */
+  /** Last responses of readiness checks with `preserveLastResponse`, by instance. They are lost with this process, as in Marathon. */
   readonly responses = new Map<string, Reply>()
 
   constructor(host: CheckerHost) {
     this.#host = host
   }
 
-  /** Begins what is to be checked about a running instance, unless that goes on already. */
+  /** Starts the checks of a running instance, unless they are active already. */
   watch(instance: Instance, app: App): void {
     if (instance.state !== 'TASK_RUNNING') return
     const byAgent = agentChecks(app)

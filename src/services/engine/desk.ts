@@ -1,4 +1,4 @@
-// Carries out the requests of people: the service as its HTTP routes see it.
+// Carries out the requests of users: the service as its HTTP routes see it.
 
 import type { AppId } from '../model/app.ts'
 import type { Instance } from '../model/instance.ts'
@@ -24,9 +24,9 @@ export interface DeskHost {
   readonly nowMs: () => number
   readonly uuid: () => string
   readonly about: () => About
-  /** Stores and does what follows from all changes so far. */
+  /** Stores all changes so far, and acts on them. */
   readonly settle: () => Promise<void>
-  /** How many agents there are at most; undefined if nobody can say. */
+  /** Upper bound of the number of agents; undefined if it is unknown. */
   readonly countAgents: () => Promise<number | undefined>
   /** Resolves when all agents with free resources have been offered. */
   readonly seeAgents: () => Promise<void>
@@ -86,7 +86,7 @@ export class Desk implements Service {
     ending: readonly Instance[] = [],
   ): Promise<Begun> {
     let made = make(this.#terms())
-    // Made anew after the pause, since the tree may be another one by then.
+    // The change is made again after the `await`, since the tree may have changed meanwhile.
     if (made.needsAgents) made = make(await this.#termsWithAgents())
     const begun = this.#host.changes.begin(made, { ...this.#now(), force })
     await this.end(ending, false, begun.apps)
@@ -129,7 +129,7 @@ export class Desk implements Service {
     const { books, caretaker, settle } = this.#host
     for (const id of changed) caretaker.changed(id)
     for (const { id } of instances) {
-      // An instance that was chosen before a pause may have changed or ended since.
+      // An instance that was chosen before an `await` may have changed or ended since.
       const instance = books.instances.get(id)
       if (!instance) continue
       books.put({ ...instance, goal: 'stop', ...(wipe && { wipe: true }) })

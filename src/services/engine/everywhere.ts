@@ -23,7 +23,7 @@ export class Everywhere {
     this.#offered = offered
   }
 
-  /** The apps that an agent may get as soon as it is there. Those with 0 instances are stopped, and not among them. */
+  /** Ids of the apps that run on every agent. Apps with 0 instances are stopped, and left out. */
   get ids(): readonly AppId[] {
     const { tree } = this.#books
     if (tree !== this.#tree) {
@@ -62,7 +62,7 @@ export class Everywhere {
   }
 }
 
-/** Whether an instance shows that its agent is there. One that has just ended does, too: the agent is offered again soon. */
+/** Whether an instance shows that its agent is present. An instance that has just ended does, too: the agent is offered again soon. */
 function isThere(
   { unreachableStrategy: strategy }: App,
   { state, goal, unreachableSinceMs = 0 }: Instance,

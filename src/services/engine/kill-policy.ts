@@ -1,4 +1,4 @@
-// How an instance is killed by its scheduler. Whoever else kills it, such as a drain, finds a policy in its task.
+// The kill policy that the scheduler sends with a kill. Other kills, such as those of a drain, use the policy in the task.
 
 import { WITHOUT_DELAY } from '../../messages/kill-delay.ts'
 import type { KillPolicy } from '../../messages/task.ts'
@@ -8,13 +8,13 @@ import type { Instance } from '../model/instance.ts'
 import { isHealthy } from '../upkeep/health.ts'
 import type { Books } from './books.ts'
 
-/** Clients do not look for an instance that fails its checks, nor for an app that is removed. */
+/** An unhealthy instance, or an instance of a removed app, gets no shutdown delay, because clients do not look for it. */
 export function killPolicy(
   books: Pick<Books, 'tree' | 'definitionOf'>,
   instance: Instance,
   defaults: Defaults,
 ): KillPolicy | undefined {
-  // The delay has begun, and a kill that is only repeated must not end it.
+  // The shutdown delay has begun, and a repeated kill must not end it.
   if (instance.state === 'TASK_KILLING') return undefined
   const app = books.tree.apps.get(instance.appId)
   if (!app || !isHealthy(books.definitionOf(instance) ?? app, instance)) return WITHOUT_DELAY

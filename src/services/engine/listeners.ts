@@ -1,4 +1,4 @@
-// Clients that are told what happens.
+// Subscribers to the events of the service.
 
 import type { ServiceEvent } from './events.ts'
 

@@ -1,4 +1,4 @@
-// How much this process logs: a level for good, or one for a while, after which the level for good holds again.
+// The log level of this process. It is set permanently, or for a time after which the permanent level returns.
 
 import type { Timer } from '../../actors/clock.ts'
 import type { Logger } from '../../base/log.ts'

@@ -1,10 +1,10 @@
-// Why offers were of no use, by app. GET /v2/queue shows it to people who wait.
+// Why offers were of no use, by app. GET /v2/queue shows these notes.
 
 import type { Offer } from '../../messages/offer.ts'
 import type { AppId } from '../model/app.ts'
 import { type Miss, type Reason, REASONS } from '../launch/reason.ts'
 
-/** Unused offers that are shown whole, for each app. */
+/** How many unused offers are shown in full for each app. */
 const MOST_OFFERS = 10
 
 interface Unused {
@@ -28,7 +28,7 @@ interface Notes {
 export interface Rejects {
   readonly reason: Reason
   readonly declined: number
-  /** Offers that had got so far. */
+  /** Number of offers that passed all earlier tests. */
   readonly processed: number
 }
 
@@ -61,7 +61,7 @@ export class OfferNotes {
     if (notes.offers.length > MOST_OFFERS) notes.offers.shift()
   }
 
-  /** Forgets the apps of which nothing waits any more. */
+  /** Forgets the apps that have no waiting instances any more. */
   keepOnly(waiting: ReadonlyMap<AppId, unknown>): void {
     for (const id of this.#notes.keys()) if (!waiting.has(id)) this.#notes.delete(id)
   }
@@ -87,7 +87,7 @@ export class OfferNotes {
   }
 }
 
-/** The funnel: each reason with the offers that were refused for it, and those that had passed all reasons before. */
+/** The funnel: for each reason, how many offers were declined for it, and how many had passed the tests of all earlier reasons. */
 export function funnel(misses: ReadonlyMap<Reason, number>, processed: number): readonly Rejects[] {
   let left = processed
   return REASONS.map(reason => {

@@ -4,7 +4,7 @@ import type { OfferOperation } from '../../messages/operation.ts'
 import { instanceOfTask } from '../launch/ids.ts'
 import type { Instance } from '../model/instance.ts'
 
-/** Whether a kill was sent, and nothing says that it was heard. */
+/** Whether a kill was sent, and no status has confirmed it. */
 export const isKillUnheard = ({ goal, state, killedAtMs }: Instance): boolean =>
   goal === 'stop' &&
   killedAtMs !== undefined &&
@@ -12,7 +12,7 @@ export const isKillUnheard = ({ goal, state, killedAtMs }: Instance): boolean =>
   state !== 'TASK_UNREACHABLE'
 
 /**
- * The operations that still make sense. An instance may have been ended while it was written down: then its kill was sent before its launch,
+ * The operations that still make sense. An instance may have been stopped while it was being stored: then its kill was sent before its launch,
  * and the task would run on.
  */
 export function stillWanted(

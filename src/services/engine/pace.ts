@@ -1,5 +1,5 @@
 // When the next round of upkeep may begin. A round looks at all instances of each app on which something has changed, and on a cluster with
-// ten thousand of them something always has. So rounds get a fixed share of the time: the longer they take, the more changes each covers.
+// ten thousand instances something always has changed. So rounds get a fixed share of the time: the longer they take, the more changes each covers.
 
 /** The pause after a round, as a multiple of the time that it took. */
 const PAUSE = 9
@@ -15,7 +15,7 @@ export class Pace {
     return restMs < LEAST_MS ? 0 : restMs
   }
 
-  /** A round has taken this time. */
+  /** Records the start and the end of a round. */
   took(fromMs: number, toMs: number): void {
     this.#notBeforeMs = toMs + (toMs - fromMs) * PAUSE
   }

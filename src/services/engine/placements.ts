@@ -1,4 +1,4 @@
-// Puts the instances that are wanted into a round of offers.
+// Places the queued instances on a round of offers.
 
 import type { Space } from '../../framework/packing.ts'
 import type { Offer } from '../../messages/offer.ts'
@@ -19,7 +19,7 @@ import type { Wanted } from './caretaker.ts'
 import { OfferNotes } from './offer-notes.ts'
 import type { Settings } from './settings.ts'
 
-/** An offer, and how it is used; not at all if there are no operations. */
+/** An offer and the operations on it. Without operations the offer is unused. */
 export interface Use {
   readonly offer: Offer
   readonly operations: readonly OfferOperation[]
@@ -27,15 +27,15 @@ export interface Use {
 
 export interface Placed {
   readonly uses: readonly Use[]
-  /** Instances that are still wanted, by app. Apps that have got none are left out. */
+  /** Instances that are still wanted, by app. Apps for which nothing was placed are left out. */
   readonly left: ReadonlyMap<AppId, Launches>
-  /** More instances are wanted, and only the limit for one offer has kept them out: the rest of the offers is wanted at once. */
+  /** More instances are wanted, and the limit of instances per offer was reached. The rest of the offers is requested at once. */
   readonly isCut: boolean
 }
 
 /**
- * With as few agents as this, others may be about to come, as after a power failure, and shall have their share. So the rest of an offer is
- * not asked for: the master offers it again in a second.
+ * With this many agents or fewer, more may be about to register, as after a power failure, and should get their share. So the rest of an offer is not
+ * requested: the master offers it again in a second.
  */
 const FEW_AGENTS = 5
 
@@ -45,7 +45,7 @@ interface Room {
   instances: number
 }
 
-/** An offer, with the number of instances of one app on its agent. The lowest numbers come first, so that the loss of an agent ends few. */
+/** An offer, with the number of instances of one app on its agent. The lowest numbers come first, so that the loss of an agent ends few instances. */
 interface Place {
   readonly room: Room
   count: number
@@ -65,7 +65,9 @@ export class Placements {
     this.#random = random
   }
 
-  /** Writes the new instances into the books. To be stored before the offers are answered. `spaces`: as `agents.offered` returned them. */
+  /**
+   * Writes the new instances into the books. The books must be stored before the offers are answered. `spaces`: as `agents.offered` returned them.
+   */
   place(spaces: readonly Space[], queue: ReadonlyMap<AppId, Wanted>, nowMs: number): Placed {
     this.notes.keepOnly(queue)
     const rooms = spaces.map((space): Room => {
@@ -89,7 +91,7 @@ export class Placements {
     return { uses, left, isCut }
   }
 
-  /** Instances that had better run elsewhere, now that the agents have what they have free. */
+  /** Instances that should move for an even spread, given the agents' free resources. */
   misplaced(app: App, nowMs: number): readonly Instance[] {
     const running = [...this.#books.instancesOf(app.id).values()].filter(
       ({ goal, state }) => goal === 'run' && state === 'TASK_RUNNING',
@@ -99,7 +101,7 @@ export class Placements {
     return misplaced(app, order, this.agents, { random: this.#random, nowMs, defaults })
   }
 
-  /** Returns what is still wanted after that. */
+  /** Places the instances of one app, and returns those that are still wanted. */
   #placeApp({ app, start, resume }: Wanted, rooms: readonly Room[], nowMs: number): Launches {
     const { defaults, maxInstancesPerOffer } = this.#settings
     const instances = new Spread(this.#books.instancesOf(app.id).values(), this.agents)
@@ -132,7 +134,7 @@ export class Placements {
     if (left === 0) return { start: 0, resume: resting }
     const hasRoom = ({ room }: Place): boolean => room.instances < maxInstancesPerOffer
     let open = this.#placesFor(app, rooms).filter(hasRoom)
-    // An offer that did not fit may fit when others have their share.
+    // An offer that did not fit may fit once other agents have their share.
     while (left > 0) {
       open = open.toSorted((a, b) => a.count - b.count)
       let level: number | undefined

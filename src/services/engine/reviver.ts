@@ -1,16 +1,16 @@
-// Asks the master for all offers again. Each time it sends one for every agent with free resources, and each has to be answered. An upgrade
-// wants more instances many times a second, so the question has to wait until there was time for the offers of the last one.
+// Revives offers, at a limited rate. After each revive the master sends an offer for every agent with free resources, and each has to be answered. An
+// upgrade wants more instances many times a second, so a revive waits until there was time for the offers of the last revive.
 
 import type { Timer } from '../../actors/clock.ts'
 
-/** For each offer of the last question. Its answer takes about a tenth of that. */
+/** Pause for each offer of the last revive. Answering an offer takes about a tenth of that. */
 const PAUSE_MS = 1
 
 export interface ReviverHost {
   /** Milliseconds that never go backwards. */
   now(): number
   delay(ms: number, run: () => void): Timer
-  /** How many offers come when all are asked for. */
+  /** How many offers a revive brings. */
   offers(): number
   revive(): void
   suppress(): void
@@ -26,19 +26,19 @@ export class Reviver {
     this.#host = host
   }
 
-  /** The master has forgotten that no offers were wanted. */
+  /** Notes that the master no longer suppresses offers. */
   forget(): void {
     this.#isSuppressed = false
   }
 
-  /** As `Appetite.look` says. */
+  /** Revives or suppresses offers, according to the result of `Appetite.look`. */
   follow(appetite: 'more' | 'enough' | 'none'): void {
     if (appetite === 'none' && !this.#isSuppressed) this.#host.suppress()
     if (appetite === 'more' || (this.#isSuppressed && appetite !== 'none')) this.ask()
     this.#isSuppressed = appetite === 'none'
   }
 
-  /** Asks at once, or when it is time. Questions that come meanwhile are one. */
+  /** Revives offers at once, or when the pause is over. Calls during the pause are merged into one revive. */
   ask(): void {
     if (this.#waiting) return
     const restMs = this.#notBeforeMs - this.#host.now()

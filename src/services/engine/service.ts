@@ -28,7 +28,7 @@ export interface About {
 /** The log of this process. */
 export interface LogControl {
   readonly level: LogThreshold
-  /** After `seconds` the level is again what it was. Without them it stays. */
+  /** The permanent level returns after `seconds`. Without `seconds` the new level is permanent. */
   setLevel(level: LogThreshold, seconds?: number): void
 }
 
@@ -42,26 +42,26 @@ export interface Service {
   readonly responses: ReadonlyMap<string, Reply>
   readonly nowMs: number
   /**
-   * Changes the tree, and resolves when that is stored. Rejects with `Invalid` or `Locked`, and then nothing has changed. `ending`: instances that
-   * end with it, and that nothing replaces if the app gets smaller.
+   * Changes the tree, and resolves when that is stored. Rejects with `Invalid` or `Locked`, and then nothing has changed. `ending`: instances to kill
+   * with the change. They are not replaced if the app is scaled down.
    */
   change(
     make: (terms: Terms) => Change,
     force: boolean,
     ending?: readonly Instance[],
   ): Promise<Begun>
-  /** A change that is only tried. Rejects with `Invalid`. */
+  /** Dry run of a change. Rejects with `Invalid`. */
   attempt(make: (terms: Terms) => Change): Promise<Change>
   /** Moves instances of an app from where too many are to where there are few. Rejects as `change` does. */
   rebalance(id: AppId, force: boolean): Promise<Begun>
-  /** Ends a deployment: where it is with `force`, or by another one that leads back. Undefined if there is none with this id. */
+  /** Cancels a deployment. With `force` it stops where it is; otherwise a new deployment rolls it back. Undefined if there is none with this id. */
   cancel(
     id: string,
     force: boolean,
   ): Promise<{ readonly deployment: Deployment; readonly begun?: Begun | undefined } | undefined>
-  /** Ends these instances; others take their places. With `wipe` their volumes go as well. */
+  /** Ends these instances; others take their places. With `wipe` their volumes are destroyed as well. */
   end(instances: readonly Instance[], wipe: boolean): Promise<void>
-  /** Lets the next instance start at once, though others have failed. */
+  /** Resets the app's back-off, so that the next instance may start at once. */
   hurry(id: AppId): Promise<void>
   tell(...events: readonly ServiceEvent[]): void
   /** Calls back for each event, until the returned function is called. */

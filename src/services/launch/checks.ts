@@ -13,11 +13,11 @@ import {
 import type { Instance } from '../model/instance.ts'
 import type { Port } from './ports.ts'
 
-/** The largest number that the field can have: nothing fails so often. */
+/** The largest value of `consecutive_failures`: no check fails so often. */
 const NEVER = 0xffff_ffff
 /**
- * The leader ends instances that fail their checks, since only it sees whether others are ill, too. Without a leader, failures would pile up on
- * the agent until somebody takes them. So after this many in a row the agent ends the instance by itself.
+ * The leader ends instances that fail their checks, since only it sees whether other instances are unhealthy, too. Without a leader, failures would
+ * pile up on the agent until a leader receives them. So after this many failures in a row the agent ends the instance by itself.
  */
 const ALONE = 1_000
 
@@ -41,7 +41,7 @@ export function addressToCheck(
   return at === undefined || number === undefined ? undefined : { host: at, port: number }
 }
 
-/** As an instance sees its port itself, since agents ask from within its network. */
+/** The port as the instance itself sees it, since agents probe from inside the instance's network. */
 const insidePort = (check: Target, ports: readonly Port[]): number =>
   check.port ?? ports[check.portIndex ?? 0]?.inside ?? 0
 
@@ -68,7 +68,7 @@ const all = (commands: readonly string[]): string =>
 
 const absolute = (path: string): string => (path.startsWith('/') ? path : `/${path}`)
 
-/** Several commands that are joined keep to the strictest of their settings, and have time for each. */
+/** Joined commands use the strictest of their settings, and the sum of their timeouts. */
 function paceOf(checks: readonly HealthCheck[]) {
   const least = (of: (check: HealthCheck) => number): number => Math.min(...checks.map(of))
   return {

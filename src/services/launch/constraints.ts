@@ -7,7 +7,7 @@ import { constraintPattern } from '../model/pattern.ts'
 import { AGENT, type Site, valueOf } from './site.ts'
 import type { Spread } from './spread.ts'
 
-/** Values of which a pattern's answer is remembered. */
+/** Maximum number of match results that are cached for a pattern. */
 const MAX_KNOWN = 10_000
 
 interface Matcher {

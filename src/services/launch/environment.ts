@@ -15,7 +15,7 @@ export interface Surroundings {
   readonly enforcesRole: boolean
 }
 
-/** Longer labels are for other readers, and could make the environment too large for the kernel. */
+/** Longer labels are left out: they are meant for other readers, and could make the environment too large for the kernel. */
 const MAX_LABEL = 512
 
 export function environment(app: App, around: Surroundings): EnvironmentVariable[] {
@@ -39,7 +39,7 @@ const variable = (name: string, value: string): EnvironmentVariable => ({
   value,
 })
 
-/** A secret goes to the agent with its value, because agents look up none. */
+/** A secret goes to the agent with its value, because agents do not look up secrets. */
 export function secretOf({ secrets }: App, name: string): Secret {
   const data = encodeData(Object.hasOwn(secrets, name) ? secrets[name]!.source : '')
   return { type: 'VALUE', value: { data } }

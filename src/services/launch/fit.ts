@@ -1,4 +1,4 @@
-// All that an app needs of an offer, except an even spread: GROUP_BY only counts agents that have the rest.
+// All that an app needs of an offer, except an even spread: GROUP_BY only counts agents that meet all other needs.
 
 import type { Space } from '../../framework/packing.ts'
 import { durationMs } from '../../messages/values.ts'
@@ -14,7 +14,7 @@ import { siteOf } from './site.ts'
 import { take, type Taken } from './take.ts'
 import { newVolumes, volumesOf } from './volumes.ts'
 
-/** The part of an offer that an instance gets, or the first thing that is missing. `uuid`: of a new instance. */
+/** The part of an offer that an instance gets, or the first thing that is missing. `uuid` is the UUID for a new instance. */
 export function fit(app: App, space: Space, placing: Placing, uuid: string): Taken | Miss {
   const { resumed, instances, random, defaults } = placing
   const site = siteOf(space)

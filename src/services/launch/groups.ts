@@ -1,4 +1,4 @@
-// GROUP_BY: instances are spread evenly over the values of a field, such as racks; with a second GROUP_BY, those of each rack over its hosts.
+// GROUP_BY: instances are spread evenly over the values of a field, such as racks; with a second GROUP_BY, also over the hosts of each rack.
 //
 // A group may have its share at once, and need not wait until all others have as many. Only groups whose agents have room get a share: a full
 // rack would otherwise hold up all the others.
@@ -12,7 +12,7 @@ export interface Grouping {
   readonly least: number
 }
 
-/** How far the groups grow: all with fewer instances get as many as `level`, and `rest` of them one more. */
+/** How far the groups grow: each smaller group is filled up to `level` instances, and `rest` of the groups get one more. */
 interface Share {
   readonly level: number
   rest: number
@@ -24,19 +24,19 @@ interface Share {
 const mayGrow = (count: number, { level, rest }: Share): boolean =>
   count < level || (count === level && rest > 0)
 
-/** Whether an agent meets all but GROUP_BY. Once it does not, this stays so for the round of offers. */
+/** Whether an agent meets all needs except GROUP_BY. Once false, the answer stays false for the round of offers. */
 type HasRoom = (space: Space) => boolean
 
 export class Groups {
   readonly #grouping: Grouping
   readonly #within: readonly Grouping[]
-  /** By value. */
+  /** By value of the field: the sites of the instances. */
   readonly #sites: Map<string, Site[]>
   /** By value: the agents that may have room. */
   readonly #spaces: Map<string, Space[]>
   /** By value: the groups of the next GROUP_BY. */
   readonly #children = new Map<string, Groups>()
-  /** The share stays right while instances are added where they may be. */
+  /** The share stays valid as long as instances are added only to groups that may grow. */
   #share: Share | undefined
 
   constructor(

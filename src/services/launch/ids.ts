@@ -18,5 +18,5 @@ export const taskNumber = (id: string): number => Number(id.slice(id.lastIndexOf
 export const instanceOfTask = (id: string): string | undefined =>
   /^(.+\.instance-[^.]+)\._app\.\d+$/.exec(id)?.[1]
 
-/** `/shop/web` as `web.shop`: the name of tasks, and by which they are found. */
+/** `/shop/web` as `web.shop`: the name of the app's tasks, by which service discovery finds them. */
 export const serviceName = (id: AppId): string => id.slice(1).split('/').toReversed().join('.')

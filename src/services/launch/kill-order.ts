@@ -1,12 +1,12 @@
-// The order of kills when an app gets smaller.
+// The order of kills when an app is scaled down.
 
 import type { App } from '../model/app.ts'
 import type { Instance } from '../model/instance.ts'
 import { valueOf } from './site.ts'
 
 /**
- * Orders instances of an app so that those killed first leave the others evenly spread, as GROUP_BY wants it. Instances that are equal in
- * this keep their order. As for launches, the GROUP_BY with the fewest values comes first.
+ * Orders instances of an app so that those killed first leave the others evenly spread, as GROUP_BY wants it. Ties keep their order. As for launches,
+ * the GROUP_BY with the fewest values comes first.
  */
 export function rank(app: App, instances: readonly Instance[]): readonly Instance[] {
   return app.constraints
@@ -16,7 +16,7 @@ export function rank(app: App, instances: readonly Instance[]): readonly Instanc
     .reduce((order, { field }) => fullestFirst(order, field), instances)
 }
 
-/** Takes one after the other from the group that is the largest then. */
+/** Takes instances one at a time, each from the group that is then the largest. */
 function fullestFirst(order: readonly Instance[], field: string): readonly Instance[] {
   const left = new Map<string | undefined, number>()
   for (const instance of order) {

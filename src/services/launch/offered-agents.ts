@@ -4,13 +4,13 @@ import { minutes, seconds } from '../../base/duration.ts'
 import { Space } from '../../framework/packing.ts'
 import type { Offer } from '../../messages/offer.ts'
 
-/** How late a declined offer may come again. */
+/** Allowance for a declined offer that comes back later than expected. */
 const LATE_MS = seconds(30)
 
 export class OfferedAgents {
   /** For how long an agent is remembered after its last offer. */
   readonly memoryMs: number
-  /** By agent and role, since there is an offer for each. The longest known come first. */
+  /** Last offers by agent and role, since there is an offer for each role. The oldest come first. */
   readonly #seen = new Map<string, { readonly space: Space; readonly atMs: number }>()
 
   /** `declineMs`: for how long offers of no use are declined. An agent that has not been offered again by then has no room any more. */
@@ -18,7 +18,7 @@ export class OfferedAgents {
     this.memoryMs = declineMs + LATE_MS
   }
 
-  /** How many there are; an agent that is offered for two roles counts twice. */
+  /** Number of remembered agents; an agent that is offered for two roles counts twice. */
   get size(): number {
     return this.#seen.size
   }
@@ -38,7 +38,7 @@ export class OfferedAgents {
     })
   }
 
-  /** The agent is gone: nobody waits for its room. */
+  /** Forgets a lost agent, so that no placement waits for its resources. */
   lost(agentId: string): void {
     for (const [key, { space }] of this.#seen) {
       if (space.offer.agent_id.value === agentId) this.#seen.delete(key)

@@ -17,17 +17,17 @@ import type { Taken } from './take.ts'
 import { taskInfo } from './task.ts'
 import { newVolumes, volumesOf } from './volumes.ts'
 
-/** In the order in which `Scheduler.accept` needs them. */
+/** A placed instance. `operations` are in the order that `Scheduler.accept` needs. */
 export interface Placed {
   readonly operations: readonly OfferOperation[]
   readonly instance: Instance
 }
 
 /**
- * Puts an instance into what is left of an offer. If it fits, `space` has less after that, and `instances` one more.
+ * Puts an instance into what is left of an offer. If it fits, its resources are subtracted from `space`, and a new instance is added to `instances`.
  *
- * GROUP_BY may refuse an offer now and want it later in the same round, when others have their share. So whoever has more instances to place
- * offers all spaces again, until none is taken.
+ * GROUP_BY may refuse an offer now and want it later in the same round, when other groups have their share. So a caller with more instances to place
+ * tries all spaces again, until none is taken.
  */
 export function place(app: App, space: Space, placing: Placing): Placed | Miss {
   const { resumed, instances } = placing

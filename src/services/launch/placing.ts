@@ -1,4 +1,4 @@
-// Terms of a placement, beside the app and the offer.
+// Inputs of a placement, other than the app and the offer.
 
 import type { Random } from '../../base/random.ts'
 import type { Instance } from '../model/instance.ts'

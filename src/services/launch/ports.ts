@@ -17,7 +17,7 @@ import { type App, isOnHost, type Protocol } from '../model/app.ts'
 /** A port as the app defines it. `host`: a fixed port of the machine, any (0), or none. */
 interface WantedPort {
   readonly host: number | undefined
-  /** Absent on the network of the machine, where this is the same port. */
+  /** Absent on the network of the machine, where the container's port is the host port. */
   readonly container?: number
   /** The number that the app's author knows: `PORT_8080` has the real one. */
   readonly known: number
@@ -28,9 +28,9 @@ interface WantedPort {
 }
 
 export interface Port extends WantedPort {
-  /** By which others reach it: on the machine, or without such a port in the container's network. */
+  /** The port at which clients reach the instance: the host port or, if there is none, the port in the container's network. */
   readonly number: number
-  /** As the instance itself sees it. */
+  /** The port as the instance itself sees it. */
   readonly inside: number
 }
 
@@ -52,9 +52,9 @@ function wantedPorts(app: App): readonly WantedPort[] {
 }
 
 /**
- * Chooses ports out of `free`. Those that are not fixed follow each other from a random one on, so that a port is seldom used again soon after
+ * Chooses ports out of `free`. Ports that are not fixed are taken in sequence from a random start, so that a port is seldom used again soon after
  * the end of an instance whose clients may still be calling. An instance that comes back to its volumes gets the ports that are `kept` for
- * it. A text says why there are none.
+ * it. Returns a string with the reason if the ports are not available.
  */
 export function choosePorts(
   app: App,

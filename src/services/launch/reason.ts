@@ -1,6 +1,6 @@
 // Why an offer is of no use for an app.
 
-/** A funnel: an offer that misses several points is refused for the first one. */
+/** A funnel: an offer that fails several tests is declined for the first of these reasons. */
 export const REASONS = [
   'UnfulfilledRole',
   'UnfulfilledConstraint',

@@ -44,7 +44,7 @@ export function misplaced(
   return [...moved]
 }
 
-/** Takes one after the other from the largest group, as long as that makes it more even. */
+/** Takes instances one at a time from the largest group, as long as that makes the spread more even. */
 function* surplus(groups: readonly Group[]): IterableIterator<Instance> {
   for (;;) {
     let [from, to]: (Group | undefined)[] = []
@@ -60,7 +60,7 @@ function* surplus(groups: readonly Group[]): IterableIterator<Instance> {
   }
 }
 
-/** How many more instances fit where the field has a value, by that value. No group needs more than all. */
+/** How many more instances fit, for each value of the field. Counting stops at the total number of instances, since no group needs more. */
 function roomsBy(
   field: string,
   app: App,

@@ -1,4 +1,4 @@
-// Resources that an app may use, by their owners. An instance with volumes has all that it uses reserved for it alone, also without a task.
+// Which resources an app may use, given their reservations. All resources of an instance with volumes are reserved for it alone, even without a task.
 
 import type { Space } from '../../framework/packing.ts'
 import { giveBack } from '../../framework/volumes.ts'
@@ -29,8 +29,8 @@ export const ownIn = (resources: Resources, instanceId: string): Resources =>
 
 /**
  * The part of an offer that the app may use: first what is reserved for the instance itself. `roles` are those of `acceptedResourceRoles`, where
- * `*` stands for resources that are not reserved. An instance that is to get volumes takes only such, since others' reservations cannot be
- * given back with it.
+ * `*` stands for resources that are not reserved. An instance that is to get volumes takes only unreserved resources, since reservations made by
+ * others cannot be released with it.
  */
 export function usableFor(
   app: App,
@@ -51,7 +51,7 @@ export function usableFor(
   return resumed ? ownIn(resources, resumed.id).add(usable) : usable
 }
 
-/** Gives back what this offer has of instances that are gone: their volumes with all data, and their reservations. */
+/** Releases the resources in this offer that belong to removed instances: their volumes with all data, and their reservations. */
 export function release(
   space: Space,
   isKept: (instanceId: string) => boolean,

@@ -1,9 +1,9 @@
-// How long a killed instance goes on to serve, so that its clients can look elsewhere first.
+// How long a killed instance keeps serving, so that its clients can look elsewhere first.
 
 import { type App, numberIn } from '../model/app.ts'
 import type { Defaults } from './placing.ts'
 
-/** In whole seconds. The label comes before `--shutdown_delay`. */
+/** In whole seconds. The label overrides `--shutdown_delay`. */
 const LABEL = 'MARATHON_SHUTDOWN_DELAY_SECONDS'
 
 /** In milliseconds. An app without ports has no clients that find it by name. */

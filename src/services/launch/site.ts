@@ -11,7 +11,7 @@ export type Site = Pick<Instance, 'agentId' | 'host' | 'region' | 'zone' | 'attr
 
 const known = new WeakMap<Space, Site>()
 
-/** The agent of an offer. Many apps ask for the same one, so it is made once. */
+/** The agent of an offer. Many apps ask for the same site, so it is cached. */
 export function siteOf(space: Space): Site {
   let site = known.get(space)
   if (!site) known.set(space, (site = read(space)))
@@ -45,7 +45,7 @@ function textOf({ type, scalar, ranges, set, text }: Attribute): string {
   }
 }
 
-/** Field of the agent itself. Several agents may have the same host name. */
+/** Constraint field for the agent's id. Several agents may have the same host name. */
 export const AGENT = '@agent'
 
 /** The value of a constraint's field; undefined if the agent has none. */

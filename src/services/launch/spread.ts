@@ -45,8 +45,8 @@ export class Spread {
   }
 
   /**
-   * Why GROUP_BY has no instance on this agent now. `hasRoom`: whether an agent meets all that the app needs beside. With several of them, the
-   * one with the fewest values comes first, since a rack has many hosts, and a host is in one rack.
+   * Why GROUP_BY allows no new instance on this agent now. `hasRoom`: whether an agent meets the app's other needs. Of several GROUP_BY constraints,
+   * the one with the fewest values comes first, since a rack has many hosts, and a host is in one rack.
    */
   uneven(
     { constraints, instances }: App,

@@ -12,9 +12,9 @@ import { ownIn } from './reservation.ts'
 import { disksFor } from './volumes.ts'
 
 export interface Taken {
-  /** Without volumes. Not reserved yet, if the instance is to keep them. */
+  /** Resources of the task, without volumes. For a new instance with volumes they are not reserved yet. */
   readonly task: Resources
-  /** For an executor of the app's own; otherwise empty. */
+  /** Resources of the app's custom executor; otherwise empty. */
   readonly executor: Resources
   readonly ports: readonly Port[]
   /** Volumes that are still to be made. */

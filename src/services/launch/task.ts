@@ -14,7 +14,7 @@ import type { Port } from './ports.ts'
 
 export interface Seat extends Surroundings {
   readonly agentId: string
-  /** With volumes. */
+  /** Resources of the task, including volumes. */
   readonly resources: Resource[]
   readonly ofExecutor: Resource[]
   readonly shutdownDelayMs: number
@@ -78,7 +78,7 @@ function surroundings({ fetch, user, ...app }: App, seat: Seat): CommandInfo {
   }
 }
 
-/** The app's own executor gets the command as its arguments. Each task has one of its own. */
+/** The app's own executor gets the command as its arguments. Each task has a separate executor. */
 function executorInfo(app: App, seat: Seat, container: ContainerInfo | undefined): ExecutorInfo {
   const path = `'${app.executor.replaceAll("'", `'\\''`)}'`
   const rest = app.cmd ?? (app.args ?? []).join(' ')

@@ -27,7 +27,7 @@ export function volumesOf({ localVolumes: all }: Instance, space: Space): Resour
   return found.kinds().length === ids.size ? found : undefined
 }
 
-/** Finds a place for each of the app's volumes that are to be made. A text says which one has none. */
+/** Finds a place for each of the app's volumes that are to be made. Returns a string that names the volume if one does not fit. */
 export function disksFor(
   app: App,
   volumes: readonly LocalVolume[],

@@ -44,7 +44,7 @@ export interface HealthCheck {
   readonly ipProtocol?: 'IPv4' | 'IPv6'
 }
 
-/** Reported only; it never ends an instance. */
+/** A check whose result is only reported; it never kills an instance. */
 export interface Check {
   readonly http?: { readonly path?: string; readonly portIndex?: number; readonly port?: number }
   readonly tcp?: { readonly portIndex?: number; readonly port?: number }
@@ -157,7 +157,7 @@ export interface App {
   readonly args?: readonly string[]
   readonly instances: number
   readonly cpus: number
-  /** In MiB, as `disk`. */
+  /** In MiB, like `disk`. */
   readonly mem: number
   readonly disk: number
   readonly gpus: number
@@ -207,7 +207,7 @@ export interface App {
   readonly versionInfo: { readonly lastScalingAt: Version; readonly lastConfigChangeAt: Version }
 }
 
-/** A group without its apps, which are stored by themselves. */
+/** A group without its apps, which are stored separately. */
 export interface Group {
   /** `/shop`; the root is `/`. */
   readonly id: string
@@ -216,7 +216,7 @@ export interface Group {
   readonly version: Version
 }
 
-/** All that is meant to run. */
+/** The desired state: all apps and groups. */
 export interface Tree {
   readonly apps: ReadonlyMap<AppId, App>
   readonly groups: ReadonlyMap<string, Group>
@@ -233,14 +233,14 @@ export function isSingle({ labels }: Pick<App, 'labels'>): boolean {
   return labels['MARATHON_SINGLE_INSTANCE_APP'] === 'true'
 }
 
-/** Label of apps that have one instance on each agent, also on those that come later. */
+/** Label of apps that have one instance on each agent, including agents that join later. */
 export const ON_EVERY_AGENT = 'MARATHON_ON_EVERY_AGENT'
 
 export function runsEverywhere({ labels }: Pick<App, 'labels'>): boolean {
   return labels[ON_EVERY_AGENT] === 'true'
 }
 
-/** Whether a program of the app's own runs its tasks, and not the agent. */
+/** Whether the app has a custom executor, which runs its tasks instead of the agent. */
 export function hasOwnExecutor({ executor }: Pick<App, 'executor'>): boolean {
   return executor !== '' && executor !== '//cmd'
 }
@@ -254,8 +254,8 @@ export function isOnHost({ networks }: Pick<App, 'networks'>): boolean {
  * Indexes of the health checks that an agent does: the `healthy` of a task's status is the result of each of them. The leader does all others.
  *
  * An agent does one check for each task, and cannot reach Docker containers with a network of their own. Commands can be joined into one
- * check, and nobody else can run them, so they come first; then a check that the app wants on the agent; then any other. The more checks
- * agents do, the less depends on a leader that may be busy. An agent asks at the loopback address, where an instance has to listen, too.
+ * check, and only the agent can run them, so they come first; then a check that the app wants on the agent; then any other. The more checks
+ * agents do, the less depends on a leader that may be busy. An agent probes the loopback address, so an instance has to listen there, too.
  */
 export function agentChecks(app: Omit<App, 'version' | 'versionInfo'>): readonly number[] {
   const protocols = app.healthChecks.map(({ protocol }) => protocol)
@@ -276,8 +276,8 @@ export const isForAgents = ({ protocol }: HealthCheck): boolean =>
   protocol === 'COMMAND' || protocol.startsWith('MESOS_')
 
 /**
- * How often in a row a check may fail: after one more failure the instance is ended. Undefined: as often as it likes. Checks that were always
- * the agent's end it one failure earlier than those that were the leader's, and know no 0.
+ * How often in a row a check may fail: after one more failure the instance is ended. Undefined: no limit. Agent checks (COMMAND, MESOS_*) kill one
+ * failure earlier than the other checks, and for them 0 does not mean "no limit".
  */
 export function mostFailures(check: HealthCheck): number | undefined {
   const { maxConsecutiveFailures: most } = check
@@ -285,7 +285,7 @@ export function mostFailures(check: HealthCheck): number | undefined {
   return most === 0 ? undefined : most
 }
 
-/** Labels by which an app limits its deployments, as whole numbers. They come before the flags of the same names. */
+/** Labels by which an app limits its deployments, as whole numbers. They override the flags of the same names. */
 export const MAX_FAILURES = 'MARATHON_DEPLOYMENT_MAX_FAILURES'
 export const TIMEOUT_SECONDS = 'MARATHON_DEPLOYMENT_TIMEOUT_SECONDS'
 

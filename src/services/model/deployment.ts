@@ -22,17 +22,17 @@ export interface Deployment {
   /** Index in `steps`. */
   readonly currentStep: number
   readonly startedAtMs: number
-  /** The affected apps as they were before, for a way back; null for an app that did not exist. */
+  /** The affected apps as they were before, for a rollback; null for an app that did not exist. */
   readonly before: Readonly<Record<AppId, App | null>>
   /**
-   * Definitions that hold until an app's step comes, where they are not those in `before`: another deployment was replaced before it came to
-   * these apps. null: no instance was started yet.
+   * Definitions in force until an app's step comes, if they differ from `before` because another deployment was replaced before it reached these
+   * apps. null: no instance was started yet.
    */
   readonly kept?: Readonly<Record<AppId, App | null>>
-  /** The affected apps as they shall be; null for an app that goes. */
+  /** The affected apps in their target state; null for an app that is removed. */
   readonly after: Readonly<Record<AppId, App | null>>
   /** How many instances have failed since the deployment began, by app. */
   readonly failures?: Readonly<Record<AppId, number>>
-  /** Set while a deployment leads back because this one has failed: why. */
+  /** Set if this deployment rolls back a failed one: the reason for that failure. */
   readonly rollbackOf?: string
 }

@@ -1,4 +1,4 @@
-// An instance of an app: the place that a task has. When its task ends, the instance ends as well and another one takes its place; only
+// An instance of an app: the slot that a task fills. When its task ends, the instance ends as well and another one takes its place; only
 // one with persistent volumes stays, and gets a new task on the same agent.
 
 import type { TaskState } from '../../messages/status.ts'
@@ -32,7 +32,7 @@ export interface Instance {
   readonly state: TaskState
   /**
    * - `run`: the instance counts, and is replaced if it ends.
-   * - `stop`: it is being killed, or waits for that, and nothing takes its place by itself.
+   * - `stop`: it is being killed, or waits for that, and is not replaced automatically.
    * - `expunge`: it was given up while unreachable, and is killed if it comes back.
    * - `rest`: it keeps volumes and a reservation without a task, for a later task of the same app.
    */
@@ -48,17 +48,17 @@ export interface Instance {
   readonly ports: readonly number[]
   readonly ipAddresses: readonly { readonly ipAddress: string; readonly protocol: string }[]
   readonly localVolumes: readonly LocalVolume[]
-  /** The volumes go with the task that is being killed. Otherwise the instance keeps them, and rests. */
+  /** The volumes are destroyed when the task that is being killed has ended. Otherwise the instance keeps them, and rests. */
   readonly wipe?: true
   readonly stagedAtMs: number
   readonly startedAtMs?: number
   /** Since when the master says that the agent is unreachable. */
   readonly unreachableSinceMs?: number
-  /** The instance is where too many are, and is replaced as if it were of another version. */
+  /** A rebalance has chosen the instance to move. It is replaced as if it were of another version. */
   readonly moves?: true
   /** When the last kill was sent. */
   readonly killedAtMs?: number
-  /** By the index of the app's health check. Empty before the first result. */
+  /** Health check results, by the index of the app's check. Empty before the first result. */
   readonly health: readonly (Health | undefined)[]
   /** The readiness check has succeeded, or there is none. */
   readonly isReady: boolean
@@ -71,7 +71,7 @@ export const isCurrent = (
   { version, moves }: Pick<Instance, 'version' | 'moves'>,
 ): boolean => version === versionInfo.lastConfigChangeAt && moves !== true
 
-/** The last instance of an app that has failed. */
+/** The most recent failure of an app's instance. */
 export interface Failure {
   readonly appId: AppId
   readonly taskId: string

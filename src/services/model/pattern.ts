@@ -2,7 +2,7 @@
 
 import { Pattern } from '../../base/pattern/pattern.ts'
 
-/** Enough for a list of some hundred host names. */
+/** Maximum length of a pattern: enough for a list of some hundred host names. */
 const LONGEST = 10_000
 const LIMITS = { maxMemory: 16 * LONGEST, maxSize: LONGEST }
 

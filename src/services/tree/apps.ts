@@ -10,9 +10,9 @@ import { Edit, groupOf, mustBeFree, unknown } from './edit.ts'
 import type { Change, Terms } from './terms.ts'
 
 export interface PutOptions {
-  /** Absent fields stay; true if absent. */
+  /** Whether fields that the request omits keep their values. Default true. */
   readonly partial?: boolean
-  /** An app that does not exist is made; true if absent. */
+  /** Whether an app that does not exist is created. Default true. */
   readonly creates?: boolean
 }
 
@@ -87,7 +87,7 @@ function pastApp(id: AppId, version: Version, { past }: Terms): App {
   throw new Invalid(404, `App '${id}' has no stored version ${version.slice(0, 60)}`)
 }
 
-/** The id that a definition names, counted from the root. */
+/** The id that a definition names, resolved against the root. */
 function givenId(json: unknown): AppId | undefined {
   const { id } = (json ?? {}) as { readonly id?: unknown }
   return typeof id === 'string' && id.trim() !== '' ? resolveId(id) : undefined

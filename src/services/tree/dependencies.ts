@@ -1,14 +1,14 @@
-// The order that dependencies give to apps. A dependency is an app or a group with all in it; that of a group binds all apps in the group.
+// The order that dependencies give to apps. A dependency is an app or a whole group; a group's dependencies apply to all its apps.
 
 import { parentOf } from '../definition/ids.ts'
 import type { AppId, Tree } from '../model/app.ts'
 
-/** The lowest level depends on nothing. */
+/** The level of an app in the order of dependencies. The lowest level depends on nothing. */
 export type Levels = (id: AppId) => number
 
 /**
- * A group stands for two points in time: `ready`, when all it depends on is there, and `done`, when all in it is. So the number of edges
- * grows with the tree, even if large groups depend on each other.
+ * A group stands for two points in time: `ready`, when all its dependencies are deployed, and `done`, when all its members are. So the number of
+ * edges grows with the tree, even if large groups depend on each other.
  */
 type Node = `app ${string}` | `ready ${string}` | `done ${string}`
 
@@ -19,7 +19,7 @@ interface Visit {
   level: number
 }
 
-/** The levels of these apps, or a circle of ids. */
+/** The levels of these apps, or the ids of a dependency cycle. */
 export function levelsOf(tree: Tree, ids: Iterable<AppId>): Levels | readonly string[] {
   const waitsFor = edges(tree)
   const levels = new Map<Node, number>()

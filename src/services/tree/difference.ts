@@ -27,7 +27,7 @@ export const IN_PLACE = {
 type Name = keyof Draft
 const OWN = new Set(['version', 'versionInfo'])
 
-/** `place`: what differs holds for running instances at once, or concerns only new ones. */
+/** `place`: the change needs no restart. It applies to running instances at once, or concerns only new ones. */
 export type Difference = 'none' | 'place' | 'restart'
 
 export function difference(before: Draft, after: Draft): Difference {
@@ -46,7 +46,7 @@ function holdsInPlace(name: Name, before: Draft, after: Draft): boolean {
   return Object.hasOwn(IN_PLACE, name)
 }
 
-/** Checks that are part of a task, with their places in the list: results are kept by these. */
+/** Checks that are part of a task, with their indexes in the list, since results are stored by index. */
 const checksOnAgent = (app: Draft): readonly (readonly [number, HealthCheck])[] =>
   agentChecks(app).map(index => [index, app.healthChecks[index]!] as const)
 

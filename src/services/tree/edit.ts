@@ -1,4 +1,4 @@
-// One change of the tree while it is made. The tree before it stays as it is.
+// A change of the tree in progress. The original tree is not modified.
 
 import { isDeepStrictEqual } from 'node:util'
 import { groupsAround, isWithin, parentOf } from '../definition/ids.ts'
@@ -45,7 +45,7 @@ export class Edit {
   #ports: ServicePorts | undefined
   #differs = false
   #needsAgents = false
-  /** Whether a circle of dependencies may have come into being. */
+  /** Whether the change may have created a dependency cycle. */
   #mayCircle = false
 
   constructor(tree: Tree, terms: Terms) {
@@ -63,14 +63,14 @@ export class Edit {
     return this.#groups
   }
 
-  /** Settings for the definition of an app in that group, with ids that count from another one. */
+  /** Options for reading an app in `group`. Relative ids are resolved against the group `from`. */
   optionsIn(group: string, from: string): ReadOptions {
     const [, name = ''] = group.split('/')
     const isEnforced = this.#groups.get(`/${name}`)?.enforceRole === true && name !== ''
     return { ...this.terms, group: from, role: isEnforced ? name : this.terms.role }
   }
 
-  /** Does a part of the change. What is wrong there is collected, with the place of that part in the request. */
+  /** Does a part of the change. Its validation errors are collected, with the place of that part in the request. */
   at(place: string, part: () => void): void {
     try {
       part()
@@ -116,7 +116,7 @@ export class Edit {
   }
 
   /**
-   * Puts an earlier version in the place of the present one. It keeps the time of its configuration, so instances that were started with
+   * Restores an earlier version of an app. That version keeps its `lastConfigChangeAt`, so instances that were started with
    * it are up to date again.
    */
   restore(app: App): void {
@@ -130,7 +130,7 @@ export class Edit {
     this.#set({ ...app, version: now, versionInfo: { lastScalingAt: now, lastConfigChangeAt } })
   }
 
-  /** Makes all instances of an app old. */
+  /** Gives the app a new version, which makes all its instances outdated. */
   renew(app: App): void {
     this.#places.set(app.id, '')
     const { now } = this.terms
@@ -185,7 +185,7 @@ export class Edit {
     this.#touch(id)
   }
 
-  /** The groups around have changed with it. Missing ones appear. */
+  /** Gives the new version to all groups that contain `id`, and creates those that are missing. */
   #touch(id: string): void {
     this.#differs = true
     for (const group of id === '/' ? ['/'] : groupsAround(id)) {
@@ -258,7 +258,7 @@ export class Edit {
   }
 }
 
-/** Whether the id is free; an id belongs to one app or group. */
+/** Throws `Invalid` if the id is taken; an id belongs to one app or group. */
 export function mustBeFree({ apps, groups }: Pick<Tree, 'apps' | 'groups'>, id: string): void {
   const kind = apps.has(id) ? 'An app' : groups.has(id) ? 'A group' : undefined
   if (kind !== undefined) {

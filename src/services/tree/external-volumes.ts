@@ -14,7 +14,7 @@ const namesOf = ({ container }: App): readonly Name[] =>
       : [],
   )
 
-/** Says which volume of an app is another one's already; undefined if none is. All users of a volume may agree to share it. */
+/** Says which volume of an app already belongs to another app; undefined if none does. All users of a volume may agree to share it. */
 export function mistakeInNames(app: App, apps: ReadonlyMap<string, App>): string | undefined {
   const own = new Map(namesOf(app).map(volume => [volume.name, volume]))
   if (own.size === 0) return undefined

@@ -102,7 +102,7 @@ function scale(edit: Edit, id: string, by: number): void {
   }
 }
 
-/** Does what a body says of a group. Lists replace those that are there; absent lists stay. */
+/** Applies a request body to a group. A given list replaces the existing list; an absent list changes nothing. */
 function apply(edit: Edit, id: string, json: unknown, place: string): void {
   const problems = new Problems()
   const { apps, groups, dependencies, enforceRole } = parse(GroupDefinition, json, problems)

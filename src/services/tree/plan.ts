@@ -24,8 +24,8 @@ export function affected(before: Tree, after: Tree): Pick<Deployment, 'before' |
 }
 
 /**
- * Apps that go are stopped first. Then each app comes after those that it depends on, and apps that do not depend on each other come
- * together. Throws `Invalid` for dependencies in a circle.
+ * Removed apps are stopped first. Then each app comes after those that it depends on, and apps that do not depend on each other come
+ * together. Throws `Invalid` for a dependency cycle.
  */
 export function plan(before: Tree, after: Tree): readonly (readonly Action[])[] {
   const changed = affected(before, after)
@@ -55,7 +55,7 @@ export function plan(before: Tree, after: Tree): readonly (readonly Action[])[] 
   ].filter(actions => actions.length > 0)
 }
 
-/** Instances of an earlier configuration are replaced; whatever else has changed holds at once. */
+/** Instances of an earlier configuration are replaced; all other changes apply at once. */
 function actionFor(before: App | null, { instances, versionInfo }: App): Action['action'] {
   const isNew = versionInfo.lastConfigChangeAt !== before?.versionInfo.lastConfigChangeAt
   return before && isNew && instances > 0 ? 'RestartApplication' : 'ScaleApplication'

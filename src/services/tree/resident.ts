@@ -4,7 +4,7 @@ import { isDeepStrictEqual } from 'node:util'
 import type { Draft } from '../definition/options.ts'
 import { isResident, type App } from '../model/app.ts'
 
-/** Parts that reservations and volumes were made for. */
+/** Parts of a definition that must not change, because reservations and volumes were made for them. */
 const KEPT: Readonly<Record<string, (app: Draft) => unknown>> = {
   'persistent volumes': ({ container }) =>
     container?.volumes.filter(volume => 'persistent' in volume) ?? [],

@@ -4,9 +4,9 @@ import { Invalid } from '../definition/invalid.ts'
 import type { App, Tree } from '../model/app.ts'
 
 export interface Query {
-  /** Part of the command, in any case. */
+  /** Part of the command, case-insensitive. */
   readonly cmd?: string
-  /** Part of the id, in any case. */
+  /** Part of the id, case-insensitive. */
   readonly id?: string
   readonly label?: string
 }
@@ -24,7 +24,7 @@ export function selectApps(tree: Tree, { cmd = '', id = '', label = '' }: Query)
   )
 }
 
-/** A word, an operator or a bracket. Signs that mean something else stand behind a backslash. */
+/** A word, an operator or a bracket. Special characters in a word are escaped with a backslash. */
 const TOKEN = /\s*(?:(==|!=|[(),])|((?:\\.|[^\s\\(),=!])+))/sy
 
 /** Whether labels meet a selector: `a`, `a==b`, `a!=b`, `a in (x,y)`, `a notin (x)`; a comma means "and". */

@@ -17,14 +17,14 @@ export class ServicePorts {
   readonly #max: number
   #next: number
 
-  /** `apps`: all in the tree. They are looked at only if a port needs a number. */
+  /** `apps`: all apps in the tree. They are looked at only if a port needs a number. */
   constructor(apps: Iterable<App>, { min, max }: Range) {
     this.#apps = apps
     this.#next = min
     this.#max = max
   }
 
-  /** Gives a number to each port without one: first those that the app had before, in their order. */
+  /** Gives a number to each port without one: the app's earlier numbers are reused first, in their order. */
   assign(draft: Draft, before: App | undefined): Draft {
     const wanted = servicePorts(draft)
     if (!wanted.includes(0)) return draft
@@ -71,7 +71,7 @@ export class ServicePorts {
   }
 }
 
-/** Ports of these apps that are another app's, too. A load balancer can serve only one of them. */
+/** Service ports of these apps that another app has, too. A load balancer can serve only one app on a port. */
 export function* sharedPorts(
   apps: ReadonlyMap<AppId, App>,
   ids: ReadonlySet<AppId>,

@@ -8,7 +8,7 @@ import { groupOf } from './edit.ts'
 export interface ShowGroupOptions {
   /** May add counts and tasks to an app. */
   readonly show?: (app: App) => Readonly<Record<string, unknown>>
-  /** Without these lists, groups show only themselves. Both are there if absent. */
+  /** Whether groups list their apps and their subgroups. Both default to true. */
   readonly apps?: boolean
   readonly groups?: boolean
 }

@@ -8,7 +8,7 @@ const isOnHostname = ([field]: Constraint): boolean => field === 'hostname' || f
 
 /** The reason why no agent can have two instances; undefined if one can. */
 function whyAlone(app: Draft): string | undefined {
-  // Instances with data are replaced in their own places, and so are those that run everywhere.
+  // Instances with data are replaced in place, and so are instances of apps that run on every agent.
   if (app.instances === 0 || isResident(app) || runsEverywhere(app)) return undefined
   const alone = app.constraints.find(
     constraint =>

@@ -1,29 +1,29 @@
-// Terms of a change of the tree.
+// Inputs and result of a change of the tree.
 
 import type { ReadOptions, Warning } from '../definition/options.ts'
 import type { App, AppId, Tree, Version } from '../model/app.ts'
 import type { Range } from './service-ports.ts'
 
 export interface Terms extends Omit<ReadOptions, 'group'> {
-  /** The version that the change makes. Later than that of the tree. */
+  /** The version that the change makes. It is later than the tree's current version. */
   readonly now: Version
-  /** Versions of apps and trees that are still stored, for those who want to go back. */
+  /** Versions of apps and trees that are still stored, for rollbacks. */
   readonly past?: {
     readonly app: (id: AppId, version: Version) => App | undefined
     readonly tree: (version: Version) => Tree | undefined
   }
-  /** Service ports that are free to give; 10000 to 20000 if absent. */
+  /** Range from which service ports are assigned; 10000 to 20000 if absent. */
   readonly servicePorts?: Range
-  /** How many agents there are at most. With it, more upgrades that could never end are refused. */
+  /** Upper bound of the number of agents. If it is given, more upgrades that could never end are refused. */
   readonly agents?: number
 }
 
 export interface Change {
-  /** The very tree that was given if nothing differs. */
+  /** The new tree; the same object as the given tree if nothing differs. */
   readonly tree: Tree
-  /** Apps that the change named, whether they differ or not. Those that it removed are not among them. */
+  /** Apps that the change named, whether they differ or not. Removed apps are left out. */
   readonly ids: readonly AppId[]
   readonly warnings: readonly Warning[]
-  /** `agents` was absent, and could make a difference. */
+  /** `Terms.agents` was absent, and could change the result. */
   readonly needsAgents: boolean
 }

@@ -23,7 +23,7 @@ export interface Limits {
 export interface Progress {
   /** The deployment as it is from now on. */
   readonly deployment: Deployment
-  /** For each affected app that runs or shall run. */
+  /** The decision for each affected app that runs or shall run. */
   readonly decisions: ReadonlyMap<AppId, Decision>
   readonly state: 'running' | 'done' | 'failed'
   /** Why it failed, for people. */
@@ -38,7 +38,7 @@ export interface Progress {
 }
 
 /**
- * Takes the deployment as far as it goes now. `decide` decides for one app; whoever calls may keep its results until something changes for
+ * Takes the deployment as far as it can go now. `decide` decides for one app; the caller may cache its results until something changes for
  * that app.
  */
 export function advance(
@@ -130,7 +130,7 @@ function dutyFor(
   return { app, change, facts: old && old !== app ? { sinceMs, before: old } : { sinceMs } }
 }
 
-/** The reason why the deployment has failed by now; otherwise when its time is up. */
+/** The reason why the deployment has failed by now; otherwise the time at which it will time out. */
 function givenUp(
   deployment: Deployment,
   decisions: ReadonlyMap<AppId, Decision>,

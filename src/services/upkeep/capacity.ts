@@ -5,7 +5,7 @@ import { type App, isResident, isSingle, runsEverywhere } from '../model/app.ts'
 export interface Capacity {
   /** Number of instances that keep serving: no kill may change that. */
   readonly keep: number
-  /** Number of tasks that may run at the same time, with those that are being killed. */
+  /** Number of tasks that may run at the same time, including those that are being killed. */
   readonly cap: number
 }
 
@@ -24,8 +24,8 @@ export function capacity(app: App): Capacity {
 }
 
 /**
- * Capacity during an upgrade. If as many instances have to serve as may run, nothing could move: there may be one more. There may be one less
- * if no other agent can take an instance, because its volumes are on its agent, or because each agent has one.
+ * Capacity during an upgrade. If as many instances have to serve as may run, no instance could be replaced, so one more may run. Instead, one less
+ * has to serve if no other agent can take an instance, because its volumes are on its agent, or because each agent has one.
  */
 export function upgradeCapacity(app: App): Capacity {
   const { keep, cap } = capacity(app)

@@ -1,4 +1,4 @@
-// The instances of an app, sorted by what they are good for; and the kills that are due whatever else is decided.
+// The instances of an app, classified by their state and version; and the kills that are due whatever else is decided.
 
 import { withFields } from '../../base/with-fields.ts'
 import { type App, isResident, type Version } from '../model/app.ts'
@@ -21,7 +21,7 @@ export class Census {
   current: Instance[] = []
   /** Instances of other versions that count. */
   old: Instance[] = []
-  /** Unreachable for so long that others take their places. */
+  /** Instances that have been unreachable for so long that they are replaced. */
   readonly inactive: Instance[] = []
   /** Unreachable, and to be killed when they are back. */
   readonly unseen: Instance[] = []
@@ -80,7 +80,7 @@ export class Census {
     return this.current.length + this.old.length + this.ending + this.awaited.length
   }
 
-  /** Kills instances that counted so far. `blame` says for which failure. */
+  /** Kills instances that counted so far. `blame` gives the message of the failure to record. */
   stop(
     instances: readonly Instance[],
     why: Kill['why'],
@@ -101,7 +101,7 @@ export class Census {
     this.expunge.push({ ...instance, goal: 'expunge' })
   }
 
-  /** Whether the instance has run for long enough, if nothing checks it. */
+  /** Whether the instance has run for `settleMs`. Always true if the app has health checks. */
   hasSettled({ startedAtMs }: Instance): boolean {
     const { settleMs = 0 } = this.#facts
     if (settleMs === 0 || this.#app.healthChecks.length > 0 || startedAtMs === undefined)
@@ -128,7 +128,7 @@ export class Census {
 
   #count(instance: Instance): void {
     ;(isCurrent(this.#app, instance) ? this.current : this.old).push(instance)
-    // Nobody knows how an instance is that cannot be reached.
+    // The health of an unreachable instance is unknown.
     if (instance.state !== 'TASK_UNREACHABLE' && this.failedCheck(instance))
       this.failing.push(instance)
   }

@@ -23,8 +23,8 @@ const NOTHING: Decision = {
 }
 
 /**
- * The function keeps no state, so it may be called at any time, and a new leader goes on where the last one stopped. `instances` are all of
- * the app, those of other versions too.
+ * The function keeps no state, so it may be called at any time, and a new leader goes on where the last one stopped. `instances` are all instances of
+ * the app, of any version.
  */
 export function decide(
   app: App,
@@ -92,7 +92,7 @@ const wiped = (instance: Instance): Instance =>
  * may be missing at the same time, and at least one instance. An instance is missing until its replacement has passed the checks. An instance
  * that has never served is no loss, and is killed at once.
  *
- * Instances that find no room could be missing for ever. When they have waited for `NO_ROOM_MS`, only those that have room count.
+ * Instances that find no room could be missing for ever. When they have waited for `NO_ROOM_MS`, only instances that have been placed count.
  */
 function killFailing(app: App, census: Census, nowMs: number, facts: Facts): void {
   const { failing, current, old, ending } = census
@@ -122,8 +122,8 @@ function killSurplus(app: App, census: Census, { keep }: Capacity, { rank }: Fac
 }
 
 /**
- * Kills instances of other versions, as far as enough others are there. Those that do not run are no loss. An unhealthy one counts as long as
- * no new one takes its place: if the checks are wrong, an upgrade does not end everything at once.
+ * Kills instances of other versions, as long as enough others remain. Instances that do not run are no loss. An unhealthy old instance counts until a
+ * new one takes its place: if the checks are wrong, an upgrade does not end everything at once.
  */
 function replaceOld(app: App, census: Census, { keep }: Capacity): void {
   const serves = (instance: Instance): boolean =>
@@ -143,7 +143,7 @@ function replaceOld(app: App, census: Census, { keep }: Capacity): void {
   census.stop([...idle, ...replaced], 'old')
 }
 
-/** Starts what is missing, as far as there is room. Instances that have volumes come first. */
+/** Starts the missing instances, as far as `cap` allows. Instances that have volumes come first. */
 function launch(missing: number, { cap }: Capacity, census: Census): Launches {
   const count = Math.max(0, Math.min(missing, cap - census.total))
   const resume = census.resting.slice(0, count)
@@ -167,6 +167,6 @@ function isScaled(app: App, census: Census, { sinceMs = 0 }: Facts): boolean {
   return isComplete && all.every(isOk)
 }
 
-/** A deployment of thousands would never end if all had to pass their checks at the same moment. */
+/** One success is enough: a deployment would never end if thousands of instances had to pass their checks at the same moment. */
 const hasPassed = (app: App, instance: Instance): boolean =>
   instance.isReady && wasHealthy(app, instance)

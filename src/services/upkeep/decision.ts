@@ -4,16 +4,15 @@ import type { App } from '../model/app.ts'
 import type { Action } from '../model/deployment.ts'
 import type { Failure, Instance } from '../model/instance.ts'
 
-/** How a deployment changes the app; null while it only stays as it is. */
+/** How a deployment changes the app; null if the app is only maintained. */
 export type Change = Action['action'] | null
 
 /**
- * Orders instances of an app: first those whose end makes the spread by GROUP_BY more even. Instances that are equal in this keep their
- * order.
+ * Orders instances of an app: first those whose end makes the spread by GROUP_BY more even. Ties keep their order.
  */
 export type Rank = (app: App, instances: readonly Instance[]) => readonly Instance[]
 
-/** Facts beside the instances. All have a default. */
+/** Inputs of a decision other than the app and its instances. All have a default. */
 export interface Facts {
   /** When the deployment began: a scaling waits only for instances that were started since then. */
   readonly sinceMs?: number
@@ -40,12 +39,12 @@ export interface Kill {
   readonly instance: Instance
   /**
    * - `asked`: somebody has set its goal to `stop`.
-   * - `surplus`: there are more than the app shall have. `old`: an upgrade replaces it. `removed`: its app goes.
+   * - `surplus`: there are more than the app shall have. `old`: an upgrade replaces it. `removed`: its app is removed.
    * - `unhealthy`: after failed health checks. `late`: it did not start in time.
-   * - `again`: the kill before is not confirmed.
+   * - `again`: the previous kill is not confirmed.
    */
   readonly why: 'asked' | 'surplus' | 'old' | 'removed' | 'unhealthy' | 'late' | 'again'
-  /** Set if the instance is to blame: the app's last failure, also for `counted`. */
+  /** Set if the instance is to blame: it becomes the app's last failure, and is passed to `counted`. */
   readonly failure?: Failure
 }
 
@@ -57,10 +56,10 @@ export interface Decision {
   readonly kill: readonly Kill[]
   /** Unreachable instances that are given up, as they are from now on. */
   readonly expunge: readonly Instance[]
-  /** Resting instances whose app goes: with their records, their volumes and reservations are given back. */
+  /** Resting instances that are wiped, or whose app is removed. Their records are deleted, and their volumes and reservations are released. */
   readonly forget: readonly Instance[]
   readonly isDone: boolean
-  /** When to decide again though nothing has happened by then. */
+  /** When to decide again, even if nothing has happened by then. */
   readonly againAtMs?: number
   /** For people: what is missing until the app is as it shall be. Empty if nothing is. */
   readonly waitsFor: string

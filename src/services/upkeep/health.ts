@@ -53,7 +53,7 @@ export function withHealth(
   return { ...instance, health: all }
 }
 
-/** Whether it runs, and all its health checks succeeded the last time. */
+/** Whether the instance runs, and all its health checks succeeded the last time. */
 export function isHealthy(app: App, instance: Instance): boolean {
   return (
     instance.state === 'TASK_RUNNING' &&
@@ -66,7 +66,7 @@ export function isServing(app: App, instance: Instance): boolean {
   return instance.isReady && isHealthy(app, instance)
 }
 
-/** Whether it runs and has been healthy, though it may fail a check right now. */
+/** Whether the instance runs and has been healthy, though it may fail a check right now. */
 export function wasHealthy(app: App, instance: Instance): boolean {
   return (
     instance.state === 'TASK_RUNNING' &&

@@ -5,7 +5,7 @@ import type { Failure, Instance } from '../model/instance.ts'
 import { afterResult, withHealth } from './health.ts'
 
 export interface Heard {
-  /** The next instance: the same object if nothing changed, and absent if it has ended and leaves nothing behind. */
+  /** The next state of the instance: the same object if nothing changed, and absent if it has ended and leaves nothing behind. */
   readonly instance?: Instance
   /** The task of the status is not wanted any more, but runs: kill it. */
   readonly kill: boolean
@@ -15,7 +15,7 @@ export interface Heard {
   readonly delay?: 'grow' | 'reset'
 }
 
-/** Ends that make the next start wait. A killed task does not, whoever killed it. */
+/** Terminal states that delay the next start. A killed task does not, whoever killed it. */
 const DELAYING: ReadonlySet<TaskState> = new Set<TaskState>([
   'TASK_FAILED',
   'TASK_FINISHED',

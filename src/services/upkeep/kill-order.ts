@@ -1,4 +1,4 @@
-// The order in which an app can best do without its instances.
+// The order in which to kill an app's instances: the least useful first.
 
 import type { App } from '../model/app.ts'
 import { type Instance, isCurrent } from '../model/instance.ts'
@@ -11,7 +11,9 @@ const WORTH: readonly Instance['state'][] = [
   'TASK_RUNNING',
 ]
 
-/** Instances by their worth, the least first; then those of other versions; then by the app's `killSelection`. */
+/**
+ * Sorts instances by the worth of their state, the least first. Ties are broken by version (other versions first), then by the app's `killSelection`.
+ */
 export function weakestFirst(
   app: App,
   instances: readonly Instance[],

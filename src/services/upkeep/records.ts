@@ -5,7 +5,7 @@ import type { AppId } from '../model/app.ts'
 import type { Deployment } from '../model/deployment.ts'
 import type { Failure } from '../model/instance.ts'
 
-/** Ends that a definition may be to blame for. A lost agent says nothing about it. */
+/** Terminal states that a definition may be to blame for. A lost agent says nothing about the definition. */
 const BLAMED: ReadonlySet<TaskState> = new Set<TaskState>([
   'TASK_FAILED',
   'TASK_FINISHED',
@@ -13,7 +13,7 @@ const BLAMED: ReadonlySet<TaskState> = new Set<TaskState>([
   'TASK_KILLED',
 ])
 
-/** The deployment after a failure of an instance; the same object if that does not concern it. */
+/** The deployment after a failure of an instance; the same object if the failure does not count against it. */
 export function counted(deployment: Deployment, { appId, version, state }: Failure): Deployment {
   const isNew = deployment.after[appId]?.versionInfo.lastConfigChangeAt === version
   if (!isNew || !BLAMED.has(state)) return deployment

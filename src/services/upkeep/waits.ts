@@ -1,4 +1,4 @@
-// The words for what an app waits for.
+// The text that says what an app waits for.
 
 import type { App } from '../model/app.ts'
 import type { Instance } from '../model/instance.ts'
