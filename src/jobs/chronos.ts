@@ -24,14 +24,14 @@ export { CHRONOS_PATHS } from './api/routes.ts'
 export interface ChronosOptions {
   readonly master: string
   readonly store: Store
-  /** Default: the id that the store has from an earlier scheduler. */
+  /** Id of the framework. Default: the id that the store has from an earlier scheduler. */
   readonly frameworkId?: string
   readonly flags: ChronosFlags
-  /** Where notices to owners go. `webhooks` makes those that flags name. */
+  /** Where notices to owners go. `webhooks` makes the senders that flags name. */
   readonly senders?: readonly Sender[]
   /** `host:port` for `/leader`. Default: the address of this process. */
   readonly address?: string
-  /** Where people and commands find this scheduler, as the master tells them. */
+  /** URL of this scheduler, which the master shows to users and commands. */
   readonly url?: string
   /** The name of this scheduler's machine, as the master shows it. */
   readonly hostname?: string
@@ -39,9 +39,9 @@ export interface ChronosOptions {
 
 /** The clock may be set, so the next due time is looked up again after this time. */
 const LONGEST_NAP_MS = 60_000
-/** Pause between questions about tasks of which nothing was heard since the master or the scheduler changed. */
+/** Interval of reconciliation for tasks that have had no status since the master or the scheduler changed. */
 const QUESTION_MS = 15_000
-/** Ended runs of a job that are kept, at least. */
+/** Minimum number of ended runs that are kept for each job. */
 const HISTORY = 20
 
 export class Chronos extends Scheduler {
@@ -49,14 +49,14 @@ export class Chronos extends Scheduler {
   readonly #options: ChronosOptions
   readonly #books: Books
   readonly #progress: Progress
-  /** The latest commit. Each begins when the one before is stored. */
+  /** The latest commit. Each commit begins when the previous one is stored. */
   #stored: Promise<void> = Promise.resolve()
   #alarm: Timer | undefined
   #alarmMs = Infinity
   #question: Timer | undefined
   /** Tasks of which nothing was heard since the last subscription. */
   readonly #unheard = new Set<string>()
-  /** Tasks that are being written down. The master does not know them yet, and would say that they are gone. */
+  /** Tasks that are being stored, and are not launched yet. The master does not know them yet, and would say that they are gone. */
   readonly #unsent = new Set<string>()
   /** Runs for which the master was asked for offers. */
   #asked = new Set<string>()
@@ -100,10 +100,10 @@ export class Chronos extends Scheduler {
     await this.resume(this.#stored)
   }
 
-  /** Asks about all tasks by name, and again until each has an answer. `isNew`: the master or this scheduler has just begun to lead. */
+  /** Reconciles all tasks explicitly, and repeats that until each has a status. `isNew`: the master or this scheduler has just begun to lead. */
   #ask(isNew = false): void {
     this.#question?.cancel()
-    // Without names the master tells of all tasks: also of those whose job was deleted, and whose kill was lost with a leader.
+    // Without a list, the master reports all tasks, including those whose job was deleted, and whose kill was lost with a leader.
     this.reconcile()
     const running = this.#running()
     const silent = running.filter(run => this.#unheard.has(taskIdOf(run)))
@@ -118,7 +118,7 @@ export class Chronos extends Scheduler {
         })),
       )
     }
-    // A new master learns of the tasks only when their agents have come to it.
+    // A new master learns of the tasks only when their agents have registered with it.
     const isSure = isSettled && !isNew
     const pauseMs = isSure ? this.#options.flags.reconciliation_interval * 1_000 : QUESTION_MS
     this.#question = this.delay(pauseMs, () => this.#ask())
@@ -142,7 +142,7 @@ export class Chronos extends Scheduler {
     return this.#save(true)
   }
 
-  /** Stores all changes. What follows from them happens after that. */
+  /** Stores all changes. Notices and requests for offers follow once they are stored. */
   async #save(mayHaveWork = false): Promise<void> {
     const { changes, news, soonestMs, hasNewWork } = this.#books.take()
     if (changes.length > 0) this.#commit(changes)
@@ -154,7 +154,7 @@ export class Chronos extends Scheduler {
 
   #commit(changes: readonly Change[]): void {
     const { store } = this.#options
-    // A scheduler that cannot store any more has no say any more. Another one has its tasks, so it leaves them alone.
+    // A scheduler that cannot store its state is no longer the leader. Another scheduler takes over the tasks, so this one leaves them alone.
     const failed = this.defer((error: unknown) => {
       this.log.error({ error }, 'the state cannot be stored: this scheduler ends')
       this.stop()
@@ -187,7 +187,7 @@ export class Chronos extends Scheduler {
     }
   }
 
-  /** Asks for offers if a run needs one for which none was asked for yet. */
+  /** Revives offers if a run is ready for which no offer was requested yet. */
   #wantOffers(): void {
     const ready = this.#progress.ready(this.#nowMs()).map(keyOf)
     const isNew = ready.some(key => !this.#asked.has(key))
@@ -196,7 +196,7 @@ export class Chronos extends Scheduler {
     this.revive()
   }
 
-  /** Tasks are written down before they are launched, so a later scheduler knows of them. */
+  /** Tasks are stored before they are launched, so a later scheduler knows of them. */
   protected override async offers(offers: readonly Offer[]): Promise<void> {
     let ready = this.#progress.ready(this.#nowMs())
     const filled = offers.map(offer => {
@@ -233,12 +233,12 @@ export class Chronos extends Scheduler {
     return run?.state === 'launched' && !run.isUnwanted
   }
 
-  /** The status is acknowledged when this has returned, so nothing is forgotten that was not stored. */
+  /** The status is acknowledged only after this has returned, so the agent keeps the status until its effect is stored. */
   protected override async update(status: TaskStatus): Promise<void> {
     const { task_id, agent_id } = status
     this.#unheard.delete(task_id.value)
     const run = this.#runOf(task_id.value)
-    // The task's command has ended, and the job itself will say how.
+    // The task's command has ended, and the `async` job will report its result itself.
     if (run?.isUnreported) return
     const report = reportOf(status, run ?? { state: 'running' })
     const isAlive = report === 'staging' || report === 'running'

@@ -1,4 +1,4 @@
-// The flags of the scheduler of jobs, spelled as in Chronos. Those of the process (address, log, other schedulers) are not here.
+// The flags of the scheduler of jobs, spelled as in Chronos. The flags of the process (address, log, other schedulers) are not here.
 
 import { days, minutes, seconds } from '../base/duration.ts'
 import { defineFlags, type FlagValues, flag, problemWith } from '../base/flags.ts'
@@ -14,7 +14,7 @@ const urlOf = (hosts: string, path: string): string =>
 const ZK_HOSTS = '127.0.0.1:2181'
 const ZK_PATH = '/chronos/state'
 
-/** A period of ISO 8601. Start scripts of Chronos have seconds. */
+/** The text as an ISO 8601 period. A plain number means seconds, as in start scripts of Chronos. */
 export const periodOf = (text: string): string => (/^\d+$/.test(text) ? `PT${text}S` : text)
 
 export const chronosFlags = defineFlags({

@@ -1,4 +1,4 @@
-// Flags of Chronos that have no meaning here, with the reason. Refused is what somebody relies on.
+// Flags of Chronos that have no meaning here, with the reason. A flag is refused if a user would rely on its effect.
 
 import { foreignFlags } from '../base/foreign-flags.ts'
 

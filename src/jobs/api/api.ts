@@ -14,13 +14,13 @@ import { comingRuns, durationsOf, historyOf, jobView, runView, summaryOf } from 
 type Answer = HttpResponse | Promise<HttpResponse>
 type Handler = (board: Board, request: HttpRequest, ...parts: string[]) => Answer
 
-/** No system takes a longer command, and many tasks have to fit into one message to the master. */
+/** No operating system accepts a longer command, and many tasks have to fit into one message to the master. */
 const MAX_BODY_BYTES = 128 * 1024
 
 /** Most due times in one answer: each takes a search in the calendar. */
 const MOST_TIMES = 100
 
-/** Method, path, handler. A group in a path is given to the handler. The first that fits answers. */
+/** Method, path, handler. Capture groups of the path are passed to the handler. The first matching route answers. */
 const ROUTES: readonly (readonly [method: string, path: RegExp, handler: Handler])[] = [
   ['POST PUT', /^\/iso8601$/, post],
   ['POST PUT', /^\/dependency$/, postDependent],
@@ -139,7 +139,7 @@ function history(board: Board, _: HttpRequest, name = ''): HttpResponse {
   return jsonAnswer(runs.toReversed().map(run => runView(board, run)))
 }
 
-/** `?count=5`: how many times. */
+/** `?count=5`: how many due times to show. */
 function coming(board: Board, { query }: HttpRequest, name = ''): HttpResponse {
   const most = Math.min(countIn(query, 'count', 5), MOST_TIMES)
   return jsonAnswer(comingRuns(board, jobNamed(board.books, name), most))

@@ -62,7 +62,7 @@ export class Fields {
     return Number.isSafeInteger(value) ? value : this.#refuse(name, 'a whole number')
   }
 
-  /** One of these words, in any case. */
+  /** One of these words, case-insensitive. */
   choice<C extends string>(name: string, choices: readonly C[], fallback: C): C {
     const word = this.text(name, fallback).toUpperCase()
     const found = choices.find(choice => choice.toUpperCase() === word)

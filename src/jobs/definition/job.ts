@@ -55,14 +55,14 @@ export interface Container {
 }
 
 /**
- * Fate of a run that is due while an earlier one of the same job goes on. `skip`: it does not run. `queue`: it starts when the earlier one
+ * What happens to a run that is due while an earlier run of the same job is active. `skip`: it does not run. `queue`: it starts when the earlier one
  * ends; at most one waits. `parallel`: it starts at once. Chronos has `concurrent`: true is `parallel`, false is `queue`.
  */
 export const OVERLAPS = ['skip', 'queue', 'parallel'] as const
 export type Overlap = (typeof OVERLAPS)[number]
 
 /**
- * Fate of due times that are past when they are found, because the scheduler was away or the schedule begins in the past. `once`: one run
+ * What happens to due times that were missed, because the scheduler was away or the schedule begins in the past. `once`: one run
  * for all of them. `all`: a run for each. `none`: no run for those that are older than `epsilon`.
  */
 export const CATCH_UPS = ['once', 'all', 'none'] as const
@@ -88,7 +88,7 @@ export interface Job extends Counters {
   readonly schedule?: string
   readonly scheduleTimeZone: string
   readonly parents?: readonly string[]
-  /** ISO 8601. */
+  /** How late a run may be before it counts as missed, as an ISO 8601 period. */
   readonly epsilon: string
   readonly async: boolean
   readonly retries: number

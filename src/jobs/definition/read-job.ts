@@ -22,7 +22,7 @@ const MAX_NAME = 200
 export function readJob(json: unknown, defaults: Defaults, nowMs: number): Job {
   const fields = new Fields(json)
   const name = fields.text('name')
-  // Browsers and curl take a path's last part away if it is only dots.
+  // Browsers and curl drop the last segment of a URL's path if it is only dots.
   if (!/^(?!\.+$)[\w.-]+$/.test(name)) {
     throw new BadRequest(
       `'${name}' is not a name of a job: expected letters, digits, underscores, dots and hyphens`,
@@ -85,7 +85,7 @@ function readSchedule(fields: Fields, nowMs: number): Pick<Job, 'schedule'> {
   const text = fields.has('schedule') ? fields.text('schedule').trim() : 'R1//PT24H'
   return asked(() => {
     const schedule = parseSchedule(text, fields.text('scheduleTimeZone'), nowMs)
-    // The next process that reads an empty start would take a later time for it.
+    // An empty start is filled in now, because the next process would read it as a later time.
     const start = timeText(nowMs, schedule.zone)
     return { schedule: text.replace(/^(R\d*)\/\//i, `$1/${start}/`) }
   })
@@ -96,7 +96,7 @@ function readEpsilon(text: string): string {
   return text
 }
 
-/** Turns a complaint about a schedule into an answer. */
+/** Turns a `ScheduleError` into a `BadRequest`. */
 function asked<T>(read: () => T): T {
   try {
     return read()

@@ -1,4 +1,4 @@
-// Places in an offer for runs that are ready. Pure.
+// Places runs that are ready on an offer. Pure.
 
 import { type Offer, pack, type TaskInfo } from '../../framework/framework.ts'
 import type { Job } from '../definition/job.ts'
@@ -6,10 +6,10 @@ import type { Run } from '../runs/run.ts'
 import { suits } from './constraints.ts'
 import { taskOf } from './task.ts'
 
-/** All of them fit into one message to the master, however large their definitions are. */
+/** Most tasks for one offer. This many fit into one message to the master, however large their definitions are. */
 const MAX_TASKS = 200
 
-/** In the order of `ready`; a run that does not fit lets others pass. */
+/** Runs are tried in the order of `ready`; a run that does not fit does not block later runs. */
 export function tasksFor(
   offer: Offer,
   ready: readonly Run[],
@@ -23,7 +23,7 @@ export function tasksFor(
   const requests = []
   for (const run of ready) {
     const job = jobs.get(run.job)
-    // Most are too large for what is left of a busy agent, and this says so sooner than `pack`.
+    // Most jobs are too large for what is left of a busy agent, and this test is faster than `pack`.
     if (!job || job.cpus > cpus || job.mem > mem || job.disk > disk) continue
     if (suits(offer, job.constraints)) requests.push(taskOf(job, run, offer))
     if (requests.length === MAX_TASKS) break

@@ -38,7 +38,7 @@ export function reportOf({ state, reason }: TaskStatus, run: Pick<Run, 'state'>)
       return 'lost'
     case 'TASK_GONE':
     case 'TASK_UNKNOWN':
-      // A task that has run is known to its agent until its end is stored here. So one without any status has not run.
+      // A task that has run is known to its agent until its end is stored here. So a task without any status has not run.
       return reason === 'REASON_RECONCILIATION' && run.state === 'launched' ? 'dropped' : 'lost'
   }
 }

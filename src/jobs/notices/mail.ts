@@ -1,14 +1,14 @@
-// Notices by mail, in the words of SMTP (RFC 5321). The connection comes in by argument.
+// Notices by mail, over SMTP (RFC 5321). The connection is passed in.
 
 import type { Notice, Sender } from './notice.ts'
 
 /** A connection to a mail server, line by line. */
 export interface MailLine {
   readonly isEncrypted: boolean
-  /** The next line, without its end. Rejects if the connection ends, or if nothing comes for long. */
+  /** The next line, without its line break. Rejects if the connection ends or times out. */
   read(): Promise<string>
   write(text: string): void
-  /** Goes on encrypted. The server has to prove its name if `isStrict`. */
+  /** Upgrades the connection to TLS. The server's certificate is verified if `isStrict`. */
   encrypt(isStrict: boolean): Promise<void>
   end(): void
 }
@@ -53,7 +53,7 @@ export function mailOptions(
   world: Pick<MailOptions, 'hostname' | 'nowMs' | 'dial'>,
 ): MailOptions | undefined {
   const server = mailServer(flags.mail_server ?? '', flags.mail_ssl)
-  // Mail has addresses of machines in brackets.
+  // SMTP writes IP addresses in brackets.
   const hostname = /^[\d.]+$/.test(world.hostname) ? `[${world.hostname}]` : world.hostname
   const from = flags.mail_from ?? `chronos@${hostname}`
   const { mail_user: user, mail_password: password } = flags
@@ -63,7 +63,7 @@ export function mailOptions(
 /** Number of notices that may wait for a slow mail server. */
 const MOST_WAITING = 1_000
 
-/** Sends one mail after the other. When many jobs fail together, a server would refuse a connection for each. */
+/** Sends one mail after the other. When many jobs fail together, a server would not accept a parallel connection for each. */
 export function mailSender(options: MailOptions): Sender {
   let count = 0
   let waiting = 0
@@ -79,7 +79,7 @@ export function mailSender(options: MailOptions): Sender {
 }
 
 async function send(notice: Notice, options: MailOptions, count: number): Promise<void> {
-  // An owner is text of strangers, and a line break in it would be a command to the server.
+  // An owner's address is untrusted input, and a line break in it would be a command to the server.
   const to = notice.to.filter(address => /^[^\s<>"\p{Cc}]+$/u.test(address))
   const odd = notice.to.filter(address => !to.includes(address))
   const line = to.length > 0 ? await options.dial(options.server) : undefined
@@ -188,7 +188,7 @@ function letter({ subject, message, to }: Notice, options: MailOptions, count: n
   ].join('\r\n')
 }
 
-/** A header may have only visible letters of ASCII, and others in an encoding of their own. */
+/** A header may have only printable ASCII. Other text is sent as a base64 encoded word. */
 const encoded = (text: string): string =>
   /^[ -~]*$/.test(text) ? text : `=?utf-8?B?${base64(text)}?=`
 

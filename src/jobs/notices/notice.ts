@@ -7,7 +7,7 @@ export interface Notice {
   readonly subject: string
   readonly message: string
   readonly job: Job
-  /** One address for each owner. Empty: only channels get the notice. */
+  /** One address for each owner. Empty: only webhooks get the notice. */
   readonly to: readonly string[]
 }
 

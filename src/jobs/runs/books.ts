@@ -1,4 +1,4 @@
-// All that the scheduler knows, in memory and as records for the store. Whoever changes something here has it stored before acting on it.
+// All that the scheduler knows, in memory and as records for the store. Callers must store a change before they act on it.
 
 import type { Change, Tables } from '../../failover/store.ts'
 import type { Job } from '../definition/job.ts'
@@ -7,7 +7,7 @@ import type { Position } from './due.ts'
 import { type Edge, edgeKey } from './parents.ts'
 import { isOpen, keyOf, type Run } from './run.ts'
 
-/** Something that people are told: in the log, and sometimes as a notice to a job's owners. */
+/** An event that is reported to users: in the log, and sometimes as a notice to a job's owners. */
 export interface News {
   readonly kind: 'failed' | 'disabled' | 'deleted' | 'skipped' | 'merged'
   readonly job: Job
@@ -17,7 +17,7 @@ export interface News {
 export interface Taken {
   readonly changes: readonly Change[]
   readonly news: readonly News[]
-  /** The earliest time that a change speaks of. */
+  /** The earliest due time or retry time in the changes. */
   readonly soonestMs: number
   /** A run waits for an offer. */
   readonly hasNewWork: boolean
@@ -29,7 +29,7 @@ export class Books {
   readonly #positions = new Map<string, Position>()
   readonly #edges = new Map<string, Edge>()
   readonly #children = new Map<string, Set<string>>()
-  /** By job, then by key, in the order in which they were made. */
+  /** Runs by job, then by key, in the order in which they were made. */
   readonly #runs = new Map<string, Map<string, Run>>()
   readonly #open = new Map<string, Run>()
   readonly #changes = new Map<string, Change>()

@@ -1,5 +1,4 @@
-// Due runs of a job, and what becomes of them: at the right time, after a time without scheduler, and while an earlier run goes
-// on. Pure.
+// Due runs of a job, and what becomes of them: on time, after downtime of the scheduler, and while an earlier run is active. Pure.
 
 import { type CatchUp, type Job, overlapOf } from '../definition/job.ts'
 import { first, next, parsePeriod, type Schedule } from '../schedule/schedule.ts'
@@ -26,7 +25,7 @@ export interface Decision {
 export interface Plan {
   readonly position: Position
   readonly decisions: readonly Decision[]
-  /** More is due: ask again. */
+  /** More is due: call `planDue` again. */
   readonly isUnfinished: boolean
 }
 
@@ -38,12 +37,12 @@ export interface Situation {
   readonly isBusy: boolean
   /** A run waits for the end of another one. */
   readonly hasWaiting: boolean
-  /** For jobs that do not say it. */
+  /** Default for jobs without `catchUp`. */
   readonly catchUp: CatchUp
   readonly nowMs: number
 }
 
-/** The most due times that are decided at once, so that a job which was forgotten for years holds nobody up. */
+/** The most due times that are decided at once, so that a job which was forgotten for years does not block the scheduler. */
 const MAX_STEPS = 1_000
 
 export function firstPosition(schedule: Schedule, nowMs: number): Position {
@@ -55,7 +54,7 @@ export function positionOf(nextMs: number | undefined, left: number | undefined)
   return { ...(nextMs !== undefined && { nextMs }), ...(left !== undefined && { left }) }
 }
 
-/** A due time costs one of the schedule's count, however many attempts it takes. */
+/** Each due time uses up one repetition of the schedule, however many attempts it takes. */
 export function planDue(situation: Situation): Plan {
   const { job, schedule, nowMs } = situation
   const catchUp = job.catchUp ?? situation.catchUp
@@ -100,7 +99,7 @@ function decide(question: Question): Pick<Decision, 'action' | 'why'> | undefine
   return { action: hasWaiting ? 'merge' : 'wait' }
 }
 
-/** Makes one decision of several due times in a row that are skipped, or that one run stands for. */
+/** Appends a decision. Consecutive skips, or consecutive merges, are combined into one decision. */
 function add(decisions: Decision[], decision: Decision): void {
   const last = decisions.at(-1)
   const isLong = decision.action === 'skip' || decision.action === 'merge'

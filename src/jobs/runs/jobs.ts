@@ -9,7 +9,7 @@ import { cancel, lineUp } from './line-up.ts'
 import { adopted, checkParents } from './parents.ts'
 import { hasTask, type Run } from './run.ts'
 
-/** Calendars are slow, and lists of all jobs are asked for often. */
+/** Cache of `shownSchedule`: calendar arithmetic is slow, and lists of all jobs are asked for often. */
 const shown = new WeakMap<Position, string>()
 
 /** The schedule of a job as it is shown: from its next due time on. */

@@ -1,9 +1,9 @@
-// Consequences of a run's end: counters of the job, another attempt, or the end of the matter. Pure.
+// Consequences of a run's end: counters of the job, a retry, or no further attempt. Pure.
 
 import type { Job } from '../definition/job.ts'
 import type { Run } from './run.ts'
 
-/** `lost`: out of reach, or gone with its agent; it may come back. `dropped`: as far as the cluster knows, it has never started. */
+/** `lost`: the task is unreachable, or gone with its agent; it may come back. `dropped`: as far as the cluster knows, it has never started. */
 export type End = 'success' | 'failure' | 'lost' | 'killed' | 'dropped'
 
 export interface Rules {

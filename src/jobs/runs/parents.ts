@@ -10,10 +10,10 @@ import type { Roots } from './run.ts'
 
 type Jobs = ReadonlyMap<string, Job>
 
-/** Successes in their order. */
+/** A parent's unused successes, the oldest first. */
 export type Edge = readonly Roots[]
 
-/** More than that wait only if another parent fails again and again. */
+/** Limit of an edge's length. More successes pile up only if another parent fails again and again. */
 const MAX_SUCCESSES = 100
 
 export const edgeKey = (parent: string, child: string): string => `${parent} ${child}`

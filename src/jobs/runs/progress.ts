@@ -9,13 +9,13 @@ import { startOf, withSuccess } from './parents.ts'
 import { hasTask, isOpen, type Roots, type Run } from './run.ts'
 
 export interface ProgressOptions extends Rules {
-  /** For jobs that do not say it. */
+  /** Default for jobs without `catchUp`. */
   readonly catchUp: CatchUp
   /** How many ended runs of a job are kept. */
   readonly historyLimit: number
 }
 
-/** Jobs that begin in one turn, which others have to wait for. */
+/** Most jobs that one call of `advance` starts, since all other work waits for that call. */
 const MAX_JOBS = 500
 
 type Beginning = Pick<Run, 'job' | 'dueMs' | 'cause' | 'roots' | 'arguments' | 'untilMs'>
@@ -31,7 +31,7 @@ export class Progress {
     this.#options = options
   }
 
-  /** Begins what is due. When that is much, the rest has to wait for the next call, and `wakeMs` says so. */
+  /** Begins the runs that are due. If there are too many, the rest wait for the next call, and `wakeMs` says so. */
   advance(nowMs: number): void {
     this.#isUnfinished = false
     let left = MAX_JOBS
@@ -95,7 +95,7 @@ export class Progress {
     })
   }
 
-  /** Counts a success that somebody vouches for. */
+  /** Counts a success that a user has reported through the API. */
   markSuccess(job: Job, nowMs: number): void {
     const lastSuccess = new Date(nowMs).toISOString()
     const successCount = job.successCount + 1
@@ -135,8 +135,8 @@ export class Progress {
   }
 
   /**
-   * A task that was given up for lost is back. True if its run goes on; false if another attempt has taken its place, if somebody wanted
-   * its end, or if it still runs beside a later run that must not overlap with it.
+   * A task that was given up for lost is back. True if its run goes on; false if another attempt has taken its place, if a user asked to kill it, or
+   * if it still runs beside a later run that must not overlap with it.
    */
   revive(run: Run, isAlive: boolean): boolean {
     const job = this.#books.jobs.get(run.job)
@@ -181,7 +181,7 @@ export class Progress {
   #apply(job: Job, { action, dueMs, untilMs, why = '' }: Decision, nowMs: number): void {
     const run: Beginning = {
       job: job.name,
-      // A run that somebody asked for may have this very time.
+      // A manual run may already have this due time.
       dueMs: this.#freeMs(job.name, dueMs),
       cause: 'schedule',
       roots: { [job.name]: dueMs },
@@ -207,7 +207,7 @@ export class Progress {
     const waiting = this.#books.openOf(job.name).find(({ state }) => state === 'waiting')
     if (!waiting) return
     this.#books.setRun({ ...waiting, untilMs })
-    // A short period would fill the log. The run's record says how far it reaches.
+    // A short period would fill the log. The run's `untilMs` says which due times it covers.
     if (waiting.untilMs !== undefined) return
     const message = `The run of ${new Date(waiting.dueMs).toISOString()} waits, and stands for that of ${new Date(untilMs).toISOString()}, too`
     this.#books.tell({ kind: 'merged', job, message })
@@ -242,7 +242,7 @@ export class Progress {
     }
   }
 
-  /** Roots of a run that somebody asks for. That of a job with parents takes the place of its latest one, which may have failed. */
+  /** Roots of a manual run. For a job with parents these are the roots of its latest run, which may have failed and which the manual run replaces. */
   #rootsNow({ name, parents }: Job, nowMs: number): Roots {
     return parents ? (this.#books.runsOf(name).at(-1)?.roots ?? {}) : { [name]: nowMs }
   }
@@ -254,7 +254,7 @@ export class Progress {
     return ms
   }
 
-  /** A job is disabled when its last run has succeeded. */
+  /** A job is disabled when the final run of its schedule has succeeded. */
   #retire(job: Job): void {
     const { left } = this.#books.positionOf(job.name)
     if (left !== 0 || job.disabled || this.#books.openOf(job.name).length > 0) return

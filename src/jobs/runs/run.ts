@@ -1,8 +1,8 @@
-// One attempt to run a job for one due time. There is one record for each, and no second task for the same record.
+// One attempt to run a job for one due time. Each attempt has one record, and never gets a second task.
 
 /**
  * - `waiting`: for the end of an earlier run of the job. `queued`: for `notBeforeMs`, then for an offer.
- * - `launched`: written down before the task is launched, so it may never have started. `running`.
+ * - `launched`: stored before the task is launched, so it may never have started. `running`.
  * - `success`, `failure`, `killed`, `skipped` (has never been launched): ended.
  */
 export type RunState =
@@ -15,12 +15,12 @@ export type RunState =
   | 'killed'
   | 'skipped'
 
-/** Due times of the jobs with a schedule from which a run comes, by name of the job. */
+/** The due times of the scheduled runs that a run descends from, by job name. */
 export type Roots = Readonly<Record<string, number>>
 
 export interface Run {
   readonly job: string
-  /** The due time; of a run without schedule, when it was asked for. No two runs of a job have the same, but for attempts at one. */
+  /** The due time; for an unscheduled run, when it was requested. It is unique within a job, except that attempts at the same run share it. */
   readonly dueMs: number
   readonly attempt: number
   readonly cause: 'schedule' | 'parents' | 'manual'
@@ -33,7 +33,7 @@ export interface Run {
   readonly notBeforeMs?: number
   /** Appended to the command. */
   readonly arguments?: string
-  /** Due times after `dueMs`, up to this one, that this run stands for, too. */
+  /** This run also covers all due times after `dueMs`, up to this time. */
   readonly untilMs?: number
   readonly agentId?: string
   readonly host?: string
@@ -47,7 +47,7 @@ export interface Run {
   readonly isUnreported?: true
   /** Somebody wants its task to be killed. */
   readonly isUnwanted?: true
-  /** Reported by the job as progress. */
+  /** Number of processed elements, which the job reports as its progress. */
   readonly elements?: number
 }
 
@@ -56,13 +56,13 @@ const OPEN: ReadonlySet<RunState> = new Set(['waiting', 'queued', 'launched', 'r
 export const isOpen = ({ state }: Run): boolean => OPEN.has(state)
 export const hasTask = ({ state }: Run): boolean => state === 'launched' || state === 'running'
 
-/** Limit of the cluster, in bytes. */
+/** The cluster's limit on the length of a task id, in bytes. */
 const MAX_TASK_ID = 255
 
 export const keyOf = ({ dueMs, attempt, job }: Pick<Run, 'dueMs' | 'attempt' | 'job'>): string =>
   `${dueMs}:${attempt}:${job}`
 
-/** `ct:<due>:<attempt>:<job>:<arguments>`, as Chronos has it; of the arguments what may stand in an id. */
+/** `ct:<due>:<attempt>:<job>:<arguments>`, as in Chronos. Characters of the arguments that an id may not have become `_`. */
 export function taskIdOf(run: Run): string {
   const start = `ct:${keyOf(run)}:`
   const rest = (run.arguments ?? '').replaceAll(/[^\w.,:=@+-]/g, '_')

@@ -1,6 +1,6 @@
 // Lines of cron, `15 2 * * MON-FRI`: minute, hour, day of the month, month, day of the week. Pure.
 //
-// If both days are given, either is enough, as in crontab(5). What happens when clocks are changed, zone.ts says.
+// If both day fields are given, either may match, as in crontab(5). See zone.ts for daylight saving time.
 
 import { Temporal } from 'temporal-polyfill'
 import { ScheduleError } from './error.ts'
@@ -10,7 +10,7 @@ export interface Cron {
   readonly kind: 'cron'
   readonly text: string
   readonly zone: string
-  /** In ascending order, as all of these. */
+  /** In ascending order, like the fields below. */
   readonly minutes: readonly number[]
   readonly hours: readonly number[]
   readonly months: ReadonlySet<number>
@@ -119,7 +119,7 @@ export function nextCron(cron: Cron, afterMs: number): number | undefined {
   return isEveryHour(cron) ? nextShown(cron, afterMs) : nextMoved(cron, afterMs)
 }
 
-/** Follows the clock as it is shown: readings that are left out have no run, readings that come twice have two. */
+/** Follows the clock as it is shown: a local time that is skipped has no run, and one that is repeated has two. */
 function nextShown(cron: Cron, afterMs: number): number | undefined {
   let from = shownAt(afterMs, cron.zone)
   let wall = from.toPlainDateTime()
@@ -136,7 +136,7 @@ function nextShown(cron: Cron, afterMs: number): number | undefined {
   }
 }
 
-/** Each reading has one run. One that is left out is moved, so it may come after a later reading. */
+/** Each local time has one run. A skipped local time is moved forward, so its run may come after that of a later local time. */
 function nextMoved(cron: Cron, afterMs: number): number | undefined {
   const shown = shownAt(afterMs, cron.zone)
   const yesterday = shownAt(afterMs - 86_400_000, cron.zone)

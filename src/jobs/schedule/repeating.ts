@@ -20,7 +20,7 @@ const DAY_MS = 86_400_000
 /** Days and months have no fixed length. A due time is never further from the estimate than that. */
 const UNEVEN_MS = 4 * DAY_MS
 
-/** `zone` takes the place of the zone in the text, and the clock reading stays. An empty start means `nowMs`. */
+/** `zone` overrides the zone in the text, and the local time stays the same. An empty start means `nowMs`. */
 export function parseRepeating(text: string, zone: string | undefined, nowMs: number): Repeating {
   const parts = /^R(\d*)\/([^/]*)\/([^/]*)$/i.exec(text.trim())
   if (!parts) {
@@ -127,7 +127,7 @@ function lengthOf(period: Temporal.Duration): number {
   return days * DAY_MS + timeLength(period)
 }
 
-/** The first due time after `afterMs`. The count does not matter here: whoever counts the runs knows when they are over. */
+/** The first due time after `afterMs`. The count does not matter here: the caller counts the runs, and knows when they are over. */
 export function nextRepeating(schedule: Repeating, afterMs: number): number | undefined {
   if (afterMs < schedule.startMs) return schedule.startMs
   const { period } = schedule

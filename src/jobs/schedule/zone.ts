@@ -1,6 +1,6 @@
-// Clock readings and moments. All times of jobs follow these rules where clocks are changed:
+// Clock readings (local times) and moments. All times of jobs follow these rules at changes of daylight saving time:
 //
-// - A clock reading that is left out (02:30 on the night when 02:00 becomes 03:00) is moved by what was left out: 03:30.
+// - A clock reading that is skipped (02:30 on the night when 02:00 becomes 03:00) is moved by the length of the gap: 03:30.
 // - A clock reading that comes twice counts the first time.
 // - Periods of hours, minutes and seconds count what really passes: PT24H moves by an hour on the clock, P1D does not.
 // - A cron line for every hour follows the clock as it is shown: nothing is moved, and an hour that comes twice has its runs twice.
