@@ -69,7 +69,7 @@ import { goOn } from './tasks/recovery.ts'
 import { runTask, runTaskGroup } from './tasks/run-task.ts'
 import { forwardUpdate, updateAcknowledged } from './tasks/status-updates.ts'
 
-/** An executor that sends updates of tasks it does not have may send many: the log need not name each. */
+/** Shortest time between two log lines about updates for tasks that an executor does not have. An executor may send many. */
 const COMPLAINT_MS = seconds(10)
 
 /** Parts of the agent that are made in its first turn, since they need the actor's context. */
@@ -149,7 +149,7 @@ export class Agent extends Actor {
     this.#facts = facts
   }
 
-  /** There from the first turn on. */
+  /** The parts exist from the actor's first turn on. */
   get #parts(): Parts {
     assert(this.#made !== undefined, 'the agent has been spawned')
     return this.#made
@@ -159,7 +159,7 @@ export class Agent extends Actor {
     return this.#parts.context
   }
 
-  /** Goes on where an earlier agent was, if there was one; then looks for the master. */
+  /** Recovers the state of an earlier agent, if there was one; then looks for the master. */
   protected override async initialize(): Promise<void> {
     const options = this.#options
     const { gc, masters, measures = [], recovered: before } = options
@@ -208,7 +208,7 @@ export class Agent extends Actor {
     return executorExited(this.#a, gone)
   }
 
-  /** Ends for good: gives the agent's id back and ends all that runs. `AgentOptions.onShutdown` is called when that is done. */
+  /** Shuts the agent down for good: unregisters it from the master and ends all its tasks. `AgentOptions.onShutdown` is called when that is done. */
   unregister(reason: string): void {
     this.dispatch(() => leaveCluster(this.#a, reason))
   }
@@ -216,7 +216,7 @@ export class Agent extends Actor {
   #makeContext(): AgentContext {
     const options = this.#options
     const { attributes, checkpoints, hostname, masters, port, recovered: before, stored } = options
-    // The statuses of another agent's operations are nobody's any more.
+    // Operation statuses that were stored under another agent id are discarded.
     const isSame = before !== undefined && before.agentId === stored?.agent_id
     const state = new AgentState({
       info: {

@@ -1,4 +1,4 @@
-// Options of an agent's start (AgentOptions), and the context that all its conversations share (AgentContext).
+// Options of an agent's start (AgentOptions), and the context that all its message handlers share (AgentContext).
 
 import type { Context } from '../actors/actor.ts'
 import type { Metrics } from '../actors/metrics.ts'
@@ -29,7 +29,7 @@ import type { AgentMetrics } from './state/metrics.ts'
 import type { AgentSettings } from './state/settings.ts'
 import type { TaskStatusUpdateManager } from './state/task-status-update-manager.ts'
 
-/** An agent's ways to its machine: real in start.ts, virtual in the simulator. */
+/** The agent's interfaces to its machine: real in start.ts, virtual in the simulator. */
 export interface AgentWorld {
   readonly processes: Processes
   /** Runs the checks of tasks. */
@@ -44,24 +44,24 @@ export interface AgentWorld {
    * Absent: this agent has no images.
    */
   readonly pruneImages?: (excluded: readonly Image[]) => Promise<void>
-  /** Makes again what somebody has removed of the agent's own files. Called before each launch. */
+  /** Recreates those of the agent's own files that somebody has removed. Called before each launch. */
   readonly renew?: () => void
-  /** Whether the agent launches containers of its own to find out if it can. */
+  /** Whether the agent launches trial containers to find out if launches work (tasks/fitness.ts). */
   readonly triesLaunches?: boolean
-  /** Add the gauges of other parts of the process to the agent's. */
+  /** Functions that add the gauges of other parts of the process to the agent's metrics. */
   readonly measures?: readonly ((metrics: Pick<Metrics, 'gauge'>) => void)[]
 }
 
 /** Settings of an agent, from its flags or a test. */
 export interface AgentSetup extends AgentWorld {
-  /** Addresses of the masters, of which the first is asked until it is known who leads; or the ZooKeeper that knows them. */
+  /** Addresses of the masters (the first is asked until the leader is known), or the ZooKeeper that knows the leader. */
   readonly masters: Masters
   readonly hostname: string
   /** The address and port by which others reach this agent. */
   readonly ip: string
   readonly port: number
   readonly resources: readonly Resource[]
-  /** Tells this machine from others that had its address; undefined if nobody knows. */
+  /** Distinguishes this machine from others that had the same address; undefined if unknown. */
   readonly machineMark?: string | undefined
   /** Names of the resources that no flag gave: their amounts are the machine's. */
   readonly detected?: readonly string[]
@@ -89,7 +89,7 @@ export interface AgentSetup extends AgentWorld {
   readonly isolation: Isolation
   /** The container of tasks and executors that name none. */
   readonly defaultContainer?: ContainerInfo
-  /** Default: mesos alone. */
+  /** The enabled containerizers. Default: only mesos. */
   readonly containerizers?: ReadonlySet<ContainerizerName>
   /** Path of the file with the agent's log, which people are shown as `/slave/log`. */
   readonly logFile?: string | undefined
@@ -98,33 +98,33 @@ export interface AgentSetup extends AgentWorld {
 }
 
 export interface AgentOptions extends AgentSetup {
-  /** Writes down what the next agent has to know. */
+  /** Writes the checkpoints from which a restarted agent recovers. */
   readonly checkpoints: Checkpoints
-  /** Writes down which tasks have ended. */
+  /** Records ended tasks on disk. */
   readonly past: Pick<PastTasks, 'add'>
   readonly volumes: VolumeFiles
   /** Checkpoints of an earlier agent, and the remains of its containers. */
   readonly recovered?: Recovered
-  /** The reservations and volumes that are here, whatever agent made them. */
+  /** The reservations and volumes stored in the work directory, whichever agent made them. */
   readonly stored?: StoredRecord
 }
 
 type ToMaster = (typeof MasterAgent)['entries']
 
-/** The first argument of all functions that are the agent's side of a conversation; agent.ts makes it. */
+/** The first argument of all of the agent's message handlers; agent.ts makes it. */
 export interface AgentContext {
   readonly state: AgentState
-  /** Settings, and the ways to the machine: processes, files, checkpoints. */
+  /** Settings, and the interfaces to the machine: processes, files, checkpoints. */
   readonly options: AgentOptions
   readonly metrics: AgentMetrics
   /** Sends each status update to the master until its scheduler has acknowledged it. */
   readonly updates: TaskStatusUpdateManager
-  /** Shows sandboxes to people. */
+  /** Publishes sandboxes through the `/files` endpoints. */
   readonly attachments: FileAttachments
   readonly log: Logger
   /** The agent's actor: its clock, timers, links and turns. */
   readonly actor: Context
-  /** Nothing is sent while the master does not have this agent. */
+  /** Sends a message to the master. The message is dropped while the agent is not registered. */
   tellMaster<K extends CastNames<ToMaster>>(name: K, message: RequestOf<ToMaster[K]>): void
   /** Logs a complaint about an executor's update, at most one in 10 seconds, however many there are. */
   readonly complain: ReturnType<typeof onceAWhile>

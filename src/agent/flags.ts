@@ -204,7 +204,7 @@ export function whyNoResources(text: string): string | undefined {
       return `ports [${begin}-${end}]: there are ports from 1 to ${LAST_PORT} only`
     }
   }
-  // A resource that is not named has the machine's amount. One that is named with zero the agent does not offer.
+  // A resource that is not named has the machine's amount. A resource that is named with zero is not offered.
   const isNone = (wanted: string): boolean => {
     const named = list.filter(({ name }) => name === wanted)
     return named.length > 0 && named.every(({ scalar }) => scalar?.value === 0)

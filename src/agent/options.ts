@@ -1,4 +1,4 @@
-// From an agent's flags, and what its process has, to what the agent is told at its start.
+// Builds the agent's setup from its flags and from facts about its process.
 
 import { type Address, parseAddress } from '../actors/pid.ts'
 import { printableFlags } from '../base/flags.ts'
@@ -19,7 +19,7 @@ import { type AgentFlags, agentFlags } from './flags.ts'
 import { agentResources, type Machine } from './machine/default-resources.ts'
 import type { AgentSetup, AgentWorld } from './context.ts'
 
-/** The machine's part in the options, beside the flags. */
+/** The options that come from the machine and the process, not from flags. */
 export interface AgentProcess extends AgentWorld {
   readonly masters: Masters
   /** The address by which others reach the agent's process. */
@@ -29,7 +29,7 @@ export interface AgentProcess extends AgentWorld {
   readonly workDir: string
   readonly runtimeDir: string
   readonly machine: Machine
-  /** Looks at the machine again: it may get more or less of everything while it runs. */
+  /** Measures the machine again: its resources may grow or shrink while the agent runs. */
   readonly look?: () => Promise<Machine>
   readonly version: string
   /** The content of the file of `--jwt_secret_key`. */
@@ -127,7 +127,7 @@ export function isolationOf(text: string): Isolation {
   return typeof isolation === 'string' ? new Set() : isolation
 }
 
-/** Variables with these names are the agent's to set. */
+/** Drops the variables whose names are reserved for the agent. */
 function withoutReserved(variables: Environment): Environment {
   return Object.fromEntries(
     Object.entries(variables).filter(([name]) => !/^(LIBPROCESS|MESOS)_/.test(name)),

@@ -1,4 +1,4 @@
-// An agent that starts goes on with the tasks and containers that an earlier one left, or ends them.
+// At its start, an agent recovers the tasks and containers that an earlier agent left, or ends them.
 
 import { UserError } from '../base/errors.ts'
 import type { Logger } from '../base/log.ts'
@@ -32,15 +32,15 @@ export interface RecoverAgentOptions {
   readonly strict: boolean
   /** `--reconfiguration_policy`. */
   readonly policy: Policy
-  /** Names this boot of the machine; undefined if nobody knows. */
+  /** The machine's boot id; undefined if unknown. */
   readonly bootId?: string | undefined
-  /** `--recover=cleanup`: ends what the earlier agent left, and forgets who it was. */
+  /** `--recover=cleanup`: ends what the earlier agent left, and forgets its id. */
   readonly cleanup: boolean
 }
 
 /**
- * To be called once, before the agent starts. Resolves to undefined if there is nothing to go on with. Rejects with a `UserError`,
- * and changes nothing, if a checkpoint cannot be read, or if the agent differs from the earlier one more than `policy` allows.
+ * To be called once, before the agent starts. Resolves to undefined if there is nothing to recover. Rejects with a `UserError`, and changes
+ * nothing, if a checkpoint cannot be read, or if the agent differs from the earlier one more than `policy` allows.
  */
 export async function recoverAgent(
   agent: AgentSetup,
@@ -59,7 +59,7 @@ export async function recoverAgent(
   }
   const wasRestarted = found.bootId !== undefined && bootId !== undefined && bootId !== found.bootId
   const resources = resourcesNow(found, agent, wasRestarted, log)
-  // Nothing outlives a restart of the machine. So nobody counts on what the agent said of itself before.
+  // No task survives a reboot, so nothing relies on the agent's earlier configuration.
   if (!wasRestarted) checkCompatible(found.info, agent, policy)
   const containers = (await processes.recover?.(knownContainers(found, agent))) ?? new Map()
   for (const directory of found.abandoned) await disk.remove(directory)
@@ -75,7 +75,7 @@ export async function recoverAgent(
   }
 }
 
-/** The machine may have other resources than before. Those that tasks have stay. */
+/** The machine may have other resources than before. A resource is not reduced if tasks use more of it than the machine has now. */
 function resourcesNow(
   found: RecoveredAgent,
   { resources, detected = [] }: AgentSetup,

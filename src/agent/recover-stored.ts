@@ -1,4 +1,4 @@
-// Reservations and volumes outlive agents: whatever agent starts in a work directory has those that are written down there.
+// Reservations and volumes outlive agents: any agent that starts in a work directory takes over those that are stored there.
 
 import { checked } from '../base/checked.ts'
 import { messageOf, UserError } from '../base/errors.ts'
@@ -42,8 +42,8 @@ export interface Room {
 }
 
 /**
- * The resources of an agent that has to have room for what is stored. An amount that no flag names is as large as that at least. Throws a
- * `UserError` if `--resources` names less.
+ * The agent's resources, with room for the stored reservations and volumes: an amount that no flag names is raised to the stored amount if
+ * needed. Throws a `UserError` if `--resources` names less.
  */
 export function withRoom(
   { workDir, resources, detected = [] }: Room,
@@ -68,8 +68,8 @@ export function withRoom(
 }
 
 /**
- * Deletes the data of volumes that an earlier agent had begun to delete, and logs which volumes have lost theirs. Resolves with the volumes
- * whose data is still there.
+ * Deletes the data of volumes that an earlier agent had begun to delete, and logs which volumes have lost their data. Resolves with the
+ * volumes whose data is still there.
  */
 export async function tidyVolumes(
   { removing, resources }: StoredRecord,

@@ -16,16 +16,16 @@ import { recoverStored, tidyVolumes, withRoom } from './recover-stored.ts'
 /** The id of the agent's actor, which also answers requests for paths that name no actor; as in Mesos. */
 const AGENT_ID = 'slave(1)'
 
-/** Answered until the agent knows again what it runs. Its own routes take the place of these then. */
+/** The answer until recovery is complete. Then the agent's own routes replace these. */
 const RECOVERING = text(503, 'Agent has not finished recovery')
 const KNOWN_LATER = ['/state', '/api/v1', '/api/v1/executor']
 
 const agents = new WeakMap<Runtime, Agent>()
 
 /**
- * Starts an agent on a runtime that listens: the actors `slave(1)`, `task-status-update-manager(1)` and `files`. The agent goes on
- * where the earlier one was, and registers with the master by itself, for as long as that takes. Resolves with its pid; undefined
- * if it was only to clean up. Rejects as `recoverAgent` does.
+ * Starts an agent on a runtime that listens: the actors `slave(1)`, `task-status-update-manager(1)` and `files`. The agent recovers the
+ * earlier agent's state, and registers with the master by itself, for as long as that takes. Resolves with its pid; undefined if it was
+ * only to clean up. Rejects as `recoverAgent` does.
  */
 export async function spawnAgent(
   runtime: Runtime,
@@ -80,8 +80,7 @@ export async function spawnAgent(
 }
 
 /**
- * Ends the agent of a runtime for good, as SIGUSR1 does in Mesos: it gives its id back and ends all that it runs. Resolves when
- * that is done.
+ * Ends the agent of a runtime for good, as SIGUSR1 does in Mesos: the agent unregisters and ends all its tasks. Resolves when that is done.
  */
 export async function unregisterAgent(runtime: Runtime, reason: string): Promise<void> {
   const agent = agents.get(runtime)

@@ -36,7 +36,7 @@ import { agentOptions, type AgentProcess, FALLBACK_PATH, isolationOf, portsOf } 
 import { spawnAgent, unregisterAgent } from './spawn-agent.ts'
 
 export interface StartAgentOptions {
-  /** Listens. */
+  /** The actor runtime, already listening. */
   readonly runtime: Runtime
   readonly log: Logger
   readonly flags: AgentFlags
@@ -46,7 +46,7 @@ export interface StartAgentOptions {
   /** Absolute paths; both directories exist, and no other agent uses the first. */
   readonly workDir: string
   readonly runtimeDir: string
-  /** The agent's environment: its proxies and certificates count for what the agent fetches, and reach no task. */
+  /** The agent's environment: its proxies and certificates apply to the agent's downloads, and are not passed to tasks. */
   readonly env: Environment
   /** Path of the Unix socket at which the runtime listens, too. */
   readonly domainSocket?: string
@@ -60,15 +60,15 @@ export interface StartAgentOptions {
 }
 
 export interface StartedAgent {
-  /** Gives the agent's id back and ends all that runs. Resolves when that is done. */
+  /** Unregisters the agent and ends all its tasks. Resolves when that is done. */
   leave(reason: string): Promise<void>
   /** To be called before the process ends. Tasks whose framework checkpoints run on. */
   close(): Promise<void>
 }
 
 /**
- * Resolves when the agent runs; or, with `--recover=cleanup`, when what an earlier agent left has ended. Rejects with a `UserError`
- * if the machine lacks what the flags ask for, or the agent cannot go on where the earlier one was.
+ * Resolves when the agent runs; or, with `--recover=cleanup`, when what an earlier agent left has ended. Rejects with a `UserError` if the
+ * machine lacks what the flags ask for, or the agent cannot recover the earlier agent's state.
  */
 export async function startAgent(options: StartAgentOptions): Promise<StartedAgent> {
   const { runtime, log, flags, workDir } = options
@@ -113,7 +113,7 @@ export async function startAgent(options: StartAgentOptions): Promise<StartedAge
   return { leave: reason => unregisterAgent(runtime, reason), close }
 }
 
-/** The GPUs that containers are held to; undefined without the isolator gpu/nvidia. Throws a `UserError` if there are fewer than offered. */
+/** The GPUs that containers may be given; undefined without the isolator gpu/nvidia. Throws a `UserError` if there are fewer than offered. */
 function gpusOf(flags: AgentFlags): Gpus | undefined {
   if (!isolationOf(flags.isolation).has('gpu/nvidia')) return undefined
   const text = flags.nvidia_gpu_devices
@@ -127,7 +127,7 @@ function gpusOf(flags: AgentFlags): Gpus | undefined {
   )
 }
 
-/** The agent's ways to this machine, and the launcher that containers are started by. */
+/** The agent's interfaces to this machine, and the launcher that starts containers. */
 async function thisWorld(
   { runtime, log, flags, workDir, runtimeDir, env }: StartAgentOptions,
   machine: Machine,
@@ -166,7 +166,7 @@ async function thisWorld(
     log,
   }
   let pruneImages: AgentWorld['pruneImages']
-  // Docker's containers are its own. All others are the inner containerizer's, which is not started if Docker does not answer.
+  // The Docker containerizer runs Docker containers and passes all others to the inner one, which is not started if Docker does not answer.
   const containers = await startDocker({
     ...containerizing,
     inner: async () => {
@@ -183,7 +183,7 @@ async function thisWorld(
     clock,
     log,
   })
-  // From here on the runtime directory has all that belongs to the agent and not to a container.
+  // By now the runtime directory has all of the agent's own files (as opposed to those of containers), so `Upkeep` can record them.
   const upkeep = new Upkeep({
     directory: runtimeDir,
     isLasting: path => isLasting(path, token),

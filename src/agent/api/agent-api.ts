@@ -20,7 +20,7 @@ const STREAMED: readonly AgentCall['type'][] = [
   'ATTACH_CONTAINER_OUTPUT',
 ]
 
-/** Why a call cannot mean any container. The field of a call that names one is in the field that is named after the call. */
+/** Why the container id of a call is invalid. The id is in the field that is named after the call's type. */
 function whyMisnamed(call: AgentCall): string | undefined {
   const field = call.type.toLowerCase()
   const body = (call as unknown as Record<string, { container_id?: ContainerID } | undefined>)[
@@ -72,7 +72,7 @@ export class AgentApi {
     return 'type' in said ? answer(agentResponse, media.answer, said) : said
   }
 
-  /** An answer that has no message is a response of its own. */
+  /** Returns a message for the caller to encode, or else a complete HTTP response. */
   #answer(call: AgentCall, media: Media): HttpResponse | Answer | Promise<HttpResponse | Answer> {
     const containers = this.#containers
     const { type } = call

@@ -14,7 +14,7 @@ export interface CompletedTasks {
   readonly left: number
 }
 
-/** A part of the tasks that have ended, the latest first, without the first `skip`. */
+/** One page of the tasks that have ended, the latest first, without the first `skip`. */
 export function completedTasks(state: AgentState, skip: number): CompletedTasks {
   const infos = new Map<string, FrameworkInfo>()
   const all: Task[] = []

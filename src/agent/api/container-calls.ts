@@ -34,8 +34,8 @@ function said({ value, parent }: ContainerID): string {
 }
 
 /**
- * A script that runs a program in a directory of its own. Arguments: the directory's name, then the program. It runs as the
- * container's user, so that links which that user made lead it nowhere that the user may not write.
+ * A script that runs a program in a directory of its own. Arguments: the directory's name, then the program. It runs as the container's
+ * user, so that user's symbolic links cannot make it write anywhere that the user may not.
  */
 const NESTED = `cd "$MESOS_SANDBOX" && mkdir -p "containers/$1" && cd "containers/$1" || exit 125
 shift
@@ -46,7 +46,7 @@ const SIGNALS = { 9: 'SIGKILL', 15: 'SIGTERM' } as const
 /** The longest record of input. */
 const MAX_RECORD_BYTES = 1024 * 1024
 
-/** A program that somebody talks to. */
+/** An interactive program. */
 export interface Session {
   readonly output: Outputs
   readonly input: Input
@@ -125,7 +125,7 @@ export class ContainerCalls {
     return { status: 200, stream: new ProcessIoStream(output, this.#a.actor.clock, kill, form) }
   }
 
-  /** Starts a program for somebody who talks to it, and reads its output from the start. */
+  /** Starts a program for an interactive client, which reads the output from the start. */
   async openSession({
     container_id: id,
     command,
@@ -236,7 +236,7 @@ export class ContainerCalls {
     )
   }
 
-  /** A standalone container whose end nobody remembers is still known by its sandbox. */
+  /** Removes an ended container. A standalone container whose end is no longer remembered is still found by its sandbox. */
   async remove(id: ContainerID): Promise<HttpResponse> {
     const chain = chainOf(id)
     if (chain === undefined) return notFound(id)
@@ -256,7 +256,7 @@ export class ContainerCalls {
     return how === 'removed' ? OK : notFound(id)
   }
 
-  /** Answers with what the container says from now on. */
+  /** Answers with the container's output from now on. */
   attachOutput(id: ContainerID, form: Form): HttpResponse {
     const session = this.#sessions.get(chainOf(id) ?? '')?.follow()
     if (session) {
@@ -282,7 +282,7 @@ export class ContainerCalls {
     return { status: 200, stream: new ProcessIoStream(tail, clock, () => tail.stop(), form) }
   }
 
-  /** Hands records of input over, until there are no more or the container has ended. */
+  /** Forwards input records to the container, until there are no more or the container has ended. */
   async attachInput(
     pieces: AsyncIterable<Uint8Array>,
     parse: (record: Uint8Array) => AttachInput | { readonly refusal: HttpResponse },
@@ -342,13 +342,13 @@ export class ContainerCalls {
 
 const PAUSE_MS = 250
 
-/** Ends when the program has: it may close its output and go on. */
+/** Yields the output, and ends only when the program has ended: a program may close its output and run on. */
 async function* untilEnd(output: Outputs, ended: Promise<unknown>): AsyncGenerator<Output> {
   yield* output
   await ended
 }
 
-/** Ends also when the client goes away. */
+/** Yields the pieces, and ends without an error if the client disconnects. */
 async function* untilGone(pieces: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   try {
     yield* pieces

@@ -1,4 +1,4 @@
-// From the names by which calls of the API mean containers to the containers that the agent knows.
+// Resolves the container ids in API calls to the containers that the agent knows.
 
 import type { ContainerInfo } from '../../messages/container.ts'
 import type { FrameworkInfo } from '../../messages/framework.ts'
@@ -7,7 +7,7 @@ import type { AgentExecutor, AgentState } from '../state/agent-state.ts'
 import type { ParentContainer } from '../containers/spec/container.ts'
 import { nestedContainer } from '../state/nested.ts'
 
-/** Mesos allows no more levels of nesting, and no longer ids. */
+/** Mesos' limits for the depth of nesting and the length of an id. */
 const MAX_DEPTH = 32
 const MAX_ID = 242
 const ID = new RegExp(`^[\\w-]{1,${MAX_ID}}$`)
@@ -63,7 +63,7 @@ export interface FoundContainer {
   readonly info: ContainerInfo | undefined
   /** The account that its command names. Undefined: the command runs under its framework's account, or the agent's. */
   readonly user: string | undefined
-  /** The container whose network it is in: itself, or the outermost that it is nested in. */
+  /** The container that owns the network: this container, or its outermost ancestor. */
   readonly outermost: ParentContainer
 }
 

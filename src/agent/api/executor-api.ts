@@ -22,7 +22,7 @@ import {
 } from '../tasks/executor-calls.ts'
 import { whyInvalid } from '../tasks/invalid-calls.ts'
 
-/** As often as Mesos' agent. */
+/** Heartbeat interval, the same as in Mesos' agent. */
 const HEARTBEAT_MS = minutes(30)
 const ACCEPTED: HttpResponse = { status: 202 }
 
@@ -44,7 +44,7 @@ export async function executorApi(a: AgentContext, request: HttpRequest): Promis
   if (call.type === 'SUBSCRIBE') {
     const form = answerForm(request)
     if (typeof form !== 'string') return form
-    // The program may be quicker than the news that it runs. Its first updates are to have its process id.
+    // The executor may subscribe before its launch has resolved. Wait, so that its first updates have its process id.
     if (executor.state === 'REGISTERING' && !executor.process) {
       executor.started ??= deferred()
       await a.actor.resume(executor.started.promise)
@@ -109,12 +109,12 @@ class StreamConnection implements ExecutorConnection {
   }
 }
 
-/** The client has its answer before the work is done. If that fails the actor fails, as in each of its turns. */
+/** Lets the work go on after the client has its answer. If the work fails, the actor fails, as in any of its turns. */
 function follow(a: AgentContext, work: Promise<void> | void): void {
   if (work) a.actor.dispatch(() => work)
 }
 
-/** The refusal of a caller who does not prove to be the executor, if that is asked for. */
+/** The error response for a caller that does not authenticate as the executor, if tokens are required. */
 function whyStranger(
   { actor, options: { executorTokens: tokens } }: AgentContext,
   { headers }: HttpRequest,

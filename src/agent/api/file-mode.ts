@@ -30,7 +30,7 @@ function triple(bits: number, special: number, letter: string): string {
   return `${bits & 4 ? 'r' : '-'}${bits & 2 ? 'w' : '-'}${last}`
 }
 
-/** The `st_mode` that `modeText` made this of. */
+/** The reverse of `modeText`: parses the text into an `st_mode`. */
 export function modeOf(text: string): number {
   const type = Object.entries(TYPES).find(([, letter]) => letter === text[0])?.[0] ?? 0
   const [owner, group, others] = [1, 4, 7].map(at => bitsOf(text.slice(at, at + 3)))

@@ -46,7 +46,7 @@ const NO_PATH = "Expecting 'path=value' in query.\n"
 export const filesOf = ({ actor }: AgentContext) =>
   actor.ref(Files, pid(FILES_ID, addressOf(actor.self)))
 
-/** The actor `files`: Mesos' /files/browse, /files/read and /files/download, and the same asked by messages. */
+/** The actor `files`: Mesos' /files/browse, /files/read and /files/download, and browse and read as actor messages. */
 export class FilesActor extends Actor implements FileAttachments {
   override readonly idPrefix = 'files'
   override readonly serves: readonly Served[] = [

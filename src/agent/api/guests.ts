@@ -17,10 +17,10 @@ import type {
 import { exitedWith } from '../machine/processes/wait-status.ts'
 import type { FoundContainer } from './container-names.ts'
 
-/** Most guests at a time that are inside of containers: in all containers together, and in one. Each is a few processes. */
+/** Limits for concurrent guests inside of containers: in total, and per container. Each guest is a few processes. */
 const MAX_GUESTS = 256
 export const MAX_GUESTS_OF_ONE = 64
-/** How many ends are remembered. */
+/** How many ended guests are remembered. */
 const MAX_ENDED = 1_000
 /** The exit status of a program that never ran; other tools that start programs in containers use the same. */
 const NEVER_RAN = 125
@@ -29,7 +29,7 @@ const NOBODY: Input = { write: async () => {}, end() {}, resize: async () => {},
 
 /** A guest that is to be started. */
 export interface Arrival<T extends LaunchedProcess> {
-  /** The container that the guest is inside of. Absent: it is a container in no other. */
+  /** The container that the guest is inside of. Absent: the guest is a standalone container. */
   readonly host?: string
   readonly begin: () => Promise<T>
   /** Present if the guest is a container of its own. */
@@ -46,9 +46,9 @@ export interface OwnContainer extends FoundContainer {
 interface Guest {
   readonly host: string | undefined
   readonly own: OwnContainer | undefined
-  /** Absent while it is being started. */
+  /** Absent while the guest is being started. */
   process: (LaunchedProcess & Partial<Pick<JoinedProcess, 'input'>>) | undefined
-  /** The signal to kill it with. It may have come before the process was there. */
+  /** The signal of a requested kill. The request may arrive before the process has started. */
   killed: KillSignal | undefined
   readonly ended: Promise<ContainerEnd>
 }
@@ -124,7 +124,7 @@ export class Guests {
     return true
   }
 
-  /** Input of a program. What is sent to one that has ended is dropped: it may end while its first input is on the way. */
+  /** Input of a program. Input for an ended program is dropped: the program may end while its first input is on the way. */
   input(name: string): Input | undefined {
     const living = this.#living.get(name)
     if (living) return living.process?.input

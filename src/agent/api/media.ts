@@ -1,4 +1,4 @@
-// How a call to the agent's API is written, and how its answer is to be: one message, or a stream of them, in JSON or in protobuf.
+// Content negotiation for the agent's API. A call and its answer are each: one message, or a stream of them, in JSON or in protobuf.
 
 import { type HttpRequest, type HttpResponse, text } from '../../actors/http.ts'
 import { accepts, type Form, formOf, TYPES } from '../../messages/v1/exchange.ts'
@@ -11,7 +11,7 @@ export interface Media {
   /** The form of the call; of each record, if the body is a stream. */
   readonly form: Form
   readonly answer: Form
-  /** Whether the client asks for a stream by its name. */
+  /** Whether the client's `Accept` allows only the stream type, application/recordio. */
   readonly wantsStream: boolean
 }
 
@@ -46,7 +46,7 @@ export function mediaOf({ headers, pieces }: HttpRequest): Media | HttpResponse 
 const formFor = (header: string | undefined): Form | undefined =>
   (['json', 'protobuf'] as const).find(form => accepts(header, TYPES[form]))
 
-/** The headers of a stream. A client that does not ask for one by its name gets records under the type of its messages. */
+/** The headers of a stream. A client that does not ask for application/recordio gets the records under the content type of the messages. */
 export function streamHeaders({ answer, wantsStream }: Media): Readonly<Record<string, string>> {
   return wantsStream
     ? { 'content-type': STREAM_TYPE, 'message-content-type': TYPES[answer] }

@@ -16,8 +16,8 @@ interface Used {
 }
 
 /**
- * Answers with the statistics of all executors that run. `nowMs`: the time that goes into the answer. The answer is put together
- * from bytes that are kept: to make a text of half a megabyte each second would keep V8's collector busier than all else.
+ * Answers with the statistics of all executors that run. `nowMs`: the time that goes into the answer. The answer is put together from
+ * cached bytes: making a string of half a megabyte each second would keep V8's collector busier than all else.
  */
 export function statisticsResponse(
   state: AgentState,
@@ -69,7 +69,7 @@ function bytesOf({ executor, statistics }: Used): EntryBytes {
   return made
 }
 
-/** `/containers`: the containers of executors, without nested ones. `only`: the id of the one that is asked for. */
+/** `/containers`: the containers of executors, without nested ones. `only`: the id of the only container to list. */
 export function containersResponse(
   state: AgentState,
   processes: Processes,
@@ -149,7 +149,7 @@ export function listContainers(
   }
 }
 
-/** Launches that have not come to a process yet, as Mesos shows what its containerizer waits for. */
+/** Launches that have no process yet, in the form of Mesos' pending containerizer operations. */
 export function pendingLaunches(state: AgentState): readonly object[] {
   return [...state.executors()]
     .filter(({ kind, process, state: its }) => {

@@ -26,7 +26,7 @@ import { otherUser } from '../containers/spec/run-as.ts'
 import { type FoundContainer, NO_FRAMEWORK } from './container-names.ts'
 import type { OwnContainer } from './guests.ts'
 
-/** The resources that such a container may have a bound of its own for. */
+/** The resources for which such a container may have its own limit. */
 const BOUNDED: readonly string[] = ['cpus', 'mem', 'disk']
 
 /** Whether a launch asks for a container of its own, and not just for a program in its parent. */
@@ -46,7 +46,7 @@ export function whyNoOwn(
   return whyRefused(taskOf(launch, parent.user), context)?.message
 }
 
-/** Names the container and shows its sandbox. `launchOwn` makes both. */
+/** Names the container and publishes its sandbox. `launchOwn` creates the container and the sandbox. */
 export function makeOwn(
   { actor, attachments, options }: AgentContext,
   { container_id: { value }, container, command }: Launch,
@@ -56,7 +56,7 @@ export function makeOwn(
   const name = actor.random.uuid()
   const containerId = `${host}${JOINED}${name}`
   const runs = executor?.directory.slice(0, executor.directory.lastIndexOf('/'))
-  // Inside of a standalone container the sandbox is named after that one: people remove both by that name.
+  // Inside of a standalone container the sandbox is named after the standalone container: people remove both by that name.
   const sandbox = runs === undefined ? `${shownIn}${JOINED}${name}` : `${runs}/${containerId}`
   const names = [sandbox, `${shownIn}/containers/${value}`]
   for (const each of names) attachments.attach(sandbox, each)
@@ -75,7 +75,7 @@ export function makeOwn(
   }
 }
 
-/** Rejects with a `UserError` if it cannot be launched. */
+/** Rejects with a `UserError` if the container cannot be launched. */
 export async function launchOwn(
   { options, state }: AgentContext,
   own: OwnContainer,
@@ -145,7 +145,7 @@ export function taskOf(
   }
 }
 
-/** Whoever calls the API has been offered nothing, so no volume is the caller's. */
+/** API callers get no offers, so they own no persistent volumes. */
 export const NO_VOLUMES =
   "'resources': persistent volumes and disks are for the tasks of frameworks; a container sees a volume in its parent's sandbox by a SANDBOX_PATH volume of type PARENT"
 

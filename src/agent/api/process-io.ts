@@ -1,4 +1,4 @@
-// The output of a program as records for an HTTP client, with a heartbeat while the program says nothing.
+// The output of a program as records for an HTTP client, with a heartbeat while there is no output.
 
 import type { Clock, Timer } from '../../actors/clock.ts'
 import type { ProcessIO } from '../../messages/agent-api.ts'
@@ -6,7 +6,7 @@ import { processIO } from '../../messages/v1/codecs.ts'
 import { type Form, record } from '../../messages/v1/exchange.ts'
 import type { Output, Outputs } from '../containers/spec/program-io.ts'
 
-/** There is something to read at least this often; as in Mesos. */
+/** Longest time without a record, after which a heartbeat is sent; as in Mesos. */
 const HEARTBEAT_MS = 30_000
 
 const NS_PER_MS = 1_000_000

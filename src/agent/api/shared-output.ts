@@ -1,11 +1,11 @@
-// The output of a session: for the client that started it, and for others that look on (ATTACH_CONTAINER_OUTPUT).
+// The output of a session: for the client that started it, and for other clients that attach to it (ATTACH_CONTAINER_OUTPUT).
 
 import type { Output, Outputs } from '../containers/spec/program-io.ts'
 
-/** An onlooker that leaves more than this unread is left behind: the session does not wait for it. */
+/** An onlooker that leaves more than this unread is disconnected: the session does not wait for it. */
 const MAX_UNREAD_BYTES = 1024 * 1024
 
-/** Reading it reads the program's output. The program waits for that reader only. */
+/** Iterating this object reads the program's output. Only that reader can make the program wait. */
 export class SharedOutput implements Outputs {
   readonly #source: Outputs
   readonly #onlookers = new Set<Onlooker>()

@@ -1,7 +1,7 @@
 // Standalone containers belong to no framework: an operator launches them on this agent, and the master does not know them.
 //
-// They outlive the agent, as tasks do whose framework checkpoints: a container is written down before it is launched, until its end
-// is known. Its sandbox stays until somebody removes it. A name may be used again; launchers know each container by a new id.
+// They outlive the agent, as tasks do whose framework checkpoints: a container has a checkpoint from before its launch until its end is
+// known. Its sandbox stays until somebody removes it. A name may be used again; launchers know each container by a new id.
 
 import { messageOf, UserError } from '../../base/errors.ts'
 import type { Launch } from '../../messages/agent-api.ts'
@@ -52,7 +52,7 @@ const sandboxOf = ({ workDir }: Pick<AgentOptions, 'workDir'>, name: string): st
 
 export class StandaloneContainers {
   readonly #a: AgentContext
-  /** Removals that go on, by sandbox. They never reject. */
+  /** Removals in progress, by sandbox. They never reject. */
   readonly #removals = new Map<string, Promise<unknown>>()
 
   constructor(a: AgentContext) {
@@ -61,7 +61,7 @@ export class StandaloneContainers {
     a.attachments.attach(directory, directory)
   }
 
-  /** The environment of their programs has nothing that would lead them to an agent or a framework. */
+  /** The environment of standalone containers. It has nothing that would lead them to an agent or a framework. */
   get environment(): Environment {
     return { PATH: this.#a.options.environment['PATH'] ?? FALLBACK_PATH }
   }
@@ -153,7 +153,7 @@ export class StandaloneContainers {
     return { ...process, exited: ended() }
   }
 
-  /** The launcher's record goes last: an agent that starts in between ends containers that no checkpoint names. */
+  /** The launcher's record is removed last: an agent that starts in between ends containers that no checkpoint names. */
   async #forget(containerId: string): Promise<void> {
     const { state, options: agent } = this.#a
     await agent.checkpoints.standaloneEnded(state.agentId!, containerId)

@@ -5,7 +5,7 @@ import type { ExecutorInfo, Task } from '../../messages/task.ts'
 import type { AgentFramework, AgentState } from '../state/agent-state.ts'
 import { taskRecord } from '../state/task-record.ts'
 
-/** The frameworks that are here, and those that were. */
+/** The active and the completed frameworks. */
 const all = (state: AgentState): AgentFramework[] => [
   ...state.frameworks.values(),
   ...state.completedFrameworks.values(),

@@ -4,7 +4,7 @@ import type { Clock } from '../../actors/clock.ts'
 import type { ReadResponse } from '../../messages/files.ts'
 import type { Output, Outputs } from '../containers/spec/program-io.ts'
 
-/** The pause before the next look: short after there was something new, then longer and longer. */
+/** The pause before the next poll: short after new output, then longer and longer. */
 const SOON_MS = 10
 const LATE_MS = 200
 
@@ -23,7 +23,7 @@ interface Place {
   offset: number
 }
 
-/** Begins at the end that the files have when somebody first reads from here. Ends when the container has. */
+/** Starts at the files' ends as of the first read. Ends when the container has ended. */
 export class Tail implements Outputs {
   readonly #o: TailOptions
   #isOver = false
@@ -32,7 +32,7 @@ export class Tail implements Outputs {
     this.#o = options
   }
 
-  /** Nobody reads it any more. */
+  /** Stops the tail, because its reader has gone. */
   stop(): void {
     this.#isOver = true
   }
@@ -44,7 +44,7 @@ export class Tail implements Outputs {
       places.push({ stream, path, offset: end.ok ? end.offset : 0 })
     }
     for (let waitMs = SOON_MS; !this.#isOver; ) {
-      // Ask before reading: then all that the container wrote before its end is read once more after that end.
+      // Check before reading, so that the files are read once more after the container's end and no output is lost.
       const isLast = !this.#o.isLive()
       let isNew = false
       for (const place of places) {

@@ -1,4 +1,4 @@
-// The command of a task, as the master shows it to operators. Secrets stay here.
+// The command of a task, as the master shows it to operators. Secrets do not leave the agent.
 
 import { shownUrl } from '../../base/shown-url.ts'
 import type { CommandInfo } from '../../messages/command.ts'

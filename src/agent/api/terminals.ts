@@ -18,17 +18,17 @@ type Entries = (typeof AgentTerminals)['entries']
 type Read = ResponseOf<Entries['read']>
 type Written = ResponseOf<Entries['write']>
 
-/** A question for output is answered at least this often, so that master and browser notice when the other side is gone. */
+/** A request for output is answered at least this often, so that master and browser notice when the other side is gone. */
 const HEARTBEAT_MS = 10_000
 /** A shell ends if nobody reads for this long. A master waits for a slow browser for a minute. */
 const ABANDONED_MS = 90_000
-/** From this exit status on there was no such program, or it could not run; as shells and other tools have it. */
+/** This range of exit statuses means that the program was not found or could not run, as in shells and other tools. */
 const FIRST_OF_MISSING = 125
 const LAST_OF_MISSING = 127
 
 /**
- * Prefers bash. A terminal shows UTF-8, which some programs only write if the environment says so. Tasks have no HOME, but people's settings
- * for shells rely on it.
+ * The script that starts the shell, bash if there is one. A terminal shows UTF-8, which some programs only write if the environment says
+ * so. Tasks have no HOME, but people's shell settings rely on HOME.
  */
 const SHELL = `[ -n "$LC_ALL$LC_CTYPE$LANG" ] || export LANG=C.UTF-8
 [ -n "$HOME" ] || export HOME="$(while IFS=: read -r _ _ user _ _ home _; do
@@ -178,6 +178,6 @@ export class Terminals {
   }
 }
 
-/** Output that cannot be read any more has ended. */
+/** The next piece of output. A read error counts as the end of the output. */
 const nextOf = (terminal: Terminal): Promise<IteratorResult<Output>> =>
   (terminal.next ??= terminal.pieces.next().catch(() => ({ done: true, value: undefined })))

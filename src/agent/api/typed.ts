@@ -1,4 +1,4 @@
-// Input for programs that people talk to: what is typed, and the size of their terminals.
+// Input for interactive programs: what is typed, and the size of their terminals.
 
 import type { Clock } from '../../actors/clock.ts'
 import { UserError } from '../../base/errors.ts'
@@ -7,7 +7,7 @@ import { type Input, MAX_WINDOW, type WindowSize } from '../containers/spec/prog
 
 const STAYS_MS = 1_000
 
-/** Hands a record of input to a program. Throws a `UserError` if it is none. */
+/** Hands a record of input to a program. Throws a `UserError` if the record is data of another stream than STDIN. */
 export async function give(io: ProcessIO, input: Input): Promise<void> {
   if (io.type === 'CONTROL') {
     const size = io.control.type === 'TTY_INFO' ? io.control.tty_info.window_size : undefined
@@ -24,8 +24,8 @@ export function isWindow({ rows, columns }: WindowSize): boolean {
 }
 
 /**
- * The input of a task's terminal. Mesos' client says that its input has ended also when a person only detaches, and leaves at once. So the
- * program is told only if the writer stays.
+ * The input of a task's terminal. Mesos' client also sends end-of-input when a person only detaches, and then disconnects at once. So
+ * end-of-input reaches the program only if the client stays connected for `STAYS_MS`.
  */
 export function ofTerminal(input: Input, clock: Clock): Input {
   let isThere = true

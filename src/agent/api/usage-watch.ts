@@ -1,4 +1,4 @@
-// Reads now and then what each task uses, and when the master asks. The readings of the last hour are kept here; nothing is sent unasked.
+// Reads each task's resource use periodically, and when the master asks. The readings of the last hour are kept here; nothing is sent unasked.
 
 import { seconds } from '../../base/duration.ts'
 import type { TaskHistory, TaskUsage } from '../../messages/usage.ts'
@@ -9,13 +9,13 @@ import { nestedId } from '../state/nested.ts'
 import { TaskUse } from '../state/task-use.ts'
 
 const SAMPLE_MS = seconds(10)
-/** Pauses are so many times as long as the reading took: a machine with very many processes is read less often. */
+/** A pause is at least this many times as long as the reading took: a machine with very many processes is read less often. */
 const REST = 100
-/** All questions within this time get the same answer. */
+/** All requests within this time get the same answer. */
 const FRESH_MS = 1_000
 /** How long the agent reads without serving anything else. */
 const SLICE_MS = 5
-/** So many tasks that have ended are remembered, for an hour at most: their last minutes tell why they ended. */
+/** How many ended tasks are remembered, for an hour at most: their last minutes tell why they ended. */
 const MOST_ENDED = 200
 const HOUR_SECONDS = 3_600
 
@@ -23,7 +23,7 @@ type Amounts = Omit<TaskHistory, 'samples'>
 
 interface Known {
   readonly use: TaskUse
-  /** Use of the task, and limits of its container. */
+  /** Resource use of the task, and limits of its container. */
   readonly amounts: Amounts
   readonly names: Omit<TaskUsage, keyof Amounts>
   /** Number of the last reading in which the task ran. */
@@ -54,7 +54,7 @@ export class UsageWatch {
     actor.delay(SAMPLE_MS, sample)
   }
 
-  /** Use of all tasks that run at present. */
+  /** Resource use of all tasks that run at present. */
   now(): Promise<{ readonly tasks: TaskUsage[] }> {
     return new Promise(resolve => {
       this.#read(() => {
@@ -123,7 +123,7 @@ export class UsageWatch {
     const cpuSeconds = (user ?? 0) + system
     const memBytes = used.mem_rss_bytes ?? used.mem_total_bytes ?? 0
     use.read({ time, cpuSeconds, memBytes })
-    // An entry that is set anew would keep its place: the ended ones have to come first.
+    // Delete first, because `set` would keep the entry's position, and ended tasks have to come first in the map.
     this.#known.delete(key)
     this.#known.set(key, {
       use,
@@ -145,7 +145,7 @@ export class UsageWatch {
     })
   }
 
-  /** Tasks of earlier rounds have ended. They stand first. */
+  /** Forgets old and surplus ended tasks. Tasks last seen in an earlier round have ended; they come first in the map. */
   #forget(now: number): void {
     const ended: string[] = []
     for (const [key, { round }] of this.#known) {

@@ -1,9 +1,9 @@
-// The agent writes checkpoints before it acts, so that the next agent finds its tasks: who it is, the frameworks that ask for that
-// (`FrameworkInfo.checkpoint`), their executors and tasks, and the updates of each task with their acknowledgements. recover.ts
+// The agent writes checkpoints before it acts, so that the next agent finds its tasks: its own identity, the frameworks that ask for
+// checkpoints (`FrameworkInfo.checkpoint`), their executors and tasks, and the updates of each task with their acknowledgements. recover.ts
 // reads all this.
 //
-// The order counts: a task is on disk before anything of it runs, an update before it is sent, and an acknowledgement before the
-// next update is sent. What is not needed any more is removed last, and removing it twice does no harm.
+// The order counts: a task is on disk before anything of it runs, an update before it is sent, and an acknowledgement before the next
+// update is sent. Obsolete checkpoints are removed last, and removing them twice does no harm.
 
 import type { Clock } from '../../actors/clock.ts'
 import { seconds } from '../../base/duration.ts'
@@ -51,13 +51,13 @@ import {
 /** The pause before a full disk is tried again. An update waits in memory until it is written, and is not sent before. */
 const RETRY_MS = 1_000
 const COMPLAINT_MS = seconds(30)
-/** Whether the agent's own record is still there is asked no more often than this. */
+/** Shortest time between two checks that the agent's own record still exists. */
 const LOOK_MS = seconds(1)
 
 export interface CheckpointsOptions {
   readonly disk: CheckpointDisk
   readonly workDir: string
-  /** Names this boot of the machine. */
+  /** The machine's boot id. */
   readonly bootId?: string | undefined
   readonly clock: Clock
   readonly log: Logger
@@ -95,7 +95,7 @@ export class Checkpoints implements StatusUpdateStore {
 
   /** The agent's own record as it was written last. */
   #info: AgentInfo | undefined
-  /** No later agent is to find the record. */
+  /** Set by `forgetAgent`: no later agent may find the agent's record. */
   #isForgotten = false
   #lookedAtMs = Number.NEGATIVE_INFINITY
   #drained: Promise<void> = Promise.resolve()
@@ -106,7 +106,7 @@ export class Checkpoints implements StatusUpdateStore {
     this.#complain = onceAWhile(() => options.clock.now(), COMPLAINT_MS)
   }
 
-  /** Writes down who the agent is. Rejects if that fails; then nothing else is written either. */
+  /** Checkpoints the agent's identity. Rejects if that fails; then nothing else is written either. */
   agent(info: AgentInfo): Promise<void> {
     if (this.#isForgotten) return this.#agent
     const { disk, workDir, bootId } = this.#o
@@ -114,7 +114,7 @@ export class Checkpoints implements StatusUpdateStore {
     const write = async (): Promise<void> => {
       await disk.write(agentInfoPath(workDir, id), toLine(info), { durable: true })
       await disk.link(metaLatestLink(workDir), id)
-      // Last: with the new boot's id an agent may not differ from what `slave.info` says.
+      // The boot id is written last: once it is current, the next agent must be compatible with `slave.info`.
       if (bootId !== undefined) await disk.write(bootIdPath(workDir), `${bootId}\n`)
     }
     this.#info = info
@@ -123,8 +123,8 @@ export class Checkpoints implements StatusUpdateStore {
   }
 
   /**
-   * Without the agent's own record the next agent would find none of its tasks. Somebody may have removed it, or the disk may have been full
-   * when it was to be written.
+   * Rewrites the agent's own record if it is missing: without it the next agent would find none of its tasks. Somebody may have removed the
+   * record, or the disk may have been full when it was to be written.
    */
   async #agentIsThere(): Promise<void> {
     const { clock, disk, workDir, log } = this.#o
@@ -142,7 +142,7 @@ export class Checkpoints implements StatusUpdateStore {
     await this.agent(this.#info)
   }
 
-  /** The agent is being drained; or not any more, if there is no `record`. The last call holds: each waits for the one before. */
+  /** Checkpoints the drain, or removes that checkpoint if there is no `record`. The last call wins: each waits for the one before. */
   drain(agentId: string, record: DrainRecord | undefined): Promise<void> {
     const { disk, workDir } = this.#o
     const path = drainConfigPath(workDir, agentId)
@@ -156,7 +156,7 @@ export class Checkpoints implements StatusUpdateStore {
     return written
   }
 
-  /** Writes down reservations and volumes. The last call holds: each waits for the one before. Rejects if that fails. */
+  /** Checkpoints reservations and volumes. The last call wins: each waits for the one before. Rejects if that fails. */
   stored(record: StoredRecord): Promise<void> {
     const { disk, workDir } = this.#o
     const path = storedResourcesPath(workDir)
@@ -165,14 +165,14 @@ export class Checkpoints implements StatusUpdateStore {
     return written
   }
 
-  /** The next agent that starts here is a new one. */
+  /** Removes the link to the agent's record, so that the next agent starts with a new id. */
   async forgetAgent(): Promise<void> {
     this.#isForgotten = true
     await this.#agent.catch(() => undefined)
     await this.#o.disk.remove(metaLatestLink(this.#o.workDir))
   }
 
-  /** Writes down a container that belongs to no framework, before its launch. Rejects if that fails. */
+  /** Checkpoints a container that belongs to no framework, before its launch. Rejects if that fails. */
   async standalone(agentId: string, record: StandaloneRecord): Promise<void> {
     const { disk, workDir } = this.#o
     const directory = `${metaContainersDir(workDir, agentId)}/${record.container_id}`
@@ -186,8 +186,8 @@ export class Checkpoints implements StatusUpdateStore {
   }
 
   /**
-   * Writes down a task before its executor is given it, with its framework, its executor and the ids of its group. Rejects if that
-   * fails. `executor`: undefined for a command, whose executor is made from the task.
+   * Checkpoints a task before it is sent to its executor, with its framework, its executor and the ids of its group. Rejects if that fails.
+   * `executor`: undefined for a command, whose executor is made from the task.
    */
   async task(
     run: Run,
@@ -200,8 +200,7 @@ export class Checkpoints implements StatusUpdateStore {
     const directory = metaTaskDir(this.#dir(run), taskId)
     const path = `${directory}/${TASK_UPDATES}`
     const writing = this.#writeTask(run, directory, { framework, executor, task, group })
-    // An update that comes before all of that is written waits for it. Without the directory it would be taken for one of a task
-    // that is gone.
+    // An early update waits for these writes. Without the directory, the update would be mistaken for an update of a removed task.
     const written = writing.catch(() => {})
     this.#follow(run.frameworkId, taskId, {
       path,
@@ -239,7 +238,7 @@ export class Checkpoints implements StatusUpdateStore {
     ])
   }
 
-  /** Writes down the token of an executor before the executor is started. Rejects if that fails. */
+  /** Checkpoints the token of an executor before the executor is started. Rejects if that fails. */
   async token(run: Run, token: string): Promise<void> {
     await this.#ready(run)
     await this.#o.disk.write(`${this.#dir(run)}/${EXECUTOR_TOKENS}`, toLine({ tokens: [token] }))
@@ -254,7 +253,7 @@ export class Checkpoints implements StatusUpdateStore {
     ])
   }
 
-  /** Writes down how a framework describes itself, if that has changed. */
+  /** Checkpoints a FrameworkInfo, if it has changed. */
   framework(agentId: string, info: FrameworkInfo): Promise<void> {
     const id = info.id!.value
     const line = toLine(info)
@@ -270,7 +269,7 @@ export class Checkpoints implements StatusUpdateStore {
     return written
   }
 
-  /** Writes down that a command was asked to end. If the agent dies now, the next one knows that the command did not end by itself. */
+  /** Checkpoints that a command was asked to end. If the agent dies now, the next one knows that the command did not end by itself. */
   async kill(run: Run, kill: KillRecord, ofGroup?: { readonly taskId: string }): Promise<void> {
     const runDir = this.#dir(run)
     const directory = ofGroup ? metaTaskDir(runDir, ofGroup.taskId) : runDir
@@ -283,7 +282,7 @@ export class Checkpoints implements StatusUpdateStore {
     }
   }
 
-  /** For a task that an earlier agent wrote down: its updates are appended to this file from now on. */
+  /** For a task that an earlier agent checkpointed: its updates are appended to this file from now on. */
   follow(frameworkId: string, taskId: string, file: Omit<Stream, 'written'>): void {
     this.#follow(frameworkId, taskId, { ...file, written: Promise.resolve() })
   }
@@ -327,7 +326,7 @@ export class Checkpoints implements StatusUpdateStore {
     await this.#removeAfter(written, this.#frameworkDir(agentId, frameworkId))
   }
 
-  /** From this turn on the directory counts as being removed: what is to be written there waits. */
+  /** From this turn on the directory counts as being removed: writes to it wait. */
   async #removeAfter(written: readonly Promise<void>[], directory: string): Promise<void> {
     const removed = Promise.all(written).then(() => this.#remove(directory))
     this.#removals.set(directory, removed)

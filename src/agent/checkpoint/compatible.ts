@@ -1,5 +1,5 @@
-// Whether an agent that is started with other flags may go on as the earlier agent (`--reconfiguration_policy`). The master, and
-// tasks that run, count on what that agent said of itself.
+// Whether an agent that is started with other flags may go on as the earlier agent (`--reconfiguration_policy`). The master, and tasks that
+// run, rely on the AgentInfo of that agent.
 
 import type { AgentInfo } from '../../messages/agent.ts'
 import type { Attribute } from '../../messages/values.ts'
@@ -14,7 +14,7 @@ const IP = /^\d+(\.\d+){3}$/
 /** The changes that the policy does not allow, in words. */
 export function whyIncompatible(before: AgentInfo, now: AgentInfo, policy: Policy): string[] {
   const changes: string[] = []
-  // An address is the name of an agent that was given none. A machine may get another address at any time.
+  // An agent without a hostname uses its IP address instead. That may change at any time, so it is not compared.
   if (before.hostname !== now.hostname && !IP.test(before.hostname))
     changes.push(`the hostname was ${before.hostname} and is ${now.hostname}`)
   const [had, has] = [before, now].map(info => Resources.of(info.resources)) as [

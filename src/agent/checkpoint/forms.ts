@@ -13,7 +13,7 @@ import { ExecutorInfo, TaskInfo } from '../../messages/task.ts'
 
 export { AgentInfo, FrameworkInfo, TaskInfo }
 
-/** An executor. `launched_for`: the task with which the master last counted its resources. */
+/** An executor. `launched_for`: the task at whose launch the master last counted the executor's resources. */
 export const ExecutorRecord = message({
   kind: oneOf(['command', 'default', 'custom']),
   info: ExecutorInfo,
@@ -50,8 +50,8 @@ export const DrainRecord = message({ config: DrainConfig, time_ms: v.number() })
 export type DrainRecord = v.InferOutput<typeof DrainRecord>
 
 /**
- * Reservations and volumes, and what became of the last operations. `agent_id`: the agent that was asked for these. `removing`: volumes
- * that are destroyed, and whose data may not be deleted yet. `origins`: absent in the records of older agents.
+ * Reservations and volumes, and what became of the last operations. `agent_id`: the agent that received these operations. `removing`:
+ * volumes that are destroyed, and whose data may not be deleted yet. `origins`: absent in the records of older agents.
  */
 export const StoredRecord = message({
   agent_id: text,

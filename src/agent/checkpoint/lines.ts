@@ -1,4 +1,4 @@
-// The form of checkpoints: lines of JSON, each behind its CRC-32. People can read them with cat, and the checksums show what a crash
+// The form of checkpoints: lines of JSON, each prefixed with its CRC-32. People can read them with cat, and the checksums show what a crash
 // or a disk left half written.
 //
 //   8c736521 {"name":"sleep", …}
@@ -20,7 +20,7 @@ export interface Lines {
   readonly values: readonly unknown[]
   /** The length of all whole lines. */
   readonly bytes: number
-  /** Whether a part of a line follows: a crash leaves that when it comes while a line is appended. */
+  /** Whether a part of a line follows: a crash during an append leaves one. */
   readonly isTorn: boolean
 }
 

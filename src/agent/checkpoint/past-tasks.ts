@@ -1,5 +1,5 @@
-// Tasks that have ended, for people to look at after the agent was started again. Nothing else needs these records: what a full or slow disk
-// does not take is left out.
+// Tasks that have ended, for people to look at after the agent was started again. Nothing else needs these records: they are dropped if the
+// disk is full or too slow.
 
 import * as v from 'valibot'
 import type { Clock } from '../../actors/clock.ts'
@@ -15,7 +15,7 @@ import { pastTasksDir } from '../machine/disk/meta-paths.ts'
 import { ExecutorRecord } from './forms.ts'
 import { fromLines, toLine } from './lines.ts'
 
-/** A file of this size is full, and so many files are kept. */
+/** A new file is begun at `PART_BYTES`, and `PARTS` files are kept. */
 const PART_BYTES = 64 * 1024
 const PARTS = 32
 const MOST_WAITING = 1_000_000
@@ -113,7 +113,7 @@ export async function readPastTasks(
       const { values } = fromLines((await disk.read(`${directory}/${number}`)) ?? '')
       for (const value of values) found.push(checked(PastTask, value))
     } catch {
-      // Nothing but a list for people is shorter for it.
+      // A damaged file only shortens the list of ended tasks.
     }
   }
   return found

@@ -1,4 +1,4 @@
-// Reads what an earlier agent wrote down (checkpoints.ts). What becomes of its tasks is decided in tasks/recovery.ts.
+// Reads the checkpoints of an earlier agent (checkpoints.ts). What becomes of its tasks is decided in tasks/recovery.ts.
 
 import * as v from 'valibot'
 import { checked } from '../../base/checked.ts'
@@ -43,7 +43,7 @@ export interface RecoveredTask {
   readonly info: TaskInfoType
   /** The ids of all tasks of its group, this one's among them. */
   readonly group: readonly string[] | undefined
-  /** Present if a task of a group was asked to end; for a command its executor has this. */
+  /** Present if a task of a group was asked to end; for a command task the record is `RecoveredExecutor.kill`. */
   readonly kill: KillRecord | undefined
   /** In the order in which they were written. */
   readonly records: readonly RecoveredUpdate[]
@@ -68,7 +68,7 @@ export interface RecoveredFramework {
 
 export interface RecoveredAgent {
   readonly info: AgentInfoType
-  /** The boot of the machine in which the agent ran last; undefined if it did not write that down. */
+  /** The boot id of the agent's last run; undefined if the agent did not checkpoint one. */
   readonly bootId: string | undefined
   readonly frameworks: readonly RecoveredFramework[]
   /** Containers that belong to no framework. */
@@ -88,8 +88,9 @@ export interface RecoverOptions {
 }
 
 /**
- * Undefined if no agent has been here, or the one that was shall not come back. Rejects with a `UserError` that names the file
- * if something cannot be read, and `strict` is set; an agent whose own `slave.info` cannot be read is never guessed.
+ * Resolves to undefined if no agent has run in this work directory, or the last one is not to be recovered. Rejects with a `UserError` that
+ * names the file if something cannot be read, and `strict` is set; an unreadable `slave.info` always rejects, because the agent's identity
+ * is never guessed.
  */
 export function recover(options: RecoverOptions): Promise<RecoveredAgent | undefined> {
   return new Recovery(options).agent()
@@ -231,7 +232,7 @@ class Recovery {
   }
 }
 
-/** The executor of a command is not written down: it is made from the task. */
+/** A command executor is not checkpointed: it is made from the task. */
 function ofCommand(
   tasks: readonly RecoveredTask[],
   framework: FrameworkInfoType,

@@ -1,6 +1,6 @@
-// The tokens of executors that an earlier agent started. They were made of the cluster's secret as it was then, and hold for as long as
-// these executors live, whatever the secret is meanwhile. The agent reads them before it listens, since such executors try to reach it
-// all the time.
+// The tokens of executors that an earlier agent started. The tokens were derived from the cluster's secret of that time, and stay valid
+// while these executors live, even if the secret changes. The agent reads the tokens before it listens, since such executors try to reach
+// it all the time.
 
 import { deriveToken, executorPrincipal } from '../../actors/trust/shared-secret.ts'
 import { checked } from '../../base/checked.ts'
@@ -18,11 +18,11 @@ import { fromOneLine, toLine } from './lines.ts'
 export interface RecoverTokensOptions {
   readonly disk: Pick<CheckpointDisk, 'list' | 'read' | 'readLink' | 'write'>
   readonly workDir: string
-  /** The secrets that the agent knows. An earlier version wrote no tokens down, and made them of one of these. */
+  /** The secrets that the agent knows. Older agents checkpointed no tokens, and derived them from one of these secrets. */
   readonly secrets: readonly string[]
 }
 
-/** Resolves to the tokens of each principal. A file that cannot be read is passed over here: `recover` complains of it. */
+/** Resolves to the tokens of each principal. A file that cannot be read is skipped here: `recover` reports it. */
 export async function recoverTokens({
   disk,
   workDir,

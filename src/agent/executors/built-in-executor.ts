@@ -53,16 +53,16 @@ export abstract class BuiltInExecutor<O extends BuiltInExecutorOptions> extends 
     return serve(ExecutorEvents, { event: event => this.#event(event) })
   }
 
-  /** To tell the agent something. */
+  /** Client for calls to the agent. */
   protected get agent(): ExecutorClient {
     const { agent, executor, framework } = this.options
     return new ExecutorClient(this.context, agent, executor.executor_id, framework.id)
   }
 
-  /** Run this task, or these of a group. */
+  /** Runs one task, or the tasks of a group. */
   protected abstract launch(tasks: readonly TaskInfo[]): Promise<void>
   protected abstract kill(kill: TaskKill): void
-  /** The agent keeps an update. */
+  /** The agent has confirmed an update. */
   protected abstract acknowledged(acknowledged: Acknowledged): void
   /** End all tasks, then the executor. */
   protected abstract shutdown(): void

@@ -54,7 +54,7 @@ export class CommandExecutor extends BuiltInExecutor<CommandExecutorOptions> {
   #task: TaskInfo | undefined
   #process: LaunchedProcess | undefined
   #launching: Promise<LaunchedProcess> | undefined
-  /** Undefined while nobody kills the command. */
+  /** The kill in progress, if there is one. */
   #killing: Killing | undefined
   /** Runs until the task's `max_completion_time` is over. */
   #completion: Timer | undefined
@@ -173,7 +173,7 @@ export class CommandExecutor extends BuiltInExecutor<CommandExecutorOptions> {
     })
   }
 
-  /** Goes on with a command that an earlier agent launched. It runs, or has ended since. */
+  /** Adopts a command that an earlier agent launched. The command runs, or has ended since. */
   #adopt(adopted: AdoptedCommand): Promise<void> {
     const { task, process, state, startedAtMs = this.clock.now(), said, kill } = adopted
     this.#checks = this.#checksOf(task, this.#environmentOf(task), said)
@@ -193,7 +193,7 @@ export class CommandExecutor extends BuiltInExecutor<CommandExecutorOptions> {
     return this.#watch(process)
   }
 
-  /** Only this update has the data and the labels of the container. */
+  /** Reports TASK_RUNNING. Only this update has the data and the labels of the container. */
   #runs(): void {
     const { data, labels } = this.#process!.presence ?? {}
     this.#update('TASK_RUNNING', { ...(data && { data }), ...(labels && { labels }) })

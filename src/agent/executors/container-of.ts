@@ -13,7 +13,7 @@ export interface Housing extends Switching {
   readonly workDir: string
 }
 
-/** The container of a task whose command the agent runs. There is no process beside the command that would need something. */
+/** The container of a task whose command the agent runs. There is no executor process that would need resources of its own. */
 export function containerOfTask(
   task: Demands & Pick<TaskInfo, 'command' | 'container'>,
   framework: FrameworkInfo,

@@ -4,8 +4,8 @@
 //   agent ──LAUNCH_GROUP, KILL, ACKNOWLEDGED──▶ default executor ──LAUNCH, KILL, ACKNOWLEDGED──▶ command executors
 //   agent ◀──────────────UPDATE─────────────── default executor ◀────────────UPDATE───────────── command executors
 //
-// A group lives and dies together: when one of its tasks fails or is killed, the others are killed. A task that finishes leaves the
-// others alone. The executor ends when the agent keeps the last update of its last task.
+// A group lives and dies together: when one of its tasks fails or is killed, the others are killed. A task that finishes leaves the others
+// alone. The executor ends when the agent confirms the last update of its last task.
 
 import type { Pid } from '../../actors/pid.ts'
 import { type Served, serve } from '../../actors/protocol.ts'
@@ -36,7 +36,7 @@ import { type AdoptedCommand, CommandExecutor } from './command-executor.ts'
 
 export interface DefaultExecutorOptions extends BuiltInExecutorOptions {
   readonly files: SandboxFiles
-  /** Writes down that a task was asked to end. */
+  /** Checkpoints that a task was asked to end. */
   readonly noteKill: (taskId: string, kill: KillRecord) => Promise<void>
   /** The groups that an earlier agent launched. */
   readonly adopted?: readonly AdoptedGroup[]
@@ -74,7 +74,7 @@ export class DefaultExecutor extends BuiltInExecutor<DefaultExecutorOptions> {
   ]
 
   readonly #children = new Map<string, Child>()
-  /** Gives back what the tasks share, which must stay between one group and the next. */
+  /** Releases what the tasks share (`Processes.hold`), which must be kept between one group and the next. */
   #release: (() => void) | undefined
 
   protected override initialize(): void {

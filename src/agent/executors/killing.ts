@@ -2,8 +2,9 @@
 //
 //   kill ──── delay_ms ────▶ SIGTERM ──── grace_ms ────▶ SIGKILL
 //
-// The next agent process goes on from the record. While the record has a `delay_ms`, SIGTERM may not have been sent, and `time_ms` is when
-// the delay began. Afterwards `time_ms` is when the grace period began, so that a command has all of it however long no agent was there.
+// A restarted agent resumes the kill from the `KillRecord`. While the record has a `delay_ms`, SIGTERM may not have been sent, and
+// `time_ms` is when the delay began. Afterwards `time_ms` is when the grace period began, so that a command gets its whole grace period
+// however long the agent was down.
 
 import type { Clock, Timer } from '../../actors/clock.ts'
 import type { KillRecord } from '../checkpoint/forms.ts'
@@ -11,7 +12,7 @@ import type { KillRecord } from '../checkpoint/forms.ts'
 export interface KillingOptions {
   readonly clock: Pick<Clock, 'now' | 'delay'>
   readonly signal: (signal: 'SIGTERM' | 'SIGKILL') => void
-  /** Writes the record down. Absent for a command that ends with the agent. */
+  /** Checkpoints the record. Absent for a command that ends with the agent. */
   readonly note: ((kill: KillRecord) => Promise<void>) | undefined
 }
 
@@ -37,7 +38,7 @@ export class Killing {
     return this.#record.why
   }
 
-  /** Resolves when the kill is on disk, or cannot be. */
+  /** Resolves when the kill is on disk, or when the write has failed. */
   note(): Promise<void> | undefined {
     return this.#o.note?.(this.#record)
   }
@@ -53,7 +54,7 @@ export class Killing {
     this.#next?.cancel()
   }
 
-  /** Another kill may leave less time, never more. */
+  /** A later kill may shorten the delay and the grace period, but never extend them. */
   shorten({ delayMs, graceMs }: KillLimits): void {
     const { delay_ms: delay, grace_ms: grace } = this.#record
     const isShorter = graceMs < grace || (delay !== undefined && delayMs < delay)
@@ -65,7 +66,7 @@ export class Killing {
     }
     if (this.#isLaunched && delay === undefined) this.#limit()
     else if (this.#isLaunched) this.#go()
-    // Last: writes may overtake each other, and `#go` may have written a later record.
+    // Checkpoint last: writes may overtake each other, and `#go` may have written a later record.
     void this.note()
   }
 

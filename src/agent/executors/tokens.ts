@@ -1,5 +1,5 @@
-// Tokens by which the programs of frameworks prove over HTTP which executor they are. They come from the cluster's secret, or from the
-// key of --jwt_secret_key, and then have Mesos' form: a JSON Web Token (RFC 7519) by HS256.
+// Tokens by which custom executors prove over HTTP which executor they are. They come from the cluster's secret, or from the key of
+// --jwt_secret_key; the latter have Mesos' form: a JSON Web Token (RFC 7519) by HS256.
 
 import { createHmac, timingSafeEqual } from 'node:crypto'
 import * as v from 'valibot'
@@ -16,8 +16,8 @@ export interface ExecutorTokens {
   readonly areNeeded: boolean
   make(executor: ExecutorName): string
   /**
-   * Finds out whose token this is. `unknown`: it was not made here, or is valid no more. `other`: it is another executor's.
-   * `nowMs`: the time since the epoch.
+   * Finds out whose token this is. `unknown`: it was not issued here, or is no longer valid. `other`: it is another executor's. `nowMs`:
+   * the time since the epoch.
    */
   check(token: string, executor: ExecutorName, nowMs: number): 'valid' | 'unknown' | 'other'
 }
@@ -94,7 +94,7 @@ function decode<T>(schema: v.GenericSchema<unknown, T>, part: string): T | undef
   }
 }
 
-/** Compares two texts in a time that says nothing of where they differ. */
+/** Compares two texts in constant time, so that timing does not reveal where they differ. */
 function isSame(known: string, given: string): boolean {
   const [a, b] = [Buffer.from(known), Buffer.from(given)]
   return a.length === b.length && timingSafeEqual(a, b)

@@ -3,8 +3,8 @@
 //
 //   age allowed = gc_delay × max(0, 1 − headroom − used part of the disk)
 //
-// The disk is looked at every `--disk_watch_interval`. This file hears of a sandbox only when its executor has ended and all updates are
-// acknowledged.
+// The disk is looked at every `--disk_watch_interval`. The collector learns of a sandbox only when its executor has ended and all updates
+// are acknowledged.
 
 import type { Clock, Timer } from '../../actors/clock.ts'
 import type { Metrics } from '../../actors/metrics.ts'
@@ -55,7 +55,7 @@ export class SandboxGc {
       const found = await disk.find()
       const now = clock.now()
       for (const { path, ageMs } of found) {
-        // A directory from the future was made before the machine's clock was set back: it begins to age here.
+        // A directory from the future was made before the machine's clock was set back: its age counts from now.
         if (!isInUse(path)) this.#garbage.set(path, now - Math.max(0, ageMs))
       }
     } catch (error) {

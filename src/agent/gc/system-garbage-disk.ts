@@ -65,8 +65,8 @@ export class SystemGarbageDisk implements GarbageDisk {
   }
 
   /**
-   * The present time by the clock of the file system. On a network that clock is that of another machine. A full disk takes no new file, and
-   * needs its old sandboxes removed more than any other: there the clock of this machine has to do.
+   * The present time by the clock of the file system. On a network file system that is another machine's clock. A full disk takes no new
+   * file, and needs its old sandboxes removed more than any other: there the clock of this machine has to do.
    */
   async #now(): Promise<number> {
     const path = `${this.#workDir}/.now.${process.pid}`
@@ -105,8 +105,8 @@ export class SystemGarbageDisk implements GarbageDisk {
   }
 
   /**
-   * Removes `directory` and the directories above it, up to the agent's, as far as they are empty. `run`: the one that was removed from
-   * `directory`; undefined if there was none, as after an agent that died while it made or removed one.
+   * Removes `directory` and the directories above it, up to the agent's, as far as they are empty. `run`: the run that was removed from
+   * `directory`; undefined if there was none, as after an agent that died while it made or removed a run.
    */
   async #removeEmpty(directory: string, run?: string): Promise<void> {
     await unlinkLatest(directory, run)
@@ -119,7 +119,7 @@ export class SystemGarbageDisk implements GarbageDisk {
 
 /**
  * Somebody may have mounted a volume in a sandbox: a task that shares the machine's mounts, or an agent of Mesos. `--one-file-system` does
- * not keep rm(1) from what is mounted there if it comes from the same file system. Rejects if it cannot be unmounted.
+ * not stop rm(1) at a bind mount of the same file system. Rejects if unmounting fails.
  */
 async function unmountBelow(path: string): Promise<void> {
   const at = await realpath(path).catch(() => undefined)
@@ -147,8 +147,8 @@ async function garbageAt(now: number, path: string): Promise<Garbage[]> {
 }
 
 /**
- * Removes `latest` if it leads to the run that is gone, or if no run is left; and in the same way a new `latest` that an agent had not yet
- * put in the place of the old one when it died.
+ * Removes `latest` if it leads to the run that is gone, or if no run is left; likewise a temporary `latest` link that an agent had not yet
+ * renamed when it died.
  */
 async function unlinkLatest(directory: string, run: string | undefined): Promise<void> {
   try {

@@ -18,7 +18,7 @@ const NAME = /^[A-Za-z0-9_][A-Za-z0-9_.@-]*\$?$/
 /** Others may pass through the directory, but not list it. */
 const PASSAGE_MODE = 0o711
 
-/** An account by the machine's numbers. */
+/** An account's numeric ids on this machine. */
 export interface Account {
   readonly uid: number
   readonly gid: number
@@ -50,7 +50,7 @@ interface SandboxPaths {
   readonly stderrPath: string
 }
 
-/** Accounts as id(1) reports them: the name service may be a directory of a whole company. */
+/** Accounts as id(1) reports them: the name service may be a company-wide directory such as LDAP. */
 export class SystemAccounts implements Accounts {
   readonly #now: () => number
   readonly #known = new Map<string, { readonly atMs: number; readonly account: Promise<Account> }>()

@@ -47,7 +47,7 @@ export const CAPABILITIES: readonly string[] = [
   'CHECKPOINT_RESTORE',
 ]
 
-/** The most that this process can give to others: its bounding set. */
+/** The capabilities that this process can give to others: its bounding set. */
 export function ownCapabilities(): ReadonlySet<string> {
   const status = readFileSync('/proc/self/status', 'utf8')
   return capabilitiesIn(/^CapBnd:\s*([0-9a-f]+)$/m.exec(status)?.[1] ?? '0')

@@ -8,7 +8,7 @@ import { DEFAULT_ROLE } from '../../resources/roles.ts'
 export interface Machine {
   readonly cpus: number | undefined
   readonly memBytes: number | undefined
-  /** Size of the file system of the work directory. Its free space would be another number at each look. */
+  /** Size of the file system of the work directory. Not its free space, which changes all the time. */
   readonly diskBytes: number | undefined
   /** Number of GPUs that the agent can give to containers; absent: none. */
   readonly gpus?: number
@@ -25,9 +25,9 @@ const MB = 2 ** 20
 const GB_IN_MB = 1024
 const MEM_KEPT_MB = GB_IN_MB
 const DISK_KEPT_MB = 5 * GB_IN_MB
-/** Amounts for what the system does not say. */
+/** Amounts to use where the system reports none. */
 const FALLBACK = { cpus: 1, memMb: GB_IN_MB, diskMb: 10 * GB_IN_MB }
-/** Half of it is offered. */
+/** Least memory of an agent that shares its machine with others. Half of this amount is offered. */
 const LEAST_MEM_MB = 512
 const DEFAULT_PORTS = { begin: 31_000, end: 32_000 }
 

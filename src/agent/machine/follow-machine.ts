@@ -1,4 +1,4 @@
-// The resources that no flag gives are the machine's, which may get more or less of them: at a restart, or while it runs.
+// Resources that no flag gives are detected from the machine. Their amounts may change at a restart, or while the agent runs.
 
 import type { Logger } from '../../base/log.ts'
 import type { Resource } from '../../messages/resource.ts'
@@ -13,8 +13,8 @@ export interface Followed {
 }
 
 /**
- * `now`: the resources of an agent that starts at this moment. `detected`: the names of those that are the machine's. The agent offers them
- * as they are, unless its tasks have more: the master could not tell which of them to end.
+ * `now`: the resources of an agent that starts at this moment. `detected`: names of the resources that are detected from the machine. The
+ * agent offers the new amounts, unless its tasks use more: the master could not tell which tasks to end.
  */
 export function followMachine(
   before: readonly Resource[],
@@ -43,7 +43,10 @@ export function followMachine(
   return { resources, changed, kept }
 }
 
-/** Logs what has changed. Returns why the agent offers more than the machine has, or nothing; `said` is the last such reason. */
+/**
+ * Logs what has changed. Returns why the agent offers more than the machine has, or an empty string. `said`: the previous reason, which is
+ * not logged again.
+ */
 export function reportFollowed(log: Logger, { changed, kept }: Followed, said = ''): string {
   if (changed.length > 0) {
     log.info({ changes: changed.join('; ') }, 'the machine has other resources than before')

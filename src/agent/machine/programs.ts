@@ -70,7 +70,7 @@ const helps = new Map<string, string>()
 
 /**
  * Whether a program names an option in its help text. Each program is asked once. One that does not answer in time, on a machine that is
- * busy, is taken to have the option: if it has not, the launch says so.
+ * busy, is taken to have the option: if it lacks the option, the launch reports that.
  */
 export function hasOption(path: string, option: string, timeoutMs = HELP_MS): boolean {
   let help = helps.get(path)

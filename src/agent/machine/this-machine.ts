@@ -28,7 +28,7 @@ function systemUser(): string {
   }
 }
 
-/** Names this boot of the machine; undefined if the system has no such name. */
+/** The machine's boot id; undefined if the system has none. */
 export function bootId(): string | undefined {
   try {
     return readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim()
@@ -38,8 +38,8 @@ export function bootId(): string | undefined {
 }
 
 /**
- * Tells this machine from others; undefined if the system has no such text. The system's own text is a secret by machine-id(5), so this is
- * made of it.
+ * Distinguishes this machine from others; undefined if the system has no machine id. machine-id(5) calls the id confidential, so this is a
+ * hash of it.
  */
 export function machineMark(): string | undefined {
   try {

@@ -1,4 +1,5 @@
-// Prepares a persistent volume's directory for a container: sees that it is there, that its account may write to it, and a way to it.
+// Prepares a persistent volume's directory for a container: checks that it exists, lets the container's account write to it, and links it
+// into the sandbox.
 
 import { chownSync, mkdirSync, statSync, symlinkSync } from 'node:fs'
 import type { Account } from './accounts.ts'
@@ -11,7 +12,7 @@ export interface VolumeAccess {
   give(path: string, account: Account): void
   /**
    * Makes a link to a volume in a sandbox. `at`: its path there. If the path has directories, the sandbox must be new, with no account that
-   * has access to it: those are made, and given to `owner`.
+   * has access to it: the directories are made, and given to `owner`.
    */
   link(sandbox: string, at: string, path: string, owner: Account | undefined): void
 }

@@ -7,8 +7,8 @@ import { agentDir, latestAgentLink } from '../machine/disk/paths.ts'
 const DIRECTORY_MODE = 0o755
 
 /**
- * Never rejects. If the directory cannot be made, the sandboxes below it may still be, as tasks come; if the checkpoint cannot be
- * written, each task that needs it fails and says so.
+ * Never rejects. If the directory cannot be made, it may still be made later, with a task's sandbox; if the checkpoint cannot be written,
+ * each task that needs it fails and says so.
  */
 export async function makeAgentDirectory({ log, options, state }: AgentContext): Promise<void> {
   const { files, workDir, checkpoints } = options

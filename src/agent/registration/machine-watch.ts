@@ -1,4 +1,4 @@
-// Looks now and then whether the machine has got more or less processors, memory or disk, and tells the master.
+// Checks periodically whether the machine's processors, memory or disk have changed, and tells the master.
 
 import { minutes } from '../../base/duration.ts'
 import { messageOf } from '../../base/errors.ts'
@@ -13,8 +13,8 @@ import { registerAnew } from './registration.ts'
 const LOOK_MS = minutes(1)
 
 /**
- * A change counts when two looks in a row have found the same: the memory of a virtual machine may move all the time, and each change takes
- * back the agent's offers.
+ * A change counts when two checks in a row agree: the memory of a virtual machine may change all the time, and each change rescinds the
+ * agent's offers.
  */
 export function watchMachine(a: AgentContext): void {
   const { actor, log, options } = a
@@ -37,7 +37,7 @@ export function watchMachine(a: AgentContext): void {
   actor.delay(LOOK_MS, look)
 }
 
-/** Returns why the agent offers more than the machine has, or nothing; `said` is the last such reason. */
+/** Returns why the agent offers more than the machine has, or an empty string. `said`: the reason that was returned last time. */
 function follow(a: AgentContext, now: readonly Resource[], said: string): string {
   const { log, options, state } = a
   const { detected = [] } = options

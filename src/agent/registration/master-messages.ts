@@ -1,4 +1,4 @@
-// Messages of a master about the agent itself: the answers to its registration, pings, and that it must end.
+// Messages of a master about the agent itself: the answers to its registration, pings, and shutdown.
 
 import type { Pid } from '../../actors/pid.ts'
 import type { Ping, Registered, Reregistered } from '../../messages/agent-registration.ts'
@@ -49,7 +49,7 @@ export async function registered(
   await followDrain(a, drain)
 }
 
-/** The master has taken back an agent that has an id. */
+/** The master has reregistered an agent that already has an id. */
 export async function reregistered(
   a: AgentContext,
   { agent_id, connection, reconciliations, process, registration, drain }: Reregistered,
@@ -65,7 +65,7 @@ export async function reregistered(
       'reregistered under another id; ignored',
     )
   }
-  // The master has the tasks of the process that ran here before. The next request of this process corrects that.
+  // The answer is to an earlier agent process, so the master has that process' tasks. The next request of this process corrects that.
   if (process !== undefined && process !== state.master.process) {
     return log.info({ master: from }, 'an answer to an earlier process of the agent; ignored')
   }
@@ -73,7 +73,7 @@ export async function reregistered(
   registrationSucceeded(a, connection, registration)
   updates.resumeSending()
   tellStatuses(a)
-  // An agent that is unfit must not be offered until the next ping.
+  // Report unfitness now, or the agent would be offered until the next ping.
   if (state.fitness.why !== undefined) tellFitness(a)
   reportExits(a)
   const reconciled = reconciliations.map(each => reconcileTasks(a, each))
@@ -88,20 +88,20 @@ export function ping(
   // A master may ping before its answer to the registration is out.
   if (!mayBeMaster(a, from)) return ignoreStranger(a, 'ping', from)
   const { info, master } = a.state
-  // A master that does not have this agent sends such a ping for each message of the agent's: an answer would make another ping.
+  // A master that does not know this agent answers each of its messages with a disconnected ping, so a pong would cause another ping.
   if (info.id && (connected || master.isRegistered)) {
     masterOf(a).tell('pong', pongOf(a))
   }
   return masterPinged(a, connected, registration)
 }
 
-/** The master refuses this agent, maybe as its first word, or an operator wants the agent gone. */
+/** The master refuses this agent, maybe in its first message, or an operator wants the agent gone. */
 export function shutdown(a: AgentContext, reason: string, from: Pid): void {
   if (mayBeMaster(a, from)) endAgent(a, reason)
   else ignoreStranger(a, 'shutdown', from)
 }
 
-/** Runs `act` if a message is from the master that has this agent; all others have nothing to say about tasks. */
+/** Runs `act` if a message is from this agent's master. Other senders have no authority over tasks. */
 export function fromMaster(
   a: AgentContext,
   from: Pid,
@@ -119,7 +119,7 @@ function ignoreStranger({ log }: AgentContext, what: string, from: Pid): void {
   log.warn({ from, message: what }, 'ignored: it is not the master')
 }
 
-/** The agent leaves the cluster by itself: it gives its id back and ends. */
+/** The agent leaves the cluster by itself: it unregisters and shuts down. */
 export function leaveCluster(a: AgentContext, reason: string): void {
   const { id } = a.state.info
   if (id) a.tellMaster('unregister_agent', { agent_id: id })
@@ -134,7 +134,7 @@ function endAgent(a: AgentContext, reason: string): void {
   state.ending = reason
   stopRegistration(a)
   void options.checkpoints.forgetAgent()
-  // No later agent would go on with standalone containers: from now on they end with this one.
+  // No later agent would recover standalone containers: from now on they end with this agent.
   for (const id of state.standalone) options.processes.forget?.(id)
   for (const framework of [...state.frameworks.values()]) endFramework(a, framework)
   endAgentIfIdle(a)

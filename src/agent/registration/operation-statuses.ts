@@ -20,7 +20,7 @@ export function recordOf(
   const status = {
     ...(info.id && { operation_id: info.id }),
     ...how,
-    // Only the end is acknowledged.
+    // Only a terminal status is acknowledged, so only that has a uuid.
     ...(isFinal(how.state) && { uuid: { value: uuidToBase64(actor.random.uuid()) } }),
     agent_id,
   }
@@ -34,7 +34,7 @@ export function recordOf(
   }
 }
 
-/** Writes down reservations, volumes and operations. Rejects if that fails. */
+/** Checkpoints reservations, volumes and operations. Rejects if that fails. */
 export const saveStored = ({
   options,
   state,
@@ -52,7 +52,7 @@ export function tellStatus(
   retries.get(uuid)?.cancel()
   retries.delete(uuid)
   const operation = operations.get(uuid)
-  // Each answer to a registration has all statuses sent again.
+  // No retry is needed while the agent is not registered: all statuses are resent after reregistration.
   if (!operation || !state.master.isRegistered) return
   const { agent_id, framework_id, latest_status: status } = operation
   a.tellMaster('operation_status', {
@@ -67,7 +67,7 @@ export function tellStatus(
   )
 }
 
-/** The master has this agent. */
+/** Resends all unacknowledged statuses. Called when the agent has reregistered. */
 export function tellStatuses(a: AgentContext): void {
   for (const uuid of a.state.stored.operations.keys()) tellStatus(a, uuid)
 }

@@ -1,4 +1,4 @@
-// The master has the agent's resources changed: reserved, unreserved, made into volumes, or volumes destroyed or resized.
+// Applies the master's operations to the agent's resources: reserve, unreserve, and create, destroy or resize volumes.
 //
 //   apply_operation ─▶ waits for the operations before it
 //                   ─▶ directories of new volumes are made
@@ -6,7 +6,7 @@
 //                   ─▶ the data of destroyed volumes is deleted
 //                   ─▶ operation-statuses.ts tells the master
 //
-// Tasks that use what operations have made wait for those that came before them (tasks/stored-resources.ts).
+// A task that uses reservations or volumes waits for the operations that arrived before it (tasks/stored-resources.ts).
 
 import { deferred } from '../../base/deferred.ts'
 import { messageOf } from '../../base/errors.ts'
@@ -25,7 +25,7 @@ export async function applyOperation(a: AgentContext, message: ApplyOperation): 
   const { actor, log, state } = a
   const { stored } = state
   const { operation, uuid } = message
-  // A master that the agent has come back to says again what it has not heard to be done.
+  // After reregistration, the master resends the operations that it does not know to be done.
   if (stored.arrived.has(uuid) || stored.operations.has(uuid)) return
   stored.arrived.set(uuid, recordOf(a, message, { state: 'OPERATION_PENDING' }))
   const before = stored.idle
@@ -65,7 +65,7 @@ async function perform(a: AgentContext, message: ApplyOperation): Promise<string
   if (inUse) return `The volume '${inUse[1].disk!.persistence!.id}' is used by a task`
   const operation = recordOf(a, message, { state: 'OPERATION_FINISHED' })
   try {
-    // Nobody may find the data of a destroyed volume in a new one.
+    // A new volume must not contain the data of a destroyed one.
     await deleteData(a, path => has.has(path))
     for (const volume of made) await actor.resume(options.volumes.make(volume))
     const removing = [...stored.removing, ...gone.map(([, volume]) => volume)]
@@ -82,7 +82,7 @@ async function perform(a: AgentContext, message: ApplyOperation): Promise<string
   stored.settle()
   if (gone.length > 0) {
     await deleteData(a).catch((error: unknown) => {
-      // The volume is gone for good. The next agent tries again, and so does whoever makes a volume at that place.
+      // The volume is gone for good. The next agent tries again, and so does an operation that makes a volume at that path.
       a.log.error({ error: messageOf(error) }, 'data of a destroyed volume could not be deleted')
     })
   }

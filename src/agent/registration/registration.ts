@@ -20,16 +20,16 @@ const MAX_RETRY_MS = seconds(15)
  * attempt comes too early.
  */
 const FIRST_RETRY_PART = 0.1
-/** A master that was reached may take this long to answer before the log complains of it. */
+/** A master that was reached may take this long to answer before a warning is logged. */
 const PATIENCE_MS = seconds(5)
-/** The shortest time between two such complaints. */
+/** The shortest time between two such warnings. */
 const COMPLAINT_MS = seconds(30)
 /** How long the master may take to accept one part of a request. */
 const PART_LIMIT_MS = seconds(60)
 /** The shortest pause after a request in parts: to repeat it before the answer comes would be much work for nothing. */
 const PARTS_RETRY_MS = seconds(5)
 
-/** The master, to be told something while the agent is not registered; `AgentContext.tellMaster` is for all else. */
+/** A reference to the master, for messages while the agent is not registered. Otherwise use `AgentContext.tellMaster`. */
 export function masterOf({ actor, state }: AgentContext): Ref<(typeof MasterAgent)['entries']> {
   const { pid } = state.master
   assert(pid !== undefined, 'a master is known')
@@ -44,8 +44,9 @@ export function isMaster({ state: { master } }: AgentContext, from: Pid): boolea
 export function appointMaster(a: AgentContext, pid: Pid): Promise<void> | void {
   const { master } = a.state
   if (pid === master.pid || a.state.ending !== undefined) return
-  // A master that was found under one name and leads under another is two masters: one answered when the other one seemed to lead. Requests
-  // would go to that other one for ever.
+  // The leader is the configured master under its own name: nothing changes. But if `master.pid` came from leader detection, the alias is a
+  // second master, which answered while the first seemed to lead. The agent must switch then, or its requests would go to the first for
+  // ever.
   if (pid === master.alias && !master.isFound) return
   if (master.pid !== undefined) a.actor.unlink(master.pid)
   master.pid = pid
@@ -57,15 +58,15 @@ export function appointMaster(a: AgentContext, pid: Pid): Promise<void> | void {
   return beginRegistration(a)
 }
 
-/** Asks the master at once, if it is known who that is. */
+/** Sends a registration request at once, if the master is known. */
 export function beginRegistration(a: AgentContext): Promise<void> | void {
   a.state.master.retryMs = a.options.settings.registrationBackoffMs * FIRST_RETRY_PART
   return attempt(a)
 }
 
 /**
- * Whether an answer to the agent's request is the master's. A master that calls itself by another name than the agent was given is
- * believed if it has the same port: it answers what was sent to that port.
+ * Whether an answer to the agent's request is the master's. A master that calls itself by another name than the agent was given is accepted
+ * if it has the same port: it answers what was sent to that port.
  */
 export function acceptsMaster(a: AgentContext, from: Pid): boolean {
   if (isMaster(a, from)) return true
@@ -77,7 +78,7 @@ export function acceptsMaster(a: AgentContext, from: Pid): boolean {
   return true
 }
 
-/** As `acceptsMaster`, for messages that come before the answer. It decides nothing for later ones. */
+/** As `acceptsMaster`, for messages that come before the answer. It does not record an alias. */
 export function mayBeMaster(a: AgentContext, from: Pid): boolean {
   if (isMaster(a, from)) return true
   const { ending, master } = a.state
@@ -86,7 +87,7 @@ export function mayBeMaster(a: AgentContext, from: Pid): boolean {
   return idOf(from) === 'master' && portOf(addressOf(from)) === portOf(addressOf(master.pid))
 }
 
-/** The master has this agent. `answer`: the name of its answer. */
+/** The agent is registered now. `answer`: the id of the master's answer. */
 export function registrationSucceeded(
   a: AgentContext,
   connection: MasterConnection,
@@ -102,8 +103,8 @@ export function registrationSucceeded(
 }
 
 /**
- * The master has sent a ping. `connected`: whether it counts this agent as registered. `answer`: the name of an answer of the
- * master's that the agent had not received when it sent its last request, and that has come since, or is lost.
+ * The master has sent a ping. `connected`: whether it counts this agent as registered. `answer`: the id of a registration answer that the
+ * agent had not received when it sent its last request. That answer has arrived since, or is lost.
  */
 export function masterPinged(
   a: AgentContext,
@@ -128,7 +129,7 @@ export function masterExited(a: AgentContext, gone: Pid): void {
   loseMaster(a, 'the connection to the master is lost')
 }
 
-/** Asks no more and expects no pings: the agent ends. */
+/** Stops retries and the ping timeout, because the agent is shutting down. */
 export function stopRegistration({ state: { master } }: AgentContext): void {
   master.isRegistered = false
   master.retry?.cancel()
@@ -144,7 +145,7 @@ function loseMaster(a: AgentContext, why: string): void {
   startOver(a)
 }
 
-/** The agent has something else to say of itself, and registers again for that. */
+/** Registers again, to tell the master that the agent's info has changed. */
 export function registerAnew(a: AgentContext, why: string): void {
   if (!a.state.master.isRegistered) return
   a.log.info({ why }, 'registering again')

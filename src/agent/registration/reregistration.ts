@@ -1,5 +1,5 @@
-// The agent's request to be registered. A master may know nothing of an agent that has an id: the agent then
-// names all that runs on it. What ran before is left out, or the message would have no bound; the agent's own /state has it.
+// The agent's request to be registered. A master may know nothing of an agent that has an id: the agent then names all that runs on it.
+// Completed tasks are left out, or the message would be unbounded; the agent's own /state has them.
 
 import { encode } from '../../actors/wire/codec.ts'
 import type {
@@ -26,7 +26,7 @@ export type RegistrationRequest =
 
 type Contents = Omit<ReregisterPart, 'index'>
 
-/** A longer request goes in several messages. A message may be much longer than this, and a usual request is much shorter. */
+/** A longer request goes in several messages. The limit for one message is much higher than this, and a usual request is much shorter. */
 const PART_BYTES = 1024 * 1024
 
 /** The request that the agent is to send now. */

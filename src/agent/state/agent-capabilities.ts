@@ -5,9 +5,9 @@ import type { Isolation } from '../containers/spec/isolation.ts'
 
 /**
  * MULTI_ROLE: the tasks of one framework may be allocated to several roles; the agent reads roles from the resources only.
- * HIERARCHICAL_ROLE: the agent makes no paths from roles. RESERVATION_REFINEMENT: the agent keeps reservations as they come.
- * RESIZE_VOLUME, AGENT_OPERATION_FEEDBACK: the agent performs operations, and says what became of them. AGENT_DRAINING: the agent ends its
- * tasks when an operator wants it empty.
+ * HIERARCHICAL_ROLE: the agent makes no paths from roles. RESERVATION_REFINEMENT: the agent keeps reservations as they come. RESIZE_VOLUME,
+ * AGENT_OPERATION_FEEDBACK: the agent performs operations, and says what became of them. AGENT_DRAINING: the agent ends its tasks when an
+ * operator drains it.
  *
  * Mesos' other capability, RESOURCE_PROVIDER, must not be named: a master acts on it, and this agent does not have it.
  */
@@ -20,7 +20,7 @@ const ALWAYS: readonly AgentCapability[] = [
   'AGENT_DRAINING',
 ]
 
-/** TASK_RESOURCE_LIMITS is named if the agent holds tasks to both kinds of limits, of cpus and of memory. */
+/** TASK_RESOURCE_LIMITS is named if the agent enforces both cpu and memory limits. */
 export function agentCapabilities(isolation: Isolation): readonly AgentCapability[] {
   const keepsLimits = isolation.has('cgroups/cpu') && isolation.has('cgroups/mem')
   return keepsLimits ? [...ALWAYS, 'TASK_RESOURCE_LIMITS'] : ALWAYS

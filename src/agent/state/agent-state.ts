@@ -17,7 +17,7 @@ import { Resources } from '../../resources/resources.ts'
 import type { MasterLink } from './master-link.ts'
 import { layOver, type StoredResources } from './stored-resources.ts'
 
-/** How many are kept; the numbers are Mesos'. */
+/** How many completed frameworks and tasks are kept; the numbers are Mesos'. */
 export const MAX_COMPLETED_FRAMEWORKS = 50
 export const MAX_COMPLETED_TASKS_PER_EXECUTOR = 200
 
@@ -35,7 +35,7 @@ export interface AgentVerdict {
   readonly state: TaskState
   readonly reason: TaskStatusReason
   readonly message: string
-  /** The resources of which the container took too much. */
+  /** The resources whose limit the container exceeded. */
   readonly limitation?: TaskStatus['limitation']
 }
 
@@ -45,13 +45,13 @@ export interface TaskKill {
   readonly kill_policy?: KillPolicy | undefined
 }
 
-/** The way on which an executor gets its events: the link to its actor, or the answer to its SUBSCRIBE over HTTP. */
+/** The channel over which an executor gets its events: the link to its actor, or the answer to its SUBSCRIBE over HTTP. */
 export interface ExecutorConnection {
   /** The executor's actor; absent over HTTP. */
   readonly pid?: Pid
   /** Sends an event, which may be lost. */
   tell(event: ExecutorEvent): void
-  /** The agent has nothing more to say, and does not hear of the connection's end. */
+  /** Closes the connection. The agent is not notified of this close. */
   close(): void
 }
 
@@ -64,7 +64,7 @@ export interface AgentExecutor {
    * groups. `custom`: a program of the framework's, in a process of its own.
    */
   readonly kind: 'command' | 'default' | 'custom'
-  /** The task with which the master last counted the executor's resources. */
+  /** Id of the task at whose launch the master last counted the executor's resources. */
   launchedFor: string
   readonly containerId: string
   /** Path of the sandbox. */
@@ -76,7 +76,7 @@ export interface AgentExecutor {
   speaksHttp: boolean
   /** The process of a custom executor, once it is started. */
   process: LaunchedProcess | undefined
-  /** Made by who waits for `process`; resolved when it is there, or the executor has ended. */
+  /** Created by a caller that waits for `process`; resolved when the process has started, or the executor has ended. */
   started: Deferred<void> | undefined
   /** The wait(2) status of the process, once it has ended. The executor's last messages may still be on their way. */
   waitStatus: number | undefined
@@ -91,17 +91,17 @@ export interface AgentExecutor {
   /** Tasks that have ended, but whose end the scheduler has not acknowledged. */
   readonly terminated: Map<string, Task>
   readonly completed: BoundedRing<Task>
-  /** Why the master had tasks killed that their scheduler did not ask to be, by task. */
+  /** By task id: why the master killed a task without a request from its scheduler. */
   readonly whyKilled: Map<string, NonNullable<KillTask['why']>>
-  /** Kills that the executor is to hear of when it is connected again. */
+  /** Kills to send to the executor when it reconnects. */
   readonly kills: TaskKill[]
   /** An earlier agent launched the executor, and the executor has not subscribed to this agent yet. */
   isRecovered: boolean
   /** Whether the executor was ever given a task. */
   wasUsed: boolean
-  /** Runs while the executor has to subscribe, or to end, within a time. */
+  /** Timeout for the executor to subscribe, or to end. */
   deadline: Timer | undefined
-  /** Status of the tasks that the executor leaves undone, set where the agent knows why the executor ends. */
+  /** Status for the executor's unfinished tasks; set when the agent knows why the executor ends. */
   verdict: AgentVerdict | undefined
 }
 
@@ -133,16 +133,16 @@ export interface Drain {
 
 /** Whether the agent is able to launch containers. Only tasks/fitness.ts changes this. */
 export interface Fitness {
-  /** Why nothing can be launched; undefined as long as something can. */
+  /** Why nothing can be launched; undefined while launches work. */
   why: string | undefined
-  /** The next attempt to launch something. */
+  /** Timer of the next trial launch. */
   next: Timer | undefined
   triedAtMs: number
   /** The pause before the next attempt of an agent that is unfit. */
   pauseMs: number
 }
 
-/** The end of an executor of which the master has not heard. */
+/** An executor's exit that has not been reported to the master yet. */
 export interface ExecutorExit {
   readonly frameworkId: string
   readonly executorId: string
@@ -163,7 +163,7 @@ export interface AgentStateOptions {
 export class AgentState {
   /** Has no `id` until the master has given one. Its resources are those of the machine or of `--resources`. */
   info: AgentInfo
-  /** Reservations and volumes; `total` has both. */
+  /** Reservations and volumes. `total` combines them with the resources of `info`. */
   readonly stored: StoredResources
   readonly master: MasterLink
   readonly startedAtMs: number
@@ -175,12 +175,12 @@ export class AgentState {
     triedAtMs: Number.NEGATIVE_INFINITY,
     pauseMs: 0,
   }
-  /** Why the agent ends, once it does. */
+  /** Why the agent is shutting down; undefined until then. */
   ending: string | undefined
   /** In the order in which the executors ended. */
   readonly unreportedExits: ExecutorExit[] = []
   readonly frameworks = new Map<string, AgentFramework>()
-  /** In the order of their ends. */
+  /** In the order in which the frameworks ended. */
   readonly completedFrameworks = new Map<string, AgentFramework>()
   readonly executorsByPid = new Map<Pid, AgentExecutor>()
   /** Sandboxes of running containers that calls of the API started inside of others. */
@@ -250,7 +250,7 @@ export class AgentState {
     return framework
   }
 
-  /** Moves an executor to the completed ones. Returns the old ones that had to make room. */
+  /** Moves an executor to the completed ones. Returns the old executors that were evicted to make room. */
   completeExecutor(executor: AgentExecutor): readonly CompletedExecutor[] {
     const { id, info, kind, containerId, directory, framework } = executor
     framework.executors.delete(id)
@@ -266,7 +266,7 @@ export class AgentState {
     return dropped ? [dropped] : []
   }
 
-  /** Moves a framework to the completed ones. Returns the executors of the old framework that had to make room. */
+  /** Moves a framework to the completed ones. Returns the executors of the old framework that was evicted to make room. */
   completeFramework(framework: AgentFramework): readonly CompletedExecutor[] {
     this.frameworks.delete(framework.id)
     this.completedFrameworks.set(framework.id, framework)

@@ -98,7 +98,7 @@ function gauges(state: AgentState, now: () => number): Record<string, Described>
     tasks_killing: [tasks('TASK_KILLING'), 'Tasks in TASK_KILLING.'],
   }
   const total = (): Resources => state.total
-  // Whoever reads the metrics reads all of them in one turn: the resources in use are added up once for that turn.
+  // All metrics are read in one turn, so the resources in use are summed only once per turn.
   let usedNow: Resources | undefined
   const used = (): Resources => {
     if (usedNow === undefined) {

@@ -10,9 +10,9 @@ import type { AgentExecutor } from './agent-state.ts'
 
 /** The container of one task of a default executor. */
 export interface NestedContainer {
-  /** The id by which launchers know it. */
+  /** The container's id for launchers. */
   readonly containerId: string
-  /** The id by which messages name it. */
+  /** The container's id in messages. */
   readonly named: ContainerID
   readonly sandbox: string
   readonly link: string
@@ -21,8 +21,8 @@ export interface NestedContainer {
 }
 
 /**
- * The ids are made from those of the executor's container and of the task, so they need not be written down for the next agent. No
- * two tasks of an executor have the same id at a time.
+ * The ids are made from those of the executor's container and of the task, so they need no checkpoint. No two tasks of an executor have the
+ * same id at a time.
  */
 export function nestedContainer(
   executorContainerId: string,

@@ -15,8 +15,8 @@ export function nextRetryMs(ms: number): number {
 }
 
 /**
- * How many acknowledged updates a stream remembers, to notice when one comes again. A task may report for years, but a repetition
- * comes soon: an executor repeats only updates that the agent has not confirmed.
+ * How many acknowledged updates a stream remembers, to detect duplicates. A task may report for years, but a duplicate comes soon: an
+ * executor repeats only updates that the agent has not confirmed.
  */
 const REMEMBERED = 1_000
 
@@ -64,7 +64,7 @@ export class StatusUpdateStream {
     this.#received.add(update.uuid)
     this.#sawTerminal = isTerminal(update.status.state)
     if (this.#pending.push(update) === 1) return 'first'
-    // The second oldest is dropped, not the one in flight, whose acknowledgement may be on its way.
+    // The second oldest update is dropped, not the one in flight, whose acknowledgement may be on its way.
     if (this.#pending.length > MAX_WAITING) {
       const [skipped] = this.#pending.splice(1, 1)
       this.#received.delete(skipped!.uuid)

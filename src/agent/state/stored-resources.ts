@@ -20,11 +20,11 @@ export interface Outcome {
   /** Volumes that are destroyed, and whose data is not deleted yet. */
   readonly removing: readonly Resource[]
   readonly origins: readonly Origin[]
-  /** The operation that led here, with its last status. */
+  /** The operation that had this outcome, with its last status. */
   readonly operation: Operation
 }
 
-/** Reservations, volumes and operations as agents write them down. */
+/** Reservations, volumes and operations as agents checkpoint them. */
 interface Stored {
   readonly resources: readonly Resource[]
   readonly operations: readonly Operation[]
@@ -36,20 +36,20 @@ export class StoredResources {
   resources: Resources
   removing: Outcome['removing']
   origins: Outcome['origins']
-  /** The outcome that is being written down. Whatever else is written meanwhile contains it. */
+  /** The outcome that is being checkpointed. Any other record written meanwhile includes it. */
   coming: Outcome | undefined
   /** Operations whose status the master has not acknowledged, by uuid. */
   readonly operations: Map<string, Operation>
-  /** Until a status is sent again, by the operation's uuid. */
+  /** Retry timers of operation statuses, by the operation's uuid. */
   readonly retries = new Map<string, Timer>()
   /** Operations that have arrived and are not done, by uuid. */
   readonly arrived = new Map<string, Operation>()
   /** Resolves when all operations that have arrived so far are done. */
   idle: Promise<void> = Promise.resolve()
-  /** Tasks and executors that are not known to have what they want to use: they wait for `idle`, or were refused then. */
+  /** Tasks and executors whose reservations and volumes are not confirmed: they wait for `idle`, or were refused after that wait. */
   readonly undecided = new WeakSet<object>()
 
-  /** `record`: what an earlier agent wrote down. */
+  /** `record`: the checkpoint of an earlier agent. */
   constructor(record: Partial<Stored> = {}) {
     const { operations = [], origins = [], removing = [], resources = [] } = record
     this.resources = Resources.of(resources)
@@ -58,7 +58,7 @@ export class StoredResources {
     this.operations = new Map(operations.map(operation => [operation.uuid.value, operation]))
   }
 
-  /** The outcome is written down. A registration from now on names the operation and contains its result; until now, neither. */
+  /** Called when `coming` is on disk. From now on a registration contains both the operation's end and its result; before, it had neither. */
   settle(): void {
     if (!this.coming) return
     const { operation, origins, removing, resources } = this.coming
@@ -70,7 +70,7 @@ export class StoredResources {
     this.operations.set(operation.uuid.value, operation)
   }
 
-  /** The record for the next agent. It contains the outcome that is just being written down. */
+  /** The record for the next agent. It contains the outcome that is being checkpointed right now. */
   record() {
     const { coming, operations } = this
     const { origins, removing, resources } = coming ?? this
@@ -103,8 +103,8 @@ export function layOver(base: Resources, stored: Resources): Total {
 }
 
 /**
- * Resources of an agent that has to offer what is stored, however little its machine has meanwhile. `detected`: names of the amounts that
- * are the machine's. Returns `resources` itself if they suffice.
+ * Raises detected amounts so that they cover the stored resources, even if the machine now has less. `detected`: names of the resources
+ * whose amounts come from the machine. Returns `resources` itself if they suffice.
  */
 export function withReserved(
   resources: readonly Resource[],

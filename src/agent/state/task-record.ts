@@ -6,7 +6,7 @@ import { addStatus, isTerminal, type TaskStatus } from '../../messages/status.ts
 import type { ExecutorInfo, Task, TaskInfo } from '../../messages/task.ts'
 import type { FrameworkInfo } from '../../messages/framework.ts'
 
-/** Commands stay on the agent, and records go to the master: so a command is kept beside its record, and for as long. */
+/** Records go to the master, but commands must stay on the agent. So a command is kept beside its record, as long as the record lives. */
 const commands = new WeakMap<Task, CommandInfo>()
 
 /** The command of a task; undefined if only its executor knows. */
@@ -65,13 +65,13 @@ export function applyStatus(task: Task, status: TaskStatus): boolean {
   return true
 }
 
-/** Most characters of a command that the name of its executor shows. */
+/** Maximum number of a command's characters in the name of its executor. */
 const SHOWN_COMMAND_LENGTH = 15
 
 /** An executor may take this much longer to end than its command, because it has to report that end. */
 const REPORT_MS = 2_000
 
-/** Describes the executor that the agent makes for a task that names none. Lists show its name, which is the one Mesos gives. */
+/** Describes the executor that the agent makes for a task that names none. The executor's name, which lists show, is the same as in Mesos. */
 export function commandExecutorInfo(task: TaskInfo, framework: FrameworkInfo): ExecutorInfo {
   const grace = task.kill_policy?.grace_period
   return {

@@ -17,13 +17,13 @@ export interface StatusUpdateManagerOptions {
   /** Sends an update to the master; called again for an update that is not acknowledged. Runs in a turn of the manager. */
   readonly forward: (update: AcknowledgeableUpdate) => void
   /**
-   * Writes an update down before its executor is told that it is kept, and an acknowledgement before it counts. Absent: all is in
-   * memory only.
+   * Checkpoints an update before it is confirmed to the executor, and an acknowledgement before it takes effect. Absent: all is in memory
+   * only.
    */
   readonly store?: StatusUpdateStore
 }
 
-/** `kept`: the executor may forget the update. `ignored`: so it may, because the update came before, or after the task's end. */
+/** `kept`: the executor may forget the update. `ignored`: the executor may forget it too, because it is a duplicate or came after the task's end. */
 export type UpdateResult = 'kept' | 'ignored'
 
 /** `unknown`: the task has no updates here, or none any more. The others are those of `StatusUpdateStream`. */
@@ -31,13 +31,13 @@ export type AcknowledgementResult = AcknowledgementOutcome | 'unknown'
 
 interface InFlight {
   readonly stream: StatusUpdateStream
-  /** Uuids of updates that are not on disk yet. They are not sent before. */
+  /** Uuids of updates that are not on disk yet. They are sent only once they are stored. */
   readonly unstored: Set<string>
   retryMs: number
   timer: Timer | undefined
 }
 
-/** The actor `task-status-update-manager(1)`. Others call its methods directly, but what these do runs in turns of this actor. */
+/** The actor `task-status-update-manager(1)`. Others call its methods directly, but the work runs in turns of this actor. */
 export class TaskStatusUpdateManager extends Actor {
   override readonly serves: readonly Served[] = []
   override readonly idPrefix = 'task-status-update-manager'
@@ -59,7 +59,7 @@ export class TaskStatusUpdateManager extends Actor {
     return this.#call(() => this.#update(update))
   }
 
-  /** Goes on with a task's updates where an earlier agent was. */
+  /** Restores a task's update stream from an earlier agent. */
   restore(stream: StatusUpdateStream): void {
     this.dispatch(() => {
       const { frameworkId, taskId } = stream
@@ -82,14 +82,14 @@ export class TaskStatusUpdateManager extends Actor {
     this.dispatch(() => this.#resume())
   }
 
-  /** The framework has a new scheduler, or its scheduler is back. It may have missed what was sent, so that is sent at once. */
+  /** The framework has a new scheduler, or its scheduler is back. The scheduler may have missed the updates in flight, so they are resent at once. */
   sendAgain(frameworkId: string): void {
     this.dispatch(() => {
       if (!this.#paused) for (const flight of this.#of(frameworkId)) this.#sendAnew(flight)
     })
   }
 
-  /** Nobody waits for this framework's updates any more. */
+  /** Drops the framework's updates: nobody waits for them any more. */
   forget(frameworkId: string): void {
     this.dispatch(() => this.#forget(frameworkId))
   }
@@ -173,7 +173,7 @@ export class TaskStatusUpdateManager extends Actor {
   #send(flight: InFlight): void {
     const update = flight.stream.head
     if (!update || this.#paused || flight.unstored.has(update.uuid)) return
-    // The framework may have gone while the update was being stored. No acknowledgement would find the update, and end its repetition.
+    // The framework may have gone while the update was being stored. No acknowledgement could stop the retries then.
     if (this.#isForgotten(flight)) return
     this.#options.forward(update)
     const { retryMs } = flight

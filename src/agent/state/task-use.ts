@@ -6,7 +6,7 @@ const HOUR = 3_600
 /** Samples stay as they were taken for this many seconds. Later there is one a minute. */
 const FINE = 600
 const MINUTE = 60
-/** Seconds between two readings of which a rate can be made: counters may move in steps of a hundredth of a second. */
+/** Minimum seconds between two readings to compute a rate: counters may move in steps of a hundredth of a second. */
 const MIN_SPAN = 0.5
 
 /** Counters of a container. `time` in seconds since the epoch; `cpuSeconds` since the container's start. */
@@ -41,7 +41,7 @@ export class TaskUse {
     this.#last = reading
   }
 
-  /** Makes a sample of what was read since the last one. */
+  /** Makes a sample of the readings since the last sample. */
   sample(): void {
     const { time } = this.#last
     if (time <= this.#lastSample.time && this.samples.length > 0) return
@@ -58,11 +58,11 @@ export class TaskUse {
 
 function cores(from: Reading, to: Reading): number {
   const span = to.time - from.time
-  // Without control groups, the time of a process that nobody waited for is gone with the process.
+  // Without control groups, the total may fall: the CPU time of a process that nobody waited for is lost when it ends.
   return span <= 0 ? 0 : Math.max(0, to.cpuSeconds - from.cpuSeconds) / span
 }
 
-/** Removes samples of more than an hour ago, and joins the one that has just become old to others of the same minute. */
+/** Removes samples of more than an hour ago, and merges the sample that has just become older than `FINE` with others of the same minute. */
 export function thin(samples: UsageSample[], now: number): void {
   while (samples.length > 0 && samples[0]!.time <= now - HOUR) samples.shift()
   const minuteOf = ({ time }: UsageSample): number => Math.floor(time / MINUTE)

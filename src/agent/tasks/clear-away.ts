@@ -23,7 +23,7 @@ export function clearAway(
   removeFrameworkIfIdle(a, framework)
 }
 
-/** The end of one of the executor's tasks is acknowledged, and the executor goes on. */
+/** Cleans up after a task whose end is acknowledged while its executor runs on. */
 export function clearTaskAway(
   { options, state }: AgentContext,
   { framework, id, containerId, groups }: AgentExecutor,
@@ -35,7 +35,7 @@ export function clearTaskAway(
   void options.checkpoints.taskEnded({ ...place, containerId }, taskId)
 }
 
-/** The task is over, and nobody waits for a status of it any more. */
+/** Moves a task to the completed ones, once nobody waits for its statuses any more. */
 export function completeTask(
   { options, state }: AgentContext,
   executor: AgentExecutor,
@@ -90,7 +90,7 @@ export function endAgentIfIdle({ actor, log, options, state }: AgentContext): vo
   actor.terminate(actor.self)
 }
 
-/** People do not see the files of these executors any more. `framework`: the one they belong to, if it is still here. */
+/** Removes the sandboxes of these executors from `/files`. `framework`: their framework, if the agent still has it. */
 function hideSandboxes(
   { attachments }: AgentContext,
   framework: AgentFramework | undefined,

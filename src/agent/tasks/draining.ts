@@ -1,8 +1,8 @@
-// An operator wants the agent empty: the agent kills all that runs, refuses new tasks (run-task.ts), and says in the updates of
-// killed tasks that it is being drained (status-updates.ts).
+// Draining: the agent kills all its tasks, refuses new tasks (run-task.ts), and says in the updates of killed tasks that it is being
+// drained (status-updates.ts).
 //
-// The master's word counts. The master repeats it with every answer to a registration, and it holds until the master says
-// otherwise. The agent also writes it down: an agent that is started while there is no master goes on draining.
+// The master decides whether the agent drains. It repeats the drain config in every answer to a registration, and the config holds until
+// the master changes it. The agent also checkpoints the config, so that it goes on draining if it restarts while there is no master.
 
 import { messageOf } from '../../base/errors.ts'
 import type { DrainConfig } from '../../messages/agent.ts'
@@ -24,11 +24,11 @@ export async function followDrain(a: AgentContext, config: DrainConfig | undefin
     log.info({ ...config }, config ? 'told to drain' : 'back in service')
     await actor.resume(writeDown(a, state.drain))
   }
-  // The master may have said otherwise meanwhile.
+  // The master may have changed or cancelled the drain meanwhile.
   if (config && state.drain && isSame(config, state.drain.config)) await killAll(a, config)
 }
 
-/** Goes on draining where an earlier agent was. */
+/** Resumes the drain of an earlier agent. */
 export async function resumeDrain(a: AgentContext): Promise<void> {
   if (a.state.drain) await killAll(a, a.state.drain.config)
 }
@@ -40,7 +40,7 @@ async function writeDown(
   try {
     await options.checkpoints.drain(state.agentId!, drain)
   } catch (error) {
-    // The master says it again, to the next agent, too.
+    // The master repeats the drain config, also to a restarted agent.
     log.warn({ error: messageOf(error) }, 'draining could not be written down')
   }
 }
@@ -75,10 +75,11 @@ function killsOf(executor: AgentExecutor): Kill[] {
 }
 
 /**
- * The task's own policy holds where it takes no longer than the drain allows; undefined stands for that. How long the executor
- * of a framework waits for a task without a policy is not known, so such a task gets the longest time that is allowed.
+ * The kill policy for a drained task. Undefined means the task's own policy, which applies if it takes no longer than the drain allows. A
+ * custom executor's default grace period is unknown, so its tasks without a policy get the longest time that is allowed.
  *
- * The shutdown delay is cut before the grace period: without it clients try a second address, without the other data may be lost.
+ * The shutdown delay is cut before the grace period: without the delay clients only try a second address, but without the grace period data
+ * may be lost.
  */
 function policyOf(
   { options }: AgentContext,

@@ -14,14 +14,14 @@ import { updateFromAgent } from './status-updates.ts'
 
 /** An executor's last messages may arrive this much later than the news of its end. */
 const LAST_WORDS_MS = 1_000
-/** The same for calls over HTTP that the agent has still to read when the answer to SUBSCRIBE is broken off. */
+/** How long to wait for HTTP calls that are still unread when the SUBSCRIBE stream breaks off. */
 const LAST_CALLS_MS = 100
 /** Stands for the wait status of an executor that never ran. */
 export const NEVER_RAN = -1
 
 /**
- * Asks an executor to end, and kills it if it does not end in time. `noted`: a promise to wait for before the executor is asked,
- * because the ends of its tasks must be on disk first: the next agent would take the executor's end for theirs.
+ * Asks an executor to end, and kills it if it does not end in time. `noted`: a promise to wait for before the executor is asked, because
+ * the ends of its tasks must be on disk first: otherwise a restarted agent would report the executor's end as the reason why they ended.
  */
 export function endExecutor(
   a: AgentContext,
@@ -68,8 +68,8 @@ export function expectExecutor(
 }
 
 /**
- * The process of a custom executor has ended. Its last messages may still come: while its connection is open, and over HTTP a moment
- * longer if there are tasks of which something could be said.
+ * The process of a custom executor has ended. Its last messages may still come: while its connection is open, and over HTTP a moment longer
+ * if there are tasks that could still get an update.
  */
 export function processEnded(
   a: AgentContext,
@@ -105,7 +105,7 @@ const TERMINATED: AgentVerdict = {
   message: 'Executor terminated',
 }
 
-/** The executor has ended for certain. The tasks that it leaves undone fail. */
+/** The executor has ended for certain. Its unfinished tasks fail. */
 export async function executorEnded(
   a: AgentContext,
   executor: AgentExecutor,
@@ -118,7 +118,7 @@ export async function executorEnded(
   a.metrics.count('executors_terminated')
   executor.deadline?.cancel()
   disconnectExecutor(executor)
-  // The master knows nothing of the executors of commands.
+  // The master does not know command executors.
   if (executor.kind !== 'command') {
     const how = waitStatus === NEVER_RAN ? 'was not started' : describeWaitStatus(waitStatus)
     a.log.info({ executor_id: id, framework_id: framework.id }, `executor ${how}`)
@@ -127,7 +127,7 @@ export async function executorEnded(
   }
   if (framework.state === 'RUNNING') {
     const verdict = executor.verdict ?? TERMINATED
-    // All of them end in this turn: in a later one, a kill might have ended some already.
+    // All tasks end in this turn: in a later one, a kill might have ended some already.
     const ended = [...executor.tasks.keys(), ...executor.queued.keys()].map(taskId =>
       updateFromAgent(a, executor, taskId, verdict),
     )
@@ -145,9 +145,8 @@ export function reportExit(a: AgentContext, exit: ExecutorExit): void {
 }
 
 /**
- * Tells the master of the ends that it has not heard of, if it has this agent. To be called when the master has taken the agent
- * back: its books are then made after the list of executors that the agent sent with its request, and an executor that ended
- * since would stay on them for ever.
+ * Sends the unreported executor exits, if the agent is registered. To be called after reregistration: the master rebuilds its records from
+ * the executor list in the agent's request, and would keep for ever an executor that has ended since.
  */
 export function reportExits(a: AgentContext): void {
   const { state } = a

@@ -1,4 +1,4 @@
-// The conversation with executors while they live: subscription, updates, tasks to launch and to kill.
+// Messages to and from running executors: subscription, updates, tasks to launch and to kill.
 
 import type { Pid } from '../../actors/pid.ts'
 import type { ExecutorMessage, ShutdownExecutor } from '../../messages/agent-registration.ts'
@@ -48,7 +48,7 @@ export function executorCall(a: AgentContext, call: ExecutorCall, from: Pid): Pr
   log.warn(fields, `update ignored: ${why}`)
 }
 
-/** The executor that makes a call, or in Mesos' words why there is none. */
+/** The executor that makes a call, or Mesos' error message if there is none. */
 export function callerOf(
   { state }: AgentContext,
   { executor_id, framework_id }: ExecutorCall,
@@ -109,13 +109,13 @@ export function shutdownExecutor(
   endExecutor(a, executor)
 }
 
-/** Has an executor kill a task. An executor that lost its connection hears of it when it is back. */
+/** Has an executor kill a task. A disconnected executor gets the kill when it reconnects. */
 export function tellKill({ connection, kills }: AgentExecutor, kill: TaskKill): void {
   if (connection) connection.tell({ type: 'KILL', kill })
   else kills.push(kill)
 }
 
-/** Gives an executor the tasks that wait for it, if it is connected; an executor that is not gets them when it is back. */
+/** Sends an executor its queued tasks, if it is connected. Otherwise it gets them when it reconnects. */
 export function deliverTasks(executor: AgentExecutor): void {
   const { connection } = executor
   if (executor.state !== 'RUNNING' || !connection) return
@@ -143,7 +143,7 @@ function takeFromQueue(executor: AgentExecutor, taskId: string): TaskInfo | [] {
   return task
 }
 
-/** Executors know the tasks of a group without their `executor`. */
+/** The tasks of a group are sent to executors without the field `executor`. */
 function withoutExecutor(task: TaskInfo): TaskInfo {
   const { executor: _, ...alone } = task
   return alone
@@ -192,11 +192,11 @@ export async function subscribe(
   executor.deadline?.cancel()
   connectExecutor(executor, connection)
   executor.state = 'RUNNING'
-  // The agent's own executors are no news.
+  // Subscriptions of built-in executors are logged only at debug level.
   const level = executor.kind === 'custom' ? 'info' : 'debug'
   const from = connection.pid ?? 'HTTP'
   log[level]({ executor_id: executor.id, framework_id: framework.id, from }, 'executor subscribed')
-  // The updates that the executor brings are entered into the books now. The executor is told that they are kept after SUBSCRIBED.
+  // The updates that come with the subscription are recorded now. They are confirmed to the executor after SUBSCRIBED.
   const kept: Promise<void>[] = []
   for (const { status } of call.subscribe.unacknowledged_updates ?? []) {
     const why = whyInvalid({ ...call, type: 'UPDATE', update: { status } })
@@ -225,8 +225,8 @@ export async function subscribe(
 }
 
 /**
- * Whether tasks that were sent to this executor may have been lost on their way. Not if it subscribes once more over a connection
- * that stands: then it was only not answered in time.
+ * Whether tasks that were sent to this executor may have been lost on their way. False if it subscribes again over the same connection:
+ * then the answer was only late.
  */
 function mayHaveMissedTasks(executor: AgentExecutor, connection: ExecutorConnection): boolean {
   const isReconnected = executor.state === 'RUNNING' && executor.connection !== connection

@@ -64,12 +64,12 @@ export function killExecutor({ actor, options }: AgentContext, executor: AgentEx
     const pid = executor.connection?.pid
     if (pid !== undefined) actor.terminate(pid)
   } else if (executor.process) options.processes.killTree(executor.process.pid, 'SIGKILL')
-  // The process is being started. Whoever starts it looks at the executor's state afterwards.
+  // The process is being started. `startProcess` checks the executor's state afterwards.
   else options.processes.abandon?.(executor.containerId)
 }
 
 /**
- * Launchers keep a record of how a container ended that outlives its agent. When the ends of the executor's tasks are on disk
+ * For a container that outlives its agent, the launcher keeps a record of how it ended. When the ends of the executor's tasks are on disk
  * those records are not needed any more.
  */
 export function forgetContainers({ options }: AgentContext, executor: AgentExecutor): void {

@@ -12,13 +12,13 @@ export function connectExecutor(executor: AgentExecutor, connection: ExecutorCon
   executor.speaksHttp = connection.pid === undefined
 }
 
-/** The agent hears nothing of the executor any more. */
+/** Closes the connection to the executor, if there is one. */
 export function disconnectExecutor(executor: AgentExecutor): void {
   executor.connection?.close()
   executor.connection = undefined
 }
 
-/** A connection to an executor's actor, of whose end the agent hears. */
+/** A connection to an executor's actor. The agent is notified when that actor ends. */
 export function linkExecutor(
   { actor, state }: AgentContext,
   executor: AgentExecutor,

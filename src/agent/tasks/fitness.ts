@@ -1,11 +1,11 @@
-// Whether this agent can launch anything. An agent whose launches all fail is the quickest of the cluster: it would be offered again and
-// again, and all tasks would end there.
+// Whether this agent can launch anything. An agent whose launches all fail frees its resources faster than any other: it would be offered
+// again and again, and all tasks would end there.
 //
 //   a launch fails ─▶ the agent launches a container of its own ─▶ works: the task was at fault
 //                               ▲                               └▶ fails: the agent is unfit. The master offers nothing of it
 //                               └──────── a while later ◀────────────────┘
 //
-// So a framework cannot take an agent out, whatever it launches.
+// So a framework cannot make an agent unfit, whatever it launches.
 
 import type { Timer } from '../../actors/clock.ts'
 import { minutes, seconds } from '../../base/duration.ts'
@@ -14,11 +14,11 @@ import type { AgentContext } from '../context.ts'
 import { describeWaitStatus } from '../machine/processes/wait-status.ts'
 import { SANDBOX_MODE, trialDir } from '../machine/disk/paths.ts'
 
-/** Frameworks may launch wrong tasks all the time. That costs one container of the agent's in this time. */
+/** Shortest pause between two trial launches. Frameworks may launch faulty tasks all the time; that costs one trial container per pause. */
 const LEAST_PAUSE_MS = seconds(10)
 /** The longest pause between two attempts of an agent that is unfit. */
 const MOST_PAUSE_MS = minutes(1)
-/** A container that has not ended after this time has failed. */
+/** A trial container that has not ended after this time has failed. */
 const LIMIT_MS = seconds(30)
 
 /** To be called when a launch has failed, for whatever reason. */
@@ -55,7 +55,7 @@ async function look(a: AgentContext): Promise<void> {
   tellFitness(a)
 }
 
-/** A master that does not know the field takes this for an answer to its last ping. */
+/** Reports the agent's fitness in a pong. A master that does not know the field `unfit` takes it for an answer to its last ping. */
 export function tellFitness(a: AgentContext): void {
   if (a.state.info.id) a.tellMaster('pong', pongOf(a))
 }
@@ -65,7 +65,7 @@ export function pongOf({ state }: AgentContext) {
   return { agent_id: state.info.id!, ...(why !== undefined && { unfit: why }) }
 }
 
-/** Launches a container as those of tasks are, in which nothing can fail by itself. Resolves with why it failed. */
+/** Launches a trial container like a task's, with a command that cannot fail. Resolves with why the launch failed, or undefined. */
 async function tryLaunch(a: AgentContext): Promise<string | undefined> {
   const { actor, options, state } = a
   const { checkpoints, environment, files, processes, workDir } = options
@@ -97,6 +97,6 @@ async function tryLaunch(a: AgentContext): Promise<string | undefined> {
   })
   const why = await actor.resume(Promise.race([attempt().catch(messageOf), late]))
   limit?.cancel()
-  // The same trouble has the same text each time.
+  // Without the container id, the same failure has the same text each time.
   return why?.replaceAll(containerId, 'ID')
 }

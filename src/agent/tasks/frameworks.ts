@@ -1,4 +1,4 @@
-// Messages of the master about whole frameworks: one describes itself anew, or is gone.
+// Messages of the master about whole frameworks: a framework has a new FrameworkInfo, or was removed.
 
 import { messageOf } from '../../base/errors.ts'
 import type { ShutdownFramework, UpdateFramework } from '../../messages/agent-registration.ts'
@@ -7,7 +7,7 @@ import type { AgentFramework } from '../state/agent-state.ts'
 import { removeExecutor, removeFrameworkIfIdle } from './clear-away.ts'
 import { endExecutor } from './end-executor.ts'
 
-/** The master sends this whenever a scheduler subscribes. The new description is written down if the framework checkpoints. */
+/** The master sends this whenever a scheduler subscribes. The new FrameworkInfo is saved if the framework checkpoints. */
 export function updateFramework(
   { log, options, state, updates }: AgentContext,
   { framework: info }: UpdateFramework,

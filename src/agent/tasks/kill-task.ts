@@ -20,8 +20,8 @@ export function killTask(
   if (!executor) {
     // The task was refused, and the update that says so is on its way to the scheduler.
     if (framework.refused.has(taskId)) return
-    // The kill was sent before the master noticed the agent's silence, and so may the launch have been, which is ignored for the
-    // same reason. When the master has the agent back, it says what became of the task.
+    // The kill was sent before the master noticed that the agent was disconnected. The launch may have been, too, and is ignored for the
+    // same reason. After reregistration the master reports what became of the task.
     if (!state.master.isRegistered) {
       return log.warn(fields, 'kill ignored: the agent is not registered at present')
     }
@@ -35,14 +35,14 @@ export function killTask(
   if (why) executor.whyKilled.set(taskId, why)
   if (executor.queued.has(taskId)) return killQueued(a, executor, taskId)
   if (!executor.tasks.has(taskId)) return
-  // An executor of an earlier agent is REGISTERING until it subscribes again. It hears of the kill then.
+  // An executor of an earlier agent is REGISTERING until it subscribes again. It gets the kill then.
   if (executor.state !== 'RUNNING' && executor.state !== 'REGISTERING') return
   tellKill(executor, { task_id, kill_policy })
 }
 
 /** Ends a task that its executor was not given yet. */
 async function killQueued(a: AgentContext, executor: AgentExecutor, taskId: string): Promise<void> {
-  // The whole group of the task ends with it. All of them leave the queue in this turn: what is left in it may be given to the
+  // The whole group of the task ends with it. All of them leave the queue in this turn: tasks left in the queue may be given to the
   // executor in the next one.
   const ids = executor.groups.get(taskId) ?? [taskId]
   const killed = ids.filter(id => executor.queued.has(id))

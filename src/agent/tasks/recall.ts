@@ -12,7 +12,7 @@ import {
 import type { Task } from '../../messages/task.ts'
 import { showRun } from './show-sandbox.ts'
 
-/** To be called when the agent knows again what runs. `past`: the oldest first. */
+/** To be called after the running tasks are recovered. `past`: the oldest first. */
 export function recall(a: AgentContext, past: readonly PastTask[]): void {
   const { state } = a
   const runs = new Map<string, PastTask[]>()
@@ -40,7 +40,7 @@ export function recall(a: AgentContext, past: readonly PastTask[]): void {
   }
 }
 
-/** The executor may have ended just now, when the agent looked what was left of it. */
+/** The executor may have ended just now, during recovery, and so be in the list already. */
 function addEnded({ completedExecutors }: AgentFramework, ended: CompletedExecutor): void {
   const isSame = ({ containerId }: CompletedExecutor) => containerId === ended.containerId
   const known = completedExecutors.findLast(isSame)

@@ -1,4 +1,4 @@
-// The master has taken the agent back, and believes tasks here that the agent did not name in its request.
+// After reregistration, the master may list tasks for this agent that the agent did not name in its request.
 
 import type { Reconciliation } from '../../messages/agent-registration.ts'
 import type { AgentContext } from '../context.ts'
@@ -11,14 +11,14 @@ const UNKNOWN: AgentVerdict = {
   message: 'Reconciliation: task unknown to the agent',
 }
 
-/** Reports those of the tasks as dropped that the agent does not know. */
+/** Reports the tasks that the agent does not know as dropped. */
 export async function reconcileTasks(
   a: AgentContext,
   { framework_id, statuses }: Reconciliation,
 ): Promise<void> {
   const { state } = a
   const framework = state.framework(framework_id.value)
-  // All are looked up in this turn: in a later one, the acknowledgement of a task's end may have made it unknown.
+  // All tasks are looked up in this turn: in a later one, the acknowledgement of a task's end may have made it unknown.
   const unknown = statuses
     .map(({ task_id: { value } }) => value)
     .filter(id => !state.executorOf(framework_id.value, id) && !framework?.refused.has(id))

@@ -1,12 +1,12 @@
-// An agent goes on where an earlier one was: it takes frameworks, executors, tasks and updates from the checkpoints, and joins each
-// with what is left of its container.
+// Recovery: a restarted agent takes frameworks, executors, tasks and updates from the checkpoints, and joins each with what is left of its
+// container.
 //
 //   the container runs, or its end is on record      a command's executor goes on; a custom executor has to subscribe again
 //   no container, and the task had not started       the task never ran: TASK_DROPPED
 //   no container, and the task had started           the task is gone with the machine's restart: TASK_GONE
 //   all tasks have ended                             their last updates are sent until they are acknowledged
 //
-// Which of the four a task meets is decided here, before the agent speaks to anybody.
+// Which of the four cases applies to a task is decided here, before the agent sends any message.
 
 import { isTerminal } from '../../messages/status.ts'
 import type { KillRecord } from '../checkpoint/forms.ts'
@@ -41,7 +41,7 @@ const GONE: AgentVerdict = {
   message: 'The container of the task is gone: the machine was restarted',
 }
 
-/** The state is complete in this turn. Resolves when the updates of the tasks that are gone are kept. */
+/** Restores the whole state in this turn. Resolves when the updates of the tasks that are gone are kept. */
 export async function goOn(a: AgentContext, { frameworks, containers }: Recovered): Promise<void> {
   const { log, state } = a
   const found: [AgentExecutor, RecoveredExecutor][] = []
@@ -65,7 +65,7 @@ export async function goOn(a: AgentContext, { frameworks, containers }: Recovere
   const goingOn = found.map(([executor, recovered]) =>
     goOnWithExecutor(a, executor, recovered, containers),
   )
-  // An agent that died before it wrote down a task leaves a framework without any.
+  // An agent that died before it checkpointed a task leaves a framework without tasks.
   for (const framework of [...state.frameworks.values()]) clearAway(a, framework, undefined)
   await Promise.all(goingOn)
 }
@@ -135,7 +135,7 @@ async function goOnWithExecutor(
   }
   if (process) {
     expectAgain(a, executor, recovered)
-    // Nobody is to wait for this: it resolves when the process has ended.
+    // Recovery must not wait for `adoptProcess`, which resolves when the process has ended.
     return a.actor.dispatch(() => adoptProcess(a, executor, process))
   }
   if (executor.kind === 'default') {
@@ -178,7 +178,7 @@ async function goOnWithGroups(
   }
   if (lost.length === executor.tasks.size) return false
   adoptGroups(a, executor, [...groups.values()])
-  // All of them end in this turn, so that nothing else ends one of them first.
+  // All lost tasks end in this turn, so that nothing else ends one of them first.
   const told = lost.map(taskId => {
     const hasStarted = executor.tasks.get(taskId)?.state !== 'TASK_STAGING'
     return updateFromAgent(a, executor, taskId, hasStarted ? GONE : NEVER_LAUNCHED)
@@ -188,8 +188,8 @@ async function goOnWithGroups(
 }
 
 /**
- * A custom executor has to subscribe again. One that has said nothing yet may still be starting: it has as long as if the agent
- * had started it now.
+ * A custom executor has to subscribe again. An executor that has sent no update yet may still be starting, so it gets the full registration
+ * timeout.
  */
 function expectAgain(a: AgentContext, executor: AgentExecutor, { tasks }: RecoveredExecutor): void {
   const { settings } = a.options
@@ -213,7 +213,7 @@ function adopted(
     record => record.type === 'UPDATE' && record.update.status.state === 'TASK_RUNNING',
   )
   const since = running?.type === 'UPDATE' ? running.update.status.timestamp : undefined
-  // Statuses have the time of the machine's clock, and limits are kept by the other one.
+  // Statuses have wall-clock time, but time limits use the monotonic clock.
   const startedAtMs = since && since * 1000 - clock.wall() + clock.now()
   return { task, process, state, startedAtMs, said: statuses.at(-1), kill }
 }

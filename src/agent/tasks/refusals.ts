@@ -1,5 +1,5 @@
-// Why this agent refuses a task. A task that ran without the isolation, files or checks it asked for would be worse than none:
-// the agent says what it cannot do, and runs nothing.
+// Why this agent refuses a task. A task that ran without the isolation, files or checks it asked for would be worse than no task: the agent
+// says what it cannot do, and runs nothing.
 
 import { whyMalformedNetworks, whyNoNetworks } from '../containers/spec/network-demands.ts'
 import { whyNoLimits, whyNotInDefaultExecutor, whyUnsupported } from '../containers/spec/demands.ts'
@@ -19,7 +19,7 @@ export interface RefusalContext {
   readonly framework: FrameworkInfo
   readonly agent: Switching & {
     readonly isolation: Isolation
-    /** Default: mesos alone. */
+    /** The enabled containerizers. Default: only mesos. */
     readonly containerizers?: ReadonlySet<ContainerizerName>
   }
   /** For a task group: the tasks that its executor has already. */
@@ -121,7 +121,7 @@ function malformedId(what: string, id: string | undefined): AgentVerdict | undef
 function unsupportedTask(task: TaskInfo, isolation: Isolation): AgentVerdict | undefined {
   if (containerOf(task)?.type === 'DOCKER') return undefined
   const noLimits = whyNoLimits(task.limits, isolation)
-  // Another agent may be able to do it: so the task is not called wrong.
+  // Another agent may be able to enforce the limits, so the task is dropped and not called invalid.
   return noLimits === undefined ? undefined : { ...invalid(noLimits), state: 'TASK_DROPPED' }
 }
 

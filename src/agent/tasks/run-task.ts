@@ -22,7 +22,7 @@ import { refuseTask, updateFromAgent } from './status-updates.ts'
 
 /** The tasks of one message. Either all of them run or none. */
 interface Launch extends Pick<RunTask, 'framework' | 'launch_executor' | 'launched_for'> {
-  /** One, or those of a group; at least one. They have the same `executor`. */
+  /** A single task, or the tasks of a group. All have the same `executor`. */
   readonly tasks: readonly [TaskInfo, ...TaskInfo[]]
   readonly isGroup: boolean
 }
@@ -74,9 +74,9 @@ async function run(a: AgentContext, launch: Launch): Promise<void> {
 }
 
 /**
- * The framework of a launch. Undefined if the launch is to be ignored: while the agent asks to be registered, a launch that comes
- * was sent before the master noticed the agent's silence, maybe long ago. Its scheduler may have been told meanwhile that the
- * task is lost. When the master has the agent back it finds the task missing, and says so.
+ * The framework of a launch. Undefined if the launch is to be ignored: a launch that arrives while the agent is not registered was sent
+ * before the master noticed the disconnection, maybe long ago. Its scheduler may have been told meanwhile that the task is lost. After
+ * reregistration the master finds the task missing, and reports that.
  */
 function frameworkOf(
   a: AgentContext,
@@ -88,7 +88,7 @@ function frameworkOf(
   const task = task_id.value
   if (!state.master.isRegistered) {
     log.warn({ task_id: task }, 'task ignored: the agent is not registered at present')
-    // A master that never noticed the silence has counted the executor, and takes it for running from then on.
+    // A master that never noticed the disconnection has counted the executor, and would consider it running from then on.
     if (isNew !== false && executor && id !== undefined) {
       const executorId = executor.executor_id.value
       reportExit(a, { frameworkId: id, executorId, launchedFor: task, waitStatus: NEVER_RAN })
@@ -120,7 +120,7 @@ function whyNotHere(
   return whyGroupRefused(first.executor!, tasks, { framework, agent, ...(others && { others }) })
 }
 
-/** Adds tasks to an executor that is here. */
+/** Adds tasks to an existing executor. */
 async function addTasks(a: AgentContext, executor: AgentExecutor, launch: Launch): Promise<void> {
   const { tasks } = launch
   const { framework, queued, unready } = executor
@@ -149,7 +149,7 @@ async function addTasks(a: AgentContext, executor: AgentExecutor, launch: Launch
 const hasVolumes = ({ resources = [] }: TaskInfo): boolean =>
   resources.some(({ disk }) => disk?.persistence !== undefined)
 
-/** Has an executor of a framework see the volumes of a new task. Resolves with why it cannot; undefined if it does. */
+/** Makes a new task's volumes visible to a custom executor. Resolves with why that failed; undefined on success. */
 async function addVolumes(
   a: AgentContext,
   executor: AgentExecutor,
@@ -166,7 +166,7 @@ async function addVolumes(
   }
 }
 
-/** Why an executor that is here takes no more tasks, or not these. */
+/** Why an existing executor cannot take these tasks; undefined if it can. */
 function whyNotAdded(
   a: AgentContext,
   executor: AgentExecutor,
@@ -199,7 +199,7 @@ const terminated = (state: string): AgentVerdict => ({
   message: `Executor ${state}`,
 })
 
-/** None of the tasks is run. */
+/** Refuses all tasks of the launch. */
 async function refuse(
   a: AgentContext,
   framework: AgentFramework,

@@ -1,10 +1,10 @@
-// Where people see the files of an executor.
+// Publishes an executor's sandbox through the `/files` endpoints.
 
 import type { AgentContext } from '../context.ts'
 import { virtualRunPath } from '../machine/disk/paths.ts'
 import type { AgentExecutor, AgentFramework } from '../state/agent-state.ts'
 
-/** `isLatest`: whether the executor has not run again since. */
+/** `isLatest`: whether this is the executor's latest run. */
 export function showRun(
   { attachments }: AgentContext,
   { id: frameworkId }: AgentFramework,

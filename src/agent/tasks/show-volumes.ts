@@ -12,7 +12,7 @@ export function showVolumes(a: AgentContext, executor: AgentExecutor): void {
   for (const [name, path] of places(a, executor)) a.attachments.attach(path, name)
 }
 
-/** The executor has ended: its volumes may be others' now. */
+/** The executor has ended: other tasks may use its volumes now. */
 export function hideVolumes(a: AgentContext, executor: AgentExecutor): void {
   for (const [name] of places(a, executor)) a.attachments.detach(name)
 }

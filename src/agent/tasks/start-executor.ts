@@ -1,5 +1,5 @@
-// How executors start: the agent makes a sandbox, and in it starts an actor of its own (for commands and task groups) or the
-// program that a framework brought.
+// How executors start: the agent makes a sandbox, and in it starts an actor of its own (for commands and task groups) or a framework's own
+// program.
 //
 //   startExecutor ─▶ command   executors/command-executor.ts ─▶ Processes.launch, when it is given its task
 //                 ├▶ default   executors/default-executor.ts ─▶ a command executor for each task
@@ -81,8 +81,8 @@ export function addExecutor(
 }
 
 /**
- * Makes the sandbox and starts the executor in it. Resolves when the executor needs nothing more of that; for a process, when
- * the process has ended.
+ * Makes the sandbox and starts the executor in it. Resolves when a built-in executor has been spawned; for a custom executor, when its
+ * process has ended.
  */
 export async function startExecutor(a: AgentContext, executor: AgentExecutor): Promise<void> {
   const { actor, options } = a
@@ -116,8 +116,8 @@ export async function startExecutor(a: AgentContext, executor: AgentExecutor): P
 }
 
 /**
- * Waits until the executor may be given a task: it is written down, if its framework checkpoints, and the agent has its volumes. Resolves
- * with why the task cannot run; undefined if it can. `last`: what else has to be done before.
+ * Waits until the executor may be given a task: the task is on disk, if its framework checkpoints, and the agent has its volumes. Resolves
+ * with why the task cannot run; undefined if it can. `last`: a final step, run if all else succeeded.
  */
 export async function readyTask(
   a: AgentContext,
@@ -129,7 +129,7 @@ export async function readyTask(
   const stored = whyNotStored(a, task)
   if (!framework.info.checkpoint && !stored) return undefined
   unready.add(task.task_id.value)
-  // A task that cannot run stays among these, so that no executor is given it before it is said to have failed.
+  // A task that cannot run stays in `unready`, so that it is not sent to the executor before its failure is reported.
   const verdicts = await Promise.all([saveTask(a, executor, task), stored])
   const verdict = verdicts.find(each => each) ?? (await last?.())
   if (!verdict) unready.delete(task.task_id.value)
@@ -160,7 +160,7 @@ function unsavedBecause({ metrics }: AgentContext, error: unknown): AgentVerdict
   )
 }
 
-/** Writes down the token of an executor that may outlive this agent. Resolves as `readyTask` does. */
+/** Checkpoints the token of an executor that may outlive this agent. Resolves as `readyTask` does. */
 async function saveToken(
   a: AgentContext,
   executor: AgentExecutor,
@@ -175,7 +175,7 @@ async function saveToken(
   }
 }
 
-/** Goes on with a command that an earlier agent launched: the command runs, or has ended. */
+/** Adopts a command that an earlier agent launched: the command runs, or has ended. */
 export function adoptCommand(
   a: AgentContext,
   executor: AgentExecutor,
@@ -185,7 +185,7 @@ export function adoptCommand(
   startCommandExecutor(a, executor, command)
 }
 
-/** Goes on with the task groups that the default executor of an earlier agent launched. */
+/** Adopts the task groups that the default executor of an earlier agent launched. */
 export function adoptGroups(
   a: AgentContext,
   executor: AgentExecutor,
@@ -195,7 +195,7 @@ export function adoptGroups(
   startDefaultExecutor(a, executor, groups)
 }
 
-/** Goes on with the process of an executor that an earlier agent started. Resolves when the process has ended. */
+/** Adopts the process of an executor that an earlier agent started. Resolves when the process has ended. */
 export function adoptProcess(
   a: AgentContext,
   executor: AgentExecutor,
@@ -207,7 +207,7 @@ export function adoptProcess(
   return watchProcess(a, executor, process)
 }
 
-/** People can look at the files from now on. */
+/** Publishes the sandbox through `/files`. */
 function showSandbox(a: AgentContext, executor: AgentExecutor): void {
   showRun(a, executor.framework, executor, true)
   if (executor.isRecovered) showVolumes(a, executor)
@@ -222,7 +222,7 @@ function survives({ framework }: AgentExecutor): boolean {
   return framework.info.checkpoint ?? false
 }
 
-/** Facts that the agent's own executors need. */
+/** Options that the built-in executors have in common. */
 function forBuiltIn(a: AgentContext, executor: AgentExecutor) {
   const { actor, options } = a
   return {
@@ -327,14 +327,14 @@ async function watchProcess(
   return processEnded(a, executor, waitStatus)
 }
 
-/** Only programs of frameworks get a token: the agent's own executors have nobody to prove anything to. */
+/** Only custom executors get a token: built-in executors need no authentication. */
 function tokenOf({ options }: AgentContext, executor: AgentExecutor): string | undefined {
   const { containerId, framework, id, kind } = executor
   if (kind !== 'custom') return undefined
   return options.executorTokens?.make({ frameworkId: framework.id, executorId: id, containerId })
 }
 
-/** Environment that only the programs of frameworks get: their token, and the agent's socket if they can see that file. */
+/** Environment that only custom executors get: their token, and the agent's socket if they can see that file. */
 function processEnvironment(a: AgentContext, executor: AgentExecutor): Record<string, string> {
   const { domainSocket } = a.options
   const token = tokenOf(a, executor)

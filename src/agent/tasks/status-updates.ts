@@ -29,7 +29,7 @@ export async function updateFromExecutor(
   a.metrics.count('valid_status_updates')
   const kept = withinSize(given)
   const status: TaskStatus = {
-    // Over HTTP an executor names itself if it wants to be named, as in Mesos.
+    // Over HTTP the status has an executor id only if the executor sets one, as in Mesos.
     ...(!executor.speaksHttp && { executor_id: executor.info.executor_id }),
     ...kept,
     container_status: containerStatus(a, executor, kept),
@@ -49,8 +49,8 @@ export async function updateFromAgent(
 }
 
 /**
- * An update about a task that no executor has. Its framework is kept until the update is acknowledged. `executorId`: of the executor
- * that would have had the task.
+ * An update about a task that no executor has. Its framework is kept until the update is acknowledged. `executorId`: the executor that
+ * would have had the task.
  */
 export async function refuseTask(
   a: AgentContext,
@@ -188,9 +188,9 @@ function confirm({ connection }: AgentExecutor, { task_id }: TaskStatus, uuid: s
 }
 
 /**
- * The executor does not have the task of this update: the task is another executor's, never was, or its scheduler has
- * acknowledged its end already. Passing the update on would end what runs, or end something twice; keeping it until it is
- * acknowledged would fill the memory with updates that nobody waits for.
+ * The executor does not have the task of this update: the task is another executor's, never existed, or its scheduler has acknowledged its
+ * end already. Passing the update on would end a running task, or end a task twice; keeping it until it is acknowledged would fill the
+ * memory with updates that nobody waits for.
  */
 function disregard(a: AgentContext, executor: AgentExecutor, status: AcknowledgeableStatus): void {
   a.metrics.count('invalid_status_updates')
@@ -274,7 +274,7 @@ function containerStatus(
   { container_status: given, state }: TaskStatus,
 ): TaskStatus['container_status'] {
   const container_id = given?.container_id ?? { value: containerId }
-  // The container of a group's task is gone when the task has ended. That of an executor is still there.
+  // The container of a group's task is gone when the task has ended. An executor's container is still there.
   if (container_id.parent && isTerminal(state)) return { container_id }
   // A process id of 0 stands for a process that has ended.
   const pid = given?.executor_pid ?? (process?.pid || undefined)

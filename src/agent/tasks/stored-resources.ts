@@ -1,4 +1,4 @@
-// Whether the agent has the reservations and volumes that a task is to use. Operations make them, which may have come right before the task.
+// Whether the agent has the reservations and volumes that a task is to use. The operations that make them may have arrived right before the task.
 
 import type { TaskInfo } from '../../messages/task.ts'
 import { toBeStored } from '../../resources/conversions.ts'
@@ -45,8 +45,8 @@ async function whenIdle(
   const volumes = volumesAmong(wanted)
   const others = wanted.subtract(volumes)
   const known = volumesByPath(stored.resources, options.workDir)
-  // A task may see a volume at another place than the one that was named when the volume was made. If the volume has another size, it was not
-  // resized, and the master offers it as it is.
+  // A task may see a volume at another place than the one that was named when the volume was made. If the sizes differ, a resize did not
+  // happen, and the master offers the volume at its real size.
   const hasVolumes = volumes
     .list()
     .every(
@@ -75,7 +75,7 @@ const unknown = (message: string): AgentVerdict => ({
   message,
 })
 
-/** Results of operations that others use. The master has taken back what frameworks that are gone still use. */
+/** Reservations and volumes that other tasks and executors use. Removed frameworks do not count: the master has taken their resources back. */
 function inUse({ frameworks, stored }: AgentState): Resources {
   const users = [...frameworks.values()]
     .filter(({ state }) => state === 'RUNNING')

@@ -8,8 +8,8 @@ import { killGroup } from '../../machine/processes/signal-to.ts'
 import { spawnPiped } from '../../machine/processes/spawn-piped.ts'
 
 /**
- * Writes one byte when it is connected. When the other side closes, the output ends: only the first cat(1) holds it, because the shell
- * becomes the second.
+ * Relay script. It writes one byte once it is connected. When the other side closes, the output ends: only the first cat(1) holds stdout
+ * open, because the shell execs the second.
  */
 const RELAY = `
 exec 3<>"/dev/tcp/$1/$2" || exit 1

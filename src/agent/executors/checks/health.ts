@@ -1,4 +1,4 @@
-// From the results of a health check, one after the other, to the task's health. Pure.
+// Derives a task's health from the successive results of its health check. Pure.
 
 export interface HealthState {
   /** Failures in a row, without those of the grace period. */
@@ -16,7 +16,7 @@ export interface HealthRule {
 
 export interface HealthReport {
   readonly healthy: boolean
-  /** Whether the task is to be killed for it. */
+  /** Whether the task is to be killed as unhealthy. */
   readonly kills: boolean
 }
 

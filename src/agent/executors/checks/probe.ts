@@ -102,7 +102,7 @@ export function isHealthy(result: ProbeResult | undefined, { http }: HealthCheck
   }
 }
 
-/** A check's result as a status has it: without a result, the field of its type is there and empty. */
+/** A check's result in the form of a task status. Without a result, the field for the check's type is present but empty. */
 export function checkStatus(
   type: CheckInfo['type'],
   result: ProbeResult | undefined,

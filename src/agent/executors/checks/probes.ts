@@ -1,11 +1,11 @@
-// Makes probes. Real in system-probes.ts; in the simulator tests say what the results are.
+// Runs probes. Real in system-probes.ts; in the simulator tests say what the results are.
 
 import type { Probe, ProbeResult } from './probe.ts'
 
 /** The task that a probe is about. */
 export interface Probed {
   readonly containerId: string
-  /** The id of its framework, whose tasks must not keep those of others from their turn. */
+  /** Id of the task's framework. Probes are limited per framework, so that one framework cannot starve the others. */
   readonly framework: string
   /** The environment of the task's program. A command that checks the task has it, too, and its own variables on top. */
   readonly env: Readonly<Record<string, string>>
@@ -30,8 +30,8 @@ interface Waiting {
 }
 
 /**
- * Limits how many probes are made at a time, of all frameworks together and of one. The others wait; among those whose framework is below
- * its limit the first is next. So a framework whose tasks never answer delays only its own.
+ * Limits how many probes are made at a time, in total and per framework. The others wait; next is the first probe whose framework is below
+ * its limit. So a framework whose tasks never answer delays only its own probes.
  */
 export class BoundedProbes implements Probes {
   readonly #probes: Probes

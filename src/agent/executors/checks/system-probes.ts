@@ -1,6 +1,6 @@
 // Real probes: commands in containers, requests and connections to this machine's own addresses.
 //
-// Tasks are asked at the loopback address: the machine's, or that of the container's own network. Redirects are not followed, because a
+// Tasks are probed at the loopback address: the machine's, or that of the container's own network. Redirects are not followed, because a
 // task could send the agent anywhere by them.
 
 import { connects, statusOf } from '../../../actors/system/ask-port.ts'
@@ -13,7 +13,7 @@ import { BoundedProbes, type Probed, type Probes } from './probes.ts'
 
 type Asked = Pick<Processes, 'exec' | 'networkEntrance'>
 
-/** How many probes are made at a time, for all frameworks together and for one. A command costs a process. */
+/** How many probes are made at a time, in total and per framework. A command costs a process. */
 const MAX_PROBES = 32
 const MAX_PROBES_OF_ONE = 16
 

@@ -1,7 +1,8 @@
-// The health check and the check of one task: they are made at their pace while the task runs, and reported when their result is news.
+// The health check and the check of one task: they run at their intervals while the task runs. Changed results are reported, and so are
+// repeated health failures.
 //
-// A check has failed if its answer does not come in time, counted from when it is its turn. The next one begins an interval later. When
-// the task is to end, no more checks are made.
+// A check has failed if its answer does not come in time, counted from when its probe leaves the queue. The next check begins an interval
+// later. When the task is to end, no more checks are made.
 
 import type { Clock, Timer } from '../../../actors/clock.ts'
 import type { CheckStatusInfo } from '../../../messages/check.ts'
@@ -29,7 +30,7 @@ export interface TaskChecksOptions {
   readonly clock: Pick<Clock, 'now' | 'delay'>
   /** `resume` of the actor that has the task. */
   readonly resume: <T>(promise: Promise<T>) => Promise<T>
-  /** Called when the task's health is to be reported. `kills`: the task is to be killed for it. */
+  /** Called when the task's health is to be reported. `kills`: the task is to be killed as unhealthy. */
   readonly onHealth: (kills: boolean) => void
   /** Called when the check has another result than before. */
   readonly onCheck: () => void
@@ -52,8 +53,8 @@ export class TaskChecks {
   }
 
   /**
-   * The checks' part in a status of the task. Results are those of a running task. Afterwards only bad health is said of a task that
-   * is killed, because it may be the reason.
+   * The check fields of a task status. Only TASK_RUNNING carries results, except that TASK_KILLED reports bad health, because that may be
+   * the reason for the kill.
    */
   saidIn(state: TaskState): Pick<TaskStatus, 'healthy' | 'check_status'> {
     const { healthy } = this.#health
@@ -119,7 +120,7 @@ export class TaskChecks {
     this.#stop.signal.addEventListener('abort', abort)
     let timer: Timer | undefined
     const answered = new Promise<ProbeResult | undefined>(resolve => {
-      // The time begins when it is the check's turn: the task cannot help that others were asked first.
+      // The timeout starts when the probe leaves the queue: waiting for other probes is not the task's fault.
       const begun = (): void => {
         if (!Number.isFinite(timeoutMs)) return
         timer = this.#in(timeoutMs, () => {

@@ -18,7 +18,7 @@ export interface CheckpointDisk {
   list(path: string): Promise<readonly string[]>
   /** Removes a file, or a directory with its contents, in one step: a reader never finds half of it. Does nothing if it is missing. */
   remove(path: string): Promise<void>
-  /** Makes the symbolic link `path`, or has it lead to `target` from now on, in one step. */
+  /** Makes the symbolic link `path`, or repoints it to `target`, atomically. */
   link(path: string, target: string): Promise<void>
   /** The target of a symbolic link; undefined if there is none. */
   readLink(path: string): Promise<string | undefined>

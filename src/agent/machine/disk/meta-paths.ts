@@ -3,7 +3,7 @@
 //   <work_dir>/meta/
 //   ├── boot_id                                     of the machine, when the agent last registered or started
 //   ├── runtime_token, runtime_dir                   where the agent keeps its containers, and under which name
-//   ├── resources/resources.info                     reservations and volumes; those of whatever agent is here
+//   ├── resources/resources.info                     reservations and volumes; not tied to an agent id
 //   ├── trash/                                       files that are being removed
 //   └── slaves/
 //       ├── latest → <agent id>

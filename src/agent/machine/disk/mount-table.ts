@@ -11,7 +11,7 @@ export function mountPoints(): readonly string[] {
   }
 }
 
-/** The mount points in the text of `/proc/<pid>/mountinfo`: the fifth word of each line, where blanks are octal numbers. */
+/** The mount points in the text of `/proc/<pid>/mountinfo`: the fifth word of each line, where blanks are octal escapes. */
 export function mountPointsIn(text: string): string[] {
   return text
     .split('\n')

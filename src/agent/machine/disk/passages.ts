@@ -1,4 +1,4 @@
-// The way to the sandboxes. Tasks of other accounts must be able to pass through every directory on it, though not to list them.
+// Permissions of the directories above the sandboxes. Tasks of other accounts must be able to pass through them, though not to list them.
 
 import { chmodSync, readdirSync, statSync } from 'node:fs'
 import { dirname } from 'node:path'
@@ -7,12 +7,13 @@ import { agentsDir } from './paths.ts'
 const PASSAGE = 0o011
 /** Levels of directories below `slaves`: `<agent>/frameworks/<framework>/executors/<executor>/runs`. */
 const LEVELS = 6
-/** `executors` may hold thousands of directories. They are looked at only if it was closed, too. */
+/** `executors` may hold thousands of directories. They are checked only if `executors` itself lacked the permission. */
 const EXECUTORS = 2
 
 /**
- * Opens the agent's own directories above the sandboxes, which an earlier agent may have made under the umask of a hardened machine.
- * Returns the work directory and those above it that are closed: they are the operator's, and stay as they are.
+ * Gives everybody search permission on the agent's own directories above the sandboxes, which an earlier agent may have made under the
+ * umask of a hardened machine. Returns the work directory and those above it that lack this permission: they are the operator's, and stay
+ * as they are.
  */
 export function openPassages(workDir: string): string[] {
   open(agentsDir(workDir), LEVELS)

@@ -23,8 +23,8 @@
 //
 // Checkpoints are in a tree of the same form below `<work_dir>/meta` (meta-paths.ts).
 //
-// Frameworks choose some of these names. The master refuses ids that are no file names. `segment` checks them again, since another id
-// could lead the agent to foreign files.
+// Frameworks choose some of these names. The master refuses ids that are no file names. `segment` checks them again, since such an id could
+// lead the agent to files that are not its own.
 
 import { assert } from '../../../base/assert.ts'
 
@@ -57,7 +57,7 @@ function segment(id: string): string {
 
 const parent = (dir: string): string => dir.replace(/\/+$/, '')
 
-/** The directory with those of all agents that ever ran with this `--work_dir`, and the link `latest`. */
+/** The parent of the directories of all agents that ever ran with this `--work_dir`, and the link `latest`. */
 export function agentsDir(workDir: string): string {
   return `${parent(workDir)}/slaves`
 }
@@ -156,7 +156,7 @@ export function statusPath(runtimeDir: string, containerId: string): string {
   return `${containerRuntimeDir(runtimeDir, containerId)}/status`
 }
 
-/** All records of a container. Others find it by the last one, which is therefore removed last. */
+/** All records of a container. The container is found by the last record in this list, which is therefore removed last. */
 export const CONTAINER_RECORDS = [
   survivesPath,
   terminalPath,

@@ -20,7 +20,7 @@ export interface FileStatus {
 export interface SandboxFiles {
   /** Makes a directory and all missing ones above it. The last one gets exactly `mode`, unless it exists already. */
   makeDirectory(path: string, mode: number): Promise<void>
-  /** Makes the symbolic link `path`, or has it lead to `target` from now on, in one step. */
+  /** Makes the symbolic link `path`, or repoints it to `target`, atomically. */
   linkLatest(path: string, target: string): Promise<void>
   /** The path with all symbolic links followed; undefined if nothing is there. */
   resolve(path: string): Promise<string | undefined>

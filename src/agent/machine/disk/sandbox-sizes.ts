@@ -9,8 +9,8 @@ export type MeasureDisk = (directories: readonly string[]) => Promise<ReadonlyMa
 const MAX_LINE_BYTES = 5_000
 
 /**
- * Runs du at the lowest priority. A file with several names counts once for each of them, as in Mesos; other mounts are not entered.
- * A complaint of du (a file that vanished while it looked) is no failure.
+ * Runs du at the lowest priority. A file with several hard links counts once for each link, as in Mesos; other mounts are not entered. A
+ * complaint of du (a file that vanished while it looked) is no failure.
  */
 export function measureDisk(du: string, nice: string): MeasureDisk {
   return directories =>

@@ -1,7 +1,8 @@
 // Checkpoints on this machine's disk.
 //
 // Checkpoints have to outlive the agent's process, and anything that the kernel has accepted does. Only the agent's identity is also
-// synced, to outlive a loss of power: tasks do not survive that either, and the master learns from the agent which ones are gone.
+// synced, to outlive a loss of power: tasks do not survive a loss of power anyway, and the master learns from the agent which ones are
+// gone.
 
 import { readdirSync, readFileSync, statSync } from 'node:fs'
 import { mkdir, open, readlink, rename, rm, symlink } from 'node:fs/promises'
@@ -57,9 +58,9 @@ export class SystemDisk implements CheckpointDisk {
     }
   }
 
-  // Checkpoints are read before the agent serves anybody, and then thousands of small files. So they are read synchronously: a trip to
-  // another thread for each would take longer than all the rest. Half of the files do not exist; to ask first takes a tenth of the time
-  // that an error takes.
+  // Checkpoints are read before the agent serves anybody, and there may be thousands of small files. So they are read synchronously: a trip
+  // to another thread for each would take longer than all the rest. Half of the files do not exist; a stat first takes a tenth of the time
+  // of a failed read.
   read(path: string): Promise<string | undefined> {
     const isThere = (): boolean => statSync(path, { throwIfNoEntry: false }) !== undefined
     return unlessMissing(async () => (isThere() ? readFileSync(path, 'utf8') : undefined))
@@ -69,7 +70,7 @@ export class SystemDisk implements CheckpointDisk {
     return (await unlessMissing(async () => readdirSync(path))) ?? []
   }
 
-  /** The trash takes a directory away in one step: half of a checkpoint would be read as something that never was. */
+  /** The trash takes a directory away in one step: half of a checkpoint would be read as a state that never existed. */
   remove(path: string): Promise<void> {
     return this.#trash.take(path)
   }

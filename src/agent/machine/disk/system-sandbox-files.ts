@@ -148,7 +148,7 @@ class Names {
   }
 }
 
-/** Makes a directory and those above it. Tries again if somebody removes one of them, which are still empty, meanwhile. */
+/** Makes a directory and those above it. Retries if somebody removes one of the still empty directories meanwhile. */
 async function makeAll(path: string): Promise<string | undefined> {
   for (let tries = 1; ; tries++) {
     try {

@@ -58,7 +58,7 @@ export class SystemVolumes implements VolumeFiles {
       await run('find', path, '-xdev', '-mindepth', '1', '-delete')
       return rmSync(ownerPath(this.#workDir, path), { force: true })
     }
-    // The data leaves its place at once, however much it is.
+    // Moving the data to the trash frees the path at once, however much data there is.
     await this.#trashOf(diskRoot(this.#workDir, volume) ?? this.#workDir).take(path)
   }
 
@@ -84,7 +84,7 @@ export class SystemVolumes implements VolumeFiles {
     )
   }
 
-  /** Resolves when all data that was to be deleted is. */
+  /** Resolves when all pending deletions are done. */
   async emptied(): Promise<void> {
     for (const trash of this.#trash.values()) await trash.emptied()
   }
@@ -134,7 +134,7 @@ function makeRoot(root: string): void {
   }
 }
 
-/** Without this a container would write to another disk, or find an empty directory. */
+/** Throws if a volume's data is missing. Without this check a container would write to another disk, or find an empty directory. */
 export function requireData(id: string, path: string, isWhole: boolean): void {
   if (isWhole) return requireMounted(path)
   if (statSync(path, { throwIfNoEntry: false })?.isDirectory()) return

@@ -1,4 +1,4 @@
-// A trash directory: what is put there has left its place at once, and is removed later.
+// A trash directory: a path is moved there at once, and deleted later.
 
 import { readdirSync } from 'node:fs'
 import { mkdir, rename } from 'node:fs/promises'
@@ -12,7 +12,7 @@ export interface TrashOptions {
   /** Path of rm(1). */
   readonly rm: string
   readonly failed: (error: string) => void
-  /** Paths that come within this time are removed by one rm: a process for each of many small directories would cost more than these do. */
+  /** Paths that come within this time are removed by one rm: a process for each of many small directories would cost more than the deletions. */
   readonly gatherMs?: number
 }
 
@@ -20,7 +20,7 @@ export class Trash {
   readonly #o: TrashOptions
   #gathered: string[] = []
   #removal: Promise<void> | undefined
-  /** Number for the next name. It is above those that an earlier agent used, which may just be being removed. */
+  /** Number for the next name. It is above the names that an earlier agent used, whose removal may be in progress. */
   #count: number
 
   /** Also removes what an earlier agent left in the trash. */
@@ -33,7 +33,7 @@ export class Trash {
     for (const name of old) this.#remove(`${directory}/${name}`)
   }
 
-  /** Resolves when `path` has left its place. Does nothing if it does not exist. */
+  /** Resolves when `path` has been moved to the trash. Does nothing if it does not exist. */
   async take(path: string): Promise<void> {
     const aside = `${this.#o.directory}/${this.#count++}`
     if (!(await isMoved(path, aside))) {
@@ -59,7 +59,7 @@ export class Trash {
   async #removeAll(): Promise<void> {
     const { rm, failed, gatherMs = 0 } = this.#o
     while (this.#gathered.length > 0) {
-      // If the agent ends meanwhile, the next one removes it.
+      // If the agent ends meanwhile, the next agent empties the trash.
       if (gatherMs > 0) await new Promise(resolve => setTimeout(resolve, gatherMs).unref())
       const paths = this.#gathered.splice(0, MOST_AT_ONCE)
       try {

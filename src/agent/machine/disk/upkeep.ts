@@ -1,6 +1,6 @@
-// Keeps the agent's own files where other programs clean up. A cleaner of /tmp removes what nobody has touched for some days; some agents
-// have their runtime directory there, and containers that run for weeks. So all files are touched now and then, and what is missing all the
-// same is made again before the next launch.
+// Protects the agent's own files from cleanup programs. A cleaner of /tmp removes what nobody has touched for some days; some agents have
+// their runtime directory there, and containers that run for weeks. So all files are touched now and then, and files that are missing
+// anyway are recreated before the next launch.
 
 import {
   chmodSync,
@@ -52,7 +52,7 @@ export class Upkeep {
     this.#touchLater()
   }
 
-  /** Makes again what is missing. Never throws: a launch that needs the file says why it fails. */
+  /** Recreates missing files. Never throws: a launch that needs the file says why it fails. */
   renew(): void {
     if (this.#ended) return
     const made: string[] = []
@@ -86,7 +86,7 @@ export class Upkeep {
 
   async #touch(): Promise<void> {
     this.renew()
-    // Files that a full disk kept from being made again must not be forgotten.
+    // Keep the old entries too: a full disk may have prevented their files from being recreated.
     this.#kept = new Map([...remember(this.#o), ...this.#kept])
     for (const directory of this.#o.touches) await touchAll(directory)
     if (!this.#ended) this.#touchLater()
@@ -135,7 +135,10 @@ function relink(path: string, target: string): void {
   }
 }
 
-/** Directories keep the time of their last change, by which old checkpoints are found (`src/agent/gc/`). Cleaners leave full ones alone. */
+/**
+ * Directories keep the time of their last change, by which old checkpoints are found (`src/agent/gc/`). Cleaners leave non-empty
+ * directories alone.
+ */
 async function touchAll(directory: string): Promise<void> {
   const now = new Date()
   const entries = await readdir(directory, { recursive: true, withFileTypes: true }).catch(() => [])

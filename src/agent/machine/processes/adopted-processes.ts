@@ -1,17 +1,17 @@
 // Waits for processes that are not this agent's children, because an earlier agent started them.
 //
-// The kernel reports a process' end only to its parent, so this looks at the processes several times a second. The cheapest system call
+// The kernel reports a process' end only to its parent, so this file polls the processes several times a second. The cheapest system call
 // tells whether a pid exists. But the pid may have been given to another process, or may belong to a process that has ended and that its
-// parent has not waited for. So every fifth process is looked at more closely, each time others. With thousands of processes there are
-// fewer looks.
+// parent has not waited for. So each poll checks every fifth process in /proc, in rotation. With thousands of processes, polls are less
+// frequent.
 
 import { readdirSync } from 'node:fs'
 import { readStat } from './process-table.ts'
 
 const LOOK_MS = 200
-/** Looking takes at most this part of the agent's time. */
+/** Polling takes at most this part of the agent's time. */
 const LOOK_SHARE = 0.04
-/** One process in this many is looked at closely. */
+/** One process in this many is checked in /proc at each poll. */
 const CLOSE_EVERY = 5
 
 interface Watched {

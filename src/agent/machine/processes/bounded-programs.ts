@@ -1,4 +1,4 @@
-// Runs programs for their answers. How many run at once, how long they take and how much they say is limited.
+// Runs programs and collects their output, with limits on concurrency, run time and output size.
 
 import { type ChildProcessWithoutNullStreams } from 'node:child_process'
 import { messageOf, UserError } from '../../../base/errors.ts'
@@ -20,12 +20,12 @@ export interface Asked {
   readonly timeoutMs?: number | undefined
 }
 
-/** How a program ended, and what it said. */
+/** How a program ended, and its output. */
 export interface Answered {
   /** Exit status; undefined if the program was killed or not started. */
   readonly code: number | undefined
   readonly stdout: string
-  /** The beginning of what the program wrote there. */
+  /** The beginning of what the program wrote to stderr. */
   readonly stderr: string
   /** Why the program was killed by the agent, or not started; otherwise empty. */
   readonly why: string

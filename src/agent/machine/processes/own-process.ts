@@ -10,7 +10,10 @@ import { programAt } from '../programs.ts'
 /** The umask of services. Files that only the agent may read are made with a mode that says so. */
 const UMASK = 0o022
 
-/** The soft limit of open files that machines give to programs: select(2) cannot serve more, and old programs close all up to it. */
+/**
+ * The soft limit of open files that machines give to programs: select(2) cannot handle more, and old programs close every descriptor up to
+ * the limit.
+ */
 const OPEN_FILES = 1024
 
 /** Limits as proc(5) names them, with their options of prlimit(1). systemd raises its own limits of open files and locked memory. */
@@ -45,8 +48,8 @@ export function limitsIn(text: string): Map<string, Limit> {
 }
 
 /**
- * Arguments of prlimit(1) that raise those limits which are lower than the machine's. Only with `isFree` a process may raise its hard
- * limits.
+ * Arguments of prlimit(1) that raise those limits which are lower than the machine's. `isFree`: whether the process may raise its hard
+ * limits, too.
  */
 export function raising(
   own: ReadonlyMap<string, Limit>,
@@ -103,7 +106,7 @@ const limitsOf = (process: string): Map<string, Limit> =>
 /** The flag O_CLOEXEC as fdinfo shows it. All files that Node opens have it. */
 const CLOSES_AT_EXEC = 0o2000000
 
-/** Descriptors that this process was started with, behind standard input, output and error, and that Node would pass on. */
+/** Descriptors that this process was started with, other than standard input, output and error, and that Node would pass on. */
 function inheritedFiles(): number[] {
   const passed = (fd: number): boolean => {
     try {
@@ -124,8 +127,8 @@ function inheritedFiles(): number[] {
 }
 
 /**
- * Closes descriptors here, and keeps them open in a process that ends with this one. Such a descriptor may be a lock: `flock` has one in
- * scripts that start a second agent only if the first has ended. If tasks had it, that would never come.
+ * Closes descriptors here, and keeps them open in a process that ends with this one. Such a descriptor may be a lock: scripts use `flock`
+ * to start a second agent only after the first has ended. If tasks inherited the lock, it would outlive the agent.
  */
 function holdElsewhere(files: readonly number[]): void {
   const holder = spawn('/bin/cat', [], {
@@ -145,7 +148,7 @@ function holdElsewhere(files: readonly number[]): void {
 export function atUsualPriority<T>(start: () => T): T {
   const own = getPriority()
   if (own === 0 || process.geteuid?.() !== 0) return start()
-  // A program inherits the priority of the thread that starts it. Only that thread's is changed, for as long as this takes.
+  // A program inherits the priority of the thread that starts it. Only that thread's priority is changed, and only during `start`.
   const change = (priority: number): void => {
     try {
       setPriority(priority)
@@ -162,8 +165,8 @@ export function atUsualPriority<T>(start: () => T): T {
 }
 
 /**
- * Lines for /bin/sh that give a program what it would not have from the agent: Node raises the agent's own limit of open files as far as
- * it can, and an operator may protect the agent, and not its tasks, from the kernel's search for memory.
+ * Lines for /bin/sh that reset what a program should not inherit from the agent: Node raises the agent's own limit of open files as far as
+ * it can, and an operator may protect the agent, and not its tasks, from the kernel's OOM killer.
  */
 export function settlingLines(): string {
   settling ??= `${filesLine()}${oomLine()}`

@@ -1,9 +1,9 @@
 // The processes of this machine, read from /proc, and which of them belong to a container.
 //
 // A process belongs to a container if it is a descendant of the container's first process, or is in that process' group or session, or
-// carries the container's *mark*: a variable in the environment of the first process, which all its descendants inherit. By the mark those
-// processes are found that have left the session and whose parents have ended. A process that has also cleared its environment is not
-// found; only control groups hold such a process.
+// carries the container's *mark*: a variable in the environment of the first process, which all its descendants inherit. The mark finds
+// processes that have left the session and whose parents have ended. A process that has also cleared its environment is not found; only
+// control groups hold such a process.
 
 import { readdirSync, readFileSync } from 'node:fs'
 
@@ -70,8 +70,8 @@ export function commandLine(pid: number): string {
 
 export class ProcessTable {
   /**
-   * Processes without a mark: their start times, by pid. A process has its mark from the beginning or never gets one, so these need not be
-   * read again at the next look.
+   * Processes without a mark: their start times, by pid. A process has its mark from the beginning or never gets one, so the next scan need
+   * not read their environments again.
    */
   #unmarked = new Map<number, string>()
 
@@ -143,7 +143,7 @@ function readMark(pid: number): string | undefined {
   } catch {
     return undefined
   }
-  // Kernel threads and zombies have no environment, nor has a process that is just becoming another program.
+  // Kernel threads and zombies have no environment, nor has a process in the middle of an exec.
   if (environment === '') return undefined
   const text = `\0${environment}`
   const at = text.indexOf(VARIABLE)

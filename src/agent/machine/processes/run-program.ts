@@ -10,7 +10,7 @@ import { killGroup } from './signal-to.ts'
 
 const execute = promisify(execFile)
 
-/** Runs a program that has to succeed. Rejects with what it said if it fails. It gets nothing of the agent's own environment. */
+/** Runs a program that has to succeed. Rejects with its error output if it fails. The program gets nothing of the agent's own environment. */
 export async function run(program: string, ...args: readonly string[]): Promise<void> {
   await execute(program, args, { env: { LC_ALL: 'C', PATH: '/usr/bin:/bin' } })
 }
@@ -29,7 +29,7 @@ export function runProgram({ argv, env, cwd }: Program, stop: AbortSignal): Prom
   return new Promise((resolve, reject) => {
     const [program, ...args] = argv
     // `detached` gives the program a process group, by which it is killed. That also works for a program in a pid namespace, whose group
-    // has a number outside.
+    // also has an id outside of the namespace.
     const child = atUsualPriority(() =>
       spawn(program, args, { cwd, env, stdio: 'ignore', detached: true }),
     )

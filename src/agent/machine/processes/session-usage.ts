@@ -4,7 +4,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 
 const TICKS_PER_SECOND = 100
 export const PAGE_BYTES = 4096
-/** One look at all processes serves all questions within this time. */
+/** One scan of all processes answers all requests within this time. */
 const LOOK_MS = 100
 
 export interface Usage {

@@ -2,7 +2,7 @@
 
 /**
  * A negative `pid` means a process group. Does nothing if the process has ended, or belongs to another user: among the agent's own
- * processes that can only be one of a setuid program.
+ * processes that can only be a setuid program.
  */
 export function signalTo(pid: number, name: NodeJS.Signals): void {
   try {

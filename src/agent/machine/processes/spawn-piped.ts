@@ -1,14 +1,14 @@
 // Starts programs that the agent has pipes to.
 //
 // If the process runs out of file descriptors, Node returns a child without streams, and emits the error a moment later. Code that uses a
-// stream before it listens for errors then fails, and the agent ends of an error that nobody handles. If some of the pipes could be made,
-// Node never closes them. So this first makes sure that there are enough descriptors.
+// stream before it listens for errors then fails, and the agent dies of an unhandled error. If some of the pipes could be made, Node never
+// closes them. So this first makes sure that there are enough descriptors.
 
 import { spawn } from 'node:child_process'
 import { closeSync, openSync } from 'node:fs'
 import { messageOf, UserError } from '../../../base/errors.ts'
 
-/** Each pipe has two ends. Node makes one more, by which the child reports whether its program could be started. */
+/** Each pipe has two ends. Node makes one more pipe, by which the child reports whether its program could be started. */
 const MOST_PIPES = 4
 
 /** As `spawn` of node:child_process, for up to four pipes. Throws a `UserError` if there are not enough file descriptors. */

@@ -1,12 +1,12 @@
-// The way out of the agent's service. systemd keeps the processes of a service in a control group, and when the service stops or is
-// restarted, it kills whatever is there. Tasks that outlive their agent, and the guard, must not be there: each such process leaves the
-// group by itself before it does anything else, for a group that no service has.
+// Moves processes out of the agent's systemd service. systemd keeps the processes of a service in a control group, and when the service
+// stops or is restarted, it kills whatever is there. Tasks that outlive their agent, and the guard, must not be there: each such process
+// leaves the group by itself before it does anything else, for a group that no service has.
 //
 //   /system.slice/mesos-agent.service      the agent, and programs that it waits for
 //   /<--cgroups_root>/outlives.agent       the first processes of containers, the guard, the log writer
 //
-// systemd follows processes in the hierarchy `name=systemd` of control groups v1, in that of v2, or in both (a hybrid machine). The
-// kernel lets root move processes there, and systemd leaves groups alone that it did not make.
+// systemd tracks processes in the hierarchy `name=systemd` of control groups v1, in that of v2, or in both (a hybrid machine). The kernel
+// lets root move processes there, and systemd leaves groups alone that it did not make.
 
 import { existsSync, mkdirSync, readFileSync, rmdirSync } from 'node:fs'
 import { dirname } from 'node:path'
@@ -16,7 +16,7 @@ import type { Logger } from '../../../base/log.ts'
 /** No container's group has this name: ids of containers have no dots. */
 export const OUTLIVES = 'outlives.agent'
 
-/** A group by which a service manager follows processes, and the directory at which its hierarchy is mounted. */
+/** A group by which a service manager tracks processes, and the directory at which its hierarchy is mounted. */
 export interface Followed {
   readonly version: 1 | 2
   readonly group: string
@@ -24,9 +24,9 @@ export interface Followed {
 }
 
 /**
- * The groups that a process shares with its service, but not with the machine's first process. `own` and `first` are the files
+ * The control groups that a process shares with its service, but not with the machine's first process. `own` and `first` are the files
  * `/proc/<pid>/cgroup` of these processes, `mounts` is `/proc/self/mountinfo`. Where both are in the same group, there is no service
- * manager between them; such is an agent in a container of its own, which nothing outlives.
+ * manager between them; an example is an agent in its own container, where nothing outlives the agent.
  */
 export function followedGroups(own: string, first: string, mounts: string): Followed[] {
   const before = groupsIn(first)
@@ -70,8 +70,8 @@ export interface WayOutOptions {
 }
 
 /**
- * Makes the groups outside, and returns the files to which a process writes `0` to enter them; none if the agent is in no service. Where
- * there is no way out, the log says how the operator can spare the tasks.
+ * Makes the control groups outside of the service, and returns their "doors": the files to which a process writes `0` to enter them. There
+ * are none if the agent is in no service. If the groups cannot be made, the log says how the operator can spare the tasks.
  */
 export function wayOut({ isWanted, root, log }: WayOutOptions): readonly string[] {
   if (!isWanted) return []
@@ -110,7 +110,10 @@ while [ "$doors" -gt 0 ]; do
 done 2>/dev/null
 exec "$@"`
 
-/** The command line that runs a program outside. If a door does not open, the program runs all the same, and ends with the service. */
+/**
+ * The command line that runs a program outside of the service. If a write to a door fails, the program runs all the same, and ends with the
+ * service.
+ */
 export function outside(
   doors: readonly string[],
   command: readonly [string, ...string[]],
