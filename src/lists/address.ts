@@ -1,4 +1,4 @@
-/** `node-1:5051`. Agents of one machine differ in their ports. */
+/** `node-1:5051`. The port tells agents on the same machine apart. */
 export function addressText(row: {
   readonly hostname?: string | undefined
   readonly port?: number | undefined

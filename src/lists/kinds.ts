@@ -15,9 +15,9 @@ import { isTerminal, TASK_STATES, type TaskState } from '../messages/status.ts'
 import { addressText } from './address.ts'
 
 export interface Filter<Row> {
-  /** Names by which a row is found, in lower case. */
+  /** The filter values that match a row, in lower case. */
   readonly names: (row: Row) => readonly (string | undefined)[]
-  /** All that can be asked for; absent if it can be anything. */
+  /** All valid filter values. Absent if any value is valid. */
   readonly known?: readonly string[]
 }
 
@@ -25,7 +25,7 @@ export interface ListKind<Row> {
   readonly texts: (row: Row) => readonly (string | undefined)[]
   readonly filters: Readonly<Record<string, Filter<Row>>>
   readonly orders: Readonly<Record<string, (row: Row) => SortValue>>
-  /** As in the query: `-started` is the latest first. */
+  /** The default order, written as in the query: `-started` is the latest first. */
   readonly usualOrder: string
 }
 
@@ -40,7 +40,7 @@ const named = <Row>(read: (row: Row) => readonly (string | undefined)[]): Filter
   names: row => read(row).map(name => name?.toLowerCase()),
 })
 
-/** Groups of task states, as the page has a table for each. */
+/** Groups of task states. The web page has a table for each group. */
 const GROUPS = ['active', 'unreachable', 'completed'] as const
 
 export function groupOf(state: string): (typeof GROUPS)[number] {
@@ -50,7 +50,7 @@ export function groupOf(state: string): (typeof GROUPS)[number] {
 
 const shortState = (state: string): string => state.replace(/^TASK_/, '').toLowerCase()
 
-/** Made once: a filter looks at every task. */
+/** Computed in advance, because a filter looks at every task. */
 const NAMES_OF_STATE: ReadonlyMap<string, readonly string[]> = new Map(
   TASK_STATES.map(state => [state, [state.toLowerCase(), shortState(state), groupOf(state)]]),
 )

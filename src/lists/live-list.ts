@@ -1,5 +1,5 @@
-// A list whose rows come, change and go while people look at pages of it. What somebody asked for lately stays sorted and filtered, and each
-// change is put where it belongs. So a page takes as long in a list of 100,000 rows as in a short one.
+// A list whose rows are added, changed and removed while clients read pages of it. The results of recent queries stay sorted and filtered, and are
+// updated with each change. So a page takes as long in a list of 100,000 rows as in a short one.
 
 import { compareKeys, sortKey, type SortValue } from '../base/listing.ts'
 import { SortedList } from '../base/sorted-list.ts'
@@ -16,9 +16,9 @@ export interface AnyRow {
 
 interface Item<Row> {
   readonly row: Row
-  /** Orders rows that are otherwise equal; made when there are some. */
+  /** Tie-breaker for rows with equal sort values. Computed at the first tie. */
   id?: string
-  /** All that a search looks at; made for the first search. */
+  /** The searchable text of the row. Computed at the first search. */
   text?: string
 }
 
@@ -29,13 +29,13 @@ interface Placed<Row> {
 
 /** Rows that are looked at in one step. */
 const STEP = 128
-/** Kept selections of one list. Each makes a change of a row a little dearer. */
+/** Limit on the cached selections of one list. Each selection makes a change of a row a little slower. */
 const MOST_SELECTIONS = 32
 
 export class LiveList<Row extends AnyRow> {
   readonly #kind: ListKind<Row>
   readonly #items = new Map<unknown, Item<Row>>()
-  /** By filters, words and order; that which was asked for last is last. */
+  /** Cached selections by filters, search words and order. The most recently used comes last. */
   readonly #selections = new Map<string, Selection<Row>>()
   readonly #counts = new Map<string, number>()
   #version = 0
@@ -44,7 +44,7 @@ export class LiveList<Row extends AnyRow> {
     this.#kind = kind
   }
 
-  /** Another number after each change. */
+  /** Increases with each change. */
   get version(): number {
     return this.#version
   }
@@ -62,7 +62,7 @@ export class LiveList<Row extends AnyRow> {
     return this.#items.get(key)?.row
   }
 
-  /** Puts a row in the place of the one with the same key. Undefined: there is none any more. */
+  /** Adds or replaces the row with this key. An undefined `row` removes it. */
   set(key: unknown, row: Row | undefined): void {
     const before = this.#items.get(key)
     if (!before && !row) return
@@ -86,13 +86,13 @@ export class LiveList<Row extends AnyRow> {
     return { total: sorted.size, all, offset, rows }
   }
 
-  /** How many rows pass of those that the query asks for. In its order, they have to stand before all others. */
+  /** Counts the rows of the query's result that satisfy `passes`. The query's order must put these rows before all others. */
   *countFirst(query: ListQuery<Row>, passes: (row: Row) => boolean, nowMs = 0): Steps<number> {
     const { sorted } = yield* this.#select(query, nowMs)
     return sorted.countFirst(({ item }) => passes(item.row))
   }
 
-  /** Forgets what nobody has asked for since then. */
+  /** Drops the cached selections that were last used before `beforeMs`. */
   forget(beforeMs: number): void {
     for (const [key, { askedMs }] of this.#selections) {
       if (askedMs < beforeMs) this.#selections.delete(key)
@@ -123,7 +123,7 @@ export class LiveList<Row extends AnyRow> {
     return selection
   }
 
-  /** The shortest selection that has all rows of this one: who types a search asks for less with each letter. */
+  /** The smallest cached selection that contains all rows of the query. While a user types a search, each letter narrows the last result. */
   #narrowest(query: ListQuery<Row>): Selection<Row> | undefined {
     let narrowest: Selection<Row> | undefined
     for (const other of this.#selections.values()) {
@@ -139,7 +139,7 @@ class Selection<Row extends AnyRow> {
   readonly #kind: ListKind<Row>
   readonly #query: ListQuery<Row>
   readonly sorted: SortedList<Placed<Row>>
-  /** Rows that match the filters, whatever is searched. */
+  /** Number of rows that match the filters, regardless of the search words. */
   all = 0
   askedMs = 0
 
@@ -152,7 +152,7 @@ class Selection<Row extends AnyRow> {
     })
   }
 
-  /** `wider`: another selection with all of these rows. */
+  /** `wider`: a selection that contains all rows of this one. If given, it is scanned instead of `items`. */
   *fill(wider: Selection<Row> | undefined, items: Iterable<Item<Row>>): Steps<void> {
     let seen = 0
     for (const item of wider ? wider.#items() : items) {
@@ -205,7 +205,7 @@ function compareItems<Row extends AnyRow>(a: Item<Row>, b: Item<Row>): number {
   if (a === b) return 0
   const [idA, idB] = [idOf(a), idOf(b)]
   if (idA !== idB) return idA < idB ? -1 : 1
-  // A framework may use a task's id again. Rows without any difference can stand for each other.
+  // A framework may use a task's id again. Identical rows are interchangeable.
   const [left, right] = [JSON.stringify(a.row), JSON.stringify(b.row)]
   return left === right ? 0 : left < right ? -1 : 1
 }
@@ -213,7 +213,7 @@ function compareItems<Row extends AnyRow>(a: Item<Row>, b: Item<Row>): number {
 const idOf = <Row extends AnyRow>(item: Item<Row>): string =>
   (item.id ??= `${String(sortKey(item.row.id))} ${item.row.framework_id ?? ''}`)
 
-/** Joined by a character that no word of a search contains. */
+/** A row's searchable texts, joined by a character that no search word contains. */
 const searchText = <Row>({ texts }: ListKind<Row>, row: Row): string =>
   texts(row).join('\n').toLowerCase()
 

@@ -7,9 +7,9 @@ export const MOST_ROWS = 1000
 const USUAL_ROWS = 100
 
 export interface ListQuery<Row> {
-  /** The filters as text: equal if they let the same rows pass. */
+  /** The filters as text, for comparison: queries with equal texts let the same rows pass. */
   readonly filterText: string
-  /** As in the query: `-started`. */
+  /** The order, written as in the query: `-started`. */
   readonly sort: string
   readonly words: readonly string[]
   readonly filters: readonly ((row: Row) => boolean)[]
@@ -18,7 +18,7 @@ export interface ListQuery<Row> {
   readonly limit: number
 }
 
-/** The query, or in words what is wrong with it. */
+/** Returns the parsed query, or an error message. */
 export function queryOf<Row>(kind: ListKind<Row>, query: URLSearchParams): ListQuery<Row> | string {
   const filters: ((row: Row) => boolean)[] = []
   const texts: string[] = []

@@ -15,7 +15,7 @@ export class ActorTest {
   /** Settles when the virtual clock stands still. Only one caller at a time may move it. */
   #clockMoves: Promise<void> = Promise.resolve()
 
-  /** Starts the actor. `log` gets what the actor logs, and why it failed if it does. */
+  /** Starts the actor. `log` receives the actor's log entries, and its error if it fails. */
   constructor(actor: Actor, { log = silentLogger }: { readonly log?: Logger } = {}) {
     this.#world = new World({ log })
     this.#runtime = this.#world.start('127.0.0.1:1')
@@ -49,7 +49,7 @@ export class ActorTest {
     }
   }
 
-  /** Moves the clock: all that is due within `ms` milliseconds happens, in order. With 0, all that needs no time. */
+  /** Moves the clock: all events due within `ms` milliseconds run, in order. With 0, only the events that are due now run. */
   advance(ms: number): Promise<void> {
     return this.#move(() => this.#world.advance(ms))
   }

@@ -1,5 +1,5 @@
-// Checks a master's books after every step: they must not contradict themselves, and a new master must read everything that the masters
-// before it were told is written.
+// Checks a master's books (its in-memory state) after every step: they must be consistent, and a new master must read every registry write
+// that was acknowledged to an earlier master.
 
 import type { MasterContext } from '../master/books/context.ts'
 import type { Operation } from '../master/registry/operations.ts'
@@ -7,7 +7,7 @@ import { Registry } from '../master/registry/registry.ts'
 import type { AgentRecord } from '../master/books/state.ts'
 import { Resources } from '../resources/resources.ts'
 
-/** The books of the master that leads, and those of the masters before it as far as they were acknowledged. */
+/** Checks the books of the leading master, and compares its registry with the acknowledged writes of earlier masters. */
 export class BooksCheck {
   #m: MasterContext | undefined
   /** Agents whose resources changed since the last check. */
@@ -56,7 +56,7 @@ export class BooksCheck {
     return [...(this.#m?.state.agents.values() ?? [])]
   }
 
-  /** Ids of all persistent volumes, each as often as the master has it. */
+  /** Ids of all persistent volumes in the master's books, duplicates included. */
   volumes(): string[] {
     return this.agents().flatMap(({ total }) =>
       total.list().flatMap(({ disk }) => disk?.persistence?.id ?? []),

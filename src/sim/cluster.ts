@@ -33,7 +33,7 @@ import { World } from './world.ts'
 /** Where the simulated cluster's master listens. */
 export const MASTER = '10.0.0.1:5050'
 
-/** Small, so that segments are closed, read and given back all the time. */
+/** Size of a log segment. Small, so that segments are closed, read and freed all the time. */
 const SEGMENT_BYTES = 8 * 1024
 
 /** The work directory of every agent. */
@@ -41,7 +41,7 @@ export const WORK_DIR = '/work'
 
 const AGENT_RESOURCES = 'cpus:4;mem:4096;disk:10000;ports:[31000-32000]'
 
-/** Pause before a master is started again that ended because its disk was full. */
+/** Delay before the restart of a master that exited because its disk was full. */
 const RESTART_MS = 1_000
 
 export interface AgentHost {
@@ -64,11 +64,11 @@ export interface ClusterOptions {
   readonly masters?: readonly [Address, ...Address[]]
   /** The behaviour of tasks. Default: `shellProgram` runs their commands. */
   readonly program?: (host: AgentHost, spec: LaunchSpec) => VirtualProgram
-  /** Answers of tasks to the checks of agents. Default: all is well. */
+  /** How tasks answer the checks of agents. Default: every check passes. */
   readonly answers?: Answers
-  /** From an agent's launch of a process to its first instruction; default 0. */
+  /** Time from an agent's launch of a process to the first instruction of that process. Default 0. */
   readonly launchMs?: number
-  /** Gets the books of each master that starts. */
+  /** Called with the books (in-memory state) of each master that starts. */
   readonly inspect?: StartMasterOptions['inspect']
   /** As in `WorldOptions`. */
   readonly isolate?: boolean
@@ -76,7 +76,7 @@ export interface ClusterOptions {
   readonly onProblem?: (text: string) => void
   /** Limits of all processes. */
   readonly limits?: Partial<Limits>
-  /** Called when a master tells an agent to end. */
+  /** Called when a master tells an agent to shut down. */
   readonly onAgentShutdown?: (host: AgentHost, reason: string) => void
 }
 
@@ -121,7 +121,7 @@ export class Cluster {
   readonly disk: VirtualDisk
   readonly agents: AgentHost[] = []
   master!: Runtime
-  /** Errors of masters that could not start, which no `settle` of a test would show. */
+  /** Errors of masters and agents that could not start. A test's `settle` would not show them. */
   readonly failures: string[] = []
   readonly #options: ClusterOptions
   #schedulers = 0
@@ -208,7 +208,7 @@ export class Cluster {
     const recovery = { disk: host.checkpoints, strict: true, policy: 'additive' } as const
     const spawn = () => spawnAgent(runtime, setup, { ...recovery, cleanup: false })
     spawn()
-      // An agent that cannot go on where it was is started anew by its operator.
+      // If recovery fails, the operator cleans up the agent's state and starts the agent again.
       .catch(async () => {
         await spawnAgent(runtime, setup, { ...recovery, cleanup: true })
         await spawn()
@@ -271,15 +271,15 @@ export class Cluster {
     host.processes.rebooted()
   }
 
-  /** An address for a scheduler, at which its process does not listen; with `http` one of its own gateway, which does. */
+  /** A new address for a scheduler. Its port is 0, so the process does not listen. With `http` it has a real port, for the scheduler's gateway. */
   schedulerAddress(http = false): Address {
     const count = ++this.#schedulers
     return http ? `10.0.2.${count}:6000` : `framework-${count}:0`
   }
 
   /**
-   * Starts a scheduler in a process of its own. `address`: where another one was before. `form`: the scheduler speaks with the
-   * master over HTTP, through a gateway in its process; its own address has to be given to it as that of the master.
+   * Starts a scheduler in a process of its own. `address` may be that of an earlier scheduler. With `form` the scheduler talks to the
+   * master over HTTP, through a gateway in its process. The scheduler must then be given its own address as the master's address.
    */
   run<T extends Scheduler>(
     scheduler: T,
@@ -306,14 +306,14 @@ export class Cluster {
     if (this.isDown(MASTER)) return undefined
     const answer = this.request('/state')
     await this.world.settle()
-    // A starting master has no such actor yet, or does not answer before it leads.
+    // A starting master has no actor for `/state` yet, or does not answer before it leads.
     const response = await Promise.race([answer, Promise.resolve(undefined)])
     if (response?.status !== 200) return undefined
     const { body } = response
     return JSON.parse(String(body)) as StateView
   }
 
-  /** Sends the master's process a GET, or a POST of this form or JSON. */
+  /** Sends an HTTP request to the master: a GET, or a POST if there is a `body` (a form or JSON). */
   request(path: string, body?: object): Promise<HttpResponse> {
     const isForm = body instanceof URLSearchParams
     const type = isForm ? 'application/x-www-form-urlencoded' : 'application/json'

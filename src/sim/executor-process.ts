@@ -9,7 +9,7 @@ import {
 import type { VirtualProcess } from './virtual-processes.ts'
 import type { World } from './world.ts'
 
-/** Runs the executor that `make` gives at `address`. When the executor has ended, its process exits: with 0 if it succeeded. */
+/** Runs the executor that `make` returns, at `address`. When the executor has ended, its process exits: with 0 if it succeeded. */
 export function startExecutor<T extends Executor>(
   world: World,
   address: string,

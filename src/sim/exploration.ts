@@ -1,4 +1,4 @@
-// One exploration: a cluster with frameworks of all tempers, faults of kinds that the seed chooses, and checks of what must hold.
+// One exploration (a randomized simulation run): a cluster with frameworks of all behaviours, faults chosen by the seed, and checks of invariants.
 
 import type { Limits } from '../actors/limits/limits.ts'
 import { SeededRandom } from '../base/random.ts'
@@ -19,11 +19,11 @@ import { Transcript } from './transcript.ts'
 
 export interface ExplorationOptions {
   readonly seed: number
-  /** Virtual minutes under faults. Healing and coming to rest take some twenty more. */
+  /** Virtual minutes under faults. Recovery and winding down take about twenty more. */
   readonly minutes: number
   /** Kinds of faults. Default: the seed chooses. */
   readonly kinds?: readonly FaultKind[]
-  /** One framework of each of these habits. Default: of all. */
+  /** Runs one framework for each of these habits. Default: all habits. */
   readonly habits?: readonly Habit[]
   /** How many of the last events a failure shows; default 300. */
   readonly transcriptLines?: number
@@ -47,7 +47,7 @@ export interface ExplorationReport {
   readonly tasks: number
   readonly kinds: readonly FaultKind[]
   readonly struck: ReadonlyMap<FaultKind, number>
-  /** Empty if everything held. */
+  /** Violated invariants. Empty if all held. */
   readonly problems: readonly string[]
   /** The command that repeats the exploration and shows all events. */
   readonly replay: string
@@ -55,7 +55,7 @@ export interface ExplorationReport {
 }
 
 const STEP_MS = 100
-/** Low limits, under which processes accept little at a time. The message of a returning agent still fits. */
+/** Low limits, under which processes accept little at a time. An agent's reregistration message still fits. */
 const NARROW: Partial<Limits> = {
   maxWaitingEvents: 10,
   maxWaitingBytes: 20_000,
@@ -63,20 +63,20 @@ const NARROW: Partial<Limits> = {
   maxQueuedBytes: 500_000,
   maxMessagesPerSecond: 200,
 }
-/** The books are checked after every event, and the master's `/state` once in so many. */
+/** The books are checked after every event. The master's `/state` is checked once in this many steps. */
 const STEPS_PER_LOOK = 50
 const STEPS_PER_LOOK_AT_MANY = 500
-/** For each further hundred agents one more fault strikes in the same time. */
+/** Each further group of this many agents adds one fault to every round of faults. */
 const AGENTS_A_STRIKE = 100
-/** Mean time between two strikes. With the shortest the cluster cannot heal in between. */
+/** Mean times between two faults; a run picks one. With the shortest the cluster cannot recover in between. */
 const MEAN_STRIKE_MS = [seconds(1), seconds(4), seconds(15)]
-/** Longer than an agent or a scheduler may take to come back after an election: 10 minutes by a slow clock, and then some. */
+/** Longer than an agent or a scheduler may take to come back after an election: 10 minutes by a slow clock, plus a margin. */
 const REST_MS = minutes(15)
 /** Time for all tasks to end, and for their frameworks to hear of it. */
 const LAST_MS = minutes(5)
 const MOST_PROBLEMS = 20
 
-/** Runs one seed to its end. Also resolves if something did not hold; a rejection means a bug in the simulator. */
+/** Runs one seed to its end. Resolves even if an invariant was violated; a rejection means a bug in the simulator. */
 export function explore(options: ExplorationOptions): Promise<ExplorationReport> {
   return new Exploration(options).run()
 }
@@ -137,7 +137,7 @@ class Exploration {
     world.check('books', this.#books.look)
     this.#transcript.now = () => world.clock.now()
     this.#startMs = world.clock.now()
-    // Operators change reservations and volumes in every seed that chooses for itself.
+    // Whenever the seed chooses the kinds of faults, `storage` is among them: operators change reservations and volumes.
     const isChosen = (kind: FaultKind): boolean => this.#random.next() < 0.4 || kind === 'storage'
     this.#kinds = options.kinds ?? FAULT_KINDS.filter(isChosen)
     const shared = {
@@ -198,14 +198,14 @@ class Exploration {
     return `npm run sim -- --seed ${seed} --minutes ${rage}${large ?? ''}${chosen}${some} --lines 100000 --debug`
   }
 
-  /** The time of faults. */
+  /** The first phase: starts the cluster and injects faults. */
   async #rage(): Promise<void> {
     const { world } = this.#cluster
     await this.#cluster.startMaster()
     void promise(this.#cluster)
     const { scale } = this.#o
     const agents = scale?.agents ?? 2 + this.#random.integer(4)
-    // A part of the seeds has agents with further disks.
+    // With some seeds the agents have additional disks.
     const hasDisks = new SeededRandom([this.#o.seed, 4]).next() < 0.3
     for (let i = 0; i < agents; i++) this.#storage.startAgent(this.#cluster, hasDisks)
     for (const temper of this.#tempers()) this.#frameworks.launch(temper)
@@ -236,7 +236,7 @@ class Exploration {
     }))
   }
 
-  /** All heals, all tasks end, all frameworks end, all processes end. */
+  /** The second phase: ends all faults, then all tasks, all frameworks and all processes. */
   async #rest(): Promise<void> {
     const { world } = this.#cluster
     this.#faults.calm()
@@ -283,7 +283,7 @@ class Exploration {
     await this.#check(!this.#o.scale || (clock.now() - this.#startMs) % minutes(2) < seconds(10))
   }
 
-  /** Those who have slept wake, and get back what others have borrowed and would keep. */
+  /** The `sleeper` frameworks claim their quota guarantee. Waits until they get it back from borrowers that would otherwise keep it. */
   async #callLoans(): Promise<void> {
     const { clock } = this.#cluster.world
     const endMs = clock.now() + REST_MS

@@ -9,7 +9,7 @@ import type { Rule } from './message-rules.ts'
 export interface Frameworks {
   /** Addresses of the living schedulers. */
   readonly addresses: readonly Address[]
-  /** Kills the scheduler at `address`. A successor starts at `next` or elsewhere after this time; undefined: never. */
+  /** Kills the scheduler at `address`. After `successorAfterMs` (undefined: never) a successor starts, at `next` if possible. */
   crash(address: Address, successorAfterMs: number | undefined, next?: Address): void
 }
 
@@ -18,9 +18,9 @@ export interface FaultContext {
   readonly frameworks: Frameworks
   readonly random: Random
   readonly note: (text: string) => void
-  /** Runs after a time, unless all has been calmed by then. */
+  /** Calls `run` after `ms`, unless `Faults.calm` has ended all faults by then. */
   readonly later: (ms: number, run: () => void) => void
-  /** Keeps a rule until it is stopped by `end`, or all is calmed. */
+  /** Keeps a message rule active until `end` or `Faults.calm` stops it. */
   readonly hold: (rule: Rule) => void
   readonly end: (rule: Rule) => void
   readonly pick: <T>(list: readonly T[]) => T
@@ -30,10 +30,10 @@ export interface FaultContext {
   readonly everyone: () => Address[]
 }
 
-/** Strikes once. Each strike ends by itself, at once or after a time. */
+/** Injects one fault. Each fault ends by itself, at once or after a time. */
 export type Strike = (f: FaultContext) => void
 
-/** Messages at whose passing a fault finds most bugs, and whose loss does. */
+/** The messages that expose most bugs when they are lost, or when a fault strikes while they are in flight. */
 export const MESSAGES = [
   'master.agent/register_agent',
   'master.agent/reregister_agent',
@@ -52,7 +52,7 @@ export const MESSAGES = [
 
 /**
  * Messages that their senders repeat unchanged, so a network may repeat them as well. `kill_task` and `reregister_agent`, for example,
- * are not among them: they are only true when they are sent first.
+ * are not among them: a later copy of these may be out of date.
  */
 export const REPEATABLE: ReadonlySet<string> = new Set([
   'master.agent/status_update',

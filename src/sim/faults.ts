@@ -1,4 +1,4 @@
-// All kinds of faults. Each strike ends by itself, at once or after a time. `calm` ends all of them.
+// Injects faults of all kinds. Each fault ends by itself, at once or after a time. `calm` ends all of them.
 
 import type { Timer } from '../actors/clock.ts'
 import { seconds } from '../base/duration.ts'
@@ -17,7 +17,7 @@ export const FAULT_KINDS = Object.keys(STRIKES) as readonly FaultKind[]
 
 const AT_MASTER: ReadonlySet<FaultKind> = new Set(['master crash', 'slow sync', 'full disk'])
 
-/** Faults by which a master may be unable to write, and end itself. It loses nothing, and is started again. */
+/** Faults that may keep a master from writing, so that it exits. The master loses no data, and is restarted. */
 const ENDS_MASTERS: readonly FaultKind[] = ['full disk', 'slow sync', 'pause', 'wrong clock']
 const MASTER_ENDS: readonly string[] = ['store_failed', 'timeout']
 const SUPERVISOR_MS = seconds(2)
@@ -59,7 +59,7 @@ export class Faults {
   }
 
   /**
-   * Strikes now, or in half of the cases when a certain message passes next. With `one` it does not strike at the only master.
+   * Injects a random fault now or, in half of the cases, when a randomly chosen message is next sent. `one` leaves out the kinds in `AT_MASTER`.
    */
   strike(at: 'any' | 'one' = 'any'): void {
     const { random, cluster } = this.#o
@@ -90,7 +90,7 @@ export class Faults {
     strike(this.#context)
   }
 
-  /** Whether a fault explains the end of a process. The process is then started again. */
+  /** Whether an injected fault explains the exit of a process. If so, the process is restarted. */
   explains({ actor, error }: { readonly actor: string; readonly error: unknown }): boolean {
     if (!actor.endsWith(`@${MASTER}`) || !(error instanceof UserError)) return false
     if (!MASTER_ENDS.includes(error.code)) return false
@@ -105,14 +105,14 @@ export class Faults {
     return true
   }
 
-  /** Whether an operator explains why an agent was told to end. Another agent is then started in its place. */
+  /** Whether an operator's request explains why an agent was told to shut down. If so, another agent is started in its place. */
   explainsShutdown(host: AgentHost, reason: string): boolean {
     if (!replacedByOperator(this.#o.cluster, host, reason)) return false
     this.#o.note(`agent ${host.address} ends: ${reason}`)
     return true
   }
 
-  /** Mends everything, and lets no further fault strike. Frameworks without a scheduler stay without one. */
+  /** Ends all faults, and injects no new ones. Frameworks without a scheduler stay without one. */
   calm(): void {
     this.#calm = true
     const { cluster, note } = this.#o
@@ -143,7 +143,7 @@ export class Faults {
     void makeWhole(cluster, () => this.#isOver)
   }
 
-  /** From now on operators mend nothing more. */
+  /** Stops the retries of `makeWhole`, which undoes the changes of operators. */
   endMending(): void {
     this.#isOver = true
   }

@@ -1,5 +1,5 @@
 // Lets a simulated scheduler, which is an actor, speak with the master over HTTP, as clients of the v1 API do. To the scheduler the
-// gateway is the leading master, in its own process. A gateway lives as long as one subscription; the next one follows it.
+// gateway looks like a leading master in the same process. A gateway lives as long as one subscription; then a new gateway starts.
 
 import { Actor } from '../actors/actor.ts'
 import type { Transport } from '../actors/peers/transport.ts'
@@ -15,7 +15,7 @@ import { schedulerCall, schedulerEvent } from '../messages/v1/codecs.ts'
 import type { Form } from '../messages/v1/exchange.ts'
 import { type Head, HttpClient } from './virtual-http.ts'
 
-/** After this time without an answer the master is asked anew. */
+/** Timeout of SUBSCRIBE. After it the gateway ends, and the next gateway tries again. */
 const ANSWER_LIMIT_MS = seconds(10)
 const MAX_RECORD_BYTES = 64 * 1024 * 1024
 
@@ -46,7 +46,7 @@ class HttpGateway extends Actor {
       this.#calls ??= this.#connect(({ status, body }) => {
         if (status < 300) return
         if (body.startsWith('Failed to')) throw new Error(`${status} ${body}`)
-        // The subscription is gone: the master is another one, or has another scheduler.
+        // The subscription is gone: the master has failed over, or another scheduler has taken over the framework.
         this.terminate()
       })
       return this.#calls.send(this.#request(call))
@@ -104,7 +104,7 @@ class HttpGateway extends Actor {
   }
 }
 
-/** Makes the process a master for its own scheduler, which speaks with the real one over HTTP. */
+/** Starts a gateway and a detector that names it as the leader. The gateway forwards the scheduler's calls to the real master over HTTP. */
 export function startGateway(
   runtime: Runtime,
   transport: Transport,

@@ -1,4 +1,4 @@
-// Invariants of a cluster: those of every moment, and those after everything has been mended.
+// Invariants of a cluster: some must hold at every moment, others after all faults have ended.
 
 import type { StateView } from './cluster.ts'
 import { isCalledBack, type Ledger, type LedgerTask, told } from './ledger.ts'
@@ -61,8 +61,8 @@ export interface FinalWord {
  * Compares the statuses that schedulers received with what really happened.
  *
  * Each launched task ends in exactly one terminal state: all terminal statuses that its scheduler received name the same state. Answers to
- * questions that were asked before the scheduler knew of the end do not count. A framework that is not partition-aware also gets
- * TASK_LOST for an unreachable task, so for such a framework only some end is required. TASK_UNREACHABLE and TASK_UNKNOWN are not
+ * reconciliation requests sent before the scheduler knew of the end do not count. A framework that is not partition-aware also gets
+ * TASK_LOST for an unreachable task, so for such a framework any terminal status is enough. TASK_UNREACHABLE and TASK_UNKNOWN are not
  * terminal. They may be the last status only if the agent is no longer registered, since nobody can know more then.
  *
  * No acknowledged update is lost: if a task ended by itself while its agent process lives, its scheduler knows the true end.
@@ -121,7 +121,7 @@ const isByOperator = ({ state, reason, message = '' }: TaskStatus): boolean =>
 
 const isEnd = ({ state }: TaskStatus): boolean => isTerminal(state)
 
-/** Updates of agents without repetitions. */
+/** The status updates that came from agents (they have a UUID), without retransmissions. */
 function firstTold(statuses: readonly TaskStatus[]): TaskStatus[] {
   const uuids = new Set<string>()
   return statuses.filter(({ uuid }) => {

@@ -8,7 +8,7 @@ import { Resources } from '../resources/resources.ts'
 
 const SIZE_MB = 16
 
-/** The volumes of one framework, as far as it knows. It survives the framework's schedulers. */
+/** The volumes of one framework, as far as it knows. This record survives the crash of a scheduler. */
 export class Volumes {
   readonly #name: string
   /** Volumes that an agent has made. */
@@ -24,7 +24,7 @@ export class Volumes {
     this.#doomed = doomed
   }
 
-  /** Whether a volume is this framework's work. */
+  /** Whether this framework created the volume. */
   made(id: string): boolean {
     return id.startsWith(`${this.#name}.v`)
   }
@@ -37,7 +37,7 @@ export class Volumes {
     if (state === 'OPERATION_FINISHED') this.kept.add(volume)
   }
 
-  /** Operations for an offer, and the volume that a task may be launched on behind them. */
+  /** Chooses the operations for an offer. `on`: a volume that a task may be launched on after these operations. */
   plan(
     offer: Offer,
     role: string,

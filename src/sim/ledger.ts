@@ -11,9 +11,9 @@ export interface LedgerTask {
   readonly endless: boolean
   /** The task belongs to a group, whose tasks end together. */
   readonly grouped: boolean
-  /** The task uses resources that may be taken back. */
+  /** The task uses revocable resources. */
   readonly lent: boolean
-  /** The scheduler has asked for the task's end. */
+  /** The scheduler has asked to kill the task. */
   killed: boolean
   readonly statuses: TaskStatus[]
   /** Terminal states in the task's statuses. Two equal ones mean one end that was reported twice. */
@@ -30,7 +30,7 @@ export class Ledger {
   removed = false
   /** The framework launches no more tasks. */
   over = false
-  /** The framework wants what its role is promised, and keeps it. */
+  /** The framework claims its role's quota guarantee, and keeps these resources. */
   insists = false
   /** Number in the ids of executors, which tells new executors from old ones. */
   staff = 0
@@ -75,10 +75,10 @@ export class Ledger {
     if (!task) return
     task.statuses.push(status)
     if (!isTerminal(status.state)) return
-    // The master answers a question that was asked before the end arrived. It no longer has the task, and its answer is no second end.
+    // The master answers a reconciliation request sent before the end arrived. It no longer has the task, so its answer is not a second end.
     if (isAnswer(status) && task.ends.size > 0) return
     // A late answer of an agent about a launch that never reached it. The agent forgets such an answer with its connection, so a master that
-    // was elected in the meantime did not know the task, and may have said so already.
+    // was elected in the meantime did not know the task, and may already have reported the task as unknown or lost.
     const { source, reason, state } = status
     const disowned = source === 'SOURCE_AGENT' && reason === 'REASON_RECONCILIATION'
     if (
@@ -102,7 +102,7 @@ export class Ledger {
   }
 }
 
-/** Whether the task ended because the owner of what it used wants that. */
+/** Whether the task was preempted, because the owner of its borrowed resources wanted them back. */
 export const isCalledBack = ({ reason }: TaskStatus): boolean =>
   reason === 'REASON_CONTAINER_PREEMPTED'
 

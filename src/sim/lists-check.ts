@@ -1,4 +1,4 @@
-// Checks the lists that the master keeps for people: followed change by change, they must be the same as made anew from the books.
+// Checks the master's lists for `/list/…`: updated incrementally, they must equal lists that are rebuilt from the master's books.
 
 import { atOnce } from '../base/steps.ts'
 import { KINDS, type ListKind } from '../lists/kinds.ts'
@@ -26,7 +26,7 @@ export class ListsCheck {
     this.#lists = undefined
   }
 
-  /** Takes what has changed since the last call, as when a browser asks. */
+  /** Applies the changes since the last call to the lists, as a browser's request would. */
   follow(): void {
     const m = this.#m
     if (!m || (this.#lists && atOnce(this.#lists.refresh()))) return
@@ -74,7 +74,7 @@ function unlike<Row extends AnyRow>(
   })
 }
 
-/** Counts in the books themselves: both lists could be wrong in the same way. */
+/** Compares with counts taken directly from the books, since the updated and the rebuilt lists could be wrong in the same way. */
 function miscounted({ state }: MasterContext, { tasks, agents }: LiveLists): string[] {
   const found: string[] = []
   let count = 0

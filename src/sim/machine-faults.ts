@@ -38,7 +38,7 @@ const crashAgent: Strike = ({ cluster, random, note, later, pick }) => {
   note(`${whole ? 'machine of agent' : 'agent'} ${agent.address} crashes for ${ms.toFixed(0)} ms`)
   if (whole) cluster.crashMachine(agent)
   else cluster.crashAgent(agent)
-  // A machine with further disks keeps them.
+  // A machine with additional disks (its resources are JSON) keeps its resources.
   if (random.next() < 0.2 && !agent.resources.startsWith('[')) agent.resources = pick(MACHINES)
   later(ms, () => {
     note(`agent ${agent.address} starts with ${agent.resources}`)

@@ -11,13 +11,13 @@ export class MemoryCheckpoints implements CheckpointDisk {
   failure: Error | undefined
   /** When set, the creation of a file waits for this promise, as on a slow disk. */
   held: Promise<void> | undefined
-  /** Ends `held`. */
+  /** Resolves `held`, so that the waiting writes go on. */
   release: (() => void) | undefined
-  /** Is told each file that is written whole. */
+  /** Called for each file that `write` writes. */
   watch: ((path: string, text: string) => void) | undefined
   #crashes = 0
 
-  /** The process that wrote here has died: nothing of what it still waits for is written. */
+  /** Called when the writing process has died: its pending writes never happen. */
   crashed(): void {
     this.#crashes++
   }

@@ -7,10 +7,10 @@ import type { ReplicaRecord, Storage, StorageWarning, Written } from '../log/dis
 import type { Position } from '../messages/log.ts'
 
 /**
- * Fate of the batch that was being written when the power went.
+ * Fate of the batch that was being written when the power failed.
  * - `lost`: no trace of it.
  * - `torn`: half of it is on disk; the next opening cuts it, with a warning.
- * - `kept`: all of it is on disk, though nobody was told so.
+ * - `kept`: all of it is on disk, though the write was never acknowledged.
  */
 export type UnsyncedFate = 'lost' | 'torn' | 'kept'
 
@@ -49,7 +49,7 @@ export class MemoryDisk {
     this.#torn ||= fate === 'torn' && unsynced.length > 0
   }
 
-  /** Everything is gone, as after a replaced machine. */
+  /** Erases the disk, as if the machine had been replaced. */
   wipe(): void {
     this.crash()
     this.#synced.length = 0
@@ -61,7 +61,7 @@ export class MemoryDisk {
     return this.#synced
   }
 
-  /** For the storage: what is on disk, and whether it ended in half a batch. */
+  /** Called when a storage opens the disk. Returns whether the disk ended in a torn batch, and clears that mark. */
   load(): boolean {
     const torn = this.#torn
     this.#torn = false

@@ -1,4 +1,4 @@
-// Rules by which single messages are lost, kept, or sent twice: tests and faults name them by protocol, sender, receiver
+// Rules by which single messages are dropped, recorded, or sent twice. Tests and faults select messages by protocol, sender, receiver
 // and content.
 
 import { decodeFrames, encode } from '../actors/wire/codec.ts'
@@ -14,7 +14,7 @@ export interface Passing {
   readonly message: string | undefined
   readonly fromId: string | undefined
   readonly toId: string | undefined
-  /** As it was sent: of the shape that its protocol gives it, as far as the sender keeps to that. */
+  /** The body as it was sent. It is not checked against the protocol's schema. */
   readonly body: unknown
 }
 

@@ -46,7 +46,7 @@ const latency: Strike = ({ cluster, random, note, later }) => {
   })
 }
 
-/** Loses messages of one name, and breaks their connection, since TCP loses messages only then. */
+/** Drops messages of one name, and then breaks their connection, since TCP loses messages only together with the connection. */
 const loseMessages: Strike = f => {
   const { cluster, random, note } = f
   const some = f.pick(f.everyone())

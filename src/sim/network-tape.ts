@@ -7,7 +7,7 @@ export type Link = string
 export interface LinkTape {
   /** The delay of each message that arrived, in order. */
   readonly delaysMs: number[]
-  /** Numbers, from 0, of the messages that a rule lost. */
+  /** Numbers, from 0, of the messages that a rule dropped. */
   readonly lost: number[]
 }
 
@@ -40,7 +40,7 @@ export class Recorder {
   }
 }
 
-/** Reads a tape. The answers are undefined at its end and for other links; then chance decides again. */
+/** Reads a tape. Past its end, and for links that are not on it, delays and losses are random again. */
 export class Player {
   readonly #links: ReadonlyMap<Link, Progress>
 

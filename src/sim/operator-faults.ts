@@ -12,7 +12,7 @@ import { giveBack, useStorage } from './storage-operators.ts'
 const PAUSE_MS = seconds(5)
 /** Pause before a supervisor starts an agent again. */
 const RESTART_MS = seconds(2)
-/** Reasons for which a master ends an agent on behalf of an operator. */
+/** Reasons that a master gives when it shuts an agent down at an operator's request. */
 const WANTED = [
   'Agent has been marked gone',
   "Operator initiated 'Machine DOWN'",
@@ -101,7 +101,7 @@ export const OPERATOR_FAULTS = {
   quota: begun(changeQuota),
 } as const satisfies Record<string, Strike>
 
-/** Whether an agent ends because of an operator. Then starts another agent in its place. */
+/** Whether an operator caused an agent's shutdown. If so, starts another agent in its place. */
 export function replacedByOperator(cluster: Cluster, host: AgentHost, reason: string): boolean {
   if (!WANTED.includes(reason)) return false
   const { clock } = cluster.world
@@ -120,7 +120,7 @@ export function replacedByOperator(cluster: Cluster, host: AgentHost, reason: st
 const LATE_MS = seconds(60)
 
 /**
- * Puts all agents back into service, cancels all maintenance, and has the master promise what it always does. Repeats until that is done, or
+ * Puts all agents back into service, cancels all maintenance, and restores the standard quota (`PROMISED`). Repeats until that is done, or
  * until `isOver`: a lost agent that was to be drained stays out of service for good.
  */
 export async function makeWhole(
@@ -131,7 +131,7 @@ export async function makeWhole(
   const { clock } = cluster.world
   const again = (): void =>
     void clock.delay(PAUSE_MS, () => void makeWhole(cluster, isOver, untilMs))
-  // The question is also repeated if the master does not answer at all.
+  // The request is also retried if the master does not answer at all.
   const found = await Promise.race([
     said(cluster, '/registrar(1)/registry'),
     new Promise<undefined>(resolve => {

@@ -14,7 +14,7 @@ export async function sent(
   return { status, text: String(text) }
 }
 
-/** The answer of the leading master. Undefined if it does not lead, or refuses. The answer may never come. */
+/** The answer of the leading master. Undefined if no master leads, or if the master refuses. The answer may never come. */
 export async function said(
   cluster: Cluster,
   path: string,

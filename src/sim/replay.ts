@@ -1,4 +1,4 @@
-// Feeds the record of one actor to a fresh one, and finds the first event at which the new actor behaves differently.
+// Replays the recorded events of one actor on a fresh actor, and finds the first event at which the new actor behaves differently.
 
 import { isDeepStrictEqual } from 'node:util'
 import { type Actor, ATTACH, type Context, type Hooks } from '../actors/actor.ts'
@@ -51,7 +51,7 @@ export interface Departure {
 /**
  * Replays the record of a `Recorder` on an actor that was made like the recorded one. There is no network and no other actor. Answers, time
  * and random numbers come from the record, and the actor's actions are compared with the record, in order. The actor uses what its
- * constructor was given, so that must be harmless, for example a disk of the simulator. Its results are ignored if they come through
+ * constructor was given, so those objects must be harmless, for example a simulated disk. Their results are ignored if they come through
  * `resume`.
  */
 export async function replay(

@@ -1,4 +1,4 @@
-// Operators who change what roles are promised and may use, while frameworks lend and borrow.
+// Simulated operators who change the quota guarantees and limits of roles, while frameworks lend and borrow resources.
 
 import { seconds } from '../base/duration.ts'
 import type { RegistrySnapshot } from '../master/registry/operations.ts'
@@ -7,7 +7,7 @@ import type { Cluster } from './cluster.ts'
 import type { FaultContext } from './fault.ts'
 import { said } from './operator-requests.ts'
 
-/** A role is always promised this much, in every cluster. */
+/** The standard quota: this role has this guarantee in every exploration. */
 export const PROMISED = { role: 'sleepy', cpus: 2, mem: 256 } as const
 
 const KEPT: QuotaConfig = {
@@ -31,14 +31,14 @@ export async function changeQuota({ cluster, random, note, later, pick }: FaultC
   })
 }
 
-/** Has the master promise what it always does. */
+/** Sets the standard quota. */
 export const promise = (cluster: Cluster): Promise<string | undefined> => setQuotas(cluster, [KEPT])
 
-/** Has the master promise nothing to anybody. */
+/** Removes the standard quota. */
 export const promiseNothing = (cluster: Cluster): Promise<string | undefined> =>
   setQuotas(cluster, [none(PROMISED.role)])
 
-/** The changes after which only that is promised which always is. */
+/** The quota updates that restore the standard quota and remove all other quotas. */
 export function otherQuotas({ quotas = [] }: RegistrySnapshot): readonly QuotaConfig[] {
   const others = quotas.filter(({ role }) => role !== PROMISED.role)
   const kept = quotas.find(({ role }) => role === PROMISED.role)

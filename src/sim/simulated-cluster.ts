@@ -13,7 +13,7 @@ import { shellProgram, type VirtualProgram } from './virtual-processes.ts'
 import type { Cut } from './virtual-network.ts'
 
 export interface SimulationOptions {
-  /** Decides whatever chance decides, such as how long messages travel. The same seed gives the same run. Default 1. */
+  /** Seed of all randomness, such as the latency of messages. The same seed gives the same run. Default 1. */
   readonly seed?: number
   /** How many agents there are. Default 1. */
   readonly agents?: number
@@ -28,12 +28,12 @@ export interface SimulationOptions {
   readonly program?: (command: string) => SimulatedProgram | undefined
   /** Makes the executor of frameworks that bring their own, as `runExecutor` would. */
   readonly executor?: (environment: ExecutorEnvironment) => Executor
-  /** Gets what the master, the agents and the schedulers log. Default: nobody does. */
+  /** Logger of the master, the agents and the schedulers. Default: silent. */
   readonly log?: Logger
 }
 
 export interface SimulatedProgram {
-  /** Absent: it runs until it is killed. */
+  /** How long the program runs. Absent: until it is killed. */
   readonly durationMs?: number
   /** Default 0. */
   readonly exitCode?: number
@@ -45,9 +45,9 @@ export interface SimulatedMachine {
   readonly isRunning: boolean
   /** The machine fails, with all that runs on it. Its disk keeps what was written. */
   crash(): void
-  /** Starts it again after a crash. */
+  /** Starts the machine again after a crash. */
   restart(): void
-  /** Cuts it off from the rest of the cluster. What runs on it goes on. */
+  /** Cuts the machine off from the rest of the cluster. Its processes keep running. */
   disconnect(): void
   reconnect(): void
 }
@@ -117,7 +117,7 @@ export class SimulatedCluster {
       ({ completedTasks, unreachableTasks, tasks }) => [
         ...completedTasks,
         ...unreachableTasks.values(),
-        // The master goes on writing in its own record.
+        // Copied, because the master keeps changing its own record.
         ...[...tasks.values()].map(({ task }) => ({ ...task })),
       ],
     )
@@ -207,7 +207,7 @@ export class SimulatedCluster {
     return known.exitCode === NOT_FOUND ? { durationMs: 1_000 } : known
   }
 
-  /** Remembers errors, because a failed actor's is only logged. */
+  /** Wraps a logger to remember errors, because the error of a failed actor appears only in the log. */
   #listening(log: Logger, host: string): Logger {
     return {
       ...log,
@@ -231,9 +231,9 @@ const failureOf = (who: string, cause: unknown): Error =>
 interface Controls {
   readonly crash: () => void
   readonly restart: () => void
-  /** Whom it talks to. */
+  /** Addresses that the machine talks to. */
   readonly peers: () => readonly string[]
 }
 
-/** How a shell exits that does not find the command. */
+/** Exit code of a shell that does not find the command. */
 const NOT_FOUND = 127

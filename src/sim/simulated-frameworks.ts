@@ -1,4 +1,4 @@
-// The frameworks of an exploration. Their schedulers crash, others follow them, and a framework that ended makes room for a new one.
+// The frameworks of an exploration. Their schedulers crash and fail over, and a framework that has ended is replaced by a new one.
 
 import type { Address } from '../actors/pid.ts'
 import type { Cluster } from './cluster.ts'
@@ -10,9 +10,9 @@ export interface Framework {
   readonly temper: Temper
   readonly ledger: Ledger
   scheduler: TemperedScheduler
-  /** Undefined: no scheduler runs. */
+  /** Address of the scheduler. Undefined if no scheduler runs. */
   address: Address | undefined
-  /** Its last scheduler has no successor. */
+  /** The framework's last scheduler crashed, and gets no successor. */
   abandoned: boolean
 }
 
@@ -55,7 +55,7 @@ export class SimulatedFrameworks implements Frameworks {
     return framework
   }
 
-  /** A framework that the master removed makes room for a new one of its temper. */
+  /** Replaces each framework that the master has removed with a new framework of the same temper. */
   replaceEnded(): void {
     for (const framework of [...this.#all]) {
       const { ledger, temper, scheduler, address } = framework

@@ -1,5 +1,5 @@
-// Checks what agents write down about reservations and volumes: each change is the result of one operation, which is performed once, and in
-// the end master and agents have the same.
+// Checks the reservations and volumes that agents checkpoint: each change is the result of one operation, which is performed once, and in
+// the end master and agents agree.
 
 import type { Address } from '../actors/pid.ts'
 import { StoredRecord } from '../agent/checkpoint/forms.ts'
@@ -46,7 +46,7 @@ export class StorageCheck {
     this.#machines.set(address, check)
   }
 
-  /** Finds agents that have other reservations and volumes than the master's books say, and operations that never ended. */
+  /** Finds agents whose reservations and volumes differ from the master's books, and operations that never ended. */
   unlike(books: readonly Pick<AgentRecord, 'id' | 'pid' | 'total' | 'operations'>[]): string[] {
     return books.flatMap(({ id, operations, pid, total }) => {
       const ours = toBeStored(total)
@@ -62,7 +62,7 @@ export class StorageCheck {
   }
 }
 
-/** The records of one machine, in the order in which its agents write them. */
+/** Checks the checkpointed resources of one machine, in the order in which its agents write them. */
 export class RecordCheck {
   readonly #path: string
   readonly #problem: (text: string) => void

@@ -10,7 +10,7 @@ import { isStrictSubrole } from '../resources/roles.ts'
 import type { FaultContext } from './fault.ts'
 import { said, sent } from './operator-requests.ts'
 
-/** Frameworks that keep data have the first three. */
+/** Roles that operators reserve for. The `keeper` frameworks use the first three. */
 const ROLES = ['a', 'b', 'a/c', 'c'] as const
 /** Nobody but operators has this role. */
 const OWN_ROLE = 'c'
@@ -23,7 +23,7 @@ interface AgentEntry {
   readonly total_resources: readonly Resource[]
 }
 
-/** One operator changes something on one agent, and goes on a moment later with what has come of it. */
+/** An operator applies one operation on one agent, and a moment later the next one, `left` times in all. */
 export async function useStorage(f: FaultContext, left = 1 + f.random.integer(MOST_OPERATIONS)) {
   const { cluster, random, note, later, pick, doomed } = f
   const text = await said(cluster, '/api/v1', { type: 'GET_AGENTS' })
@@ -37,7 +37,7 @@ export async function useStorage(f: FaultContext, left = 1 + f.random.integer(MO
   const from = disks.length > 0 && random.next() < 0.8 ? disks : resources
   const operation = planned(pick(from), resources, random)
   if (operation) {
-    // The answer may be lost, and the volume with it.
+    // Noted before the request: the volume may be destroyed even if the answer is lost.
     for (const { disk } of destroyed(operation)) doomed.add(disk!.persistence!.id)
     const { status, text: why } = await sent(cluster, '/api/v1', callFor(agent_info.id, operation))
     const outcome = status === 202 ? 'done' : `${status} ${why}`
@@ -55,7 +55,7 @@ export async function giveBack({ cluster, note }: FaultContext): Promise<void> {
 const destroyed = (operation: OfferOperation): readonly Resource[] =>
   operation.type === 'DESTROY' ? (operation.destroy.volumes ?? []) : []
 
-/** The operation on one resource of an agent that has these. Undefined: none fits. */
+/** Chooses a random operation on `resource`. `all`: all resources of its agent. Undefined if no operation fits. */
 export function planned(
   resource: Resource,
   all: readonly Resource[],
@@ -79,7 +79,7 @@ export function planned(
   }
   const role = ROLES[random.integer(ROLES.length)]!
   if (top && !isStrictSubrole(role, top.role ?? '')) return undefined
-  // Frameworks without these roles need something to run on.
+  // Reserves only a little, since frameworks of other roles need resources to run on.
   const value = isWhole ? scalar.value : name === 'disk' ? 1 + random.integer(500) : 0.1
   if (value > scalar.value) return undefined
   const reservations = [...stack, { type: 'DYNAMIC', role } as const]

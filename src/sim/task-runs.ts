@@ -47,7 +47,7 @@ export class TaskRuns {
     }
   }
 
-  /** A task's first instruction. Task ids are never used again, so a second run of one is a violation wherever it is. */
+  /** Records the start of a task. Task ids are never reused, so a second run of a task is a violation, on whichever machine. */
   begin(framework: string, task: string, host: AgentHost): void {
     const before = this.of(framework, task)
     if (before) {

@@ -1,4 +1,4 @@
-// Frameworks of different tempers for explorations. Each exaggerates the behaviour of some real framework.
+// Frameworks of different tempers (behaviour and settings) for explorations. Each exaggerates the behaviour of some real framework.
 
 import type { Timer } from '../actors/clock.ts'
 import type { Address } from '../actors/pid.ts'
@@ -19,12 +19,12 @@ import { EXECUTOR_COMMAND } from './staff.ts'
 import { STUBBORN } from './task-runs.ts'
 
 /**
- * - `greedy`: takes all it is offered. `decliner`: declines most of it, for no time or for long.
+ * - `greedy`: takes all it is offered. `decliner`: declines most offers, with a refusal time from zero to long.
  * - `killer`: kills what it launched. `moody`: suppresses offers and revives. `hoarder`: keeps offers for seconds.
  * - `employer`: its tasks run in an executor of its own, one on each agent. `gatherer`: they run in groups.
  * - `keeper`: its tasks run on persistent volumes, which it makes, resizes and destroys.
- * - `borrower`: takes what others lend, and keeps much of it until it is called back. `sleeper`: wakes now and then, and wants what its
- *   role is promised.
+ * - `borrower`: takes revocable resources, and keeps many of them until it is preempted. `sleeper`: wakes now and then, and claims its
+ *   role's quota guarantee.
  */
 export const HABITS = [
   'greedy',
@@ -53,13 +53,13 @@ export interface Temper {
   readonly borrows: boolean
   /** Set if the scheduler speaks with the master over HTTP. */
   readonly http?: Form
-  /** How many tasks it launches in all. Absent: without end. */
+  /** How many tasks the framework launches in all. Absent: no limit. */
   readonly tasks?: number
 }
 
 const MOST_TASKS_AT_ONCE = 8
 const MOST_TASKS_AN_OFFER = 16
-/** A sleeper that insists keeps so many tasks of this size: all that its role is promised. */
+/** A sleeper that insists keeps this many tasks running. Together they use its role's whole guarantee. */
 const INSISTED = 4
 const INSISTED_NEEDS = { cpus: PROMISED.cpus / INSISTED, mem: PROMISED.mem / INSISTED }
 const RECONCILE_MS = seconds(60)
@@ -90,7 +90,7 @@ export class TemperedScheduler extends Scheduler {
   readonly #kept = new Map<string, Offer>()
   #question: Timer | undefined
 
-  /** `address`: its own. */
+  /** `address`: the scheduler's own address, where its HTTP gateway is. */
   constructor(temper: Temper, ledger: Ledger, address: Address) {
     super({
       master: temper.http ? address : MASTER,
@@ -128,7 +128,7 @@ export class TemperedScheduler extends Scheduler {
     if (asked.length > 0) this.reconcile(asked)
     // A lost task may have returned, and the message about it may have been lost.
     if (!this.#temper.partitionAware) this.reconcile()
-    // A kill may be lost with the connection that it went by, or with the master that had it.
+    // Kills are repeated, since a kill may be lost when its connection breaks or the master fails over.
     for (const { id, killed, endless } of this.ledger.running) {
       if (killed) this.kill({ value: id })
       // This task was lost when the others were killed, and has returned since.
@@ -149,13 +149,13 @@ export class TemperedScheduler extends Scheduler {
     })
   }
 
-  /** From now on the framework wants what its role is promised, and keeps it. */
+  /** From now on the framework claims its role's quota guarantee, and keeps these resources. */
   insist(): void {
     this.ledger.insists = true
     this.dispatch(() => this.revive())
   }
 
-  /** Whether a framework that insists has all that its role is promised. */
+  /** Whether a framework that insists has got its role's whole guarantee. */
   get hasPromised(): boolean {
     const running = this.ledger.running.filter(
       ({ endless, statuses }) => endless && statuses.at(-1)?.state === 'TASK_RUNNING',
@@ -202,7 +202,7 @@ export class TemperedScheduler extends Scheduler {
     const most =
       habit === 'greedy' || habit === 'batch' ? room : Math.min(room, 1 + this.random.integer(3))
     const endless = (habit === 'killer' && chance < 0.5) || this.ledger.insists
-    // No machine has room for more.
+    // No machine has room for more than `MOST_TASKS_AN_OFFER` tasks.
     const requests = Array.from({ length: Math.min(most, MOST_TASKS_AN_OFFER) }, () =>
       this.#request(endless),
     )
@@ -315,6 +315,6 @@ export class TemperedScheduler extends Scheduler {
   }
 }
 
-/** Whether a task uses resources that may be taken back. */
+/** Whether a task uses revocable resources. */
 const isLent = ({ resources = [] }: TaskInfo): boolean =>
   resources.some(({ revocable }) => revocable !== undefined)

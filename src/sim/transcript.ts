@@ -9,7 +9,7 @@ interface Entry {
   readonly fields: Readonly<Record<string, unknown>>
 }
 
-/** A logger, and a place for notes of other kinds; the last `capacity` of both together are kept. */
+/** Collects log entries and other notes. Keeps the last `capacity` of both together. */
 export class Transcript {
   readonly #entries: BoundedRing<Entry>
   #startMs: number | undefined

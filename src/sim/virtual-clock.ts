@@ -60,12 +60,12 @@ export interface Skew {
   readonly offsetMs?: number
 }
 
-/** Above the rounding error of such numbers, so that a skewed timer never fires before its own clock says so. */
+/** Larger than the floating-point error of timestamps, so that a skewed timer never fires before its own clock says so. */
 const ROUNDING_MS = 0.001
 
 /**
- * The clock of one simulated process. It shows the world's time, or what a bad clock makes of it; it can be stopped for
- * a while together with its process (`pause`), and falls silent when that dies.
+ * The clock of one simulated process. It shows the world's time, possibly skewed. It can be stopped for
+ * a while together with its process (`pause`), and fires no more timers when the process dies.
  */
 export class ProcessClock implements Clock {
   readonly #world: VirtualClock
@@ -79,7 +79,7 @@ export class ProcessClock implements Clock {
   /** By how much the machine's clock was set since the process began. */
   #setMs = 0
 
-  /** `skew` is the error from the beginning. A new process has not read the clock yet, so any offset is allowed. */
+  /** `skew` is the clock's initial error. A new process has not read the clock yet, so any offset is allowed. */
   constructor(world: VirtualClock, skew?: Skew) {
     this.#world = world
     if (skew) {
@@ -114,14 +114,14 @@ export class ProcessClock implements Clock {
     this.delay(0, fn)
   }
 
-  /** Changes the error for the time and for new timers. The clock never goes back, but stands still instead. */
+  /** Changes the skew of `now` and of new timers. The clock never goes back, but stands still instead. */
   skew({ rate = 1, offsetMs }: Skew): void {
     this.#shownMs = this.now()
     const sinceMs = this.#world.now()
     this.#skew = { rate, offsetMs: offsetMs ?? this.#shownMs - sinceMs, sinceMs }
   }
 
-  /** Timers of the process that have not fired. */
+  /** Number of the process's timers that have not fired. */
   get pending(): number {
     return this.events.size
   }
@@ -182,8 +182,8 @@ const EVENTS_PER_LOOP = 1_000
 
 /**
  * Lets every promise continuation that is ready run to its end. Node serves ticks only when its queue of microtasks
- * has run dry, those that were added meanwhile included; the tick has to be asked for from within a microtask, since
- * one that is asked for within a tick comes first. This costs a tenth of a whole round of the event loop.
+ * is empty, including microtasks that were added meanwhile. The tick must be requested from within a microtask, since
+ * a tick requested within a tick runs before the microtasks. This costs a tenth of a whole round of the event loop.
  */
 const drain = (): Promise<void> =>
   new Promise(resolve => realQueueMicrotask(() => realNextTick(resolve)))
@@ -199,7 +199,7 @@ export class VirtualClock implements Clock {
   /** Called after each event and its immediate consequences. */
   afterStep: (() => void) | undefined
 
-  /** `mostAtOnce`: with more events at one moment, programs keep each other busy without end, and time would never move on. */
+  /** `mostAtOnce`: limit on the events at one instant. More events mean a livelock, in which time would never move on. */
   constructor(startMs = Date.UTC(2026, 0, 1), mostAtOnce = 100_000) {
     this.#nowMs = startMs
     this.#mostAtOnce = mostAtOnce
@@ -274,7 +274,7 @@ export class VirtualClock implements Clock {
     this.#nowMs = Math.max(this.#nowMs, untilMs)
   }
 
-  /** Runs everything that is due at this instant. What has not happened then needs time to move. */
+  /** Runs everything that is due at this instant. Any other event needs the clock to advance. */
   settle(): Promise<void> {
     return this.runUntil(this.#nowMs)
   }

@@ -9,7 +9,7 @@ export interface Gate {
   run(fn: () => void): void
 }
 
-/** The network, as a side uses it. */
+/** The part of the network that one side of a connection uses. */
 export interface Wire {
   isCut(link: Link): boolean
   /** Whether a message, about to be sent, is lost: alone by a rule, or with its connection. */
@@ -27,18 +27,18 @@ export class Side implements Channel {
   readonly remote: Address
   readonly link: Link
   readonly dialled: boolean
-  /** Whether it carries messages between actors, which can be told apart by name. */
+  /** Whether the connection carries messages between actors, which can be told apart by name. */
   readonly carriesFrames: boolean
   readonly gate: Gate
   readonly #wire: Wire
   events: Omit<ChannelEvents, 'opened'> | undefined
-  /** Absent until the other process has accepted. */
+  /** The other side of the connection. Absent until the other process has accepted. */
   other: Side | undefined
   /** The side neither sends nor receives any more. */
   closed = false
   /** The user has been told of the end, or has closed the connection. */
   #ended = false
-  /** Messages sent; the first one is the greeting. */
+  /** Number of messages sent. The first message is the greeting. */
   sends = 0
   /** Sent messages that have not arrived, in order. */
   #sent: (() => void)[] = []
@@ -47,7 +47,7 @@ export class Side implements Channel {
   #lastArrivalMs = 0
   /** Bytes sent that the other side has not read. */
   #unreadBytes = 0
-  /** The user does not read at present. Messages wait here, and an end behind them. */
+  /** The user has paused reading. Messages wait in `#unread`, and a close waits behind them. */
   #paused = false
   #unread: (() => void)[] = []
 
@@ -71,7 +71,7 @@ export class Side implements Channel {
     return side.gate === this.gate && side.other?.gate === this.other?.gate
   }
 
-  /** Whether the other side is gone and could not say so. TCP finds out by probes. */
+  /** Whether the other side is gone and could not say so. TCP finds out by keepalive probes. */
   get isAbandoned(): boolean {
     return !this.closed && (this.other?.closed ?? false)
   }
@@ -87,7 +87,7 @@ export class Side implements Channel {
     this.#wire.sent(this)
   }
 
-  /** Sends, whatever the rules say. */
+  /** Sends without applying the message rules. */
   carry(bytes: Uint8Array): void {
     this.#unreadBytes += bytes.length
     this.#deliver(() => {

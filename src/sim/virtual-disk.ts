@@ -1,4 +1,4 @@
-// A disk below the real file storage. At a power loss unsynced data is lost, torn or kept, separately for each file and directory entry.
+// A simulated disk for the real file storage. At a power loss unsynced data is lost, torn or kept, separately for each file and directory entry.
 
 import type { Clock } from '../actors/clock.ts'
 import { UserError } from '../base/errors.ts'
@@ -98,7 +98,7 @@ export class VirtualDisk {
     return this.#locks.size > 0
   }
 
-  /** Kills the process that uses the disk, together with the power. */
+  /** Simulates a power loss, which also kills the process that uses the disk. */
   crash(fate: UnsyncedFate = 'lost'): void {
     this.#locks.clear()
     for (const directory of this.#directories.values()) this.#crashDirectory(directory, fate)
@@ -132,7 +132,7 @@ export class VirtualDisk {
     }
     if (files.length === 0) return undefined
     const { directory, name, path, inode } = files[this.#random.integer(files.length)]!
-    // Not in the reserved space at the end of the file.
+    // The bit must not be in the reserved space at the end of the file.
     const used = inode.synced.findLastIndex(byte => byte !== 0) + 1
     const [from, to] = spared(path, inode.synced)
     if (used <= to - from) return undefined

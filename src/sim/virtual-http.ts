@@ -12,7 +12,7 @@ type Request = Pick<HttpRequest, 'method' | 'path' | 'headers' | 'body'>
 /** A response without a streamed body. */
 export type Head = Pick<HttpResponse, 'status' | 'headers'> & { readonly body: string }
 
-/** As the HTTP server has it: TCP probes a silent connection after this time. */
+/** As in the real HTTP server, TCP keepalive probes an idle connection after this time. */
 const PROBE_AFTER_MS = minutes(1)
 
 /** Answers the requests that come over this network. */
@@ -100,7 +100,7 @@ export class HttpClient {
     else this.#unsent.push(bytes)
   }
 
-  /** Nothing is reported after that. */
+  /** Closes the connection. No events are reported afterwards. */
   close(): void {
     this.#isClosed = true
     this.#channel?.close('the client has ended')

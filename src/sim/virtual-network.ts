@@ -55,7 +55,7 @@ export class VirtualNetwork {
   /** How many cuts hold a link. */
   readonly #cut = new Map<Link, number>()
   readonly #cuts = new Set<Cut>()
-  /** Times until which nothing arrives over a link. */
+  /** For each clogged link, the time until which nothing arrives over it. */
   readonly #cloggedUntilMs = new Map<Link, number>()
   readonly #rules = new MessageRules((link, bytes) => this.#inject(link, bytes))
   readonly #player: Player | undefined
@@ -100,7 +100,7 @@ export class VirtualNetwork {
     }
   }
 
-  /** Makes the process at `address` answer to another name as well, as `localhost:5050` and `127.0.0.1:5050` are one. */
+  /** Makes the process at `address` answer to another name as well, as `localhost:5050` and `127.0.0.1:5050` reach the same process. */
   alias(name: Address, address: Address): void {
     this.#aliases.set(name, address)
   }
@@ -154,7 +154,7 @@ export class VirtualNetwork {
     this.#release()
   }
 
-  /** Nothing arrives over these links for `ms`; all of it does then, over the connections that are there. */
+  /** Holds back the messages on these links for `ms`. Then they all arrive, over the connections that still exist. */
   clog(
     some: readonly Address[],
     others: readonly Address[],
@@ -167,12 +167,12 @@ export class VirtualNetwork {
     }
   }
 
-  /** Loses every message that `matches`, until stopped. */
+  /** Drops every message that `matches`, until the rule is stopped. */
   drop(matches: Matches): Rule {
     return this.#rules.lose(matches)
   }
 
-  /** Keeps every message that `matches`, until stopped, to be sent again when asked for. */
+  /** Records every message that `matches`, until the rule is stopped. `replay` sends the recorded messages again. */
   keep(matches: Matches): Recording {
     return this.#rules.record(matches)
   }
@@ -182,17 +182,17 @@ export class VirtualNetwork {
     return this.#rules.duplicate(matches)
   }
 
-  /** Ends what `duplicate` still had to send. */
+  /** Discards the duplicates that have not been sent yet. */
   forgetDuplicates(): void {
     this.#rules.forget()
   }
 
-  /** Writes down from now on what chance decides, for `NetworkOptions.replay`. */
+  /** Records the random delays and losses from now on, for `NetworkOptions.replay`. */
   record(): NetworkTape {
     return (this.#recorder ??= new Recorder()).tape
   }
 
-  /** Connections with an end that has not closed. */
+  /** Number of connections with at least one open side. */
   get connections(): number {
     const open = [...this.#sides].filter(side => !side.closed)
     return open.filter(
@@ -213,7 +213,7 @@ export class VirtualNetwork {
     return Math.max(nowMs, clogged ?? 0) + delayMs
   }
 
-  /** Runs at a time, or as soon as this turn is over if that is past. */
+  /** Calls `run` at `timeMs`, or right after this turn if that time has passed. */
   #at(timeMs: number, run: () => void): void {
     this.#o.clock.delay(timeMs - this.#o.clock.now(), run)
   }
@@ -233,7 +233,7 @@ export class VirtualNetwork {
     side.other?.sever()
   }
 
-  /** Over the connection that carries something in that direction now. */
+  /** Sends bytes over the link's present connection. False if there is none. */
   #inject(link: Link, bytes: Uint8Array): boolean {
     for (const side of this.#sides) {
       if (side.link !== link || side.closed || side.sends < 2 || !side.carriesFrames) continue
@@ -255,7 +255,7 @@ export class VirtualNetwork {
     this.#at(this.#arrival(near.link), () => {
       if (near.closed) return
       const listener = this.#listeners.get(service)
-      // A dial into a cut link gets no answer at all; the dialler's own limit ends it.
+      // A dial into a cut link gets no answer at all; the dialler's own timeout ends it.
       if (this.#wire.isCut(near.link) || this.#wire.isCut(`${to}>${from}`)) {
         this.#sides.delete(near)
       } else if (!listener) near.end(`connect ECONNREFUSED ${to}`)

@@ -3,10 +3,10 @@
 import type { Probe, ProbeResult } from '../agent/executors/checks/probe.ts'
 import type { Probed, Probes } from '../agent/executors/checks/probes.ts'
 
-/** Answer of a task; `never`: nothing comes until the one who asks gives up. */
+/** A task's answer to a check. `never`: no answer comes, and the check waits until it is aborted. */
 export type Answers = (probe: Probe, task: Probed) => ProbeResult | undefined | 'never'
 
-/** Everything is well. */
+/** Passes every check. */
 export const WELL: Answers = ({ type }) => {
   switch (type) {
     case 'COMMAND':
@@ -20,9 +20,9 @@ export const WELL: Answers = ({ type }) => {
 
 export class VirtualProbes implements Probes {
   answers: Answers
-  /** All that was asked, in order. */
+  /** All checks so far, in order. */
   readonly asked: { readonly probe: Probe; readonly task: Probed }[] = []
-  /** How many wait for an answer. */
+  /** Number of checks that wait for an answer. */
   pending = 0
 
   constructor(answers: Answers = WELL) {

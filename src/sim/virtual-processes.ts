@@ -18,7 +18,7 @@ const NOT_FOUND_STATUS = 127
 
 /** Behaviour of a simulated program. */
 export interface VirtualProgram {
-  /** Absent: it runs until it is killed. */
+  /** How long the program runs. Absent: until it is killed. */
   readonly durationMs?: number
   /** Exit code at its end; default 0. */
   readonly exitCode?: number

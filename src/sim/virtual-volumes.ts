@@ -14,7 +14,7 @@ interface Data {
 export class VirtualVolumes implements VolumeFiles {
   readonly #workDir: string
   readonly #data = new Map<string, Data>()
-  /** Called with whatever should never be. */
+  /** Called with each violation, such as lost data. */
   onProblem: (text: string) => void = () => {}
 
   constructor(workDir: string) {
@@ -44,7 +44,7 @@ export class VirtualVolumes implements VolumeFiles {
     }
   }
 
-  /** A task of this role starts to use the data at `path`. */
+  /** Records that a task of this role starts to use the data at `path`. */
   use(path: string, role: string, task: string): void {
     const data = this.#data.get(path)
     if (!data) return this.onProblem(`${task} of role ${role} finds no data in ${path}`)

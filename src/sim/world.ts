@@ -18,7 +18,7 @@ export interface WorldOptions {
   readonly log: Logger
   /** Limits of connections. Default: the real ones. */
   readonly limits?: Partial<Limits>
-  /** Makes the authenticator of a process, with randomness of its own. Undefined: the process does not authenticate. Default: none does. */
+  /** Makes the authenticator of a process, with randomness of its own. Undefined: the process does not authenticate. Default: no process does. */
   readonly authenticator?: (address: Address, random: Random) => Authenticator | undefined
   /** Encodes and checks messages between actors of one process as well. Default true. */
   readonly isolate?: boolean
@@ -39,7 +39,7 @@ export interface Fatality {
 export type Boot = (runtime: Runtime) => void
 
 export interface StartOptions extends Pick<RuntimeOptions, 'record'> {
-  /** Runs now, and again at each `restart`. */
+  /** Runs at the start, and again at each `restart`. */
   readonly boot?: Boot
 }
 
