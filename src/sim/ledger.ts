@@ -78,7 +78,7 @@ export class Ledger {
     // The master answers a reconciliation request sent before the end arrived. It no longer has the task, so its answer is not a second end.
     if (isAnswer(status) && task.ends.size > 0) return
     // A late answer of an agent about a launch that never reached it. The agent forgets such an answer with its connection, so a master that
-    // was elected in the meantime did not know the task, and may already have reported the task as unknown or lost.
+    // was elected in the meantime did not know the task, and may already have told the scheduler so.
     const { source, reason, state } = status
     const disowned = source === 'SOURCE_AGENT' && reason === 'REASON_RECONCILIATION'
     if (

@@ -1,4 +1,4 @@
-// A button that changes something. Before that it asks: the question says exactly what will happen, and then what became of it.
+// A button that changes something after a confirmation dialog. The dialog says exactly what will happen, and then shows the outcome.
 
 import { type ComponentChildren, render } from 'preact'
 import { useEffect, useId, useRef, useState } from 'preact/hooks'
@@ -8,19 +8,19 @@ import type { World } from './world.ts'
 
 export interface Question {
   readonly title: string
-  /** On the button that does it: a verb, and how much it concerns. */
+  /** Label of the confirming button: a verb, and how much is affected. */
   readonly verb: string
   /** Says what will happen. */
   readonly says: ComponentChildren
   /** Shown when the change is made, unless the master says something itself. */
   readonly done: string
-  /** `typed`: the number in the field, empty without it. */
+  /** Builds the request. `typed`: the number in the input field, or empty if there is none. */
   deed(typed: string): Deed
-  /** Asks how many seconds tasks may take to end. `usual` holds if nothing is typed. */
+  /** Asks how many seconds tasks may take to end. `usual` describes the default, which applies if nothing is typed. */
   readonly grace?: Field
   /** Asks for a whole number. */
   readonly count?: Field
-  /** Cannot be taken back. */
+  /** The change cannot be undone. */
   readonly isFinal?: boolean
 }
 
@@ -50,7 +50,7 @@ export function ActButton({ world, title, ask }: ActButtonProps) {
   )
 }
 
-/** The dialog stands apart from the views: what it is about may vanish from them as soon as it is done. */
+/** Renders the dialog outside the views, because its subject (a task, say) may vanish from them as soon as the change is made. */
 function open(world: World, question: Question, onDone: () => void): void {
   const place = document.createElement('div')
   document.body.append(place)
@@ -80,11 +80,11 @@ export function Dialog({ world, question, onDone, onClose }: DialogProps) {
   const close = () => dialog.current?.close()
   useEffect(() => {
     dialog.current?.showModal()
-    // The browser's way back leads to another view, where the question has no place.
+    // The browser's Back button leads to another view, where the dialog does not belong.
     window.addEventListener('popstate', close)
     return () => window.removeEventListener('popstate', close)
   }, [])
-  // The button that sent the request is gone if the master has done it, and the focus with it.
+  // On success the submit button disappears and the focus would be lost, so the focus moves to the closing button.
   useEffect(() => {
     if (outcome) leave.current?.focus()
   }, [outcome])

@@ -35,7 +35,7 @@ const onAgent = (type: string, agentId: string, more: object = {}): Deed => ({
 export const killTask = (framework: string, task: string, graceSeconds: string): Deed =>
   form('kill', { framework, task, ...(graceSeconds !== '' && { grace: graceSeconds }) })
 export const tearDown = (frameworkId: string): Deed => form('teardown', { frameworkId })
-/** `keepsData`: the master refuses if there is a volume by then. */
+/** `keepsData`: the master refuses if a volume has been created meanwhile. */
 export const giveBack = (role: string, agent: string, keepsData: boolean): Deed =>
   form('give-back', { role, agent, ...(keepsData && { keep_data: 'true' }) })
 export const deactivate = (agentId: string): Deed => onAgent('DEACTIVATE_AGENT', agentId)
@@ -48,7 +48,7 @@ export const drain = (agentId: string, graceSeconds: string): Deed =>
     }),
   })
 
-/** Has the master do it. */
+/** Sends the request, and returns its outcome. */
 export async function act(world: World, { path, type, body, method }: Deed): Promise<Outcome> {
   let reply: Reply
   try {
@@ -63,7 +63,7 @@ export async function act(world: World, { path, type, body, method }: Deed): Pro
   return { isDone: false, text: whyNot(reply, said, world.peer) }
 }
 
-/** The part of an answer that is for people. Schedulers answer in JSON, with a `message` if something is wrong. */
+/** The human-readable part of an answer. Schedulers answer in JSON, with a `message` if something is wrong. */
 export function wordsIn(text: string): string {
   if (!text.startsWith('{')) return text.trim()
   try {
@@ -74,7 +74,7 @@ export function wordsIn(text: string): string {
   }
 }
 
-/** Why the master did nothing, in words. `said`: its own, if it had any. */
+/** The error message for a refused request. `said`: the server's own message, which may be empty. */
 export function whyNot(
   { status, challenge = '' }: Pick<Reply, 'status' | 'challenge'>,
   said: string,
@@ -87,7 +87,7 @@ export function whyNot(
   return said || `The ${peer} answered ${status}. Nothing was done.`
 }
 
-/** A browser asks for a name and a password by itself, and can give nothing else. */
+/** The message for a 401. A browser prompts for Basic credentials by itself, and cannot answer the challenge of a cluster secret. */
 const withoutCredentials = (challenge: string): string =>
   /^basic/i.test(challenge)
     ? 'This needs the name and the password of an operator, and was given none that the master accepts. Try again, and the browser asks for them.'

@@ -1,5 +1,5 @@
 // The part of the page's address behind `?`: the search, the order and the page of each table. So a view can be sent to somebody, and the
-// browser's way back leads to what one saw before.
+// browser's Back button restores the previous view.
 
 import { createContext } from 'preact'
 import { useCallback, useContext, useEffect, useMemo, useState } from 'preact/hooks'
@@ -7,7 +7,7 @@ import { useCallback, useContext, useEffect, useMemo, useState } from 'preact/ho
 export interface Address {
   /** `#/agents?agents.sort=-cpus` */
   readonly hash: string
-  /** Undefined removes a value. `replace` makes no new step for the way back. */
+  /** Sets query parameters; undefined removes a parameter. `replace` adds no entry to the browser's history. */
   readonly change: (
     values: Readonly<Record<string, string | undefined>>,
     how: 'push' | 'replace',
@@ -22,7 +22,7 @@ export const queryIn = (hash: string): URLSearchParams =>
 
 export const withoutQuery = (hash: string): string => hash.split('?')[0]!
 
-/** The same view with other values. */
+/** The hash of the same view, with these query parameters changed. */
 export function changed(
   hash: string,
   values: Readonly<Record<string, string | undefined>>,
@@ -36,7 +36,7 @@ export function changed(
   return query.size > 0 ? `${view}?${query}` : view
 }
 
-/** For the page itself: the address as it is now. */
+/** For the root component: the current address, updated whenever the hash changes. */
 export function useLocation(): Address {
   const [hash, setHash] = useState(location.hash)
   useEffect(() => {
@@ -63,20 +63,20 @@ export interface Sort {
 export interface Chosen {
   readonly search: string
   readonly sort: Sort
-  /** From 0. */
+  /** Page number, from 0. */
   readonly page: number
 }
 
 export interface TableChoice extends Chosen {
   readonly onSearch: (search: string) => void
   readonly onSort: (sort: Sort) => void
-  /** `replace`: the reader did not choose this page, and the way back does not lead to the one before. */
+  /** Use `replace` if the reader did not choose the page: it adds no entry to the browser's history. */
   readonly onPage: (page: number, how?: 'push' | 'replace') => void
 }
 
 /**
- * The choices in an address for the table with this name. `sorts`: the orders that it has. An address may be typed or old: without such an
- * order or page, the table is as usual.
+ * Reads the choices for the table `name` from an address. `sorts`: the table's valid orders. An address may be mistyped or old, so an invalid
+ * order or page falls back to the default.
  */
 export function chosenIn(
   hash: string,
@@ -95,7 +95,7 @@ export function chosenIn(
   }
 }
 
-/** The reader's choices for a table. The first word of its title names it in the address. */
+/** The reader's choices for a table. The first word of the title is the prefix of the table's query parameters. */
 export function useTableChoice(title: string, usual: Sort, sorts: readonly string[]): TableChoice {
   const { hash, change } = useContext(AddressContext)
   const name = title.split(' ')[0]!.toLowerCase()

@@ -6,7 +6,7 @@ import type { World } from './world.ts'
 
 export interface AgentActionsProps extends Omit<AgentMeant, 'isAway'> {
   readonly world: World
-  /** As its badge says. */
+  /** The agent's state as its badge shows it, such as `Drained`. */
   readonly state: string
 }
 

@@ -48,7 +48,7 @@ export function AgentPage({ agentId, world }: AgentPageProps) {
   )
 }
 
-/** Why the master has no connection, and what becomes of the tasks. */
+/** For each state of an absent agent: why the master has no connection to it, and what becomes of its tasks. */
 const ABSENT: Readonly<Record<string, string>> = {
   awaited:
     'It has not come back since this master was elected. Its tasks are known when it is back; if it stays away, they are unreachable.',

@@ -78,7 +78,7 @@ const awayColumns: readonly Column<ListedAgent>[] = [
   { title: 'Since', kind: 'time', sort: 'since', cell: row => <SecondsAgo at={row.since} /> },
 ]
 
-/** Agents of the past: the registry knows what they had, and not what ran there. */
+/** Columns for a past position of the log. The registry has the resources of agents, but not their tasks. */
 const pastColumns: readonly Column<ListedAgent>[] = [
   host,
   id,
@@ -129,7 +129,7 @@ const PRESENT = 'active,draining,drained,deactivated,unfit,disconnected,awaited'
 export interface AgentTablesProps {
   /** `host:port` of the leading master. */
   readonly address: string
-  /** The position of the log whose agents are shown; absent for those of now. */
+  /** The position of the log whose agents are shown; absent for the current agents. */
   readonly position?: number
 }
 

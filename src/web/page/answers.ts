@@ -1,4 +1,4 @@
-// Asks the master for what the views on the page show, path by path, again and again. Views that show the same path share its answer.
+// Polls the master for the data of the views, path by path. Views that show the same path share its answer.
 
 import { wordsIn } from './act.ts'
 import { skewOf } from './skew.ts'
@@ -13,7 +13,7 @@ export interface Answer<T = unknown> {
 }
 
 export interface Problem {
-  /** 0 if no answer came at all: the banner of the page says so already. */
+  /** The HTTP status. 0 if no answer came at all, which the page's banner reports already. */
   readonly status: number
   readonly text: string
 }
@@ -26,25 +26,25 @@ interface Entry {
   etag: string | undefined
   failures: number
   timer: Timer | undefined
-  /** Counts the requests: an answer to any but the newest is not looked at. */
+  /** Number of the newest request. Answers to older requests are ignored. */
   ask: number
 }
 
 export const NOTHING: Answer = { value: undefined, problem: undefined }
-/** Answers to paths that no view shows any more. The way back then has something to show at once. */
+/** Cache size. Answers that no view shows any more stay cached, so that the Back button has something to show at once. */
 const MOST_KEPT = 30
-/** A slow answer costs the master much: at most a fifth of the time goes into asking. */
+/** The pause is at least this many times as long as the request. Slow answers cost the master much, so they get at most a fifth of the time. */
 const REST_PER_WORK = 4
 
 export class Answers {
   readonly #world: World
   readonly #onSkew: (skewMs: number) => void
   #skewMs = 0
-  /** The latest shown path is the last. */
+  /** By path. The most recently watched path comes last. */
   readonly #entries = new Map<string, Entry>()
   #isResting = true
 
-  /** `onSkew` hears how far the server's clock is from this machine's, whenever that changes. */
+  /** `onSkew` is called with the server's clock minus this machine's, whenever that difference changes. */
   constructor(world: World, onSkew: (skewMs: number) => void = () => {}) {
     this.#world = world
     this.#onSkew = onSkew
@@ -76,7 +76,7 @@ export class Answers {
     }
   }
 
-  /** Asks again at once, for one path or for all that begin with it: something has been changed there. */
+  /** Refetches at once all watched paths that begin with `start`. For use after a change. */
   renew(start = ''): void {
     for (const [path, entry] of this.#entries) if (path.startsWith(start)) this.#start(path, entry)
   }
@@ -86,7 +86,7 @@ export class Answers {
     if (this.#isResting === isResting) return
     this.#isResting = isResting
     for (const entry of this.#entries.values()) stop(entry)
-    // After a gap another master may answer, with the same tag for another answer.
+    // After a gap another master may answer, and use the same ETag for different content.
     for (const entry of this.#entries.values()) entry.etag = undefined
     this.renew()
   }
@@ -112,7 +112,7 @@ export class Answers {
     entry.timer = this.#world.delay(waitMs, () => this.#start(path, entry))
   }
 
-  /** The same object as before if nothing has changed: nothing needs to be drawn anew. */
+  /** Returns the same object as before if nothing has changed, so that nothing is rendered again. */
   async #request(path: string, entry: Entry): Promise<Answer> {
     const { value } = entry.answer
     const failed = (status: number, text: string): Answer => ({ value, problem: { status, text } })
@@ -155,7 +155,7 @@ export class Answers {
   }
 }
 
-/** An answer that is on its way is not looked at any more. */
+/** Stops polling a path. The answer to a request in flight is ignored. */
 function stop(entry: Entry): void {
   entry.timer?.cancel()
   entry.ask++

@@ -1,4 +1,4 @@
-// The whole page: what the master last said of the cluster, around the view that the address names.
+// The whole page: the header and banner with the master's latest overview, around the view that the address selects.
 
 import { useCallback, useEffect, useState } from 'preact/hooks'
 import { AddressContext, useLocation } from './address.ts'
@@ -69,18 +69,18 @@ function stale({ connection }: Feed): boolean {
   return 'retryAtMs' in connection
 }
 
-/** The position of the log that the address names, and how to go to another one. */
+/** The log position in the address, and a function that goes to another position. */
 function usePosition(): readonly [number | undefined, (position: number) => void] {
   const [position, setPosition] = useState(() => positionIn(location.search))
   const goTo = useCallback((to: number) => {
-    // Not a new entry: the way back from a slider would have a thousand steps.
+    // Replaces the history entry, since dragging the slider would add a thousand entries.
     history.replaceState(history.state, '', searchAt(to) + location.hash)
     setPosition(to)
   }, [])
   return [position, goTo]
 }
 
-/** Polls while the page is seen and not paused. */
+/** Polls while the page is visible and not paused. */
 function useFeed(world: World, paused: boolean, path: string): { feed: Feed; retry: () => void } {
   const [poller] = useState(() => new Poller(world, feed => setFeed(feed), path))
   const [feed, setFeed] = useState(poller.feed)
@@ -101,7 +101,7 @@ function useFeed(world: World, paused: boolean, path: string): { feed: Feed; ret
   return { feed, retry: () => poller.start() }
 }
 
-/** Views ask while the page's own question is answered. */
+/** The views poll only while the page is visible and the polling of the overview succeeds. */
 function useAnswers(world: World, { connection }: Feed): Answers {
   const [answers] = useState(() => new Answers(world))
   const isLive = connection.kind === 'live'

@@ -11,7 +11,7 @@ export interface BannerProps {
 }
 
 export function Banner({ feed, host, onRetry }: BannerProps) {
-  // Retry times and confirmations are by this machine's clock, the context by the master's.
+  // Retry times and confirmations are by this machine's clock, but `useNow` is by the master's.
   const nowMs = useNow() - feed.skewMs
   const { connection } = feed
   if (!('retryAtMs' in connection)) return null
@@ -53,7 +53,7 @@ function Standby({ host, leader }: { readonly host: string; readonly leader: Lea
   const address = addressOf(leader)
   return (
     <>
-      <strong>{host} stands by</strong>; the leading master is {/* The same view there. */}
+      <strong>{host} stands by</strong>; the leading master is {/* Links to the same view on the leader. */}
       <a href={`//${address}/${location.hash}`}>{address}</a>
     </>
   )

@@ -1,12 +1,12 @@
-// The real world of the page: the browser's clock, timers, requests, clipboard and address.
+// The page's `World` in a real browser: clock, timers and requests. Also the clipboard.
 
 import type { Reply, World } from './world.ts'
 
 /**
- * A master that accepts a connection and then says nothing is as lost as one that does not answer.
+ * Timeout for the response headers. A master that accepts a connection and then stays silent counts as unreachable.
  */
 const headersTimeoutMs = 8_000
-/** A large state over a slow line takes long, but must end. */
+/** Timeout for the response body. Long, because a large state takes time over a slow line. */
 const bodyTimeoutMs = 60_000
 
 export const browserWorld: World = {
@@ -48,7 +48,7 @@ export const browserWorld: World = {
   },
 }
 
-/** The browser may ask for a name and a password meanwhile, and people take their time. */
+/** Long, because the browser may prompt for a user name and a password during the request. */
 const postTimeoutMs = 600_000
 
 function replyOf(response: Response, body: string): Reply {

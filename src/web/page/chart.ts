@@ -1,4 +1,4 @@
-// A line over time as points of a picture, with a scale of round numbers. Pure.
+// Computes the SVG coordinates of a line chart over time. Pure.
 
 export interface Point {
   /** Seconds since the epoch. */
@@ -7,21 +7,21 @@ export interface Point {
 }
 
 export interface Chart {
-  /** For an SVG path; x and y within the width and height given. */
+  /** The line as an SVG path, within the given width and height. */
   readonly line: string
-  /** The same down to the ground, to be filled. */
+  /** The area below the line, as an SVG path to fill. */
   readonly area: string
   readonly top: number
   readonly fromTime: number
   readonly toTime: number
-  /** Height of a value. */
+  /** The y coordinate of a value. */
   y(value: number): number
-  /** The point nearest to a place from left to right. */
+  /** The point nearest to an x coordinate. */
   at(x: number): Point
   x(time: number): number
 }
 
-/** Undefined with fewer than two points. `limit`: has to be within the picture, too. */
+/** Undefined with fewer than two points. The scale is chosen so that `limit` is visible too. */
 export function chartOf(
   points: readonly Point[],
   { width, height, limit = 0 }: { width: number; height: number; limit?: number | undefined },

@@ -12,7 +12,7 @@ export interface Concern {
   readonly href?: string
 }
 
-/** The master counts failures as news for this long. */
+/** The master counts a task's failure as recent for this long. */
 export const recentMs = 15 * 60_000
 
 /** The worst concern comes first; empty when all is well. */

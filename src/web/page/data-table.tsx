@@ -1,4 +1,4 @@
-// A table of rows that the page has all: it searches, sorts and pages them itself. `ListTable` is for lists of the master, which may be
+// A table whose rows are all in the browser, which searches, sorts and pages them. `ListTable` is for lists of the master, which may be
 // long.
 
 import type { ComponentChildren } from 'preact'

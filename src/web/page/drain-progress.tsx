@@ -1,4 +1,4 @@
-// How far a drain is: what is left, until when, and what it waits for.
+// The progress of a drain: the remaining tasks, their deadlines, and what the drain waits for.
 
 import { addressText } from '../../lists/address.ts'
 import type { AgentDrain, DrainingTask } from '../../messages/draining.ts'
@@ -9,7 +9,7 @@ import { StateBadge } from './state-badge.tsx'
 
 export interface DrainProgressProps {
   readonly drain: AgentDrain
-  /** Names the agent, with a link. */
+  /** Whether to show the agent's name, as a link. */
   readonly isNamed?: boolean
 }
 

@@ -1,4 +1,4 @@
-// The messages of statuses for people: one sentence first, the counters that belong to it apart.
+// Splits the message of a task status into one readable sentence and its details, such as counters.
 
 import { largestIn } from '../../messages/largest-processes.ts'
 import { formatBytes } from './format.ts'

@@ -13,7 +13,7 @@ export function formatNumber(value: number): string {
   return value.toLocaleString('en-US', { maximumFractionDigits: 4 })
 }
 
-/** CPUs where room is short: two decimals. */
+/** An amount of CPUs for tight spaces: at most two decimals. */
 export function formatCpus(value: number): string {
   return value.toLocaleString('en-US', { maximumFractionDigits: 2 })
 }
@@ -31,7 +31,7 @@ export function formatBytes(sizeBytes: number): string {
   return `${value.toFixed(unit >= 3 ? 1 : 0)} ${units[unit]}`
 }
 
-/** The unit that Mesos counts memory and disk in. */
+/** Formats a size in MB, the unit in which Mesos counts memory and disk. */
 export function formatMegabytes(sizeMb: number): string {
   return formatBytes(sizeMb * 1024 * 1024)
 }
@@ -85,7 +85,7 @@ function pair(
 /** `4 min ago`: one unit only, so that it seldom changes under the reader's eyes. */
 export function formatAgo(atMs: number, nowMs: number): string {
   const ms = nowMs - atMs
-  // Clocks of two machines differ a little: the near future is now.
+  // Clocks of two machines differ a little: a time in the near future counts as now.
   if (ms < -5 * second) return `in ${oneUnit(-ms)}`
   if (ms < second) return 'just now'
   return `${oneUnit(ms)} ago`
@@ -98,7 +98,7 @@ function oneUnit(ms: number): string {
   return `${Math.floor(ms / day)} d`
 }
 
-/** Universal time to the millisecond, as it stands in logs. */
+/** UTC to the millisecond, as in logs. */
 export function formatIso(atMs: number): string {
   return new Date(atMs).toISOString()
 }

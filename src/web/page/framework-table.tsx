@@ -98,7 +98,7 @@ function used(
   return { title, kind: 'number', sort: name, cell: row => format(row.used_resources[name]) }
 }
 
-/** Whether a framework has a page of its own. Only http and https: a framework chooses this text, and a page must not run it. */
+/** Whether a framework has a page of its own. Only http and https: the framework chooses the URL, and a `javascript:` URL must not run. */
 export const hasPage = ({ webui_url: url }: ListedFramework): boolean => /^https?:\/\//i.test(url)
 
 function HostLink({ row }: { readonly row: ListedFramework }) {

@@ -21,7 +21,7 @@ export interface HeaderProps {
 
 export function Header({ feed, route, host, paused, onPause }: HeaderProps) {
   const { overview } = feed
-  // A registry knows agents and nothing else, and does not move.
+  // The view of the past comes from the registry, which has only agents and does not change. So other links and Pause are hidden.
   const past = overview?.past
   return (
     <header class="top">

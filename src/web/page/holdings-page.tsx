@@ -1,4 +1,4 @@
-// Reservations and volumes of roles, with those who may use them; a button that gives them back; and changes of them that are under way.
+// Reservations and volumes of roles, the frameworks that may use them, a button that releases them, and pending operations on them.
 
 import { addressText } from '../../lists/address.ts'
 import type { Holding, Holdings } from '../../messages/holding.ts'

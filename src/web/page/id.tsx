@@ -1,4 +1,4 @@
-// A long id, shortened; whole on hover, copied by its button.
+// A long id, shortened. The tooltip shows the whole id, and a button copies it.
 
 import { useEffect, useState } from 'preact/hooks'
 import { browserWorld, copyText } from './browser.ts'
@@ -6,7 +6,7 @@ import { shortId } from './format.ts'
 
 export interface IdProps {
   readonly id: string
-  /** For the button's name: `agent id`. */
+  /** The kind of id, for the copy button's label: `agent id`. */
   readonly what: string
 }
 

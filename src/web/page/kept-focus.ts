@@ -3,9 +3,9 @@
 import type { RefObject } from 'preact'
 import { useLayoutEffect } from 'preact/hooks'
 
-/** To be called by the component that draws the rows, each time. */
+/** The component that renders the rows must call this on every render. */
 export function useKeptFocus(body: RefObject<HTMLTableSectionElement | null>): void {
-  // While the component is drawn anew, the document still has the rows of before.
+  // During a render the document still has the previous rows.
   const rows = [...(body.current?.rows ?? [])]
   const place = rows.findIndex(row => row.contains(document.activeElement))
   const focused = place < 0 ? undefined : (document.activeElement as HTMLElement)

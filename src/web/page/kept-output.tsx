@@ -13,7 +13,7 @@ const AGAIN_MS = 10_000
 
 type File = 'stdout' | 'stderr'
 
-/** Undefined as long as the sandbox can be read, or if nothing is kept. */
+/** The output that the master has kept. Undefined as long as the sandbox can be read, or if nothing is kept. */
 export function useKept(task: Task): ShownOutput | undefined {
   const files = new URLSearchParams({ agent_id: task.slave_id, path: sandboxPath(task, '') })
   const isOver = isTerminal(task.state)

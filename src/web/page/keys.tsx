@@ -1,4 +1,4 @@
-// Ways through every page for those who use the keyboard.
+// Keyboard navigation for every page: the search key and the skip link.
 
 import { useEffect } from 'preact/hooks'
 
@@ -9,7 +9,7 @@ export function useSearchKey(): void {
   }, [])
 }
 
-/** `/` leads to the first search of the view, wherever the focus is, except where one writes. */
+/** `/` focuses the view's first search field, unless the focus is in a form field or a dialog. */
 function search(event: KeyboardEvent): void {
   if (event.key !== '/' || event.altKey || event.ctrlKey || event.metaKey) return
   const { target } = event

@@ -16,7 +16,7 @@ export interface ListTableProps<K extends keyof Lists> {
   readonly columns: readonly Column<Lists[K]>[]
   readonly keyOf: (row: Lists[K]) => string
   readonly initialSort: Sort
-  /** Shown instead of rows when there are none. Without it there is no table then. */
+  /** Shown instead of rows when there are none. If absent, an empty table is hidden. */
   readonly empty?: ComponentChildren
 }
 
@@ -32,7 +32,7 @@ export function ListTable<K extends keyof Lists>(props: ListTableProps<K>) {
     limit: String(pageSize),
   })
   const { value, problem } = useAnswer<ListPage<Lists[K]>>(`list/${list}?${query}`)
-  // Until the answer is there, the rows before it stay, unless they are those of another view.
+  // The previous rows stay until the new answer arrives, unless they belong to another list or other filters.
   const before = useRef<{ readonly of: string; readonly value: ListPage<Lists[K]> } | undefined>(
     undefined,
   )

@@ -33,10 +33,10 @@ export interface MaintenanceStatus {
 interface MachineRow {
   readonly name: string
   readonly startMs: number
-  /** Undefined: for ever. */
+  /** End of the maintenance window. Undefined if it never ends. */
   readonly endMs: number | undefined
   readonly isDown: boolean
-  /** Numbers of frameworks that will leave, and that will not. */
+  /** Numbers of frameworks that accepted, and that declined, the inverse offer to leave the machine. */
   readonly accepted: number
   readonly declined: number
 }

@@ -1,4 +1,4 @@
-// The masters: who leads, who votes on the registry, and who is behind; and the log of the one that answers.
+// The masters: who leads, who votes on the registry, and who is behind; and the log file of the master that serves the page.
 
 import { type Column, DataTable } from './data-table.tsx'
 import { formatNumber } from './format.ts'
@@ -25,11 +25,11 @@ interface Members {
 export interface MasterRow {
   readonly address: string
   readonly leads: boolean
-  /** In words. */
+  /** Whether the master votes, as text for the table. */
   readonly vote: string
   readonly isWell: boolean
   readonly position: number | undefined
-  /** Positions that others know and this one does not. */
+  /** Number of log positions by which this master lags behind the most advanced one. */
   readonly behind: number
 }
 
@@ -42,7 +42,7 @@ const STANDINGS: Readonly<Record<string, string>> = {
   stranger: 'does not have the leader among its masters',
 }
 
-/** A write is on its way to all while it is asked who has it: a few positions are no delay. */
+/** A lag of up to this many positions is not shown, since writes may be in flight while the masters are asked for their positions. */
 const FEW = 5
 
 export function masterRows(

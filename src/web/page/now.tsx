@@ -60,7 +60,7 @@ export function Since({ atMs }: { readonly atMs: number }) {
   )
 }
 
-/** A moment to come: how long it is until then, and when that is. */
+/** A future moment as "in 3 min", with the exact time on hover. */
 export function Due({ atMs }: { readonly atMs: number }) {
   const nowMs = useNow()
   const iso = formatIso(atMs)

@@ -1,4 +1,4 @@
-// The end of a file, live; from there back to its beginning, step by step.
+// Shows the end of a file live, like `tail -f`. A button loads earlier parts, step by step.
 
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { formatBytes } from './format.ts'
@@ -7,7 +7,7 @@ import type { World } from './world.ts'
 
 export interface OutputProps {
   readonly world: World
-  /** Undefined: a file of the master. */
+  /** The agent that has the file. Undefined for a file of the master. */
   readonly agentId: string | undefined
   /** The file, as the master's `/files` routes name it. */
   readonly path: string
@@ -19,13 +19,13 @@ export function Output({ world, agentId, path }: OutputProps) {
   const [atEnd, setAtEnd] = useState(true)
   const heightBefore = useRef(0)
 
-  // At the end one stays at the end; elsewhere what one reads stays where it is, though text comes
+  // If scrolled to the end, the view stays at the end. Otherwise the visible text stays in place when text is added
   // above or below it.
   useLayoutEffect(() => {
     const pre = box.current
     if (!pre) return
     if (atEnd) pre.scrollTop = pre.scrollHeight
-    // A look back leaves the end at once, and its text comes later.
+    // A request for earlier text clears `atEnd` at once, but the text arrives later.
     else if (heightBefore.current === pre.scrollHeight) return
     else if (heightBefore.current > 0) pre.scrollTop += pre.scrollHeight - heightBefore.current
     heightBefore.current = 0
@@ -85,7 +85,7 @@ function Status({ view }: { readonly view: TailView | undefined }) {
   )
 }
 
-/** Follows while the page is seen. */
+/** Follows the file while the page is visible. */
 function useTail(world: World, agentId: string | undefined, path: string) {
   const [view, setView] = useState<TailView | undefined>(undefined)
   const tail = useRef<Tail | undefined>(undefined)

@@ -111,7 +111,7 @@ function Counts({ summary }: { readonly summary: Summary }) {
   )
 }
 
-/** Zeros step back, so that the numbers that mean something stand out. */
+/** Zeros are dimmed, so that the other numbers stand out. */
 function Count(props: { readonly name: string; readonly count: number; readonly tone: string }) {
   return (
     <div class={props.count === 0 ? 'zero' : props.tone}>

@@ -7,7 +7,7 @@ import { Ago } from './now.tsx'
 import { afterKey, clamp } from './past.ts'
 
 export interface PastBarProps {
-  /** The moment on the page. */
+  /** The past state that the page shows now. */
   readonly past: Past
   /** The position that was requested last. Its state may not have arrived yet. */
   readonly wanted: number | undefined
@@ -48,7 +48,7 @@ export function PastBar({ past, wanted, onGo }: PastBarProps) {
           step={1}
           value={at}
           onInput={event => onGo(Number(event.currentTarget.value))}
-          // All keys are below, for the whole page: here they would count twice.
+          // `useKeys` handles these keys for the whole page. The slider's own handling would count them twice.
           onKeyDown={event => afterKey(event.key, at, past) !== undefined && event.preventDefault()}
         />
         {step('Next position', '›', at + 1)}
@@ -74,14 +74,14 @@ export function PastBar({ past, wanted, onGo }: PastBarProps) {
   )
 }
 
-/** Arrow keys and their kin move wherever the focus is, except where one writes. */
+/** Navigation keys change the position wherever the focus is, except in an input field other than the slider. */
 function useKeys(at: number, past: Past, onGo: (position: number) => void): void {
   useEffect(() => {
     const move = (event: KeyboardEvent) => {
       if (event.altKey || event.ctrlKey || event.metaKey || event.shiftKey) return
       const field = event.target
       if (field instanceof HTMLInputElement && field.type !== 'range') return
-      // The page scrolls with these, unless the slider has the focus.
+      // Home, End, PageUp and PageDown scroll the page, unless the slider has the focus.
       const onSlider = field instanceof HTMLInputElement
       if (!onSlider && !event.key.startsWith('Arrow')) return
       const to = afterKey(event.key, at, past)

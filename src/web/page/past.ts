@@ -1,4 +1,4 @@
-// Moving about in the past: positions of the log in the page's address, and what keys do. Pure.
+// Navigation in the past: the log position in the page's address, and the keys that change it. Pure.
 
 import type { Past } from '../../messages/list.ts'
 
@@ -21,7 +21,7 @@ export function clamp(position: number, { first, last }: Past): number {
   return Math.min(Math.max(position, first), last)
 }
 
-/** Where a key leads from a position; undefined for a key that leads nowhere. */
+/** The position after a key press. Undefined if the key does not navigate. */
 export function afterKey(key: string, from: number, past: Past): number | undefined {
   const { first, last } = past
   const page = Math.max(1, Math.round((last - first) / 20))

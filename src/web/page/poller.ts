@@ -1,4 +1,4 @@
-// Asks the master for the overview again and again, and knows how fresh the page's picture is.
+// Polls the master for the overview, and tracks how fresh the page's data is.
 
 import type { Overview } from '../../messages/list.ts'
 import { skewOf } from './skew.ts'
@@ -32,16 +32,16 @@ export interface Leader {
 export interface Feed {
   readonly connection: Connection
   readonly overview: Overview | undefined
-  /** When the master last confirmed this, by this machine's clock. */
+  /** When the master last confirmed `overview`, by this machine's clock. */
   readonly confirmedAtMs: number | undefined
   /**
-   * The master's clock minus this machine's; 0 while they agree to within the header's precision.
+   * The master's clock minus this machine's; 0 while they agree to within the Date header's precision.
    */
   readonly skewMs: number
 }
 
 const intervalMs = 1000
-/** A slow answer costs the master much: at most a fifth of the time goes into asking. */
+/** The pause is at least this many times as long as the request. Slow answers cost the master much, so they get at most a fifth of the time. */
 const restPerWork = 4
 const refusedRetryMs = 2000
 
@@ -57,9 +57,9 @@ export class Poller {
   #etag: string | undefined
   #failures = 0
   #timer: Timer | undefined
-  /** Counts the asks: an answer to any but the newest is not looked at. */
+  /** Number of the newest request. Answers to older requests are ignored. */
   #ask = 0
-  /** Relative to the page. */
+  /** The path to poll, relative to the page. */
   #path: string
   #asking = false
   /** Another path has to be requested as soon as the current request ends. */
@@ -72,7 +72,7 @@ export class Poller {
   }
 
   /**
-   * Asks for another moment of the log from now on. While an answer is awaited nothing more is asked, and then for the latest only: a slider
+   * Polls another position of the log from now on. A request in flight finishes first, and then only the latest path is requested: a slider
    * moves faster than answers come.
    */
   follow(path: string): void {
@@ -87,7 +87,7 @@ export class Poller {
     return this.#feed
   }
 
-  /** Asks at once, and goes on from there; also the way out of a pause or a long back-off. */
+  /** Polls at once, and keeps polling. Also ends a pause or a long back-off. */
   start(): void {
     this.#timer?.cancel()
     void this.#poll(++this.#ask)
@@ -110,10 +110,10 @@ export class Poller {
     if (this.#hurry) {
       this.#hurry = false
       this.start()
-      // This answer is for an earlier wish, but it is closer to the new wish than the state on the page.
+      // This answer is for an earlier position. It is still shown, since it is closer to the wanted position than the state on the page.
     }
     const endMs = this.#world.now()
-    // After a gap another master may answer, with the same tag for another state.
+    // After a gap another master may answer, and use the same ETag for another state.
     this.#etag = outcome.kind === 'live' ? outcome.etag : undefined
     if (outcome.kind === 'lost') {
       const waitMs = backoffMs(++this.#failures)
@@ -157,7 +157,7 @@ export class Poller {
     }
   }
 
-  /** Whether another master leads, or none; undefined if this one is about to, or does not say. */
+  /** A `standby` outcome if another master leads, or none does. Undefined if this master leads or is about to, or if `/leader` fails. */
   async #standby(): Promise<Outcome | undefined> {
     const reply = await this.#world.get('leader')
     if (reply.status !== 200) return undefined

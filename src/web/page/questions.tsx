@@ -1,4 +1,4 @@
-// Questions before an operator changes something: each names what will happen, and to how many tasks.
+// Confirmation dialogs for the actions of operators. Each says what will happen, and to how many tasks.
 
 import { addressText } from '../../lists/address.ts'
 import type { Holding } from '../../messages/holding.ts'
@@ -68,7 +68,7 @@ export interface AgentMeant {
   readonly host: string
   /** How many tasks have not ended there. */
   readonly tasks: number
-  /** Whether the master hears nothing of it at present. */
+  /** Whether the master has no connection to the agent at present. */
   readonly isAway: boolean
 }
 
@@ -144,7 +144,7 @@ export const markingGone = ({ id, host, tasks, isAway }: AgentMeant): Question =
 
 const isWithin = (role: string, top: string) => role === top || role.startsWith(`${top}/`)
 
-/** The master gives back all that a role, and the roles below it, have on the agent: so all of it is named. */
+/** The master releases all dynamic reservations of the role and its subroles on the agent, so the dialog lists all of them. */
 export function givingBack(row: Holding, all: readonly Holding[]): Question {
   const these = all.filter(
     one => one.agent_id === row.agent_id && !one.static && isWithin(one.role, row.role),

@@ -1,4 +1,4 @@
-// The roles: who shares the cluster by which weight, what is guaranteed to them, and what they have.
+// The roles, with their weights, quotas and resources.
 
 import type { ListedAmounts } from '../../messages/list.ts'
 import { type Column, DataTable } from './data-table.tsx'
@@ -135,7 +135,7 @@ function Quota({ role: { quota } }: { readonly role: Role }) {
   )
 }
 
-/** One role: what its frameworks are offered, and what keeps the rest away. */
+/** One role: what its frameworks are offered, and why they are not offered more. */
 export function RolePage({ name }: { readonly name: string }) {
   const { value } = useAnswer<{ readonly roles: readonly Role[] }>('roles', 2000)
   const role = value?.roles.find(one => one.name === name)

@@ -1,4 +1,4 @@
-// The addresses within the page (`#/…`), both ways. Ids are strangers' text, so every part is
+// Parses and builds the addresses within the page (`#/…`). Ids are untrusted text, so every part is
 // percent-encoded.
 
 import { withoutQuery } from './address.ts'
@@ -68,7 +68,7 @@ export function taskHref(frameworkId: string, taskId: string, sandbox?: SandboxV
   return path ? `${task}/${sandbox.view}/${path}` : `${task}/${sandbox.view}`
 }
 
-/** A page of its own: what shows a terminal is large, and is loaded for it alone. */
+/** The terminal has a page of its own, so that its large library is loaded only there. */
 export function terminalHref(frameworkId: string, taskId: string): string {
   return `terminal.html${taskHref(frameworkId, taskId)}`
 }

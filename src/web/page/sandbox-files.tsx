@@ -28,7 +28,7 @@ export interface SandboxFilesProps {
   readonly virtualPath: string
 }
 
-/** A list that changes while one reads it is no help: it is renewed on request. */
+/** Polling interval. Long, because a list that changes while it is read is no help. A button refreshes the list. */
 const onceMs = 3_600_000
 
 export function SandboxFiles({ row, path, virtualPath }: SandboxFilesProps) {

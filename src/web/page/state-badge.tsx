@@ -1,4 +1,4 @@
-// A task's state as mark and word: the colour only repeats what they say.
+// A task's state as a symbol and a word. The colour only repeats what they say.
 
 import { stateName } from './format.ts'
 import { type Tone, toneMarks, toneOf } from './task-state.ts'

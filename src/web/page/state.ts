@@ -1,5 +1,5 @@
-// Tasks and agents in Mesos' own JSON, as far as the page reads it. Times are seconds since the epoch with a fraction, 0 when they never
-// were; memory and disk are MB.
+// Tasks and agents in Mesos' own JSON, as far as the page reads it. Times are seconds since the epoch with a fraction, or 0 if the event never
+// happened; memory and disk are MB.
 
 import type { ListedAmounts } from '../../messages/list.ts'
 
@@ -38,7 +38,7 @@ export interface Task {
   readonly statuses?: readonly Status[]
   readonly user?: string
   readonly labels?: readonly { readonly key: string; readonly value?: string }[]
-  /** A text stands for no limit. */
+  /** Resource limits. A string means unlimited. */
   readonly limits?: { readonly cpus?: number | string; readonly mem?: number | string }
 }
 

@@ -70,7 +70,7 @@ export function summaryOf(overview: Overview): Summary {
 }
 
 /**
- * Rounds away what adding floats leaves behind, so that a full cluster shows 0 free and not -1e-15.
+ * Rounds away floating-point errors, so that a full cluster shows 0 free and not -1e-15.
  */
 export function usageOf(used: number, offered: number, total: number): Usage {
   const free = Math.max(0, Math.round((total - used - offered) * 1e6) / 1e6)
@@ -79,7 +79,7 @@ export function usageOf(used: number, offered: number, total: number): Usage {
 
 const NAMES = ['cpus', 'gpus', 'mem', 'disk'] as const
 
-/** The largest part, 0 to 1, of any one resource of the cluster: by this the master decides whose turn it is. */
+/** The dominant share: the largest share, 0 to 1, of any one resource of the cluster. The master uses it to decide who gets offers next. */
 export function largestShare(
   used: Readonly<Partial<ListedAmounts>>,
   total: ListedAmounts,

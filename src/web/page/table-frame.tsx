@@ -1,4 +1,4 @@
-// The looks of a table: its head with a search, its pages, and one page of rows. Whoever has the rows searches and sorts them.
+// Renders a table: a header with a search field, a pager, and one page of rows. The caller searches and sorts the rows.
 
 import type { ComponentChildren } from 'preact'
 import { useEffect, useId, useRef, useState } from 'preact/hooks'
@@ -10,17 +10,17 @@ import type { Page, SortValue } from './table-view.ts'
 export interface Column<Row> {
   readonly title: string
   readonly cell: (row: Row) => ComponentChildren
-  /** The value by which the column sorts where the page has all rows. */
+  /** The value that the column sorts by, if the browser has all rows (`DataTable`). */
   readonly value?: (row: Row) => SortValue
   /** The name of the column's order at the master. A column with neither this nor `value` does not sort. */
   readonly sort?: string
   /** `number` and `time` columns show the largest and latest first. */
   readonly kind?: 'number' | 'time'
-  /** The smallest screen that has room for it; without it, every screen. */
+  /** The smallest screen size that shows the column. Absent: every screen. */
   readonly from?: 'medium' | 'wide'
   /**
-   * Its place on a phone, where each row is a card: the card's name, as the first column is without this; the end of the first line; a
-   * line of its own; a third of a line. `titled`, as most others: as wide as its text, with the column's title before it.
+   * The column's place on a phone, where each row is a card. `name`: the card's heading (default for the first column). `top`: end of the first
+   * line. `line`: a line of its own. `third`: a third of a line. `titled` (default for most others): as wide as its text, after the column's title.
    */
   readonly card?: 'name' | 'top' | 'line' | 'third' | 'titled'
 }
@@ -109,7 +109,7 @@ function Search({ title, choice }: { readonly title: string; readonly choice: Ta
   const [typed, setTyped] = useState(search)
   const begun = useRef(search)
   useEffect(() => {
-    // The address follows the field, unless somebody goes back. More may have been typed since this search began.
+    // Only a change from outside, such as the Back button, overwrites the field: more may have been typed since the field's own search began.
     if (search !== begun.current) setTyped(search)
     begun.current = search
   }, [search])
@@ -146,7 +146,7 @@ function Search({ title, choice }: { readonly title: string; readonly choice: Ta
   )
 }
 
-/** Arrows lead from row to row, and from page to page. */
+/** Up and down arrows move the focus between rows. Left and right arrows turn the page. */
 function walk<Row>(event: KeyboardEvent, page: Page<Row>, onPage: (page: number) => void): void {
   if (event.altKey || event.ctrlKey || event.metaKey || event.shiftKey) return
   const row = event.target instanceof HTMLElement ? event.target.closest('tbody tr') : null
@@ -185,7 +185,7 @@ function Heading<Row>(props: {
   const name = sortOf(column)
   const sorted = sort.title === name
   const order = sort.descending ? 'descending' : 'ascending'
-  // The first click shows what one mostly looks for: the most, the latest, or the alphabet from its
+  // The first click sorts in the most useful direction: the largest first, the latest first, or the alphabet from its
   // start.
   const descending = sorted ? !sort.descending : column.kind !== undefined
   return (

@@ -32,7 +32,7 @@ export const sortRows = <Row>(
 
 export interface Page<Row> {
   readonly rows: readonly Row[]
-  /** From 0. */
+  /** Page number, from 0. */
   readonly page: number
   readonly pages: number
   /** Positions from 1 of the first and last row shown; both 0 when there is none. */
@@ -41,7 +41,7 @@ export interface Page<Row> {
   readonly total: number
 }
 
-/** The last page when more was asked for than there is. */
+/** Page `wanted` of the rows, or the last page if there are fewer pages. */
 export function pageOf<Row>(
   rows: readonly Row[],
   wanted: number,
@@ -54,7 +54,7 @@ export function pageOf<Row>(
 export const lastPage = (total: number, size: number = pageSize): number =>
   Math.max(1, Math.ceil(total / size)) - 1
 
-/** A page whose rows somebody else has cut out. */
+/** Builds a `Page` from rows that were already sliced, for example by the master. */
 export function placeOf<Row>(
   rows: readonly Row[],
   offset: number,

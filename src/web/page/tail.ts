@@ -1,6 +1,6 @@
 // Follows the end of a growing file on an agent, through the master.
 //
-// Offsets are bytes, what comes is text. The file's length is asked for first and exactly the bytes
+// Offsets are in bytes, but reads return text. The file's length is asked for first and exactly the bytes
 // up to it are read, so the place of the next read never depends on how many bytes a character
 // took.
 
@@ -18,13 +18,13 @@ export interface TailView {
   readonly restarted: boolean
 }
 
-/** First look at a file, and one step back in it. */
+/** Size of the first read, and of each step back in the file. */
 export const stepBytes = 32 * 1024
-/** More than this is not kept: the oldest pieces go first. */
+/** Limit on the text that is kept. The oldest pieces are dropped first. */
 export const keptBytes = 512 * 1024
 const followMs = 1000
 
-/** A read piece and the place of its first byte. */
+/** A piece of text that was read, and the offset of its first byte. */
 interface Piece {
   readonly startBytes: number
   readonly text: string
@@ -41,7 +41,7 @@ export class Tail {
   #failures = 0
   #timer: Timer | undefined
   #stopped = true
-  /** One request chain at a time: a look back and a look ahead must not move the same pieces. */
+  /** Serializes the reads: a read of earlier text and a read of new text must not change the pieces at the same time. */
   #busy: Promise<void> = Promise.resolve()
 
   /** `agentId` undefined: a file of the master. */
@@ -57,7 +57,7 @@ export class Tail {
     this.#onView = onView
   }
 
-  /** Reads the end and follows; also goes on after `stop`, where it was. */
+  /** Reads the end of the file and follows it. After `stop` it resumes where it was. */
   start(): void {
     if (!this.#stopped) return
     this.#stopped = false
@@ -69,7 +69,7 @@ export class Tail {
     this.#timer?.cancel()
   }
 
-  /** One step further back in the file. */
+  /** Loads one more step of earlier text. */
   earlier(): void {
     this.#queue(() => this.#lookBack())
   }
@@ -172,8 +172,8 @@ const characterBytesMax = 4
 
 /**
  * A read can end inside a character, which then comes as U+FFFD. That character is left for the
- * next read, which begins where it begins. Only when the rest is clean text: in binary data U+FFFD
- * stands everywhere and says nothing.
+ * next read, which starts at its first byte. This applies only if the rest is clean text: in binary data U+FFFD
+ * is everywhere and means nothing.
  */
 export function wholeCharacters(
   data: string,
@@ -190,7 +190,7 @@ export function wholeCharacters(
 const escape = String.fromCharCode(27)
 const escapeSequence = new RegExp(`${escape}\\[[0-9;?]*[ -/]*[@-~]`, 'g')
 
-/** Without colour codes and cursor moves, which a terminal obeys and a page would show as noise. */
+/** Removes colour codes and cursor moves, which a terminal obeys and a page would show as noise. */
 export function plainText(text: string): string {
   return text.replace(escapeSequence, '')
 }

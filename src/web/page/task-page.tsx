@@ -86,7 +86,7 @@ export function TaskView(props: {
           </span>
         )}
       </div>
-      {/* Of a failed task one wants to know why: that is in its end and in what it wrote last. */}
+      {/* For a failed task the reason comes first: its last status message, then its output. */}
       {toneOf(task.state) === 'bad' && <Failure task={task} />}
       {!isOver && <TaskFacts answer={answer} />}
       {!isOver && life}

@@ -24,7 +24,7 @@ export function toneOf(state: string): Tone {
   return tones[state] ?? 'unsure'
 }
 
-/** No more updates follow: the task is over, well or not. */
+/** Whether the task has ended, successfully or not. No more updates follow. */
 export function isTerminal(state: string): boolean {
   const tone = toneOf(state)
   return tone === 'done' || tone === 'ended' || tone === 'bad'

@@ -8,7 +8,7 @@ export interface Step {
   readonly atMs: number
   /** How long the task stayed in this state; undefined for the last one. */
   readonly lastedMs: number | undefined
-  /** Still so: the time goes on. */
+  /** The task is still in this state, and has not ended. */
   readonly ongoing: boolean
   readonly message: string
   readonly reason: string

@@ -41,7 +41,7 @@ export function Usage({ frameworkId, taskId }: { frameworkId: string; taskId: st
 
 export interface UsageChartProps {
   readonly title: string
-  /** At least one. */
+  /** The samples. There must be at least one. */
   readonly points: readonly Point[]
   readonly limit: number | undefined
   readonly limitName: string

@@ -1,4 +1,4 @@
-// How a view gets its facts: it names a path of the master, and is drawn anew whenever the answer is another one.
+// How a view gets its data: it names a path of the master, and is rendered again whenever the answer changes.
 //
 //     const { value, problem } = useAnswer<Why>(`why?${new URLSearchParams({ agent: id })}`)
 
@@ -10,7 +10,7 @@ import { type Answer, type Answers, NOTHING } from './answers.ts'
 export const AnswersContext = createContext<Answers | undefined>(undefined)
 
 /**
- * The master's answer to `GET path`, renewed every second while the page is seen. `path` is relative to the page: `list/tasks?limit=50`.
+ * The master's answer to `GET path`, renewed every second while the page is visible. `path` is relative to the page: `list/tasks?limit=50`.
  * Without a path nothing is asked. After a new path, `value` is undefined until its answer is there.
  */
 export function useAnswer<T>(path: string | undefined, everyMs = 1000): Answer<T> {

@@ -1,4 +1,4 @@
-// From the address to the view that it names.
+// Renders the view that the address selects.
 
 import type { Overview as Facts } from '../../messages/list.ts'
 import { AgentPage } from './agent-page.tsx'

@@ -1,4 +1,4 @@
-// The browser's way back leads to the place where one was in a view: as far down, and at the link that led on. Other views begin at their top.
+// After the browser's Back button, restores a view's scroll position and focuses the link that was followed. Other views start at the top.
 
 import { useLayoutEffect, useRef } from 'preact/hooks'
 import { withoutQuery } from './address.ts'
@@ -6,7 +6,7 @@ import { withoutQuery } from './address.ts'
 /** The state of each entry in the browser's history that the page has shown. An entry that a link has just made has none. */
 const SEEN = 'seen'
 
-/** All files of a task are one view: whoever reads one after the other stays where they are shown. */
+/** All files of a task count as one view, so that switching between them keeps the scroll position. */
 const viewOf = (hash: string): string => withoutQuery(hash).split('/').slice(0, 4).join('/')
 
 /** `hash`: the address of the view that is drawn. */
@@ -14,7 +14,7 @@ export function useWayBack(hash: string): void {
   const before = useRef(hash)
   const heights = useRef(new Map<string, number>())
   const height = useRef(0)
-  // The view before is still there while this one is drawn.
+  // During this render the document still shows the previous view.
   if (hash !== before.current) height.current = window.scrollY
   useLayoutEffect(() => {
     const left = before.current
@@ -26,7 +26,7 @@ export function useWayBack(hash: string): void {
     heights.current.set(left, height.current)
     window.scrollTo(0, isBack ? (heights.current.get(hash) ?? 0) : 0)
     const main = document.getElementById('content')
-    // The whole view has the focus if nobody has moved it since a link led there.
+    // `main` has the focus if the user has not moved it since following a link. A focus elsewhere is left alone.
     const { activeElement } = document
     if (activeElement !== document.body && activeElement !== main) return
     const links = [...(main?.querySelectorAll('a') ?? [])]

@@ -1,4 +1,4 @@
-// Why a framework is, or is not, offered agents, and an agent to frameworks: the master's own words.
+// Shows the master's explanation of why a framework or role gets offers or not, or why an agent is offered or not.
 
 import type { Why, WhyReason } from '../../messages/why.ts'
 import { type Column, DataTable } from './data-table.tsx'

@@ -6,7 +6,7 @@ export interface Timer {
 }
 
 /**
- * The status of an answer that leads elsewhere. It is not followed: another origin would not let the page see what it says.
+ * The status that `fetch` gives a redirect. Redirects are not followed, since the page could not read the answer of another origin.
  */
 export const REDIRECTED = 0
 
@@ -14,7 +14,7 @@ export const REDIRECTED = 0
 export interface Reply {
   readonly status: number
   readonly etag: string | undefined
-  /** With the status 401: the scheme by which the master wants to know who asks, and more. */
+  /** With status 401: the `WWW-Authenticate` header. */
   readonly challenge?: string | undefined
   /** The master's clock when it answered (whole seconds), if it said so. */
   readonly serverTimeMs: number | undefined
@@ -25,14 +25,14 @@ export interface Reply {
 export type Method = 'PUT' | 'DELETE'
 
 export interface World {
-  /** The server that the page asks, in words. Default: the master. */
+  /** What messages call the server, such as `scheduler`. Default: `master`. */
   readonly peer?: string
   /** Milliseconds since the epoch by this machine's clock. */
   now(): number
   delay(ms: number, fn: () => void): Timer
   /** Asks the master; rejects only when no answer comes. `path` is relative to the page. */
   get(path: string, headers?: Readonly<Record<string, string>>): Promise<Reply>
-  /** Has the master change something; rejects only when no answer comes. The usual method is POST. */
+  /** Sends a request that changes something; rejects only when no answer comes. The default method is POST. */
   post(path: string, type: string, body: string, method?: Method): Promise<Reply>
 }
 

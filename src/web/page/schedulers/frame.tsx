@@ -1,4 +1,4 @@
-// The page of a scheduler: its head, and the view that the address names.
+// The page of a scheduler: its header, and the view that the address names.
 
 import { type ComponentType, render } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
@@ -19,7 +19,7 @@ export interface ViewProps {
 
 export interface Pages<Info> {
   readonly title: string
-  /** Path of an answer about the scheduler itself. */
+  /** Path of the endpoint that describes the scheduler itself. */
   readonly info: string
   readonly clusterOf: (info: Info) => Cluster
   readonly List: ComponentType<ViewProps>

@@ -1,4 +1,4 @@
-// Addresses within a scheduler's page (`#/NAME`), and ways to the cluster's dashboard.
+// Addresses within a scheduler's page (`#/NAME`), and links to the cluster's dashboard.
 
 import { createContext } from 'preact'
 import { useContext } from 'preact/hooks'
@@ -6,13 +6,13 @@ import { withoutQuery } from '../address.ts'
 import { shortId } from '../format.ts'
 import { decode, frameworkHref, taskHref } from '../routes.ts'
 
-/** Names may hold slashes, and are strangers' text. */
+/** The name is encoded, since it may contain slashes and is untrusted text. */
 export const hrefOf = (name: string): string => `#/${encodeURIComponent(name)}`
 
-/** Empty for the list. */
+/** The name of the job or service in an address. Empty for the list view. */
 export const nameIn = (hash: string): string => decode(withoutQuery(hash).replace(/^#?\/?/, ''))
 
-/** The scheduler's place in the cluster. Both are missing until a master has accepted it. */
+/** The scheduler's place in the cluster. Both fields are missing until a master has accepted the scheduler. */
 export interface Cluster {
   /** Address of the leading master's dashboard: `http://10.0.0.1:5050/`. */
   readonly dashboard?: string | null | undefined
@@ -27,7 +27,7 @@ export function ClusterLink() {
   return <a href={dashboard + (frameworkId ? frameworkHref(frameworkId) : '')}>Cluster</a>
 }
 
-/** A task's page in the dashboard has its output. */
+/** Links to the task's page in the dashboard, which shows the task's output. */
 export function TaskLink({ id }: { readonly id: string }) {
   const { dashboard, frameworkId } = useContext(ClusterContext)
   const text = (

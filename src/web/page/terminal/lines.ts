@@ -1,11 +1,11 @@
 // The master's answer to `POST /terminal`: one JSON object a line, for as long as the shell runs.
 
 export interface Line {
-  /** The name by which input is sent; in the first line. */
+  /** The terminal's name, which requests with input must give. Only in the first line. */
   readonly terminal?: string
   /** Output of the shell, in base64. */
   readonly data?: string
-  /** Why there is no more; in the last line. */
+  /** Why the terminal has ended. Only in the last line. */
   readonly end?: string
 }
 

@@ -13,7 +13,7 @@ import { DARK, LIGHT } from './themes.ts'
 import { Typing } from './typing.ts'
 
 const NARROW_PX = 600
-/** The master sends 128 KiB more than it knows to be shown. So Ctrl-C has an effect soon, however much a program prints. */
+/** Shown output is acknowledged in steps of this size. The master sends only 128 KiB ahead, so Ctrl-C acts soon, however much a program prints. */
 const TELL_AFTER = 32 * 1024
 
 const element = (id: string): HTMLElement => document.getElementById(id)!
@@ -121,7 +121,7 @@ async function start(): Promise<void> {
   button!.focus()
 }
 
-/** Names of the task and its machine. They are worth less than the shell, which waits for neither. */
+/** Shows the names of the task and its machine. The shell matters more, and does not wait for this. */
 async function describe(): Promise<void> {
   link!.textContent = taskId
   link!.setAttribute('href', `./${taskHref(frameworkId, taskId)}`)
@@ -156,7 +156,7 @@ addEventListener('beforeunload', event => {
 addEventListener('hashchange', () => location.reload())
 
 void describe().catch(() => {})
-// A link on a page of others must not start anything by itself.
+// A link from another site must not start a shell by itself.
 if (document.referrer.startsWith(`${location.origin}/`)) void start()
 else {
   say('')

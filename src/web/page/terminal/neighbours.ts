@@ -1,5 +1,5 @@
-// Terminals of this browser know of each other. A browser keeps six connections to a server, and each terminal takes one for good: with more
-// of them every other page of this master would stand still.
+// Counts the open terminals of this browser. A browser keeps six connections to a server, and each terminal holds one while it is open. With too
+// many terminals every other page of this master would hang.
 
 const MOST = 4
 const ANSWER_MS = 150
@@ -16,7 +16,7 @@ export class Neighbours {
     })
   }
 
-  /** Whether there is room for one more. */
+  /** Whether another terminal may be opened. */
   async hasRoom(): Promise<boolean> {
     this.#heard = 0
     this.#say('who?')

@@ -1,4 +1,4 @@
-// Colours of the terminal. Programs choose the sixteen by their names and hope that they can be read, also on white.
+// Colours of the terminal. Programs choose the sixteen ANSI colours by name, so all of them must be readable, also on white.
 
 import type { ITheme } from '@xterm/xterm'
 

@@ -12,7 +12,7 @@ export interface Facts {
   readonly shown?: number
 }
 
-/** Resolves with what went wrong. */
+/** Resolves to an error message, or to undefined on success. */
 export type Send = (text: string, facts: Facts) => Promise<string | undefined>
 
 export class Typing {
@@ -49,7 +49,7 @@ export class Typing {
       this.#facts = undefined
       const why = await this.#send(text, facts ?? {})
       if (why === undefined) continue
-      // The rest would do something else than was meant, without what is lost.
+      // Drops the remaining input: without the lost part it could do something unintended.
       this.#text = ''
       this.#failed(why)
     }
@@ -57,7 +57,7 @@ export class Typing {
   }
 }
 
-/** Where the next part ends: not within a character of two units. */
+/** Where the next part ends: never inside a surrogate pair. */
 function endOfPart(text: string): number {
   if (text.length <= MOST_AT_ONCE) return text.length
   const last = text.charCodeAt(MOST_AT_ONCE - 1)

@@ -35,7 +35,7 @@ export interface Shown {
 
 export const isRunning = ({ state }: JobSummary): boolean => state.endsWith('running')
 
-/** All runs of its schedule are over. Such a job is disabled, too. */
+/** Whether all runs of the job's schedule are over. Such a job is disabled, too. */
 export const isDone = ({ schedule, disabled }: JobSummary): boolean =>
   disabled && schedule.startsWith('R0/')
 

@@ -1,4 +1,4 @@
-// The views of jobs, and where the scheduler tells of itself.
+// The views of jobs, and the path of the scheduler's information about itself.
 
 import type { Pages } from '../frame.tsx'
 import type { Cluster } from '../links.tsx'

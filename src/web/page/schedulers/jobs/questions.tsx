@@ -1,4 +1,4 @@
-// Questions before a job is run or stopped.
+// Confirmation dialogs for running, killing, enabling and disabling a job.
 
 import type { Question } from '../../act-button.tsx'
 import { isDone, isRunning, jobPath, type JobSummary } from './answers.ts'

@@ -23,7 +23,7 @@ export interface App {
 }
 
 export interface PortRow {
-  /** Name in the environment of tasks. */
+  /** Name of the environment variable that gives tasks the port. */
   readonly variable: string
   readonly name?: string
   readonly protocol: string
@@ -32,7 +32,7 @@ export interface PortRow {
   readonly servicePort: number
 }
 
-/** Whether each agent has one instance, whatever people say of their number. */
+/** Whether the service runs one instance on every agent, instead of a configured number of instances. */
 export const runsEverywhere = ({ labels }: App): boolean =>
   labels?.['MARATHON_ON_EVERY_AGENT'] === 'true'
 

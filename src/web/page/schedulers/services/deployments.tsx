@@ -1,4 +1,4 @@
-// Changes that are under way, and the way back from each.
+// The running deployments, each with a button that rolls it back.
 
 import { ActButton } from '../../act-button.tsx'
 import { type Column, DataTable } from '../../data-table.tsx'
@@ -60,7 +60,7 @@ const wordsFor = (action: string): string =>
 const keyOf = ({ id }: Deployment) => id
 const textOf = ({ affectedApps }: Deployment) => affectedApps.join(' ')
 
-/** `of`: the id of a service. Without it, all changes are shown. */
+/** `of`: the id of a service. Without it, all deployments are shown. */
 export function Deployments({ world, of }: { readonly world: World; readonly of?: string }) {
   const { value = [] } = useAnswer<readonly Deployment[]>('v2/deployments')
   const rows = of === undefined ? value : value.filter(one => one.affectedApps.includes(of))

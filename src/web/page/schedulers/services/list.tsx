@@ -68,7 +68,7 @@ const COLUMNS: readonly Column<App>[] = [
   },
 ]
 
-/** Nobody knows it of a service without health checks. */
+/** The number of healthy instances. It is unknown for a service without health checks. */
 export const Healthy = ({ app }: { readonly app: App }) =>
   app.healthChecks.length === 0 ? (
     <span class="none">–</span>
@@ -79,7 +79,7 @@ export const Healthy = ({ app }: { readonly app: App }) =>
 const keyOf = ({ id }: App) => id
 const textOf = (app: App) => `${app.id} ${programOf(app)} ${stateOf(app).text}`
 
-/** The scheduler has to write all definitions each time, so it is asked less often for many: every 5 s for 1,000. */
+/** Polling interval. The scheduler serializes all definitions for each answer, so the interval grows with their number: 5 s for 1,000 services. */
 const pauseMs = (services: number): number => 1000 * Math.min(Math.max(1, services / 200), 10)
 
 export function ServiceList({ world }: ViewProps) {

@@ -1,4 +1,4 @@
-// The views of services, and where the scheduler tells of itself.
+// The views of services, and the path of the scheduler's information about itself.
 
 import type { Pages } from '../frame.tsx'
 import { ServiceList } from './list.tsx'

@@ -1,4 +1,4 @@
-// Questions before a service is changed.
+// Confirmation dialogs for changes of a service.
 
 import type { Deed } from '../../act.ts'
 import type { Question } from '../../act-button.tsx'
@@ -12,7 +12,7 @@ const deed = (path: string, method?: 'PUT' | 'DELETE', value: object = {}): Deed
   ...(method && { method }),
 })
 
-/** A service that is being changed is locked. The new change takes the place of the one under way. */
+/** A service is locked during a deployment. With `force` the new change replaces the running deployment. */
 const forced = ({ deployments }: App): string => (deployments.length > 0 ? '?force=true' : '')
 
 const Replaced = ({ app }: { readonly app: App }) =>

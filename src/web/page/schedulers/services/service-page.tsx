@@ -1,4 +1,4 @@
-// One service: what it waits for and why, its instances, its versions with a way back to each.
+// One service: what it waits for and why, its instances, and its versions with buttons to go back to them.
 
 import { ActButton } from '../../act-button.tsx'
 import { type Column, DataTable } from '../../data-table.tsx'

@@ -1,4 +1,4 @@
-// The versions of a service, and the way back to each.
+// The versions of a service, with buttons that go back to an earlier version.
 
 import { useMemo } from 'preact/hooks'
 import { ActButton } from '../../act-button.tsx'
@@ -10,7 +10,7 @@ import type { World } from '../../world.ts'
 import { type App, pathOf, programOf } from './answers.ts'
 import { goingBack } from './questions.tsx'
 
-/** A version never changes. */
+/** Polling interval. Long, because a version never changes. */
 const SELDOM_MS = 3_600_000
 
 function Summary({ id, version }: { readonly id: string; readonly version: string }) {

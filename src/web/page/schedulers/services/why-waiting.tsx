@@ -10,7 +10,7 @@ export function WhyWaiting({ app: { id, waitsFor } }: { readonly app: App }) {
   const { value } = useAnswer<Queue>(waitsFor ? 'v2/queue?embed=lastUnusedOffers' : undefined)
   if (!waitsFor) return null
   const offers = value?.queue.find(({ app }) => app.id === id)?.lastUnusedOffers ?? []
-  // An agent offers the same again and again, and only the last time counts.
+  // The same reason recurs with each offer of an agent. Only the latest occurrence is kept.
   const reasons = new Map<string, string>()
   for (const { offer, message, timestamp } of offers) {
     const text = `${offer.hostname}: ${message}`
