@@ -1,4 +1,4 @@
-// mesos __autocomplete__: answers a shell that wants to complete a command line. In the form of Mesos' own commands.
+// mesos __autocomplete__: answers a shell's request to complete a command line, in the same format as Mesos' own CLI.
 
 import * as v from 'valibot'
 import { withConfig } from './client/settings.ts'
@@ -8,11 +8,11 @@ import { answerOf } from './client/http-answer.ts'
 import type { Entries } from './commands.ts'
 import { isSafe, type List, type Next, nextArgument, nextName } from './shell/complete.ts'
 
-/** Time for the answer. A person who waits longer wonders whether the key was pressed. */
+/** Timeout for the completion. A person who waits longer wonders whether the key was pressed. */
 const LIMIT_MS = 400
 const MOST = 100
 
-/** Prints how the shell should go on, and on a second line the words. After the limit, or if a master does not answer, there are none. */
+/** Prints the completion mode, and the candidates on a second line. After the timeout, or if no master answers, there are no candidates. */
 export async function autocomplete(
   [current = '', ...words]: readonly string[],
   entries: Entries,
@@ -25,7 +25,7 @@ export async function autocomplete(
   process.stdout.write(`default\n${found.filter(isSafe).join(' ')}\n`, () => process.exit(0))
 }
 
-/** The words that may come next. `words`: those behind `mesos`. */
+/** The words that may come next. `words`: the words after `mesos`. */
 export async function candidates(
   current: string,
   words: readonly string[],
@@ -44,7 +44,7 @@ export async function candidates(
   return [...new Set(all)].filter(word => word.startsWith(start)).map(word => prefix + word)
 }
 
-/** Bash takes `--flag=value` for three words. */
+/** Bash splits `--flag=value` into three words. */
 const isNoEqualsSign = (word: string): boolean => word !== '='
 
 async function afterCommand(
@@ -67,7 +67,7 @@ const Rows = v.object({
 })
 const Roles = v.object({ roles: v.array(v.object({ name: v.string() })) })
 
-/** Ids and names at the master that the command line, the environment or the configuration file names. */
+/** Fetches ids and names from the master or scheduler that the command line, the environment or the configuration file names. */
 async function namesAt(list: List, start: string, before: readonly string[]): Promise<string[]> {
   const env = await withConfig(process.env, before)
   const given = (name: string): string | undefined =>

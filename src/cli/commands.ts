@@ -1,4 +1,4 @@
-// All commands of `mesos`, by name. `mesos help`, the completion of shells and `mesos task` without a command are made from this table.
+// All commands of `mesos`, by name. `mesos help`, shell completion and the usage text of `mesos task` are made from this table.
 
 import type { AnyCommand } from './shell/main.ts'
 
@@ -11,7 +11,7 @@ export interface Entry {
 
 export type Entries = Readonly<Record<string, Entry>>
 
-/** Commands by topic, in the order in which `mesos help` has them. A name has one word or two. */
+/** Commands by topic, in the order in which `mesos help` lists them. A name has one word or two. */
 export const TOPICS: Readonly<Record<string, Entries>> = {
   Tasks: {
     'task list': {

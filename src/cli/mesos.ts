@@ -53,7 +53,7 @@ function refuse(text: string): void {
   process.exitCode = 1
 }
 
-/** The commands below a name, by their second words. */
+/** The subcommands of `name`, keyed by their second word. */
 function groupOf(name: string): Entries {
   const below = Object.entries(COMMANDS).filter(([each]) => each.startsWith(`${name} `))
   return Object.fromEntries(below.map(([each, entry]) => [each.slice(name.length + 1), entry]))

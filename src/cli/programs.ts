@@ -5,7 +5,7 @@ import { delimiter, dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { isExecutable } from '../agent/machine/executable.ts'
 
-/** All programs, by name: `mesos-NAME.js` beside this one, then `mesos-NAME` on the PATH; the first of a name counts. */
+/** All programs, by name: `mesos-NAME.js` beside this program, then `mesos-NAME` on the PATH. The first match of a name wins. */
 export function programs(): ReadonlyMap<string, string> {
   const found = new Map<string, string>()
   const add = (dir: string, pattern: RegExp): void => {

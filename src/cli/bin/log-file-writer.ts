@@ -1,4 +1,4 @@
-// The thread of a master or an agent that writes the files of --log_dir (src/base/output/log-thread.ts).
+// The worker thread, in a master or an agent, that writes the files of --log_dir (src/base/output/log-thread.ts).
 
 import { writeLogFiles } from '../../base/output/log-thread.ts'
 

@@ -1,4 +1,4 @@
-// Files of agents, read through the leading master: the caller needs no way to the agents.
+// Files of agents, read through the leading master: the caller needs no network access to the agents.
 
 import * as v from 'valibot'
 import { UserError } from '../../base/errors.ts'
@@ -31,12 +31,12 @@ export async function browseThrough(
   return v.parse(v.array(FileInfo), JSON.parse(answer.text))
 }
 
-/** Throws a `UserError` if the answer tells nothing about the file. */
+/** Whether the file exists. Throws a `UserError` if the response does not tell. */
 function isThere({ address }: Server, answer: HttpAnswer): boolean {
   const { status } = answer
   const text = answer.text.trim()
   if (status === 200) return true
-  // An agent says nothing about a file that does not exist. The master has no words but for an agent that does not exist.
+  // A 404 for a missing file has no body. The master's 404 for an unknown agent has a text that begins with "Agent".
   if (status === 404 && !text.startsWith('Agent ')) return false
   if (status === 404 || status === 502) throw new UserError('unreachable', text)
   if (status === 403) throw new UserError('forbidden', 'The agent may not read this file.')

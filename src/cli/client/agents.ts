@@ -10,7 +10,7 @@ const ListedAgent = v.object({
   id: v.string(),
   hostname: v.string(),
   pid: v.string(),
-  /** False while the agent is away, drained or deactivated. */
+  /** False while the agent is disconnected, drained or deactivated. */
   active: v.boolean(),
   drain_info: v.optional(v.object({ state: v.string() })),
 })
@@ -25,7 +25,7 @@ export async function agentsAt(master: Server, id?: string): Promise<readonly Li
   return slaves
 }
 
-/** All that the master knows of an agent. If the agent is away, that is its row in the list. */
+/** All that the master knows of an agent. For an agent that `/slaves` omits, such as an unreachable one, returns its row of `/list/agents`. */
 export async function wholeAgent(master: Server, id: string): Promise<object> {
   const schema = v.object({ slaves: v.array(v.looseObject({ id: v.string() })) })
   const path = `/slaves?slave_id=${encodeURIComponent(id)}`

@@ -1,4 +1,4 @@
-// Asks one master over HTTP who leads.
+// Asks one master over HTTP which master is the leader.
 
 import * as v from 'valibot'
 import { type Address, addressOf, parseAddress, parsePid } from '../../actors/pid.ts'
@@ -22,7 +22,7 @@ const isAddress = (text: string): boolean => parseAddress(text) !== undefined
 
 /**
  * Resolves with undefined if there is no answer before `limit`. `isOnly`: no other master is given. A server that has no `/leader`,
- * such as a master of Mesos, is then taken for the leader: it redirects requests, or its answer says what it is.
+ * such as a master of Mesos, is then assumed to be the leader: it either redirects later requests, or its responses show that it is not a master.
  */
 export async function askMaster(
   master: Address,

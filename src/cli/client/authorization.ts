@@ -1,11 +1,11 @@
-// The header by which a command says who asks. Needs Node's cryptography, which costs more processor time to load than most answers.
+// The `Authorization` header of commands. Needs Node's crypto module, whose loading costs more CPU time than most requests.
 
 import { operatorToken } from '../../actors/trust/shared-secret.ts'
 import { UserError } from '../../base/errors.ts'
 import type { Caller } from './caller.ts'
 import { agentCredentials } from './settings.ts'
 
-/** The header `Authorization` of a command's requests. A principal counts more than the cluster's secret. */
+/** The header `Authorization` of a command's requests. A principal takes precedence over the cluster's secret. */
 export function authorizationOf({ cluster_secret, principal, secret }: Caller): string | undefined {
   if (secret !== undefined && principal === undefined) {
     throw new UserError('invalid_value', "Flag '--secret' is the secret of '--principal'.", {

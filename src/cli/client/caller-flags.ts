@@ -1,4 +1,4 @@
-// The flags by which a command says who calls.
+// The flags with a command's credentials.
 
 import { trustFlags } from '../../actors/trust/trust-flags.ts'
 import { flag } from '../../base/flags.ts'

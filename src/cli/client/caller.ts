@@ -1,4 +1,4 @@
-// The identity of a command towards processes that it asks over HTTP: a principal with its secret, or the secret of the cluster.
+// The credentials of a command's HTTP requests: a principal with its secret, or the cluster secret.
 
 import { leaderAddress } from './leader.ts'
 
@@ -8,14 +8,14 @@ export interface Caller {
   readonly secret?: string | undefined
 }
 
-/** A process that a command asks. */
+/** A server that a command sends requests to. */
 export interface Server {
   /** host:port. */
   readonly address: string
   readonly authorization?: string | undefined
 }
 
-/** The flag `--master`, and who asks. */
+/** The flag `--master`, and the credentials. */
 export type Masters = Caller & { readonly master: string }
 
 export async function leaderOf(flags: Masters): Promise<Server> {

@@ -2,17 +2,17 @@
 
 import { UserError } from '../../base/errors.ts'
 
-/** How a kind of things is named. */
+/** How to identify one kind of thing, such as tasks or agents. */
 export interface Naming<T> {
-  /** One thing in messages: `agent`. */
+  /** The singular noun for messages: `agent`. */
   readonly kind: string
-  /** The id that a person may give to mean exactly this one. */
+  /** The id that selects exactly this thing. */
   readonly idOf: (thing: T) => string
   /** Names, host names and addresses. */
   readonly namesOf: (thing: T) => readonly string[]
-  /** Things that a person rather means than others of the same name, because they still run. */
+  /** Whether the thing still runs. Running things are preferred among several matches. */
   readonly isAlive: (thing: T) => boolean
-  /** When a thing ended. Of several with exactly this name that have all ended, the last one is meant. */
+  /** When a thing ended. If all matches have exactly the given name and have ended, the one that ended last is chosen. */
   readonly endedAt?: (thing: T) => number | undefined
   readonly hint: string
 }

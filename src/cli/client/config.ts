@@ -1,4 +1,4 @@
-// Reads the configuration of commands, in the form of Mesos' own: where the masters are, and who asks. Pure.
+// Parses the CLI's configuration file, in the format of Mesos' own CLI: master addresses and credentials. Pure.
 
 import { parse, TomlError } from 'smol-toml'
 import { seconds } from '../../base/duration.ts'
@@ -20,7 +20,7 @@ export interface Config {
   readonly marathon?: string
   readonly chronos?: string
   readonly credentials?: Credentials
-  /** Other credentials for agents. */
+  /** Separate credentials for requests to agents. */
   readonly agentCredentials?: Credentials
   /** How long to wait for an answer. */
   readonly limitMs?: number
@@ -156,7 +156,7 @@ class ConfigFile {
   }
 }
 
-/** The line of a key, or of the nearest table around it that is written down. */
+/** The line of a key, or of the nearest table around it that appears in the file. */
 function lineOf(text: string, keys: readonly string[]): number | undefined {
   let table = ''
   let best: { readonly line: number; readonly depth: number } | undefined

@@ -12,22 +12,22 @@ import { noAnswer, refusal, strangerAt } from './http-answer.ts'
 
 /** The first event has the whole state of the cluster. */
 const MAX_RECORD_BYTES = 2 ** 30
-/** Tasks are in `subscribed.get_state.get_tasks.tasks`. */
+/** Nesting depth of the tasks in the first event: they are in `subscribed.get_state.get_tasks.tasks`. */
 const TASKS_DEPTH = 5
-/** Three heartbeats. */
+/** Idle timeout of the connection: three heartbeat intervals. */
 const SILENCE_MS = seconds(45)
 
 export interface EventOptions {
-  /** The master also tells when a task becomes healthy or unhealthy, and when a framework loses its scheduler. */
+  /** Whether the master also reports when a task becomes healthy or unhealthy, and when a framework loses its scheduler. */
   readonly health?: boolean
-  /** For the long first event. */
+  /** Drops unneeded parts of an event during parsing. The first event is large. */
   readonly prune?: Prune
 }
 
 /**
  * The next event waits until `take` is done.
  *
- * Resolves when the master ends the connection. Rejects with a `UserError` if it refuses, or the connection breaks.
+ * Resolves when the master ends the connection. Rejects with a `UserError` if the master refuses, or the connection breaks.
  */
 export async function followEvents(
   leader: Server,

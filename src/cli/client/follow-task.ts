@@ -1,4 +1,4 @@
-// Follows files of a task's sandbox until the task has ended, also over the loss of its agent or of the leading master.
+// Follows files of a task's sandbox until the task has ended, even across the loss of its agent or of the leading master.
 
 import { seconds } from '../../base/duration.ts'
 import { UserError } from '../../base/errors.ts'
@@ -8,12 +8,12 @@ import { hasEnded } from './meant.ts'
 import { Sandbox } from './sandbox.ts'
 import { taskNow, type WholeTask } from './whole-task.ts'
 
-/** The pause between two looks: short after there was something new, then longer and longer. */
+/** The polling interval: short after new output, then longer and longer. */
 const SOON_MS = 100
 const LATE_MS = 1_000
 /** How often the master is asked about the task. */
 const ASK_MS = 1_000
-/** A new master does not know the task until its agent is back. */
+/** How long the task may be unknown to the master. A new leader does not know the task until its agent has reregistered. */
 const UNKNOWN_MS = seconds(60)
 /** Most attempts to read the output of a task that has ended. */
 const LAST_TRIES = 3
@@ -25,12 +25,12 @@ export interface Followed {
 
 export interface FollowOptions {
   readonly masters: Masters
-  /** The sandbox of the task, or what is left of it. */
+  /** The sandbox of the task, or the output that the master has kept in its place. */
   readonly sandbox: Sandbox
   readonly files: readonly Followed[]
   /** Number of last lines of each file to begin with; undefined: all. */
   readonly lines?: number | undefined
-  /** Tells the user what is not part of a file. */
+  /** Shows the user a message that is not file content. */
   readonly notice: (text: string) => void
 }
 
@@ -44,7 +44,7 @@ export async function followTask(options: FollowOptions): Promise<WholeTask> {
   let trouble = ''
   for (let tries = 0; ; ) {
     try {
-      // Files that are read after the end are complete.
+      // Files that are read after the task's end are complete.
       const isLast = hasEnded(task)
       if (isLast) tries++
       if (task.state !== 'TASK_STAGING') {

@@ -7,24 +7,24 @@ export type ReadFile = (
   lengthBytes: number,
 ) => Promise<{ readonly offset: number; readonly data: string } | undefined>
 
-/** Takes bytes; a promise if the next ones have to wait. */
+/** Prints bytes. Returns a promise if the next bytes have to wait. */
 export type Print = (bytes: Uint8Array) => unknown
 
 /** Maximum size of one read. */
 export const STEP_BYTES = 64 * 1024
 /** Number of old bytes that are read again before the new ones. If they have changed, this is another file. */
 const KNOWN_BYTES = 256
-/** Most old files that are searched for bytes written right before a rotation. */
+/** Maximum number of rotated files that are searched for bytes written right before a rotation. */
 const MOST_OLD = 9
 
 export interface FollowerOptions {
   /** Where the first call of `catchUp` begins to read. Default: at the start. */
   readonly fromBytes?: number
-  /** Called when the file has become another one, or was emptied. */
+  /** Called when the file was replaced or truncated. */
   readonly changed?: (how: 'rotated' | 'rewritten') => void
 }
 
-/** Follows one growing file, which need not be text. Of a file that is rotated, nothing is left out as long as the old files are there. */
+/** Follows one growing file, which need not be text. A rotation loses no output as long as the rotated files exist. */
 export class Follower {
   readonly #path: string
   readonly #read: ReadFile
@@ -79,7 +79,7 @@ export class Follower {
     return bytes.length < STEP_BYTES ? 'end' : 'more'
   }
 
-  /** Prints the rest of the old file, and of those that came after it. */
+  /** After a rotation, prints the rest of the old file and all newer rotated files. Then restarts at the beginning of the current file. */
   async #beginAnew(): Promise<void> {
     let n = 1
     for (; n <= MOST_OLD; n++) {

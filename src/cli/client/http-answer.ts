@@ -8,7 +8,7 @@ import type { Server } from './caller.ts'
 import { httpRequest, parseJson } from './http.ts'
 import { answerLimitMs } from './settings.ts'
 
-/** A call that changes something is answered after the change is written to disk. */
+/** Timeout of calls that change something. Such a call is answered after the change is written to disk. */
 const CALL_LIMIT_MS = seconds(30)
 const UNAUTHORIZED = 401
 
@@ -20,7 +20,7 @@ export interface HttpAnswer {
 export interface Asked {
   /** Default: POST with a call or a form, and GET without one. */
   readonly method?: 'PUT' | 'DELETE'
-  /** An operator's call, which is posted. */
+  /** A call that is sent as the JSON body. */
   readonly call?: object
   /** The fields of a form, which is posted. */
   readonly form?: Readonly<Record<string, string>>
@@ -127,7 +127,7 @@ const Agent = v.object({
   flags: v.optional(v.object({ master: v.optional(v.string()) })),
 })
 
-/** The error of a command that takes another server for a master. Undefined if a master answers, or somebody who wants to know who asks. */
+/** The error for a server that is not a master. Undefined if the server is a master, requires authentication, or does not answer. */
 export async function strangerAt(
   server: Server,
   { status }: Pick<HttpAnswer, 'status'>,

@@ -11,7 +11,7 @@ export interface HttpOptions {
   readonly headers?: Readonly<Record<string, string>>
   readonly body?: string | undefined
   readonly signal: AbortSignal
-  /** Whether to go on to where the server sends us, as a master does that does not lead. Default: yes. */
+  /** Whether to follow redirects, such as those of a master that does not lead. Default: yes. */
   readonly follows?: boolean
 }
 
@@ -21,7 +21,7 @@ export interface Got {
   readonly text: string
 }
 
-/** Rejects if there is no answer, or it breaks off; with the signal's reason if that is why. */
+/** Rejects if there is no response or it breaks off. After an abort, rejects with the signal's reason. */
 export async function httpRequest(url: string, options: HttpOptions): Promise<Got> {
   let { headers } = options
   let at = new URL(url)

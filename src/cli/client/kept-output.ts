@@ -16,7 +16,7 @@ type Kept = v.InferOutput<typeof Kept>
 
 const STREAMS = ['stdout', 'stderr'] as const
 
-/** The sandbox; or, if it is gone, what is left of it. `notice` tells the user about that. */
+/** Returns the sandbox or, if it is gone, a stand-in with the output that the master has kept. `notice` then tells the user. */
 export async function sandboxOrRest(
   sandbox: Sandbox,
   master: Server,

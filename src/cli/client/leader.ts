@@ -1,4 +1,4 @@
-// The address of the leading master, for commands that ask it once over HTTP.
+// The address of the leading master, for commands that send it single requests over HTTP.
 
 import { type Address, addressOf } from '../../actors/pid.ts'
 import { formatDuration, seconds } from '../../base/duration.ts'
@@ -16,7 +16,7 @@ export const DEFAULT_LIMIT_MS = seconds(5)
 const PAUSE_MS = 100
 
 /**
- * Finds the leader through any master that lives, or through ZooKeeper. Searches until there is a leader, and rejects with a
+ * Finds the leader through any running master, or through ZooKeeper. Searches until there is a leader, and rejects with a
  * `UserError` after `limitMs`. A command that asks repeatedly passes the same `learned` each time. That set collects the
  * addresses that masters report, so the leader is still found when all masters in `text` are gone.
  */

@@ -1,4 +1,4 @@
-// Lists of the master that it searches itself, by `/list/…`.
+// Fetches the master's `/list/…` endpoints, which search and filter on the server.
 
 import * as v from 'valibot'
 import { message } from '../../messages/schema.ts'

@@ -1,4 +1,4 @@
-// Tasks, agents and frameworks by any part of their ids or names that only one of them has.
+// Finds tasks, agents and frameworks by any unique part of their ids or names.
 
 import * as v from 'valibot'
 import { UserError } from '../../base/errors.ts'
@@ -21,7 +21,7 @@ export type MeantTask = v.InferOutput<typeof Task>
 
 const Agent = v.object({
   id: v.string(),
-  /** Absent if an old master does not say who is away. */
+  /** Absent for a disconnected agent that an old master does not list. */
   hostname: v.optional(v.string()),
   port: v.optional(v.number()),
   pid: v.optional(v.string()),
@@ -49,7 +49,10 @@ const TASKS: Naming<MeantTask> = {
   hint: 'Give more of its id, or the whole as it is listed here.',
 }
 
-/** The task that is meant by a part of its id or name, or by FRAMEWORK_ID/TASK_ID. One that runs counts more than those that ended, and of these the last one. */
+/**
+ * The task that is meant by a part of its id or name, or by FRAMEWORK_ID/TASK_ID. A running task is preferred; among ended tasks of the same
+ * name, the one that ended last.
+ */
 export async function taskMeant(master: Server, said: string): Promise<MeantTask> {
   const id = said.slice(said.lastIndexOf('/') + 1)
   const withId = await tasksOf(master, { task_id: id }, Task)
@@ -59,7 +62,7 @@ export async function taskMeant(master: Server, said: string): Promise<MeantTask
     TASKS,
   )
   if (exact && TASKS.isAlive(exact)) return exact
-  // A running task of this name counts more than one of this id that has ended.
+  // A running task with this name is preferred to an ended task with this id.
   const others = (await listed(master, 'tasks', id, Task)) ?? (await everyTask(master, Task))
   const found = chosen(said, others, TASKS) ?? exact
   if (found) return found
@@ -68,7 +71,7 @@ export async function taskMeant(master: Server, said: string): Promise<MeantTask
   })
 }
 
-/** Each page costs the master a look at all tasks. */
+/** Pages are large, because the master goes through all tasks for each page. */
 const PAGE = 20_000
 
 /** All tasks, the newest first. */
@@ -85,7 +88,7 @@ export async function everyTask<T>(
   }
 }
 
-/** Tasks as `/tasks` has them. */
+/** The tasks that `/tasks` returns for the query. */
 export async function tasksOf<T>(
   master: Server,
   query: Readonly<Record<string, string>>,
@@ -112,7 +115,7 @@ export async function agentMeant(master: Server, said: string): Promise<MeantAge
     chosen(said, (await listed(master, 'agents', said, Agent)) ?? [], AGENTS) ??
     chosen(said, await agentsAt(master), AGENTS)
   if (found) return found
-  // An old master does not list agents that are away, but knows their ids.
+  // An old master does not list agents that are disconnected, but knows their ids.
   if (/-S\d+$/.test(said)) return { id: said }
   throw new UserError('not_found', `There is no agent '${said}' in the cluster.`, {
     hint: "List them with 'mesos agent list'.",

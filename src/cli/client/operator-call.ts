@@ -5,7 +5,7 @@ import type { OperatorCall } from '../../messages/operator-api.ts'
 import { leaderOf, type Masters } from './caller.ts'
 import { answerOf, refusal, strangerAt } from './http-answer.ts'
 
-/** Rejects with a `UserError` if the master refuses; `hintFor` tells the user what to do if the call is wrong, from the master's words. */
+/** Rejects with a `UserError` if the master refuses. For an invalid call (400), `hintFor` turns the master's message into advice for the user. */
 export async function tellMaster(
   masters: Masters,
   call: OperatorCall,

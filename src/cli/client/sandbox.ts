@@ -1,4 +1,4 @@
-// The sandbox of a task, as the agent's files show it through the master.
+// The sandbox of a task, read from its agent through the master.
 
 import { UserError } from '../../base/errors.ts'
 import type { FileInfo } from '../../messages/files.ts'
@@ -8,20 +8,20 @@ import type { Server } from './caller.ts'
 import { type Print, type ReadFile, STEP_BYTES } from './follower.ts'
 import { containerOf, type WholeTask } from './whole-task.ts'
 
-/** Most parts of a file that are on their way at a time. */
+/** Maximum number of concurrent reads of one file. */
 const AHEAD = 4
 const LINE_END = 0x0a
 
 export class Sandbox {
   readonly task: WholeTask
-  /** Reads by the path in the sandbox. */
+  /** Reads a file, given its path relative to the sandbox. */
   readonly read: ReadFile
   readonly #master: () => Server
   readonly #top: string
 
   /**
-   * `master` returns the leading master, which may change while a file is followed. `rest`: reads what is left of a sandbox that is gone,
-   * by the path in the sandbox.
+   * `master` returns the leading master, which may change while a file is followed. `rest` replaces `read` if the sandbox is gone: it reads
+   * the output that the master has kept.
    */
   constructor(master: () => Server, task: WholeTask, rest?: ReadFile) {
     this.task = task
@@ -54,7 +54,7 @@ export class Sandbox {
     for (let at = fromBytes; at < size || parts.length > 0; at += STEP_BYTES) {
       if (at < size) {
         const part = this.#part(path, at, Math.min(STEP_BYTES, size - at))
-        // An error counts when its turn comes.
+        // Avoids an unhandled rejection. The error is thrown when this part is awaited.
         part.catch(() => {})
         parts.push(part)
       }
@@ -65,7 +65,7 @@ export class Sandbox {
   /** Where the last `lines` lines of a file begin. */
   async lastLines(path: string, lines: number): Promise<number> {
     let at = await this.sizeOf(path)
-    // The end of the last line does not begin another one.
+    // A newline at the end of the file does not begin another line.
     let left = lines + 1
     for (let isLast = true; at > 0; isLast = false) {
       const from = Math.max(0, at - STEP_BYTES)

@@ -1,4 +1,4 @@
-// Finds the schedulers of services and jobs: where a flag, the environment or the configuration file says, and otherwise through the master.
+// Finds the schedulers of services and jobs: by a flag, the environment or the configuration file, and otherwise through the master.
 
 import * as v from 'valibot'
 import { UserError } from '../../base/errors.ts'
@@ -58,6 +58,6 @@ async function schedulerOf(
       hint,
     })
   }
-  // Any framework can call itself so. It gets no credentials, unless a person has named its address.
+  // Any framework can register under this name. So credentials are sent only to an address that the user gave.
   return { address }
 }

@@ -1,4 +1,4 @@
-// The user's configuration file, which stands for flags that are not given.
+// The user's configuration file, which supplies values for flags that are not given.
 
 import { readFileSync, statSync } from 'node:fs'
 import { homedir } from 'node:os'
@@ -9,18 +9,18 @@ import type { Config } from './config.ts'
 
 type Environment = Readonly<Record<string, string | undefined>>
 
-/** Path of the configuration file, as Mesos' own commands have it. */
+/** Path of the configuration file, the same as in Mesos' own CLI. */
 export const configPath = (env: Environment = process.env): string =>
   env['MESOS_CLI_CONFIG'] || join(homedir(), '.mesos', 'config.toml')
 
-/** Content of the file. A command reads it once, before it asks anybody. */
+/** Content of the file. A command reads it once, before its first request. */
 let config: Config = {}
 
 export const answerLimitMs = (): number => config.limitMs ?? seconds(5)
 
 /**
- * The environment, with what the configuration file says in the place of variables that are not set. Credentials count only if neither the
- * environment nor the command line says who asks.
+ * The environment, with unset variables filled in from the configuration file. The file's credentials are used only if neither the environment
+ * nor the command line has any.
  */
 export async function withConfig(env: Environment, argv: readonly string[]): Promise<Environment> {
   const loaded = await loadConfig(env)
@@ -48,7 +48,7 @@ export async function loadConfig(env: Environment): Promise<Config | undefined> 
   const path = configPath(env)
   const text = readText(path, env['MESOS_CLI_CONFIG'] ? 'MESOS_CLI_CONFIG' : undefined)
   if (text === undefined) return undefined
-  // TOML is read only by those who have such a file.
+  // The TOML parser is loaded only if the file exists.
   const { readConfig } = await import('./config.ts')
   const read = readConfig(text, path)
   const hasSecret = read.credentials ?? read.agentCredentials
@@ -58,7 +58,7 @@ export async function loadConfig(env: Environment): Promise<Config | undefined> 
   return read
 }
 
-/** Undefined if there is no file, and no variable asks for it. */
+/** Undefined if the file does not exist. That is an error if the environment variable `variable` named the file. */
 export function readText(path: string, variable?: string): string | undefined {
   try {
     return readFileSync(path, 'utf8')

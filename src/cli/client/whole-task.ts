@@ -26,7 +26,7 @@ export const WholeTask = v.looseObject({
 })
 export type WholeTask = v.InferOutput<typeof WholeTask>
 
-/** The container that the task's last statuses name. */
+/** The container id from the latest status that has one. */
 export const containerOf = ({ statuses }: WholeTask): ContainerID | undefined =>
   statuses.findLast(({ container_status: at }) => at?.container_id)?.container_status?.container_id
 

@@ -19,11 +19,11 @@ export interface ClusterOptions {
   readonly agents: number
   /** Absent: a temporary directory, which is removed at the end. */
   readonly workDir: string | undefined
-  /** Resources of each agent, or a list with those of the first one, the second one and so on. Absent: its share of the machine. */
+  /** Resources of every agent, or a list with one entry per agent. Absent: its share of the machine. */
   readonly resources: string | readonly string[] | undefined
   /** `--cluster_secret` of all processes. */
   readonly secret: string | undefined
-  /** The header by which the master is asked for its agents, where it wants to know who asks. */
+  /** The `Authorization` header for listing the master's agents, if the master requires authentication. */
   readonly authorization?: string | undefined
 }
 
@@ -69,8 +69,8 @@ export async function startCluster(
     const [master, ...rest] = children
     // Frameworks first, so that they tear down; the master last, so that it hears of everything.
     await Promise.all(programs.map(child => child.stop()))
-    // Tasks whose frameworks checkpoint would outlive an agent that gets SIGTERM, and then lose their directories. Before an agent is ready
-    // it does not listen to the other signal, and has no tasks.
+    // Tasks of checkpointing frameworks would outlive an agent that gets SIGTERM, and then lose their directories. An agent that is not ready yet
+    // does not handle SIGUSR1, but has no tasks either.
     const leaves = isTemporary && isReady
     await Promise.all(
       rest.map(agent => (leaves ? agent.stop('SIGUSR1', LEAVING_MS) : agent.stop())),
@@ -119,7 +119,7 @@ export async function startCluster(
     await registered({ address: master, authorization }, agents, children, signal)
     isReady = true
     const lost = children[0]!.ended.then(
-      // The log may be removed with its directory.
+      // The message quotes the log, because a temporary directory is removed together with its logs.
       status =>
         `The master has ended (${status}). The end of its log:\n${children[0]!.lastWords()}`,
     )
@@ -144,8 +144,8 @@ export async function startCluster(
 const sibling = (program: string): string => fileURLToPath(new URL(program, import.meta.url))
 
 /**
- * Ports of one of several agents, as `--resources`. Each agent finds out the rest by itself: amounts that are given here could not change
- * from one start in a directory to the next.
+ * Ports of one of several agents, as `--resources`. Each agent detects its other resources itself: amounts that are given here could not
+ * change between two starts in the same directory.
  */
 export function portsOf(index: number): string {
   const first = 31_000 + index * 1_000

@@ -76,7 +76,7 @@ export function say(text: string): void {
 }
 
 /**
- * Starts a cluster, calls `use`, and serves until a signal comes. Then it ends every process. Resolves to the exit status: the one of `use`, or
+ * Starts a cluster, calls `use`, and serves until a signal comes. Then it ends every process. Resolves to the exit status: the result of `use`, or
  * 1 if the master was lost.
  */
 export async function withCluster(

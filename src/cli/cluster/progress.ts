@@ -30,7 +30,7 @@ export class Progress {
     return this.#finished + this.#failed === this.#total
   }
 
-  /** The number of tasks in each state on one line. Empty states are left out, except the last one. */
+  /** The number of tasks in each state on one line. Empty states are left out, except "finished". */
   text(): string {
     const waiting = this.#total - this.#states.size
     const parts: readonly (readonly [number, string])[] = [

@@ -13,9 +13,9 @@ import { checkTask, pathsOf, sandboxMeant, TASK, taskFlags } from './task-flags.
 
 const flags = defineFlags({ ...taskFlags, ...jsonFlag })
 
-/** Most directories that are asked for at a time. */
+/** Maximum number of directories that are listed concurrently. */
 const AT_ONCE = 8
-/** A symbolic link may lead back to a directory above it, so that there is no end. */
+/** Limits of the search: a symbolic link to a parent directory would make it endless. */
 const MOST_DIRECTORIES = 5_000
 const MOST_LEVELS = 20
 
@@ -48,7 +48,7 @@ export const findCommand: Command<typeof flags> = {
   },
 }
 
-/** Calls `see` for each file and directory, level by level. Returns whether that was all. */
+/** Calls `see` for each file and directory, level by level. Returns false if a limit cut the search short. */
 async function walk(
   sandbox: Pick<Sandbox, 'list'>,
   see: (file: FileInfo) => void,
@@ -74,7 +74,7 @@ async function walk(
   return true
 }
 
-/** A directory may be gone by the time that it is looked into. */
+/** A directory may be gone by the time that it is listed. */
 async function listed(sandbox: Pick<Sandbox, 'list'>, path: string): Promise<readonly FileInfo[]> {
   try {
     return await sandbox.list(path)

@@ -4,7 +4,7 @@ import { UserError } from '../../base/errors.ts'
 
 /**
  * Compares as find(1) does: `*` is anything, `?` one character, `[a-z]` one of these, `[!a-z]` none of these. A pattern without a slash is
- * compared with the last part of a path. In one with a slash, only `**` goes over slashes.
+ * compared with the last part of a path. In a pattern with a slash, only `**` matches across slashes.
  */
 export function globber(pattern: string): (path: string) => boolean {
   const written = pattern

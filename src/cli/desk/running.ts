@@ -1,4 +1,4 @@
-// The tasks that run, with what they use, from two answers of the master.
+// The tasks that run, with their resource usage, from the master's `/list/tasks` and `/usage`.
 
 import * as v from 'valibot'
 import { ListedTask } from '../../messages/list.ts'
@@ -35,7 +35,7 @@ export interface Running {
 
 const MB = 2 ** 20
 
-/** Use of running tasks; `framework`, `task` and `agent` in `query` choose some. Undefined if the master is of a version that does not ask agents. */
+/** Resource usage of running tasks, filtered by `framework`, `task` and `agent` in `query`. Undefined if the master's version has no `/usage`. */
 export async function usageAt(
   master: Server,
   query: Readonly<Record<string, string>> = {},
@@ -44,7 +44,7 @@ export async function usageAt(
   return answer.status === 404 ? undefined : understood(master, answer, Usage, NO_MASTER)
 }
 
-/** Tasks that run, and those that may still run on agents that are out of reach. */
+/** Tasks that run, and those that may still run on unreachable agents. */
 export async function runningTasks(
   master: Server,
 ): Promise<{ readonly tasks: readonly Running[]; readonly silent: Usage['silent'] }> {
@@ -67,7 +67,7 @@ export async function runningTasks(
   }
 }
 
-/** A task as programs get it: with what it uses. */
+/** A task with its resource usage, for `--json`. */
 export const wholeOf = ({ task, used }: Running): object => ({ ...used, ...task })
 
 /** A line for people about the agents that did not say what their tasks use. */
@@ -78,7 +78,7 @@ export function silenceText(silent: Usage['silent']): string {
   return `No figures from ${shown.join(', ')}${more}`
 }
 
-/** The memory of a task and its bound, in bytes. */
+/** The memory usage of a task and its limit, in bytes. */
 export const memoryOf = ({ task, used }: Running) => ({
   used: used?.mem_used,
   limit: used?.mem_limit ?? used?.mem_requested ?? task.resources.mem * MB,
@@ -110,7 +110,7 @@ const State = v.object({
   ),
 })
 
-/** Masters without lists, those of Mesos among them, show all that they know in one answer. */
+/** Fallback for masters without `/list/…`, such as those of Apache Mesos: reads the tasks from `/state`. */
 async function fromState(master: Server): Promise<readonly ListedTask[]> {
   const { slaves, frameworks } = await readFromMaster(master, '/state', State)
   const hosts = new Map(slaves.map(({ id, hostname }) => [id, hostname]))

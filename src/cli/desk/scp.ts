@@ -64,7 +64,7 @@ export const scpCommand: Command<typeof flags> = {
 
 /** Resolves with the reason if the files could not be copied. */
 function scp(files: readonly string[], host: string, to: string): Promise<string | undefined> {
-  // `--`: no name that an agent gives itself may count as an option.
+  // `--`: agents choose their own host names, and scp must not take one for an option.
   const child = spawn('scp', ['-Bpr', '--', ...files, `${host}:${to}`], {
     stdio: ['ignore', 'ignore', 'pipe'],
   })

@@ -1,4 +1,4 @@
-// How commands about a task's files are told the task: as first argument, or by the flags of Mesos' own scripts.
+// How commands on a task's files select the task: by the first argument, or by the flags of Mesos' own scripts.
 
 import { flag } from '../../base/flags.ts'
 import { clientFlags } from '../client/client-flags.ts'
@@ -34,7 +34,7 @@ type Said = Masters & {
   readonly file?: string | undefined
 }
 
-/** The arguments behind the task; the flags count like arguments. */
+/** The file paths: `--file`, and the arguments after the task. */
 export const pathsOf = ({ task, file }: Said, positional: readonly string[]): readonly string[] => [
   ...(file === undefined ? [] : [file]),
   ...positional.slice(task === undefined ? 1 : 0),
@@ -43,7 +43,7 @@ export const pathsOf = ({ task, file }: Said, positional: readonly string[]): re
 export const checkTask = ({ task }: Said, positional: readonly string[]): readonly string[] =>
   task === undefined && positional.length === 0 ? ['Which task? Give TASK.'] : []
 
-/** As `sandboxMeant`; of a failed task whose sandbox is gone, what the master has kept. `notice` tells the user about that. */
+/** As `sandboxMeant`. If a failed task's sandbox is gone, reads the output that the master has kept, and tells the user by `notice`. */
 export async function outputMeant(
   flags: Said,
   positional: readonly string[],

@@ -1,4 +1,4 @@
-// The text of `mesos top`. Pure, but for the time zone.
+// The text of `mesos top`. Pure, except for reading the time zone.
 
 import { table } from '../shell/table.ts'
 import { stampText } from '../shell/when.ts'
@@ -13,12 +13,12 @@ export interface Look {
   /** In seconds since the epoch. */
   readonly now: number
   readonly sort: (typeof SORTS)[number]
-  /** Lines of the terminal; undefined: as many as there are tasks. */
+  /** Height of the terminal in lines. Undefined: all tasks are shown. */
   readonly rows?: number | undefined
 }
 
 const HEAD = ['CPU', 'OF', 'MEM', 'OF', '%MEM', 'TASK', 'FRAMEWORK', 'AGENT']
-/** Lines that are no tasks. */
+/** Number of screen lines that are not available for tasks. */
 const FRAME = 5
 
 export function topText({ tasks, silent, now, sort, rows }: Look): string {
@@ -27,7 +27,7 @@ export function topText({ tasks, silent, now, sort, rows }: Look): string {
   const sorted = tasks.toSorted((a, b) => by(b) - by(a) || (a.task.id < b.task.id ? -1 : 1))
   const shown = rows === undefined ? sorted : sorted.slice(0, Math.max(1, rows - FRAME))
   const sum = (of: (each: Running) => number): number => {
-    // The figures of a shared container stand beside each of its tasks.
+    // Each task of a shared container reports the usage of the whole container.
     return tasks.reduce((all, each) => all + of(each) / (each.used?.shared_by ?? 1), 0)
   }
   const cpus = sum(({ used }) => used?.cpus_used ?? 0)

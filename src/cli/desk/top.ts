@@ -1,4 +1,4 @@
-// mesos top: the tasks that use most, again and again.
+// mesos top: a live list of the tasks that use the most CPU or memory.
 
 import { defineFlags, flag } from '../../base/flags.ts'
 import { messageOf, UserError } from '../../base/errors.ts'
@@ -24,7 +24,7 @@ const flags = defineFlags({
 const CLEAR_BELOW = '\u001B[J'
 const CLEAR_LINE_END = '\u001B[K'
 const HOME = '\u001B[H'
-/** A second screen, so that what was there before is back at the end; without a cursor. */
+/** Switches to the alternate screen, so that the old content returns on exit, and hides the cursor. */
 const ENTER = '\u001B[?1049h\u001B[?25l'
 const LEAVE = '\u001B[?25h\u001B[?1049l'
 
@@ -55,7 +55,7 @@ export const topCommand: Command<typeof flags> = {
 
 type Values = Parameters<typeof topCommand.run>[0]
 
-/** `isPatient`: a master that is away for a while does not end the command. */
+/** Returns the text of one refresh. `isPatient`: an unavailable master gives a message, and does not end the command. */
 async function look(values: Values, rows: number | undefined, isPatient: boolean): Promise<string> {
   try {
     const { tasks, silent } = await runningTasks(await leaderOf(values))
@@ -85,7 +85,7 @@ function enterScreen(): () => void {
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
     process.once(signal, () => {
       leave()
-      // Without this handler the signal ends the process, and a shell sees 130 for Ctrl-C.
+      // The handler is removed now, so the signal ends the process, and a shell sees 130 for Ctrl-C.
       process.kill(process.pid, signal)
     })
   }

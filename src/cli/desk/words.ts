@@ -14,7 +14,7 @@ export function bytesText(bytes: number): string {
 
 const two = (n: number): string => String(n).padStart(2, '0')
 
-/** `01:02:03.456000`: processor time, as in Mesos' `ps`. Hours go on after a day. */
+/** `01:02:03.456000`: processor time, as in Mesos' `ps`. Hours may exceed 24. */
 export function timeText(seconds: number): string {
   const all = Math.round(seconds * 1e6)
   const whole = Math.floor(all / 1e6)

@@ -1,4 +1,4 @@
-// Clocks that differ: statuses seem to come from the future, and maintenance begins too early or too late. Pure.
+// Detects clock skew, which makes statuses seem to come from the future, and maintenance begin too early or too late. Pure.
 
 import { type Finding, spanText, wrong } from './finding.ts'
 import type { Seen } from './look.ts'

@@ -23,12 +23,12 @@ import { diskFindings, isLoopback, rightsFindings, versionFindings } from './ser
 
 export interface Examined {
   readonly findings: readonly Finding[]
-  /** How many were asked. */
+  /** Numbers of masters and agents that were checked. */
   readonly masters: number
   readonly agents: number
 }
 
-/** Requests to agents on their way at a time. */
+/** Maximum number of agents that are queried concurrently. */
 const AT_ONCE = 64
 const MOST_MASTERS = 64
 
@@ -59,13 +59,13 @@ export async function examine(given: Masters): Promise<Examined> {
   return { findings, masters: masters.length, agents: agents.length }
 }
 
-/** ZooKeeper names the leader alone, and that one knows the others. */
+/** The masters to ask first. With ZooKeeper that is only the leader, which knows the other masters. */
 async function startingPoints(text: string): Promise<readonly string[]> {
   const masters = await locate(text)
   return isList(masters) ? masters : [await leaderAddress(text)]
 }
 
-/** Asks also those masters of which others know. */
+/** Asks the given masters, and all further masters that they report. */
 async function askMasters(
   from: readonly string[],
   authorization: string | undefined,
@@ -92,7 +92,7 @@ async function askMaster(server: Server): Promise<SeenMaster> {
 
 interface Cluster {
   readonly findings: readonly Finding[]
-  /** Where connected agents listen, by their names. */
+  /** Addresses of the active agents, keyed by `hostname:port`. */
   readonly pids: ReadonlyMap<string, string>
 }
 
@@ -158,8 +158,8 @@ interface SeenAgent {
 }
 
 /**
- * Agents get no credentials: any process may call itself an agent where the cluster has no secret. `master`: the leader's address. An agent
- * of another machine that gives out its loopback is not asked, since the answer would come from this machine.
+ * Agents get no credentials: without a cluster secret, any process can register as an agent. `master`: the leader's address. An agent on
+ * another machine that advertises a loopback address is not asked, since the answer would come from this machine.
  */
 async function askAgents(
   pids: ReadonlyMap<string, string>,

@@ -1,4 +1,4 @@
-// Troubles that only the machine itself can tell: with its service, its disk, its names.
+// Problems that can be detected only on the machine itself: with its installed services and their directories.
 
 import { existsSync, readFileSync, statfsSync } from 'node:fs'
 import { networkInterfaces } from 'node:os'
@@ -37,8 +37,8 @@ export function ownDiskFindings(where: string, { flags }: Seen): readonly Findin
 }
 
 /**
- * A service that is installed here, as docs/service.md describes, but missing in the cluster. `etc`: where its settings are;
- * `running`: addresses of processes of this kind that the cluster has.
+ * Reports a service that is installed here, as docs/service.md describes, but missing in the cluster. `etc`: the directory of its settings.
+ * `running`: addresses of the cluster's processes of this kind.
  */
 export function serviceFindings(
   kind: Kind,

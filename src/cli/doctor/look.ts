@@ -1,4 +1,4 @@
-// Asks one process what it tells anybody: its version, its clock, its metrics and its flags.
+// Asks one process for its version, its clock, its metrics and its flags.
 
 import * as v from 'valibot'
 import { type Got, httpRequest, parseJson } from '../client/http.ts'
@@ -7,7 +7,7 @@ import type { Server } from '../client/caller.ts'
 
 export interface Seen {
   readonly address: string
-  /** Why there is no answer. All else is missing then. */
+  /** Why there is no answer. The fields below are then absent. */
   readonly silent?: { readonly why: string; readonly isRefused: boolean }
   /** Version of this program; absent if another program answers. */
   readonly version?: string | undefined
@@ -66,7 +66,10 @@ export async function look(server: Server): Promise<Seen> {
   }
 }
 
-/** The header has whole seconds, and an answer takes its time: what both may explain is no difference. */
+/**
+ * How far the server's clock is ahead, by its `Date` header. Differences that the header's whole seconds or the request's duration can explain
+ * count as 0.
+ */
 export function ahead(
   date: string | undefined,
   askedAt: number,

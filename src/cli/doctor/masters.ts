@@ -1,4 +1,4 @@
-// Troubles of masters: who leads, where others find it, who votes. Pure.
+// Problems of masters: leader election, the advertised address, and votes on the registry. Pure.
 
 import type { InferOutput } from 'valibot'
 import { addressOf, parsePid } from '../../actors/pid.ts'
@@ -13,7 +13,7 @@ export interface SeenMaster extends Seen {
   readonly unhealthy?: string | undefined
 }
 
-/** The address that a leading master gives to agents and frameworks. */
+/** The address that a leading master advertises to agents and frameworks. */
 export function givenOut({ said }: SeenMaster): string | undefined {
   const parsed = said?.leading ? parsePid(said.leader?.pid ?? '') : undefined
   return parsed && addressOf(parsed)
@@ -50,7 +50,7 @@ function strange({ address, said }: SeenMaster): readonly Finding[] {
 function loopback(master: SeenMaster, hasAgents: boolean): readonly Finding[] {
   const given = givenOut(master)
   if (given === undefined || !isLoopback(given)) return []
-  // A cluster on one machine may live on its loopback.
+  // A cluster on one machine may use loopback addresses.
   if (isLoopback(master.address) && (hasAgents || given === master.address)) return []
   const what = `the master gives out the address ${given}, where no other machine finds it`
   return [
@@ -96,7 +96,7 @@ function voters(masters: readonly SeenMaster[]): readonly Finding[] {
   const given = masters.filter(({ silent }) => !silent)
   const mute = given.filter(({ metrics }) => metrics?.['registrar/log/recovered'] === 0)
   if (typeof voting !== 'number' || typeof all !== 'number' || voting >= all) return []
-  // A master that does not answer is named already, and the sum only repeats it.
+  // Masters that do not answer have their own findings. This finding would only repeat them.
   if (mute.length === 0 && masters.length - given.length >= all - voting) return []
   const where = mute.map(({ address }) => address).join(', ') || 'the registry'
   const what = `${plural(all - voting, 'master')} of ${all} ${all - voting === 1 ? 'does' : 'do'} not vote on the registry`

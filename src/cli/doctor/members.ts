@@ -1,4 +1,4 @@
-// Troubles that the leading master knows of: agents, frameworks, tasks. Pure.
+// Problems that the leading master knows of: agents, frameworks, tasks. Pure.
 
 import { minutes, seconds } from '../../base/duration.ts'
 import type { ListedAgent, ListedFramework, Overview } from '../../messages/list.ts'

@@ -1,4 +1,4 @@
-// Troubles that any master or agent can have. Pure.
+// Problems that any master or agent can have. Pure.
 
 import { type Finding, note, wrong } from './finding.ts'
 import type { Seen } from './look.ts'
@@ -11,7 +11,7 @@ export type Kind = 'master' | 'agent'
 export const isLoopback = (address: string): boolean =>
   /^(127\.|localhost(:|$)|\[?::1)/.test(address)
 
-/** An answer is missing. */
+/** The finding for a server that does not answer. */
 export function silentFinding(where: string, { silent }: Seen, kind: Kind): Finding | undefined {
   if (!silent) return undefined
   const start = `'systemctl start mesos-${kind}' there; 'journalctl -u mesos-${kind}' says why it ended`
@@ -21,7 +21,7 @@ export function silentFinding(where: string, { silent }: Seen, kind: Kind): Find
   return wrong(where, `the ${kind} does not answer: ${silent.why}`, todo)
 }
 
-/** Versions with another first number do not understand each other. `own`: the version of this command. */
+/** Different major versions are incompatible. `own`: the version of this command. */
 export function versionFindings(
   where: string,
   version: string | undefined,
@@ -50,7 +50,7 @@ export function diskFindings(where: string, { metrics }: Seen, kind: Kind): read
   return [wrong(where, what, todo)]
 }
 
-/** Without control groups a task takes what it finds. */
+/** Reports missing isolation: without cgroups, nothing limits the resources that a task uses. */
 export function rightsFindings(where: string, { flags }: Seen): readonly Finding[] {
   const { launcher, isolation } = flags ?? {}
   if (launcher === 'posix') {

@@ -63,7 +63,7 @@ export function containerOf(flags: ContainerFlags): ContainerInfo | undefined {
   }
 }
 
-/** A command without a shell. For Docker the arguments do not contain the program's name, otherwise it comes first. */
+/** A command without a shell. For Docker, `arguments` omits the program's name; for the Mesos containerizer the name comes first. */
 export function wordsOf(
   command: string | undefined,
   { containerizer }: ContainerFlags,

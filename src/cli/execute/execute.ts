@@ -1,4 +1,4 @@
-// mesos-execute: runs one command on the cluster as if it ran here: its output, and its success as exit status.
+// mesos-execute: runs one command on the cluster as if it ran locally: prints its output, and reports its success in the exit status.
 
 import { randomBytes } from 'node:crypto'
 import { checkExecuteFlags, executeFlags, frameworkOf, outputsOf, wantedOf } from './flags.ts'

@@ -31,11 +31,11 @@ export interface Watcher {
 const PATIENCE_MS = seconds(5)
 /** How often the master is asked whether the reason is still the same. */
 const ASK_WHY_MS = seconds(10)
-/** Time for a killed task to end, in addition to its own grace period. After that nobody waits for it. */
+/** Time for a killed task to end, in addition to its own grace period. After that the framework stops waiting. */
 const KILL_LIMIT_MS = seconds(10)
-/** An agent whose offer is too small need not offer again at once. Other agents may. */
+/** Filter for declined offers: an agent whose offer is too small need not be offered again at once. Other agents are not affected. */
 const DECLINE = { refuse_seconds: 5 }
-/** Interval of questions about unreachable tasks: nobody reports that an agent has returned without a task. */
+/** Interval for reconciling unreachable tasks: no status update is sent when an agent returns without the task. */
 const ASK_AGAIN_MS = seconds(10)
 
 const NOT_KNOWN =
@@ -53,7 +53,7 @@ export class ExecuteScheduler extends Scheduler {
   /** Whether tasks were told to end. */
   #killing = false
   #interrupted = false
-  /** The last reason that the user was told for the wait for an offer. */
+  /** The last explanation that the user got for the lack of a suitable offer. */
   #told = ''
   #isAsking = false
 
@@ -85,7 +85,7 @@ export class ExecuteScheduler extends Scheduler {
   protected override subscribed(id: FrameworkID): void {
     this.#watcher.line(`Subscribed with ID ${id.value}`)
     const running = [...this.#launched.values()].filter(({ state }) => !isTerminal(state))
-    // A task may have ended while there was no master, or its launch may never have arrived. So the framework asks.
+    // A task may have ended while there was no master, or its launch may never have arrived. So the framework reconciles.
     if (running.length > 0) this.#ask(running)
     else if (this.#launched.size === 0)
       this.#impatience ??= this.delay(PATIENCE_MS, () => this.#explain())
@@ -97,7 +97,7 @@ export class ExecuteScheduler extends Scheduler {
     )
   }
 
-  /** Repeats the question while there are unreachable tasks. */
+  /** Repeats the reconciliation while there are unreachable tasks. */
   #askAgain(): void {
     if (this.#isAsking) return
     this.#isAsking = true
@@ -168,7 +168,7 @@ export class ExecuteScheduler extends Scheduler {
     ])
   }
 
-  /** Tells the user why there is no offer that fits, and again whenever the reason is another one. */
+  /** Tells the user why there is no offer that fits, and again whenever the reason changes. */
   async #explain(): Promise<void> {
     const why = await this.resume(this.#watcher.whyNoOffer(this.frameworkId?.value ?? ''))
     if (this.#launched.size > 0 || this.ended) return
@@ -176,7 +176,7 @@ export class ExecuteScheduler extends Scheduler {
       ? 'There was no offer at all yet'
       : `The largest offer so far: ${formatResources(this.#largest)}`
     const text = `Waiting for an offer with ${formatResources(this.#needs)}. ${seen}.${why === undefined ? '' : `\n${why}`}`
-    // Numbers of agents change all the time, and are no news.
+    // Agent counts change all the time, so a change in them alone is not reported.
     const news = text.replaceAll(/\d+ agents?/g, '')
     if (news !== this.#told && this.isSubscribed) this.#watcher.notice(text)
     this.#told = news
@@ -188,7 +188,7 @@ export class ExecuteScheduler extends Scheduler {
     // A status is repeated if its acknowledgement was lost. Statuses after a task's end are ignored.
     const before = this.#launched.get(task_id.value)
     if (!before || isTerminal(before.state)) return
-    // An answer to a question has no uuid. It is news only if the state has changed.
+    // A reconciliation update has no uuid. It is reported only if the state has changed.
     const isKnown = status.uuid === undefined ? before.state === state : before.uuid === status.uuid
     if (isKnown) return
     if (status.reason === 'REASON_INVALID_OFFERS' && !this.#killing) return this.#launchAgain()
@@ -212,8 +212,8 @@ export class ExecuteScheduler extends Scheduler {
   }
 
   /**
-   * The master had taken the offer back before the launch came, so no agent has heard of the tasks. That happens when an agent, or this
-   * framework, connects anew. The same ids may be used again for that reason.
+   * The master rescinded the offer before the launch arrived, which happens when an agent or this framework reconnects. No agent has heard of
+   * the tasks, so their ids may be used again.
    */
   #launchAgain(): void {
     this.#launched.clear()
@@ -226,7 +226,7 @@ export class ExecuteScheduler extends Scheduler {
     this.#watcher.notice(`Received an ERROR event: ${message}`)
   }
 
-  /** Ctrl-C kills all tasks. The framework ends after their ends, or when it is clear that nobody will report them. */
+  /** Ctrl-C kills all tasks. The framework ends when they have ended, or when it is clear that no terminal status will come. */
   override interrupted(): void {
     if (this.#launched.size === 0 || !this.isSubscribed || this.#interrupted) return this.teardown()
     this.#interrupted = true

@@ -74,7 +74,7 @@ export class Terminal implements Watcher {
 
   #poll(): void {
     this.#timer = setTimeout(() => {
-      // A failed read is tried again: the agent may not have the file yet, the master may be away.
+      // A failed read is tried again: the agent may not have the file yet, or the master may be unavailable.
       const reads = Promise.allSettled(this.#followers.map(follower => follower.catchUp()))
       void reads.then(() => this.#timer && this.#poll())
     }, POLL_MS)

@@ -50,7 +50,7 @@ export async function read<T>(
 export const jobsAt = async (server: Server): Promise<readonly Job[]> =>
   (await read(server, '/jobs/summary', v.object({ jobs: v.array(Job) }))).jobs
 
-/** For the completion of shells. */
+/** For shell completion. */
 export async function jobNames(given: Parameters<typeof chronosOf>[0]): Promise<string[]> {
   return (await jobsAt(await chronosOf(given))).map(({ name }) => name)
 }

@@ -43,7 +43,7 @@ function definitionsIn(path: string): Definition[] {
   })
 }
 
-/** Parents before their children. Jobs of a circle stay at the end, and the scheduler refuses them. */
+/** Sorts parents before their children. Jobs in a dependency cycle stay at the end, and the scheduler refuses them. */
 function inOrder(jobs: readonly Definition[]): Definition[] {
   const left = new Map(jobs.map(job => [job.name, job]))
   const sorted: Definition[] = []

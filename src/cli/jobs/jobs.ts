@@ -12,7 +12,7 @@ import { clean, table } from '../shell/table.ts'
 import { ask, JOB, type Job, jobMeant, jobsAt, read } from './api.ts'
 
 const PAUSE_MS = 500
-/** A waiting command gives up after so many questions in a row that no scheduler has answered. That takes a minute or longer. */
+/** A waiting command gives up after this many unanswered requests in a row. That takes a minute or longer. */
 const MOST_SILENCES = 120
 
 const Run = v.looseObject({
@@ -124,7 +124,7 @@ export const runCommand: Command<typeof runFlags> = {
   },
 }
 
-/** Repeats a question while the schedulers elect a new leader. */
+/** Retries a request while the schedulers elect a new leader. */
 async function patiently<T>(asker: Asker, question: (server: Server) => Promise<T>): Promise<T> {
   for (let silences = 1; ; silences++) {
     try {
@@ -138,7 +138,7 @@ async function patiently<T>(asker: Asker, question: (server: Server) => Promise<
   }
 }
 
-/** The last attempt at the first run that was not there before. */
+/** Waits for the end of the first new run that the schedule did not start, and returns its last attempt. `before`: task ids of earlier runs. */
 async function endOf(
   asker: Asker,
   name: string,

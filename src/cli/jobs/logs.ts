@@ -1,4 +1,4 @@
-// mesos job logs: what the last run of a job said.
+// mesos job logs: prints the output of a job's last run.
 
 import { UserError } from '../../base/errors.ts'
 import { defineFlags } from '../../base/flags.ts'
@@ -8,7 +8,7 @@ import { logsCommand as taskLogs } from '../task/logs.ts'
 import { JOB, jobMeant } from './api.ts'
 import { historyOf } from './jobs.ts'
 
-// The task follows from the job.
+// The job determines the task, so `--task` and `--framework` are left out.
 const { task: _, framework: __, ...shared } = taskLogs.flags
 const flags = defineFlags({ ...shared, chronos: jobsFlags.chronos })
 

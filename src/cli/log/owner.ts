@@ -1,11 +1,11 @@
-// Masters often run under an account of their own, and people mend their logs as root.
+// Masters often run under an account of their own, and people repair their logs as root.
 
 import { existsSync, lchownSync, readdirSync, statSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 
 /**
- * Does `work`, which writes into `directory`. If root does that, everything there then belongs to the user who owned the directory before,
- * or the one above if it was missing. So that user's master can go on with it.
+ * Runs `work`, which writes into `directory`. When run as root, it then gives all files there to the directory's previous owner, or to the
+ * owner of its parent if the directory was missing. So a master that runs as that user can still use the log.
  */
 export async function keepingOwner<T>(directory: string, work: () => Promise<T>): Promise<T> {
   const path = resolve(directory)

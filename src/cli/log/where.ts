@@ -38,7 +38,7 @@ export function directoryOf({ work_dir, path }: Where): string {
   return path ?? join(work_dir!, 'replicated_log')
 }
 
-/** The log's directory, given that or a master's work_dir. */
+/** The log's directory. `directory` is either the log's directory itself or a master's work_dir. */
 export function logIn(directory: string): string {
   const inside = join(directory, 'replicated_log')
   return existsSync(inside) ? inside : directory
@@ -48,7 +48,7 @@ const MOST_LOOKS = 5
 
 /**
  * Opens a log, and warns of an incomplete last write. A running master removes old segments. If that happened while the log was read, the missing
- * segments are no damage, and the log is read again.
+ * segments do not count as damage, and the log is read again.
  */
 export async function look(directory: string): Promise<LogView> {
   for (let looks = 1; ; looks++) {
@@ -72,7 +72,7 @@ export function listing(directory: string): string {
   }
 }
 
-/** Throws the log's damage. Call it after everything readable was shown. */
+/** Throws the `DamagedLogError` of a damaged log. Call it after everything readable was shown. */
 export function refuseDamage({ damage }: LogView): void {
   if (damage instanceof DamagedLogError) throw damage
 }

@@ -16,14 +16,14 @@ export interface DnsServer {
   close(): void
 }
 
-/** Questions are short. Longer ones would only cost time. */
+/** DNS queries are short. Longer messages are dropped, since they would only cost time. */
 const MOST_QUESTION_BYTES = 4_096
 const IDLE_MS = seconds(10)
 const MOST_CONNECTIONS = 1_000
-/** A client that does not read its answers gets no more of them. */
+/** A client that does not read its answers is disconnected when this many bytes are queued. */
 const MOST_UNREAD_BYTES = 2 ** 20
 
-/** Rejects with a `UserError` that says what to do if the port cannot be had. */
+/** Rejects with a `UserError` that says what to do if the port cannot be bound. */
 export async function listenForQuestions(
   { ip, port }: Place,
   ask: Inlets['asked'],
@@ -56,7 +56,7 @@ function bound(datagrams: Datagrams, { ip, port }: Place): Promise<number> {
   return new Promise((resolve, reject) => {
     datagrams.once('error', reject)
     datagrams.bind({ address: ip, port, exclusive: true }, () => {
-      // An ICMP message about a client that has gone is no reason to end.
+      // An ICMP message about a client that has gone must not end the server.
       datagrams.off('error', reject).on('error', () => {})
       resolve(datagrams.address().port)
     })
@@ -79,7 +79,7 @@ function refused({ ip, port }: Place, error: unknown): UserError {
   return new UserError('unavailable', `Cannot listen at ${at}: ${messageOf(error)}`)
 }
 
-/** Over TCP each message follows its length. A client may ask several questions. */
+/** Over TCP each message is prefixed with its length. A client may send several queries on one connection. */
 function serve(socket: Socket, ask: Inlets['asked']): void {
   let unread: Buffer = Buffer.alloc(0)
   socket.setTimeout(IDLE_MS, () => socket.destroy())

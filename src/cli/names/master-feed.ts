@@ -1,4 +1,4 @@
-// Follows the leading master, whichever that is, and passes on what it says.
+// Follows the leading master, across failovers, and passes on its events.
 
 import { paced } from '../../actors/paced.ts'
 import type { Address } from '../../actors/pid.ts'
@@ -51,7 +51,7 @@ export async function followMasters({ master, caller, log, inlets }: FeedOptions
       const connected = (): void => {
         log.info({ master: leader }, 'follows the leading master')
         const { leader: places = [leader], masters = [] } = said ?? {}
-        // A master of Apache Mesos does not say who it is.
+        // A master of Apache Mesos has no `/leader`, so it reports no address of its own.
         inlets.led({ leader: places.at(-1) ?? leader, masters, tellsHealth: places.length > 0 })
       }
       await followEvents(await serverAt(leader, caller), take, connected, { health: true, prune })

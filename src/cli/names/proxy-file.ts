@@ -26,7 +26,7 @@ const PAUSE_MS = seconds(1)
  * killed instance serves on for only a moment.
  */
 const SHORT_PAUSE_MS = 100
-/** That pause is also this many times as long as the request took, so that requests take at most a fifth of the time. */
+/** The short pause is at least this many times the request's duration, up to `PAUSE_MS`, so that quick requests take at most a fifth of the time. */
 const REST = 4
 const ANSWER_MS = seconds(10)
 const SILENCE_MS = seconds(30)
@@ -35,12 +35,12 @@ const COMPLAINT_MS = seconds(30)
 
 export interface ProxyFileOptions {
   readonly path: string
-  /** For /bin/sh. */
+  /** Command that reloads HAProxy, run by /bin/sh. */
   readonly reload: string | undefined
   readonly proxy: ProxyOptions
   readonly caller: Caller
   readonly log: Logger
-  /** After this time without an event Marathon is asked anew. */
+  /** Idle timeout of Marathon's event stream. After it the stream is reopened, and the apps are fetched again. */
   readonly silenceMs?: number
 }
 
@@ -126,7 +126,7 @@ export class ProxyFile {
     this.#isBusy = false
   }
 
-  /** Whether HAProxy has something new. */
+  /** Writes the file and reloads HAProxy if needed. Resolves to whether HAProxy got a new configuration. */
   async #update(): Promise<boolean> {
     const { path, reload, proxy, caller, log } = this.#o
     const { address, authorization } = await serverAt(this.#marathon!, caller)
@@ -165,7 +165,7 @@ export class ProxyFile {
   }
 }
 
-/** Instances are in `apps`, in the `tasks` of each. */
+/** Nesting depth of the instances in Marathon's response: they are in `apps[].tasks`. */
 const INSTANCES_DEPTH = 4
 
 function* appsIn(answer: string): Steps<readonly App[]> {

@@ -1,14 +1,14 @@
-// Passes questions about other names on to the DNS servers of `--resolvers`.
+// Forwards queries for names outside the cluster's domain to the DNS servers of `--resolvers`.
 
 import { createSocket } from 'node:dgram'
 import { connect } from 'node:net'
 import type { Carrier, Forward } from '../../naming/names.ts'
 import { framed, type Place } from './dns-sockets.ts'
 
-/** Each question needs a socket of its own: its port is what a forger would have to guess. */
+/** Maximum number of concurrent queries. Each needs a socket of its own, so that a forger has to guess its source port. */
 const MOST_AT_ONCE = 500
 
-/** Asks one after the other until one answers, each for `limitMs`. */
+/** Tries the resolvers in order until one answers, each with a timeout of `limitMs`. */
 export function forwardTo(resolvers: readonly Place[], limitMs: number): Forward {
   let open = 0
   return async (message, by) => {

@@ -53,10 +53,10 @@ export const listCommand: Command<typeof listFlags> = {
 }
 
 const Counts = message({ agents: v.record(v.string(), v.number()) })
-/** An agent that is gone is never listed again, and nobody has to look for it. */
+/** States that need no notice. An agent that is gone is never listed again, and nobody has to look for it. */
 const EXPECTED = ['active', 'gone']
 
-/** A line with the number of agents that are not active, by state; those that are away are not in the short list. */
+/** A line that counts the agents that are not active, by state. The short list omits agents that are away, such as unreachable ones. */
 async function quietAt(leader: Server): Promise<string> {
   const answer = await answerOf(leader, '/list/overview').catch(() => undefined)
   const counts = v.safeParse(Counts, parseJson(answer?.text ?? ''))

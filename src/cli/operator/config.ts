@@ -1,4 +1,4 @@
-// mesos config and mesos config show: which master is asked, by whom, and who said so.
+// mesos config and mesos config show: which master and principal commands use, and where each setting comes from.
 
 import { UserError } from '../../base/errors.ts'
 import { defineFlags } from '../../base/flags.ts'

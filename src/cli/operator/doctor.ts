@@ -1,4 +1,4 @@
-// mesos doctor: tries what usually is wrong with a cluster, and says what to do.
+// mesos doctor: checks a cluster for common problems, and says what to do.
 
 import { defineFlags } from '../../base/flags.ts'
 import { clientFlags } from '../client/client-flags.ts'

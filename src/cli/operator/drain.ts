@@ -1,4 +1,4 @@
-// Waits until an agent is drained, and tells what that waits for.
+// Waits until an agent is drained, and reports what the drain is waiting for.
 
 import * as v from 'valibot'
 import { UserError } from '../../base/errors.ts'
@@ -15,14 +15,14 @@ const PAUSE_MS = 500
 const NAMED = 5
 
 export interface Waiting {
-  /** Without it the command waits as long as it takes. */
+  /** Without a timeout the command waits as long as it takes. */
   readonly timeout?: number | undefined
   /** The agent is to be marked gone when it is drained. */
   readonly mark_gone: boolean
   readonly json: boolean
 }
 
-/** Goes on across changes of the leading master. Rejects if the agent is to go and is unreachable: it may never come back. */
+/** Goes on across changes of the leading master. Rejects if the agent is to be marked gone and is unreachable: it may never come back. */
 export async function drained(
   masters: Masters,
   id: string,
@@ -88,7 +88,7 @@ async function look(masters: Masters, id: string): Promise<Seen> {
   }
 }
 
-/** An old master does not say what it waits for. */
+/** What the drain is waiting for. Empty for an old master, which has no `/drains`. */
 async function detailsOf(leader: Server, id: string): Promise<string> {
   const answer = await readFromMaster(leader, '/drains', Drains).catch(() => undefined)
   const drain = answer?.drains.find(({ agent_id }) => agent_id === id)
@@ -97,7 +97,7 @@ async function detailsOf(leader: Server, id: string): Promise<string> {
 
 export function drainText({ waits_for: why, tasks, left, until }: AgentDrain): string {
   const running = left.filter(task => !hasEnded(task))
-  // A task that has ended only waits for its scheduler. It is named when no other one is left.
+  // An ended task only waits for its scheduler's acknowledgement. Such tasks are named only when no running task is left.
   const meant = running.length > 0 ? running : left
   const names = meant.slice(0, NAMED).map(({ id }) => id)
   const more = tasks - (left.length - meant.length) - names.length

@@ -54,7 +54,7 @@ export type MasterEvent = v.InferOutput<typeof MasterEvent>
 export class EventLines {
   readonly #names = new Map<string, string>()
 
-  /** One line without its ending; undefined for what only keeps the connection alive. */
+  /** The event as a line, without a newline. Undefined for heartbeats and the initial SUBSCRIBED event. */
   take(event: MasterEvent): string | undefined {
     const line = this.#line(event)
     return line === undefined ? undefined : clean(line)

@@ -63,7 +63,7 @@ export const eventsCommand: Command<typeof flags> = {
   },
 }
 
-/** Errors that another attempt does not mend. */
+/** Errors that a retry does not fix. */
 const FINAL = new Set(['unauthenticated', 'invalid_value', 'invalid_flags'])
 
 const [RED, GREEN, PLAIN] = ['\u001B[31m', '\u001B[32m', '\u001B[39m']

@@ -1,4 +1,4 @@
-// mesos holdings and mesos give-back: what is reserved for whom, and an end to it.
+// mesos holdings and mesos give-back: list reservations and volumes, and release those of a role.
 
 import { UserError } from '../../base/errors.ts'
 import { defineFlags, flag } from '../../base/flags.ts'
@@ -118,7 +118,7 @@ export const giveBackCommand: Command<typeof giveBackFlags> = {
     }
     const agent =
       given.agent === undefined ? {} : { agent: (await agentMeant(leader, given.agent)).id }
-    // A volume may have been made since the question above, and agents that are away may have others.
+    // A volume may have been made since the check above, and disconnected agents may have more volumes.
     const keeping = given.destroy_data ? {} : { keep_data: 'true' }
     const answer = await answerOf(leader, '/give-back', { form: { role, ...agent, ...keeping } })
     if (answer.status !== 200) throw refusal(`The master at ${leader.address}`, answer)

@@ -1,4 +1,4 @@
-// Machines in the maintenance schedule. Pure, but for the time zone.
+// Machines in the maintenance schedule. Pure, except for reading the time zone.
 
 import { formatDuration } from '../../base/duration.ts'
 import type { MaintenanceWindow } from '../../messages/agent.ts'
@@ -16,7 +16,7 @@ const MACHINES: Naming<MachineID> = {
   hint: 'Give the whole host name.',
 }
 
-/** A machine of the schedule, or of an agent. Other names are taken as they are: an agent may not be there yet. */
+/** The scheduled machine, or the agent's machine, that `said` names. Unknown names are taken as they are: the agent may not have registered yet. */
 export function machineMeant(
   said: string,
   agents: readonly Pick<ListedAgent, 'hostname' | 'pid'>[],
@@ -35,7 +35,7 @@ export const nameOf = ({ hostname, ip }: MachineID): string => hostname || ip ||
 const isSame = (one: MachineID, other: MachineID): boolean =>
   (one.hostname ?? '').toLowerCase() === (other.hostname ?? '').toLowerCase() && one.ip === other.ip
 
-/** The schedule without these machines, and without windows that have no others. */
+/** The schedule without these machines, and without windows that are then empty. */
 export const withoutMachines = (
   windows: readonly MaintenanceWindow[],
   machines: readonly MachineID[],

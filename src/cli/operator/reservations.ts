@@ -113,7 +113,7 @@ function textOf(resources: readonly Resource[]): string {
   return amountsText(Object.fromEntries(amounts.filter(([, amount]) => amount !== 0)))
 }
 
-/** A resource without its reservations, of which there are two forms. */
+/** A resource without its reservations, in both the old and the new format. */
 function unreserved(resource: Resource): Resource {
   const { role: _, reservation: _2, reservations: _3, ...rest } = resource
   return rest
@@ -128,7 +128,7 @@ const Reserved = v.object({
   ),
 })
 
-/** Resources that an agent has reserved for a role, with volumes. */
+/** Resources that an agent has reserved for a role, including volumes. */
 export async function reservedAt(
   leader: Server,
   id: string,

@@ -1,4 +1,4 @@
-// Finds the reserved resources of an agent that a role and amounts mean. Pure.
+// Finds the reserved resources of an agent to unreserve, or to create a volume on. Pure.
 
 import { UserError } from '../../base/errors.ts'
 import type { Resource } from '../../messages/resource.ts'

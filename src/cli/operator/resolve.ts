@@ -35,7 +35,7 @@ export const resolveCommand: Command<typeof resolveFlags> = {
     const problem = whyNoMasters(master)
     if (problem !== undefined) throw new UserError('invalid_value', problem)
     const address = await leaderAddress(master, values.timeout)
-    // A single address is taken as it is: whoever is there was not asked whether it is a master.
+    // `leaderAddress` accepts a single address without checking that the server there is a master.
     if (address === master) {
       const stranger = await strangerAt(await serverAt(address, values), { status: 404 })
       if (stranger) throw stranger

@@ -130,7 +130,7 @@ export const destroyCommand: Command<typeof destroyFlags> = {
   run: async (given, { positional: [said = ''] }) => {
     const leader = await leaderOf(given)
     const volumes = await volumesAt(leader)
-    // A whole id counts before a part of another one. Two agents may have volumes with one id.
+    // An exact id is preferred to a partial match. Two agents may have volumes with the same id.
     const same = volumes.filter(({ volume }) => volume === said)
     const byPlace = {
       ...VOLUMES,

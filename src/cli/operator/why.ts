@@ -1,4 +1,4 @@
-// mesos why: what a framework, role, agent or task is offered, and what keeps the rest from it.
+// mesos why: what a framework, role, agent or task is offered, and why it is not offered more.
 
 import { UserError } from '../../base/errors.ts'
 import { defineFlags, flag } from '../../base/flags.ts'

@@ -1,4 +1,4 @@
-// mesos-chronos: runs jobs by schedule and by what they depend on, and has Chronos' API.
+// mesos-chronos: runs jobs on a schedule or after the jobs that they depend on, and serves Chronos' API.
 
 import { foreignToChronos } from '../../jobs/foreign-flags.ts'
 import { chronosFlags, zooKeeperOf } from '../../jobs/flags.ts'

@@ -16,7 +16,7 @@ const TYPES: Readonly<Record<string, string>> = {
 /** Directory of the dashboard, beside the bundled commands. */
 export const dashboardDirectory = fileURLToPath(new URL('./web/', import.meta.url))
 
-/** Each server has its own. */
+/** The start pages of the master, mesos-marathon and mesos-chronos. Each server serves only its own. */
 const FIRST_PAGES = ['index.html', 'services.html', 'jobs.html'] as const
 
 /** Responses by path: `/` is the page `first`. Empty if there is no dashboard in `directory`. */
@@ -32,7 +32,7 @@ export function dashboard(
     return out
   }
   for (const file of names) {
-    // Every browser takes gzip, and nothing else asks for scripts and styles.
+    // Every browser accepts gzip, and only browsers request scripts and styles.
     const isPacked = extname(file) === '.gz'
     const name = isPacked ? basename(file, '.gz') : file
     const type = TYPES[extname(name)]
@@ -45,7 +45,7 @@ export function dashboard(
         'content-type': type,
         'cache-control': 'no-cache',
         ...(isPacked && { 'content-encoding': 'gzip' }),
-        // A page of others could have people type into a terminal that they do not see.
+        // Against clickjacking: another site could embed this page, and have people type into a terminal that they do not see.
         ...(name === 'terminal.html' && { 'content-security-policy': "frame-ancestors 'none'" }),
       },
       body: readFileSync(join(directory, file)),

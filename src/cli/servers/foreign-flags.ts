@@ -1,5 +1,5 @@
-// Flags that Mesos documents for masters and agents and that have no meaning here, with the reason. Refused are those that protect
-// something, or that load code: whoever gives them must know that nothing comes of it.
+// Flags that Mesos documents for masters and agents and that have no meaning here, with the reason. Flags that protect something or load code are
+// refused: the operator must know that they would have no effect.
 
 import { foreignFlags } from '../../base/foreign-flags.ts'
 

@@ -1,4 +1,4 @@
-// From a server's flags to what it asks of callers over HTTP.
+// Derives a server's HTTP authentication settings from its flags.
 
 import { readFileSync, statSync } from 'node:fs'
 import type { HttpTrust } from '../../actors/routes/authentication.ts'

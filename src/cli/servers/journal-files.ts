@@ -1,5 +1,5 @@
-// A journal of bounded size in a directory. Records are appended to the latest file; when that has its part of the space, a new one is begun,
-// and the oldest are removed. Each record stands behind its length, so that a record which was cut off by a crash is noticed.
+// A journal of bounded size in a directory. Records are appended to the latest file. When that file has used its share of the space, a new file is
+// begun and the oldest are removed. Each record is prefixed with its length, so that a record cut off by a crash is noticed.
 
 import { mkdir, open, readdir, readFile, rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -7,22 +7,22 @@ import { messageOf } from '../../base/errors.ts'
 import { Fifo } from '../../base/fifo.ts'
 import type { Journal } from '../../master/history/journal.ts'
 
-/** The space is divided among so many files. */
+/** Number of files that the space is divided among. */
 const PARTS = 4
-/** On a slow disk no more than this waits. */
+/** Maximum size of the write queue. On a slow disk, further records are dropped. */
 const MOST_WAITING_BYTES = 4 * 1024 * 1024
-/** After an error the disk is left alone for this time. */
+/** After a disk error, records are dropped for this time. */
 const PAUSE_MS = 10_000
 const LENGTH_BYTES = 4
 const NAME = /^\d{1,15}$/
 
 export interface JournalFilesOptions {
   readonly directory: string
-  /** Most bytes of all files together. 0 keeps nothing, and removes old files. */
+  /** Maximum total size of all files. 0 keeps nothing, and removes old files. */
   readonly maxBytes: number
-  /** Told when the disk begins to refuse records. */
+  /** Called when writes or reads begin to fail. */
   readonly complain: (why: string) => void
-  /** Milliseconds, for the pause after an error. */
+  /** The current time in milliseconds, for the pause after an error. */
   readonly now: () => number
 }
 
@@ -36,9 +36,9 @@ export class JournalFiles implements Journal {
   readonly #waiting = new Fifo<Uint8Array>()
   #waitingBytes = 0
   #writing: Promise<void> | undefined
-  /** The oldest first. Undefined until the directory was looked at. */
+  /** The journal's files, the oldest first. Undefined until the directory has been read. */
   #parts: Part[] | undefined
-  /** Whether the latest part may end with half a record, or is of an earlier process. */
+  /** Whether the next record needs a new file: the latest one may end with half a record, or is from an earlier process. */
   #isClosed = true
   #isIll = false
   #restsUntilMs = Number.NEGATIVE_INFINITY
@@ -94,7 +94,7 @@ export class JournalFiles implements Journal {
       this.#waitingBytes = 0
       this.#failed(error)
     } finally {
-      // In the same step as the last look at the queue: a record that comes afterwards begins anew.
+      // Cleared synchronously with the last check of the queue, so that a later record starts a new write loop.
       this.#writing = undefined
     }
   }

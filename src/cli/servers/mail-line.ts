@@ -14,7 +14,7 @@ export async function dialMail({ host, port, isEncrypted }: MailServer): Promise
   return new SocketLine(socket, host, isEncrypted)
 }
 
-/** The server has to prove this name. Only names, and no addresses, are said to it. */
+/** The server's certificate must match `host`. SNI is sent only for host names, not for IP addresses. */
 const named = (host: string) => ({ host, ...(isIP(host) === 0 && { servername: host }) })
 
 /** Resolves when the socket can be used. */
@@ -79,7 +79,7 @@ class SocketLine implements MailLine {
 
   async encrypt(isStrict: boolean): Promise<void> {
     this.#socket.removeAllListeners('data')
-    // Text that came before the encryption may be anybody's.
+    // Text received before the TLS handshake may have been injected by anybody.
     this.#text = ''
     const socket = connectEncrypted({
       socket: this.#socket,

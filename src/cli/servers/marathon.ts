@@ -1,4 +1,4 @@
-// mesos-marathon: keeps services running, and has Marathon's API.
+// mesos-marathon: keeps services running, and serves Marathon's API.
 
 import { printableFlags } from '../../base/flags.ts'
 import { VERSION } from '../../base/version.ts'
@@ -8,9 +8,9 @@ import { httpRequest, parseJson } from '../client/http.ts'
 import type { Command } from '../shell/main.ts'
 import { checkElection, schedulerFlags, serveScheduler } from './scheduler.ts'
 
-/** The part that is kept of the answer of an instance that is not ready yet. */
+/** Maximum size that is kept of a readiness check's response body. */
 const KEPT_BYTES = 16 * 1024
-/** A master that takes longer to say how many agents it has is not waited for. */
+/** Timeout for asking the master how many agents it has. */
 const COUNT_MS = 2_000
 
 const flags = { ...schedulerFlags('marathon', 8080), ...marathonFlags }

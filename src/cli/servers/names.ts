@@ -1,4 +1,4 @@
-// mesos-dns: names for what runs in the cluster, by DNS and HTTP, as Mesos-DNS has them.
+// mesos-dns: service discovery for the cluster by DNS and HTTP, with the same names as Mesos-DNS.
 
 import { parseAddress } from '../../actors/pid.ts'
 import { httpFlags } from '../../actors/routes/http-flags.ts'
@@ -180,7 +180,7 @@ export const namesCommand: Command<typeof flags> = {
   },
 }
 
-/** The keeper of HAProxy's configuration, if one is wanted. */
+/** Keeps HAProxy's configuration up to date if `--haproxy` is given. Without `--marathon`, returns the callback that learns Marathon's address. */
 async function proxyOf(
   values: FlagValues<typeof flags>,
   log: Logger,

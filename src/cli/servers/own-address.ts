@@ -12,9 +12,9 @@ export interface OwnAddress {
 }
 
 /**
- * Many systems write 127.0.1.1 behind a machine's own name in /etc/hosts. A server that takes its address from that name then
- * advertises one that every machine has. Returns a warning that names a better address, if the machine has one. An address that the
- * operator gave is never doubted.
+ * Many systems map the machine's own name to 127.0.1.1 in /etc/hosts. A server that takes its address from that name then
+ * advertises a loopback address. Returns a warning that names a better address, if the machine has one. An address that the
+ * operator gave is never questioned.
  */
 export function whyUnreachable(
   { advertise_ip, listen, advertise }: OwnAddress,

@@ -10,7 +10,7 @@ interface NameFlags {
   readonly allowed_hosts: readonly string[] | undefined
 }
 
-/** The names in the flags, the name of this machine, and the names beside it in /etc/hosts, such as the one with its domain. */
+/** The names in the flags, the name of this machine, and its aliases in /etc/hosts, such as its fully qualified name. */
 export function ownNames({ hostname: given, allowed_hosts = [] }: NameFlags): readonly string[] {
   let hosts = ''
   try {
@@ -25,7 +25,7 @@ export function ownNames({ hostname: given, allowed_hosts = [] }: NameFlags): re
   ]
 }
 
-/** `name`, and all other names of the lines with it in a file such as /etc/hosts. */
+/** `name`, and all names that share a line with it in a hosts file. */
 export function namesBeside(name: string, hosts: string): readonly string[] {
   const lines = hosts.split('\n').map(line => line.replace(/#.*/, '').trim().split(/\s+/).slice(1))
   return [...new Set([name, ...lines.filter(names => names.includes(name)).flat()])]

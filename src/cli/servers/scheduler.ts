@@ -20,7 +20,7 @@ import { parseZooKeeperUrl } from '../../zookeeper/url.ts'
 import { type Server, serve, type ServerFlags } from './server.ts'
 import { checkDirectory, makeDirectory } from './work-dir.ts'
 
-/** `name`: the scheduler's, such as marathon. */
+/** `name`: the scheduler's name, such as marathon. */
 export const schedulerFlags = (name: string, port: number) => ({
   master: masterFlag({ group: 'Where' }),
   ...addressFlags({
@@ -85,7 +85,7 @@ export function checkElection(
   const problems: string[] = []
   if (zk !== undefined && members !== undefined)
     problems.push(`Flags '${by}' and '--members' are two ways to the same: leave out one of them.`)
-  // Without it, each of three processes with empty disks would take itself for a quorum.
+  // Without `--quorum`, each of three processes with empty disks would consider itself a quorum.
   if (zk !== undefined && quorum === undefined) {
     problems.push(
       `Flag '--quorum' is required with '${by}': more than half of all processes, which is '--quorum=1' for one and '--quorum=2' for three.`,

@@ -1,4 +1,4 @@
-// The log of a master or an agent: standard error, the files of --log_dir, and what people are shown of it over HTTP.
+// The log of a master or an agent: standard error, the files of --log_dir, and the tail that is served over HTTP.
 
 import { resolve } from 'node:path'
 import { LogTail } from '../../base/log-tail.ts'
@@ -11,7 +11,7 @@ import type { Server, ServerFlags } from './server.ts'
 
 const SILENT = { write: () => {} }
 
-/** `lostLines`: how many lines the disk of `--log_dir` did not take in time; undefined without that flag. */
+/** `lostLines`: number of lines dropped because the disk of `--log_dir` was too slow; undefined without that flag. */
 export function openLog(
   name: string,
   flags: ServerFlags,
@@ -49,10 +49,10 @@ export function openLog(
   return { log, logTail: tail, logFile, ...lostLines }
 }
 
-/** Writes the last lines of the log before the process ends, however it does. */
+/** Writes the last lines of the log before the process ends, whatever the reason for the exit. */
 function endWith(files: LogThread): void {
   process.once('exit', () => {
-    // The system lets no process end by itself while one of its threads waits for a disk.
+    // A process cannot exit normally while one of its threads is blocked on a disk.
     if (!files.drain()) process.kill(process.pid, 'SIGKILL')
   })
 }

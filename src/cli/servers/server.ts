@@ -28,10 +28,10 @@ export interface ServerFlags {
   readonly allowed_hosts: readonly string[] | undefined
   readonly authenticate_http_readonly?: boolean
   readonly authenticate_http_readwrite?: boolean
-  /** A master's. */
+  /** Masters only. */
   readonly authenticate_http_frameworks?: boolean
   readonly credentials?: string | undefined
-  /** An agent's. */
+  /** Agents only. */
   readonly http_credentials?: string | undefined
   readonly cluster_secret: string | undefined
   readonly old_cluster_secret: string | undefined
@@ -46,7 +46,7 @@ export interface ServerFlags {
 export interface Server {
   readonly runtime: Runtime
   readonly log: Logger
-  /** The end of the log, which people are shown. */
+  /** The tail of the log, which is served over HTTP. */
   readonly logTail: Pick<LogTail, 'total' | 'read'>
   /** The path of the file with the log, if there is one. */
   readonly logFile: string | undefined
@@ -189,7 +189,7 @@ async function discovered(command: string): Promise<string> {
 const refused = (why: string): UserError =>
   new UserError('invalid_value', `'--ip_discovery_command' gives no address: ${why}.`)
 
-/** The DNS name of an address. Without one this is an error, since the server would change its name as soon as DNS answers again. */
+/** The DNS name of an address. A failed lookup is an error: with a fallback, the server's name would change as soon as DNS answers again. */
 async function nameOf(address: string): Promise<string> {
   const { lookupService } = await import('node:dns/promises')
   const { hostname: name } = await lookupService(address, 0).catch(() => ({ hostname: address }))

@@ -1,4 +1,4 @@
-// Checks whether a directory can be used as a work_dir. If not, the error names the command that mends it.
+// Checks whether a directory can be used as a work_dir. If not, the error names the command that fixes the problem.
 
 import { accessSync, constants, existsSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { userInfo } from 'node:os'
@@ -60,7 +60,7 @@ export function checkDirectory(flag: string, path: string): void {
   }
 }
 
-/** Why a file cannot be created in a directory. A full disk is no reason, since there may be room again soon. */
+/** Why a file cannot be created in a directory. A full disk does not count, since there may be room again soon. */
 function whyNoFile(path: string): string | undefined {
   const probe = join(path, `.mesos-probe-${process.pid}`)
   try {

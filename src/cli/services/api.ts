@@ -46,7 +46,7 @@ const Apps = v.object({ apps: v.array(App) })
 export const appsAt = async (server: Server): Promise<readonly App[]> =>
   (await read(server, '/v2/apps?embed=apps.lastTaskFailure', Apps)).apps
 
-/** A GET whose answer has to be there. */
+/** A GET request that throws on any error status, including 404. */
 export async function read<T>(
   server: Server,
   path: string,
@@ -84,7 +84,7 @@ const CODES: Readonly<Record<number, ErrorCode>> = {
   422: 'invalid_value',
 }
 
-/** The error for an answer that says no, with all reasons that it has. */
+/** The error for a refused request, with all reasons in the response. */
 export function refused(
   server: Server,
   answer: { readonly status: number; readonly text: string },

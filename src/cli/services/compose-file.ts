@@ -19,9 +19,9 @@ export interface Chosen {
 
 export interface ComposeFile {
   readonly path: string
-  /** A file that Compose would put together with this one. It is not read. */
+  /** An override file that Compose would merge with this file. It is not read here. */
   readonly override?: string
-  /** May be called again, with the numbers of instances that there are now. */
+  /** Converts the file to a group of apps. May be called again with the current instance counts. */
   convert(instancesOf?: Surroundings['instancesOf']): Converted
 }
 
@@ -46,7 +46,7 @@ export async function composeFile(
     const more = readVariables(envText(chosen.env_file, directory), name => env[name])
     return name => env[name] ?? more.get(name)
   }
-  // As in Compose, the `.env` of this directory may name the file, and an empty setting is none.
+  // As in Compose, the `.env` of this directory may name the file, and an empty value counts as unset.
   const said = chosen.path ?? (variablesIn('.')('COMPOSE_FILE') || undefined)
   const { path, source } = find(said)
   const override = said === undefined ? overrideOf(path) : undefined

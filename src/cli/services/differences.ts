@@ -4,7 +4,7 @@ import { isDeepStrictEqual } from 'node:util'
 
 type Json = Readonly<Record<string, unknown>>
 
-/** Fields that follow from others, or say how an app is now. */
+/** Fields that are not compared: they are derived from other fields, or describe the app's current state. */
 const NO_CHANGES = new Set([
   'deployments',
   'lastTaskFailure',
@@ -29,7 +29,7 @@ const LONGEST = 40
 const isObject = (value: unknown): value is Json =>
   typeof value === 'object' && value !== null && !Array.isArray(value)
 
-/** One text a change: `instances 2 → 3`, `container.docker.image web:1 → web:2`, `env.MODE`. */
+/** One text per change: `instances 2 → 3`, `container.docker.image web:1 → web:2`, `env.MODE`. */
 export function changesBetween(before: Json, after: Json): string[] {
   const names = [...new Set([...Object.keys(before), ...Object.keys(after)])]
   return names
@@ -55,7 +55,7 @@ function changes(
   return [isHidden || old === undefined || now === undefined ? path : `${path} ${old} → ${now}`]
 }
 
-/** Undefined for what has no short text. */
+/** Undefined if the value is too long, or is not a string, number or boolean. */
 function textOf(value: unknown): string | undefined {
   if (value === undefined) return '-'
   const isPlain = ['string', 'number', 'boolean'].includes(typeof value)

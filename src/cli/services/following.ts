@@ -1,10 +1,10 @@
-// Lets a command that waits go on with the next leader of a scheduler.
+// Lets a waiting command continue with the new leader after a scheduler's failover.
 
 import type { Server } from '../client/caller.ts'
 
 export type Asker = <T>(question: (server: Server) => Promise<T>) => Promise<T>
 
-/** A question that fails still throws. The next one goes to the scheduler that `find` names by then. */
+/** A failed request still throws. The next request goes to the scheduler that `find` returns after the failure. */
 export function following(first: Server, find: () => Promise<Server>): Asker {
   let server = first
   return async question => {

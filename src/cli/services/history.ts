@@ -52,7 +52,7 @@ export const historyCommand: Command<typeof flags> = {
     const server = await marathonOf(given)
     const { id, version: now } = await serviceMeant(server, said)
     const all = await versionsOf(server, id)
-    // One more than is shown: the oldest of them differs from it.
+    // Fetches one more version than is shown, to compute the changes of the oldest shown version.
     const shown = await Promise.all(
       all
         .slice(0, given.lines + 1)

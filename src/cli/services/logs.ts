@@ -1,4 +1,4 @@
-// mesos service logs: what the instances of a service say, each line with the instance that says it.
+// mesos service logs: prints the output of a service's instances, each line prefixed with its instance's id.
 
 import * as v from 'valibot'
 import { UserError } from '../../base/errors.ts'

@@ -1,4 +1,4 @@
-// Services by any part of their ids that only one of them has.
+// Finds a service by any unique part of its id.
 
 import { UserError } from '../../base/errors.ts'
 import type { Server } from '../client/caller.ts'
@@ -12,7 +12,7 @@ export const SERVICE = {
   help: "Any part of the service's id that no other one has.",
 }
 
-/** For the completion of shells: ids, and their last parts. */
+/** For shell completion: ids, and their last parts. */
 export async function serviceNames(given: Parameters<typeof marathonOf>[0]): Promise<string[]> {
   const apps = await appsAt(await marathonOf(given))
   return apps.flatMap(({ id }) => [id, id.slice(id.lastIndexOf('/') + 1)])
@@ -23,7 +23,7 @@ export async function serviceMeant(server: Server, said: string): Promise<App> {
   const found = chosen(said, apps, {
     kind: 'service',
     idOf: ({ id }) => id,
-    // `web` rather means /shop/web than /shop/web-admin.
+    // `web` matches /shop/web in preference to /shop/web-admin.
     namesOf: ({ id }) => [id.slice(1), id.slice(id.lastIndexOf('/') + 1)],
     isAlive: () => true,
     hint: 'Give more of its id.',

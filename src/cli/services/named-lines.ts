@@ -1,4 +1,4 @@
-// Output of several programs on one terminal, each line behind the name of the program.
+// Output of several programs on one terminal, each line prefixed with the name of the program.
 
 import type { Print } from '../client/follower.ts'
 import { clean } from '../shell/table.ts'
@@ -9,7 +9,7 @@ export interface Printers {
   end(): void
 }
 
-/** Prints whole lines, each behind the name of its instance, so that those of several do not mix. */
+/** Prints whole lines, each prefixed with its instance's name, so that the output of several instances does not mix within a line. */
 export class NamedLines implements Printers {
   readonly #rests = new Map<string, Buffer>()
 

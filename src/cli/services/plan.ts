@@ -1,4 +1,4 @@
-// The plan of a group's change: asked for, and shown before anything happens.
+// The plan for a change of a group: fetched by a dry run, and shown before anything happens.
 
 import * as v from 'valibot'
 import { ON_EVERY_AGENT } from '../../services/model/app.ts'
@@ -24,7 +24,7 @@ const Group = v.object({
   groups: v.lazy((): v.GenericSchema<unknown, readonly unknown[]> => v.array(v.unknown())),
 })
 
-/** The apps of a group and of those in it, by id; none if there is no such group. */
+/** The apps of a group and of its subgroups, by id; none if there is no such group. */
 export async function appsOf(
   server: Server,
   group: string,
@@ -127,13 +127,13 @@ const Everywhere = v.object({ labels: v.object({ [ON_EVERY_AGENT]: v.literal('tr
 
 const isEverywhere = (app: App): boolean => v.is(Everywhere, app)
 
-/** Whether instances end before others take their places. */
+/** Whether old instances may be stopped before their replacements run. */
 function hasGap(app: App): boolean {
   const { success, output } = v.safeParse(Strategy, app)
   return success && output.upgradeStrategy.minimumHealthCapacity < 1
 }
 
-/** The steps in one clause, for a question. */
+/** The steps in one clause, for the confirmation prompt. */
 export function summary(steps: readonly Step[]): string {
   const words = {
     start: 'starts',

@@ -11,7 +11,7 @@ import { type App, appsAt, type Begun, read } from './api.ts'
 import { type Asker, following } from './following.ts'
 
 const PAUSE_MS = 300
-/** A program with a mistake mostly ends at once, but without a health check it counts as soon as it runs. */
+/** Extra wait after a deployment. A broken program usually exits at once, but without a health check it counts as ready as soon as it runs. */
 const SETTLE_MS = 2_000
 
 export const waitFlags = {
@@ -47,7 +47,7 @@ const Deployments = v.array(
 export const forced = (path: string, { force }: { readonly force: boolean }): string =>
   force ? `${path}${path.includes('?') ? '&' : '?'}force=true` : path
 
-/** Resolves to the exit status: 1 if the services did not become what they should be. `ids`: those that are changed. */
+/** Resolves to the exit status: 1 if the services did not reach their target state. `ids`: the services that the deployment changes. */
 export async function follow(
   server: Server,
   begun: Begun,
@@ -142,7 +142,7 @@ function lastFailure({ lastTaskFailure: last }: App, version: string): string {
   return ` An instance on ${last.host} ended: ${last.message || last.state}`
 }
 
-/** Why a service is not what it was to become. */
+/** Why a service did not reach its target state; undefined if it did. */
 function failureOf(app: App, version: string): string | undefined {
   const { id, instances, tasksRunning } = app
   const isPast = app.version !== version

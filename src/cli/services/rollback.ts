@@ -88,14 +88,14 @@ export const rollbackCommand: Command<typeof flags> = {
   },
 }
 
-/** The name of a project means the group that `mesos deploy` has made of it. */
+/** Converts a project name to the id of the group that `mesos deploy` creates for it. */
 async function groupNamed(said: string): Promise<string> {
   const { slug } = await import('../../services/compose/compose.ts')
   const parts = said.split('/').filter(part => part !== '')
   return `/${parts.map(part => slug(part) || encodeURIComponent(part)).join('/')}`
 }
 
-/** The file need not be fit to deploy: its variables may have been set only for `mesos deploy`. */
+/** The group of the Compose file in this directory. The file need not be deployable: its variables may have been set only for `mesos deploy`. */
 async function groupHere(): Promise<string> {
   const { id } = (await composeFile({})).convert()
   if (id !== undefined) return id
@@ -108,7 +108,7 @@ async function groupHere(): Promise<string> {
   )
 }
 
-/** The scheduler keeps about so many versions. */
+/** The scheduler keeps about this many versions. */
 const MOST = 50
 
 interface Past {

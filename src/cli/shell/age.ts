@@ -1,4 +1,4 @@
-// How long ago something was, in words of one unit: enough to tell what is new from what is forgotten.
+// Formats an age in a single unit, such as `3 d`: precise enough to tell new things from forgotten ones.
 
 const UNITS = [
   ['d', 86_400],
@@ -6,7 +6,7 @@ const UNITS = [
   ['min', 60],
 ] as const
 
-/** `sinceSeconds` and `nowSeconds`: since the epoch. Clocks of machines may differ, so nothing is younger than 0 s. */
+/** `sinceSeconds` and `nowSeconds`: since the epoch. Clocks of machines may differ, so a negative age is shown as 0 s. */
 export function ageText(sinceSeconds: number, nowSeconds: number): string {
   const age = Math.max(0, nowSeconds - sinceSeconds)
   const [name, size] = UNITS.find(([, each]) => age >= each) ?? ['s', 1]

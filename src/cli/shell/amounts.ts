@@ -1,4 +1,4 @@
-// Amounts of resources in the form in which flags take them.
+// Formats resource amounts in the syntax that flags accept.
 
 /** `cpus:4;mem:8192`; empty if there are none. */
 export const amountsText = (amounts: Readonly<Record<string, unknown>> = {}): string =>

@@ -2,7 +2,7 @@
 
 import type { CommandHelp } from '../../base/flags-help.ts'
 
-/** Things that only a master knows, or a scheduler. */
+/** Kinds of names that have to be fetched from a master or a scheduler. */
 export type List = 'agents' | 'frameworks' | 'tasks' | 'roles' | 'services' | 'jobs'
 
 export interface Next {
@@ -12,7 +12,7 @@ export interface Next {
   readonly list?: List | undefined
 }
 
-/** Arguments and flags are completed by their names. */
+/** Maps the name of an argument or flag to the list that completes its value. */
 const LIST_OF: Readonly<Record<string, List>> = {
   agent: 'agents',
   host: 'agents',
@@ -65,7 +65,5 @@ export function nextArgument(
   return { prefix: '', words: argument?.values ?? [], list: listOf(argument?.name ?? '') }
 }
 
-/**
- * Shells evaluate the words that they get here, and frameworks choose the ids of their tasks. So words with other characters are left out.
- */
+/** Shells evaluate the candidates, and a framework can give its tasks any id. So words with other characters than these are left out. */
 export const isSafe = (word: string): boolean => /^[\w.:@%+,/=-]+$/.test(word)

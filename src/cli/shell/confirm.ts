@@ -1,16 +1,19 @@
-// Asks before something that cannot be undone.
+// Asks for confirmation before an action that cannot be undone.
 
 import { createInterface } from 'node:readline/promises'
 import { UserError } from '../../base/errors.ts'
 import { flag } from '../../base/flags.ts'
 import { clean } from './table.ts'
 
-/** Part of the flags of commands that ask first. */
+/** The `--yes` flag of commands that ask for confirmation. */
 export const yesFlag = {
   yes: flag.boolean({ help: 'Do not ask first. Scripts need it.', default: false }),
 }
 
-/** Whether to go on. `what` completes a sentence with "This": `destroys volume 'x' with its data`. Without a terminal to ask in, throws a `UserError`. */
+/**
+ * Whether to go on. `what` completes a sentence that begins with "This": `destroys volume 'x' with its data`. Without a terminal to ask in,
+ * throws a `UserError`.
+ */
 export async function isSure(
   { yes }: { readonly yes: boolean },
   what: string,

@@ -15,17 +15,17 @@ import { cleanLines } from './table.ts'
 /** A command with its help. */
 export interface Command<F extends Flags> extends CommandHelp {
   readonly flags: F
-  /** Flags of Mesos that the command does not have. */
+  /** Flags of Apache Mesos that this command does not support. */
   readonly foreign?: ForeignFlags
   /** Errors in the combination of values, in the form of `parseFlags`. */
   check?(this: void, values: FlagValues<F>, positional: readonly string[]): readonly string[]
   /** Exit status after a refused command line or a `UserError`, for commands where 1 has another meaning. Default 1. */
   readonly trouble?: number
-  /** The user's configuration file says where masters are, and who asks. It does so for all commands with `masterFlag`. */
+  /** Whether master addresses and credentials are read from the user's configuration file. Implied for all commands with `masterFlag`. */
   readonly isClient?: boolean
-  /** Environment variables may begin with this in place of `MESOS_`, as those of another program did. */
+  /** Another prefix than `MESOS_` that environment variables may have, for compatibility with another program: `MARATHON_`. */
   readonly environmentPrefix?: string
-  /** Flags may be written with hyphens, too, as people know them from Compose. */
+  /** Whether flags may also be written with hyphens (`--dry-run`), as in Docker Compose. */
   readonly hasHyphens?: boolean
   /** Resolves to the exit status. A `UserError` is shown without a stack. */
   run(this: void, values: FlagValues<F>, context: Context): Promise<number>
@@ -40,7 +40,7 @@ export interface Context {
   readonly warnings: readonly string[]
 }
 
-/** Time after the end of the work in which the process has to end by itself. */
+/** Time for the process to exit by itself after the command has finished. After that it is forced to exit. */
 const LINGER_MS = 500
 
 /**
@@ -67,7 +67,7 @@ async function status<F extends Flags>(
 ): Promise<number> {
   const { name, flags, foreign, positionals = [], trouble = 1, short = {} } = command
   const words = command.hasHyphens ? withUnderscores(flags, argv) : argv
-  // Flags are read again with the configuration file, but a pipe such as `file:///dev/fd/63` has its content only once.
+  // Flags are read again with the configuration file, but a pipe such as `file:///dev/fd/63` can be read only once.
   const files = new Map<string, Buffer>()
   const bytesOf = (path: string): Buffer => {
     const bytes = files.get(path) ?? readFileSync(path)
@@ -103,7 +103,7 @@ async function status<F extends Flags>(
   }
 }
 
-/** The environment with variables of that prefix also under their names here, unless these are set. */
+/** The environment, with each variable that has `prefix` also under its `MESOS_` name, unless that name is already set. */
 function withPrefix(env: NodeJS.ProcessEnv, prefix: string | undefined): NodeJS.ProcessEnv {
   if (prefix === undefined) return env
   const others = Object.entries(env)

@@ -2,7 +2,7 @@
 
 import { flag } from '../../base/flags.ts'
 
-/** Part of the flags of every command that shows something. */
+/** The `--json` flag of every command that shows something. */
 export const jsonFlag = {
   json: flag.boolean({
     help: 'Print JSON, for programs. Live output is one object a line.',
@@ -15,7 +15,7 @@ export const oneLineFlag = {
   json: flag.boolean({ help: 'Print the JSON on one line.', default: false }),
 }
 
-/** JSON as such a command prints it: to be read by people, unless `isOneLine`. */
+/** The output of a command that always prints JSON: indented, unless `isOneLine`. */
 export const objectText = (isOneLine: boolean, value: object): string =>
   `${JSON.stringify(value, undefined, isOneLine ? 0 : 4)}\n`
 
@@ -24,7 +24,7 @@ export function show(json: boolean, value: unknown, text: () => string): void {
   process.stdout.write(json ? `${JSON.stringify(value)}\n` : text())
 }
 
-/** Whether what is written there may have colours, and lines that change: only in a terminal, and never with NO_COLOR. */
+/** Whether output to the stream may use colours and redraw lines: only in a terminal, and never with NO_COLOR. */
 export function isLively(
   { isTTY }: { readonly isTTY?: boolean } = process.stdout,
   env: Readonly<Record<string, string | undefined>> = process.env,

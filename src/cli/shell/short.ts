@@ -3,8 +3,8 @@
 import type { Positional } from '../../base/flags.ts'
 
 /**
- * Writes short options out: `-it` is `--interactive --tty`, `-n5` is `--lines=5`, and `-n 5` is `--lines 5`. Words after `--` stay, and so
- * does the command line of another program.
+ * Expands short options: `-it` is `--interactive --tty`, `-n5` is `--lines=5`, and `-n 5` is `--lines 5`. Words after `--`, and the command
+ * line of another program, are left unchanged.
  */
 export function withLongNames(
   short: Readonly<Record<string, string>>,
@@ -27,7 +27,7 @@ function longNames(short: Readonly<Record<string, string>>, word: string): reado
   )
 }
 
-/** Writes `--dry-run` as `--dry_run`, and so each flag that is known by that name. Words after `--` stay. */
+/** Rewrites `--dry-run` as `--dry_run`, and likewise every other known flag. Words after `--` are left unchanged. */
 export function withUnderscores(
   flags: Readonly<Record<string, unknown>>,
   argv: readonly string[],

@@ -6,13 +6,13 @@ export function table(rows: readonly (readonly string[])[]): string {
   for (const row of rows) {
     for (let i = 0; i < row.length; i++) widths[i] = Math.max(widths[i] ?? 0, row[i]!.length)
   }
-  // `clean` keeps the length, so it is enough to do it once a line.
+  // `clean` keeps the length, so one call for the whole padded line is enough.
   const lineOf = (row: readonly string[]): string =>
     clean(row.map((cell, i) => cell.padEnd(widths[i]! + 2)).join('')).trimEnd()
   return rows.map(row => `${lineOf(row)}\n`).join('')
 }
 
-/** Replaces control characters by question marks, since names from strangers could otherwise move the terminal's cursor. */
+/** Replaces control characters by question marks, since untrusted names could otherwise move the terminal's cursor. */
 export const clean = (text: string): string => text.replaceAll(/\p{Cc}/gu, '?')
 
 /** As `clean`, for text of several lines. */

@@ -12,17 +12,17 @@ interface Ended {
 
 const SIGNAL_BITS = 0x7f
 const SIGNAL_BASE = 128
-/** The program did not run, or nobody knows how it ended; as with docker run. */
+/** Exit status if the program did not run, or its result is unknown. `docker run` uses the same. */
 export const NOT_RUN = 125
 
-/** The exit status of the task's program, as a shell has it. */
+/** The exit status of the task's program, as a shell reports it. */
 export function taskExitStatus({ state, message = '' }: Ended): number {
   if (state === 'TASK_FINISHED') return 0
   const status = waitStatusIn(message)
   return status === undefined ? NOT_RUN : shellStatus(status)
 }
 
-/** A wait status as shells have it in `$?`. */
+/** Converts a wait status to the value that a shell puts in `$?`. */
 export const shellStatus = (waitStatus: number): number =>
   exitCodeOf(waitStatus) ?? SIGNAL_BASE + (waitStatus & SIGNAL_BITS)
 
@@ -32,7 +32,7 @@ export function endText(id: string, end: Ended): string {
   return clean(`Task '${id}' is ${end.state}${why ? `: ${why}` : ''}`)
 }
 
-/** The first line of the message, and which processes were largest if the task ran out of memory. All else there is for programs. */
+/** The first line of the message, and which processes were largest if the task ran out of memory. The rest of the message is meant for programs. */
 export function whyEnded({ message = '', reason = '' }: Ended): string {
   const [why = ''] = message.split('\n')
   const largest = largestIn(message)

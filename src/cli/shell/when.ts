@@ -1,4 +1,4 @@
-// Times as people write and read them, in the time zone of this machine. Pure, but for that zone.
+// Times as people write and read them, in the time zone of this machine. Pure, except for reading that zone.
 
 import { parseDuration } from '../../base/duration.ts'
 import { messageOf, UserError } from '../../base/errors.ts'
@@ -43,7 +43,7 @@ export function parseWhen(text: string, nowMs: number): number {
   if (!time || (date === '' && clock === '') || (date !== '' && !day)) throw unknown(text)
   const at = timeOn(day ?? dateOf(nowMs), time, zone)
   if (Number.isNaN(at)) throw unknown(text)
-  // A time of day without a day is the next one.
+  // A time of day without a date means its next occurrence.
   return day === undefined && at < nowMs ? timeOn(dateOf(nowMs + DAY_MS), time, zone) : at
 }
 
@@ -68,7 +68,7 @@ function dateOf(ms: number): Day {
 function dayMeant(text: string, nowMs: number): Day | undefined {
   const [year, month, day] = text.split('-').map(Number)
   if (day !== undefined) {
-    // A day that the month does not have is one of another month.
+    // `Date` rolls an invalid day, such as February 30, over into another month.
     const isReal = new Date(Date.UTC(year!, month! - 1, day)).getUTCMonth() === month! - 1
     return isReal ? [year!, month! - 1, day] : undefined
   }
@@ -77,7 +77,7 @@ function dayMeant(text: string, nowMs: number): Day | undefined {
   if (text === 'tomorrow') return [y, m, today + 1]
   const weekday = DAYS.findIndex(name => name.startsWith(text))
   if (weekday === -1) return undefined
-  // The same weekday means the one in a week.
+  // Today's weekday means a week from today.
   const ahead = (weekday - new Date(nowMs).getDay() + 7) % 7 || 7
   return [y, m, today + ahead]
 }

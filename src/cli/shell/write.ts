@@ -1,4 +1,4 @@
-// Writes much to standard output or standard error, as fast as the reader takes it.
+// Writes large output to standard output or standard error, with backpressure.
 
 /** Resolves when there is room for more. */
 export async function write(stream: NodeJS.WriteStream, bytes: Uint8Array | string): Promise<void> {

@@ -1,4 +1,4 @@
-// Calls to an agent about a container. Some have a request or an answer that goes on as long as the conversation.
+// Calls to an agent about a container. Some stream their request or response for the whole interactive session.
 
 import { type ClientRequest, type IncomingMessage, request } from 'node:http'
 import * as v from 'valibot'
@@ -19,7 +19,7 @@ const MAX_ANSWER_BYTES = 1024 * 1024
 const PATIENCE_MS = 5_000
 
 export interface AgentOptions extends Server {
-  /** After this time without an answer the user is told whom the command waits for. Default: 5 s. */
+  /** After this time without an answer the user is told that the command is waiting for the agent. Default: 5 s. */
   readonly patienceMs?: number
   /** Tells the user. Default: a line of standard error. */
   readonly notice?: (text: string) => void
@@ -88,7 +88,7 @@ export class AgentCalls {
     return request(`http://${address}/api/v1`, {
       method: 'POST',
       headers: { ...headers, ...(authorization !== undefined && { authorization }) },
-      // Each conversation needs a connection of its own.
+      // Each streaming call needs a connection of its own.
       agent: false,
     })
   }

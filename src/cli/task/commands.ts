@@ -1,4 +1,4 @@
-// The commands of mesos task: show the cluster's tasks, and talk to them.
+// The commands of mesos task: show the cluster's tasks, run commands in them, and attach to them.
 
 import { randomUUID } from 'node:crypto'
 import * as v from 'valibot'

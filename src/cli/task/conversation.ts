@@ -9,7 +9,7 @@ import { Detach } from './detach.ts'
 export interface ConversationOptions {
   /** Pass on each key as it is typed, and the size of this window. */
   readonly isTerminal: boolean
-  /** Ctrl-p Ctrl-q leaves the conversation. */
+  /** Whether Ctrl-p Ctrl-q detaches from the program. */
   readonly canDetach: boolean
 }
 

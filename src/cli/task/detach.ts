@@ -1,4 +1,4 @@
-// Ctrl-p Ctrl-q: leaves a conversation without ending the program.
+// Ctrl-p Ctrl-q: detaches from a program without ending it.
 
 const CTRL_P = 0x10
 const CTRL_Q = 0x11

@@ -33,7 +33,7 @@ export const inspectCommand: Command<typeof flags> = {
 
 const Details = v.looseObject({ task: v.unknown() })
 
-/** All that `GET /task` says beside the task itself; nothing if the master is of a version without that. */
+/** The response of `GET /task` without its `task` field. Empty if the master's version has no such endpoint. */
 async function detailsOf(master: Server, { framework_id, id }: WholeTask): Promise<object> {
   const query = new URLSearchParams({ framework: framework_id, task: id })
   const answer = await answerOf(master, `/task?${query.toString()}`)

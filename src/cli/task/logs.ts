@@ -1,4 +1,4 @@
-// mesos task logs: what a task says, on the streams on which it says it.
+// mesos task logs: prints a task's stdout and stderr on the same streams of this command.
 
 import { defineFlags, flag } from '../../base/flags.ts'
 import { followTask } from '../client/follow-task.ts'

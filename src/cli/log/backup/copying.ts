@@ -1,4 +1,4 @@
-// Copies the log of a stopped or running master into a new directory, and checks the copy before it gets its name.
+// Copies the log of a stopped or running master into a new directory, and verifies the copy before renaming it to its final name.
 
 import { renameSync, rmSync } from 'node:fs'
 import { type Copied, copyLog, FileStorage, viewLog } from '../../../log/log.ts'
@@ -12,7 +12,7 @@ import { listing, look } from '../where.ts'
 const MOST_TRIES = 5
 
 export interface CopyResult extends Copied {
-  /** The contents of the copy, as a part of a sentence. */
+  /** A description of the copy's contents, to be used inside a sentence. */
   readonly contents: string
 }
 

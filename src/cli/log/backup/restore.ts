@@ -1,4 +1,4 @@
-// mesos-log restore: makes a master's log of a single copy, when too few of the masters have theirs.
+// mesos-log restore: rebuilds a master's log from a single copy, when too many masters have lost their logs.
 
 import { existsSync, renameSync } from 'node:fs'
 import { join } from 'node:path'

@@ -6,7 +6,7 @@ import type { Append } from './appends.ts'
 export interface Figures {
   readonly appends: number
   readonly bytes: number
-  /** From the beginning of the first to the end of the last. */
+  /** From the start of the first append to the end of the last. */
   readonly took_ms: number
   readonly appends_per_second: number
   readonly bytes_per_second: number
@@ -15,10 +15,10 @@ export interface Figures {
   >
 }
 
-/** `appends`: one at least. */
+/** `appends`: must not be empty. */
 export function figures(appends: readonly Append[]): Figures {
   const times = appends.map(({ tookMs }) => tookMs).sort((a, b) => a - b)
-  // Not by spreading: there may be more than a call takes arguments.
+  // No `Math.min(...appends)`: there may be more appends than a call can take as arguments.
   let [begin, end, bytes, sum] = [Number.POSITIVE_INFINITY, 0, 0, 0]
   for (const append of appends) {
     begin = Math.min(begin, append.atMs)
@@ -26,7 +26,7 @@ export function figures(appends: readonly Append[]): Figures {
     bytes += append.bytes
     sum += append.tookMs
   }
-  /** The value below which that share lies: nearest rank. */
+  /** The percentile for `share` (0 to 1), by the nearest-rank method. */
   const rank = (share: number): number =>
     round(times[Math.max(0, Math.ceil(share * times.length) - 1)]!)
   const tookMs = end - begin

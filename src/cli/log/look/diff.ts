@@ -42,7 +42,7 @@ export const diffCommand: Command<typeof flags> = {
     ])
     // A log without a registry still has values that can be compared.
     const changes = a.at && b.at && changesBetween(a.at.replay.registry, b.at.replay.registry)
-    // Truncated positions may be gone from one disk, and are no difference.
+    // Truncated positions may be gone from one disk, and do not count as a difference.
     const from = Math.max(a.view.begin, b.view.begin)
     const to = Math.max(a.position, b.position)
     const replicas =

@@ -22,7 +22,7 @@ export const dumpStateCommand: Command<typeof flags> = {
   run: async values => {
     const directory = directoryOf(values)
     const view = await look(directory)
-    // Positions before a damage can still be shown. The end of a damaged log is unknown.
+    // Positions before the damage can still be shown. The end of a damaged log is unknown.
     if (values.at === undefined) refuseDamage(view)
     const found = await registryAt(view, values.at)
     if ('why' in found) {

@@ -1,4 +1,5 @@
-// Compares two replicas of one log, position by position. Pure. Agreement means: where both know that a value is chosen, it is the same.
+// Compares two replicas of one log, position by position. Pure. Agreement means: where both replicas know that a value is chosen, they hold the
+// same value.
 
 import { digestOf, type LogEntry } from '../../../log/log.ts'
 import type { Value } from '../../../messages/log.ts'
@@ -10,7 +11,7 @@ export interface Difference {
   readonly position: number
   readonly a: Held
   readonly b: Held
-  /** Both replicas know that a value is chosen, but different ones. This must never happen. */
+  /** Both replicas know that a value is chosen, but their values differ. This must never happen. */
   readonly broken: boolean
 }
 

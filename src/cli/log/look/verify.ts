@@ -78,7 +78,7 @@ export async function verifyLog(directory: string) {
     const view = await look(directory)
     const { segments, damages, breaches } = await surveyLog(directory)
     const { damage } = view
-    // A damage between files: one is missing, or shorter than before.
+    // Damage that shows only across files: a segment is missing, or shorter than before.
     if (damage && !damages.some(({ file, offset }) => same(damage, file, offset)))
       damages.unshift(faultOf(damage))
     const unreadable: Fault[] = []

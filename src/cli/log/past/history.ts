@@ -1,6 +1,6 @@
 // Finds the registry at any position quickly. It keeps copies of the registry at intervals, and applies the entries in between to the nearest
 // copy. The entries are in a temporary file (spill.ts), so they stay available when a running master truncates its log. The memory holds a
-// few numbers for each entry, and copies with a bounded number of agents in all: above that bound every other copy is dropped, and the
+// few numbers for each entry, and copies with a bounded number of agents in all: above that bound every second copy is dropped, and the
 // interval doubles.
 
 import { UserError } from '../../../base/errors.ts'

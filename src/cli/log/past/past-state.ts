@@ -9,7 +9,7 @@ import { changeText } from '../registry/changes.ts'
 import type { History, Past } from './history.ts'
 import { whatText, whoText } from '../registry/steps.ts'
 
-/** Maximum number of operations of one position, and of changes of one operation. There may be thousands. */
+/** Maximum number of operations shown for one position, and of changes shown for one operation. There may be thousands. */
 const MOST_SHOWN = 50
 
 /**
@@ -52,7 +52,7 @@ export function pastState(past: Past, history: History, directory: string): obje
   }
 }
 
-/** The moment, and the operations at that position. */
+/** The position, its time, and the operations written at it. */
 export function pastMoment(
   { position, writtenAt, timeMs, steps }: Past,
   { first, last }: History,

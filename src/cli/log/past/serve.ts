@@ -1,4 +1,4 @@
-// Serves the dashboard for the past: the page's files, and for each position `/state`, the overview and the list of agents. It is
+// Serves the dashboard for past states of the registry: the page's files, and for each position `/state`, the overview and the list of agents. It is
 // read-only.
 
 import { createHash } from 'node:crypto'
@@ -83,7 +83,7 @@ export function pastHandler(
         `'position' is not a position of the log: an integer from ${history.first} to ${history.last}.\n`,
       )
     const position = Math.min(Math.max(Number(wanted), history.first), history.last)
-    // The past does not change, so the position alone identifies the answer to a question.
+    // The past does not change, so the position alone identifies the response for a URL.
     const etag = `"${epoch}-${position}"`
     if (headers['if-none-match'] === etag) return { status: 304, headers: { etag } }
     const shown = show(history.at(position))

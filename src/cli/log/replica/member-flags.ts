@@ -1,5 +1,5 @@
-// The flags that name the replicas of a log, for commands that run a replica: a list, as --masters of a master, or ZooKeeper, as in Mesos'
-// tool.
+// The flags that name the replicas of a log, for commands that run a replica: either a list, like a master's --masters, or ZooKeeper, as in Mesos'
+// own mesos-log.
 
 import { processTrustFlags } from '../../../actors/trust/trust-flags.ts'
 import { httpFlags } from '../../../actors/routes/http-flags.ts'

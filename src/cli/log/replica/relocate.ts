@@ -1,4 +1,4 @@
-// mesos-log relocate: gives the masters of a stopped log other addresses.
+// mesos-log relocate: records new addresses of the masters in a log that no process uses.
 
 import { minutes } from '../../../base/duration.ts'
 import { defineFlags, flag } from '../../../base/flags.ts'
