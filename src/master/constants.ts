@@ -9,11 +9,11 @@ export const HEARTBEAT_INTERVAL_MS = 15_000
 export const DEFAULT_AGENT_PING_TIMEOUT_MS = 15_000
 export const DEFAULT_MAX_AGENT_PING_TIMEOUTS = 5
 export const DEFAULT_AGENT_REREGISTER_TIMEOUT_MS = 10 * 60_000
-/** How long a new master waits for missing agents before it goes by limits and guarantees without them. */
+/** How long a new master waits for missing agents before it applies quota limits and guarantees without them. */
 export const EXPECTED_AGENTS_MS = 10 * 60_000
 /** How many ids of removed frameworks are remembered, the latest ones. These frameworks cannot subscribe again. */
 export const MAX_REMOVED_FRAMEWORKS = 100_000
-/** How long after its agent came back the result of an operation waits for a scheduler that this master does not know. */
+/** How long an operation's result waits for a scheduler that this master does not know, counted from the agent's return. */
 export const ORPHANED_OPERATION_MS = 10 * 60_000
 /** After this many operations a snapshot of the registry is written, and the log before it is truncated. */
 export const OPERATIONS_PER_SNAPSHOT = 1_000
@@ -21,7 +21,7 @@ export const OPERATIONS_PER_SNAPSHOT = 1_000
 export const REGISTRY_FOLLOW_INTERVAL_MS = 1_000
 /** How long after a snapshot the log before it is truncated. */
 export const TRUNCATE_AFTER_MS = 5_000
-/** How often the master looks, besides after each allocation, whether somebody has to give something back. */
+/** How often the master checks whether frameworks must give resources back. It also checks after each allocation. */
 export const TAKE_BACK_INTERVAL_MS = 5_000
 
 assert(

@@ -292,7 +292,7 @@ export function masterConfig(values: MasterFlags): MasterConfig {
   }
 }
 
-/** `1/10mins`: so many in this time. */
+/** Parses a rate such as `1/10mins`: a count per duration. */
 function parseRate(text: string): RemovalRate {
   const [, count = '', time = ''] = /^(\d+)\/(.+)$/.exec(text) ?? []
   const rate = { count: Number(count), perMs: time === '' ? 0 : parseDuration(time) }

@@ -70,17 +70,17 @@ export interface MasterOptions {
   readonly facts: ProcessFacts
   /** The addresses of all masters of the cluster. Default: none, as for a single master. */
   readonly masters?: () => readonly Address[]
-  /** Why the registry cannot be written any more. Default: it can. */
+  /** Why the registry cannot be written any more. Default: the registry is always writable. */
   readonly lost?: () => Missing | undefined
   /** Absent: all agents are offered. */
   readonly whitelist?: ReadWhitelist
-  /** Has the last output of failed tasks. Absent: a restart loses it. */
+  /** Stores the last output of failed tasks. If absent, a restart loses that output. */
   readonly journal?: Journal
   /** Called once, before the first message. For tests and checkers, which read the master's state and change nothing. */
   readonly inspect?: (books: MasterContext) => void
 }
 
-/** Least time between two log entries about unsubscribed schedulers. One that missed its framework's end may call for long. */
+/** Least time between two log entries about unsubscribed schedulers. A scheduler that missed its framework's end may keep calling. */
 const COMPLAINT_MS = 10_000
 
 export class Master extends Actor {
@@ -238,7 +238,7 @@ export class Master extends Actor {
     this.#waiting.forget(pid)
   }
 
-  /** A master that was paused for long may be asked something before its lost leadership ends it. It must not answer as the leader. */
+  /** After a long pause, a master may get a request before it notices that it lost leadership and exits. It must not answer as the leader. */
   get #leads(): boolean {
     return this.#phase === 'leading' && this.#o.leadership.holds()
   }
@@ -354,7 +354,7 @@ export class Master extends Actor {
     }
   }
 
-  /** The same object for the same scheduler, as long as it serves a framework. */
+  /** Returns the same object for a pid as long as that scheduler serves a framework. */
   #scheduler(pid: Pid): Scheduler {
     const known = this.#state.frameworksByPid.get(pid)?.scheduler
     return known ?? new ActorScheduler(this.#m, pid, this.ref(SchedulerEvents, pid))

@@ -45,7 +45,7 @@ export interface StartMasterOptions {
   readonly whitelist?: () => Promise<string>
   /** As in `MasterOptions`. */
   readonly journal?: Journal
-  /** The end of the process' log, to be shown as `/master/log`. */
+  /** The tail of the process' log, to be shown as `/master/log`. */
   readonly logTail?: OwnLog
 }
 

@@ -86,7 +86,7 @@ function adoptTask(
   const role = roleOf(task)
   const resources = Resources.of(task.resources).unallocate()
   const record = recordOf({ ...task, agent_id: { value: agent.id } }, role, resources)
-  // When the connection broke, an ended task moved to the completed tasks. It will be completed again, so that entry goes.
+  // When the connection broke, an ended task moved to the completed tasks. It will be completed again, so its entry is removed.
   if (isTerminal(task.state)) {
     framework.completedTasks.remove(other => {
       const isSame = other.task_id.value === task_id.value && other.agent_id.value === agent.id

@@ -227,7 +227,7 @@ function observe(m: MasterContext, agent: AgentRecord): void {
       )
       m.metrics.count('slave_unreachable_scheduled')
       silentAgents.add(agent)
-      // With more of them a timer is set for the first.
+      // If other silent agents are waiting, a timer is set already for the first of them.
       if (silentAgents.size === 1) await endSilent(m)
     }
     // An agent that was to be marked unreachable is still here if it reregistered in time.
@@ -238,7 +238,7 @@ function observe(m: MasterContext, agent: AgentRecord): void {
 const isSilent = (m: MasterContext, agent: AgentRecord): boolean =>
   agent.missedPongs >= m.config.maxAgentPingTimeouts && m.state.agents.get(agent.id) === agent
 
-/** Marks silent agents unreachable, as many as may be now. An agent that answers again takes no turn from the others. */
+/** Marks silent agents unreachable, as many as the rate limit allows now. An agent that answers again does not count against the limit. */
 async function endSilent(m: MasterContext): Promise<void> {
   const { silentAgents } = m.state
   const ends: Promise<boolean>[] = []
@@ -332,7 +332,7 @@ export async function dropAgent(m: MasterContext, agent: AgentRecord, why: strin
 }
 
 /**
- * Another agent has this one's address. If that is on the same machine, nothing of the old agent is left. An address that has moved to
+ * Handles a new agent at the address of `agent`. If both are on the same machine, nothing of the old agent is left. An address that has moved to
  * another machine says nothing about the old agent: it stays disconnected, and may come back from elsewhere.
  */
 export async function replaceAgent(
@@ -351,7 +351,7 @@ export async function replaceAgent(
     { agent_id: agent.id, pid: agent.pid },
     'the address of the agent is that of another machine',
   )
-  // Nobody can be dialled there.
+  // Port 0 cannot be dialled, so messages for the old agent reach nobody.
   agent.pid = agent.pid.replace(/:\d+$/, ':0') as Pid
   m.changed()
 }

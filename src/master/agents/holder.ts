@@ -1,18 +1,18 @@
 // Finds out which process has an agent's id. Addresses say nothing about that: a machine gets another one, and two machines may advertise
 // the same. A copy of an agent's work directory, or a clone of its machine, has the id as well. So before an id moves to another address
-// the master asks at the old one. Whoever lives keeps the id.
+// the master pings the old address. If the process there is alive, it keeps the id.
 
 import type { MasterContext } from '../books/context.ts'
 import type { AgentRecord } from '../books/state.ts'
 
-/** A process that does not answer for so long is dead. */
+/** Timeout after which a process that has not answered counts as dead. */
 const ANSWER_LIMIT_MS = 10_000
-/** The pause before the second question. An agent that is just ending still answers the first one. */
+/** The pause before the second ping. An agent that is shutting down may still answer the first ping. */
 const AGAIN_MS = 2_000
 
 /**
- * Asks an agent's process whether it lives, and calls `answered` once. While the question is open, further ones are dropped: an agent
- * repeats its request.
+ * Checks whether an agent's process is alive, and calls `answered` once. Further calls during the check are dropped: the claiming agent repeats its
+ * request.
  */
 export function askHolder(
   m: MasterContext,
@@ -36,7 +36,7 @@ export function askHolder(
     limit.cancel()
     again?.cancel()
     agent.holder = undefined
-    // A turn of its own: this one may be in the middle of the agent's disconnection.
+    // Runs in a later turn: the current turn may be in the middle of the agent's disconnection.
     m.delay(0, () => answered(lives))
   }
   let again: ReturnType<MasterContext['delay']> | undefined

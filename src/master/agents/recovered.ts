@@ -6,13 +6,13 @@ import type { MasterContext } from '../books/context.ts'
 import { EXPECTED_AGENTS_MS } from '../constants.ts'
 import { tellFailure } from './agents.ts'
 
-/** Quota is applied in full when not more than this part of the expected agents is missing. */
+/** Quota is applied in full once at most this fraction of the expected agents is missing. */
 const FEW_MISSING = 0.2
 
 /** A new master expects the agents of the registry. Most of them are back within seconds. */
 export function expectAgents(m: MasterContext): void {
   const { changes, recoveredAgents } = m.state
-  // Lists that somebody asked for earlier lack all that was read from the registry, and are made anew.
+  // Lists that were built before the registry was read lack its entries. Ending change tracking forces a rebuild.
   changes.end()
   if (recoveredAgents.size === 0) return
   m.state.agentsExpected = recoveredAgents.size

@@ -1,4 +1,4 @@
-// Agents that a master does not take.
+// Reasons for refusing an agent's registration.
 
 import type { Pid } from '../../actors/pid.ts'
 import type { AgentInfo } from '../../messages/agent.ts'

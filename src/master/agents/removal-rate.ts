@@ -1,7 +1,7 @@
-// How quickly agents that do not answer may be marked unreachable. If many fail at once, mostly the network is to blame, and an operator
-// has time to mend it.
+// How quickly agents that do not answer may be marked unreachable. If many fail at once, the cause is usually the network, and the limit gives an
+// operator time to repair it.
 
-/** A number of agents, and the time in which so many may be marked unreachable. */
+/** At most `count` agents are marked unreachable per `perMs`. */
 export interface RemovalRate {
   readonly count: number
   readonly perMs: number
@@ -15,14 +15,14 @@ export class RemovalPace {
     this.#turnMs = rate ? rate.perMs / rate.count : 0
   }
 
-  /** Takes a turn and returns 0, or returns in how many milliseconds there is one. */
+  /** Takes a turn and returns 0, or returns the milliseconds until the next turn. */
   take(nowMs: number): number {
     const waitMs = this.waitMs(nowMs, 0)
     if (waitMs === 0) this.#nextMs = nowMs + this.#turnMs
     return waitMs
   }
 
-  /** How many milliseconds an agent waits for its turn if so many others come before it. */
+  /** How many milliseconds an agent waits for its turn if `before` agents are ahead of it. */
   waitMs(nowMs: number, before: number): number {
     return Math.max(0, this.#nextMs - nowMs) + before * this.#turnMs
   }

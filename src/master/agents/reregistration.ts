@@ -28,7 +28,7 @@ import type { AgentRecord } from '../books/state.ts'
 import { sameJson } from '../validation/task.ts'
 import { tellKill } from '../tasks/tasks.ts'
 
-/** Most parts of one reregistration. Only a faulty agent sends more. */
+/** Maximum number of parts of one reregistration. Only a faulty agent sends more. */
 const MOST_PARTS = 1024
 
 /** Stores a part of an agent's list of tasks and executors until the last message comes. Part 0 begins a new attempt. */
@@ -85,7 +85,7 @@ export async function reregisterAgent(
   })
 }
 
-/** The agent's id is its own: no other living process has it. */
+/** Reregisters the agent, once it is certain that no other live process has its id. */
 async function takeBack(
   m: MasterContext,
   id: string,

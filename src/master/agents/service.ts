@@ -43,7 +43,7 @@ export function drainOf(m: MasterContext, id: string): { readonly drain?: DrainC
   return drain ? { drain: drain.config } : {}
 }
 
-/** The agent's machine. A maintenance schedule may name it by one of the two. */
+/** The agent's machine. A maintenance schedule may name the machine by host name or by IP address. */
 export function machineOf({ hostname }: AgentInfo, agent: Pid): MachineID {
   return { hostname, ip: parseAddress(addressOf(agent))?.host ?? '' }
 }

@@ -1,4 +1,4 @@
-// Only agents whose host names are in the file of --whitelist are offered, if that is given. The file is read again and again.
+// With --whitelist, only agents whose host names are in that file are offered. The file is reread periodically.
 
 import { messageOf } from '../../base/errors.ts'
 import type { MasterContext } from '../books/context.ts'
@@ -8,7 +8,7 @@ import { followService } from './service.ts'
 /** Reads the file as text. */
 export type ReadWhitelist = () => Promise<string>
 
-/** `trouble`: why the file could not be read the last time, which the log says already. */
+/** `trouble`: the error of the previous read, which is logged already. */
 export async function followWhitelist(
   m: MasterContext,
   read: ReadWhitelist,

@@ -10,10 +10,10 @@ import { refusalOf } from './filters.ts'
 import type { FrameworkSlot } from './framework-slot.ts'
 import type { Refusal } from './refusals.ts'
 
-/** A part that is as good as the whole cluster: fractions are not exact. */
+/** A fraction above this counts as the whole cluster, to allow for rounding errors. */
 const ALL = 1 - 1e-9
 
-/** GPUs are used as a whole. */
+/** One GPU, in thousandths. GPUs cannot be divided. */
 const WHOLE = 1_000
 
 /** Whether roles borrow what lies above their shares, and get their shares back. */
@@ -28,7 +28,7 @@ export interface Proposal {
 
 /**
  * The offer that a framework gets of these resources: its role's share for good, and the rest as a loan. Its tasks may be larger than
- * either part, since most programs use only one of them for a task. Then the framework declines the offer, and may borrow all of it.
+ * either part, and most frameworks use only one of the parts for a task. Then the framework declines the offer, and may borrow all of it.
  */
 export function propose(
   b: Books,
@@ -78,7 +78,7 @@ export function isKeptFor(agent: AgentSlot, role: string, offer: Resources): str
   return agent.lentPart(offer).size > 0 ? calledFor : undefined
 }
 
-/** Resources that a role lacks of its share; undefined if the role has its share of any of them. */
+/** Resources that a role lacks of its share; undefined if the role has its full share of at least one resource. */
 export function missingShare(b: Books, role: string): Quantities | undefined {
   const lacks = b.shares.needs(role)
   return [...lacks.values()].every(milli => milli > 0) ? lacks : undefined

@@ -5,8 +5,8 @@ import { addTo, largest, NOTHING } from './amounts.ts'
 import type { Quota } from './terms.ts'
 
 /**
- * `used`: tasks and executors have it. `offered`: frameworks have not answered yet. `reserved`: on all agents, whoever has it. `lent`:
- * revocable, and belongs to others. Only the last two contain reserved or revocable resources.
+ * `used`: held by tasks and executors. `offered`: in unanswered offers. `reserved`: the role's reservations on all agents, in use or not. `lent`:
+ * borrowed from other roles, as revocable. Only the last two columns contain reserved or revocable resources.
  */
 export type Column = 'used' | 'offered' | 'reserved' | 'lent'
 
@@ -78,7 +78,7 @@ export class Accounts {
   room(top: string): Quantities | undefined {
     const quota = this.#quotas.get(top)
     if (!quota || quota.limits.size === 0) return undefined
-    // Nobody knows how much the role uses on the agents that are missing.
+    // The role's use on the missing agents is unknown.
     if (this.isIncomplete) return new Map([...quota.limits.keys()].map(name => [name, 0]))
     const account = this.#accounts.get(top)
     const room = new Map(quota.limits)
@@ -92,14 +92,14 @@ export class Accounts {
   }
 
   /**
-   * How much has to stay free, so that all guarantees can be met. What is lent can be taken back, so it counts as free, but not for those
-   * who do not lend.
+   * How much has to stay free, so that all guarantees can be met. Lent resources can be reclaimed, so they count as free, except for guarantees that
+   * forbid lending.
    */
   get headroom(): Quantities {
     return largest(subtractQuantities(this.#missing, this.#lent), this.#strict)
   }
 
-  /** How much is lent beyond what guarantees borrow from: only that is free for others when it is back. */
+  /** Lent resources that are not borrowed from guarantees. Only these are free for other roles once they are reclaimed. */
   get lentBeyondGuarantees(): Quantities {
     return subtractQuantities(this.#lent, subtractQuantities(this.#missing, this.#strict))
   }

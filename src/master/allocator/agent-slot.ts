@@ -18,7 +18,7 @@ export interface Holding extends Seat {
   /** Since when the framework has had unanswered offers, and since when it has used resources, without a break; in ms. */
   offeredSinceMs: number
   usedSinceMs: number
-  /** Whether its offers have to come back, because a role is below its share. */
+  /** Whether the framework's offers here are being reclaimed, because a role is below its share. */
   isCalled: boolean
 }
 
@@ -26,7 +26,7 @@ export class AgentSlot {
   readonly id: string
   /** A role below its share, for which lent resources of the agent are coming back. Until they are, nothing is lent here. */
   calledFor: string | undefined
-  /** A role that is served first in the next allocation, because what is free came back for it. */
+  /** A role that is served first in the next allocation, because the free resources were reclaimed for it. */
   returnedFor: string | undefined
   /** The agent's host name, attributes and domain. Frameworks choose agents by these. */
   traits: AgentTraits
@@ -141,7 +141,7 @@ export class AgentSlot {
       .scalars()
   }
 
-  /** Resources in the form in which the agent has them: what is lent is revocable only for its holder. */
+  /** Resources in the form in which the agent has them: lent resources are revocable only for their holder. */
   own(resources: Resources): Resources {
     if (resources.isCommon || resources.revocable().isEmpty) return resources
     return Resources.of(

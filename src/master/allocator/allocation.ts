@@ -1,6 +1,6 @@
-// One allocation: who gets what is free on the agents that have changed.
+// One allocation run: decides which frameworks get the free resources of the agents that have changed.
 //
-// Roles whose guarantee is not met come first. Then all are served by fair share. What is left is kept for guarantees, and may be lent.
+// Roles whose guarantee is not met come first. Then all roles are served by fair share. The rest is kept for guarantees, and may be lent.
 
 import { type Quantities, subtractQuantities } from '../../resources/quantities.ts'
 import { Resources } from '../../resources/resources.ts'
@@ -15,7 +15,7 @@ import { lendable, loanFor, neededHeadroom, portionFor } from './portions.ts'
 import type { Seat } from './role-shares.ts'
 import type { Grant } from './terms.ts'
 
-/** If more frameworks than these may want any agent, all frameworks are asked: their order is known, and need not be computed. */
+/** With more newcomers than this, all agents are offered to all frameworks: their order is known, and need not be computed. */
 const FEW = 32
 
 type Order = (visit: (seat: Seat) => boolean) => boolean
@@ -32,7 +32,7 @@ export class Allocation {
   readonly #grants = new Map<AgentSlot, Grant[]>()
   /** Agents that any framework may want. */
   readonly #agents: Set<AgentSlot>
-  /** Frameworks that may want any agent. All others want nothing of the agents that have not changed, or they would have it. */
+  /** Frameworks that may want any agent. The others want nothing from unchanged agents, or they would have been offered it already. */
   readonly #newcomers: readonly Seat[]
   /** Share of each framework if all had equally much. */
   readonly #fair: Quantities
@@ -86,7 +86,7 @@ export class Allocation {
     }
   }
 
-  /** Offers each agent to the frameworks, in their order. `isMeant`: whether a role at the top is served in this round. */
+  /** Offers each agent to the frameworks, in their order. `isMeant`: whether a top-level role is served in this round. */
   #round(portion: Portion, isMeant?: (top: string) => boolean): void {
     const { agents, shares } = this.#b
     for (const agent of this.#agents) {
@@ -104,7 +104,7 @@ export class Allocation {
     }
   }
 
-  /** Offers an agent to one after the other, until nobody wants the rest. Returns whether anybody got something. */
+  /** Offers an agent to one framework after the other, until none wants the rest. Returns whether anything was granted. */
   #serve(agent: AgentSlot, portion: Portion, some: Order): boolean {
     if (agent.withheld !== undefined) return false
     const { choosy, options, shares } = this.#b

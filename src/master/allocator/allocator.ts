@@ -28,10 +28,10 @@ import type {
 } from './terms.ts'
 import { type Explanation, explain, why } from './why.ts'
 
-/** Offers without an answer are looked for as often as this, in ms. */
+/** Interval between checks for unanswered offers, in ms. */
 const LOOK_MS = 5_000
 
-/** A framework that left an offer unused for which a role below its share waits does not get it again for this time, in ms. */
+/** After an offer is rescinded for a role below its share, the framework that held it is not offered those resources for this time, in ms. */
 const CALLED_MS = 5_000
 
 export class Allocator {
@@ -41,7 +41,7 @@ export class Allocator {
   readonly #expiries = new Expiries(() => this.#refusals())
   readonly #calls: ShareCalls
 
-  /** Not before this time, in ms, offers without an answer are looked for. */
+  /** Earliest time of the next check for unanswered offers, in ms. */
   #nextLookMs = 0
 
   constructor(options: AllocatorOptions) {
@@ -219,10 +219,10 @@ export class Allocator {
     this.#welcome(framework, isAwake)
   }
 
-  /** Sets what a role at the top of the hierarchy is promised and may have; undefined: nothing is promised or limited. */
+  /** Sets the guarantees and limits of a top-level role; undefined: the role has no quota. */
   setQuota(role: string, quota: Quota | undefined): void {
     this.#b.accounts.setQuota(role, quota)
-    // Without a guarantee nothing was owed to a framework that found too little in its last offer.
+    // A framework whose last offer was too small was owed nothing without a guarantee. The new quota may change that.
     this.#b.shares.someOf(role, ({ frameworkId }) => {
       const framework = this.#b.frameworks.get(frameworkId)!
       framework.wants ||= framework.isHungry
@@ -232,8 +232,8 @@ export class Allocator {
   }
 
   /**
-   * Says whether many agents are missing that a new master expects. What runs there counts for quota, so until they are back roles with
-   * limits get nothing more, and nobody loses what was lent.
+   * Sets whether a new master still misses many of the agents it expects. Their tasks count for quota, so until they are back, roles with limits get
+   * nothing more, and no lent resources are reclaimed.
    */
   setIncomplete(isIncomplete: boolean): void {
     this.#b.accounts.isIncomplete = isIncomplete
@@ -250,7 +250,7 @@ export class Allocator {
     return this.#b.accounts.consumed(role)
   }
 
-  /** Changes the form of resources of an agent: free ones, or those of an offer that `holder` has. */
+  /** Converts resources of an agent, for example by reserving them. They are free, or in an offer that `holder` has. */
   convert(agentId: string, from: Resources, to: Resources, holder?: Seat): void {
     const agent = this.#b.agents.get(agentId)
     if (!agent) return
@@ -273,12 +273,12 @@ export class Allocator {
     return this.#b.agents.get(agentId)?.free ?? Resources.empty
   }
 
-  /** Offered resources in the form in which the agent has them: what is lent is revocable only in the offer. */
+  /** Offered resources in the form in which the agent has them: lent resources are revocable only in the offer. */
   own(agentId: string, offered: Resources): Resources {
     return this.#b.agents.get(agentId)?.own(offered) ?? offered
   }
 
-  /** Whether revocable resources of this name, which an offer of the agent contains, belong to others, who have lent them. */
+  /** Whether the revocable resources of this name in the agent's offers are lent by other roles. */
   isLent(agentId: string, name: string): boolean {
     return this.#b.agents.get(agentId)?.isLent(name) ?? false
   }
@@ -288,7 +288,7 @@ export class Allocator {
     return this.#b.shares.roles
   }
 
-  /** Grants what is free on changed agents, and to frameworks that have come or want more. */
+  /** Grants the free resources of changed agents. Frameworks that are new or want more are considered for all agents. */
   allocate(): Grant[] {
     const nowMs = this.#b.options.now()
     for (const agentId of this.#expiries.take(nowMs)) {
@@ -304,8 +304,8 @@ export class Allocator {
   }
 
   /**
-   * Resources that frameworks have to give back now: whole offers, or as much of what their tasks use. Each is named again until it is
-   * back. To be asked after each allocation, and every few seconds.
+   * Resources that frameworks have to give back now: whole offers, or an amount of their tasks' resources. Each reclaim is repeated until the
+   * resources are back. To be called after each allocation, and every few seconds.
    */
   reclaims(): readonly Reclaim[] {
     const forGuarantees = loansToCall(this.#b)
@@ -355,7 +355,7 @@ export class Allocator {
     this.#relax(topOf(seat.role))
   }
 
-  /** A role's limit may leave more now, on all agents. */
+  /** A role that was at its limit may have room again, so its frameworks are considered for all agents. */
   #relax(top: string): void {
     if (!this.#b.limited.delete(top)) return
     this.#b.shares.someOf(top, ({ frameworkId }) => {
@@ -364,7 +364,7 @@ export class Allocator {
     })
   }
 
-  /** Gives a framework its places in the order of its roles. */
+  /** Enters a framework into the fair-share order of each of its roles. */
   #seat(framework: FrameworkSlot): void {
     for (const role of framework.terms.roles) {
       this.#b.shares.enter(role, framework.id, framework.isServed(role))

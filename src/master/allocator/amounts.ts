@@ -8,7 +8,7 @@ import type { Resource } from '../../messages/resource.ts'
 
 export const NOTHING: Quantities = new Map()
 
-/** No task runs without these. What is free beside them is not offered if quota keeps all of them from a role. */
+/** Resources that every task needs. If quota leaves a role nothing of one of them, the agent's other unreserved resources are not offered either. */
 export const ESSENTIAL = ['cpus', 'mem']
 
 /** Adds or subtracts amounts in place. Names of which nothing is left are removed. */
@@ -52,7 +52,7 @@ export function common(resources: Resources): Quantities {
 
 /**
  * The part of the resources that has at most the amounts of `most`. Names that are missing there are not limited, and neither is what is
- * reserved or revocable. Of ports it takes a part as large as that of the scalars: who gets the rest needs ports, too.
+ * reserved or revocable. Ports are divided in the same proportion as the scalars, since the framework that gets the rest needs ports, too.
  */
 export function upTo(resources: Resources, most: Quantities): Resources {
   const before = common(resources)

@@ -1,5 +1,5 @@
-// How far roles are from their shares while loans are chosen that have to come back. Each loan that is allowed here brings the cluster nearer
-// to the shares, so nothing goes back and forth.
+// Tracks how far roles are from their shares while loans are chosen for reclaiming. Each reclaim that is allowed here brings the cluster closer to
+// the shares, so resources do not move back and forth.
 
 import {
   addQuantities,
@@ -11,7 +11,7 @@ import { topOf } from './accounts.ts'
 import { addTo, NOTHING } from './amounts.ts'
 import type { Books } from './books.ts'
 
-/** The frameworks of a role, without those of the roles below it. No role ends with a slash. */
+/** Name of the group of a role's own frameworks, without those of the roles below it. No role ends with a slash. */
 const own = (role: string): string => `${role}/`
 
 /** All groups to which the frameworks of a role belong, from the top down: `eng`, `eng/dev`, and the frameworks of `eng/dev`. */
@@ -24,10 +24,10 @@ export class Balance {
   readonly #b: Books
   /** Resources that each group lacks of its share after all losses; below 0 where the group has more. */
   readonly #lacks = new Map<string, Map<string, number>>()
-  /** Resources that come back for each group. Perhaps others get them, so the group must not lose anything for them. */
+  /** Resources being reclaimed for each group. Others may end up with them, so they are no reason to take anything from the group. */
   readonly #gains = new Map<string, Quantities>()
   readonly #limits = new Map<string, Quantities>()
-  /** Loans that do not stand in for the headroom of a guarantee. The others would be kept for it when they are back. */
+  /** Loans that are not taken from a guarantee's headroom. Other loans would become headroom again when they are reclaimed. */
   #beyond: Quantities
 
   constructor(b: Books, beyond = b.accounts.lentBeyondGuarantees) {
@@ -36,8 +36,8 @@ export class Balance {
   }
 
   /**
-   * Whether `to` may get what `from` has: the one has no more than its share then, and the other no less. Departments are compared before
-   * their teams. `loan`: the lent part of `all`.
+   * Whether `all` may move from role `from` to role `to`: afterwards `to` has at most its share, and `from` at least its share. Parent roles are
+   * compared before their children. `loan`: the lent part of `all`.
    */
   allows(from: string, to: string, loan: Quantities, all: Quantities): boolean {
     if (!covers(this.#beyond, loan) || !this.#isWithinLimit(to, all)) return false

@@ -1,4 +1,4 @@
-// All that the allocator knows, and the bookings that have to agree with each other.
+// The allocator's state, and the updates that keep its parts consistent.
 
 import type { Resources } from '../../resources/resources.ts'
 import { Accounts } from './accounts.ts'
@@ -19,7 +19,7 @@ export class Books {
   readonly headroom = new Headroom()
   /** Agents on which something has changed since the last allocation. */
   readonly changed = new Set<AgentSlot>()
-  /** Agents with resources that were lent, and some that had them. */
+  /** Agents with lent resources. May still contain agents whose loans have ended. */
   readonly lenders = new Set<AgentSlot>()
   readonly #lent = new Map<string, Map<string, number>>()
   /** Number of frameworks that set their own minimum for offers, and of those that take revocable resources. */
@@ -27,7 +27,7 @@ export class Books {
   borrowers = 0
   /** The time of the allocation that runs now. */
   atMs: number | undefined
-  /** Roles at the top that got less than was free, because of their limits. */
+  /** Top-level roles that got less than was free, because of their limits. */
   readonly limited = new Set<string>()
 
   constructor(options: AllocatorOptions) {

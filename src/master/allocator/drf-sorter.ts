@@ -19,18 +19,18 @@ interface Client<T> {
   past: number
   /** The client's place in the order, least first. */
   claim: number
-  /** Whether the client stands in the order, at the place that `claim` and `count` give. */
+  /** Whether the client stands in the order, at the position determined by `claim` and `count`. */
   placed: boolean
 }
 
 /** After this time, in ms, past use counts e times less. */
 const MEMORY_MS = 30_000
 
-/** How much the share of this moment counts beside the average of the last `MEMORY_MS`, up to a fair share and above it. */
+/** Weights of the current share, relative to the average of the last `MEMORY_MS`: up to a fair share, and above it. */
 const BELOW_FAIR = 0.1
 const ABOVE_FAIR = 10
 
-/** The order follows the passing of time in steps of so many ms. */
+/** The order is recomputed for elapsed time at most once per this many ms. */
 const STEP_MS = 100
 
 /** By how much, as a fraction, a fair share may differ from the one for which the order was made. */
@@ -40,12 +40,12 @@ const TOLERANCE = 0.05
 const MANY = 1 / 8
 
 /**
- * Orders clients by what they have and had. A dominant share is the largest, over all scalar resources, of held ÷ total, divided by the
+ * Orders clients by their current and past use. A dominant share is the largest, over all scalar resources, of held ÷ total, divided by the
  * client's weight.
  *
- * Whoever has more than its fair share is behind all others, as in Mesos. Up to a fair share, the average of the last half minute decides:
- * where tasks are short, the share of one moment says little, and somebody who holds one small task would stand behind all that hold
- * nothing, however little it had before. Offers count for the moment, and not for the past: who declines them has had nothing.
+ * A client above its fair share is behind all others, as in Mesos. Up to a fair share, the average of the last half minute decides. With short tasks
+ * the current share says little: a client with one small task would be behind all clients that hold nothing, however little it had before. Offers
+ * count for the current share, but not as past use: a client that declines them has used nothing.
  */
 export class DrfSorter<T> {
   readonly #clients = new Map<string, Client<T>>()
@@ -65,7 +65,7 @@ export class DrfSorter<T> {
   #fair = 0
   /** The time, in ms, at which use has the weight 1. */
   #epochMs: number
-  /** The time and the totals of which the claims are. */
+  /** The time, and the version of the totals, for which the claims were computed. */
   #atMs = Number.NEGATIVE_INFINITY
   #version: number
 
@@ -120,7 +120,7 @@ export class DrfSorter<T> {
     return !client || (client.offered.every(isZero) && client.used.every(isZero))
   }
 
-  /** A new client is inactive: it keeps its resources, but is left out of the order. Returns whether that has changed. */
+  /** An inactive client keeps its resources, but is left out of the order. New clients are inactive. Returns whether `active` changed. */
   setActive(name: string, active: boolean): boolean {
     const client = this.#clients.get(name)
     if (!client || client.active === active) return false
@@ -242,7 +242,7 @@ export class DrfSorter<T> {
       const share = shareOf(client, this.#totals.rounded)
       const ofNow = BELOW_FAIR * share + ABOVE_FAIR * Math.max(0, share - this.#fair)
       const exact = ofNow + usedShare + past / weight
-      // What remains of a sum after its parts were subtracted is no difference.
+      // Rounded, so that floating-point errors do not affect the order.
       client.claim = Math.round(exact * 1e9)
       client.placed = client.active
     }

@@ -24,7 +24,7 @@ export function unfit(
   return terms.constraints?.excludes(role, agent.traits) ? 'constraints' : undefined
 }
 
-/** Equal for frameworks that are unfit for the same agents. */
+/** A key: frameworks with the same key are unfit for the same agents. */
 export function demandsOf({ id, terms }: FrameworkSlot, role: string): string {
   const { constraints, regionAware, takesGpus } = terms
   return `${takesGpus} ${regionAware} ${constraints ? `${id} ${role}` : ''}`
@@ -49,8 +49,8 @@ export function isEnough(resources: Resources, minimum: Alternatives): boolean {
 }
 
 /**
- * The refusal that keeps these resources from the framework. More than it refused is offered to it, and so is for good what it refused as
- * a loan, and in one piece what it refused in two.
+ * The refusal that keeps these resources from the framework. A refusal does not block an offer that is larger, that has non-revocable resources where
+ * the refused offer had only loans, or that has in one piece what was refused in two (a lent and an unlent part).
  */
 export function refusalOf(
   { refusals }: FrameworkSlot,
@@ -71,7 +71,7 @@ export function refusalOf(
   return undefined
 }
 
-/** Whether an offer has something for good of which the refused one had only loans, or room for a larger task. */
+/** Whether an offer has non-revocable CPUs or memory where the refused offer had none, or room for a larger task. */
 const isBetter = (offer: Resources, refused: Resources): boolean => {
   const [forGood, before] = [offer.nonRevocable(), refused.nonRevocable()]
   const largest = (all: Resources, rest: Resources, name: string): number =>

@@ -7,15 +7,15 @@ import { ESSENTIAL, largest, NOTHING } from './amounts.ts'
 import { Refusals } from './refusals.ts'
 import type { FrameworkTerms } from './terms.ts'
 
-/** Most tasks have room in this. */
+/** Resources that are enough for most tasks. */
 const USUAL: Quantities = new Map([['cpus', 1_000]])
 
-/** However small a fair share is, an offer has room for so many tasks. */
+/** However small a fair share is, an offer has room for this many tasks. */
 const SEVERAL = 4
 
-/** By this factor the amount that comes back for a guarantee grows each second, as long as the framework wants more. */
+/** The amount reclaimed for a guarantee grows by this factor each second, as long as the framework wants more. */
 const GROWTH = 4
-/** After this time all that is guaranteed comes back, in ms. */
+/** After this time, in ms, the whole guarantee is reclaimed. */
 const ALL_AFTER_MS = 5_000
 
 export class FrameworkSlot {
@@ -25,26 +25,26 @@ export class FrameworkSlot {
   active: boolean
   readonly refusals = new Refusals()
   /**
-   * Whether the framework wants resources, as far as one can know: it has come, revived its offers or launched something since it last
-   * declined an offer. An offer too small for its next task does not count while loans have to come back for its role. Only for such
-   * frameworks tasks are ended that run on what their role has lent.
+   * Whether the framework seems to want resources: it has subscribed, revived its offers or launched something since it last declined an offer.
+   * Declining an offer that is too small for its next task does not count while loans must be reclaimed for its role. Tasks that run on a role's lent
+   * resources are killed only for such frameworks.
    */
   wants = true
   /**
-   * Whether tasks of others may end so that its role has its share: it has come or revived its offers, and since then it has not left
-   * anything in which another of its tasks had room.
+   * Whether other frameworks' tasks may be killed to give this framework's role its share: it has subscribed or revived its offers, and has not left
+   * room for another of its tasks in an offer since.
    */
   isHungry = true
-  /** Whether loans have come back for it since it came or revived its offers. */
+  /** Whether loans were reclaimed for the framework since it subscribed or revived its offers. */
   #wasHelped = false
-  /** Since when it has wanted offers without a pause. */
+  /** Since when the framework has wanted offers without a pause. */
   #wokeMs = 0
   /** Resources of the last task that was launched; empty before the first. The next task is probably like it. */
   need: Quantities = NOTHING
   /** The largest amounts that one of its tasks or executors had; empty until the first has ended. */
   #largest: Quantities = NOTHING
   #needsCpus = false
-  /** Whether it left nothing of its last offer that another task could use. */
+  /** Whether the framework used so much of its last offer that its largest task would not fit into the rest. */
   #isGreedy = false
 
   constructor(id: string, terms: FrameworkTerms, active: boolean) {
@@ -54,9 +54,9 @@ export class FrameworkSlot {
     this.active = active
   }
 
-  /** To be called when the framework has come, or wants offers again. `isAwake`: it has not suppressed them meanwhile. */
+  /** To be called when the framework has subscribed, or wants offers again. `isAwake`: it has not suppressed them meanwhile. */
   wake(nowMs: number, isAwake = false): void {
-    // A scheduler with much to do revives its offers all the time. Its guarantee must not come back more slowly for that.
+    // A scheduler with much to do revives its offers all the time. That must not slow down the reclaiming of its guarantee.
     if (!isAwake || !this.wants) this.#wokeMs = nowMs
     this.wants = true
     this.isHungry = true
@@ -64,8 +64,8 @@ export class FrameworkSlot {
   }
 
   /**
-   * The most that others have to give back for the framework's guarantee; undefined: all of it. The framework may want a single task, and
-   * nobody knows how many it has. So little comes back at first, and more while it goes on wanting.
+   * The most that others have to give back for the framework's guarantee; undefined: the whole guarantee. The number of tasks that the framework
+   * wants is unknown, and may be just one. So little is reclaimed at first, and more while the framework keeps wanting resources.
    */
   appetite(nowMs: number): Quantities | undefined {
     const lastedMs = nowMs - this.#wokeMs
@@ -79,18 +79,18 @@ export class FrameworkSlot {
     this.#wasHelped = true
   }
 
-  /** A task or executor of it has ended. */
+  /** To be called when a task or executor of the framework has ended. */
   sawTask(scalars: Quantities): void {
     this.#needsCpus = scalars.has('cpus') && (this.#needsCpus || this.#largest.size === 0)
     this.#largest = largest(this.#largest, scalars)
   }
 
-  /** Whether it can do something with these resources. If all its tasks needed CPUs, it has no use for memory alone. */
+  /** Whether the framework can use these resources. If all its tasks needed CPUs, it has no use for memory alone. */
   canUse(resources: Resources): boolean {
     return !this.#needsCpus || resources.get('cpus') > 0 || !resources.reserved().isEmpty
   }
 
-  /** Names of resources of which another of its tasks probably needs more than this. */
+  /** Names of the resources of which `resources` probably has too little for the framework's next task. */
   lacks(resources: Resources): string[] {
     const all = resources.scalars()
     const need = this.need.size > 0 ? this.need : USUAL
@@ -108,7 +108,7 @@ export class FrameworkSlot {
     this.#isGreedy = used && this.#largest.size > 0 && !covers(rest, this.#largest)
   }
 
-  /** Whether another of its tasks fits into what it left. As long as it has launched nothing, nobody knows how large its tasks are. */
+  /** Whether another task fits into what the framework left of an offer. The size of its tasks is unknown until its first launch. */
   #isRoomy(left: Resources, rest: Quantities): boolean {
     if (this.need.size > 0) return covers(rest, this.need) && hasRoom(left, this.need)
     if (ESSENTIAL.some(name => !rest.has(name))) return false
@@ -116,7 +116,7 @@ export class FrameworkSlot {
   }
 
   /**
-   * The most that one offer should have, if `fair` is what everybody would have if all had equally much; undefined: as much as there is.
+   * Size limit of one offer; undefined: no limit. `fair`: each framework's part if the cluster were divided equally.
    * Only a framework that fills whatever it is offered with small tasks gets less: with one large offer it would keep many others waiting.
    * Once it leaves room for another of its tasks, its next offer is a large one again.
    */
@@ -129,13 +129,13 @@ export class FrameworkSlot {
     return helping
   }
 
-  /** Whether it gets offers for the role. A framework that left the role keeps its resources there, but gets no more. */
+  /** Whether the framework gets offers for the role. A framework that left the role keeps its resources there, but gets no more. */
   isServed(role: string): boolean {
     return this.active && this.terms.roles.has(role) && !this.suppressed.has(role)
   }
 }
 
-/** Whether a task fits: it cannot use a part of what is lent together with a part of what is not. */
+/** Whether a task fits: it cannot combine lent and unlent parts of one resource. */
 const hasRoom = (resources: Resources, need: Quantities): boolean =>
   resources.isCommon ||
   resources.find(Object.fromEntries([...need].map(([name, milli]) => [name, fromMilli(milli)]))) !==

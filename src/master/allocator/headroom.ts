@@ -7,13 +7,13 @@ import { covers, type Quantities, subtractQuantities } from '../../resources/qua
 import type { AgentSlot } from './agent-slot.ts'
 import { addTo, least, NOTHING, sizeIn } from './amounts.ts'
 
-/** Among how many agents a smaller piece of the headroom is looked for, to gather it. */
+/** How many agents `#attract` searches for smaller pieces of headroom to merge. */
 const LOOKED_AT = 32
 
 export class Headroom {
   readonly #kept = new Map<AgentSlot, Quantities>()
   readonly #sum = new Map<string, number>()
-  /** Names of resources that are free on no agent beyond what is kept. Only agents that change can have more of them. */
+  /** Names of resources of which every free amount is kept as headroom already. Only agents that change can have more of them. */
   readonly #exhausted = new Set<string>()
 
   /** Free resources of an agent that are kept for guarantees. */
@@ -33,7 +33,7 @@ export class Headroom {
     return sum
   }
 
-  /** Somebody who is entitled to the headroom got these amounts on the agent. */
+  /** Reduces the agent's headroom by amounts that were granted out of it. */
   took(agent: AgentSlot, amounts: Quantities): void {
     const kept = this.#kept.get(agent)
     if (kept) this.#keep(agent, subtractQuantities(kept, amounts))
@@ -44,7 +44,7 @@ export class Headroom {
   }
 
   /**
-   * Keeps as much as `wanted`, or all that is free. `changed`: agents on which other resources are free than before. Returns agents that
+   * Keeps as much as `wanted`, or all that is free. `changed`: agents whose free resources have changed. Returns agents that
    * keep less now, so that the rest can be offered.
    */
   settle(
@@ -92,7 +92,7 @@ export class Headroom {
     }
   }
 
-  /** The agents that have most of what is missing come first. */
+  /** Adds `missing` to the headroom, starting with the agents that have most of it free. */
   #gather(missing: Quantities, agents: Iterable<AgentSlot>): void {
     const found: { readonly agent: AgentSlot; readonly size: number }[] = []
     for (const agent of agents) {

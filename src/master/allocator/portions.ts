@@ -1,4 +1,4 @@
-// How much of an agent a framework may have: what quota leaves, and what can be had on loan.
+// How much of an agent a framework may have: what quota allows, and what the framework can borrow.
 
 import { type Quantities, subtractQuantities } from '../../resources/quantities.ts'
 import { Resources } from '../../resources/resources.ts'
@@ -11,16 +11,16 @@ import type { FrameworkTerms } from './terms.ts'
 
 /** The most that a role may have of an agent's common resources. Names that are missing are not limited. */
 export interface Bounds {
-  /** By the limits of the role at the top. */
+  /** The bound set by the limits of the top-level role. */
   readonly limit: Quantities | undefined
-  /** By the headroom for the guarantees of others. */
+  /** The bound set by the headroom for other roles' guarantees. */
   readonly headroom: Quantities | undefined
 }
 
 const UNBOUNDED: Bounds = { limit: undefined, headroom: undefined }
 
 export function boundsOf({ accounts, headroom }: Books, agent: AgentSlot, role: string): Bounds {
-  // Without quotas nobody settles the headroom, and agents may still keep some for the last guarantee.
+  // Without quotas the headroom is not updated, so agents may still keep some for a guarantee that was removed.
   if (!accounts.hasQuotas) return UNBOUNDED
   const top = topOf(role)
   const kept = headroom.of(agent)
@@ -55,7 +55,7 @@ export function portionFor(
   const offerable = agent.offerable(role, terms)
   const { limit, headroom } = boundsOf(b, agent, role)
   const part = within(offerable, limit)
-  // The role is asked again when the limit leaves more, since its agents do not change by that.
+  // Remember the role, to serve it again when its limit leaves more room: that marks no agent as changed.
   if (part !== offerable) b.limited.add(topOf(role))
   return within(part, headroom)
 }
@@ -87,14 +87,14 @@ export function loanFor(
 }
 
 /**
- * How much of the headroom that is there may be lent. In a cluster that is too small for all guarantees, roles that wait may need all of it,
- * even if others sleep.
+ * How much of the current headroom may be lent. In a cluster that is too small for all guarantees, waiting roles may need all of it, even if other
+ * roles are idle.
  */
 export const lendable = (b: Books): Quantities => subtractQuantities(b.headroom.sum, awaited(b))
 
 /**
- * How much has to stay free for guarantees. Loans count as free for roles that sleep. A role that waits gets what comes back, also if it has
- * refused that agent for a while: otherwise the same would be lent and called again and again.
+ * How much has to stay free for guarantees. Loans count as free for idle roles. Reclaimed resources are kept for a waiting role even if it has
+ * refused that agent for a while: otherwise they would be lent and reclaimed again and again.
  */
 export function neededHeadroom(b: Books): Quantities {
   const { accounts, lenders } = b
@@ -111,8 +111,8 @@ function awaited(b: Books): Quantities {
 }
 
 /**
- * Whether a framework that waits for a guarantee found too little for its next task in what it leaves, and loans have to come back before
- * there is more.
+ * Whether a framework that waits for a guarantee left resources (`left`) that are too small for its next task, and can get more only if loans are
+ * reclaimed.
  */
 export function awaitsLoans(
   b: Books,
@@ -124,7 +124,7 @@ export function awaitsLoans(
   if (b.lenders.size === 0 || !unmet || !framework.wants) return false
   const lacked = framework.lacks(left).filter(name => unmet.has(name))
   if (lacked.length === 0) return false
-  // The headroom does not contain yet what was left.
+  // The headroom does not include `left` yet.
   const missing = subtractQuantities(subtractQuantities(awaited(b), b.headroom.sum), common(left))
   return lacked.some(name => missing.has(name))
 }

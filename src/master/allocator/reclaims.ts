@@ -1,5 +1,5 @@
-// Resources that frameworks have to give back: loans that are wanted by those who are entitled to them, and offers that somebody holds
-// without an answer while others wait.
+// Resources that frameworks have to give back: loans that the entitled roles now want, and offers that a framework leaves unanswered while other
+// frameworks wait.
 
 import { type Quantities, subtractQuantities } from '../../resources/quantities.ts'
 import type { Resources } from '../../resources/resources.ts'
@@ -12,13 +12,13 @@ import { isAwake, within } from './portions.ts'
 import type { Seat } from './role-shares.ts'
 import type { Reclaim } from './terms.ts'
 
-/** An offer without an answer is taken back after this time, in ms, if somebody else wants it. */
+/** An offer without an answer is taken back after this time, in ms, if another framework wants the resources. */
 export const PATIENCE_MS = 60_000
 
 /** Which loans have to end, so that every role whose frameworks wait gets what it is guaranteed. */
 export function loansToCall(b: Books): Reclaim[] {
   const found: Reclaim[] = []
-  // As long as accounts are incomplete, the owner may have all that it is guaranteed, on agents that are missing.
+  // As long as accounts are incomplete, a role may already have its whole guarantee, on agents that are missing.
   if (b.lenders.size === 0 || b.accounts.isIncomplete) return found
   /** The part of the headroom that other roles wait for. */
   const taken = new Map<string, number>()
@@ -34,7 +34,7 @@ export function loansToCall(b: Books): Reclaim[] {
     if (missing.size === 0) continue
     known ??= loans(b)
     for (const { agent, holding } of known) {
-      // The role may have borrowed before it was promised something.
+      // The role may have borrowed before it got its guarantee.
       if (topOf(holding.role) === top || !reach.has(agent)) continue
       const left = subtractQuantities(agent.lentPart(all(holding)), called.get(holding) ?? NOTHING)
       const part = least(left, missing)
@@ -71,7 +71,7 @@ interface Loan {
   readonly holding: Holding
 }
 
-/** All loans: offers first, and then what has been in use for the shortest time. */
+/** All loans: offered ones first, then those in use, the most recent first. */
 function loans(b: Books): Loan[] {
   const found: Loan[] = []
   for (const agent of b.lenders) {
@@ -94,7 +94,7 @@ interface Reach {
   readonly headroom: Quantities
 }
 
-/** Looks at each agent once for all roles whose frameworks can use the same agents, for there may be thousands of both. */
+/** Roles whose frameworks can use the same agents share one `Reach`, since there may be thousands of roles and of agents. */
 function reaches(b: Books): (top: string) => Reach {
   const known = new Map<string, Reach>()
   return top => {
@@ -128,7 +128,7 @@ function isFit(b: Books, agent: AgentSlot, top: string): boolean {
   })
 }
 
-/** Offers that have waited too long for an answer, and for which there is somebody else. */
+/** Offers that have waited too long for an answer, and that another framework could use. */
 export function forgottenOffers(b: Books): Reclaim[] {
   const found: Reclaim[] = []
   const latestMs = b.now() - PATIENCE_MS
@@ -146,7 +146,7 @@ export function forgottenOffers(b: Books): Reclaim[] {
   return found
 }
 
-/** The next framework that would be offered what another one holds. */
+/** The next framework that would be offered the resources in the holding's unanswered offers. */
 function whoElse(b: Books, agent: AgentSlot, holding: Holding): Seat | undefined {
   const found: Seat[] = []
   b.shares.some(seat => {

@@ -29,7 +29,7 @@ export function refusedUntilMs(
   shortestMs: number,
 ): number | undefined {
   const given = refuseSeconds ?? DEFAULT_REFUSE_SECONDS
-  // Only a framework that used a part of the offer may get the rest at once. One that declines all would get endless offers.
+  // Only a framework that used a part of the offer may get the rest at once. A framework that declines everything would get endless offers.
   if (given === 0 && used) return undefined
   const seconds = given >= 0 ? Math.min(given, LONGEST_REFUSE_SECONDS) : DEFAULT_REFUSE_SECONDS
   const ms = Math.max(seconds * 1000, shortestMs)

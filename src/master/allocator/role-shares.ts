@@ -22,7 +22,7 @@ export interface Seat {
   readonly role: string
 }
 
-/** No name of a role begins with a slash. */
+/** Name of the child that stands for a role's own frameworks. No role name begins with a slash. */
 const OWN = '/'
 
 export class RoleShares {
@@ -70,12 +70,12 @@ export class RoleShares {
     return this.#totals.partAbove(this.part(role), offered, held?.held(OWN, 'used') ?? [], NOTHING)
   }
 
-  /** As `lacks`, without offers in which no task has room: a role that holds only such offers still needs its part. */
+  /** As `lacks`, ignoring offers too small for any task: a role that holds only such offers still needs its part. */
   needs(role: string): Map<string, number> {
     return this.#needs(this.part(role), this.#nodes.get(role)?.children, OWN, NOTHING)
   }
 
-  /** As `needs`, for a role and all roles below it. `guarantees`: if they are more than the part, they count. */
+  /** As `needs`, for a role and all roles below it. `guarantees` count instead of the role's part where they are larger. */
   needTogether(role: string, guarantees: Quantities): Map<string, number> {
     const node = this.#nodes.get(role)
     const siblings = node && this.#siblings(node)
@@ -87,7 +87,7 @@ export class RoleShares {
     return this.#totals.named(this.#nodes.get(role)?.children.held(OWN, 'used') ?? [])
   }
 
-  /** Whether the framework has offers that it has not answered, and in which a task may have room. */
+  /** Whether the framework has unanswered offers that may be large enough for a task. */
   hasOffers({ role, frameworkId }: Seat): boolean {
     return this.#haveRoom(this.#nodes.get(role)?.frameworks.held(frameworkId, 'offered') ?? [])
   }
@@ -97,7 +97,7 @@ export class RoleShares {
     return this.#totals.part(1 / Math.max(1, this.#active))
   }
 
-  /** Undefined: the weight that the role had at first. */
+  /** An undefined `weight` restores the role's initial weight. */
   setWeight(role: string, weight: number | undefined): void {
     const now = weight ?? this.#initialWeights.get(role) ?? 1
     this.#weights.set(role, now)
@@ -133,7 +133,7 @@ export class RoleShares {
     return this.#nodes.get(role)?.frameworks.isIdle(frameworkId) ?? false
   }
 
-  /** Whether the framework is served in this role. */
+  /** Sets whether the framework is served in this role. */
   setActive(role: string, frameworkId: string, active: boolean): void {
     const node = this.#nodes.get(role)
     if (!node?.frameworks.setActive(frameworkId, active)) return
@@ -163,14 +163,14 @@ export class RoleShares {
   }
 
   /**
-   * Calls `visit` with active frameworks, the next to be served first, until it returns true. Nothing may change meanwhile. Of the
-   * roles at the top only those are looked at that satisfy `isMeant`.
+   * Calls `visit` with active frameworks, the next to be served first, until it returns true. Nothing may change meanwhile. Only top-level roles that
+   * satisfy `isMeant` are visited.
    */
   some(visit: (seat: Seat) => boolean, isMeant?: (top: string) => boolean): boolean {
     return this.#top.some((node, role) => (!isMeant || isMeant(role)) && this.#enter(node!, visit))
   }
 
-  /** The same for the frameworks of one role and all roles below it. */
+  /** As `some`, for the frameworks of one role and all roles below it. */
   someOf(role: string, visit: (seat: Seat) => boolean): boolean {
     const node = this.#nodes.get(role)
     return node !== undefined && this.#enter(node, visit)
@@ -208,7 +208,7 @@ export class RoleShares {
     return sorter.isBefore(a, b) ? -1 : 1
   }
 
-  /** From the top down to the role. */
+  /** The nodes from the top-level role down to this role. */
   #path(role: string): RoleNode[] {
     const path: RoleNode[] = []
     for (let node = this.#nodes.get(role); node; node = node.parent) path.unshift(node)

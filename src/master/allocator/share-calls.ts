@@ -1,5 +1,5 @@
-// When a role that is below its share wants more than is free, loans come back: first offers without an answer, then the tasks that lose
-// least.
+// When a role that is below its share wants more than is free, loans are reclaimed ("called"): first unanswered offers, then the tasks that lose the
+// least work.
 //
 // Little is taken at first, and more when the role has used that: a role that wants one small task does not cost others half of the cluster.
 
@@ -17,22 +17,22 @@ import { portionFor } from './portions.ts'
 import type { Seat } from './role-shares.ts'
 import type { Borrower, Reclaim } from './terms.ts'
 
-/** An offer comes back only after this time, in ms: most are answered at once, and the answer would be in vain. */
+/** An offer is reclaimed only after this time, in ms: most offers are answered at once, and rescinding would waste the answer. */
 const ANSWER_MS = 1_000
 
-/** If nothing could be called, nothing is looked for during this time, in ms. */
+/** Pause after a search that found nothing to reclaim, in ms. */
 const REST_MS = 1_000
 
 /**
- * A loan that takes longer than this to come back, in ms, is no longer waited for, and others are called. For each further one the role
- * waits as much longer, so that it costs others little even if all tasks end slowly.
+ * A loan that takes longer than this to come back, in ms, is no longer waited for, and others are called. The wait grows by this time with each agent
+ * called for the role, so that it costs others little even if all tasks end slowly.
  */
 const LATE_MS = 10_000
 
-/** On so many agents loans are looked at for one role. */
+/** Maximum number of agents that are searched for loans for one role. */
 const LOOKED_AT = 64
 
-/** A role gets back room for so many of its tasks, and for as many times what it uses already. */
+/** A role gets back this many times the sum of its current use and one more task. */
 const GROWTH = 4
 
 /** Loans that come back from one agent together. */
@@ -47,22 +47,22 @@ interface Catch {
 
 export class ShareCalls {
   readonly #b: Books
-  /** Agents with tasks that were named and have not ended yet, and since when, in ms. */
+  /** Agents with tasks that were chosen to be killed and have not ended yet, and since when, in ms. */
   readonly #open = new Map<AgentSlot, number>()
   #restUntilMs = 0
-  /** The shares after all that was called until now is back. Made anew in each look, and only if it is needed. */
+  /** The shares once all loans called so far are back. Rebuilt in each search, and only if it is needed. */
   #balance: Balance | undefined
 
   constructor(books: Books) {
     this.#b = books
   }
 
-  /** To be called when a framework wants more. The next look need not wait then. */
+  /** To be called when a framework wants more. Ends the pause before the next search. */
   wake(): void {
     this.#restUntilMs = 0
   }
 
-  /** Something has ended on an agent. */
+  /** To be called when a task or executor has ended on an agent. */
   ended(agent: AgentSlot): void {
     if (!this.#open.has(agent)) return
     agent.returnedFor = agent.calledFor
@@ -78,13 +78,16 @@ export class ShareCalls {
     return this.#b.options.borrowersOn!(agent.id).filter(({ isEnding }) => isEnding)
   }
 
-  /** Loans that have to come back now. Tasks are named once. `served`: top roles for which loans come back already, as they are guaranteed. */
+  /**
+   * Loans that have to come back now. Each task is returned only once. `served`: top-level roles for whose guarantees loans are being reclaimed
+   * already.
+   */
   next(served: ReadonlySet<string>): Reclaim[] {
     const b = this.#b
     const { lenders, accounts } = b
     const nowMs = b.now()
     if (!sharesCount(b) || lenders.size === 0 || accounts.isIncomplete) return []
-    // A task that was named may have ended before it was told.
+    // A chosen task may have ended before it was killed.
     for (const agent of this.#open.keys()) {
       if (this.#ending(agent).length > 0) continue
       this.forget(agent)
@@ -133,7 +136,7 @@ export class ShareCalls {
     return this.#tasks(seat, framework, agents, missing, subtractQuantities(enough, coming))
   }
 
-  /** Resources that are on their way back for a role, and soon there. */
+  /** Resources that are being reclaimed for a role, and are not overdue. */
   #coming(role: string): Quantities {
     const sum = new Map<string, number>()
     const called = [...this.#open].filter(([{ calledFor }]) => calledFor === role)
@@ -145,7 +148,7 @@ export class ShareCalls {
     return sum
   }
 
-  /** Some agents with loans that the framework may use. Next time others are looked at first. */
+  /** Some agents with loans that the framework may use. The next search starts with other agents. */
   #agents({ role }: Seat, framework: FrameworkSlot): AgentSlot[] {
     const { lenders, options } = this.#b
     const found: AgentSlot[] = []
@@ -162,7 +165,7 @@ export class ShareCalls {
     return found
   }
 
-  /** Offers that somebody above its share does not answer. */
+  /** Reclaims unanswered offers of frameworks that are above their share. */
   #offers(seat: Seat, framework: FrameworkSlot, agents: readonly AgentSlot[]): Reclaim[] {
     const b = this.#b
     const found: Reclaim[] = []
@@ -231,7 +234,7 @@ export class ShareCalls {
     return balance
   }
 
-  /** The tasks on an agent that lose least, as far as the role can use what they have. */
+  /** Chooses the tasks on an agent that lose the least work, as far as the role can use their resources. */
   #catch(
     seat: Seat,
     framework: FrameworkSlot,
@@ -264,7 +267,7 @@ export class ShareCalls {
     return { agent, borrowers, sum, loss, balance }
   }
 
-  /** Whether a loan belongs to somebody who has to give it back for this framework. */
+  /** Whether the borrower is another framework in another role. Only such a borrower has to give a loan back. */
   #isOther({ role, frameworkId }: Seat, borrower: Seat): boolean {
     return borrower.role !== role && borrower.frameworkId !== frameworkId
   }

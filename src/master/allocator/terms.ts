@@ -1,4 +1,4 @@
-// The terms of the master and the allocator: the master's words about frameworks and roles, and the allocator's answers.
+// Types between master and allocator: how the master describes frameworks and roles, and what the allocator answers.
 
 import type { Random } from '../../base/random.ts'
 import type { Quantities } from '../../resources/quantities.ts'
@@ -11,15 +11,15 @@ export type Alternatives = readonly Quantities[]
 export interface FrameworkTerms {
   readonly roles: ReadonlySet<string>
   readonly suppressed: ReadonlySet<string>
-  /** Whether it may be offered agents with GPUs. */
+  /** Whether the framework may be offered agents with GPUs. */
   readonly takesGpus: boolean
-  /** Whether it may be offered resources that can be taken back at any time. */
+  /** Whether the framework may be offered resources that can be taken back at any time. */
   readonly takesRevocable: boolean
-  /** Whether it may be offered volumes that others use, too. */
+  /** Whether the framework may be offered shared volumes. */
   readonly takesShared: boolean
-  /** Whether it may be offered resources with more than one reservation. */
+  /** Whether the framework may be offered resources with more than one reservation. */
   readonly takesRefined: boolean
-  /** Whether it may be offered agents of other regions than the master's. */
+  /** Whether the framework may be offered agents of other regions than the master's. */
   readonly regionAware: boolean
   readonly minimum: ReadonlyMap<string, Alternatives>
   readonly constraints?: AgentConstraints | undefined
@@ -38,7 +38,7 @@ export interface Quota {
   readonly guarantees: Quantities
   /** A resource without a limit is unlimited. */
   readonly limits: Quantities
-  /** Whether others may use what is guaranteed while the role does not. */
+  /** Whether other roles may borrow guaranteed resources while this role does not use them. */
   readonly lends: boolean
 }
 
@@ -48,7 +48,7 @@ export interface Quota {
  */
 export interface Reclaim extends Grant {
   readonly forRole: string
-  /** Present if that role is to have its share, and not what it is guaranteed. Without a task, only offers come back. */
+  /** Set if the reclaim is for the fair share of `forRole`, not for its guarantee. Without `taskId`, only offers are rescinded. */
   readonly forShare?: { readonly taskId?: string }
 }
 
@@ -57,11 +57,11 @@ export interface Borrower extends Grant {
   readonly taskId: string
   /** The cost of ending the task: how long it has run, in ms, times its share of the agent. */
   readonly loss: number
-  /** Whether it is to be killed already. */
+  /** Whether the task is being killed already. */
   readonly isEnding: boolean
 }
 
-/** Limits what `why` looks at. What is left out is not limited. */
+/** Limits what `why` looks at. An absent field matches everything. */
 export interface Question {
   readonly frameworkId?: string | undefined
   readonly role?: string | undefined

@@ -49,8 +49,8 @@ export class Totals {
   }
 
   /**
-   * How much this part of the totals, or `least` if that is more, is above both amounts together; below 0 where it is less. Names without
-   * a total are left out.
+   * For each resource: `fraction` of its total (at least `least`), minus `a` and `b`. The result may be negative. Resources without a total are left
+   * out.
    */
   partAbove(fraction: number, a: Vector, b: Vector, least: Quantities): Map<string, number> {
     const left = new Map<string, number>()
@@ -69,7 +69,7 @@ export class Totals {
     )
   }
 
-  /** This part of all totals. */
+  /** The given fraction of each total. */
   part(fraction: number): Quantities {
     return new Map(
       Array.from(this.#places, ([name, i]) => [name, Math.ceil((this.#exact[i] ?? 0) * fraction)]),

@@ -1,5 +1,5 @@
-// Why a framework is not offered an agent. Each reason that is named keeps the offer away as long as it lasts, and once all of them have
-// ended the offer comes.
+// Why a framework is not offered an agent. Each reported reason prevents the offer as long as it lasts. Once all reasons have ended, the offer is
+// made.
 
 import { type Quantities, subtractQuantities } from '../../resources/quantities.ts'
 import type { Resources } from '../../resources/resources.ts'
@@ -150,7 +150,7 @@ function reasons(b: Books, agent: AgentSlot, framework: FrameworkSlot, role: str
     : agent.total.filter(kind => isOfferable(kind, role, framework.terms))
   if (isOffer(left)) {
     const { offer, refusal } = propose(b, agent, framework, role, left)
-    // The rest of a full agent is memory or disk. What the framework waits for is what others have.
+    // A full agent may still have memory or disk left. The framework then waits for resources that others hold.
     if (refusal || !framework.canUse(left)) {
       const lacking = ESSENTIAL.filter(name => left.get(name) === 0)
       if (limit && lacking.some(name => limit.get(name) === 0)) {
@@ -166,7 +166,7 @@ function reasons(b: Books, agent: AgentSlot, framework: FrameworkSlot, role: str
     return found
   }
   if (limit) {
-    // If others have the agent, the limit is named if it would keep the whole agent from the framework.
+    // If other frameworks hold the agent's resources, the limit is reported only if it would block even the whole agent.
     const most = isOffer(free) ? allowed : within(total, limit)
     if (!isOffer(most)) found.push(overLimit(b, role, free, limit))
   }

@@ -1,13 +1,13 @@
-// Which records have changed since somebody looked last. So lists with 100,000 tasks follow the cluster without a look at each task.
-// Nothing is noted while nobody looks.
+// Tracks which records have changed since the last read, so that lists of 100,000 tasks stay current without a scan of all tasks.
+// Nothing is tracked while there is no reader.
 
 import type { Task } from '../../messages/task.ts'
 import type { FrameworkRecord } from './state.ts'
 
 export interface Noted {
-  /** With the task's framework; undefined if the master has forgotten the task. */
+  /** Changed tasks, each with its framework; undefined if the master has forgotten the task. */
   readonly tasks: Map<Task, FrameworkRecord | undefined>
-  /** Whether the master still knows the framework. */
+  /** Changed frameworks, each with whether the master still knows it. */
   readonly frameworks: Map<FrameworkRecord, boolean>
   /** Ids of agents, also of those that were forgotten. */
   readonly agents: Set<string>
@@ -16,7 +16,7 @@ export interface Noted {
   readonly executors: Map<FrameworkRecord, Set<string>>
 }
 
-/** With more changes, looking at everything again is cheaper. */
+/** With more changed tasks than this, a full scan is cheaper. */
 const MOST_TASKS = 100_000
 
 export const nothing = (): Noted => ({
@@ -30,7 +30,7 @@ export const nothing = (): Noted => ({
 export class Changes {
   #noted: Noted | undefined
 
-  /** Begins to note, or goes on. */
+  /** Starts tracking changes, unless they are tracked already. */
   begin(): void {
     this.#noted ??= nothing()
   }

@@ -21,7 +21,7 @@ export interface MasterConfig {
   readonly offerTimeoutMs: number | undefined
   readonly minAllocatable: Alternatives
   readonly filterGpuResources: boolean
-  /** Where the master is; undefined: all agents count as near. */
+  /** The master's region and zone; undefined: no agent counts as remote. */
   readonly domain?: DomainInfo | undefined
   /** Limits of regular expressions in offer constraints. */
   readonly patternLimits: PatternLimits
@@ -36,15 +36,15 @@ export interface MasterConfig {
   readonly maxUnreachableTasksPerFramework: number
   /** Space for the last output of failed tasks; 0: none is kept. */
   readonly keptTailsBytes: number
-  /** How many operators may listen to events at a time. */
+  /** Maximum number of subscribers to events of the operator API. */
   readonly maxOperatorStreams: number
-  /** How many agents may be marked unreachable in which time. Absent: all that do not answer. */
+  /** Rate limit for marking agents unreachable. Absent: no limit. */
   readonly agentRemovalRate?: { readonly count: number; readonly perMs: number } | undefined
-  /** The part of all agents that may be lost at a failover. With more the master ends. Default: 1. */
+  /** The fraction of all agents that may be lost in a failover. If more are lost, the master exits. Default: 1. */
   readonly recoveryRemovalLimit?: number
   /** Whether agents without a domain are refused. */
   readonly requiresDomain?: boolean
-  /** The only roles of frameworks. Absent: any. */
+  /** The only roles that frameworks may have. Absent: any. */
   readonly roles?: ReadonlySet<string> | undefined
   /** Flags as `/flags` and `/state` print them. */
   readonly printable: Readonly<Record<string, string>>

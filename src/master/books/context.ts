@@ -27,14 +27,14 @@ export interface MasterContext {
   readonly log: Logger
   readonly metrics: MasterMetrics
   readonly journal: TaskJournal
-  /** When agents that do not answer may be marked unreachable. */
+  /** Rate limit for marking unresponsive agents unreachable. */
   readonly removals: {
     take(nowMs: number): number
     waitMs(nowMs: number, before: number): number
   }
-  /** Milliseconds since the epoch, as people are told and the registry keeps them. */
+  /** Wall-clock milliseconds since the epoch, for times that are shown to people or stored in the registry. */
   now(): number
-  /** Milliseconds for what lasts, as `Clock.now`. */
+  /** Monotonic milliseconds for measuring durations, as `Clock.now`. */
   steadyMs(): number
   /** Seconds since the epoch, as a floating-point number like the v1 API's timestamps. */
   nowSeconds(): number
@@ -56,18 +56,18 @@ export interface MasterContext {
   readonly registryView: Registry
   /** To be called after every change that operators can see, for example in `/state`. */
   changed(): void
-  /** Tells the operators who listen what has happened. Costs next to nothing while there are none. */
+  /** Sends an event to subscribers of the operator API. Costs next to nothing without subscribers. */
   publish(happening: Happening): void
   /**
-   * To be called when an agent has returned, or may have become empty. A later turn checks whether a drain is finished, and gives back
-   * what an operator wanted to be given back.
+   * To be called when an agent has returned, or may have become empty. A later turn checks whether a drain is finished, and releases the reservations
+   * and volumes that an operator asked to give back.
    */
   mayBeDrained(agent: AgentRecord): void
-  /** The past that this master knows beyond its own term. */
+  /** History of ended tasks, including those from before this master's election. */
   history(): {
     /** To be called when an agent has said that a task has ended. */
     ended(framework: FrameworkRecord, task: Task): void
-    /** To be called when an agent has come back of which this master knew nothing. */
+    /** To be called when an agent reregisters that is not in this master's state. */
     returned(agentId: string): void
   }
   /** To be called when resources may have become free. Offers are made at the end of this turn of the event loop. */

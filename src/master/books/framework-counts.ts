@@ -16,7 +16,7 @@ const OPERATIONS: readonly OfferOperation['type'][] = typesOf(OfferOperation.opt
 const ENDS = TASK_STATES.filter(isTerminal)
 const OFFERS = ['sent', 'accepted', 'declined', 'rescinded'] as const
 
-/** Counts by name. Every name is there from the start, since a dashboard misses a metric that appears with its first event. */
+/** Counts by name. Every name is there from the start, since dashboards miss a metric that only appears with its first event. */
 class Tally<K extends string> {
   readonly #counts: Map<K, number>
 

@@ -55,7 +55,7 @@ function* agentGauges({ state, registry }: GaugeSources): IterableIterator<Descr
     for (const agent of state.agents.values()) if (counts(agent)) count++
     return count
   }
-  // The registry is another one after the election, so none of its parts is kept.
+  // The registry's fields are replaced after the election, so no reference to them is kept.
   const isActive = ({ id, connected }: { id: string; connected: boolean }): boolean =>
     connected && !registry.deactivated.has(id)
   const inDrain = (wanted: 'DRAINING' | 'DRAINED') => (): number =>

@@ -1,4 +1,4 @@
-// Events for operators who listen. The master's functions publish them with `m.publish`.
+// Events for subscribers of the operator API. The master's functions publish them with `m.publish`.
 
 import type { Task } from '../../messages/task.ts'
 import type { TaskStatus } from '../../messages/status.ts'
@@ -6,7 +6,7 @@ import type { AgentRecord, FrameworkRecord } from './state.ts'
 
 export type Happening =
   | { readonly type: 'TASK_ADDED'; readonly task: Task }
-  /** The status has another state than the one before it, or tells only of the task's health. */
+  /** The task's state has changed since its previous status, or only its health has. */
   | {
       readonly type: 'TASK_UPDATED'
       readonly task: Task

@@ -110,7 +110,7 @@ export class MasterMetrics {
     if (name) this.count(name)
   }
 
-  /** Counts a task that has ended or was refused. `status` says how. `framework`: absent if it was refused. */
+  /** Counts a task that has ended or was refused. `status` says how. `framework`: absent if the task was refused. */
   ended(status: TaskStatus, framework?: FrameworkRecord): void {
     const counter = COUNTER_OF_STATE[status.state]
     if (!counter) return
@@ -119,7 +119,7 @@ export class MasterMetrics {
     this.endedBecause(status)
   }
 
-  /** Counts why a task ended. An agent may say that it has, before it says why. */
+  /** Counts why a task ended. An agent may report the end before it reports the reason. */
   endedBecause({ state, source, reason }: TaskStatus): void {
     if (source === undefined) return
     const key = `${state} ${source} ${reason}`

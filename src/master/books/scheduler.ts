@@ -11,7 +11,7 @@ export interface Scheduler {
   readonly pid: Pid | undefined
   /** Sends an event. Nothing is kept for a scheduler that is gone. */
   tell(event: Event): void
-  /** Makes the framework the one that is disconnected when the scheduler is gone. */
+  /** Binds the scheduler to a framework, which is disconnected when the scheduler is gone. */
   serve(framework: FrameworkRecord): void
   /** Ends the connection after all that was sent. The framework is not disconnected by this. */
   close(): void

@@ -61,7 +61,7 @@ export interface OperationRecord {
   readonly operation: Operation
   /** The name of the framework that asked, or the operator's principal. Unknown to later masters. */
   readonly by?: string
-  /** Whether the agent has said how it ended. */
+  /** Whether the agent has reported the operation's result. */
   ended: boolean
 }
 
@@ -84,7 +84,7 @@ export interface FrameworkRecord {
   reregisteredAtMs: number | undefined
   unregisteredAtMs: number | undefined
   failoverTimer: Timer | undefined
-  /** When that timer ends, in ms since the epoch. */
+  /** When `failoverTimer` fires, in ms since the epoch. */
   failoverAtMs?: number
   readonly tasks: Map<string, TaskRecord>
   readonly unreachableTasks: Map<string, Task>
@@ -111,15 +111,15 @@ export interface AgentRecord {
   pid: Pid
   version: string
   capabilities: readonly Capability[]
-  /** `stored`, with what the operations will make of it that have not ended. */
+  /** The agent's resources: `stored` with all pending operations applied. */
   total: Resources
   /** Resources of the agent, as far as it has reported them. */
   stored: Resources
-  /** Since when reservations and volumes are there, and who made them. Undefined if the agent does not remember. */
+  /** When each reservation and volume was made, and by whom. Undefined if the agent does not remember. */
   origins: readonly Origin[] | undefined
-  /** By uuid, in the order in which the agent performs them. */
+  /** Operations by uuid, in the order in which the agent performs them. */
   readonly operations: Map<string, OperationRecord>
-  /** Whether the agent performs operations. Released agents do not. */
+  /** Whether the agent performs operations. Agents of older versions do not. */
   performs: boolean
   connected: boolean
   readonly registeredAtMs: number
@@ -135,15 +135,15 @@ export interface AgentRecord {
   /** Number of pings in a row that were not answered in time. */
   missedPongs: number
   pingTimer: Timer | undefined
-  /** As in the agent's last registration. */
+  /** Identifies the agent's machine; from the agent's last registration. */
   machineMark?: string | undefined
-  /** The agent's process, by its own name. Undefined for older versions. */
+  /** The name that the agent's process gave itself. Undefined for older versions. */
   process: string | undefined
   /** Resources of tasks and executors that were given up when the connection broke. They come back with the agent. */
   awaited: Resources
-  /** Why the agent can launch nothing, as it says itself. */
+  /** Why the agent cannot launch tasks, as the agent reports it. */
   unfit?: string | undefined
-  /** Present while another process claims the agent's id: called when this one answers a ping, or is gone. */
+  /** Set while another process claims the agent's id. Called when the registered process answers a ping, or is gone. */
   holder?: ((lives: boolean) => void) | undefined
 }
 
@@ -160,7 +160,7 @@ export class MasterState {
   readonly agentsByPid = new Map<Pid, AgentRecord>()
   /** Agents that the registry has admitted, but that have not reregistered since this master was elected. */
   readonly recoveredAgents = new Map<string, AgentInfo>()
-  /** How many there were when this master was elected; 0 once enough of them are back. */
+  /** Number of `recoveredAgents` when this master was elected; 0 once enough of them are back. */
   agentsExpected = 0
   /** Agents that this master has removed, the latest last. The registry keeps their ids only. */
   readonly formerAgents = new Map<string, AgentInfo>()
@@ -176,7 +176,7 @@ export class MasterState {
   asksSoon = false
   /** Host names of the agents that may be offered. Undefined: all. */
   whitelist: ReadonlySet<string> | undefined
-  /** Drained agents, while the registry is written for them. */
+  /** Ids of drained agents for which a registry write is in progress. */
   readonly settling = new Set<string>()
   /** Agents for which the registry is being written: new ones by pid, known ones by id. */
   readonly registering = new Set<string>()

@@ -1,8 +1,7 @@
-// Logs the steps in the life of each task: launched on an agent, asked to end, and each change of its state. An operator finds a
-// task's way by its id.
+// Logs the steps in the life of each task: launched on an agent, asked to end, and each change of its state. An operator can trace a task by its id.
 //
-// A master may see tens of thousands of steps a second, and a line for each would cost more than the steps. So equal steps of a
-// tenth of a second share a line, and under load those of a second: alone, a task has lines of its own.
+// A master may see tens of thousands of steps a second, and a line for each would cost more than the steps. So equal steps within a tenth of a second
+// (under load, within a second) share a line. A lone task gets its own lines.
 
 import { type Logger, logs } from '../../base/log.ts'
 import type { TaskStatus } from '../../messages/status.ts'
@@ -10,9 +9,9 @@ import type { Task } from '../../messages/task.ts'
 
 const GATHER_MS = 100
 const GATHER_UNDER_LOAD_MS = 1_000
-/** More steps than this in one `GATHER_MS` are load. */
+/** More steps than this in one `GATHER_MS` count as load. */
 const MANY_STEPS = 50
-/** Most tasks of one line. Logs cut off or refuse lines that are too long. */
+/** Maximum number of tasks in one line. Logs cut off or refuse lines that are too long. */
 const MOST_TASKS = 100
 
 type Named = Pick<Task, 'task_id' | 'framework_id' | 'agent_id'>
@@ -28,7 +27,7 @@ export class TaskJournal {
   readonly #log: Logger
   readonly #delay: (ms: number, run: () => void) => unknown
   readonly #lines = new Map<string, Line>()
-  /** The line of the last note with each step. Tasks of one agent often come in a row. */
+  /** The line that was used last for each step. Tasks of one agent often come in a row. */
   readonly #last = new Map<string, Line>()
   #gatherMs = GATHER_MS
   /** Steps since the timer was set; 0 while there is no timer. */
@@ -41,7 +40,7 @@ export class TaskJournal {
 
   /** `step`: the task's new state, or what was done. */
   note(step: string, of: Named, why?: Pick<TaskStatus, 'reason' | 'message'>): void {
-    // The timer does not depend on the level of the log: a recorded master is replayed with another one, and has to do the same.
+    // The timer is set at any log level: a recorded master may be replayed at another level, and must behave the same.
     if (this.#steps++ === 0) this.#delay(this.#gatherMs, () => this.#writeAll())
     if (!logs(this.#log.level, 'info')) return
     const last = this.#last.get(step)
@@ -59,7 +58,7 @@ export class TaskJournal {
     this.#last.set(step, line)
   }
 
-  /** As `note`, for a status. What went well needs no reason. */
+  /** As `note`, for a status. Reason and message are left out for tasks that start, run or finish normally. */
   noteStatus(of: Named, { state, reason, message }: TaskStatus): void {
     const isUsual =
       state === 'TASK_FINISHED' || state === 'TASK_RUNNING' || state === 'TASK_STARTING'

@@ -16,17 +16,17 @@ import { removeExecutor } from '../tasks/executors.ts'
 import { endTask } from '../tasks/tasks.ts'
 import { rolesOf } from '../validation/framework.ts'
 
-/** A framework's wishes for its offers. Each SUBSCRIBE and UPDATE_FRAMEWORK says it anew, in addition to the FrameworkInfo. */
+/** A framework's wishes for its offers. Each SUBSCRIBE and UPDATE_FRAMEWORK states them anew, in addition to the FrameworkInfo. */
 export interface Wishes {
   readonly suppressed: ReadonlySet<string>
-  /** As the framework sent them, for operators, and in the form that the allocator evaluates. */
+  /** Offer constraints: as the framework sent them, for operators, and in the form that the allocator evaluates. */
   readonly constraints?: { readonly given: OfferConstraints; readonly compiled: AgentConstraints }
 }
 
 const NO_WISHES: Wishes = { suppressed: new Set() }
 
 /**
- * Adds a framework that this master knows only from an agent. Its scheduler may come back within the time that agents have,
+ * Adds a framework that this master knows only from an agent. Its scheduler may come back within --agent_reregister_timeout,
  * or within the framework's failover timeout if that is longer. Mesos would keep the framework for ever (MESOS-4659).
  */
 export function recoverFramework(
@@ -60,8 +60,8 @@ export function addFramework(
 }
 
 /**
- * Adds a framework of which nothing is left but tasks that have ended. Unlike a removed one it may subscribe again, and is not among the
- * completed ones then. Undefined if there is no room for it among later ones.
+ * Adds a framework of which nothing is left but tasks that have ended. Unlike a removed framework it may subscribe again, and then leaves the
+ * completed frameworks. Undefined if that list is full of frameworks that ended later.
  */
 export function pastFramework(
   m: MasterContext,

@@ -25,7 +25,7 @@ import { addFramework, disconnectFramework, updateFramework, type Wishes } from 
 type Subscription = CallOf<'SUBSCRIBE'>['subscribe']
 
 /**
- * SUBSCRIBE: of a new framework, of a known one by the same or another scheduler, or of one from before a failover of the
+ * Handles SUBSCRIBE for a new framework, for a known framework (from the same or another scheduler), or for a framework from before a failover of the
  * master.
  */
 export function subscribe(

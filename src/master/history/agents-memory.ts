@@ -12,7 +12,7 @@ import { remember } from './completed.ts'
 
 export type HistoryRef = Ref<(typeof AgentHistory)['entries']>
 
-/** Schedulers come back meanwhile, and agents with what runs: both are more urgent. */
+/** Delay before the first agent is asked. Returning schedulers, and agents that report running tasks, are more urgent. */
 const FIRST_MS = 1_000
 const PAUSE_MS = 20
 const ASK_LIMIT_MS = 10_000
@@ -24,7 +24,7 @@ export class AgentsMemory {
   readonly #waiting = new Fifo<string>()
   #isRunning = false
 
-  /** `found`: called with each task of which this master did not know. */
+  /** `found`: called with each task that this master did not know. */
   constructor(
     m: MasterContext,
     refOf: (of: Pid) => HistoryRef,
@@ -35,7 +35,7 @@ export class AgentsMemory {
     this.#found = found
   }
 
-  /** To be called when an agent has come back of which this master knew nothing. */
+  /** To be called when an agent reregisters that is not in this master's state. */
   returned(agentId: string): void {
     this.#waiting.push(agentId)
     if (this.#isRunning) return
@@ -51,7 +51,7 @@ export class AgentsMemory {
     this.#m.delay(PAUSE_MS, () => this.#next())
   }
 
-  /** Ends early when this master remembers as many later tasks as it may. */
+  /** Fetches an agent's completed tasks. Stops early when the master's lists are full of tasks that ended later. */
   async #ask(agentId: string): Promise<void> {
     for (let skip = 0; ; ) {
       const agent = this.#m.state.agents.get(agentId)
@@ -65,7 +65,7 @@ export class AgentsMemory {
         if (left === 0 || tasks.length === 0 || (isFull && added.length === 0)) return
         skip += tasks.length
       } catch (error) {
-        // An agent of an older version does not tell.
+        // An agent of an older version does not support this request.
         if (error instanceof AskError) return
         throw error
       }

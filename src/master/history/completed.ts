@@ -1,5 +1,5 @@
-// Adds tasks that ended before this master was elected to the completed tasks, each at its place by time. All bounds hold: of too many the
-// latest stay.
+// Adds tasks that ended before this master was elected to the completed tasks, in order of time. The usual limits apply: if there are too many tasks,
+// the latest stay.
 
 import type { FrameworkInfo } from '../../messages/framework.ts'
 import { isTerminal } from '../../messages/status.ts'
@@ -16,9 +16,9 @@ export interface Past {
 }
 
 export interface Remembered {
-  /** Tasks that were not known, and are now. */
+  /** Tasks that were unknown before, and were added. */
   readonly added: readonly (readonly [FrameworkRecord, Task])[]
-  /** Whether there were others for which there is no room. */
+  /** Whether some tasks were left out for lack of room. */
   readonly isFull: boolean
 }
 
@@ -75,7 +75,7 @@ function unknown(framework: FrameworkRecord, tasks: readonly Task[]): Task[] {
   })
 }
 
-/** The agent ended this task with its framework, and nobody waited for a status. */
+/** Marks a task as killed. The agent killed it when its framework was removed, and nobody waited for a final status. */
 function ended(task: Task): Task {
   const [state, reason] = ['TASK_KILLED', 'REASON_FRAMEWORK_REMOVED'] as const
   const why = `Framework ${task.framework_id.value} removed`

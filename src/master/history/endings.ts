@@ -2,7 +2,7 @@
 
 import type { Task } from '../../messages/task.ts'
 
-/** Reasons for which somebody else than the framework ends a task that did something wrong. */
+/** Reasons that mean that a task was killed for its own fault, and not at its framework's request. */
 const FAULTS: ReadonlySet<string | undefined> = new Set([
   'REASON_CONTAINER_LIMITATION',
   'REASON_CONTAINER_LIMITATION_DISK',
@@ -10,7 +10,7 @@ const FAULTS: ReadonlySet<string | undefined> = new Set([
   'REASON_MAX_COMPLETION_TIME_REACHED',
 ])
 
-/** Whether people will want to know why the task ended. A task that was killed as somebody wanted is not one of these. */
+/** Whether people will want to know why the task ended. False for a healthy task that was killed on request. */
 export function endedBadly({ state, statuses }: Task): boolean {
   switch (state) {
     case 'TASK_FAILED':
@@ -38,5 +38,5 @@ export function runOf(task: Task): string {
   return `${task.task_id.value} ${task.agent_id.value} ${id}`
 }
 
-/** In seconds since the epoch; 0 if nobody has said it. */
+/** When the task ended, in seconds since the epoch; 0 if unknown. */
 export const endOf = ({ statuses }: Task): number => statuses?.at(-1)?.timestamp ?? 0

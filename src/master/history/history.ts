@@ -1,4 +1,4 @@
-// The past that the master knows beyond its own term.
+// History of ended tasks, including those from before this master's election.
 
 import type { Context } from '../../actors/actor.ts'
 import { Files } from '../../messages/files.ts'
@@ -13,7 +13,7 @@ import { endedBadly } from './endings.ts'
 import { type Journal, noJournal } from './journal.ts'
 import { Outputs } from './outputs.ts'
 
-/** Records are read in steps, between which the master serves others. */
+/** Number of records restored in one step. Between steps the master handles other messages. */
 const STEP = 5
 
 export class History {
@@ -23,7 +23,7 @@ export class History {
   readonly #journal: Journal
   readonly #agents: AgentsMemory
 
-  /** `actor`: the master's. */
+  /** `actor`: the context of the master's actor. */
   constructor(m: MasterContext, actor: Context, journal = noJournal) {
     this.#m = m
     this.#actor = actor
@@ -45,17 +45,17 @@ export class History {
     })
   }
 
-  /** An agent says that a task has ended. */
+  /** To be called when an agent reports that a task has ended. */
   ended(framework: FrameworkRecord, task: Task): void {
     if (endedBadly(task)) this.outputs.failed(framework, task)
   }
 
-  /** An agent has come back of which this master knew nothing. */
+  /** To be called when an agent reregisters that is not in this master's state. */
   returned(agentId: string): void {
     this.#agents.returned(agentId)
   }
 
-  /** To be called when this master is elected. Tasks that failed are known again, though their agents may be gone. */
+  /** To be called when this master is elected. Restores failed tasks from the journal, even though their agents may be gone. */
   async begin(): Promise<void> {
     this.#restore(await this.#actor.resume(this.#journal.read()))
   }

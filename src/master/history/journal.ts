@@ -1,9 +1,9 @@
-// Where the master keeps what it must not lose at a restart, but can do without: losing it costs people a text, and nothing else.
+// Best-effort storage for records that should survive a restart of the master. Losing them only costs people some text to read.
 
 export interface Journal {
   /** The records that are left from earlier, the oldest first. Never rejects. */
   read(): Promise<readonly Uint8Array[]>
-  /** Never throws, and never makes anybody wait: on a slow or full disk the record is dropped. */
+  /** Never throws, and never blocks: on a slow or full disk the record is dropped. */
   append(record: Uint8Array): void
 }
 

@@ -1,5 +1,5 @@
 // The last output of tasks that failed, within a bound. A framework whose tasks fail again and again must not displace all others: the
-// framework that takes the most room makes room, with its oldest record.
+// framework that takes the most space loses its oldest record.
 
 import * as v from 'valibot'
 import { decode, encode } from '../../actors/wire/codec.ts'
@@ -8,13 +8,13 @@ import { runOf } from './endings.ts'
 
 interface Entry {
   readonly run: string
-  /** The record takes less room so, and is rarely looked at. */
+  /** The encoded record: it takes less space that way, and is rarely read. */
   readonly bytes: Uint8Array
 }
 
 interface Share {
   bytes: number
-  /** By task, in the order in which they were added. */
+  /** Records by task id, in the order in which they were added. */
   readonly entries: Map<string, Entry>
 }
 
@@ -36,14 +36,14 @@ export class KeptOutputs {
     return this.#count
   }
 
-  /** Takes the place of an earlier run of the task. Returns the record as it is to be written down. */
+  /** Adds a record, replacing that of an earlier run of the task. Returns the encoded record, for the journal. */
   add(output: KeptOutput): Uint8Array {
     const bytes = encode(output)
     this.#put(output, bytes)
     return bytes
   }
 
-  /** Adds a record that was written down. Undefined if it is damaged. */
+  /** Adds a record from the journal. Undefined if it is damaged. */
   restore(bytes: Uint8Array): KeptOutput | undefined {
     const output = read(bytes)
     if (output) this.#put(output, bytes)

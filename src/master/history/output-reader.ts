@@ -19,7 +19,7 @@ export interface Ends {
   readonly stderr?: KeptEnd
 }
 
-/** Without a stream that has no file, or that the agent did not send in time. */
+/** Reads the tails of stdout and stderr. A stream is left out if it has no file, or if the agent did not send it in time. */
 export async function readEnds(files: FilesRef, task: Task): Promise<Ends> {
   const directory = taskDirectory({
     frameworkId: task.framework_id.value,
@@ -35,7 +35,7 @@ export async function readEnds(files: FilesRef, task: Task): Promise<Ends> {
 }
 
 async function readEnd(files: FilesRef, path: string): Promise<KeptEnd | undefined> {
-  // A logger may have begun a new file just before the task ended: then the end of the old one belongs to what was said last.
+  // A logger may have rotated the file just before the task ended: then the end of the old file is part of the last output.
   const old = `${path}.1`
   const [first, before] = await Promise.all([ask(files, path, 0), ask(files, old, -1)])
   if (!first) return undefined

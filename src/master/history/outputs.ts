@@ -1,5 +1,5 @@
-// Keeps the last output of tasks that failed, beyond their sandboxes and agents. The master reads it when it hears of the end. However many
-// tasks fail at once, this costs a bounded amount: of those that wait the latest count, and all others go without.
+// Keeps the last output of tasks that failed, beyond their sandboxes and agents. The master reads the output when it learns of the task's end. The
+// cost is bounded however many tasks fail at once: if too many are waiting, the oldest are dropped, and their output is not kept.
 
 import { addressOf, type Pid, pid } from '../../actors/pid.ts'
 import { onceAWhile } from '../../base/log.ts'
@@ -12,7 +12,7 @@ import type { Journal } from './journal.ts'
 import { KeptOutputs } from './kept-outputs.ts'
 import { type FilesRef, readEnds } from './output-reader.ts'
 
-/** A task's logger may still be writing when its end is reported. */
+/** Delay before each round of reads. A task's logger may still be writing when its end is reported. */
 const ROUND_MS = 100
 /** Number of tasks whose output is read in a round. */
 const A_ROUND = 10
@@ -42,16 +42,16 @@ export class Outputs {
     this.#complain = onceAWhile(() => m.steadyMs(), COMPLAINT_MS)
   }
 
-  /** How many failed tasks went without, since too many failed at once. */
+  /** Number of failed tasks whose output was not read, since too many failed at once. */
   get missed(): number {
     return this.#missed
   }
 
-  /** To be called when a task has ended badly. `isOld`: long ago, so that it may not displace one that has ended now. */
+  /** To be called when a task has ended badly. `isOld`: the task ended long ago, so it must not displace a task that has just ended. */
   failed(framework: FrameworkRecord, task: Task, isOld = false): void {
     if (this.#o.maxBytes === 0) return
     if (isOld && this.#waiting.size >= MOST_WAITING / 2) return
-    // The end of a short task is often told twice: first without the reason.
+    // The end of a short task is often reported twice: first without the reason.
     if (this.#waiting.has(task)) return
     this.#waiting.set(task, framework)
     if (this.#waiting.size > MOST_WAITING) {
@@ -77,7 +77,7 @@ export class Outputs {
     if (this.#isRunning) this.#m.delay(ROUND_MS, () => this.#round())
   }
 
-  /** The record is kept without output, too: it says how the task ended. */
+  /** The record is kept even without output: it says how the task ended. */
   async #read(framework: FrameworkRecord, task: Task): Promise<void> {
     const { state } = this.#m
     const agent = state.agents.get(task.agent_id.value)
@@ -93,7 +93,7 @@ export class Outputs {
       time: this.#m.nowSeconds(),
       ...ends,
     }
-    // The task may have run again meanwhile and be read already: the later end counts.
+    // The task may have run again meanwhile and its output be read already: the later end counts.
     if (!ends.stdout && this.kept.has(framework.id, task.task_id.value, runOf(task))) return
     this.#o.journal.append(this.kept.add(output))
   }

@@ -7,7 +7,7 @@ import { minutes } from '../../base/duration.ts'
 import type { MasterInfo } from '../../messages/agent.ts'
 import { type Detected, DETECT_LIMIT_MS, MasterDetector } from '../../messages/detector.ts'
 
-/** Most requests that wait for a change of the leader. Further ones are answered at once, and their senders ask again. */
+/** Maximum number of requests that wait for a change of the leader. Further ones are answered at once, and their senders ask again. */
 const MOST_WAITING = 100_000
 const LONGEST_WAIT_MS = minutes(10)
 
@@ -40,7 +40,7 @@ export class Detector extends Actor {
     this.changed()
   }
 
-  /** Answers all waiting requests, for example because the masters are others. May be called in any actor's turn. */
+  /** Answers all waiting requests, for example because the list of masters has changed. May be called in any actor's turn. */
   changed(): void {
     this.dispatch(() => {
       for (const end of [...this.#waiting]) end()

@@ -1,4 +1,4 @@
-// Lists the masters that keep the registry's log, changes the list for an operator (mesos-log members), and looks whether a
+// Lists the masters that keep the registry's log, changes the list for an operator (mesos-log members), and checks whether a
 // quorum of them votes. Every master with a log has this actor, `replicated-log`. Mesos has nothing like it: there the quorum is
 // a flag, and a change needs a restart of all masters.
 
@@ -15,7 +15,7 @@ import { healthOf, type Missing, missingQuorum } from './quorum.ts'
 /** Time limit of a change. The members need seconds at most to get the last positions (reconfigure.ts). */
 const CHANGE_LIMIT_MS = seconds(30)
 
-/** The pause between two looks at the members. A silent one takes another second. */
+/** The pause between two checks of the members. A member that does not answer adds another second. */
 const LOOK_MS = seconds(1)
 const COMPLAINT_MS = seconds(30)
 
@@ -24,7 +24,7 @@ export class LogMembership extends Actor {
   readonly #complain = onceAWhile(() => this.clock.now(), COMPLAINT_MS)
   #standings: readonly MemberStanding[] = []
   #quorum = 1
-  /** The result of the last look. */
+  /** The result of the last check. */
   #seen: Missing | undefined
   /** Why the registry cannot be written; undefined if it can. */
   #missing: Missing | undefined
@@ -60,13 +60,13 @@ export class LogMembership extends Actor {
     return this.ref(LogService, this.#log)
   }
 
-  /** One look may meet members that are just being started, so only the second one in a row counts. */
+  /** Checks the quorum. Members may just be starting, so it counts as missing only after two failed checks in a row. */
   async #look(): Promise<void> {
     const { members, quorum } = await this.#service.ask('members', {})
     this.#quorum = quorum
     this.#standings = await this.#service.ask('standings', {})
     if (members.length === 0) {
-      // Without a list there are never other members, and a replica that votes once goes on to do so.
+      // Without a member list there are never other members, and a replica that has begun to vote keeps voting.
       if (this.#voting(this.#standings) === 0) this.#lookLater()
       return
     }

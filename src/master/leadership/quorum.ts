@@ -17,7 +17,7 @@ export interface Missing {
   readonly hint: string
 }
 
-/** The answer to a question for health: 503 with the reason if something is missing. */
+/** The response to a health check: 503 with the reason if there is no quorum. */
 export const healthOf = (missing: Missing | undefined): HttpResponse =>
   missing ? text(503, `${missing.why}\n${missing.hint}\n`) : { status: 200 }
 

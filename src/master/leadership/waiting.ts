@@ -2,7 +2,7 @@
 
 import type { Pid } from '../../actors/pid.ts'
 
-/** Most waiting messages. Further ones are dropped, and their senders repeat them. */
+/** Maximum number of waiting messages. Further ones are dropped, and their senders repeat them. */
 const MOST = 10_000
 
 export class Waiting {

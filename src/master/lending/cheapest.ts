@@ -1,4 +1,4 @@
-// Which tasks end when lent resources have to come back. Pure.
+// Chooses the tasks to kill when lent resources are reclaimed. Pure.
 
 import {
   covers,
@@ -8,15 +8,15 @@ import {
 } from '../../resources/quantities.ts'
 
 export interface Borrower {
-  /** Lent resources that come back when it ends. */
+  /** Lent resources that come back when the task ends. */
   readonly lent: Quantities
   /** Work that a kill loses: the task's age in ms, times its share of the agent. */
   readonly loss: number
 }
 
 /**
- * Those with the smallest loss whose ends give back what is wanted, or all that help if that is not enough. A small one is spared if a
- * larger one has to end anyway and gives back enough.
+ * The tasks with the smallest loss that together free `wanted`, or all that help if that is not enough. A small task is spared if a larger task must
+ * be killed anyway and frees enough.
  */
 export function cheapest<T extends Borrower>(borrowers: readonly T[], wanted: Quantities): T[] {
   const chosen: T[] = []

@@ -1,5 +1,5 @@
 // Resources that a role is guaranteed, or that belong to its share, are lent to others while it does not use them. When the role wants them,
-// they come back: first from offers, then from the tasks whose end costs least. A task ends as its kill policy says, and is told for whom.
+// they are reclaimed: first from offers, then from the tasks whose kill costs least. The task's kill policy applies, and its status names the role.
 
 import {
   formatQuantities,
@@ -14,7 +14,7 @@ import { rescindOffer } from '../offers/offers.ts'
 import { tellKill } from '../tasks/tasks.ts'
 import { type Borrower, cheapest } from './cheapest.ts'
 
-/** Takes back what the allocator names. It names the same again until it is back; what is on its way back is not asked for twice. */
+/** Carries out the allocator's reclaims. They repeat until the resources are back; a task that is being killed is not killed again. */
 export function takeBack(m: MasterContext): void {
   for (const reclaim of m.allocator.reclaims()) {
     const framework = m.state.frameworks.get(reclaim.frameworkId)
@@ -51,7 +51,7 @@ export function borrowersOn(
   return found
 }
 
-/** Returns what is still missing. */
+/** Rescinds offers for a reclaim. Returns the amounts that are still missing. */
 function fromOffers(m: MasterContext, agent: AgentRecord, reclaim: Reclaim): Quantities {
   const { frameworkId, role, resources, forRole } = reclaim
   let left = resources.scalars()
@@ -61,7 +61,7 @@ function fromOffers(m: MasterContext, agent: AgentRecord, reclaim: Reclaim): Qua
     // If a loan has to come back, only the revocable part of an offer counts.
     const isLoan = !resources.revocable().isEmpty
     const given = (isLoan ? offer.resources.revocable() : offer.resources).scalars()
-    // An offer with nothing of what is wanted would be made again at once, and taken back again, without end.
+    // An offer with none of the wanted resources would be made again at once, and taken back again, without end.
     if (least(left, given).size === 0) continue
     left = subtractQuantities(left, given)
     m.log.info({ offer_id: offer.id, for_role: forRole }, 'offer taken back, others wait for it')

@@ -1,5 +1,5 @@
-// One question, one answer: what is a framework, a role, an agent or a task offered, and what keeps the rest from it? The allocator
-// knows the reasons on each agent; here the same reasons become one, and get names, amounts and times that people understand.
+// Explains, for a framework, role, agent or task, what is offered and why the other resources are not. The allocator
+// knows the reasons on each agent; here equal reasons are merged, and get names, amounts and times that people understand.
 
 import type { Why, WhyOffered, WhyReason } from '../../messages/why.ts'
 import { fromMilli } from '../../resources/milli.ts'
@@ -10,10 +10,10 @@ import type { Against, Question } from '../allocator/terms.ts'
 import type { MasterContext } from '../books/context.ts'
 import type { FrameworkRecord, OfferRecord } from '../books/state.ts'
 
-/** The allocator looks at each agent for each framework, so of many frameworks only some are looked at. */
+/** Maximum number of frameworks in one answer, since the allocator examines every agent for each framework. */
 const MOST_FRAMEWORKS = 10
 
-/** `name`: the framework's id, or the name of one or several. Undefined if there is none. */
+/** `name`: a framework's id, or a name that several frameworks may share. Undefined if no framework matches. */
 export function whyFramework(m: MasterContext, name: string): Why | undefined {
   const one = m.state.frameworks.get(name)
   const meant = one
@@ -28,7 +28,7 @@ export function whyFramework(m: MasterContext, name: string): Why | undefined {
   return answer(m, about, offers, questions)
 }
 
-/** About all frameworks in a role and in the roles below it. Undefined if there are none. */
+/** Explains the offers of all frameworks in a role and in the roles below it. Undefined if there are none. */
 export function whyRole(m: MasterContext, role: string): Why | undefined {
   const questions = [...m.state.frameworks.values()].flatMap(framework =>
     rolesWithin(framework, role).map(each => ({ frameworkId: framework.id, role: each })),
@@ -133,7 +133,7 @@ function offered(m: MasterContext, offers: readonly OfferRecord[]): WhyOffered[]
   }))
 }
 
-/** A time at the end of a sentence, which would make each agent's reason another one. */
+/** A duration at the end of a reason. It differs between agents, so it is ignored when reasons are grouped. */
 const FOR_A_TIME = / for (?:another )?\d+ s$/
 
 /** Each reason once, in the order of the allocator, with the sum of its amounts. */
@@ -175,7 +175,7 @@ function backIntoService(m: MasterContext, { code, agentId }: Against): string |
 const plain = (amounts: Quantities): Record<string, number> =>
   Object.fromEntries([...amounts].map(([name, milli]) => [name, fromMilli(milli)]))
 
-/** The allocator knows frameworks by their ids only. */
+/** Adds framework names to a text: the allocator knows frameworks by their ids only. */
 const withNames = (m: MasterContext, text: string): string =>
   text.replace(/framework (\S+)/g, (words, id: string) =>
     m.state.frameworks.has(id) ? nameOf(m, id) : words,

@@ -12,7 +12,7 @@ import { machineAt } from '../registry/machines.ts'
 import type { MasterContext } from '../books/context.ts'
 import type { AgentRecord, FrameworkRecord, OfferRecord } from '../books/state.ts'
 
-/** Most offers in one event. Each offer contains its agent's attributes, and all together must fit into one message. */
+/** Maximum number of offers in one event. Each offer contains its agent's attributes, and all together must fit into one message. */
 const MOST_OFFERS = 100
 
 /** Offers granted resources to their frameworks, with one event for up to `MOST_OFFERS` offers. */

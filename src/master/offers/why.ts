@@ -1,16 +1,16 @@
-// Why a framework that waits for an offer gets none: the reasons of all agents, each once. The allocator knows what is against an
-// offer, and the books know who has the resources.
+// Why a framework that waits for an offer gets none: the reasons of all agents, each once. The allocator knows what prevents an offer, and the
+// master's state shows who holds the resources.
 
 import type { MasterContext } from '../books/context.ts'
 import type { AgentRecord } from '../books/state.ts'
 
 export interface CountedReason {
   readonly reason: string
-  /** On how many agents. */
+  /** Number of agents to which the reason applies. */
   readonly agents: number
 }
 
-/** The allocator looks at all frameworks to explain one agent, so a large cluster is not looked at as a whole. */
+/** Maximum number of agents examined, since the allocator examines all frameworks to explain one agent. */
 const MOST_AGENTS = 100
 
 /** The most frequent reason first. Empty if there is no agent. */
@@ -39,6 +39,6 @@ function reasonOf(m: MasterContext, frameworkId: string, agent: AgentRecord): st
     const name = m.state.frameworks.get(holder.frameworkId)?.info.name
     return `its free resources are offered to framework '${name}' (${holder.frameworkId}) at present`
   }
-  // The rest of the sentence is a time, which would make each answer another one.
+  // Drops the duration at the end, which would make equal reasons differ.
   return reason.replace(/ for another \d+ s$/, '')
 }

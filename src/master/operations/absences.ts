@@ -40,7 +40,7 @@ const recordOf = (operation: Operation): OperationRecord => ({
   ended: isFinal(operation.latest_status.state),
 })
 
-/** Repeats what the agent may not have heard. To be called when the agent has the answer to its registration. */
+/** Resends pending operations that the agent did not list. To be called when the agent has the answer to its registration. */
 export function repeatOperations(
   m: MasterContext,
   agent: AgentRecord,
@@ -52,7 +52,7 @@ export function repeatOperations(
   }
 }
 
-/** The agent is removed. If it comes back, it lists its operations. */
+/** Forgets the operations of a removed agent. If the agent comes back, it lists them again. */
 export function operationsGone(m: MasterContext, agent: AgentRecord, mayReturn: boolean): void {
   const state = mayReturn ? 'OPERATION_UNREACHABLE' : 'OPERATION_GONE_BY_OPERATOR'
   const message = `Agent ${agent.info.hostname} is ${mayReturn ? 'unreachable' : 'gone'}`

@@ -1,6 +1,6 @@
 // The resources of the offers that one ACCEPT names, while its operations are performed one after the other.
 //
-// RESERVE, UNRESERVE, CREATE and DESTROY change them at once, and what comes later in the ACCEPT may use the result. A volume that grows
+// RESERVE, UNRESERVE, CREATE and DESTROY change them at once, and later operations of the ACCEPT may use the result. A volume that grows
 // or shrinks is offered again with its new size afterwards, as in Mesos.
 
 import type { OfferOperation } from '../../messages/operation.ts'
@@ -63,7 +63,7 @@ export class Hand {
     framework.counts.operations.add(operation.type)
   }
 
-  /** Resources that go back: those in another form than they were offered, and the unchanged ones. Only the latter were refused. */
+  /** Resources to return to the allocator: those that operations converted, and the unchanged ones. Only the latter count as refused. */
   rest(): { readonly converted: Resources; readonly unused: Resources; readonly isUsed: boolean } {
     const converted = this.#left.subtract(this.#offered)
     return {

@@ -16,7 +16,7 @@ export const whyNotPerformed = ({ id }: AgentRecord, type: OfferOperation['type'
   `Agent ${id} has an older version, which performs no operations. Upgrade it to use ${type}`
 
 /**
- * The agent's resources have to contain `from`: free, or in the hands of `holder`. Without a holder an operator asks, whose name may be `by`.
+ * The agent's resources have to contain `from`: free, or offered to `holder`. Without a holder the request is an operator's, whom `by` may name.
  * An agent that is away is told when it is back.
  */
 export function perform(

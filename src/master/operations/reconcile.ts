@@ -24,7 +24,7 @@ export function dropOperation(
   })
 }
 
-/** RECONCILE_OPERATIONS: says of each operation what is known of it; of all that the framework has named itself if none is asked for. */
+/** RECONCILE_OPERATIONS: sends the status of each requested operation, or of all the framework's operations with an id if none is requested. */
 export function reconcileOperations(
   m: MasterContext,
   framework: FrameworkRecord,
@@ -49,7 +49,7 @@ export function reconcileOperations(
   }
 }
 
-/** By the framework's own ids. */
+/** A framework's operations, by the ids that the framework gave them. */
 function operationsOf({ state }: MasterContext, frameworkId: string): Map<string, OperationRecord> {
   const found = new Map<string, OperationRecord>()
   for (const { operations } of state.agents.values()) {
@@ -61,7 +61,7 @@ function operationsOf({ state }: MasterContext, frameworkId: string): Map<string
   return found
 }
 
-/** Without a uuid, because this answer is not repeated. */
+/** Sends an operation's latest status. It has no uuid, because this answer is not repeated. */
 function tellLatest(
   m: MasterContext,
   framework: FrameworkRecord,

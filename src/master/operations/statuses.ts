@@ -1,4 +1,4 @@
-// Results of operations: an agent repeats a result until it is acknowledged, by the framework that named the operation, or else by
+// Results of operations: an agent repeats a result until it is acknowledged, by the framework if it gave the operation an id, or else by
 // the master.
 
 import type { OperationStatusUpdate } from '../../messages/agent-registration.ts'
@@ -31,7 +31,7 @@ export function operationStatus(
   acknowledgeTo(m, agent, operation_uuid, status.uuid?.value)
 }
 
-/** Notes a status. The agent has stored the result before it says so. */
+/** Records an operation's status. The agent stores a result before it reports it. */
 export function follow(
   m: MasterContext,
   agent: AgentRecord,
@@ -57,7 +57,7 @@ export function follow(
   countAnew(m, agent)
 }
 
-/** After a failover agents may be back before the schedulers that wait for the results. */
+/** Whether the framework's scheduler may still come for a result. After a failover, agents may be back before schedulers. */
 export function mayReturn(m: MasterContext, agent: AgentRecord, frameworkId: string): boolean {
   if (m.state.removedFrameworks.has(frameworkId)) return false
   return m.now() - (agent.reregisteredAtMs ?? agent.registeredAtMs) < ORPHANED_OPERATION_MS

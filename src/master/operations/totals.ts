@@ -1,5 +1,5 @@
-// Resources of an agent. The agent itself stores reservations and volumes, so its word counts. The master counts an operation as done when it
-// has sent it: what it sends later arrives later, and may use the result.
+// Resources of an agent. The agent itself stores reservations and volumes, so its report is authoritative. The master counts an operation as done
+// when it has sent it: later messages arrive later, and may use the result.
 
 import { applied, toBeStored } from '../../resources/conversions.ts'
 import { originNow, originsAfter } from '../../resources/origins.ts'
@@ -9,7 +9,7 @@ import type { AgentRecord, OperationRecord } from '../books/state.ts'
 import { rescindOffer } from '../offers/offers.ts'
 import { releaseTask } from '../tasks/tasks.ts'
 
-/** The agent has done this. */
+/** Applies an operation that the agent has finished to the agent's stored resources. */
 export function store(
   m: MasterContext,
   agent: AgentRecord,
@@ -21,14 +21,14 @@ export function store(
     return m.log.warn({ agent_id: id, error: next.error }, 'an agent did more than it could')
   }
   agent.stored = next
-  // The agent notes the same, by its own clock.
+  // The agent records the same origin, by its own clock.
   const who = originNow(m.now(), framework_id, by)
   agent.origins = origins && originsAfter({ resources: stored, origins }, info, who, next)
 }
 
 /**
- * Counts anew what an agent has, after an operation has failed or the agent came back. Its offers may contain what is not there, so they
- * are taken back. The agent refuses tasks that were launched on it, so they hold nothing from now on.
+ * Recomputes an agent's resources after an operation has failed or the agent came back. Its offers may contain resources that do not exist, so they
+ * are rescinded. The agent refuses tasks that were launched on such resources, so these tasks hold nothing from now on.
  */
 export function countAnew(m: MasterContext, agent: AgentRecord): void {
   let total = agent.stored

@@ -14,7 +14,7 @@ export function inUse({ state }: MasterContext, agent: AgentRecord): Resources[]
   return [...tasks, ...executors].map(({ resources }) => resources)
 }
 
-/** The sum of what tasks and executors use, as the agent's total names it. */
+/** The sum of what tasks and executors use, without allocation roles, as in the agent's total. */
 export function usedOn(m: MasterContext, agent: AgentRecord): Resources {
   return Resources.sum(inUse(m, agent)).unallocate()
 }

@@ -1,4 +1,4 @@
-// An operator gives back what a role has reserved, with its volumes and their data: at once on agents that are here, and on all others
+// An operator gives back what a role has reserved, with its volumes and their data: at once on connected agents, and on all others
 // when they return.
 
 import type { OfferOperation } from '../../messages/operation.ts'
@@ -19,7 +19,7 @@ interface GivingBack {
 }
 
 /**
- * `agentId`: only there. `keepsData`: nothing is given back if that would destroy a volume. The answer says what was given back, what will
+ * `agentId`: only on this agent. `keepsData`: nothing is given back if that would destroy a volume. The answer says what was given back, what will
  * be, and what is in use.
  */
 export async function giveBack(
@@ -50,7 +50,7 @@ export async function giveBack(
   }
   const away = meant.filter(id => !state.agents.get(id)?.connected)
   if (away.length > 0 && keepsData) {
-    // Nobody knows what volumes these agents have.
+    // The volumes of these agents are unknown.
     lines.push(
       `agents that are away: ${away.length}; they keep what they have, since it may be data`,
     )
@@ -68,7 +68,7 @@ export async function giveBack(
   return { status: 200, message: `${lines.join('\n')}\n` }
 }
 
-/** Gives back what an agent that was away still has to. What tasks use is given back when the agent has no tasks. */
+/** Completes a give-back that was requested while the agent was away. Resources in use are given back when the agent has no tasks. */
 export async function settleGivingBack(m: MasterContext, agent: AgentRecord): Promise<void> {
   const roles = m.registryView.sharing.givingBack.get(agent.id)
   if (!roles || !agent.connected || m.state.agents.get(agent.id) !== agent) return

@@ -12,9 +12,9 @@ const WHY = 'Killed by an operator'
 interface Wanted {
   readonly frameworkId: string
   readonly taskId: string
-  /** Between SIGTERM and SIGKILL; absent: as the task or its framework says. */
+  /** Grace period between SIGTERM and SIGKILL; absent: as the task or its framework says. */
   readonly graceSeconds?: number | undefined
-  /** The operator's, if that is known. Only the log names it. */
+  /** The operator's principal, if known. It is only logged. */
   readonly principal?: string | undefined
 }
 

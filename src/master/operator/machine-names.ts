@@ -16,7 +16,7 @@ export class MachineNames {
     this.#agents = new ByName(agents)
   }
 
-  /** The same machines as the schedule names them, or why one of them cannot be told. */
+  /** The same machines as the schedule names them, or why one of them cannot be identified. */
   inSchedule(ids: readonly MachineID[]): readonly MachineID[] | string {
     const found: MachineID[] = []
     const seen = new Set<string>()
@@ -52,7 +52,7 @@ export class MachineNames {
     const meant = new Map<string, MachineID>()
     const add = (each: MachineID): unknown => meant.set(machineKey(each), each)
     for (const machine of this.#machines.like(id)) if (fits(id, machine)) add(machine)
-    // Only an agent tells that a name and an address are of one machine.
+    // Only a registered agent shows that a host name and an address belong to the same machine.
     for (const agent of this.#agents.like(id)) {
       const machine = fits(id, agent) ? machineAt(this.#scheduled, agent) : undefined
       if (machine) add(machine.id)
@@ -61,7 +61,7 @@ export class MachineNames {
   }
 }
 
-/** Whether two names of machines agree in all that both say. */
+/** Whether two machine ids agree in the fields that both have. */
 function fits(one: MachineID, other: MachineID): boolean {
   const hasName = one.hostname && other.hostname
   if (hasName && one.hostname!.toLowerCase() !== other.hostname!.toLowerCase()) return false

@@ -69,7 +69,7 @@ export async function startMaintenance(
     const machine = machineAt(byKey, agent.machine)
     return machine && keys.has(machineKey(machine.id))
   })
-  // That is right for a machine whose agent was ended before, and a mistake if the name is wrong.
+  // Finding no agent is normal if the agent was stopped before, but it may also mean that the machine's name is wrong.
   if (agents.length === 0)
     m.log.warn({ machines: ids }, 'no agent is registered on machines that are down')
   await Promise.all(agents.map(agent => endOnDownMachine(m, agent)))

@@ -22,7 +22,10 @@ export interface QuotaUpdate {
   readonly quota_configs?: readonly QuotaConfig[] | undefined
 }
 
-/** Replaces the quota of several roles, or of none if one of them cannot be. `force`: also if it cannot be kept at present. */
+/**
+ * Replaces the quota of several roles, or of none if one is refused. `force`: accept limits below current use, and guarantees above the cluster's
+ * capacity.
+ */
 export async function updateQuota(
   m: MasterContext,
   { force = false, quota_configs: configs = [] }: QuotaUpdate,
@@ -45,7 +48,7 @@ export async function updateQuota(
   return DONE
 }
 
-/** The older form, for roles that have no quota yet: what is guaranteed is the limit, too. */
+/** The older form, for roles that have no quota yet: the guarantee is also the limit. */
 export async function setQuota(
   m: MasterContext,
   request: QuotaRequest,
@@ -101,7 +104,8 @@ function whyBelowUse(m: MasterContext, { role, limits }: QuotaConfig): string | 
 }
 
 /**
- * Agents that are not connected count, since most of them are soon back, and so do those that a new master has not heard of yet.
+ * Checks the guarantees against the cluster's capacity. Disconnected agents count, since most are soon back, and so do agents that a new master still
+ * expects.
  */
 function whyOvercommitted(m: MasterContext, configs: readonly QuotaConfig[]): string | undefined {
   const quotas = new Map(m.registryView.sharing.quotas)
@@ -146,7 +150,7 @@ export function applyQuota({ allocator, registryView }: MasterContext, role: str
 }
 
 /**
- * Takes offers back that were made before a quota changed: those of the role if it could pass its limits with them, and those of others
+ * Takes offers back that were made before a quota changed: those of the role if it could exceed its limits with them, and those of others
  * until the role can get what it is guaranteed.
  */
 function makeRoom(m: MasterContext, role: string): void {

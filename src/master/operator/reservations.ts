@@ -1,4 +1,4 @@
-// Operators reserve, unreserve, and create, resize and destroy volumes. They need no offer: what is offered meanwhile is taken back.
+// Operators reserve, unreserve, and create, resize and destroy volumes. They need no offer: offers of these resources are rescinded.
 
 import type { OfferOperation } from '../../messages/operation.ts'
 import { applied, convert, mapResources, resourcesIn } from '../../resources/conversions.ts'
@@ -17,7 +17,7 @@ import { type Answer, conflict, invalid } from './answer.ts'
 /** The agent has been told, or will be when it is back. */
 const TOLD: Answer = { status: 202 }
 
-/** `principal`: the operator's, if that is known. */
+/** `principal`: the operator's principal, if known. */
 export function operate(
   m: MasterContext,
   agentId: string,

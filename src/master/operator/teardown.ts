@@ -8,7 +8,7 @@ export function teardown(m: MasterContext, frameworkId: string): Answer {
   const framework = m.state.frameworks.get(frameworkId)
   if (!framework) return invalid('No framework found with specified ID')
   m.log.info({ framework_id: frameworkId }, 'an operator ends the framework')
-  // A scheduler that is an actor has no stream whose end would tell it.
+  // An HTTP scheduler sees its stream end. A scheduler that is an actor has no stream, so it gets an error.
   if (framework.scheduler?.pid !== undefined) {
     m.tellFramework(framework, { type: 'ERROR', error: { message: 'Framework has been removed' } })
   }

@@ -1,4 +1,4 @@
-// Operators set the weights of roles while the master runs. Each counts more than the one of `--weights`, also for later masters.
+// Operators set the weights of roles while the master runs. Such a weight overrides `--weights`, also for later masters.
 
 import type { WeightInfo } from '../../messages/quota.ts'
 import type { MasterContext } from '../books/context.ts'
@@ -21,7 +21,7 @@ export async function updateWeights(
   if (!(await m.registry({ type: 'update_weights', weights, cause }))) return DONE
   const roles = new Set(weights.map(({ role }) => role))
   for (const role of roles) applyWeight(m, role)
-  // Offers that nobody has answered are shared out anew.
+  // Open offers are rescinded, so that their resources are allocated by the new weights.
   if ([...roles].some(role => isInUse(m, role))) {
     for (const offer of [...m.state.offers.values()]) rescindOffer(m, offer)
   }

@@ -17,7 +17,7 @@ export function machineKey({ hostname = '', ip = '' }: MachineID): string {
 
 /**
  * The machine of a schedule that an agent runs on. A schedule names machines by host name, address or both; `agent` has both. If
- * it names the agent's machine in several ways, DOWN counts.
+ * it names the agent's machine in several ways, an entry that is DOWN wins.
  */
 export function machineAt(
   machines: ReadonlyMap<string, Machine>,

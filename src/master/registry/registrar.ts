@@ -82,7 +82,7 @@ export class Registrar extends Actor {
   /** Set once the registry is recovered. */
   #replay!: Replay
   #follower!: Follower
-  /** The current reading of other masters' writes. */
+  /** The latest read of other masters' writes, which may still be in progress. */
   #following: Promise<void> | undefined
   #followTimer: Timer | undefined
   #masterId = ''

@@ -4,9 +4,9 @@ import type { QuotaConfig } from '../../messages/quota.ts'
 import type { RegistrySnapshot, RoleWeight } from './operations.ts'
 
 export class Sharing {
-  /** By role. Each has a guarantee or a limit. */
+  /** Quotas by role. Each has a guarantee or a limit. */
   readonly quotas = new Map<string, QuotaConfig>()
-  /** By role. Roles that are missing here have the weight of the flag `--weights`, or 1. */
+  /** Weights by role. Roles that are missing here have the weight of the flag `--weights`, or 1. */
   readonly weights = new Map<string, number>()
   /** Agents that are away, and the roles whose reservations and volumes they give back when they return. */
   readonly givingBack = new Map<string, readonly string[]>()

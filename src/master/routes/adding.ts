@@ -19,7 +19,7 @@ type Handlers = Readonly<Partial<Record<(typeof METHODS)[number], HttpHandler>>>
 /** Adds a route that only the leading master serves. Without a realm, `realmOf` decides. */
 export type AddRoute = (path: string, help: string, handlers: Handlers, realm?: Realm) => void
 
-/** For routes that only show something: as in Mesos, all methods ask for the same. */
+/** For routes that only show something: as in Mesos, all HTTP methods get the same answer. */
 export const reads = (handler: HttpHandler): Handlers =>
   Object.fromEntries(METHODS.map(method => [method, handler]))
 

@@ -6,11 +6,11 @@ import { BAD_ENCODING, type Files, MAX_READ_BYTES, parseEncoding } from '../../m
 
 export type FilesRef = typeof Files extends Protocol<infer E> ? Ref<E> : never
 
-/** Shorter than commands wait for the master: the answer names the agent. */
+/** Timeout for asking the agent. It is shorter than the commands' timeout for the master, so that their error names the agent. */
 const ASK_LIMIT_MS = 4_000
 const STATUS = { NOT_FOUND: 404, BAD_REQUEST: 400, FORBIDDEN: 403 } as const
 
-/** Finds the files of an agent by its id, or says why nobody can ask for them. `isMember`: the agent is registered all the same. */
+/** Finds the files of an agent by its id, or says why they cannot be reached. `isMember`: the agent is registered all the same. */
 export type FilesOf = (
   agentId: string,
 ) => FilesRef | { readonly why: string; readonly isMember: boolean }

@@ -1,4 +1,4 @@
-// Details for operators: one task with its command, agents that are drained, operations that go on.
+// Details for operators: one task with its command, agents that are drained, operations in progress.
 
 import { type HttpResponse, json, text } from '../../actors/http.ts'
 import type { Pid } from '../../actors/pid.ts'
@@ -14,7 +14,7 @@ import { longAnswer, rowsJson } from './long-answer.ts'
 
 export type TasksRef = typeof AgentTasks extends Protocol<infer E> ? Ref<E> : never
 
-/** An agent that is slower leaves people without the command, and not without the rest. */
+/** Timeout for asking the agent. After it the answer is sent without the task's command. */
 const ASK_LIMIT_MS = 500
 
 export function detailRoutes(m: MasterContext, add: AddRoute, refOf: (to: Pid) => TasksRef): void {

@@ -20,7 +20,7 @@ const MAX_UNREAD_BYTES = 32 * 1024 * 1024
 
 interface Subscriber {
   readonly form: Form
-  /** Whether it asked for changes of health, and losses of schedulers, which Mesos does not send. */
+  /** Whether the subscriber asked for health changes and scheduler disconnects, which Mesos does not send. */
   readonly hearsHealth: boolean
 }
 
@@ -30,9 +30,9 @@ export class EventStreams {
   /** First event of subscriptions, and answer to GET_STATE. */
   readonly states: Readonly<Record<Form, ApiState>>
   readonly #snapshots: Readonly<Record<Form, SharedAnswer<Uint8Array>>>
-  /** The oldest first. */
+  /** Subscribers, the oldest first. */
   readonly #subscribers = new Map<BodyStream, Subscriber>()
-  /** Whether a heartbeat is due. There is one for all subscribers, also if the last one leaves and another comes before it. */
+  /** Whether the heartbeat timer is set. All subscribers share one timer, even if the last one leaves and another comes before it fires. */
   #isBeating = false
 
   constructor(m: MasterContext, stream: (options: StreamOptions) => BodyStream) {
@@ -119,7 +119,7 @@ export class EventStreams {
   }
 }
 
-/** As in Mesos, events have this field also while the framework is there. */
+/** As in Mesos, events have an `unregistered_time` even while the framework is registered. */
 const NEVER = { nanoseconds: 0 }
 const HEARTBEAT: Answer = { type: 'HEARTBEAT' }
 
@@ -131,7 +131,7 @@ function eventOf(m: MasterContext, happening: Happening): Answer {
     case 'TASK_UPDATED': {
       const { task, status } = happening
       const { framework_id } = task
-      // The agent may know of a later state already, whose status is on its way. Only an end is told before that.
+      // The agent may know of a later state already, whose status is on its way. Only a terminal state is sent ahead of its status.
       const state = isTerminal(task.state) ? task.state : status.state
       return { type, task_updated: { framework_id, status, state } }
     }

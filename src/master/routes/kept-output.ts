@@ -44,7 +44,7 @@ export function keptOutputRoute(m: MasterContext, add: AddRoute, kept: KeptOutpu
   )
 }
 
-/** Without the rest of a character that the cut went through. */
+/** Decodes the kept output. Skips a partial UTF-8 character at its start, where the output was cut. */
 function textOf({ data, total }: KeptEnd): string {
   const bytes = Buffer.from(data, 'base64')
   let from = 0

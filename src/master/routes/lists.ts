@@ -1,5 +1,5 @@
 // `GET /list/…`: pages of lists for the dashboard and for commands, and one small overview. Many browsers ask each second, so the master
-// follows its own changes while somebody asks, and equal questions share their answer.
+// tracks its changes while there are requests, and equal requests share one answer.
 
 import { type HttpRequest, type HttpResponse, jsonText, text } from '../../actors/http.ts'
 import type { Steps } from '../../base/steps.ts'
@@ -14,11 +14,11 @@ import type { Times } from '../views/state.ts'
 import { type AddRoute, reads } from './adding.ts'
 import { Portions } from './portions.ts'
 
-/** All rows are forgotten after this time without a question. */
+/** All rows are forgotten after this time without a request. */
 const IDLE_MS = 60_000
-/** Orders and searches are kept for so long after the last question. */
+/** How long sort orders and search results are cached after their last request. */
 const SELECTION_IDLE_MS = 15_000
-/** Answers that are kept to see whether the next one is the same. */
+/** Maximum number of cached answers. They show whether the next answer is the same. */
 const MOST_KEPT = 200
 
 export interface OverviewFacts {
@@ -66,7 +66,7 @@ class ListAnswers {
   readonly #m: MasterContext
   readonly #portions: Portions
   #lists: LiveLists | undefined
-  /** By path and query; the latest last. */
+  /** Cached answers by path and query; the latest last. */
   readonly #kept = new Map<string, KeptAnswer>()
   #bodies = 0
   #askedAtMs = 0
@@ -93,7 +93,7 @@ class ListAnswers {
     )
   }
 
-  /** `key`: equal for equal questions. */
+  /** `key`: equal for equal requests. */
   async answer(
     key: string,
     { headers }: HttpRequest,

@@ -1,4 +1,4 @@
-// Answers with a row for each of many things. They are made in portions, and those who ask a busy master share one.
+// Answers with a row for each of many things. They are made in portions, and requests to a busy master share one answer.
 
 import { type HttpResponse, jsonText } from '../../actors/http.ts'
 import type { Steps } from '../../base/steps.ts'
@@ -17,7 +17,7 @@ export function longAnswer(
   }
 }
 
-/** A JSON list of all rows, in a step for each of `all`. */
+/** A JSON list of all rows, made in one step per item of `all`. */
 export function* rowsJson<T>(
   all: Iterable<T>,
   rowsOf: (each: T) => readonly object[],

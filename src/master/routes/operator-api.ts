@@ -53,7 +53,7 @@ export interface OperatorApiOptions {
   times(): Times
 }
 
-/** Calls whose effect is all that there is to answer. */
+/** Calls that change something, and return no data. */
 type Changing = Extract<
   OperatorCall,
   {

@@ -83,7 +83,7 @@ function kill(m: MasterContext, { body, principal }: HttpRequest): HttpResponse 
   if (!frameworkId || !taskId) {
     return text(400, "Expecting 'framework=' and 'task=' in the request body.\n")
   }
-  // Timers of the agent end at 24 days: with more, SIGKILL would come at once.
+  // The agent's timers overflow at 24 days: with more, SIGKILL would come at once.
   if (grace && !/^\d{1,6}(\.\d{1,9})?$/.test(grace)) {
     return text(400, `Failed to parse grace: '${grace}' is no number of seconds below a million.\n`)
   }

@@ -1,4 +1,4 @@
-// The master's own log, as the file `/master/log`. Every master shows its own, also one that does not lead.
+// The master's own log, as the file `/master/log`. Every master serves its own log, even if it does not lead.
 
 import { type HttpResponse, json, text } from '../../actors/http.ts'
 import type { LogTail } from '../../base/log-tail.ts'

@@ -1,12 +1,12 @@
-// Long work for people who ask the master something: one piece of work after the other, each in slices.
+// A queue of long work for HTTP requests: one job runs at a time, in slices.
 
 import type { Steps } from '../../base/steps.ts'
 import type { MasterContext } from '../books/context.ts'
 import { inSlices } from './slices.ts'
 
-/** Work that took one millisecond is paid off after this many. So a fifth of the time is enough for all askers together. */
+/** Each millisecond of work calls for this many milliseconds of rest. So all requests together get about a fifth of the time. */
 const REST = 4
-/** But short work may follow on other work at once. */
+/** How much rest may be owed before the queue counts as busy. So short work may follow other work at once. */
 const CREDIT_MS = 200
 
 export class Portions {
@@ -24,7 +24,7 @@ export class Portions {
     return this.#paidAtMs - this.#m.steadyMs() > CREDIT_MS
   }
 
-  /** Begins when all work before has ended. Short work is done in this turn. */
+  /** Runs a job when all earlier jobs have ended. Short work is done in this turn. */
   async run<T>(make: () => Steps<T>): Promise<T> {
     return new Promise((resolve, reject) => {
       this.#waiting.push(() => this.#work(settling(make, resolve, reject)))

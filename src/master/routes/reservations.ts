@@ -22,7 +22,7 @@ type CallType =
 
 export type ReservationCall = Extract<OperatorCall, { type: CallType }>
 
-/** `principal`: the operator's, if that is known. */
+/** `principal`: the operator's principal, if known. */
 export function reservationCall(
   m: MasterContext,
   call: ReservationCall,

@@ -66,7 +66,7 @@ export function addRoutes(m: MasterContext, routing: Routing): void {
     startedAtMs: routing.startedAtMs,
     electedAtMs: routing.electedAtMs(),
   })
-  // A supervisor may restart a master for this answer. That one starts with 200 again, since it has not lost anything, so masters that
+  // A supervisor may restart a master whose `/health` fails. The new process answers 200 again, since it has not lost a quorum. So masters that
   // are started one after the other are healthy, and none is restarted again and again.
   const open = (path: string, help: string, handler: HttpHandler): void =>
     routing.route(path, help, handler, 'open')

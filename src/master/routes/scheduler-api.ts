@@ -15,7 +15,7 @@ import { HttpScheduler } from '../frameworks/schedulers.ts'
 import { subscribe, updateFrameworkCall } from '../frameworks/subscriptions.ts'
 import { foreignPrincipal, validateCall } from '../validation/call.ts'
 
-/** A scheduler that leaves more of its events unread is disconnected. An offer has about a kilobyte, so this is enough for 100,000 agents. */
+/** A scheduler that leaves more bytes of events unread is disconnected. An offer has about a kilobyte, so this is enough for 100,000 agents. */
 const MAX_UNREAD_BYTES = 128 * 1024 * 1024
 
 const STREAM_ID = 'mesos-stream-id'
@@ -55,7 +55,7 @@ export function serveScheduler(
   return { status: 202 }
 }
 
-/** A framework that does not name its principal belongs to the one that was authenticated. */
+/** A framework that does not name its principal gets the authenticated principal. */
 function ownedBy(
   principal: string | undefined,
   { subscribe, ...call }: CallOf<'SUBSCRIBE'>,

@@ -5,9 +5,9 @@ import { atOnce, type Steps } from '../../base/steps.ts'
 import type { MasterContext } from '../books/context.ts'
 import { inSlices } from './slices.ts'
 
-/** After an answer was made, no other is begun for this many times as long as that took. So polling takes a fifth of the time at most. */
+/** After an answer was made, the next waits this many times as long as it took. So polling takes a fifth of the time at most. */
 const REST = 4
-/** But nobody waits longer than this, in ms, before the work begins. On a busy machine it takes long although it costs little. */
+/** Upper limit of that wait, in ms. On a busy machine an answer takes long even if it needs little CPU time. */
 const MAX_REST_MS = 200
 
 type Context = Pick<MasterContext, 'steadyMs' | 'delay' | 'state' | 'metrics'>
@@ -17,7 +17,7 @@ export class SharedAnswer<T> {
   readonly #make: () => Steps<T>
   #last: { readonly version: number; readonly value: T; readonly madeAtMs: number } | undefined
   #tookMs = 0
-  /** Those who wait for the answer that is being made. */
+  /** Callbacks of the requests that wait for the answer that is being made. */
   #waiting: ((value: T) => void)[] = []
 
   constructor(m: Context, make: () => Steps<T>) {
@@ -30,7 +30,7 @@ export class SharedAnswer<T> {
     return new Promise(resolve => this.take(resolve))
   }
 
-  /** Calls `use` in a turn in which the answer says how things are. */
+  /** Calls `use` in a turn in which the answer matches the current state. */
   take(use: (value: T) => void): void {
     const isMade = this.#last?.version === this.#m.state.version
     if (isMade || this.#waiting.length > 0) this.#m.metrics.count('http_cache_hits')
@@ -52,7 +52,7 @@ export class SharedAnswer<T> {
     })
   }
 
-  /** What was encoded before a pause is kept. So a second round is quick, and sees one state from its beginning to its end. */
+  /** Makes the answer again without pauses, so that it shows one consistent state. This is quick, since records encoded before are cached. */
   #again(): T {
     const begunMs = this.#m.steadyMs()
     const value = atOnce(this.#make())

@@ -53,7 +53,7 @@ export function sharingRoutes(m: MasterContext, add: AddRoute): void {
         const [role, agent] = [form.get('role'), form.get('agent')]
         if (role === null) return refusal("Missing 'role' in the request body.\n")
         const keep = form.get('keep_data') ?? 'false'
-        // With a typing error volumes would be destroyed that were to be kept.
+        // Otherwise a typo would destroy volumes that were meant to be kept.
         if (keep !== 'true' && keep !== 'false') {
           return refusal(`Failed to parse keep_data: '${keep}' is neither true nor false.\n`)
         }

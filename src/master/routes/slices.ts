@@ -1,16 +1,16 @@
-// Long work for people who ask the master something, in slices so short that frameworks and agents notice nothing.
+// Runs long work for HTTP requests in slices so short that frameworks and agents notice nothing.
 
 import type { Steps } from '../../base/steps.ts'
 import type { MasterContext } from '../books/context.ts'
 
 /** How long the master works without serving other events. */
 const SLICE_MS = 4
-/** The time between two looks at the clock, and the most steps. */
+/** The clock is read about every `LOOK_MS`, and at least every `MOST_STEPS` steps. */
 const LOOK_MS = 2
 const MOST_STEPS = 16
 
 export interface Worker<T> {
-  /** Told after each slice how long it took. */
+  /** Called after each slice with its duration. */
   spent(ms: number): void
   /** `hasPaused`: whether other events were served meanwhile. */
   ended(value: T, hasPaused: boolean): void

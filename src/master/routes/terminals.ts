@@ -1,6 +1,6 @@
 // Shells in the containers of tasks, for the dashboard: `/terminal` and `/terminal/input`. A browser reaches the master only, so the master
-// passes on what is typed and what the shell says. Both are POSTs like all that changes something: a page of another site is refused, and
-// callers have to say who they are where they have to for other changes.
+// relays the shell's input and output. Both routes are POSTs, like all routes that change something: cross-site requests are refused, and callers
+// must authenticate wherever other changes require it.
 
 import type { StreamOptions } from '../../actors/actor.ts'
 import { type HttpRequest, type HttpResponse, text } from '../../actors/http.ts'
@@ -18,24 +18,24 @@ import type { AddRoute } from './adding.ts'
 
 export type TerminalsRef = typeof AgentTerminals extends Protocol<infer E> ? Ref<E> : never
 
-/** Open terminals of one master. Agents have limits of their own. */
+/** Maximum number of open terminals of one master. Agents have limits of their own. */
 const MOST_TERMINALS = 100
-/** Entering a container that is just being started takes two seconds at most. */
+/** Timeout for opening a terminal. Entering a container that is just being started takes two seconds at most. */
 const OPEN_LIMIT_MS = seconds(15)
-/** An agent answers after 10 s, also without output. */
+/** Timeout for reading output. An agent answers after 10 s even without output. */
 const READ_LIMIT_MS = seconds(30)
-/** For so long a program may not read what is typed. */
+/** Timeout for a program to read its input. */
 const WRITE_LIMIT_MS = seconds(10)
 /**
- * While the browser has not taken this much, the agent is not asked for more. The systems between keep megabytes. A client that says how
- * much it has shown is not sent more than this ahead, and its Ctrl-C has an effect soon.
+ * While more than this is unread by the browser, the agent is not asked for more output. The network in between may buffer megabytes. So a client
+ * that reports how much it has shown is sent at most this much ahead, and its Ctrl-C takes effect soon.
  */
 const MOST_UNREAD_BYTES = 128 * 1024
 const LOOK_MS = 20
 const MOST_TYPED_BYTES = 64 * 1024
-/** Most input of one terminal that the agent has not taken yet. */
+/** Maximum input of one terminal that the agent has not taken yet. */
 const MOST_WAITING_BYTES = 256 * 1024
-/** The task's last status may come after the end of its shells. */
+/** How long to wait for the task's final status, which may come after the end of its shells. */
 const STATUS_LIMIT_MS = seconds(1)
 const MAX_WINDOW = 65_535
 const USUAL: TerminalSize = { rows: 24, columns: 80 }
@@ -54,7 +54,7 @@ interface Terminal {
   waitingBytes: number
   /** Characters of output that were sent to the client. */
   sent: number
-  /** Characters of output that the client says to have shown; undefined if it does not tell. */
+  /** Characters of output that the client reports as shown; undefined if it reports nothing. */
   shown: number | undefined
 }
 
@@ -76,7 +76,7 @@ class Terminals {
   readonly #m: MasterContext
   readonly #tools: TerminalTools
   readonly #open = new Map<string, Terminal>()
-  /** Terminals for which an agent has been asked. */
+  /** Number of requests to open a terminal that agents have not answered yet. */
   #asked = 0
 
   constructor(m: MasterContext, tools: TerminalTools) {
@@ -195,13 +195,13 @@ class Terminals {
     const headers = {
       'content-type': 'application/x-ndjson',
       'cache-control': 'no-store',
-      // nginx would collect what the shell says.
+      // Otherwise nginx would buffer the shell's output.
       'x-accel-buffering': 'no',
     }
     return { status: 200, headers, stream }
   }
 
-  /** Passes on what the shell says, as fast as the browser takes it. Resolves with why there is no more. */
+  /** Relays the shell's output, as fast as the browser reads it. Resolves with the reason why the output ended. */
   async #pass(
     task: Task,
     hostname: string,
@@ -256,7 +256,7 @@ const UNREAD = 'The program does not read what is typed.\n'
 const write = (stream: BodyStream, line: object): boolean =>
   stream.write(`${JSON.stringify(line)}\n`)
 
-/** Undefined if callers need not say who they are. */
+/** The caller's identity. Undefined if callers need not authenticate. */
 const callerOf = ({
   principal,
   isOperator,

@@ -1,4 +1,4 @@
-// Resources in use by tasks: `/usage` and `/usage/history`. The master keeps no figures, and asks the agents when somebody wants to know.
+// Resources in use by tasks: `/usage` and `/usage/history`. The master keeps no figures, and asks the agents on request.
 
 import { type HttpResponse, json, jsonText, Pieces, text } from '../../actors/http.ts'
 import type { Pid } from '../../actors/pid.ts'
@@ -14,15 +14,15 @@ import { Portions } from './portions.ts'
 
 export type UsageRef = typeof AgentUsage extends Protocol<infer E> ? Ref<E> : never
 
-/** Nobody waits longer than this for an agent. */
+/** How long a request waits for an agent. */
 const ASK_LIMIT_MS = 300
-/** A late answer is still taken: whoever asks next gets it if that agent is late again. */
+/** How long a late answer is still accepted. The next request gets it if that agent is late again. */
 const LATE_LIMIT_MS = 5_000
-/** All who ask within this time get the same answer of an agent. */
+/** Requests within this time share one answer from an agent. */
 const SHARED_MS = 2_000
-/** Figures that are older are not shown. */
+/** Figures older than this are not shown. */
 const KEPT_MS = 30_000
-/** Rows are encoded when there are so many characters of them. */
+/** Rows are encoded in pieces of about this many characters. */
 const PIECE = 64 * 1024
 
 interface Row {
@@ -33,7 +33,7 @@ interface Row {
 
 interface Question {
   readonly askedAtMs: number
-  /** The last answer, which may be that to an earlier question. */
+  /** The agent's last answer, possibly to an earlier question. */
   rows: readonly Row[]
   /** Why there is no answer to this question; undefined if there is one. */
   why: string | undefined
@@ -157,7 +157,7 @@ class Usage {
       done: Promise.resolve(),
     }
     if (agent.connected) question.done = this.#hear(agent, question)
-    // The oldest question stands first.
+    // Deleted first, so that the map stays ordered by age, the oldest question first.
     this.#questions.delete(agent.id)
     this.#questions.set(agent.id, question)
     return question
@@ -187,7 +187,7 @@ class Usage {
 const AWAY = 'not connected'
 const LATE = `no answer within ${ASK_LIMIT_MS} ms`
 
-/** The agents that run what is asked for. */
+/** The agents that run the requested tasks. */
 function* agentsOf(m: MasterContext, { framework, task, agent }: Wanted): Generator<AgentRecord> {
   const { agents, frameworks } = m.state
   if (task !== null) {
@@ -206,7 +206,7 @@ function* agentsOf(m: MasterContext, { framework, task, agent }: Wanted): Genera
   }
 }
 
-/** Agents that a new master has not seen yet. Their tasks are not known, so they may be among those that are asked for. */
+/** Agents that a new master has not seen yet. Their tasks are not known, so these agents may run requested tasks. */
 function absentAgents(m: MasterContext, { agent }: Wanted): Silent[] {
   return Array.from(m.state.recoveredAgents)
     .filter(([id]) => (agent ?? id) === id)

@@ -53,7 +53,7 @@ export function launch(
   return available.subtract(needs.total)
 }
 
-/** Before Mesos had types of health checks, a check was what its fields said. Programs of that time still describe them so. */
+/** Infers a missing health check type from the check's fields. Frameworks from before Mesos had such types still omit it. */
 function withCheckType(task: TaskInfo): TaskInfo {
   const { health_check: check } = task
   if (!check || check.type !== undefined || !check.command === !check.http) return task

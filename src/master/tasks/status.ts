@@ -51,7 +51,7 @@ export function statusOf(
   }
 }
 
-/** The status, with what the task's last one says of its container and its checks. */
+/** Adds the container status and check results of the task's latest status to `status`. */
 export function withLatest(status: TaskStatus, { statuses }: Task): TaskStatus {
   const { container_status, healthy, check_status } = statuses?.at(-1) ?? {}
   return {

@@ -182,7 +182,7 @@ export function statusUpdate(m: MasterContext, agent: AgentRecord, update: Statu
   m.metrics.count('valid_status_updates')
   if (record) {
     const ran = !isTerminal(record.task.state)
-    // Updates are repeated, and some tell only of a health check.
+    // Updates may be repeated, and some only report a health check.
     const last = record.statuses.at(-1)
     const isNews = last?.state !== status.state
     const isHealthOnly = !isNews && last.healthy !== status.healthy
@@ -200,7 +200,7 @@ export function statusUpdate(m: MasterContext, agent: AgentRecord, update: Statu
         )
       } else if (isNews && isTerminal(status.state)) m.metrics.endedBecause(status)
       releaseTask(m, record)
-      // Told again when the status with the reason arrives.
+      // The history is told again when the status with the reason arrives.
       if (ran || (isNews && isTerminal(status.state))) m.history().ended(framework, record.task)
     }
     m.state.changes.task(record.task, framework)

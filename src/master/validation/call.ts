@@ -1,10 +1,10 @@
-// Validates what the schema of a scheduler's call cannot say. The texts are those of Mesos. Pure.
+// Validates the rules for a scheduler's call that its schema cannot express. The texts are those of Mesos. Pure.
 
 import { fromBase64 } from '../../base/base64.ts'
 import type { Call } from '../../messages/scheduler-api.ts'
 
 /**
- * Why a call cannot be served, whatever the state of the cluster is; undefined if it can. `principal`: the authenticated one.
+ * Why a call cannot be served, whatever the state of the cluster is; undefined if it can. `principal`: the authenticated principal.
  */
 export function validateCall(call: Call, principal: string | undefined): string | undefined {
   const id = call.framework_id?.value

@@ -16,7 +16,7 @@ import {
   validateExecutorPlace,
 } from './task.ts'
 
-/** Least resources of a task group's executor. */
+/** Minimum resources of a task group's executor. */
 const MIN_CPUS = 0.01
 const MIN_MEM_MB = 32
 
@@ -86,7 +86,7 @@ function validateGroupExecutor(
   )
 }
 
-/** Checks the least resources of a group's executor. The executor of a single task may have less. */
+/** Checks the minimum resources of a group's executor. The executor of a single task may have less. */
 function validateMinimum(resources: Resources): string | undefined {
   const [cpus, mem] = [resources.get('cpus'), resources.get('mem')]
   if (cpus < MIN_CPUS) {
@@ -122,7 +122,7 @@ function validateMember(
   { command, container, limits }: TaskInfo,
   { type }: ExecutorInfo,
 ): string | undefined {
-  // A framework's own executor knows what its tasks are.
+  // A custom executor needs no command: it decides itself how to run its tasks.
   if (!command && type !== 'CUSTOM') return "'TaskInfo.command' must be set"
   if (container?.type === 'DOCKER') return 'Docker ContainerInfo is not supported on the task'
   if ((container?.network_infos ?? []).length > 0) return 'NetworkInfos must not be set on the task'

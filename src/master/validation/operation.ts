@@ -1,4 +1,4 @@
-// Whether an operation on reservations or volumes is accepted, before anybody looks whether its resources are there. The error texts are
+// Validates an operation on reservations or volumes, before the check that its resources are available. The error texts are
 // those of Mesos. Pure.
 
 import { type FrameworkInfo, hasCapability } from '../../messages/framework.ts'
@@ -25,7 +25,7 @@ export interface OperationSetting {
 
 type Of<T extends OfferOperation['type']> = Extract<OfferOperation, { type: T }>
 
-/** Why an operation is refused; undefined if it is not. The form of its resources is valid. */
+/** Why an operation is refused; undefined if it is not. The form of its resources must have been validated before. */
 export function validateOperation(
   operation: OfferOperation,
   setting: OperationSetting,
@@ -88,7 +88,7 @@ function validateReserve(
   )
 }
 
-/** A new reservation has to be the same amount of the same resources. */
+/** When a reservation is updated, `source` and `target` must be the same amounts of the same resources. */
 function validateSource(source: readonly Resource[], target: readonly Resource[]) {
   const mixed = (list: readonly Resource[]): string | undefined => {
     const stacks = new Set(list.map(it => JSON.stringify(reservationsOf(it))))
@@ -251,7 +251,7 @@ function validateShrink({
   return volume.shared ? 'Shrinking a shared persistent volume is not supported' : undefined
 }
 
-/** The first reason that `check` has. */
+/** The first error that `check` returns for an item. */
 function first<T>(list: readonly T[], check: (item: T) => string | undefined): string | undefined {
   for (const item of list) {
     const why = check(item)

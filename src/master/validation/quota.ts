@@ -65,7 +65,7 @@ const inBraces = (amounts: Amounts): string =>
     .map(([name, { value }]) => `${name}: ${value}`)
     .join(', ')} }`
 
-/** Why the older form is no quota. */
+/** Why a quota request in the older form (SET_QUOTA) is invalid; undefined if it is valid. */
 export function whyNoRequest({ role, guarantee = [] }: QuotaRequest): string | undefined {
   const invalid = validateResources(guarantee)
   if (invalid !== undefined) return `QuotaInfo with invalid resource: ${invalid}`

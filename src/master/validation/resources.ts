@@ -10,7 +10,7 @@ import { Resources } from '../../resources/resources.ts'
 import { validateGpus } from '../../resources/validate.ts'
 import { prefixed, validateId } from './framework.ts'
 
-/** Why no task and no executor can use these resources, whose form is valid; undefined if one can. */
+/** Why a task or executor cannot use these well-formed resources; undefined if it can. */
 export function validateUse(list: readonly Resource[]): string | undefined {
   for (const resource of list) {
     const why =
@@ -54,7 +54,7 @@ export function isFor(role: string, list: readonly Resource[]): boolean {
   return list.every(({ allocation_info }) => (allocation_info?.role ?? role) === role)
 }
 
-/** `role`: that of the offer, for resources that do not say to which role they are allocated. */
+/** `role`: the offer's role, for resources that do not say to which role they are allocated. */
 export function validateSingleRole(list: readonly Resource[], role: string): string | undefined {
   const [first, ...others] = new Set(list.map(it => it.allocation_info?.role ?? role))
   return others.length === 0
@@ -63,7 +63,10 @@ export function validateSingleRole(list: readonly Resource[], role: string): str
         'allocation role is allowed'
 }
 
-/** `isLent`: whether revocable resources of this name are lent. For the agent these are ordinary ones, so they may be used with others. */
+/**
+ * `isLent`: whether revocable resources of this name are lent. For the agent, lent resources are ordinary, so they may be mixed with non-revocable
+ * ones.
+ */
 export function mixesRevocable(
   resources: Resources,
   isLent: (name: string) => boolean,

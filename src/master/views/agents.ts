@@ -58,7 +58,7 @@ export function agentView(
   return { agent, holders, deactivation: m.registryView.deactivated.get(agent.id) }
 }
 
-/** Appends all that the forms below depend on, for `Kept`. */
+/** Appends all values that the encodings below depend on, so that `Kept` can detect changes. */
 export function addAgentSources(
   m: MasterContext,
   agent: AgentRecord,

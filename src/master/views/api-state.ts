@@ -24,7 +24,7 @@ import { EncodedRecords } from './encoded.ts'
 import { frameworkEntryOf } from './frameworks.ts'
 import { Kept, type Piece } from './kept.ts'
 
-/** The numbers that the answers have in `master.Response`. */
+/** Protobuf field numbers of the answers in `master.Response`. */
 const PARTS = {
   GET_STATE: 9,
   GET_AGENTS: 10,

@@ -21,7 +21,7 @@ export class Compound {
   }
 }
 
-/** A list of messages. Several neighbours are joined already, each by `joined`. */
+/** A list of messages. Each item of `bytes` is a run of consecutive messages, made by `joined`. */
 export class Runs {
   readonly bytes: readonly Uint8Array[]
 
@@ -85,7 +85,7 @@ function addProtobuf({ head, fields }: Compound, to: Uint8Array[]): number {
       continue
     }
     for (const message of value instanceof Compound ? [value] : value) {
-      // The length comes first, and is known last.
+      // A placeholder for the length prefix, which is known only after the message is added.
       const at = to.push(head) - 1
       const length = addProtobuf(message, to)
       const prefix = prefixOf(number, length)
@@ -96,7 +96,7 @@ function addProtobuf({ head, fields }: Compound, to: Uint8Array[]): number {
   return size
 }
 
-/** The wire type of what begins with its length: texts, bytes and messages. */
+/** The protobuf wire type of length-prefixed values: texts, bytes and messages. */
 const LENGTH_DELIMITED = 2
 
 function prefixOf(number: number, length: number): Uint8Array {

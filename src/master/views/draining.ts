@@ -1,4 +1,4 @@
-// Agents that an operator empties, with what is left and what that waits for.
+// Agents that an operator drains, with their remaining tasks and what each drain waits for.
 
 import type { AgentDrain, DrainingTask, Drains } from '../../messages/draining.ts'
 import { isTerminal } from '../../messages/status.ts'

@@ -85,7 +85,7 @@ export class EncodedRecords {
       sources[0] = task.state
       sources[1] = task.status_update_state
       sources[2] = task.status_update_uuid
-      // Statuses are only added, or the latest is replaced, or one goes when another comes.
+      // Statuses are only added, or the latest is replaced, or an old one is dropped when a new one is added.
       sources[3] = statuses?.length
       sources[4] = statuses?.[statuses.length - 1]
       list.add(task, sources, () => this.#encoders.task(task))

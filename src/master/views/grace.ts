@@ -9,15 +9,15 @@ import type { FrameworkRecord, TaskRecord } from '../books/state.ts'
 const USUAL_GRACE_MS = 3_000
 
 export interface Kill {
-  /** The policy of whoever kills the task, which counts more than the task's own. */
+  /** The policy of whoever kills the task, which overrides the task's own. */
   readonly policy?: KillPolicy | undefined
-  /** A drain shortens the time that a task has, and never makes it longer. */
+  /** A drain's maximum grace period. It can shorten the task's grace period, but never extends it. */
   readonly longestMs?: number | undefined
-  /** When it began, unless the task says so itself; in ms since the epoch. */
+  /** When the kill began, in ms since the epoch. Used if the task has no TASK_KILLING status. */
   readonly sinceMs?: number | undefined
 }
 
-/** In seconds since the epoch. Undefined if only the framework's own executor knows. */
+/** When the task ends at the latest, in seconds since the epoch. Undefined if that is unknown, for example with a custom executor. */
 export function killedBy(
   framework: FrameworkRecord,
   { task, statuses }: Pick<TaskRecord, 'task' | 'statuses'>,

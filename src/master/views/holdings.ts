@@ -74,7 +74,7 @@ export function heldOn(
   })
 }
 
-/** Since when a reservation or volume is there, and who made it. */
+/** When a reservation or volume was made, and by whom. */
 function originIn(
   m: MasterContext,
   agent: AgentRecord,

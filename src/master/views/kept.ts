@@ -1,4 +1,4 @@
-// Keeps records in the form in which they are sent. Operators ask for the state of the cluster again and again, and most records have
+// Caches records in encoded form. Operators ask for the state of the cluster again and again, and most records have
 // not changed meanwhile.
 
 import { joined, Runs } from './compound.ts'
@@ -15,7 +15,7 @@ interface Entry {
   run?: { readonly number: number; readonly pieces: readonly Piece[]; readonly bytes: Uint8Array }
 }
 
-/** Every so many records a run ends. Of a long list only the runs are put together anew in which something has changed. */
+/** Lists are cached in runs of about this many records. Only the runs with a changed record are joined again. */
 const RUN = 64
 
 export class Kept<T extends object> {
@@ -23,8 +23,8 @@ export class Kept<T extends object> {
   #count = 0
 
   /**
-   * The piece of a record. `sources` are all things that decide about it: `encode` is called again when one of these is another
-   * object, or another value, than before. So nobody has to say that a record has changed. The array may be used again afterwards.
+   * The encoded record. `sources` are all values that the encoding depends on: `encode` is called again when one of them is not identical to before.
+   * So nobody has to report that a record has changed. The caller may reuse the array.
    */
   of(record: T, sources: readonly unknown[], encode: () => Piece): Piece {
     return this.#entry(record, sources, encode).piece

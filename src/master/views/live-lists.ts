@@ -1,5 +1,5 @@
-// The rows of all lists, kept as they are now by what has changed. Everything is looked at once, when somebody begins to watch. This is done
-// in steps, and something may change between two of them: then it is noted, and looked at the next time.
+// The rows of all lists, updated incrementally from tracked changes. A full scan happens once, when somebody begins to watch. It runs in steps; a
+// change between two steps is tracked, and applied by the next refresh.
 
 import type { Steps } from '../../base/steps.ts'
 import { KINDS } from '../../lists/kinds.ts'
@@ -16,7 +16,7 @@ import { agentRow, awayRow, frameworkRow, Held, hostOf } from './member-rows.ts'
 import { ownAmounts, Sums } from './sums.ts'
 import { taskRow } from './task-rows.ts'
 
-/** Something of a framework on an agent, which is counted for both. */
+/** A task, an offer or the executors of a framework on an agent. It is counted for both framework and agent. */
 interface Holding {
   readonly framework: FrameworkRecord
   readonly agentId: string
@@ -26,7 +26,7 @@ interface Holding {
   readonly tasks: 0 | 1
 }
 
-/** Records that are looked at in one step. */
+/** Number of records processed in one step. */
 const STEP = 64
 
 export class LiveLists {
@@ -51,7 +51,7 @@ export class LiveLists {
     this.#m = m
   }
 
-  /** False if this fell too far behind: then only new lists are right. */
+  /** Applies the tracked changes. False if the lists fell too far behind, and must be rebuilt. */
   *refresh(): Steps<boolean> {
     const noted = this.#m.state.changes.take()
     if (!noted) return false
@@ -59,14 +59,14 @@ export class LiveLists {
     return true
   }
 
-  /** Forgets orders and searches that nobody has asked for since then. */
+  /** Forgets sort orders and searches that were not requested since `beforeMs`. */
   forget(beforeMs: number): void {
     for (const list of [this.tasks, this.agents, this.frameworks, this.offers]) {
       list.forget(beforeMs)
     }
   }
 
-  /** Looks at everything. The master has to note changes already. */
+  /** Builds all rows by a full scan. Change tracking must have begun before. */
   *fill(): Steps<void> {
     const { state, registryView } = this.#m
     const all = nothing()
@@ -129,7 +129,7 @@ export class LiveLists {
     }
   }
 
-  /** Adds the tasks and offers that show another host name or framework's name now. Both seldom change. */
+  /** Adds the tasks and offers whose agent's host name or framework's name has changed. Both seldom change. */
   *#findMoved(
     agents: ReadonlySet<string>,
     frameworks: ReadonlyMap<FrameworkRecord, boolean>,

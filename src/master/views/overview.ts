@@ -10,7 +10,7 @@ import { seconds } from './agents.ts'
 import type { LiveLists } from './live-lists.ts'
 import type { Times } from './state.ts'
 
-/** Members of a kind that are named. All are counted. */
+/** Maximum number of disconnected agents, and of frameworks, that are listed by name. All are counted. */
 const MOST_NAMED = 5
 const DISCONNECTED = `state=disconnected&limit=${MOST_NAMED}`
 

@@ -1,5 +1,5 @@
 // Roles as operators are shown them. A role is known while it has frameworks, resources that are reserved for it, or a weight; and so
-// are all roles above it. What belongs to a role belongs to the roles above it, too.
+// are all roles above it. A role's resources also count for the roles above it.
 
 import { atOnce, type Steps } from '../../base/steps.ts'
 import { fromMilli } from '../../resources/milli.ts'
@@ -65,7 +65,8 @@ function* rolesOf(m: MasterContext): Steps<ReadonlyMap<string, Role>> {
       change(role(at))
     }
   }
-  // Most of all that is allocated. These sums are made once, and not for each role above and each kind of amount.
+  // Unreserved, non-revocable resources, which are most of all allocations. They are summed once per role, and not for each role above and each kind
+  // of amount.
   const common = new Map<string, Amounts>()
   for (const framework of m.state.frameworks.values()) {
     for (const name of framework.roles) {
@@ -116,7 +117,7 @@ function* rolesOf(m: MasterContext): Steps<ReadonlyMap<string, Role>> {
 
 const DEFAULT_WEIGHT = 1
 
-/** By role: what operators set while a master ran counts more than `--weights`. */
+/** Weights by role. Weights that operators set at run time override `--weights`. */
 const weights = ({ config, registryView }: MasterContext): ReadonlyMap<string, number> =>
   new Map([...config.weights, ...registryView.sharing.weights])
 

@@ -1,5 +1,5 @@
-// Sums of scalar resources for lists and summaries: memory and disk in MB. They are kept in whole thousandths, so that nothing is left
-// after all that was added is taken away.
+// Sums of scalar resources for lists and summaries: memory and disk in MB. They are kept in whole thousandths, so that subtracting all that was added
+// leaves exactly 0.
 
 import type { ListedAmounts } from '../../messages/list.ts'
 import type { Resource } from '../../messages/resource.ts'
@@ -34,7 +34,7 @@ export class Sums {
   }
 }
 
-/** Amounts as `/state` shows them below these names: revocable resources have names of their own there. */
+/** Non-revocable amounts, as `/state` shows them: revocable resources have names of their own there. */
 export function ownAmounts(resources: Resources): ListedAmounts {
   const own = resources.isCommon ? resources : resources.nonRevocable()
   return {

@@ -14,7 +14,7 @@ export interface FoundTask {
   readonly task: Task
 }
 
-/** An id may have been used again: the task that runs comes first, then the one that ended last. */
+/** Finds a task by its id, which may have been reused: the task that runs comes first, then the one that ended last. */
 export function findTask(
   { state }: MasterContext,
   frameworkId: string,

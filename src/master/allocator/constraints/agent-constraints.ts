@@ -97,7 +97,7 @@ function predicate(
   of: AttributeConstraint['predicate'],
   limits: PatternLimits,
 ): (value: Value) => boolean {
-  /** An agent without the attribute meets only what is said in the negative. */
+  /** An agent without the attribute meets only negated predicates. */
   const text =
     (test: (text: string) => boolean, negated: boolean) =>
     (value: Value): boolean =>
