@@ -2,7 +2,7 @@
 //
 //   launch    the sandbox is filled, an image provisioned ─▶ the launcher makes control groups ─▶ isolators prepare, in order ─▶
 //             the launcher starts the first process
-//   life      isolators are asked whether the container took too much, and what it uses
+//   life      isolators are asked whether the container exceeded a limit, and what it uses
 //   end       isolators are asked a last time ─▶ the launcher kills and removes what is left ─▶ isolators clean up, in reverse order
 
 import type { Clock } from '../../../actors/clock.ts'
@@ -41,7 +41,7 @@ import { LastUsage } from './last-usage.ts'
 import { addVolumes } from './late-volumes.ts'
 import { LimitWatch, type Watched } from './limit-watch.ts'
 
-/** Size of a terminal that nobody looks at yet. */
+/** Default size of a terminal, until a client sets another. */
 const USUAL_WINDOW: WindowSize = { rows: 24, columns: 80 }
 
 const MB = 2 ** 20
@@ -58,7 +58,7 @@ export interface ContainerizerOptions {
   readonly launcher: Launcher
   /** The same logger that the launcher has. */
   readonly logger: ContainerLogger
-  /** In the order in which they prepare a container. */
+  /** The isolators, in the order in which they prepare a container. */
   readonly isolators: readonly Isolator[]
   readonly accounts: Accounts
   readonly volumes: VolumeUse
@@ -66,9 +66,9 @@ export interface ContainerizerOptions {
   /** Path of setpriv(1); absent: all containers run under the agent's account. */
   readonly setpriv?: string
   readonly run: EnteringOptions['run']
-  /** Whether the request for processors is also the limit if there is no other: `--cgroups_enable_cfs`. */
+  /** Whether the CPU request is also the limit if no limit is given: `--cgroups_enable_cfs`. */
   readonly isCpuBounded?: boolean
-  /** As for `LastUsage`; absent: containers are measured each time. */
+  /** Detects idle containers for `LastUsage`; absent: containers are measured each time. */
   readonly activity?: (containerId: string) => string | undefined
   /** Makes root file systems of images, and removes them; absent: the agent provides no images. */
   readonly provisioner?: ImageProvisioner
@@ -85,7 +85,7 @@ export class Containerizer implements Processes {
   readonly #entering: Entering
   readonly #lastUsage: LastUsage
   readonly #containers = new Map<string, Container>()
-  /** Launches that have not come to a process yet, by container id. */
+  /** Launches that have not started a process yet, by container id. */
   readonly #launching = new Map<string, AbortController>()
 
   constructor(options: ContainerizerOptions) {
@@ -132,7 +132,7 @@ export class Containerizer implements Processes {
     const { launcher, isolators } = this.#o
     try {
       await this.#o.fetch?.(spec, stop)
-      // `abandon` stops the provisioner only if it is at work already.
+      // `abandon` stops the provisioner only if provisioning has already begun.
       if (stop.aborted) throw notWanted()
       const image = spec.container?.mesos?.image
       const provisioned = image ? await this.#provisioned(config, image) : config
@@ -202,13 +202,13 @@ export class Containerizer implements Processes {
     return found
   }
 
-  /** The plan by which an earlier agent started a container, as far as programs that enter the container later need it. */
+  /** Rebuilds the plan of a container that an earlier agent started, as far as programs that enter the container later need the plan. */
   async #planBefore(config: ContainerConfig, user: string | undefined): Promise<LaunchPlan> {
     const { accounts, isolators, log } = this.#o
     const plan = emptyPlan()
     try {
       this.#addVolumes(config, plan)
-      // Isolators with controllers would set the container's limits again, which are set. The others only add to the plan.
+      // Isolators with controllers are skipped: the container's limits are already set. The other isolators only add to the plan.
       for (const isolator of isolators) {
         if (isolator.replan) isolator.replan(config, plan)
         else if (!isolator.controllers) await isolator.prepare(config, plan)
@@ -234,7 +234,7 @@ export class Containerizer implements Processes {
     return this.#containers.has(containerId) ? this.#o.launcher.input(containerId) : undefined
   }
 
-  /** Watches a container that runs, and clears it away when it has ended. */
+  /** Watches a running container, and cleans up after it has ended. */
   #watched(config: ContainerConfig, process: LaunchedProcess, plan: LaunchPlan): LaunchedProcess {
     const { launcher, logger } = this.#o
     const { containerId: id, resources, limits, sandbox: cwd, command } = config
@@ -249,7 +249,7 @@ export class Containerizer implements Processes {
       this.#containers.delete(id)
       this.#lastUsage.drop(id)
       for (const other of container.joined) launcher.killTree(other, 'SIGKILL')
-      // The kernel may have killed a process since the last look.
+      // The kernel may have killed a process since the last check of the limits.
       container.limitation ??= this.#limits.limitationOf(id)
       await this.#clear(id)
       await logger.ended?.(id)
@@ -314,7 +314,7 @@ export class Containerizer implements Processes {
   }
 
   async close(): Promise<void> {
-    // Without containers nothing is watched any more.
+    // Clearing the containers stops the watch of their limits.
     this.#containers.clear()
     for (const stop of this.#launching.values()) stop.abort()
     await this.#o.launcher.close()
@@ -349,7 +349,7 @@ function configOf(
   host: (Host & Pick<Container, 'volumes'>) | undefined,
 ): ContainerConfig {
   const { containerId, container: info, cwd: sandbox, parentSandbox, rootfs, volumes } = spec
-  // A container inside of another one sees the volumes in that one's sandbox.
+  // A container inside a host container sees the volumes in the host's sandbox.
   const parent =
     host?.volumes && spec.parent ? { ...spec.parent, volumes: host.volumes } : spec.parent
   const amounts =
@@ -378,7 +378,7 @@ function planned(spec: LaunchSpec, { program, env }: LaunchPlan): LaunchSpec {
   return { ...rest, ...program }
 }
 
-/** Statistics that tell what a container may use at most. Isolators that hold it to something else override them. */
+/** Statistics with a container's requests and limits. Isolators that enforce other values override them. */
 function boundsOf({ resources, limits }: Container, isCpuBounded: boolean): ContainerStatistics {
   const { memMb = resources.memMb } = limits
   const cpus = limits.cpus ?? (isCpuBounded ? resources.cpus : Number.POSITIVE_INFINITY)
@@ -390,7 +390,7 @@ function boundsOf({ resources, limits }: Container, isCpuBounded: boolean): Cont
   }
 }
 
-/** Undefined if `ask` throws: the container that it asks about may just be gone. */
+/** Undefined if `ask` throws: the container that it asks about may have just ended. */
 function attempt<T>(ask: () => T): T | undefined {
   try {
     return ask()

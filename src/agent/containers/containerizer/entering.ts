@@ -1,4 +1,4 @@
-// Runs programs in containers that already run: a check, which only gives an exit status, or a session that somebody talks to.
+// Runs programs in containers that already run: a check, which only gives an exit status, or an interactive session.
 //
 // Such a program gets what the container's own program got: the same environment, the same account, no more privileges. It enters the
 // container's control groups and namespaces before it runs anything that the container could have changed.
@@ -17,11 +17,11 @@ import type { LaunchPlan } from '../spec/launch-plan.ts'
 import type { Mount } from '../spec/mount.ts'
 import { type ExecSpec, JOINED, type JoinedProcess, type JoinSpec } from '../spec/processes.ts'
 
-/** A container that is just being started is looked at this often, for two seconds in all. */
+/** A container that is still starting is polled at this interval, for two seconds in all. */
 const LOOK_MS = 20
 const MAX_LOOKS = 100
 
-/** Exit status of a program that could not be started in a container, as other tools of this kind have it. */
+/** Exit status of a program that could not be started in a container, as in other tools of this kind. */
 const NEVER_RAN = 125
 
 /** A container that runs. */
@@ -100,8 +100,7 @@ export class Entering {
   }
 
   /**
-   * Mounts something in a container that runs and has the machine's root file system. What is mounted there already stays. Rejects with a
-   * `UserError` if that fails.
+   * Adds mounts to a running container that has the machine's root file system. Existing mounts stay. Rejects with a `UserError` if a mount fails.
    */
   async mount(containerId: string, mounts: readonly Mount[]): Promise<void> {
     const { containers, launcher, run } = this.#o

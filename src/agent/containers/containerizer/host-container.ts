@@ -1,5 +1,5 @@
-// Containers that run inside of another one, their *host*. Their control groups are below the host's, so that they are held to what the
-// host may have, and are found and killed with it.
+// Containers that run inside of another one, their *host*. Their control groups are below the host's, so the host's limits apply to them,
+// and they are found and killed with it.
 
 import { UserError } from '../../../base/errors.ts'
 import type { Isolator } from '../isolators/isolator.ts'
@@ -10,7 +10,7 @@ import type { LaunchedProcess, LaunchSpec } from '../spec/processes.ts'
 export interface Host {
   readonly resources: Amounts
   readonly limits: Partial<Amounts>
-  /** First processes of all that runs inside and is to be killed with the host. */
+  /** First processes of the programs and containers inside the host. They are killed with the host. */
   readonly joined: Set<number>
 }
 
@@ -23,7 +23,7 @@ export function amountsInside(
 ): { readonly resources: Amounts; readonly limits: Partial<Amounts> } {
   if (!host) throw new UserError('not_found', 'The container that it is to be in does not run.')
   if (!resources) return { resources: host.resources, limits: host.limits }
-  // A resource that the container did not request is bounded as the host's. Ports belong to the machine: it may use those of its host.
+  // For a resource that the container did not request, the host's amounts apply. Ports belong to the machine: the container may use its host's.
   const { cpus, memMb, diskMb = 0, ports } = host.resources
   return {
     resources: {
@@ -40,7 +40,7 @@ export function amountsInside(
   }
 }
 
-/** Whether an isolator has nothing to do because the host's control groups already hold the container, which has no bound of its own. */
+/** Whether an isolator has nothing to do because the host's control groups already limit the container, which has no limit of its own. */
 export function isLeftToHost(
   { controllers }: Pick<Isolator, 'controllers'>,
   { inside, resources }: LaunchSpec,
@@ -48,7 +48,7 @@ export function isLeftToHost(
   return inside !== undefined && resources === undefined && controllers !== undefined
 }
 
-/** Has a started container end with its host. `lives`: whether the host still runs; it may have ended during the launch. */
+/** Makes sure that a started container is killed when its host ends. `lives`: whether the host still runs; it may have ended during the launch. */
 export function endWith(
   { joined }: Host,
   { pid, exited }: LaunchedProcess,

@@ -1,11 +1,11 @@
-// Remembers what containers used when they were last measured. Most containers are idle most of the time. A container that has had no
-// processor time since then has started no process, asked for no memory and read no file, so its statistics are the same, except for
-// what the kernel takes back by itself. One short file tells for each container whether it has had processor time.
+// Caches each container's last measured usage. Most containers are idle most of the time. A container that has used no CPU time since the
+// last measurement has started no process, allocated no memory and read no file. So its statistics are unchanged, except for memory that
+// the kernel reclaims. One short file per container tells whether it has used CPU time.
 
 import type { Clock } from '../../../actors/clock.ts'
 import type { ContainerStatistics } from '../spec/usage.ts'
 
-/** Statistics of an idle container are measured again after half of this time to all of it, so that not all are measured at once. */
+/** Cached statistics expire after 50% to 100% of this time, so that idle containers are not all measured again at once. */
 const MAX_AGE_MS = 20_000
 const STEPS = 16
 

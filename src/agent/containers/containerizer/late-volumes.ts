@@ -1,4 +1,4 @@
-// Persistent volumes for a container that runs already: its executor got another task.
+// Adds persistent volumes to a running container whose executor got another task.
 
 import { machinePaths } from '../../machine/disk/machine-paths.ts'
 import type { PersistentVolume } from '../spec/persistent-volumes.ts'
@@ -7,8 +7,8 @@ import { persistentMounts } from '../spec/volumes.ts'
 import type { Enterable, Entering } from './entering.ts'
 
 /**
- * Mounts the volumes in the container's own mount namespace. A container without one gets links in its sandbox. Rejects with a `UserError` if
- * the container cannot see a volume.
+ * Mounts the volumes in the container's own mount namespace. A container without that namespace gets links in its sandbox. Rejects with a
+ * `UserError` if the container cannot see a volume.
  */
 export async function addVolumes(
   containerId: string,

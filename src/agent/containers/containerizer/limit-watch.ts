@@ -1,4 +1,4 @@
-// Ends containers that take more than they may. One timer serves all containers.
+// Kills containers that exceed their resource limits. One timer serves all containers.
 
 import type { Clock } from '../../../actors/clock.ts'
 import type { Logger } from '../../../base/log.ts'
@@ -6,14 +6,14 @@ import type { Isolator } from '../isolators/isolator.ts'
 import type { Launcher } from '../launchers/launcher.ts'
 import type { Limitation } from '../spec/usage.ts'
 
-/** Isolators are asked for limitations this often, or less often where that would take more than this share of the time. */
+/** Isolators are polled for limitations every `WATCH_MS`, or less often if polling would take more than `WATCH_SHARE` of the time. */
 const WATCH_MS = 1_000
 const WATCH_SHARE = 0.02
 
 export interface Watched {
   readonly id: string
   readonly pid: number
-  /** Why the container is ended, once it took too much. */
+  /** Why the container is being killed; set once it has exceeded a limit. */
   limitation: Limitation | undefined
 }
 
@@ -43,7 +43,7 @@ export class LimitWatch {
     this.#lookIn(WATCH_MS)
   }
 
-  /** Whether a container took too much; undefined also if its control groups are just gone. */
+  /** The limit that a container exceeded; undefined if there is none, or if its control groups have just been removed. */
   limitationOf(id: string): Limitation | undefined {
     for (const isolator of this.#isolators) {
       try {

@@ -47,8 +47,8 @@ type OnLinux = Extract<
 >
 
 /**
- * Resolves with the isolators in their order, each of which has looked at the machine. `cgroups`: the control groups of the linux
- * launcher, if that is used. Rejects with a `UserError` if the machine lacks what an isolator needs.
+ * Resolves with the isolators in their order, after each has inspected the machine. `cgroups`: the control groups of the linux launcher, if
+ * that is used. Rejects with a `UserError` if the machine lacks what an isolator needs.
  */
 export async function startIsolators(
   start: ContainerizerStart & { readonly token: string },

@@ -39,11 +39,11 @@ export interface ContainerizerStart {
     LoggerFlags &
     CniFlags &
     DefaultContainerFlags
-  /** `--launcher`, or what was chosen if that was not given. */
+  /** `--launcher`, or the launcher that was chosen if the flag was not given. */
   readonly launcher: LauncherName
   readonly isolation: Isolation
   readonly runtimeDir: string
-  /** Root file systems of images are made below it; absent: this agent provides no images. */
+  /** The agent's work directory, below which root file systems are made from images; absent: this agent provides no images. */
   readonly workDir?: string
   /** As in `AgentGuardOptions`. */
   readonly token?: string
@@ -51,15 +51,15 @@ export interface ContainerizerStart {
   readonly machineBytes: number
   /** Ports that the agent offers. */
   readonly ports: Ranges
-  /** For the isolator gpu/nvidia. */
+  /** The agent's GPUs, for the isolator gpu/nvidia. */
   readonly gpus?: Gpus | undefined
   /** PATH of the agent. */
   readonly path?: string
-  /** Shared with Docker's containerizer; absent: there is none. */
+  /** Tracks the use of persistent volumes; shared with the Docker containerizer. Absent: there is no Docker containerizer. */
   readonly volumes?: VolumeUse
   /** Fills sandboxes before a launch; absent: nothing is fetched. */
   readonly fetch?: SandboxFetch
-  /** Asks registries for images; absent: without proxies. */
+  /** HTTP client for image registries; absent: a client without proxies is used. */
   readonly web?: WebClient
   readonly metrics?: Pick<MetricsScope, 'counter' | 'timing'>
   readonly clock: Clock

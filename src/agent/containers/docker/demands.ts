@@ -1,4 +1,5 @@
-// Finds what the docker command cannot do of a task's ContainerInfo, or must not do. Pure. Errors that Mesos has too use Mesos' words.
+// Finds the parts of a task's ContainerInfo that the docker command cannot or must not carry out. Pure. Errors that also exist in Mesos use
+// Mesos' wording.
 
 import type { ContainerInfo } from '../../../messages/container.ts'
 import type { CommandInfo } from '../../../messages/command.ts'
@@ -6,8 +7,8 @@ import type { Resource } from '../../../messages/resource.ts'
 import type { Volume } from '../../../messages/volume.ts'
 
 /**
- * Options by which the agent would lose the container, or its exit status. Frameworks may set all others: whoever can run Docker
- * containers can become root anyway.
+ * Options that frameworks may not set, because the agent would lose track of the container or its exit status. All others are allowed:
+ * whoever can run Docker containers can become root anyway.
  */
 const OURS: ReadonlySet<string> = new Set([
   'name',

@@ -1,5 +1,5 @@
-// Reads the control groups that Docker made for a container, which `/proc/<pid>/cgroup` of its first process names. So statistics need
-// no docker command.
+// Reads the control groups that Docker made for a container. They are listed in `/proc/<pid>/cgroup` of its first process. So statistics
+// need no docker command.
 
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { readStat } from '../../machine/processes/process-table.ts'

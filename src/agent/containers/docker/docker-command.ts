@@ -10,7 +10,7 @@ const MAX_COMMANDS = 8
 const MAX_STDOUT = 16 * 2 ** 20
 const TIMEOUT_MS = 60_000
 
-/** The attached command serves only its container, so its resources have no upper limit. */
+/** Resources of the attached command, `docker start --attach`. It serves only its container, so it has no upper limit. */
 export const CLIENT_RESOURCES = {
   resources: { cpus: 0.1, memMb: 32 },
   limits: { cpus: Number.POSITIVE_INFINITY, memMb: Number.POSITIVE_INFINITY },
@@ -28,7 +28,7 @@ export interface DockerAnswer {
 export interface DockerRun {
   readonly timeoutMs?: number
   readonly signal?: AbortSignal
-  /** The command has no time limit, and does not count among the commands that run at a time. */
+  /** The command has no time limit, and does not count towards `MAX_COMMANDS`. */
   readonly isLong?: boolean
 }
 

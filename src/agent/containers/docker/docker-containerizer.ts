@@ -39,11 +39,11 @@ import { presenceOf } from './presence.ts'
 import type { DockerQuestions } from './questions.ts'
 import type { Removals } from './removals.ts'
 
-/** Stands for a state that Docker did not report. */
+/** Placeholder for the state when `docker inspect` fails. */
 const UNKNOWN = 'unknown'
 const FIRST_RETRY_MS = 1_000
 const MAX_RETRY_MS = 60_000
-/** Docker needs about a quarter of a second for a start. After the first question the pauses grow. */
+/** Delays between polls of a starting container: first and longest. Docker needs about a quarter of a second for a start. */
 const FIRST_LOOK_MS = 150
 const MAX_LOOK_MS = 1_000
 const MB = 2 ** 20
@@ -156,7 +156,7 @@ export class DockerContainerizer implements Processes {
     for (let waitMs = FIRST_LOOK_MS; ; waitMs = Math.min(2 * waitMs, MAX_LOOK_MS)) {
       const pause = new Promise<void>(resolve => clock.delay(waitMs, resolve))
       await (hasEnded ? pause : Promise.race([ended, pause]))
-      // The agent ends. The next agent will ask.
+      // The agent is shutting down. The next agent will inspect the container.
       if (this.#isClosed) return new Promise(() => {})
       const isLast = hasEnded
       const state = await questions.inspect(name).catch((): typeof UNKNOWN => UNKNOWN)
@@ -258,7 +258,7 @@ export class DockerContainerizer implements Processes {
         const stand: LaunchedProcess = { pid: state.pid, exited: Promise.resolve(0) }
         found.set(id, this.#watched(one, client ?? stand, state))
       } else if (state) this.#clear(id, 'now')
-      // Without a state somebody removed the container. Then the attached command's exit status has to do.
+      // No state means that somebody removed the container. The attached command's exit status is then used instead.
     }
     for (const name of names) if (!ours.has(name)) this.#endOrphan(name, states.get(name))
     return found

@@ -1,5 +1,5 @@
-// Ends Docker containers, and finds out how they ended. Docker may be slow, stopped or restarted in the meantime, so questions are
-// repeated until it answers.
+// Ends Docker containers, and finds out how they ended. Docker may be slow, stopped or restarted in the meantime, so requests are retried
+// until it answers.
 
 import type { Clock } from '../../../actors/clock.ts'
 import { messageOf } from '../../../base/errors.ts'
@@ -75,11 +75,11 @@ export class DockerEnds {
       }
       if (isClosed()) return new Promise<number>(() => {})
       if (state?.isRunning) {
-        // Only the attached command has ended, killed or cut off from Docker. The container goes on.
+        // Only the attached command has ended: it was killed, or lost its connection to Docker. The container still runs.
         await this.#pause(waitMs)
         continue
       }
-      // Docker may learn of the lack of memory after the container's end, so it is asked a second time.
+      // Docker may learn of an out-of-memory kill only after the container's exit, so it is asked a second time.
       const isDubious = state?.waitStatus === KILLED && !state.isOutOfMemory && !container.kill
       if (isDubious && !isSecondLook) {
         isSecondLook = true
@@ -87,7 +87,7 @@ export class DockerEnds {
         continue
       }
       this.#ended.add(container)
-      // Docker also says this if only a child of the container's program was killed. The program may have gone on and succeeded.
+      // Docker also reports out of memory if only a child of the container's program was killed. The program itself may still have succeeded.
       if (state?.isOutOfMemory && state.waitStatus !== SUCCEEDED)
         container.limitation = exceeded(container)
       return state?.waitStatus ?? ofClient

@@ -1,7 +1,7 @@
-// Runs programs in Docker containers: checks of tasks, and sessions of people. When `docker exec` is killed, the program that it started
+// Runs programs in Docker containers: checks of tasks, and interactive sessions. When `docker exec` is killed, the program that it started
 // goes on. So the program gets a mark in its environment, by which it is found in the container's control group and killed.
 //
-//   agent ═▶ docker exec ─▶ Docker ─▶ the program          with a terminal, script(1) is in front, and Docker makes another one
+//   agent ═▶ docker exec ─▶ Docker ─▶ the program          with a terminal, script(1) is in front, and Docker makes a second terminal
 //
 // A session has the mark that all containers have (process-table.ts), so the guard ends it when the agent dies, although the container
 // may survive.
@@ -42,7 +42,7 @@ export interface DockerExecsOptions {
 
 export class DockerExecs {
   readonly #o: DockerExecsOptions
-  /** By the pid of a session's docker command: signals the session's processes, and returns whether there were any. */
+  /** For each session, by the pid of its docker command: a function that signals the session's processes and returns whether there were any. */
   readonly #joined = new Map<number, (signal: KillSignal) => boolean>()
   #count = 0
 

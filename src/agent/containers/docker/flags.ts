@@ -56,7 +56,7 @@ export const dockerFlags = defineFlags({
 
 export type DockerFlags = FlagValues<typeof dockerFlags>
 
-/** Refuses flags for Docker if the containerizer is not used. The agent also needs `docker_config` to fetch images. */
+/** Refuses flags for Docker if the containerizer is not used. `docker_config` is allowed nevertheless if the agent fetches images itself. */
 export function dockerErrors(flags: DockerFlags, fetchesImages: boolean): string[] {
   if (containerizersOf(flags.containerizers).has('docker')) return []
   return (Object.keys(dockerFlags) as (keyof DockerFlags)[])

@@ -5,7 +5,7 @@ import type { ContainerInfo, NetworkInfo } from '../../../messages/container.ts'
 import type { Presence } from '../spec/processes.ts'
 import type { DockerState } from './docker-state.ts'
 
-/** As in Mesos: the network of the request, with the container's addresses. */
+/** The status details of a container. As in Mesos, its network is the requested one, with the container's actual addresses. */
 export function presenceOf(info: ContainerInfo | undefined, state: DockerState): Presence {
   const { addresses, text } = state
   const data = textToBase64(text)

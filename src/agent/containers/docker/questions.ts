@@ -1,5 +1,5 @@
-// Questions to Docker about this agent's containers. Exit statuses and structured answers decide. Error texts are only shown to people:
-// they differ between versions of Docker, podman has its own, and a container's program can print the same words.
+// Queries to Docker about this agent's containers. Decisions rest only on exit statuses and structured output. Error texts are only shown
+// to people: they differ between versions of Docker, podman has its own, and a container's program can print the same words.
 
 import { UserError } from '../../../base/errors.ts'
 import type { DockerCommand } from './docker-command.ts'
@@ -12,7 +12,7 @@ const AT_ONCE = 200
 
 export class DockerQuestions {
   readonly #docker: Pick<DockerCommand, 'run'>
-  /** Containers with this label's value are the agent's. */
+  /** The value of the label that marks this agent's containers. */
   readonly #token: string
 
   constructor(docker: Pick<DockerCommand, 'run'>, token: string) {
@@ -58,7 +58,7 @@ export class DockerQuestions {
     return states
   }
 
-  /** Returns the names that containers still have, or may have because Docker does not answer. */
+  /** Returns those of `names` whose containers still exist; all of them if Docker does not answer. */
   async left(names: readonly string[]): Promise<readonly string[]> {
     try {
       const there = new Set(await this.names(TIMEOUT_MS))

@@ -21,7 +21,7 @@ export interface RemovalsOptions {
 
 export class Removals {
   readonly #o: RemovalsOptions
-  /** Sorted by time. */
+  /** Pending removals, sorted by the time when they are due. */
   readonly #due: { readonly atMs: number; readonly name: string }[] = []
   #isWaiting = false
   #isClosed = false

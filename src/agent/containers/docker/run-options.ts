@@ -116,10 +116,10 @@ function environmentOf(spec: LaunchSpec, sandbox: string): Record<string, string
   return commandEnvironment(own, spec.command)
 }
 
-/** Docker reads lines of up to 64 KiB from such a file, and a character may take four bytes. */
+/** Docker reads lines of up to 64 KiB from an `--env-file`, and a character may take four bytes. */
 const MAX_VALUE = 15_000
 
-/** Docker's files of variables hold one line each, with names that a shell accepts. Other variables become options of the command. */
+/** An `--env-file` holds one variable per line, and only names that a shell accepts. Other variables become options of the command. */
 export function splitEnvironment(env: Readonly<Record<string, string>>): {
   lines: string[]
   words: string[]

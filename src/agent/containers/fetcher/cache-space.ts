@@ -1,6 +1,6 @@
-// Decides which files of the fetcher's cache stay and which go. Pure: it counts bytes, and the fetcher has the files.
+// Decides which files of the fetcher's cache stay and which go. Pure: it only counts bytes; the fetcher handles the files.
 
-/** The least recently used file goes first. Files in use stay. */
+/** The least recently used file is evicted first. Files in use are never evicted. */
 export class CacheSpace {
   readonly totalBytes: number
   /** Bytes by key; the least recently used first. */
@@ -23,10 +23,7 @@ export class CacheSpace {
     this.#entries.set(key, bytes)
   }
 
-  /**
-   * Makes room for a file, and returns the keys of the files that had to go for it. Returns undefined and changes nothing if the
-   * file does not fit.
-   */
+  /** Makes room for a file, and returns the keys of the files that were evicted. Returns undefined and changes nothing if the file does not fit. */
   admit(
     key: string,
     bytes: number,

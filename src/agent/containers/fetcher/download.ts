@@ -76,8 +76,8 @@ export async function download(
 }
 
 /**
- * Reads by cat(1) under the task's account, which may read less than the agent. Node starts programs with the account's own group only,
- * setpriv(1) with all of them.
+ * Reads a local file with cat(1) under the task's account, which may have fewer rights than the agent. Node would give cat only the
+ * account's primary group; setpriv(1) gives it all of the account's groups.
  */
 function local(path: string, account: Account | undefined, signal: AbortSignal): Readable {
   const setpriv = account && programAt('setpriv')

@@ -22,7 +22,7 @@ import { SandboxEntries } from './sandbox-entries.ts'
 import { type Wanted, wantedOf } from './uri.ts'
 
 export interface FetcherOptions {
-  /** Used by this agent only. */
+  /** Directory for downloads and the cache. Only this agent uses it. */
   readonly directory: string
   readonly cacheBytes: number
   /** Limit for one download, and for all that one command unpacks. */

@@ -60,11 +60,11 @@ export async function place(wanted: Wanted, file: string, where: Place): Promise
   }
 }
 
-/** Names in archives are bytes, so the name is looked up as bytes too. */
+/** A name's path below the sandbox, with unpacked links resolved. Names in archives are bytes, so this name is looked up as bytes too. */
 const inside = ({ entries }: Place, name: string): string =>
   Buffer.from(entries.place(Buffer.from(name).toString('latin1')), 'latin1').toString()
 
-/** A file's first bytes count more than its name. A zip archive may have a program in front. */
+/** Whether a file is a zip archive. Its first bytes take precedence over its name. A zip archive may have a program in front. */
 async function isZip(file: string, packing: 'tar' | 'zip'): Promise<boolean> {
   const opened = await open(file, 'r')
   try {

@@ -20,7 +20,7 @@ const PERMISSIONS = 0o777
 /** The agent writes the task's output to these files. */
 const OUTPUT: readonly string[] = ['stdout', 'stderr']
 
-/** tar(1) must be able to write into the directories that it makes, and an agent without root to remove them. */
+/** Permissions that every directory gets: tar(1) must be able to write into it, and an agent without root must be able to remove it. */
 const OWNERS = 0o700
 
 export class SandboxEntries {

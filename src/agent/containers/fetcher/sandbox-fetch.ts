@@ -1,4 +1,4 @@
-// The step of a launch that fills the sandbox with what the container's command names by URIs.
+// The step of a launch that fetches the URIs of the container's command into the sandbox.
 
 import type { Accounts } from '../../machine/accounts.ts'
 import type { SandboxFetch } from '../spec/processes.ts'

@@ -14,14 +14,14 @@ export interface Wanted {
   readonly name: string
   readonly packing: Packing | undefined
   readonly isExecutable: boolean
-  /** The file may come from the cache, and goes there. */
+  /** Whether the file is fetched through the cache. */
   readonly cached: boolean
   readonly checksum: Checksum | undefined
 }
 
 export interface Checksum {
   readonly algorithm: 'sha256' | 'sha512'
-  /** Lower case. */
+  /** The digest, in lower-case hexadecimal digits. */
   readonly hex: string
 }
 
@@ -30,7 +30,7 @@ const HADOOP: ReadonlySet<string> = new Set(['hdfs', 'hftp', 's3', 's3a', 's3n']
 const HEX_LENGTHS = { sha256: 64, sha512: 128 }
 
 export interface UriContext {
-  /** `--frameworks_home`, the start of relative paths. */
+  /** `--frameworks_home`, the base of relative paths. */
   readonly home: string | undefined
 }
 

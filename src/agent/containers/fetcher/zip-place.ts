@@ -6,11 +6,11 @@ import type { Readable } from 'node:stream'
 import { fromRandomAccessReaderPromise, RandomAccessReader, type ZipFile } from 'yauzl'
 import { streamOf } from '../images/file-part.ts'
 
-/** The record at the end: its size without the comment, and the size of the longest comment. */
+/** The end of central directory record: its size without the comment, and the maximum size of the comment. */
 const END_BYTES = 22
 const MAX_COMMENT = 0xffff
 const END = 0x06054b50
-/** In archives with large numbers two more records precede it. */
+/** In ZIP64 archives two more records precede the end record. */
 const LOCATOR_BYTES = 20
 const LOCATOR = 0x07064b50
 const LARGE_END_BYTES = 56
@@ -28,7 +28,7 @@ export function zipPlace(tail: Buffer, offset: number): ZipPlace | undefined {
     if (tail.readUInt32LE(at) !== END) continue
     const end = at + END_BYTES + tail.readUInt16LE(at + 20)
     if (end > tail.length) continue
-    // The directory lies right before its end. The difference to the place that the record names is what precedes the archive.
+    // The central directory lies right before the end record. Its real offset minus its recorded offset is the number of bytes before the archive.
     const locator = at - LOCATOR_BYTES
     const large = locator - LARGE_END_BYTES
     const isLarge = locator >= 0 && tail.readUInt32LE(locator) === LOCATOR

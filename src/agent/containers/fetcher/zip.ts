@@ -1,4 +1,4 @@
-// Reads zip archives, and passes them on as tar archives, whose entries are checked like those of others.
+// Reads zip archives, and passes them on as tar archives, whose entries are checked like those of any other tar archive.
 
 import { open } from 'node:fs/promises'
 import { Readable } from 'node:stream'
@@ -21,7 +21,7 @@ const TYPES: Readonly<Record<number, EntryType>> = { 0o040000: 'directory', 0o12
 const MAX_LINK = 4096
 
 const DEFLATE64 = 9
-/** bzip2, zstd (two numbers) and xz, whose data tells by itself what it is. */
+/** Compression methods whose data begins with its own magic bytes: bzip2, zstd (two numbers) and xz. */
 const SELF_TOLD: readonly number[] = [12, 20, 93, 95]
 
 /** Yields a tar archive. Throws if the file is no zip archive, or is damaged or encrypted. `start` runs programs that decompress. */
@@ -59,8 +59,9 @@ function plain(entry: Entry, mode: number, type: EntryType): Omit<TarHeader, 'na
 }
 
 /**
- * The name as bytes, one character a byte. A flag or a field says that it is UTF-8. Other names are bytes of the system that made the
- * archive. Programs for Windows and DOS should write them in code page 437, but some write UTF-8, which other texts hardly ever look like.
+ * The name as bytes, one character a byte. A flag or an extra field may mark the name as UTF-8. Other names are bytes of the system that
+ * made the archive. Programs for Windows and DOS should write them in code page 437, but some write UTF-8, which other texts hardly ever
+ * look like.
  */
 function nameOf({ versionMadeBy, generalPurposeBitFlag: flags, ...entry }: Entry): string {
   const { fileNameRaw: raw, extraFields } = entry
@@ -98,7 +99,7 @@ async function* dataOf(
     length += chunk.length
     if (length > size) break
     yield chunk
-    // The checksum decides, not how a program ends that has given all.
+    // All bytes have arrived. The checksum decides whether they are right, not the decompressor's exit status.
     if (length === size) break
   }
   if (length !== size || sum !== entry.crc32) throw new Error(`'${shown(name)}' in it is damaged`)
@@ -130,7 +131,7 @@ async function openEntry(
   )
 }
 
-/** funzip(1) reads archives with one file from a stream. */
+/** Puts a zip header before the data, because funzip(1) reads only a stream that looks like an archive with one file. */
 async function withHeader(data: Promise<Readable>): Promise<Readable> {
   const header = Buffer.alloc(30)
   header.write('PK\x03\x04', 'latin1')

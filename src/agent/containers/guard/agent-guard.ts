@@ -1,13 +1,13 @@
-// Starts and ends this agent's guard: the process that ends tasks when the agent dies, however it dies. Tasks that outlive their agent
-// are ended only if no other agent comes in time. What the guard does is in guard-script.ts.
+// Starts and ends this agent's guard: the process that ends tasks when the agent dies, however it dies. Tasks that outlive their agent are
+// ended only if no new agent takes over in time. What the guard does is in guard-script.ts.
 //
 // Agents of one work directory have the same *token*, so that each recognizes the records and marks of the ones before it. Each agent
-// has a *life* of its own, and with it a lease. An agent that takes over
+// process also has its own id, its *life*, which names its lease file. An agent that takes over
 //
-// 1. removes the leases of dead agents of its token: what they were just starting then ends itself;
-// 2. ends their guard, which is on record in `guards/<token>`: it must not end what this agent launches;
-// 3. has all containers ended that do not survive, whether or not the guard had come to that;
-// 4. takes a lease and starts a guard. It launches nothing before that guard is on record.
+// 1. removes the leases of dead agents of its token: containers that they were still starting then exit;
+// 2. kills their guard, which is recorded in `guards/<token>`: that guard must not kill what this agent launches;
+// 3. kills all containers that do not outlive their agent, in case the old guard had not finished that;
+// 4. takes a lease and starts a guard. It launches nothing before that guard is recorded.
 //
 // If the agent dies between these steps, nobody watches the surviving containers until the next agent starts. That may also be an
 // agent of another work directory with the same runtime directory: it starts a guard for such tokens (`#endOrphans`).
@@ -32,12 +32,12 @@ const SHELL = '/bin/sh'
 
 /** A guard that ends sooner than this is not started again: something is wrong with the machine. */
 const GUARD_MIN_LIFE_MS = 1_000
-/** A killed guard takes a moment to end: it is looked at this often, for at most this long. */
+/** A killed guard takes a moment to exit: it is polled every `AGAIN_MS`, for at most `MAX_DYING_MS`. */
 const AGAIN_MS = 5
 const MAX_DYING_MS = 5_000
 
 export interface AgentGuardOptions {
-  /** Made if it is missing. Several agents may share it. */
+  /** The runtime directory; created if it is missing. Several agents may share it. */
   readonly runtimeDir: string
   readonly log: Logger
   /** Names the containers of this agent and of the agents before it, as in runtime-token.ts. Default: a new token. */
@@ -46,7 +46,7 @@ export interface AgentGuardOptions {
   readonly recoveryTimeoutMs?: number
   /** Directories that the guard removes in the end, if they are empty. */
   readonly removes?: readonly string[]
-  /** The way out of the agent's service, as `wayOut` returns it. Default: there is none. */
+  /** Files through which a process leaves the control groups of the agent's systemd service, as `wayOut` returns them. Default: none. */
   readonly doors?: readonly string[]
 }
 
@@ -54,7 +54,7 @@ export class AgentGuard {
   readonly runtimeDir: string
   /** Names this agent's containers among those of other agents with the same runtime directory. */
   readonly token: string
-  /** The way out of the agent's service. Processes that outlive the agent go it first, as in `outside`. */
+  /** Files through which a process leaves the control groups of the agent's service. Processes that outlive the agent use them first (`outside`). */
   readonly doors: readonly string[]
   readonly #life = randomBytes(4).toString('hex')
   readonly #log: Logger
@@ -121,7 +121,7 @@ export class AgentGuard {
     const guard = this.#guard
     if (guard && guard.exitCode === null) {
       await this.#dismiss(guard)
-      // A guard that goes on must not keep this process alive.
+      // A guard that keeps running must not keep this process alive.
       guard.unref()
       refOf(guard.stdout, false)
     }
@@ -184,8 +184,8 @@ export class AgentGuard {
   }
 
   /**
-   * Whether there is anything left besides surviving containers. Asked first because the guard's shell takes some milliseconds for each
-   * container and process: an agent with a thousand of them would be away for seconds.
+   * Whether there is anything left besides surviving containers. Checked first because the guard's shell takes some milliseconds for each
+   * container and process: an agent with a thousand of them would take seconds to restart.
    */
   #hasSomethingToEnd(): boolean {
     const { runtimeDir, token } = this
@@ -208,8 +208,8 @@ export class AgentGuard {
   }
 
   /**
-   * Removes empty directories of records: an agent that was killed while it made or removed a record leaves one. Only if no other agent
-   * has a lease, since the directory may be the other agent's.
+   * Removes empty directories of records: an agent that was killed while it made or removed a record leaves one. Does nothing if another
+   * agent has a lease, since such a directory may be that agent's.
    */
   #sweep(): void {
     if (readdirSync(this.#leasesDir).length > 0) return
@@ -243,7 +243,7 @@ export class AgentGuard {
     }
   }
 
-  /** Starts the guard. Resolves when it is on record. */
+  /** Starts the guard. Resolves when the guard has recorded its pid. */
   async #start(): Promise<void> {
     const startedAtMs = performance.now()
     const guard = spawnGuard(this.doors, [
@@ -316,7 +316,7 @@ function leaseText(removes: readonly string[]): string {
   return [`${process.pid} ${readStat(process.pid)?.start ?? ''}`, ...removes, ''].join('\n')
 }
 
-/** Whether the process lives whose id and start time the text begins with. */
+/** Whether a process is alive. `text` begins with its pid and start time. */
 function isAlive(text: string | undefined): boolean {
   const [pid, start] = text?.split('\n')[0]!.split(' ') ?? []
   return start !== undefined && start !== '' && lives(Number(pid), start)

@@ -101,14 +101,14 @@ export function survivalOf(runtimeDir: string, id: string): string | undefined {
   return textOf(survivesPath(runtimeDir, id))?.trim()
 }
 
-/** The container no longer outlives its agent. If it is just being started, it finds its record gone and ends. */
+/** Removes the record that a container outlives its agent. A container that is still starting finds the record gone, and exits. */
 export function forgetSurvival(runtimeDir: string, id: string): void {
   rmSync(survivesPath(runtimeDir, id), { force: true })
 }
 
 /**
- * How a container's program ended, as the shell that waited for it recorded; undefined if that shell never began. If it began but
- * recorded no end, it was killed, and the program with it.
+ * How a container's program ended, as the shell that waited for it recorded; undefined if that shell never started. If the shell started
+ * but recorded no end, it was killed, and the program with it.
  */
 export function readEnd(runtimeDir: string, id: string): RecordedEnd | undefined {
   const text = textOf(statusPath(runtimeDir, id))
@@ -120,8 +120,8 @@ export function readEnd(runtimeDir: string, id: string): RecordedEnd | undefined
 const buffer = Buffer.alloc(2 ** 18)
 
 /**
- * The text of a record, or its beginning if it is too long; undefined if it cannot be read. Asks first whether the file exists: an
- * agent that restarts reads thousands of records, half of which do not, and an error takes longer than the question.
+ * The text of a record, or its beginning if it is too long; undefined if it cannot be read. Checks first that the file exists: a restarting
+ * agent reads thousands of records, half of which are missing, and an exception is slower than the check.
  */
 export function textOf(path: string): string | undefined {
   if (!existsSync(path)) return undefined

@@ -1,19 +1,19 @@
 // The guard: a /bin/sh that ends an agent's tasks when the agent dies. /bin/sh is on every machine and needs a megabyte; a Node
 // process needs forty.
 //
-// Agent, guard and tasks agree by files in the runtime directory:
+// Agent, guard and tasks coordinate through files in the runtime directory:
 //
-// - The *lease*, `leases/<token>.<life>`, exists while the guard of an agent watches. The token is that of all agents of a work
-//   directory, one after the other; the life is each agent's own. The first line names the agent's process, each further line a
+// - The *lease*, `leases/<token>.<life>`, exists while the guard of an agent watches. The token is shared by the successive agents of a
+//   work directory; the life is the id of one agent process. The first line names the agent's process, each further line a
 //   directory that the guard removes in the end.
 // - A container's *pid file*, `containers/<id>/pid`, has the process id in its first line, and the process' start time (clock ticks
 //   since boot) and the token in its second.
 // - A container that survives its agent has a lease of its own, the file `containers/<id>/survives`.
-// - Under the linux launcher a container is on record before it exists: `containers/<id>/cgroups` has the token, then the directories of
+// - Under the linux launcher a container is recorded before it exists: `containers/<id>/cgroups` has the token, then the directories of
 //   the container's control groups. All its processes are in the first of them.
 //
-// A task that starts writes its pid file (or, under the linux launcher, enters its control groups) and then looks for the lease. A
-// guard that acts removes the lease and then looks for pid files and groups. So, whichever comes first, either the guard finds the
+// A task that starts writes its pid file (or, under the linux launcher, enters its control groups) and then looks for the lease. When the
+// agent is gone, the guard removes the lease and then looks for pid files and groups. So, whichever comes first, either the guard finds the
 // task, or the task finds that its agent is gone, and ends.
 
 import { CONTAINER_MARK } from '../../machine/processes/process-table.ts'
@@ -25,9 +25,9 @@ import { OUTLIVES } from '../../machine/processes/way-out.ts'
  * The guard waits until its standard input ends, which happens whenever and however the agent ends. Then it
  *
  * 1. kills all containers of the token that do not survive: every process in their sessions, below these processes, or with their mark.
- *    Processes are stopped while it looks, since running ones could have children faster than they are found. Marks are found by grep;
- *    without a grep, processes that only their mark leads to live on.
- * 2. If containers survive, says `done`, waits for the given time, and kills them as well.
+ *    Processes are stopped during the search, since running ones could fork faster than they are found. Marks are found by grep;
+ *    without a grep, processes that can be found only by their mark survive.
+ * 2. If containers survive, prints `done`, waits for the given time, and kills them as well.
  *
  * An agent that takes over kills the guard at any of these points, and has step 1 done again (agent-guard.ts). Without the fourth
  * argument the script does step 1 at once, and nothing else.

@@ -1,5 +1,5 @@
 // The form of a container's status file: how its program ended, as the shell that waited for the program wrote it. That shell is the
-// container's init under the linux launcher (init-script.ts), and the supervisor of posix-script.ts under the posix one.
+// container's init under the linux launcher (init-script.ts), and the supervisor of posix-script.ts under the posix launcher.
 
 import { endedBySignal, exitedWith } from '../../machine/processes/wait-status.ts'
 
@@ -16,8 +16,8 @@ const SILENT_SIGNALS: readonly number[] = [2, 13]
 export type RecordedEnd = { readonly waitStatus: number } | { readonly whyNeverRan: string }
 
 /**
- * Reads a status file; undefined if no end, or only part of one, is written. A shell reports a signal as 128 + signal, which a program
- * may also exit with. It is a signal if the shell printed a message about it before the number.
+ * Reads a status file; undefined if no end, or only part of one, is written. A shell reports a signal as 128 + signal, which a program may
+ * also exit with. The number means a signal if the shell printed a message before the number.
  */
 export function parseEnd(text: string): RecordedEnd | undefined {
   const match = /^(?:(.*)\n)?(\d{1,3})\n$/s.exec(text)

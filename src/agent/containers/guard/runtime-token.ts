@@ -1,4 +1,4 @@
-// Tokens: all agents of one work directory, one after the other, have the same token. By it they find each other's containers in the
+// Tokens: all agents of one work directory, one after the other, have the same token. They use it to find each other's containers in the
 // runtime directory, which agents of other work directories may share.
 
 import { randomBytes } from 'node:crypto'
@@ -15,8 +15,8 @@ export const isToken = (text: string): boolean => /^[0-9a-f]{24}$/.test(text)
  * The token of a work directory, which is created if there is none. An agent whose work directory lost its token does not find the
  * containers of the agents before it; the guard ends these.
  *
- * A token belongs to one runtime directory. With another one this may be a copy of a work directory whose own agent lives: with that
- * agent's token, the guard here would end its containers.
+ * A token belongs to one runtime directory. If the runtime directory has changed, a new token is made: this work directory may be a copy of
+ * one whose agent still runs, and with that agent's token this guard would kill that agent's containers.
  */
 export function runtimeToken(workDir: string, runtimeDir: string): string {
   const path = `${metaDir(workDir)}/runtime_token`
@@ -26,12 +26,12 @@ export function runtimeToken(workDir: string, runtimeDir: string): string {
   const isOurs = place === undefined || place === runtimeDir
   const token = isOurs && known !== undefined && isToken(known) ? known : newToken()
   if (token !== known) replace(path, token)
-  // Last: an agent that dies before this makes another token.
+  // Written last: if the agent dies before this, the next agent makes a new token again.
   if (place !== runtimeDir) replace(placePath, runtimeDir)
   return token
 }
 
-/** Undefined if this is the first agent of the work directory. */
+/** The file's text; undefined if it is missing, as it is for the first agent of a work directory. */
 function read(path: string): string | undefined {
   try {
     return readFileSync(path, 'utf8').trim()

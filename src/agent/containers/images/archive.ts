@@ -40,9 +40,9 @@ export const directoryRegistry = (directory: string): Registry => ({
 })
 
 /**
- * Finds an image in a directory: `<name>:<tag>.tar`, or a directory `<name>:<tag>` in OCI's layout or in that of
- * skopeo's transport `dir:`. Undefined if there is neither. A
- * parsed reference contains nothing that leads out of the directory. Links in it were made by the operator, and are followed.
+ * Finds an image in a directory: `<name>:<tag>.tar`, or a directory `<name>:<tag>` in OCI's layout or in that of skopeo's transport `dir:`.
+ * Undefined if there is neither. A parsed reference contains nothing that leads out of the directory. Links in the directory were made by
+ * the operator, and are followed.
  */
 export async function findImage(
   registry: string,
@@ -143,7 +143,7 @@ async function indexOf(file: FileHandle): Promise<Map<string, Stored>> {
     const isLink = type === 'symlink' || type === 'link'
     if (type === 'file' || isLink) {
       const name = posix.normalize(`/${header.name}`)
-      // A hard link names a file from the root, a symbolic one from its own directory.
+      // A hard link's target is relative to the archive's root; a symbolic link's target is relative to the link's own directory.
       const from = type === 'symlink' ? posix.dirname(name) : '/'
       const link = isLink ? posix.resolve(from, linkName) : undefined
       files.set(name, { offset: source.at, size, link })
@@ -153,7 +153,7 @@ async function indexOf(file: FileHandle): Promise<Map<string, Stored>> {
   }
 }
 
-/** Reads the headers of an archive where they are. */
+/** Reads the headers of an archive in place, and seeks past the data. */
 class Headers implements TarSource {
   readonly #file: FileHandle
   readonly #end: number

@@ -11,7 +11,7 @@ import { programAt } from '../../machine/programs.ts'
 /** Starts a program with pipes for its input, output and errors. */
 export type Start = (program: string, args: readonly string[]) => ChildProcess
 
-/** How many bytes tell how an archive is compressed. */
+/** How many leading bytes are needed to recognize the compression. */
 export const MAGIC_BYTES = 10
 
 interface Compression {
@@ -25,7 +25,7 @@ const COMPRESSIONS: readonly Compression[] = [
   { name: 'gzip', magic: /^\x1f\x8b\x08/, args: [] },
   { name: 'bzip2', magic: /^BZh[1-9](1AY&SY|\x17rE8P\x90)/, args: ['-dc'] },
   { name: 'xz', magic: /^\xfd7zXZ\0/, args: ['-dc'] },
-  // A zstd file may begin with a frame that is to be skipped. The window is as long as `zstd --ultra --long=31` makes it.
+  // A zstd file may begin with a skippable frame. `--long=31` allows the largest window, which `zstd --ultra --long=31` produces.
   {
     name: 'zstd',
     magic: /^(\x28\xb5\x2f\xfd|[\x50-\x5f]\x2a\x4d\x18)/,
@@ -33,18 +33,18 @@ const COMPRESSIONS: readonly Compression[] = [
   },
 ]
 
-/** Undefined if an archive that begins so is not compressed. */
+/** The compression of an archive that begins with these bytes; undefined if it is not compressed. */
 export const compressionOf = (first: Buffer): Compression | undefined =>
   COMPRESSIONS.find(({ magic }) => magic.test(first.toString('latin1')))
 
-/** Returns the bytes of an archive, decompressed if it is compressed. Whoever stops early has to call `return` of the iterator. */
+/** Returns the bytes of an archive, decompressed if it is compressed. A caller that stops early has to call `return` of the iterator. */
 export async function decompressed(
   archive: Readable,
   start: Start,
   what: string,
 ): Promise<AsyncIterable<Buffer>> {
   const first = await firstBytes(archive)
-  // A compressed archive is longer.
+  // The stream has already ended, so it is too short to be a compressed archive.
   if (archive.readableEnded) return toIterable(first)
   archive.unshift(first)
   const compression = compressionOf(first)
@@ -99,7 +99,7 @@ async function* toIterable(bytes: Buffer): AsyncGenerator<Buffer> {
   if (bytes.length > 0) yield bytes
 }
 
-/** Takes as many bytes as tell the compression. Fewer if the archive ends. */
+/** Reads enough bytes to recognize the compression, or fewer if the archive ends first. */
 async function firstBytes(archive: Readable): Promise<Buffer> {
   const chunks: Buffer[] = []
   for (let length = 0; length < MAGIC_BYTES && !archive.readableEnded; ) {
@@ -116,7 +116,7 @@ async function firstBytes(archive: Readable): Promise<Buffer> {
   return Buffer.concat(chunks)
 }
 
-/** Resolves when there is more to read, or nothing more. */
+/** Resolves when there is more to read, or the stream has ended or failed. */
 function changed(archive: Readable): Promise<void> {
   return new Promise(resolve => {
     const events = ['readable', 'end', 'error', 'close'] as const

@@ -1,25 +1,25 @@
 // Directories that a container's root file system needs beside its layers:
 //
-// - Some layers have files of a directory, and no entry for the directory itself. It keeps the owner and mode that it has in lower layers,
-//   which overlayfs and cp(1) do not know.
+// - Some layers have files of a directory, and no entry for the directory itself. That directory must keep its owner and mode from lower
+//   layers, but overlayfs and cp(1) do not preserve them.
 // - The image's working directory need not be in any layer.
 
 import type { Stats } from 'node:fs'
 import { chmod, chown, lstat, mkdir, utimes } from 'node:fs/promises'
 import { bytesBelow, type Found, MergedTree, parentsOf, type TreeLayer } from './merged-tree.ts'
 
-/** How often links may lead to links, as in Linux. */
+/** Maximum number of symbolic links that are followed for one path, as in Linux. */
 const MAX_HOPS = 40
 const MODE = 0o755
 
 export interface Directory {
   /** Relative to the root, one character a byte. */
   readonly path: string
-  /** Absent for a directory that is new. */
+  /** The directory whose owner, mode and times are copied; absent for a new directory. */
   readonly like?: Stats
 }
 
-/** The directories to make, parents first. The lowest layer comes first. */
+/** The directories to make, parents first. In `layers` the lowest layer comes first. */
 export async function neededDirectories(
   layers: readonly TreeLayer[],
   workingDir: string,
@@ -42,7 +42,7 @@ export async function neededDirectories(
   return needed
 }
 
-/** Follows the image's links to a directory. Undefined if it exists, or a file is in its place. */
+/** Resolves the image's links in `directory`, and returns the path to create. Undefined if the directory exists, or a file is in its place. */
 async function missingDirectory(tree: MergedTree, directory: string): Promise<string | undefined> {
   const left = directory.split('/').toReversed()
   const ways: string[] = []

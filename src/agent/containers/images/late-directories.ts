@@ -1,5 +1,5 @@
-// Finds directories whose times tar(1) would not keep. It sets a directory's time when the entries go on elsewhere, which is too early for
-// archives that come back to a directory, as those of bsdtar do.
+// Finds directories whose times tar(1) would not keep. tar sets a directory's time as soon as the archive moves on to another directory.
+// That is too early for archives that come back to a directory, as those of bsdtar do.
 
 import type { TarHeader } from './tar.ts'
 

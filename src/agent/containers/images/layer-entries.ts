@@ -32,7 +32,7 @@ export interface LayerLimits {
 /** How an unpacked layer marks removed files: as overlayfs does, or only by the lists in `Marks`. */
 export type MarkStyle = 'overlay' | 'list'
 
-/** Paths (one character a byte). */
+/** What a layer changes in lower layers, as lists of paths (latin1: one character per byte). */
 export interface Marks {
   /** Removed files of lower layers. */
   readonly whiteouts: readonly string[]
@@ -111,13 +111,13 @@ export class LayerEntries {
     }
     for (const path of replaced) {
       this.#opaques.add(path)
-      // The lower directory is gone, so nothing of it is kept.
+      // This layer removes the lower directory, so the new directory does not inherit its owner and mode.
       this.#implied.delete(path)
     }
     if (this.#style === 'list') return headers
     for (const path of this.#opaques) {
       const directory = this.#directories.get(path)
-      // overlayfs knows no such mark of a root. Who mounts the image leaves the layers below out.
+      // overlayfs cannot mark a root as opaque. The provisioner leaves out the lower layers instead.
       if (!directory || path === '') continue
       const xattrs = new Map([...directory.xattrs, [OPAQUE_XATTR, Buffer.from('y')]])
       headers.push({ ...directory, xattrs })

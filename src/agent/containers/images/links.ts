@@ -1,6 +1,6 @@
 // Follows symbolic links of an archive without a file system, so that tar(1) gets names that lead through no link.
 
-/** How often links may lead to links, as in Linux. */
+/** Maximum number of symbolic links that are followed for one path, as in Linux. */
 const MAX_HOPS = 40
 
 /** Why a name cannot be followed. `link` is the link at which that became clear. */
@@ -24,8 +24,8 @@ export class Links {
   }
 
   /**
-   * Returns the same path without links and dots. As in a file system, there is nothing above the root: `/..` is `/`. With `stays` absolute
-   * links, and links that lead above the root, are not followed.
+   * Returns the same path without links and dots. With `stays` 'in root' there is nothing above the root, as in a file system: `/..` is
+   * `/`. With 'below', an absolute link or a link that leads above the root yields `Astray`.
    */
   follow(path: string, stays: 'in root' | 'below'): string | Astray {
     const left = path.split('/').toReversed()

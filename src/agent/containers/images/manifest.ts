@@ -100,7 +100,7 @@ async function ofDocker(
   reference: Reference,
 ): Promise<Manifest> {
   const wanted = bare(referenceText(reference))
-  // The only image of an archive is taken, whatever name it had when it was saved.
+  // If the archive has only one image, that image is used, whatever name it was saved under.
   const image =
     images.length === 1
       ? images[0]
@@ -121,7 +121,7 @@ async function ofIndex(
   return follow(await blob(files, name, reference, blobName), name, blobName, image)
 }
 
-/** Follows a manifest to content that has files of its own, named by `nameOf`. */
+/** Follows a manifest whose referenced content is in separate files. `nameOf` gives the file name for a digest. */
 function follow(
   first: Buffer,
   name: string,
@@ -137,7 +137,7 @@ function follow(
 }
 
 export interface Following {
-  /** A manifest, or an index of some. */
+  /** A manifest, or an index of manifests. */
   readonly first: Buffer
   readonly name: string
   readonly reference: Reference
@@ -172,7 +172,7 @@ export async function followManifests(following: Following): Promise<Manifest> {
 
 const TAG_ANNOTATIONS = ['io.containerd.image.name', 'org.opencontainers.image.ref.name']
 
-/** Programs write names in full, in short, or as a tag only. */
+/** Strips default registries and `library/` from an image name: tools write names in full, in short, or as a tag only. */
 const bare = (name: string): string =>
   name.replace(/^(localhost|(index\.)?docker\.io)\//, '').replace(/^library\//, '')
 
@@ -200,7 +200,7 @@ function chosen(
 const runsHere = (platform: Descriptor['platform'], architecture: string): boolean =>
   !platform || (platform.os === 'linux' && platform.architecture === architecture)
 
-/** The system that an image is for. Docker has not always written it. */
+/** The operating system that an image is for. Docker has not always written this field. */
 const System = v.object({ os: v.optional(v.string(), '') })
 
 function manifest(text: Buffer, files: readonly string[], reference: Reference): Manifest {

@@ -16,7 +16,7 @@ export type Found =
       readonly kind: 'directory'
       /** Owner, mode and times of the directory. */
       readonly like: Stats
-      /** The topmost layer that has the directory does not know its owner and mode. */
+      /** The topmost layer that has the directory only implies it, so its owner and mode come from a lower layer. */
       readonly isImplied: boolean
     }
   | { readonly kind: 'link'; readonly target: string }
@@ -70,7 +70,7 @@ export class MergedTree {
   }
 }
 
-/** overlayfs marks removed files so. */
+/** overlayfs marks a removed file by a character device with the numbers 0:0. */
 const isWhiteout = (file: Stats): boolean => file.isCharacterDevice() && file.rdev === 0
 
 /** All directories above a path, the topmost first. */
@@ -79,7 +79,7 @@ export function parentsOf(path: string): string[] {
   return parts.map((_, i) => parts.slice(0, i + 1).join('/'))
 }
 
-/** 'hidden' if a parent is no directory, so that nothing of lower layers is seen either. */
+/** The file at a path in one layer. 'hidden' if a parent is not a directory, which also hides the path in lower layers. */
 async function look(layer: Layer, path: string): Promise<Stats | 'hidden' | undefined> {
   for (const each of [...parentsOf(path), path]) {
     const file = await lstat(bytesBelow(layer.path, each)).catch(ifMissing)
@@ -93,7 +93,7 @@ function ifMissing(error: unknown): undefined {
   if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error
 }
 
-/** Whether a layer removes the path of lower layers. */
+/** Whether a layer hides this path in lower layers, by a whiteout or an opaque directory. */
 function hides({ whiteouts, opaques }: Layer, path: string): boolean {
   const parents = parentsOf(path)
   return (

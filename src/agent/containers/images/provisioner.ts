@@ -96,7 +96,7 @@ export class ImageProvisioner {
   }
 
   /**
-   * Has to be called once, before the first `provision`. The known containers go on, and the remains of all others are removed. Resolves
+   * Has to be called once, before the first `provision`. Keeps the files of the known containers, and removes those of all others. Resolves
    * with the root file systems of the known containers that have one.
    */
   async recover(known: ReadonlySet<string>): Promise<ReadonlyMap<string, Provisioned>> {
@@ -117,7 +117,7 @@ export class ImageProvisioner {
     return roots
   }
 
-  /** Rejects with a `UserError` if the image cannot be had or used. `destroy` has to be called in both cases. */
+  /** Rejects with a `UserError` if the image cannot be fetched or used. `destroy` has to be called after success or failure. */
   async provision(containerId: string, image: Image): Promise<Provisioned> {
     const { store, backend, log } = this.#o
     assert(whyNoPathSegment(containerId) === undefined, 'ids are checked before')
@@ -158,7 +158,7 @@ export class ImageProvisioner {
     if (known) return known
     const look = async (): Promise<Insides> => {
       const all = await Promise.all(image.layers.map(digest => store.tree(digest)))
-      // Nothing is seen of what lies below a layer that removes all.
+      // A layer with an opaque root hides all layers below it, so those are left out.
       const layers = all.slice(
         Math.max(
           0,
@@ -207,7 +207,7 @@ export class ImageProvisioner {
     this.#o.store?.release(layers)
   }
 
-  /** Removes unused images, except `excluded`. Rejects with a `UserError` if one of these is not the name of an image. */
+  /** Removes unused images, except `excluded`. Rejects with a `UserError` if an entry of `excluded` is not a valid image name. */
   async prune(excluded: readonly Image[]): Promise<void> {
     const { store, excluded: always = [], log } = this.#o
     const removed = await store?.prune(new Set([...always, ...excludedNames(excluded)]))
@@ -263,7 +263,7 @@ export class ImageProvisioner {
     return { directory, options }
   }
 
-  /** Digests of the layers that an earlier agent's container is mounted from. A copy needs no layers. */
+  /** Digests of the layers that an earlier agent's container is mounted from. Empty for the copy backend. */
   async #layersOf(containerId: string): Promise<string[]> {
     const links = `${this.#directory(containerId)}/backends/overlay/scratch/${ROOT}/${OVERLAY.lower}`
     const names = await readdir(links).catch(() => [])

@@ -34,7 +34,7 @@ export function credentialsFor(config: unknown, host: string): Credentials | und
 }
 
 export interface Challenge {
-  /** Lower case. */
+  /** The authentication scheme, in lower case. */
   readonly scheme: string
   readonly params: Readonly<Record<string, string>>
 }

@@ -20,7 +20,7 @@ export interface RegistryAccess {
   readonly remote: Remote
   readonly credentials: Credentials | undefined
   readonly limits: PaceLimits
-  /** Ends the requests. */
+  /** Aborts the requests. */
   readonly stop: AbortSignal
 }
 
@@ -79,7 +79,7 @@ export class RegistryClient {
     return `'${repository}/${path}' of the registry '${host}'`
   }
 
-  /** The error for people. */
+  /** Converts a failure into a `UserError` with a readable message. */
   #reason(what: string, error: unknown): UserError {
     if (this.#o.stop.aborted) return new UserError('unavailable', 'It is not wanted any more.')
     if (error instanceof UserError) return error
@@ -98,7 +98,7 @@ export class RegistryClient {
       answer = await this.#ask(url, pace, headers, this.#authorization)
     }
     const { status, text } = answer
-    // The last two answer a question for the rest of something.
+    // 206 and 416 are answers to a range request, which resumes a download.
     if (status === 200 || (headers['range'] !== undefined && (status === 206 || status === 416))) {
       return answer
     }

@@ -46,7 +46,7 @@ export function httpRegistry(options: HttpRegistryOptions): Registry {
   }
 }
 
-/** Credentials for a host. Those that come with the image precede those of the agent. */
+/** Credentials for a host. The image's own credentials take precedence over the agent's. */
 function credentialsIn(configs: readonly unknown[], { host }: Remote): Credentials | undefined {
   for (const config of configs) {
     const found = config === undefined ? undefined : credentialsFor(config, host)

@@ -14,7 +14,7 @@ export interface ImageSource {
 
 /** Options of a request to a registry. */
 export interface Asking {
-  /** Ends the request. */
+  /** Aborts the request. */
   readonly stop: AbortSignal
   /** Credentials for this image, in the form of Docker's config.json. */
   readonly config?: unknown

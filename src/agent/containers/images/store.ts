@@ -64,7 +64,7 @@ export interface ImageStoreOptions {
   readonly style: MarkStyle
   readonly architecture: Architecture
   readonly programs: { readonly tar: string; readonly sync: string; readonly rm: string }
-  /** Default: the time is not taken. */
+  /** Measures how long each pull takes. Default: pulls are not timed. */
   readonly timed?: Timed
   readonly log: Logger
 }
@@ -145,7 +145,7 @@ export class ImageStore {
     return `${this.#layer(digest)}/rootfs`
   }
 
-  /** A layer's files, and what it says about lower layers. */
+  /** A layer's directory, and its marks (whiteouts, opaque and implied directories). */
   async tree(digest: string): Promise<TreeLayer> {
     const json: unknown = JSON.parse(await readFile(`${this.#layer(digest)}/marks.json`, 'utf8'))
     return { path: this.layerPath(digest), ...v.parse(StoredMarks, json) }
@@ -206,7 +206,7 @@ export class ImageStore {
     }
   }
 
-  /** Forgets all images except `kept`, and removes layers that no image and no container needs. Resolves with the number of layers. */
+  /** Forgets all images except `kept`, and removes layers that no image and no container needs. Resolves with the number of removed layers. */
   async prune(kept: ReadonlySet<string>): Promise<number> {
     const forgotten = this.images.filter(({ name }) => !kept.has(name))
     for (const { name } of forgotten) this.#images.delete(name)
@@ -214,7 +214,7 @@ export class ImageStore {
     const doomed = [...this.#layers].filter(
       digest => !needed.has(digest) && !this.#held.has(digest),
     )
-    // From here on the layers no longer count as present. Who needs one waits until it has been removed, and unpacks it again.
+    // From here on the layers no longer count as present. A pull that needs such a layer waits until it has been removed, and unpacks it again.
     const removals = doomed.map(digest => {
       this.#layers.delete(digest)
       return this.#once(digest, () => this.#trash.take(this.#layer(digest)))
@@ -289,7 +289,7 @@ export class ImageStore {
     }
   }
 
-  /** Waits while the layer is being unpacked for another image, or removed, and then looks again. */
+  /** Unpacks a layer unless the store has it. If the layer is being unpacked for another image, or removed, waits and checks again. */
   async #fetch(source: ImageSource, layer: Layer, stop: AbortSignal): Promise<void> {
     for (;;) {
       if (this.#layers.has(layer.diffId)) return
@@ -311,7 +311,7 @@ export class ImageStore {
 
   async #inTurn(source: ImageSource, layer: Layer): Promise<void> {
     if (this.#unpacking === MAX_UNPACKING) {
-      // An unpacking that ends passes its place on to the next in the queue.
+      // An unpacking that ends passes its slot on to the next in the queue.
       await new Promise<void>(resolve => this.#waiting.push(resolve))
     } else this.#unpacking++
     try {
@@ -353,7 +353,7 @@ export class ImageStore {
   }
 }
 
-/** Rejects with the first failure, after all have ended. `failed` is called at once, and may end the others early. */
+/** Waits until all promises have settled, and rejects with the first failure. `failed` is called at once, so that it can abort the rest. */
 async function allOrFirst(all: readonly Promise<void>[], failed: () => void): Promise<void> {
   try {
     await Promise.all(all)

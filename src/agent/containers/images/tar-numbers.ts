@@ -1,4 +1,4 @@
-// Numbers in headers of tar archives: octal digits, binary numbers for what has too many digits, and decimal ones in PAX records.
+// Numbers in headers of tar archives: octal digits, binary for values with too many digits, and decimal digits in PAX records.
 
 import { damaged } from './tar.ts'
 
@@ -8,14 +8,14 @@ export function untilNul(bytes: Buffer): string {
   return bytes.toString('latin1', 0, end === -1 ? bytes.length : end)
 }
 
-/** A number that the archive cannot be read without. */
+/** Reads a number strictly, and throws if it is malformed. For fields that are needed to read the archive, such as sizes. */
 export function exactNumberAt(block: Buffer, at: number, length: number): number {
   const text = digitsAt(block, at, length)
   if (text !== undefined && !/^[0-7]*$/.test(text)) throw damaged('a number in a header is none')
   return numberAt(block, at, length)
 }
 
-/** Other programs read as many digits as there are, since some archives have anything in fields that their makers did not use. */
+/** Reads a number leniently: only its leading octal digits, as other programs do. Some archives have garbage in unused fields. */
 export function numberAt(block: Buffer, at: number, length: number): number {
   const text = digitsAt(block, at, length)
   if (text === undefined) return binary(block.subarray(at, at + length))

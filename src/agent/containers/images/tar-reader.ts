@@ -11,7 +11,7 @@ const MAX_EXTENSION = 2 ** 20
 /** Maximum size of all long names and PAX headers of an archive. */
 const MAX_EXTENSIONS = 2 ** 32
 
-/** Other codes are those of plain files: tar(1) unpacks as a file what it does not know. */
+/** Entry types by their type codes. Any other code means a plain file, since tar(1) unpacks unknown types as files. */
 const TYPES: Readonly<Record<string, EntryType>> = {
   '1': 'link',
   '2': 'symlink',
@@ -27,7 +27,7 @@ const OTHER_XATTR = 'LIBARCHIVE.xattr.'
 const XATTRS = /^(SCHILY|LIBARCHIVE)\.xattr\./
 
 export interface TarSource {
-  /** Undefined at the end. Rejects if fewer bytes are left. */
+  /** Reads the next `length` bytes; undefined at the end of the archive. Rejects if fewer bytes are left. */
   take(length: number): Promise<Buffer | undefined>
   /** Skips bytes. */
   pass(length: number): Promise<void>
@@ -60,7 +60,7 @@ export class TarReader {
       const size = exactNumberAt(block, 124, 12)
       if ('LKxXg'.includes(code)) await this.#extend(code, size)
       else if (code === 'M') throw damaged('it begins with the rest of a file of another volume')
-      // The name of a volume.
+      // A volume label, which is skipped.
       else if (code === 'V') await this.#source.pass(padded(size))
       else return this.#entry(code, size, block)
     }
@@ -86,7 +86,7 @@ export class TarReader {
 
   async #entry(code: string, ownSize: number, block: Buffer): Promise<TarHeader> {
     const pax = new Map([...this.#global, ...this.#pax])
-    // An empty value takes back what an earlier record said.
+    // An empty value cancels an earlier record with the same key.
     for (const [key, { length }] of pax) if (length === 0 && !XATTRS.test(key)) pax.delete(key)
     const text = (key: string): string | undefined => pax.get(key)?.toString('latin1')
     const number = (key: string, at: number): number =>
@@ -131,7 +131,7 @@ export class TarReader {
     return { ...header, size, sparse }
   }
 
-  /** Few programs write the data of a hard link. There is none if a header follows. */
+  /** Skips the data of a hard link, which only a few programs write. If a header follows, there is no data. */
   async #skipBody(size: number): Promise<void> {
     const next = await this.#source.take(BLOCK)
     if (next && !isHeader(next) && next.some(byte => byte !== 0)) {
@@ -162,7 +162,7 @@ function typeOf(code: string, name: string): EntryType {
 function ownName(block: Buffer): string {
   const name = untilNul(block.subarray(0, 100))
   const isUstar = block.toString('latin1', 257, 263) === 'ustar\0'
-  // The program star has times behind a shorter prefix.
+  // The program star writes a shorter prefix field, followed by times.
   const end = block.toString('latin1', 508, 511) === 'tar' ? 476 : 500
   const prefix = isUstar ? untilNul(block.subarray(345, end)) : ''
   return prefix === '' ? name : `${prefix}/${name}`
@@ -183,7 +183,7 @@ function xattrsOf(pax: Records): Map<string, Buffer> {
   return xattrs
 }
 
-/** The parts of a sparse file may come in repeated records, which become one. */
+/** The parts of a sparse file may come in repeated records, which are merged into one `map` record. */
 const REPEATED = [`${SPARSE}offset`, `${SPARSE}numbytes`]
 
 function paxRecords(data: Buffer): Map<string, Buffer> {

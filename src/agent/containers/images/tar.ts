@@ -16,11 +16,11 @@ export interface TarHeader {
   readonly mode: number
   readonly uid: number
   readonly gid: number
-  /** Size of the data that follows. A sparse file is larger. */
+  /** Size of the data that follows. For a sparse file this excludes the holes. */
   readonly size: number
   /** Seconds since 1970, negative for earlier times. */
   readonly mtime: number
-  /** Added to `mtime`. */
+  /** The fraction of a second, to be added to `mtime`. */
   readonly nanoseconds?: number
   readonly xattrs: ReadonlyMap<string, Buffer>
   readonly sparse?: Sparse

@@ -149,8 +149,8 @@ function drained(out: Writable): Promise<void> {
 }
 
 /**
- * tar(1) makes links that lead away at once, and not at its end, after it has set the times of directories. That is safe since no name
- * that it gets leads through a link, or has `..`.
+ * With these options tar(1) creates absolute links and links with `..` at once, instead of at its end, after it has set the times of
+ * directories. That is safe since no name that tar gets leads through a link, or has `..`.
  */
 export const EXTRACT = ['--extract', '--file=-', '--absolute-names', '--warning=no-timestamp']
 

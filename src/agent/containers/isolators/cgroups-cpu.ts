@@ -1,5 +1,5 @@
-// cgroups/cpu: gives a container its share of the processors when they are busy. CFS bandwidth control adds an upper bound, which holds
-// always.
+// cgroups/cpu: gives a container its share of the processors when they are busy. CFS bandwidth control adds an upper limit, which applies
+// even when they are idle.
 
 import { type Cgroups, keyed } from '../spec/cgroups.ts'
 import { CFS_PERIOD_US, cfsQuotaUs, cpuShares, cpuWeight } from '../spec/cgroup-values.ts'
@@ -47,8 +47,8 @@ export function cpuIsolator(cgroups: Cgroups, isBounded: boolean, counts = false
       }
       statistics.cpus_throttled_time_secs = (keyed(stat, 'throttled_time') ?? 0) / NANOSECONDS
       const acct = cgroups.of(id, 'cpuacct')
-      // The kernel measures the sum exactly, but user and system time only by samples, which may add up to more. So the samples only
-      // divide the sum.
+      // The kernel measures the sum exactly, but user and system time only by samples, which may add up to more. So the samples only give
+      // the ratio in which the sum is split.
       const seconds = Number(acct.measure('cpuacct.usage')) / NANOSECONDS
       const user = Number(acct.measure('cpuacct.usage_user'))
       const sampled = user + Number(acct.measure('cpuacct.usage_sys'))

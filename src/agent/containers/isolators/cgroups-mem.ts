@@ -1,5 +1,5 @@
 // cgroups/mem: how much memory a container may have. When memory is scarce, the kernel reclaims it first from containers above their
-// request. Above its limit, the kernel kills processes of the container. The whole container is then ended, whatever is left of it.
+// request. Above its limit, the kernel kills processes of the container. The agent then kills the rest of the container.
 
 import { largestPart } from '../../../messages/largest-processes.ts'
 import { type Cgroup, type Cgroups, keyed } from '../spec/cgroups.ts'
@@ -16,7 +16,7 @@ const MB = 2 ** 20
  */
 const OWN_EVENTS = ['memory.events.local', 'leaf/memory.events.local']
 
-/** From this share of its memory on, a container may soon run out of it. */
+/** A container that uses this share of its memory limit may soon run out of memory. */
 const NEARLY = 0.8
 
 /** Names of the files by version of control groups, and the word for "no limit". */
@@ -48,7 +48,7 @@ export interface MemoryIsolatorOptions {
   /** `--cgroups_limit_swap`: the limit is for memory and swap together. Absent: it is for memory only. */
   readonly limitsSwap?: boolean
   readonly machineBytes: number
-  /** Names the largest of these processes, with their sizes. Absent: nobody needs to know. */
+  /** Names the largest of these processes, with their sizes. Absent: messages about exceeded limits list no processes. */
   readonly largestOf?: (pids: readonly string[]) => string
 }
 
@@ -63,7 +63,7 @@ export function memoryIsolator({
   const largest = new Map<string, string>()
   const look = (id: string, cgroup: Cgroup): void => {
     const nearly = bytesIn(cgroup.measure(files.hard)) * NEARLY
-    // Cached files count as well, but make way for what processes need.
+    // The usage includes the page cache, which the kernel reclaims when processes need memory. So the processes' own memory is checked as well.
     if (Number(cgroup.measure(files.usage)) < nearly) return
     if ((keyed(cgroup.measure('memory.stat'), files.own) ?? 0) < nearly) return
     const pids = textOf(cgroup, files.processes).split('\n').filter(Boolean)
@@ -83,7 +83,7 @@ export function memoryIsolator({
     const hard = memoryBytes(limits.memMb ?? memMb)
     const before = bytesIn(cgroup.read(files.hard))
     if (hard <= before) return
-    // The limit of memory and swap is raised first: the kernel does not allow it to be below that of memory.
+    // The limit of memory and swap is raised first: the kernel does not allow it to be below the limit of memory alone.
     limitSwap(cgroup, hard)
     cgroup.write(files.hard, text(hard))
   }

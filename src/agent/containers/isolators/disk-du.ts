@@ -2,7 +2,7 @@
 //
 // One du(1) measures many sandboxes, in rounds. A size is up to one interval old, as in Mesos. What a container writes outside of its
 // sandbox is not counted. The sandboxes of containers inside of another container count as that container's, too. Persistent volumes have
-// bounds of their own, unless they are whole disks.
+// their own quotas, unless they are whole disks.
 
 import { messageOf } from '../../../base/errors.ts'
 import type { Clock } from '../../../actors/clock.ts'
@@ -27,7 +27,7 @@ interface Watched {
   quotaBytes: number
   /** Size of the sandbox; undefined until it has been measured. */
   ownBytes: number | undefined
-  /** The same with the sandboxes of the containers inside. */
+  /** Size of the sandbox plus the sandboxes of the containers inside. */
   usedBytes: number | undefined
   readonly volumes: readonly Measured[]
 }

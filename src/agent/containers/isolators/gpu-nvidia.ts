@@ -1,5 +1,5 @@
-// gpu/nvidia: each GPU belongs to one container at a time. The container may open the device files of its GPUs, and those of no others:
-// the list of devices in its control group (cgroups/devices) says which.
+// gpu/nvidia: each GPU belongs to one container at a time. The container may open the device files of its GPUs, but not those of other
+// GPUs. The device list of its control group (cgroups/devices) enforces that.
 
 import { UserError } from '../../../base/errors.ts'
 import type { DeviceLists } from '../spec/cgroups.ts'
@@ -9,7 +9,7 @@ export interface GpuIsolatorOptions {
   readonly lists: DeviceLists
   /** The GPUs, as the devices controller names them: `c 195:0`. */
   readonly gpus: readonly string[]
-  /** Devices that whoever has a GPU needs as well. */
+  /** Control devices, which every container with a GPU needs as well. */
   readonly control: readonly string[]
 }
 

@@ -1,4 +1,4 @@
-// One kind of isolation. Each isolator knows one thing that the kernel does, and nothing of the other isolators. The containerizer calls
+// One kind of isolation. Each isolator uses one feature of the kernel, and knows nothing of the other isolators. The containerizer calls
 // them in the order of `ISOLATORS`.
 
 import type { Amounts, ContainerConfig } from '../spec/container.ts'
@@ -18,22 +18,24 @@ export interface Isolator {
    */
   prepare(container: ContainerConfig, plan: LaunchPlan, stop?: AbortSignal): void | Promise<void>
   /**
-   * Adds to the plan of a container that an earlier agent started, and does nothing to the container. Absent: `prepare` does no more than
-   * that itself.
+   * Rebuilds this isolator's part of the plan for a container that an earlier agent started, without changing the container. Absent:
+   * `prepare` only adds to the plan, and is called instead.
    */
   replan?(container: ContainerConfig, plan: LaunchPlan): void
   /** Called when all containers of earlier agents that still run have been planned again. */
   recovered?(): Promise<void>
-  /** Keeps what the containers nested in a container share, also while there are none, until the returned function is called. */
+  /**
+   * Keeps what a container's nested containers share (their network) until the returned function is called, even while no nested container exists.
+   */
   hold?(containerId: string): () => void
   /** Sets new resources of a container. Throws if they cannot be set. */
   update?(containerId: string, resources: Amounts, limits: Partial<Amounts>): void
   /** Adds to `statistics` what a container uses. `pid` is its first process. */
   usage?(containerId: string, pid: number, statistics: ContainerStatistics): void
-  /** Whether a container took too much. Asked again and again while it runs, and once more when it has ended. */
+  /** The limit that a container has exceeded, if any. Polled while the container runs, and once more when it has ended. */
   limitation?(containerId: string): Limitation | undefined
   /** Called when no process of a container runs any more. */
   cleanup?(containerId: string): void | Promise<void>
-  /** Called when the agent ends. Of the containers only those still run that survive the agent. */
+  /** Called when the agent shuts down. By then only the containers that survive the agent still run. */
   close?(): Promise<void>
 }

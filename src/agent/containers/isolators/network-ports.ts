@@ -1,7 +1,7 @@
-// network/ports: finds containers that listen on TCP ports that they were not given. They are ended, or only reported in the log.
+// network/ports: finds containers that listen on TCP ports that they were not given. Such containers are killed, or only reported in the log.
 //
-// One look at the kernel's table of sockets serves all containers. To which container a socket belongs is looked up once, when the
-// socket is first seen.
+// One read of the kernel's socket table serves all containers. The container that owns a socket is looked up once, when the socket is first
+// seen.
 
 import type { Clock } from '../../../actors/clock.ts'
 import { messageOf } from '../../../base/errors.ts'
@@ -32,7 +32,7 @@ export function portsIsolator(options: PortsIsolatorOptions): Isolator {
   const { sockets, members, checked, enforces, intervalMs, clock, log } = options
   const allowed = new Map<string, Ranges>()
   const limitations = new Map<string, Limitation>()
-  /** The container of each socket that has been seen, by inode; undefined: the socket is no container's. */
+  /** The container of each socket that has been seen, by inode; undefined: the socket belongs to no container. */
   let known = new Map<string, string | undefined>()
 
   const owners = async (wanted: ReadonlySet<string>): Promise<Map<string, string>> => {

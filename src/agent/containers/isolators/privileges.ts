@@ -1,7 +1,7 @@
 // posix/rlimits, linux/capabilities and linux/nnp: what a container's processes may not do, whatever account they run under.
 //
-// Each puts a program of util-linux in front of the container's own program. It sets the limits, and then becomes the container's
-// program. Containers that ask for none of this start without it.
+// Each isolator puts a wrapper from util-linux in front of the container's program. The wrapper sets the limits, and then execs the
+// program. Containers that ask for none of this start without a wrapper.
 
 import { UserError } from '../../../base/errors.ts'
 import type { RLimitInfo } from '../../../messages/container.ts'
@@ -101,20 +101,20 @@ export function nnpIsolator(setpriv: string): Isolator {
   }
 }
 
-/** Has the program run under another account than the agent. This is no isolator: containers have it whatever `--isolation` says. */
+/** Makes the program run under another account than the agent's. This is not an isolator: it applies whatever `--isolation` says. */
 export function runAs(plan: LaunchPlan, setpriv: string, account: Account): void {
   plan.owner = account
   usePrivileges(plan, setpriv, privilegesOf(account))
 }
 
-/** Adds arguments to the one setpriv(1) in front of the program, which comes after all other programs there. */
+/** Adds arguments to the single setpriv(1) in front of the program. That setpriv is the last wrapper of the plan. */
 function usePrivileges(plan: LaunchPlan, setpriv: string, args: readonly string[]): void {
   const known = plan.prefix.find(([program]) => program === setpriv)
   if (known) known.splice(1, 0, ...args)
   else plan.prefix.push([setpriv, ...args, '--'])
 }
 
-/** Removes all capabilities, then adds these. */
+/** A capability list for setpriv(1): it removes all capabilities, then adds `names`. */
 function listed(names: readonly string[]): string {
   return ['-all', ...names.map(name => `+${name.toLowerCase()}`)].join(',')
 }

@@ -1,4 +1,4 @@
-// Repeats a look at all containers, as long as there are any.
+// Runs a periodic check of all containers, as long as there are any.
 
 import type { Clock } from '../../../actors/clock.ts'
 
@@ -9,7 +9,7 @@ export class Rounds {
   readonly #isNeeded: () => boolean
   #isRunning = false
 
-  /** `look` must not reject. The interval is between the end of a look and the beginning of the next. */
+  /** `look` must not reject. The interval is between the end of one call of `look` and the start of the next. */
   constructor(
     clock: Pick<Clock, 'delay'>,
     intervalMs: number,
@@ -22,7 +22,7 @@ export class Rounds {
     this.#isNeeded = isNeeded
   }
 
-  /** Called when there is a new container. Does nothing if a look is already due. */
+  /** Called when there is a new container. Does nothing if a check is already scheduled or running. */
   begin(): void {
     if (this.#isRunning) return
     this.#isRunning = true

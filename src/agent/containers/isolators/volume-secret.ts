@@ -1,8 +1,8 @@
 // volume/secret: secrets that a container sees as files in memory, which nobody else sees.
 //
-// The files are in a ramfs. When memory is scarce, the kernel may write a tmpfs to the disk, but never a ramfs. It is gone with the last
-// process of the container's mount namespace, even if the agent is dead. The files belong to the container's account and are read-only:
-// the memory of a ramfs counts against no limit, so they must not grow.
+// The files are in a ramfs. When memory is scarce, the kernel may write a tmpfs to the disk, but never a ramfs. The ramfs disappears with
+// the last process of the container's mount namespace, even if the agent is dead. The files belong to the container's account and are
+// read-only: the memory of a ramfs counts against no limit, so they must not grow.
 
 import type { MachinePaths } from '../../machine/disk/machine-paths.ts'
 import { makeDirectories } from '../../machine/disk/make-directories.ts'

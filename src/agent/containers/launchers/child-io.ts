@@ -26,7 +26,7 @@ export interface Resizable {
 export function inputOf(child: ChildProcess, terminal: Resizable | undefined): Input {
   const stream = child.stdin!
   const write = writer(stream)
-  // Mesos' own client connects once to see whether it may, leaves, and connects again to write. The pipe has to outlive that.
+  // Mesos' own client connects once to see whether it may attach, disconnects, and connects again to write. So `close` keeps the pipe open.
   return { write, end: () => stream.end(), close: () => {}, resize: resizer(terminal) }
 }
 
@@ -81,14 +81,14 @@ function resizer(terminal: Resizable | undefined): Input['resize'] {
   }
 }
 
-/** Waits a while for a terminal that is just being started: clients tell its size at once, and only once. */
+/** Reads the path of a terminal's device. Waits a while if the terminal is still starting, because clients send its size at once, and only once. */
 async function deviceIn(noted: string): Promise<string> {
   for (let looks = 0; looks < MOST_LOOKS; looks++) {
     try {
       const device = readFileSync(noted, 'utf8').trim()
       if (device !== '') return device
     } catch {
-      // The input is not there yet, or not any more.
+      // The file does not exist yet, or not any more.
     }
     await new Promise(resolve => setTimeout(resolve, LOOK_MS))
   }

@@ -50,7 +50,7 @@ function whyPosix({ hierarchy, runtimeDir, token }: LauncherChoice): string | un
   return 'tasks run that an agent without control groups started; when they have ended the next agent will use them'
 }
 
-/** Whether a container survived the agent before this one that has no control groups: only the posix launcher can kill and enter it. */
+/** Whether a container without control groups survived the previous agent. Only the posix launcher can kill and enter such a container. */
 function isAnyWithoutCgroups(runtimeDir: string, token: string): boolean {
   if (kindOfPath(containersDir(runtimeDir)) !== 'directory') return false
   return recordedContainers(runtimeDir).some(id => {

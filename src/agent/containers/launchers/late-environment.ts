@@ -1,8 +1,8 @@
-// Brings a program's environment past the programs that run before it, unchanged and without effect on them.
+// Passes a program's environment through the wrappers that run before the program, unchanged and without effect on them.
 //
-// A shell does not pass on all that it was given: it drops names that cannot be its variables (`log-level`), and uses some for itself.
-// And what a framework chose must not steer the programs that take privileges away. So such variables travel under neutral names, and
-// env(1), which is the last program before the container's own, gives them their names back.
+// A shell does not pass on all that it was given: it drops names that cannot be its variables (`log-level`), and uses some for itself. And
+// a framework's variables must not influence the programs that drop privileges. So such variables travel under neutral names, and env(1),
+// which is the last program before the container's own, gives them their names back.
 
 import { spawnSync } from 'node:child_process'
 
@@ -20,7 +20,7 @@ const MEDDLING =
 const OF_SHELLS =
   /^(_|IFS|PPID|(OLD)?PWD|SHLVL|OPT(IND|ARG|ERR)|LINENO|S?RANDOM|SECONDS|EPOCH(REALTIME|SECONDS)|HIST(CMD|SIZE|FILE)|COMP_WORDBREAKS|COLUMNS|LINES|TMOUT|PS[123]|PIPESTATUS|PGRP|PATHSEP|USER_ID|KSH.*)$/
 
-/** Variables of the launchers' own scripts: a shell passes on an inherited one with the value that the script gave it. */
+/** Variables of the launchers' own scripts: a shell passes on an inherited variable with the value that the script gave it. */
 const OF_SCRIPTS =
   /^(status|start|lease|adj|groups|mounts|at|rest|part|new|name|pid|MESOS_LATE_.*)$/
 
@@ -28,8 +28,8 @@ const ENV = '/usr/bin/env'
 const LATE = 'MESOS_LATE_'
 
 /**
- * `initially` is the environment of the container's first process and of the programs that take privileges away. `front` is a command
- * line in front of the program, which completes the environment; empty if nothing is missing. `splits`: whether env(1) has `-S`.
+ * `initially` is the environment of the container's first process and of the programs that drop privileges. `front` is a command line in
+ * front of the program, which completes the environment; empty if nothing is missing. `splits`: whether env(1) has `-S`.
  */
 export function splitEnvironment(
   env: Readonly<Record<string, string>>,
@@ -42,7 +42,7 @@ export function splitEnvironment(
   const late = all.filter(([name]) => isLate(name)).map(([name, value]) => `${name}=${value}`)
   const initially = Object.fromEntries(all.filter(([name]) => !isLate(name)))
   if (late.length === 0) return { initially, front: [] }
-  // Everybody may read command lines. An old env(1) can be given variables in no other way.
+  // A fallback, since everybody can read command lines: an old env(1) accepts variables in no other way.
   if (!splits) return { initially, front: [ENV, '--', ...late] }
   const names = late.map((_, index) => `${LATE}${index}`)
   for (const [index, name] of names.entries()) initially[name] = late[index]!

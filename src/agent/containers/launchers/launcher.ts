@@ -10,7 +10,7 @@ import type { Input } from '../spec/program-io.ts'
 export interface Launcher {
   /** Makes the container's control groups, so that isolators can set limits before anything runs. */
   prepare?(spec: LaunchSpec): void
-  /** Starts the container as planned. `exited` resolves before anything of the container is cleared away. */
+  /** Starts the container as planned. `exited` resolves before the container is cleaned up. */
   launch(spec: LaunchSpec, plan?: LaunchPlan): Promise<StartedProcess>
   /** As `Processes.recover`, for the containers with these ids. */
   recover(known: ReadonlySet<string>): Promise<ReadonlyMap<string, LaunchedProcess>>
@@ -22,7 +22,7 @@ export interface Launcher {
   input(containerId: string): Input | undefined
   /** How a program gets into a container; undefined if the container does not run, or is not complete yet. */
   entrance(containerId: string, pid: number, plan: LaunchPlan): Entrance | undefined
-  /** The program that mounts something for a container, to be run in its mount namespace. Absent: containers have none. */
+  /** The command line that makes a mount for a container, to be run in its mount namespace. Absent: containers have no mount namespaces. */
   mounting?(
     mount: Mount,
     container: { readonly cwd: string; readonly plan: LaunchPlan },
@@ -57,5 +57,5 @@ export function processWithEnd(pid: number, ending: Promise<RecordedEnd>): Launc
   return { pid, exited, whyNeverRan: () => whyNeverRan }
 }
 
-/** The end of a container that nobody is told of, because the agent ends first. */
+/** The exit of a container that is never reported, because the agent shuts down first. */
 export const NEVER = new Promise<never>(() => {})

@@ -8,7 +8,7 @@ import type { Secret } from '../spec/launch-plan.ts'
 /** The socket's file descriptor in the init, which uses 3 to 5 itself. */
 export const SECRETS_FD = 6
 
-/** Entries of `stdio` for `spawn`, behind standard input, output and error. */
+/** Entries of `stdio` for `spawn`, after standard input, output and error. */
 export const secretsStdio = (secrets: readonly Secret[]): ('ignore' | 'pipe')[] =>
   secrets.length === 0 ? [] : ['ignore', 'ignore', 'ignore', 'pipe']
 

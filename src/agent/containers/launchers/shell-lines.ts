@@ -7,7 +7,7 @@ export const UNSET = 'unset PWD OLDPWD SHLVL'
 export const BECOME = `${UNSET}; exec "$@"`
 
 /**
- * Has a shell print a message when a signal ends its child, by which a signal can be told from an exit status (guard/recorded-end.ts). A
- * bash that was started as `sh -c` prints none as long as it keeps to POSIX.
+ * Makes a shell print a message when a signal kills its child. The message distinguishes a signal from an exit status
+ * (guard/recorded-end.ts). A bash that was started as `sh -c` prints no message while it is in POSIX mode.
  */
 export const TELLS_SIGNALS = '[ -z "$BASH_VERSION" ] || set +o posix\n'

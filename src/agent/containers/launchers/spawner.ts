@@ -42,7 +42,7 @@ export interface Exit {
   readonly signal: NodeJS.Signals | null
 }
 
-/** As `spawn` takes them. */
+/** An entry of `spawn`'s option `stdio`. */
 type Stdio = 'ignore' | 'pipe' | number
 
 interface Opened {

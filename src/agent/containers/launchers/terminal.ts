@@ -4,7 +4,7 @@
 //   agent ═▶ script ─▶ sh ─▶ what would be started without a terminal
 //
 // In a root file system of its own this terminal has no name. There the program gets a second terminal from a script(1) inside the
-// container, which has no more privileges than the program, and which passes on the size of the first one (linux/toolbox.ts).
+// container, which has no more privileges than the program, and which passes on the first terminal's size (linux/toolbox.ts).
 
 import { findProgram } from '../../machine/programs.ts'
 import type { WindowSize } from '../spec/program-io.ts'
@@ -45,7 +45,7 @@ export function inTerminal(
   const { script, stty, tty, chown } = terminalPrograms()
   const start = [
     `name=$(${tty}) && printf '%s\\n' "$name" >${quoted(noted)} || exit 125`,
-    // The terminal echoes what is typed, as terminals do: script(1) does not have it do so if its own input is none.
+    // Turns echo on: script(1) leaves it off if its own input is not a terminal.
     `${stty} ${sizeWords(size).join(' ')} echo`,
     ...(uid === undefined ? [] : [`${chown} ${uid} "$name"`]),
     `unset name`,

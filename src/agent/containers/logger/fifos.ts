@@ -1,5 +1,5 @@
-// Makes FIFOs in stock. Node has no call for mkfifo(3), and starting mkfifo(1) for each container would cost more than everything
-// else that the log writer does for it.
+// Keeps a pool of FIFOs (the stock), which are created in batches. Node has no call for mkfifo(3), and starting mkfifo(1) for each
+// container would cost more than everything else that the log writer does for it.
 
 import { execFile } from 'node:child_process'
 import { mkdirSync, readdirSync, renameSync, rmSync } from 'node:fs'

@@ -15,7 +15,7 @@ import type { ContainerLogger, Outputs } from './container-logger.ts'
 import { parseLine, pipeDir, Report, type Request } from './protocol.ts'
 import { type Rotations, rotationsOf } from './rotation.ts'
 
-/** After this time without an answer the log writer has no place to write to, or hangs. */
+/** Timeout for answers of the log writer. A log writer that takes longer has no place to write to, or hangs. */
 const ANSWER_MS = 30_000
 /** The end of a container is reported after this time, even if its last lines are not written yet. */
 const ENDING_MS = 2_000
@@ -28,7 +28,7 @@ export interface LogrotateLoggerOptions {
   readonly rotations: Rotations
   /** Prefix of the environment variables by which a container chooses its own rotation. */
   readonly prefix: string
-  /** The way out of the agent's service, as in `AgentGuardOptions`. */
+  /** Files through which the log writer leaves the agent's systemd service, as in `AgentGuardOptions`. */
   readonly doors?: readonly string[]
   readonly log: Logger
 }

@@ -25,7 +25,7 @@ import type { Rotation } from './rotation.ts'
 /** Without O_NONBLOCK the open would hang if the task put a FIFO there. */
 const FLAGS = OUTPUT_FLAGS | constants.O_NONBLOCK
 const NEWLINE = 0x0a
-/** The task may create something under the name between two tries. */
+/** Tries to create a file: the task may create something under the same name between two tries. */
 const MAX_TRIES = 3
 
 export interface RotatingFileOptions {
@@ -72,7 +72,7 @@ export class RotatingFile {
     if (bytes.length <= roomBytes) return bytes.length
     if (roomBytes <= 0) return 0
     const line = bytes.lastIndexOf(NEWLINE, roomBytes - 1) + 1
-    // A line that fits into a file goes into the next one. A longer line has to be cut anyway.
+    // A line that fits into a file goes whole into the next file. A longer line has to be cut anyway.
     const isLong = bytes.indexOf(NEWLINE) === -1 && bytes.length > this.#o.rotation.maxBytes
     if (line > 0) return line
     return this.#sizeBytes === 0 || isLong ? roomBytes : 0

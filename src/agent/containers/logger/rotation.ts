@@ -16,9 +16,9 @@ export interface Rotations {
   readonly stderr: Rotation
 }
 
-/** One page. A smaller file would be rotated at nearly every write. */
+/** Smallest allowed file size: one page. A smaller file would be rotated at nearly every write. */
 export const MIN_BYTES = 4096
-/** Each rotation renames every old file. */
+/** Maximum number of old files; limited because each rotation renames all of them. */
 const MAX_KEEP = 1000
 
 /** Reads options such as `rotate 9`. Returns the number of old files to keep, or what is wrong with the text. */

@@ -14,7 +14,7 @@ import {
 } from './result.ts'
 
 const MAX_WORDS = 1_000
-/** Pauses before a plugin that could not attach a container yet is asked again. */
+/** Delays between retries when a plugin answers "try again later". */
 const AGAIN_MS = [1_000, 2_000, 4_000, 8_000]
 /** From this version on, DEL gets the result of ADD. */
 const SINCE_KNOWS_RESULT = '0.4.0'

@@ -13,7 +13,7 @@ const Name = v.pipe(v.string(), v.regex(/^[a-zA-Z0-9][a-zA-Z0-9_.-]{0,127}$/, 'i
 /** The specification's version for a configuration without `cniVersion`. */
 const OLDEST = '0.1.0'
 const Version = v.pipe(v.string(), v.regex(/^\d+\.\d+\.\d+$/, 'is no version'))
-/** Results of version 1.2 or later may have a form that this agent does not know. */
+/** The first unknown version: results of 1.2 or later may have a form that this agent cannot read. */
 const UNKNOWN = '1.2.0'
 
 /** The versions that a configuration can be used with. `cniVersions` is there since 1.1. */
@@ -65,7 +65,7 @@ export function parseNetworkConfig(text: string): NetworkConfig {
   return config
 }
 
-/** The newest version that this agent knows, as the specification wants it; `given` if it knows none. */
+/** The newest of the listed versions that this agent supports, as the specification requires; `given` if it supports none. */
 function newestOf(given: string, others: readonly string[]): string {
   const known = [given, ...others].filter(version => !isAtLeast(version, UNKNOWN))
   return known.toSorted((a, b) => (isAtLeast(a, b) ? -1 : 1))[0] ?? given

@@ -21,7 +21,7 @@ export interface CniIsolatorOptions {
   readonly interfacesOf: ((pid: number) => string) | undefined
   /** Reads the configurations. Rejects with a `UserError` if no container could be attached. */
   readonly check: () => Promise<void>
-  /** Whether an agent with this token runs, or the guard of one. */
+  /** Whether an agent with this token runs, or its guard does. */
   readonly isAtWork: (token: string) => boolean
   /** Whether a container outlives this agent. */
   readonly survives: (containerId: string) => boolean

@@ -32,7 +32,7 @@ const NetworkRecord = v.object({
       ifName: v.string(),
       info: NetworkInfo,
       config: NetworkConfig,
-      /** The last plugin's result; absent until then. */
+      /** The last plugin's result; absent until the container is attached. */
       result: v.optional(PluginResult),
       /** Name servers for a network whose plugins name none. */
       dns: v.optional(Dns),
@@ -144,7 +144,7 @@ export class NetworkStore {
       const { ok, stderr } = await this.#o.plugins.run({ argv: [this.#o.umount, '-l', path] })
       if (!ok) throw new UserError('internal', `'${path}' could not be unmounted: ${stderr}`)
     }
-    // The file may still be a mount point in the mount namespace of some container. Removing the file ends that.
+    // The file may still be a mount point in the mount namespace of some container. Removing the file detaches that mount.
     if (!keepsRecord) return rm(`${this.#o.root}/${id}`, { recursive: true, force: true })
     for (const name of [...NAMESPACES, 'hosts', 'hostname', 'resolv.conf'] as const) {
       await rm(this.path(id, name), { force: true })

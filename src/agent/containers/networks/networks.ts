@@ -28,7 +28,7 @@ export interface Joined {
 
 interface Network {
   readonly id: string
-  /** Ids of the containers in the network, and holders that want it to stay. */
+  /** Ids of the containers in the network, and a name for each `hold` that keeps the network up. */
   readonly members: Set<string>
   joined: Joined | undefined
   /** Settles when the latest change of the network has ended. Never rejects. */
@@ -57,7 +57,7 @@ export class Networks {
     this.#o = options
   }
 
-  /** Adds a container to a network. Rejects with a `UserError` if the set-up fails. `leave` has to be called in both cases. */
+  /** Adds a container to a network. Rejects with a `UserError` if the set-up fails. `leave` has to be called after success or failure. */
   async join(
     id: string,
     member: string,
@@ -90,7 +90,7 @@ export class Networks {
     return () => void this.leave(holder)
   }
 
-  /** Removes a container from its network. The last one takes the network down. */
+  /** Removes a container from its network. When the last member leaves, the network is taken down. */
   async leave(member: string): Promise<void> {
     const network = this.#networkOf.get(member)
     if (!network) return
@@ -100,7 +100,7 @@ export class Networks {
       if (network.members.size > 0 || this.#networks.get(network.id) !== network) return
       network.joined = undefined
       await this.#tearDown(network.id)
-      // Whoever joined meanwhile waits, and sets the network up again.
+      // A container that joined meanwhile is waiting, and will set the network up again.
       if (network.members.size === 0) this.#networks.delete(network.id)
     })
   }

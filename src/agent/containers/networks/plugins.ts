@@ -15,7 +15,7 @@ const MAX_STDOUT = 2 ** 20
 export interface Answer {
   readonly ok: boolean
   readonly stdout: string
-  /** Begins with the reason if the program was killed or not started. */
+  /** The program's standard error. Begins with the reason if the program was killed or not started. */
   readonly stderr: string
 }
 

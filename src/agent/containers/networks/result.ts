@@ -48,7 +48,7 @@ export function parseResult(text: string): PluginResult | undefined {
   return parsed.success ? parsed.output : undefined
 }
 
-/** Codes of errors that the specification gives a meaning for the caller. */
+/** Error codes of the specification that the caller has to act on. */
 export const UNKNOWN_CONTAINER = 3
 export const TRY_AGAIN = 11
 

@@ -4,7 +4,7 @@
 export interface Cgroup {
   write(file: string, value: string): void
   read(file: string): string
-  /** As `read`, for a file that is read again and again: it is kept open as long as the container lives. */
+  /** As `read`, for a file that is read repeatedly: the file is kept open as long as the container lives. */
   measure(file: string): string
 }
 
@@ -18,7 +18,7 @@ export interface Cgroups {
 export interface DeviceLists {
   /** Controllers that the lists need. */
   readonly controllers: readonly string[]
-  /** A container that has not started may use these devices and no others. */
+  /** Sets the only devices that a container may use. Called before the container starts. */
   begin(containerId: string, entries: readonly string[]): void
   change(containerId: string, more: readonly string[], fewer: readonly string[]): void
   /** The container's list, which an earlier agent may have made. */

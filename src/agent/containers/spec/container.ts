@@ -7,11 +7,11 @@ import type { Account } from '../../machine/accounts.ts'
 import type { RuntimeConfig } from './image-config.ts'
 import type { PersistentVolume } from './persistent-volumes.ts'
 
-/** An amount of each resource that a container can be held to. */
+/** An amount of each resource that a container can be limited to. */
 export interface Amounts {
   readonly cpus: number
   readonly memMb: number
-  /** 0: the container requested no disk. */
+  /** Requested disk; 0 if the container requested none. */
   readonly diskMb?: number
   readonly ports?: Ranges
   /** Whole GPUs. */
@@ -20,9 +20,9 @@ export interface Amounts {
 
 export interface ContainerConfig {
   readonly containerId: string
-  /** The request: what the container may always have. */
+  /** The requested resources, which are guaranteed to the container. */
   readonly resources: Amounts
-  /** Upper bounds above the request; Infinity: none. A resource without a limit is bounded by the request, or not at all. */
+  /** Upper bounds above the request; Infinity means unlimited. A resource without a limit is bounded by the request, or not at all. */
   readonly limits: Partial<Amounts>
   readonly info: ContainerInfo | undefined
   /** Path of the sandbox on the machine. */
@@ -39,11 +39,11 @@ export interface ContainerConfig {
   readonly overlay?: Overlay
   /** Runtime configuration of the image that `rootfs` was made of. */
   readonly image?: RuntimeConfig
-  /** The command that the program was made of. */
+  /** The command from which the program's command line was built. */
   readonly command?: CommandInfo
 }
 
-/** The container that another one is nested in. It need not have a process. */
+/** The parent of a nested container. The parent need not have a process. */
 export interface ParentContainer {
   readonly id: string
   readonly info: ContainerInfo | undefined

@@ -3,7 +3,7 @@
 const CONTAINERIZERS = ['docker', 'mesos'] as const
 export type ContainerizerName = (typeof CONTAINERIZERS)[number]
 
-/** The names in a list that is separated by commas, or what is wrong with it. */
+/** Parses a comma-separated list of names; returns an error message if the list is invalid. */
 export function parseContainerizers(text: string): ReadonlySet<ContainerizerName> | string {
   const names = new Set<ContainerizerName>()
   for (const part of text.split(',')) {

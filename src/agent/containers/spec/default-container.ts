@@ -88,8 +88,8 @@ export function contained(task: TaskInfo, container: ContainerInfo | undefined):
 }
 
 /**
- * The same for a task group. The default executor has no process: it gets only the default network, which all tasks of the group share.
- * Each task gets the rest.
+ * As `contained`, for a task group. The default executor has no process: it gets only the default network, which all tasks of the group
+ * share. Each task gets the rest of the default container.
  */
 export function containedGroup(
   executor: ExecutorInfo,

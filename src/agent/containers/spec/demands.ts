@@ -8,7 +8,7 @@ import type { Amounts } from './container.ts'
 import type { Isolation, IsolatorName } from './isolation.ts'
 import { whyNoVolumes } from './volumes.ts'
 
-/** Demands of a container that no isolator provides; undefined if there are none. Completes "this agent does not support …". */
+/** The first feature that a container asks for and no isolator provides; undefined if there is none. Completes "this agent does not support …". */
 function whyNotContained(container: ContainerInfo, isolation: Isolation): string | undefined {
   const { linux_info: linux, rlimit_info: rlimits } = container
   const asked: [boolean, string, IsolatorName | undefined][] = [
@@ -30,7 +30,10 @@ function whyNotContained(container: ContainerInfo, isolation: Isolation): string
   return isolator === undefined ? what : `${what} without the isolator '${isolator}'`
 }
 
-/** The same for the container of a default executor. It has no process, so it can only have a network; its tasks have containers. */
+/**
+ * As `whyNotContained`, for the container of a default executor. That executor has no process, so it can only have a network; its tasks
+ * have containers.
+ */
 export function whyNotInDefaultExecutor(container: ContainerInfo): string | undefined {
   const { volumes = [], mesos, linux_info: linux, rlimit_info: rlimits, tty_info: tty } = container
   // `share_cgroups` is ignored: a default executor has no control groups to share.
@@ -49,7 +52,7 @@ export function whyNotInDefaultExecutor(container: ContainerInfo): string | unde
   )
 }
 
-/** Why the agent cannot hold a task to its limits; undefined if it can. */
+/** Why the agent cannot enforce a task's limits; undefined if it can. */
 export function whyNoLimits(limits: TaskInfo['limits'], isolation: Isolation): string | undefined {
   const needs: [string, IsolatorName][] = [
     ['cpus', 'cgroups/cpu'],
@@ -63,7 +66,7 @@ export function whyNoLimits(limits: TaskInfo['limits'], isolation: Isolation): s
   return undefined
 }
 
-/** The disk that a sandbox may take. Persistent volumes are no part of it, and have their own bounds. */
+/** The disk space that a sandbox may use. Persistent volumes do not count: they have their own limits. */
 const sandboxMb = (resources: Resources): number =>
   resources.filter(({ disk }) => disk?.persistence === undefined).get('disk')
 
@@ -89,8 +92,8 @@ export function amountsOf(
     resources.memMb += requested.get('mem')
     resources.diskMb += sandboxMb(requested)
     resources.ports = unionRanges(resources.ports, requested.ports())
-    // If any task has a limit above its request, the container is limited to the sum of all limits. A task without one counts with its
-    // request.
+    // If any task has a limit above its request, the container is limited to the sum of all limits. For a task without a limit, its request
+    // is added.
     limits.cpus += task.limits?.['cpus']?.value ?? requested.get('cpus')
     limits.memMb += task.limits?.['mem']?.value ?? requested.get('mem')
     hasCpus ||= task.limits?.['cpus'] !== undefined
@@ -105,7 +108,7 @@ export function amountsOf(
   }
 }
 
-/** As `whyNotContained`, with images. Networks are checked in network-demands.ts. */
+/** As `whyNotContained`, but also checks the image. Networks are checked in network-demands.ts. */
 export function whyUnsupported(container: ContainerInfo, isolation: Isolation): string | undefined {
   const { image } = container.mesos ?? {}
   if (image && !isolation.has('docker/runtime')) {

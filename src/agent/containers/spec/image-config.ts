@@ -31,7 +31,7 @@ export interface RuntimeConfig {
   readonly entrypoint: readonly string[]
   readonly cmd: readonly string[]
   readonly env: readonly string[]
-  /** Empty if the image names none. */
+  /** The image's working directory; empty if the image names none. */
   readonly workingDir: string
   readonly user: string
 }
@@ -66,7 +66,7 @@ export interface ImageRuntime {
 }
 
 /**
- * The columns say what the image has, the lines what the command has:
+ * The columns say what the image has, the rows what the command has:
  *
  *     command                  | nothing  | Cmd          | Entrypoint    | Entrypoint, Cmd
  *     -------------------------|----------|--------------|---------------|---------------------

@@ -14,7 +14,7 @@ export interface Reference {
 const DEFAULT_TAG = 'latest'
 const MAX_NAME = 255
 
-/** A part begins with a letter or digit, so neither `.` nor `..` is one. */
+/** A part begins with a letter or digit, so `.` and `..` are not valid parts. */
 const PART = /^[A-Za-z0-9]+(?:[._-]+[A-Za-z0-9]+)*$/
 const HOST = /^[A-Za-z0-9]+(?:[._-]+[A-Za-z0-9]+)*(?::\d{1,5})?$/
 const TAG = /^\w[\w.-]{0,127}$/
@@ -39,7 +39,7 @@ export function parseReference(text: string): Reference {
   return digest === undefined ? { name, tag: tag ?? DEFAULT_TAG } : { name, digest }
 }
 
-/** The same text for all names that mean the same image. */
+/** The canonical text of a reference: equal for all names that mean the same image. */
 export const referenceText = ({ name, tag, digest }: Reference): string =>
   digest === undefined ? `${name}:${tag}` : `${name}@${digest}`
 

@@ -190,7 +190,7 @@ const OF_ISOLATOR: { readonly [F in keyof IsolationFlags]?: IsolatorName } = {
   bounding_capabilities: 'linux/capabilities',
 }
 
-/** Flags that also apply to containers of Docker. */
+/** Flags that also apply to Docker containers. */
 const OF_DOCKER: ReadonlySet<string> = new Set(['cgroups_enable_cfs', 'sandbox_directory'])
 
 /** Errors in the combination of these flags. */
@@ -254,7 +254,7 @@ function readCapabilities(json: unknown): readonly string[] {
   return list
 }
 
-/** A device file, and a choice of `rwm`: read, write, make the file. */
+/** A device file, and the allowed access as letters of `rwm`: read, write, mknod. */
 interface AllowedDevice {
   readonly path: string
   readonly access: string

@@ -44,7 +44,7 @@ const ALIASES: Readonly<Record<string, readonly IsolatorName[]>> = {
   process: ['posix/cpu', 'posix/mem'],
   cgroups: ['cgroups/cpu', 'cgroups/mem'],
   'cgroups/all': ISOLATORS.filter(name => name.startsWith('cgroups/')),
-  // Sharing the machine's files, which containers do anyway unless another isolator changes that.
+  // This isolator only shares the machine's files, which containers do anyway unless another isolator changes that.
   'filesystem/posix': [],
   'posix/disk': ['disk/du'],
 }
@@ -54,7 +54,7 @@ const WITH: Readonly<Partial<Record<IsolatorName, readonly IsolatorName[]>>> = {
   'filesystem/linux': ['volume/sandbox_path', 'volume/host_path'],
 }
 
-/** The isolators in a list that is separated by commas, or what is wrong with the list. */
+/** Parses a comma-separated list of isolators; returns an error message if the list is invalid. */
 export function parseIsolation(text: string): Isolation | string {
   const wanted = new Set<IsolatorName>()
   for (const part of text.split(',')) {

@@ -20,17 +20,17 @@ export interface LaunchPlan {
   readonly secrets: Secret[]
   /** The container's own network; absent: it is on the machine's. */
   network?: ContainerNetwork
-  /** Runs in place of the command's program: an image may say what. */
+  /** The program to run instead of the command's; an image's configuration may set it. */
   program?: Pick<LaunchSpec, 'argv' | 'argv0'>
   /** Variables that override those of the agent, but not those of the command. */
   readonly env: Record<string, string>
-  /** Command lines in front of the program's. Each program becomes the next one; the first is the outermost. */
+  /** Wrapper commands in front of the program's command line. Each wrapper execs the next; the first is the outermost. */
   readonly prefix: string[][]
   /** Owner of the files and directories that are made for the container in sandboxes; absent: the agent's account. */
   owner?: Account
-  /** Nothing more can be run in the container. */
+  /** No further program, such as a check, can be run in the container. */
   readonly isClosed?: boolean
-  /** Set for a program that joins a container that runs, instead of being a container of its own. */
+  /** Set for a program that joins a running container instead of getting its own. */
   readonly joins?: Joining
   /** Standard input, output and error are pipes to the agent. */
   readonly isAttached?: boolean
@@ -55,7 +55,7 @@ export interface Joining {
   readonly namespaces: ReadonlySet<Namespace>
 }
 
-/** A file that is on no disk. */
+/** A secret file, which is kept in memory and never written to disk. */
 export interface Secret {
   readonly path: string
   readonly data: Buffer
@@ -64,9 +64,9 @@ export interface Secret {
 
 /** A network namespace and a hostname, which exist before the container does. */
 export interface ContainerNetwork {
-  /** For the container's status. */
+  /** The networks to report in the container's status. */
   readonly infos: readonly NetworkInfo[]
-  /** First words of a command line that is to run in the network. */
+  /** Command prefix that runs a program in the network. */
   readonly entrance: readonly [string, ...string[]]
 }
 
@@ -75,7 +75,7 @@ export interface Root {
   /** Path on the machine. */
   readonly path: string
   readonly overlay?: Overlay
-  /** Becomes the container's /dev. */
+  /** The directory that is mounted as the container's /dev. */
   readonly toolbox: Toolbox
   /** Path inside the container at which it sees its sandbox. The program starts there if the image names no working directory. */
   readonly sandbox: string
@@ -85,7 +85,7 @@ export interface Root {
 /** A directory with device files, and with programs of the machine that run in any root file system. */
 export interface Toolbox {
   readonly directory: string
-  /** Files of the machine by which programs find hosts, such as /etc/hosts. A container's own network mounts others over them. */
+  /** Files of the machine for name resolution, such as /etc/hosts. A container with its own network mounts other files over them. */
   readonly networkFiles: readonly string[]
   /** How a program of the machine is called inside the container; `program` is its path on the machine. */
   command(program: string): readonly string[]

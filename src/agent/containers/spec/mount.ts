@@ -13,12 +13,12 @@ export interface Place {
 interface Bind {
   readonly kind: 'bind'
   readonly isFile?: boolean
-  /** Absolute. */
+  /** Absolute path on the machine. */
   readonly source: string
   /** A path below `source` that is mounted instead. Missing parts are made; none may be a symbolic link. */
   readonly below?: string
   readonly at: Place
-  /** The container then does not see other mounts below the source, since they would stay writable. */
+  /** A read-only bind hides other mounts below the source, since they would stay writable. */
   readonly isReadOnly: boolean
 }
 

@@ -6,7 +6,7 @@ import type { Resource } from '../../../messages/resource.ts'
 
 const MAX_PORT = 65_535
 const MAX_MAPPINGS = 256
-/** The most networks that a container may join. Each costs a process or two when the container starts and ends. */
+/** The most networks that a container may join. Each network costs a process or two when the container starts and ends. */
 const MAX_NETWORKS = 16
 /** The kernel allows at most 64 characters. */
 const HOSTNAME = /^[a-zA-Z0-9]([a-zA-Z0-9.-]{0,62}[a-zA-Z0-9])?$/
@@ -21,7 +21,7 @@ export function namedNetworks(container: ContainerInfo | undefined): NamedNetwor
   )
 }
 
-/** Demands on a container's networks that the agent does not support; undefined if there are none. Completes "this agent does not support …". */
+/** The first network feature that a container asks for and the agent lacks; undefined if there is none. Completes "this agent does not support …". */
 export function whyNoNetworks(container: ContainerInfo, isolation: Isolation): string | undefined {
   const { network_infos: infos = [], hostname } = container
   const networks = namedNetworks(container)
@@ -37,7 +37,7 @@ export function whyNoNetworks(container: ContainerInfo, isolation: Isolation): s
   return undefined
 }
 
-/** The fault in a container's networks; undefined if there is none. `resources`: those of all tasks in the container. */
+/** What is wrong with a container's networks; undefined if nothing is. `resources`: the resources of all tasks in the container. */
 export function whyMalformedNetworks(
   container: ContainerInfo,
   resources: readonly Resource[],
@@ -58,7 +58,10 @@ export function whyMalformedNetworks(
   return whyNoMappings(networks, resources)
 }
 
-/** The fault in port mappings. A mapped port of the machine must be among the resources, since nobody else can use it. */
+/**
+ * What is wrong with port mappings. A mapped host port must be among the container's resources, since the mapping takes the port from
+ * everyone else.
+ */
 function whyNoMappings(
   networks: readonly NetworkInfo[],
   resources: readonly Resource[],

@@ -1,5 +1,5 @@
-// Persistent volumes as containers see them: directories that outlive the sandbox, at places in it. They come from a task's resources, and
-// the volumes of `ContainerInfo` (volumes.ts) may lead to them.
+// Persistent volumes as containers see them: directories that appear in the sandbox but outlive it. They come from a task's resources, and
+// the volumes of `ContainerInfo` (volumes.ts) may point into them.
 
 import type { Resource } from '../../../messages/resource.ts'
 import { isWholeDisk, volumePath } from '../../machine/disk/volume-paths.ts'
@@ -9,17 +9,17 @@ export interface PersistentVolume {
   readonly id: string
   /** Path of the data on the machine. */
   readonly path: string
-  /** Where the container sees it: in the sandbox, if the path is relative. */
+  /** Where the container sees the volume; a relative path is in the sandbox. */
   readonly containerPath: string
   readonly isReadOnly: boolean
-  /** Several containers may use it at once. */
+  /** Several containers may use the volume at once. */
   readonly isShared: boolean
   /** The volume is a whole disk (a MOUNT disk), so the size of that disk bounds the volume. */
   readonly isWholeDisk: boolean
   readonly sizeMb: number
 }
 
-/** The persistent volumes among resources that the agent has found to be its own. */
+/** The persistent volumes among `resources`. The agent has already checked that these resources are its own. */
 export function persistentVolumes(
   resources: readonly Resource[] = [],
   workDir: string,

@@ -1,4 +1,4 @@
-// Containers as the rest of the agent uses them: it launches them, kills them as whole process trees, and waits for their ends.
+// Containers as the rest of the agent uses them: it launches them, kills them as whole process trees, and waits for them to exit.
 //
 // `Processes` is implemented by the containerizers, and in the simulator by virtual processes.
 
@@ -12,7 +12,7 @@ import type { ContainerStatistics, Limitation } from './usage.ts'
 
 /** A container to start. All paths are absolute, and their directories exist. */
 export interface LaunchSpec {
-  /** Never used twice. Names the container's directory in the runtime directory. */
+  /** Unique: never reused. Names the container's directory in the runtime directory. */
   readonly containerId: string
   /** The program and its arguments. A program without a slash is looked up in `env`'s PATH. */
   readonly argv: readonly [string, ...string[]]
@@ -26,8 +26,8 @@ export interface LaunchSpec {
   readonly parentSandbox?: string
   readonly parent?: ParentContainer
   /**
-   * Id of the container that this one runs inside of; `containerId` begins with it (`JOINED`). This container ends with that one, and is
-   * held to what that one may have. `resources` can be a lower bound for this one.
+   * Id of the host container that this container runs inside of; `containerId` begins with that id (`JOINED`). This container ends with its
+   * host, and the host's limits apply to it. `resources` can set a tighter limit.
    */
   readonly inside?: string
   /** Path of the container's root file system on the machine; absent: it shares the machine's. */
@@ -37,16 +37,16 @@ export interface LaunchSpec {
   readonly stderrPath: string
   /** The account that the program runs under, which becomes the owner of the sandbox; absent: the agent's. */
   readonly user?: string
-  /** The request, and upper bounds above it. Isolators hold the container to them. */
+  /** The requested resources, and the limits above them. Isolators enforce both. */
   readonly resources?: Amounts
   readonly limits?: Partial<Amounts>
   readonly container?: ContainerInfo | undefined
   readonly volumes?: readonly PersistentVolume[]
-  /** The command that `argv` and `env` were made of: an image may complete it. */
+  /** The command from which `argv` and `env` were built. An image's configuration may add to it. */
   readonly command?: CommandInfo
   /** The command whose environment configures the logger; absent: `command`. Nothing else of it is used. */
   readonly loggedAs?: CommandInfo
-  /** The task, if the container is for one only. */
+  /** Id of the task, if the container runs only one task. */
   readonly taskId?: string
   /** The container outlives the agent, because its framework checkpoints. */
   readonly survives?: boolean
@@ -58,13 +58,13 @@ export interface ExecSpec {
   readonly argv: readonly [string, ...string[]]
   readonly argv0?: string
   readonly env: Readonly<Record<string, string>>
-  /** The command that `argv` and `env` were made of. */
+  /** The command from which `argv` and `env` were built. */
   readonly command?: CommandInfo
 }
 
-/** A program to run in a container, with input and output for somebody who talks to it. */
+/** A program to run in a container interactively, with its input and output attached. */
 export interface JoinSpec extends ExecSpec {
-  /** Tells the program from others in the same container; a UUID. */
+  /** A UUID that distinguishes the program from others in the same container. */
   readonly name: string
   /** The size of the program's terminal; absent: it gets none. */
   readonly terminal?: WindowSize
@@ -75,9 +75,9 @@ export interface JoinedProcess extends LaunchedProcess {
   readonly output: Outputs
 }
 
-/** Information for a task's status, beside the state. */
+/** Details for a task's status, in addition to the state. */
 export interface Presence {
-  /** Absent: the container is on the machine's network. Empty: it has no network. */
+  /** The container's networks. Absent: it is on the machine's network. Empty: it has no network. */
   readonly networks?: readonly NetworkInfo[]
   /** `data` of the status TASK_RUNNING, in base64. */
   readonly data?: string
@@ -92,7 +92,7 @@ export interface LaunchedProcess {
   readonly exited: Promise<number>
   /** Why the program never ran; undefined if it did. Known when `exited` has resolved. */
   whyNeverRan?(): string | undefined
-  /** Why the container was ended, if it took too much. Known when `exited` has resolved. */
+  /** Why the container was killed, if it exceeded a resource limit. Known when `exited` has resolved. */
   limitation?(): Limitation | undefined
 }
 
@@ -113,26 +113,26 @@ export type KillSignal = 'SIGTERM' | 'SIGKILL'
 
 export interface Processes {
   /**
-   * Starts a container. Its first process is on record in the runtime directory before the program runs, so that the program cannot
-   * outlive an agent that dies. Rejects with a `UserError` if the process could not be started.
+   * Starts a container. Its first process is recorded in the runtime directory before the program runs, so that the program cannot outlive
+   * an agent that dies. Rejects with a `UserError` if the process could not be started.
    */
   launch(spec: LaunchSpec): Promise<LaunchedProcess>
-  /** Ends a launch that is no longer wanted, unless its process runs already. Without this it may take minutes, for instance for an image. */
+  /** Cancels a launch, unless its process is already running. A launch may otherwise take minutes, for instance to pull an image. */
   abandon?(containerId: string): void
   /**
    * Signals a container's first process, its process group and all its descendants, also those in other groups and sessions. Does nothing
-   * if the first process has ended: what it left behind is killed anyway, soon after its end.
+   * if the first process has ended: any remaining processes are killed anyway soon after that.
    */
   killTree(pid: number, signal: KillSignal): void
   /**
-   * Called once, before anything is launched. Resolves with those of the known containers that run or whose end is on record, by their
-   * ids. A known container that is missing never ran, or left no trace. All other containers that agents of this work directory left are
-   * ended.
+   * Called once, before anything is launched. Resolves with the known containers that still run or have a recorded exit, by id. A known
+   * container that is missing from the result never ran, or left no trace. All other containers left by agents of this work directory are
+   * killed.
    */
   recover?(known: readonly KnownContainer[]): Promise<ReadonlyMap<string, LaunchedProcess>>
   /**
-   * Forgets the end of a container that outlives agents. Until then every `recover` reports that end: the agent may die between learning
-   * it and writing it down.
+   * Deletes the recorded exit of a container that outlives agents. Until then every `recover` reports that exit, because the agent may die
+   * between learning of the exit and checkpointing it.
    */
   forget?(containerId: string): void
   /**
@@ -142,28 +142,27 @@ export interface Processes {
    */
   exec?(spec: ExecSpec, stop: AbortSignal): Promise<number>
   /**
-   * As `exec`, with input and output for somebody who talks to the program. `killTree` kills the program and all that it started; they
-   * also end with the container, and with the agent.
+   * As `exec`, but interactive: input and output are attached. `killTree` kills the program and all processes that it started; they also
+   * end with the container, and with the agent.
    */
   join?(spec: JoinSpec): Promise<JoinedProcess>
   /** Input of a container's terminal; undefined if the container does not run, or has no terminal. */
   input?(containerId: string): Input | undefined
-  /** First words of a command line that is to run in a container's network; undefined if that is the machine's. */
+  /** Command prefix that runs a program in a container's network; undefined if the container is on the machine's network. */
   networkEntrance?(containerId: string): readonly [string, ...string[]] | undefined
-  /** Keeps what the containers nested in a container share, also while there are none, until the returned function is called. */
+  /**
+   * Keeps what a container's nested containers share (their network) until the returned function is called, even while no nested container exists.
+   */
   hold?(containerId: string): () => void
   /** Sets new resources of a container. Throws if they cannot be set. */
   update?(containerId: string, resources: Amounts, limits: Partial<Amounts>): void
-  /**
-   * Has a container that runs see more persistent volumes. Does nothing for those that it sees already. Rejects with a `UserError` if it
-   * cannot see them.
-   */
+  /** Adds persistent volumes to a running container, skipping those that it already has. Rejects with a `UserError` if a volume cannot be added. */
   addVolumes?(containerId: string, volumes: readonly PersistentVolume[]): Promise<void>
-  /** Resource use of a container; undefined if it does not run. The object may be the same as before. */
+  /** Resource use of a container; undefined if it does not run. May return the same object as the last call. */
   usage?(containerId: string): ContainerStatistics | undefined
 }
 
-/** Separates a container's id from the name of a program or container inside of it. All three together are the inner one's id. */
+/** Separator in the id of a program or container that runs inside another container: `<outer id>..<inner name>`. */
 export const JOINED = '..'
 
 /** Default of `--recovery_timeout`: how long surviving containers may be without an agent. */

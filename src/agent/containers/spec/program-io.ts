@@ -1,4 +1,4 @@
-// Input and output of a program that somebody talks to.
+// Input and output of an interactive program.
 
 /** Size of a terminal, in characters. */
 export interface WindowSize {
@@ -6,7 +6,7 @@ export interface WindowSize {
   readonly columns: number
 }
 
-/** The kernel has 16 bits for each length of a terminal. */
+/** The kernel stores a terminal's rows and columns in 16 bits each. */
 export const MAX_WINDOW = 65_535
 
 export interface Output {
@@ -17,11 +17,11 @@ export interface Output {
 export interface Input {
   /** Resolves when there is room for more. Data that the program does not read is dropped. */
   write(data: Uint8Array): Promise<void>
-  /** Tells the program that its input has ended. A terminal is told by ^D, as people do it. */
+  /** Tells the program that its input has ended. A terminal is sent ^D, as a user would type it. */
   end(): void
   /** Does nothing if the program has no terminal. */
   resize(size: WindowSize): Promise<void>
-  /** The writer leaves. The program is not told. */
+  /** Detaches the writer. The program gets no end of input. */
   close(): void
 }
 

@@ -10,7 +10,7 @@ export interface Switching {
   readonly switchUser: boolean
 }
 
-/** Only root may start what runs under another account. */
+/** Only root may start a process under another account. */
 const MAY_SWITCH = 'root'
 
 /** The account that a command is to run under; undefined if that is the agent's own. */

@@ -1,13 +1,13 @@
-// Reports of isolators about a running container: its resource use, and whether that is too much.
+// Reports of isolators about a running container: its resource use, and whether it exceeds a limit.
 
 import type { Resource } from '../../../messages/resource.ts'
 import type { TaskStatusReason } from '../../../messages/status.ts'
 
-/** Why a container is ended that took more than it may have. */
+/** Why a container is killed for exceeding a resource limit. */
 export interface Limitation {
   readonly reason: TaskStatusReason
   readonly message: string
-  /** The resource that the container exceeded, with the amount that it took. */
+  /** The resource that the container exceeded, with the amount that it used. */
   readonly resources: readonly Resource[]
 }
 

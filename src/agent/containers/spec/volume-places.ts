@@ -1,5 +1,5 @@
-// Places where a container may not see a volume. When volumes are mounted, the container's init and the programs that take privileges
-// away still run as root. A volume that covers a program or file that they use would let a framework run its own code as root.
+// Places where a container may not see a volume. When volumes are mounted, the container's init and the programs that drop privileges still
+// run as root. A volume that covers a program or file that they use would let a framework run its own code as root.
 
 import { UserError } from '../../../base/errors.ts'
 
@@ -27,7 +27,7 @@ const ON_MACHINE: readonly string[] = [
 const isIn = (path: string, directories: readonly string[]): boolean =>
   directories.some(directory => path === directory || path.startsWith(`${directory}/`))
 
-/** Throws a `UserError` if a volume may not be seen at an absolute path, in which links have been followed. */
+/** Throws a `UserError` if a volume may not be mounted at `path`, an absolute path whose symbolic links are already resolved. */
 export function requireFree(path: string, isMachines: boolean): void {
   if (isIn(path, FREE) || !isIn(path, isMachines ? ON_MACHINE : IN_ROOT)) return
   throw new UserError('not_permitted', `a volume may not be seen at '${path}'`)

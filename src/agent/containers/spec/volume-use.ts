@@ -1,5 +1,5 @@
-// Which containers use which persistent volumes. A volume belongs to the account of whoever uses it; a shared one to the account that came
-// first, as in Mesos.
+// Which containers use which persistent volumes. A volume is owned by the account of the container that uses it. A shared volume is owned
+// by the first container's account, as in Mesos.
 
 import type { Account } from '../../machine/accounts.ts'
 import type { VolumeAccess } from '../../machine/volume-access.ts'
@@ -44,8 +44,8 @@ export class VolumeUse {
   }
 
   /**
-   * For a container that runs. `sandbox`: undefined if the container has a root file system of its own, and can see no more of the machine.
-   * Throws a `UserError` if it cannot see a volume.
+   * Links volumes into the sandbox of a running container. `sandbox` is undefined if the container has its own root file system, where such
+   * links cannot reach the machine. Throws a `UserError` if a volume cannot be added.
    */
   add(
     containerId: string,
@@ -75,7 +75,7 @@ export class VolumeUse {
     }
   }
 
-  /** For a container that an earlier agent started. */
+  /** Registers the volumes of a container that an earlier agent started. */
   goOn(containerId: string, volumes: readonly PersistentVolume[] = []): void {
     for (const volume of volumes) this.#add(containerId, volume)
   }
@@ -85,7 +85,7 @@ export class VolumeUse {
     this.#users.set(path, users.add(containerId))
   }
 
-  /** The container has ended, or was never started. */
+  /** Releases the volumes of a container that has ended or never started. */
   end(containerId: string): void {
     for (const [path, users] of this.#users) {
       if (users.delete(containerId) && users.size === 0) this.#users.delete(path)

@@ -41,7 +41,7 @@ export function kindOf(volume: Volume): VolumeKind | { readonly unsupported: str
   }
 }
 
-/** Demands on a container's volumes that the agent does not support; undefined if there are none. Completes "this agent does not support …". */
+/** The first volume feature that a container asks for and the agent lacks; undefined if there is none. Completes "this agent does not support …". */
 export function whyNoVolumes(
   { volumes = [] }: ContainerInfo,
   has: (isolator: `volume/${VolumeKind}`) => boolean,
@@ -98,7 +98,7 @@ export function placeIn(
   return at
 }
 
-/** Follows links on the machine once. The mount later follows none, so that nobody can change where they lead meanwhile. */
+/** Resolves symbolic links on the machine once. The later mount follows no links, so nobody can redirect it by changing a link meanwhile. */
 function placeOnMachine({ path }: Place, what: 'file' | 'directory', machine: MachinePaths): Place {
   const resolved = machine.kindOf(path) === what ? machine.resolve(path) : undefined
   if (resolved !== undefined && resolved !== '/') return inRoot(resolved)
@@ -131,7 +131,7 @@ function sandboxPath({ source, host_path }: Volume, config: ContainerConfig): So
     throw refused(`the sandbox path '${path}' is of a parent, and the container has none`)
   }
   const from = inSandboxWith(config.parent?.volumes ?? [], config.parentSandbox, path)
-  // There the container could write to the sandboxes of its neighbours.
+  // Through these directories the container could write to the sandboxes of its sibling containers.
   if (from.source === config.parentSandbox && OF_NEIGHBOURS.includes(from.below.split('/')[0]!)) {
     throw refused(`the sandbox path '${path}' of the parent is that of its containers`)
   }

@@ -13,7 +13,7 @@ const BUNDLES = [
   '/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem',
   '/etc/ssl/cert.pem',
 ]
-/** How OpenSSL finds certificates in a directory. */
+/** Matches the hashed file names by which OpenSSL finds certificates in a directory. */
 const HASHED = /\/[\da-f]{8}\.\d+$/
 
 /** One certificate in a file that may have many. */
@@ -27,7 +27,7 @@ interface Kept {
 export class Certificates {
   readonly #env: Environment
   readonly #registries: string
-  /** By registry; '' for all other servers. Reading the machine's certificates keeps the process busy for some 50 ms. */
+  /** Cached TLS contexts by registry; '' for all other servers. Reading the machine's certificates blocks the process for some 50 ms. */
   readonly #kept = new Map<string, Kept>()
 
   /** `registries` is Docker's directory, with a directory for each registry. */
@@ -36,7 +36,10 @@ export class Certificates {
     this.#registries = registries
   }
 
-  /** Follows changes of the files, so that a new certificate needs no restart. `registry` is a host, with its port if one is given. */
+  /**
+   * The TLS context for a server. Changed files are read again, so a new certificate needs no restart. `registry` is a host, with its port
+   * if one is given.
+   */
   async for(registry?: string): Promise<SecureContext> {
     const { NODE_EXTRA_CA_CERTS: extra } = this.#env
     const own = registry === undefined ? [] : await filesIn(`${this.#registries}/${registry}`)
@@ -51,7 +54,7 @@ export class Certificates {
     return context
   }
 
-  /** Files and directories with the authorities that are trusted: those that variables name, or else the machine's. */
+  /** Files and directories with trusted certificate authorities: those that environment variables name, or else the machine's. */
   async #store(): Promise<string[]> {
     const { CURL_CA_BUNDLE, SSL_CERT_FILE, SSL_CERT_DIR = '' } = this.#env
     const named = [CURL_CA_BUNDLE, SSL_CERT_FILE, ...SSL_CERT_DIR.split(':')]
@@ -76,7 +79,7 @@ async function stampOf(path: string): Promise<string> {
   return `${path}:${ino}:${size}:${mtimeMs}`
 }
 
-/** In `more`, authorities are `*.crt`, and a client's own certificate is `*.cert`, beside its `*.key`: so Docker has them. */
+/** Builds a TLS context. `more` follows Docker's layout: authorities are `*.crt`, and a client certificate is `*.cert`, beside its `*.key`. */
 async function contextOf(
   store: readonly string[],
   more: readonly string[],
@@ -101,7 +104,7 @@ async function textsOf(paths: readonly string[]): Promise<string[]> {
       return [await readable(path, readFile(path, 'utf8'))]
     }
     const hashed = (await filesIn(path)).filter(file => HASHED.test(file))
-    // A link may be left of a certificate that is gone.
+    // A link may still point to a certificate that was removed.
     return Promise.all(hashed.map(file => readFile(file, 'utf8').catch(() => '')))
   })
   return (await Promise.all(texts)).flat()

@@ -1,4 +1,4 @@
-// Asks web servers as curl does: by proxies, with this machine's certificates, along redirects, and again if a server is busy.
+// An HTTP client that behaves like curl: it uses proxies and this machine's certificates, follows redirects, and retries if a server is busy.
 
 import { setTimeout as after } from 'node:timers/promises'
 import type { IncomingHttpHeaders, IncomingMessage, OutgoingHttpHeaders } from 'node:http'
@@ -10,19 +10,22 @@ import type { Pace } from './pace.ts'
 import { type Environment, type Proxy, proxyFor } from './proxies.ts'
 import { authorizationIn } from './url-parts.ts'
 
-/** As many as libcurl follows. */
+/** The redirect limit of libcurl. */
 const MAX_REDIRECTS = 30
-/** How often a server is asked again without any progress; the first time after a second, and then after twice as long. */
+/** Maximum number of retries of a request. The first retry comes after a second, and the delay doubles each time. */
 const MAX_REPEATS = 3
 const FIRST_PAUSE_MS = 1_000
-/** Answers of servers that may do better soon, and errors of connections that may: those after which `curl --retry` asks again. */
+/** Transient HTTP statuses and connection errors: those after which `curl --retry` tries again. */
 const PASSING: ReadonlySet<number> = new Set([408, 429, 500, 502, 503, 504])
 const BROKEN: ReadonlySet<string> = new Set(['ECONNRESET', 'EPIPE', 'ETIMEDOUT', 'EAI_AGAIN'])
 
 export interface Asked {
   readonly pace: Pace
   readonly headers?: OutgoingHttpHeaders
-  /** Sent to the host of the URL only, and not along redirects to others. The user and password in a URL come before it. */
+  /**
+   * The `Authorization` header. It is sent only to the URL's own host, not to other hosts after a redirect. A user and password in the URL
+   * take precedence.
+   */
   readonly authorization?: string | undefined
   /** The registry that is asked, with its port if it has one: Docker's certificates for it are trusted too. */
   readonly registry?: string
@@ -33,7 +36,7 @@ export interface Asked {
 export interface Answer {
   readonly url: URL
   readonly status: number
-  /** Status and reason, for people. */
+  /** Status code and reason phrase, for messages. */
   readonly text: string
   readonly headers: IncomingHttpHeaders
   readonly body: IncomingMessage
@@ -48,14 +51,14 @@ export class WebClient {
     this.#certificates = certificates
   }
 
-  /** The same client, but it asks no proxy for hosts in this list, which has the form of `no_proxy`. */
+  /** A copy of this client that bypasses proxies for `hosts`, a list in the form of `no_proxy`. */
   without(hosts: string): WebClient {
     const { no_proxy: lower, NO_PROXY: upper } = this.#env
     const all = [lower || upper, hosts].filter(Boolean).join(',')
     return new WebClient({ ...this.#env, no_proxy: all }, this.#certificates)
   }
 
-  /** Undefined if the URL is asked for directly. */
+  /** The proxy for a URL; undefined if the URL is requested directly. */
   proxyFor(url: URL): Proxy | undefined {
     return proxyFor(url, this.#env)
   }
@@ -65,7 +68,7 @@ export class WebClient {
     return this.#certificates.for(registry)
   }
 
-  /** The answer of the last server, whatever its status is. Rejects if there is none. */
+  /** Sends a GET request. Resolves with the final response after redirects and retries, whatever its status. Rejects if there is no response. */
   async get(url: URL, asked: Asked): Promise<Answer> {
     const { pace } = asked
     for (let repeats = 0; ; repeats++) {
@@ -93,7 +96,7 @@ export class WebClient {
     const authorization = authorizationIn(first) ?? asked.authorization
     let url = first
     for (let i = 0; i <= MAX_REDIRECTS; i++) {
-      // Other hosts learn only what the redirect itself tells them.
+      // Credentials go only to the first origin. Other hosts get only the credentials in the redirect's own URL.
       const known = url.origin === first.origin ? authorization : undefined
       const answer = await this.#ask(url, asked, authorizationIn(url) ?? known)
       const { location } = answer.headers
@@ -134,7 +137,7 @@ export class WebClient {
   }
 }
 
-/** Some servers put bytes into this header that no URL has. They arrive as one character each. */
+/** The URL of a redirect. Some servers put non-ASCII bytes into `Location`; these arrive as one character each, and are percent-encoded here. */
 function targetOf(location: string, from: URL): URL {
   const text = location.replaceAll(
     /[\x80-\xff]/g,
@@ -148,7 +151,7 @@ function targetOf(location: string, from: URL): URL {
   )
 }
 
-/** The header has seconds or a date. Undefined without a usable value. */
+/** The delay of a `Retry-After` header (seconds or a date) in milliseconds; undefined without a usable value. */
 function retryAfter(header: string | undefined): number | undefined {
   if (header === undefined) return undefined
   const ms = /^\d+$/.test(header) ? Number(header) * 1_000 : Date.parse(header) - Date.now()

@@ -1,4 +1,4 @@
-// Sends one GET request, directly or by a proxy, and waits for the head of the answer. Redirects are left to the caller.
+// Sends one GET request, directly or through a proxy, and waits for the response headers. Redirects are left to the caller.
 
 import { once } from 'node:events'
 import {
@@ -12,9 +12,9 @@ import { connect as connectTls, type SecureContext } from 'node:tls'
 import type { Proxy } from './proxies.ts'
 import { hostOf, portOf } from './url-parts.ts'
 
-/** The time for each address of a name that has several. Node's default of 250 ms is too short for slow networks. */
+/** Connection timeout for each address of a host that has several. Node's default of 250 ms is too short for slow networks. */
 const ADDRESS_MS = 3_000
-/** Some servers send long lists of cookies and policies. Node's limit is 16 KiB, curl's 300 KB. */
+/** Maximum size of response headers. Some servers send long lists of cookies and policies. Node's limit is 16 KiB, curl's 300 KB. */
 const MAX_HEAD = 300_000
 
 export interface Question {
@@ -23,7 +23,7 @@ export interface Question {
   readonly proxy: Proxy | undefined
   /** The certificates that are trusted. */
   readonly trust: () => Promise<SecureContext>
-  /** Ends the request, and the answer that it gets. */
+  /** Aborts the request and its response. */
   readonly signal: AbortSignal
 }
 
@@ -54,11 +54,12 @@ export async function ask(question: Question): Promise<IncomingMessage> {
 }
 
 async function answerTo({ signal }: Question, options: RequestOptions): Promise<IncomingMessage> {
-  // As curl, the client also reads answers that are not quite correct. Each connection has one answer, so none can pass for another.
+  // Like curl, the client accepts slightly malformed responses. That is safe: each connection carries one response, so none can be mistaken
+  // for another.
   const more = { signal, maxHeaderSize: MAX_HEAD, insecureHTTPParser: true }
   const asked = request({ ...options, ...more })
   const answered = once(asked, 'response') as Promise<[IncomingMessage]>
-  // A connection can also break after the answer has begun. Whoever reads the answer is told then.
+  // A connection can also break after the response has begun. The reader of the response then gets the error.
   asked.on('error', () => {}).end()
   const [answer] = await answered
   return answer
@@ -73,12 +74,12 @@ interface Target {
 function opened({ host, port }: Target, context: SecureContext | undefined): Socket {
   const options = { host, port, autoSelectFamilyAttemptTimeout: ADDRESS_MS }
   const socket = context ? secured(host, context, options) : connect(options)
-  // A proxy may break the connection while nobody listens: between its answer and the request.
+  // A proxy may break the connection while no error listener is attached: between its own answer and the request.
   return socket.on('error', () => {})
 }
 
 function secured(host: string, secureContext: SecureContext | undefined, options: object): Socket {
-  // A certificate is for a name or an address. But TLS has no field for an address.
+  // A certificate may be for a name or an IP address, but TLS' server name field (SNI) takes only names.
   const name = isIP(host) === 0 ? { servername: host } : {}
   return connectTls({ ...options, host, ...name, secureContext, ALPNProtocols: ['http/1.1'] })
 }

@@ -22,7 +22,7 @@ export async function* readFtp(
     url.username,
     url.password,
   ].map(part => bytesOf(part).toString()) as [string, string, string]
-  // A command ends with its line.
+  // A line break would end an FTP command and start another.
   if (/[\r\n]/.test(path + user + password))
     throw new UserError('invalid_value', 'it has a line break')
   const isSecure = url.protocol === 'ftps:'

@@ -1,4 +1,4 @@
-// Ends a transfer that is too slow, or that nobody wants any more.
+// Aborts a transfer that is too slow, or no longer wanted.
 
 import type { Readable } from 'node:stream'
 import { messageOf } from '../../../base/errors.ts'
@@ -11,7 +11,7 @@ export interface PaceLimits {
   readonly leastBytes: number
 }
 
-/** Only the time counts in which a server is waited for, and not the time that the reader needs to write the bytes. */
+/** Stall timeout of one transfer. Only time spent waiting for the server counts, not the time that the reader needs to write the bytes. */
 export class Pace {
   /** Aborted when the transfer is over, for any reason: whatever belongs to it has to end then. */
   readonly signal: AbortSignal
@@ -21,7 +21,7 @@ export class Pace {
   #leftMs: number
   #bytes = 0
 
-  /** `stop` gives the transfer up. */
+  /** `stop` cancels the transfer. */
   constructor(limits: PaceLimits, stop: AbortSignal) {
     this.signal = this.#own.signal
     this.#stop = stop
@@ -44,7 +44,7 @@ export class Pace {
     this.#own.abort()
   }
 
-  /** Waits for work that ends with `signal`. Rejects with a `Stalled` if the server takes too long. */
+  /** Waits for `work`, which must settle when `signal` is aborted. Rejects with a `Stalled` if the server takes too long. */
   async during<T>(work: Promise<T>): Promise<T> {
     const { stallMs, leastBytes } = this.#limits
     const since = performance.now()

@@ -19,7 +19,7 @@ export interface Proxy {
   readonly login: Buffer | undefined
 }
 
-/** Undefined if the URL is asked for without a proxy. Throws a `UserError` if a variable names no proxy. */
+/** The proxy for a URL; undefined if the URL is requested directly. Throws a `UserError` if the variable's value is not a valid proxy. */
 export function proxyFor(url: URL, env: Environment): Proxy | undefined {
   const own = `${url.protocol.slice(0, -1)}_proxy`
   // A web server passes a client's header `Proxy` on to programs as HTTP_PROXY. So curl does not read that variable.
@@ -34,7 +34,7 @@ function parseProxy(name: string, value: string): Proxy {
   const [, scheme = 'http', rest] = /^(?:([\w+.-]+):\/\/)?(.*)$/.exec(value.trim()) ?? []
   const named = scheme.toLowerCase()
   const kind = named === 'socks' ? 'socks4' : KINDS.find(it => it === named)
-  // With a scheme that is unknown to URLs, the port stays as it is written. The default of http is 80, but a proxy's is 1080.
+  // A made-up scheme keeps the port as written: with http, `URL` would drop port 80, and a proxy without a port is at 1080.
   const text = `proxy://${rest}`
   const url = URL.canParse(text) ? new URL(text) : undefined
   if (!kind || !url?.hostname) {

@@ -12,7 +12,7 @@ interface Target {
   readonly port: number
 }
 
-/** `way` is the connection to the proxy, which may still be being made. Resolves with it when it leads to the target. */
+/** `way` is the connection to the proxy, which may still be connecting. Resolves with the socket when the proxy has connected it to the target. */
 export async function throughSocks(
   way: Socket,
   { kind, host, port, login }: Proxy,
@@ -24,7 +24,7 @@ export async function throughSocks(
   try {
     await once(way, 'connect')
     const isFourth = kind.startsWith('socks4')
-    // By 4a and 5h the proxy looks up the name, by 4 and 5 this machine.
+    // With SOCKS 4a and 5h the proxy resolves the name; with 4 and 5 this machine does.
     const isByProxy = kind === 'socks4a' || kind === 'socks5h'
     const found = isByProxy ? undefined : await lookup(target.host, isFourth ? { family: 4 } : {})
     const [userId, ...password] = login?.toString().split(':') ?? []

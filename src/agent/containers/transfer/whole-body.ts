@@ -6,13 +6,13 @@ import { messageOf, UserError } from '../../../base/errors.ts'
 import type { Answer } from './client.ts'
 import { Broken, type Pace } from './pace.ts'
 
-/** How long to wait before each new connection. The first follows new bytes; the others follow connections that brought none. */
+/** Delays before reconnecting. The first applies after a connection that brought new bytes; the others after connections that brought none. */
 const PAUSES_MS = [200, 1_000, 2_000, 4_000]
 
 export interface Body {
   readonly first: Answer
   readonly pace: Pace
-  /** Asks for the same again, with these headers in addition. */
+  /** Repeats the request, with these additional headers. */
   readonly again: (headers: OutgoingHttpHeaders) => Promise<Answer>
   /** The reader compares the content with a checksum. Otherwise the server has to say that the content is still the same. */
   readonly isChecked: boolean
@@ -54,7 +54,7 @@ export async function* wholeBody({ first, pace, again, isChecked }: Body): Async
   }
 }
 
-/** The mark by which a server's content is known again: a strong tag, or else the date of the last change. */
+/** The validator that tells whether the content is unchanged: a strong ETag, or else `Last-Modified`. */
 function markOf(headers: IncomingHttpHeaders): string | undefined {
   const { etag } = headers
   return etag?.startsWith('"') ? etag : headers['last-modified']
@@ -63,13 +63,13 @@ function markOf(headers: IncomingHttpHeaders): string | undefined {
 const restFrom = (bytes: number, mark: string | undefined): OutgoingHttpHeaders =>
   bytes === 0 ? {} : { range: `bytes=${bytes}-`, ...(mark !== undefined && { 'if-range': mark }) }
 
-/** How many of an answer's first bytes have been read before; `all` if there are no others. */
+/** How many of an answer's first bytes have been read before; `all` if nothing is left to read. */
 function bytesBefore(answer: Answer, bytes: number, mark: string | undefined): number | 'all' {
   const { status, headers, text } = answer
   const range = headers['content-range'] ?? ''
   if (status === 206 && range.startsWith(`bytes ${bytes}-`)) return 0
   if (status === 416 && range === `bytes */${bytes}`) return 'all'
-  // A server that knows no ranges sends all again.
+  // A server without support for ranges sends the whole content again.
   if (status === 200 && (bytes === 0 || mark === undefined || markOf(headers) === mark))
     return bytes
   answer.body.destroy()

@@ -5,7 +5,8 @@
 //
 // The groups of a program that joins a container are inside of the container's: <container id>/<name>, in v2 beside the leaf.
 //
-// This layout is Mesos'. In v2 limits are set above the leaf, because a group that hands controllers down may have no processes.
+// This layout is Mesos'. In v2 limits are set above the leaf, because a group that enables controllers for its children ("hands them down")
+// may have no processes.
 
 import {
   existsSync,
@@ -95,8 +96,8 @@ export class CgroupTree implements Cgroups {
     if (this.version === 2) {
       const directory = this.#directory('', containerId)
       this.#make(directory, () => mkdirSync(this.#parent(''), { recursive: true }))
-      // The group above may lack controllers: another agent with the same root may have made it for fewer, and a container's group hands
-      // down none until something joins the container.
+      // The parent group may lack controllers. Another agent with the same root may have created it with fewer controllers, and a
+      // container's group hands down none until a program joins the container.
       const above = dirname(directory)
       if (!this.#hasAll(above, controllers)) this.#handDown(controllers, above)
       return mkdirSync(`${directory}/leaf`)
@@ -139,7 +140,7 @@ export class CgroupTree implements Cgroups {
           : this.#write(`${home}/freezer.state`, isFrozen ? 'FROZEN' : 'THAWED'),
       )
     }
-    // Frozen processes cannot fork, so none escapes between the look and the kill.
+    // Frozen processes cannot fork, so none escapes between listing and killing.
     freeze(true)
     for (const pid of this.members(containerId)) this.#try(() => process.kill(pid, 'SIGKILL'))
     freeze(false)
@@ -177,8 +178,8 @@ export class CgroupTree implements Cgroups {
 
   /**
    * Makes a container's directory, and the one above if that is missing: the guard of another agent may remove it at any time. An old group
-   * of the same name is removed, since it has limits and counts of its own. `made`: devices of hierarchies that have the new group
-   * already, because several controllers share them.
+   * of the same name is removed, since it has limits and counts of its own. `made`: device numbers of the hierarchies that already have the
+   * new group; several controllers may share one hierarchy.
    */
   #make(directory: string, makeParent: () => void, made: ReadonlySet<number> = new Set()): void {
     for (let tries = 0; ; tries++) {
@@ -214,7 +215,7 @@ export class CgroupTree implements Cgroups {
     const wanted = controllers.map(name => `+${name}`).join(' ')
     for (const name of group.slice(at.length).split('/')) {
       if (name !== '') at = `${at}/${name}`
-      // A group that systemd has made hands down what it should, and only systemd may change that.
+      // A group that systemd has made already hands down the needed controllers, and only systemd may change that.
       if (this.#hasAll(at, controllers)) continue
       const hand = (): true => this.#write(`${at}/cgroup.subtree_control`, wanted)
       if (codeOf(hand) === undefined) continue
@@ -224,20 +225,21 @@ export class CgroupTree implements Cgroups {
   }
 
   /**
-   * A group with processes hands down no controllers, except for the machine's first one. In a container, and in a service with
-   * `Delegate=yes`, the agent's own group is such a group, and nobody else's: all its processes move into a group inside of it.
+   * Moves all processes of the agent's own group into a child group, because a group with processes cannot hand down controllers (except
+   * for the machine's root group). This is needed in a container, and in a service with `Delegate=yes`; there the group belongs to the
+   * agent alone.
    */
   #clear(group: string): void {
     const own = /^0::(.*)$/m.exec(this.#read('/proc/self/cgroup'))?.[1]
     if (own === undefined || `${this.#hierarchy}${own}`.replace(/\/$/, '') !== group) return
     mkdirSync(`${group}/${FIRST}`, { recursive: true })
     for (const pid of this.#read(`${group}/cgroup.procs`).split('\n').filter(Boolean)) {
-      // Some may have ended.
+      // The process may have ended.
       this.#try(() => this.#write(`${group}/${FIRST}/cgroup.procs`, pid))
     }
   }
 
-  /** A new cpuset of v1 has no processors and no memory nodes, and accepts no process until it has: it gets those of the group above. */
+  /** A new cpuset of v1 has no processors and no memory nodes, and accepts no process without them. So they are copied from the parent group. */
   #inherit(parent: string, child: string): void {
     for (const file of CPUSET_FILES) {
       if (this.#read(`${child}/${file}`).trim() !== '') continue

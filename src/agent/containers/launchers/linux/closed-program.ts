@@ -3,9 +3,9 @@
 // These programs run as root inside of images. An image could contain an /etc/ld.so.preload for their loader, modules for the C
 // library named in its /etc/nsswitch.conf, and an /etc/passwd in which the account '65534' is root.
 //
-// So the paths of such files are replaced by that of /dev/null, in the copies (toolbox.ts) of the programs, of their loader and of
-// their libraries. /dev/null is empty, and is the toolbox's own. The loader's default directories of libraries are replaced by /dev,
-// where it finds none. Every replacement is as long as what it replaces, so that all else keeps its place in the file.
+// So the paths of such files are replaced by that of /dev/null, in the copies (toolbox.ts) of the programs, of their loader and of their
+// libraries. /dev/null is empty, and is the toolbox's own. The loader's default directories of libraries are replaced by /dev, where it
+// finds none. Every replacement is as long as what it replaces, so that no offset in the file changes.
 
 /** Configuration files of the system, and the sockets of nscd. */
 const FILES: readonly string[] = [
@@ -24,10 +24,10 @@ const FILES: readonly string[] = [
   '/run/nscd/socket',
 ]
 const NOTHING = '/dev/null'
-/** Compilers split a path that the program copies into pieces of a register's size: only the first piece is looked for. */
+/** When a program copies a path, compilers split the path into register-sized pieces. So only the first piece is searched for. */
 const REGISTER = 16
 
-/** Directories of libraries, as a loader has them: with a slash at the end. */
+/** Directories of libraries, as they are written in a loader: with a trailing slash. */
 const LIBRARIES = /\/(?:usr\/)?(?:local\/)?lib(?:x?32|64)?\/(?:[\w.-]+\/)*\0/g
 const DEV = '/dev'
 

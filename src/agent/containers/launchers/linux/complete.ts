@@ -9,8 +9,8 @@ import { UNFINISHED_FD } from './init-script.ts'
  */
 export function isComplete(pid: number, isDirect: boolean, statusPath: string): boolean {
   if (!isDirect) return !existsSync(`/proc/${pid}/fd/${UNFINISHED_FD}`)
-  // The program may open any descriptor. But only the shell before it has the status file as its standard error. Their paths may differ,
-  // because /var/run is a link.
+  // The program may open any descriptor, but only the shell before the exec has the status file as its standard error. Inodes are compared,
+  // because paths may differ: /var/run is a link.
   try {
     return !isSame(statSync(`/proc/${pid}/fd/2`), statSync(statusPath))
   } catch {

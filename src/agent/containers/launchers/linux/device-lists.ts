@@ -7,7 +7,7 @@ import { dirname } from 'node:path'
 import type { Cgroups, DeviceLists } from '../../spec/cgroups.ts'
 import { deviceProgram } from './device-program.ts'
 
-/** The controller of v1. A new group has the list of the group above. */
+/** Device lists through the devices controller of v1. A new group inherits its parent's list. */
 export class DeviceFiles implements DeviceLists {
   readonly controllers = ['devices']
   readonly #cgroups: Cgroups
@@ -41,10 +41,10 @@ export interface DeviceProgramsOptions {
   readonly recordOf: (containerId: string) => string
 }
 
-/** Where bpftool gives a loaded program a name, until the program belongs to a group. */
+/** Where bpftool pins a loaded program until the program is attached to a group. */
 const PINS = '/sys/fs/bpf'
 
-/** For v2. All programs of a group and of those above it have to agree, so a container inside of another one never may more than that one. */
+/** Device lists for v2. All programs of a group and of its ancestors must allow an access, so an inner container never gets more than its host. */
 export class DevicePrograms implements DeviceLists {
   readonly controllers: readonly string[] = []
   readonly #o: DeviceProgramsOptions
@@ -57,7 +57,7 @@ export class DevicePrograms implements DeviceLists {
     this.#attach(containerId, entries)
   }
 
-  /** The new program is there before the old one goes, so the container is never without any. */
+  /** The new program is attached before the old one is detached, so the container is never without a program. */
   change(containerId: string, more: readonly string[], fewer: readonly string[]): void {
     const group = this.#o.groupOf(containerId)
     const before = JSON.parse(this.#run('--json', 'cgroup', 'show', group) || '[]') as {
@@ -77,7 +77,7 @@ export class DevicePrograms implements DeviceLists {
 
   #attach(containerId: string, entries: readonly string[]): void {
     const record = this.#o.recordOf(containerId)
-    // The agent's trial of control groups has no records.
+    // The trial container of the agent's start (rehearsal.ts) has no directory for records.
     if (existsSync(dirname(record))) writeFileSync(record, entries.join('\n'))
     const directory = mkdtempSync(`${tmpdir()}/mesos-devices-`)
     const pin = `${PINS}/${directory.slice(directory.lastIndexOf('/') + 1)}`

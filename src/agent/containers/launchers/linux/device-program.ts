@@ -1,5 +1,5 @@
 // A list of devices as a program for the kernel. Control groups v1 have files for such lists; v2 ask a BPF program (cgroup/dev) whether a
-// process may open a device or make its file. bpftool(8) loads programs from object files, which a compiler would make; this one is so
+// process may open a device or make its file. bpftool(8) loads programs from object files, which a compiler would make; this program is so
 // short that it is put together here.
 //
 // The kernel gives the program the kind of device, the access that is wanted, and the numbers of the device. The program compares them with
@@ -20,7 +20,7 @@ const SHIFT_RIGHT = 0x77
 const UNLESS_EQUAL = 0x55
 const EXIT = 0x95
 
-/** Registers: the answer, the question, its parts, and one to compute with. */
+/** Registers: the return value, the kernel's request, the four parts of the request, and a scratch register. */
 const [ANSWER, QUESTION, KIND, WANTED, MAJOR, MINOR, REST] = [0, 1, 2, 3, 4, 5, 6] as const
 
 type Instruction = readonly [code: number, to: number, from: number, offset: number, value: number]
@@ -43,7 +43,7 @@ function instructions(entries: readonly string[]): Instruction[] {
   ]
 }
 
-/** Answers that the device may be used, unless something of the entry differs: then the next entry is looked at. */
+/** Instructions that allow the access if it matches the entry, and otherwise jump to the next entry. */
 function entryInstructions(entry: string): Instruction[] {
   const [, kind = '', major, minor, access = ''] = ENTRY.exec(entry) ?? []
   const allowed = access.split('').reduce((bits, letter) => bits | ACCESS[letter]!, 0)
@@ -96,7 +96,7 @@ export function deviceProgram(entries: readonly string[]): Buffer {
   symbols.writeUInt8(0x12, SYMBOL_BYTES + 4)
   symbols.writeUInt16LE(3, SYMBOL_BYTES + 6)
   symbols.writeBigUInt64LE(BigInt(program.length), SYMBOL_BYTES + 16)
-  // Name, type, flags, content, and for symbols: the section of their names, and the first global one.
+  // Name, type, flags, content, and for the symbol table: the section with the symbols' names, and the index of the first global symbol.
   const sections: (readonly [string, number, number, Buffer, number, number])[] = [
     ['.strtab', 3, 0, Buffer.from(`${NAMES.join('\0')}\0`), 0, 0],
     ['.symtab', 2, 0, symbols, 1, 1],

@@ -1,14 +1,14 @@
-// The process between the agent and a task under the linux launcher: one /bin/sh for each container, its *init*. It enters the
-// container's control groups, mounts, runs the program, waits for it, and writes down how it ended.
+// The process between the agent and a task under the linux launcher: one /bin/sh for each container, its *init*. It enters the container's
+// control groups, mounts, runs the program, waits for it, and records how it ended.
 //
 //   agent ─▶ unshare ─▶ sh (init) ─▶ the program          with a pid namespace: the init is its process 1
 //   agent ─▶ sh (init) ─▶ the program                     without a pid namespace
 //   agent ─▶ sh, which becomes the program                without any namespace, if nothing outlives the agent
 //   agent ─▶ nsenter ─▶ …                                 with a network of its own, which exists before the container
 //
-// The init enters the groups before anything else runs in the container: a process that is born in a group has never been outside.
-// The init also reports the exit status, since it outlives an agent that dies: the next agent finds the file. As process 1 it waits for
-// processes whose parents have ended, and when it ends, the kernel kills the rest of the namespace.
+// The init enters the groups before anything else runs in the container: a process that is born in a group has never been outside. The init
+// also reports the exit status, since it outlives an agent that dies: the next agent finds the file. As process 1 the init reaps orphaned
+// processes, and when the init ends, the kernel kills the rest of the namespace.
 //
 // A shell reports a child that a signal ended only as `128 + signal`, which a program may also exit with. But it prints a message about
 // most signals. So the status file is also the init's standard error: a message before the number means a signal. About SIGINT and
@@ -62,8 +62,8 @@ echo $? >&2
 `
 
 /**
- * Whether the init becomes the program, which saves a process. It must stay if it is the process 1 of a namespace, if others enter the
- * container by it, or if somebody has to write down the program's end because there may be no agent.
+ * Whether the init execs the program, which saves a process. The init must stay if it is process 1 of a namespace, if other programs enter
+ * the container through it, or if it has to record the program's exit because no agent may be running then.
  */
 export const isDirect = (
   { survives }: Pick<LaunchSpec, 'survives'>,
@@ -73,7 +73,7 @@ export const isDirect = (
 export interface InitOptions {
   readonly programs: LinuxPrograms
   readonly plan: LaunchPlan
-  /** As `isDirect` says. */
+  /** The result of the function `isDirect`. */
   readonly isDirect: boolean
   readonly mounts: readonly MountWords[]
   readonly sandbox: string
@@ -102,7 +102,8 @@ export function initCommand(options: InitOptions): [string, ...string[]] {
     String(doors.length),
     ...doors,
     ...mountArguments(mounts, root, sandbox),
-    // The init of a program that joins a container stays outside of the namespaces, but for the network: it writes the status file.
+    // The init of a program that joins a container stays outside of the namespaces, except for the network's, because it has to write the
+    // status file.
     ...(joins ? through(nsenter, namespaceFlags(joins, root)) : []),
     ...(plan.terminal ? inTerminal(plan, setsid, front, argv) : [...inFront(plan, front), ...argv]),
   ]
@@ -132,7 +133,7 @@ function inTerminal(
   return [...inFront({ ...plan, prefix }, []), ...root.toolbox.inTerminal(program)]
 }
 
-/** The programs in front of a container's own, called by their paths inside the container. `front` is that of `splitEnvironment`. */
+/** The wrappers in front of a container's program, called by their paths inside the container. `front` comes from `splitEnvironment`. */
 export function inFront({ prefix, root }: LaunchPlan, front: readonly string[]): string[] {
   const inside = ([program, ...args]: readonly string[]): readonly string[] => {
     if (program === undefined) return []
@@ -162,9 +163,9 @@ export interface EnterOptions {
 }
 
 /**
- * First words of a command line that is to run in a container. They make it enter the control groups first, so that nothing it does in the
- * container is outside of the container's limits, then the namespaces and the root file system. nsenter(1) has all privileges of the
- * agent while it is inside; the kernel does not let processes with fewer privileges inspect it.
+ * Command prefix that runs a program in a container. The process enters the control groups first, so that the container's limits apply to
+ * all that it does there. Then it enters the namespaces and the root file system. nsenter(1) has all privileges of the agent while it is
+ * inside; the kernel does not let processes with fewer privileges inspect it.
  */
 export function enterCommand({ nsenter, pid, plan, doors }: EnterOptions): string[] {
   const { namespaces, root, network } = plan

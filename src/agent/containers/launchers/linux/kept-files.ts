@@ -1,10 +1,10 @@
-// Keeps files of the kernel open that are read again and again: that saves a quarter of the work.
+// Keeps kernel files open that are read repeatedly. That saves a quarter of the cost of reading them.
 
 import { closeSync, openSync, readFileSync, readSync } from 'node:fs'
 
 /** Longer than any such file: memory.stat has some 2 KB. */
 const BUFFER_BYTES = 64 * 1024
-/** Part of the process' file descriptors that may be used for this; the others are for connections and sandboxes. */
+/** Share of the process' file descriptors that kept files may use; the rest is for connections and sandboxes. */
 const SHARE = 0.5
 const FALLBACK_LIMIT = 1024
 

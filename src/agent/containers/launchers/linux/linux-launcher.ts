@@ -1,15 +1,15 @@
 // The linux launcher: each container in control groups and, if isolators want it, in namespaces of its own.
 //
-// The agent makes the groups and sets their limits; the container's init (init-script.ts) enters them by itself. A launch is two or
-// three programs that become each other, and takes no messages back and forth. While a container lives,
-// <runtime_dir>/containers/<id> has these records:
+// The agent makes the groups and sets their limits; the container's init (init-script.ts) enters them by itself. A launch is two or three
+// programs that exec one another, and takes no messages back and forth. While a container lives, <runtime_dir>/containers/<id> has these
+// records:
 //
 //   cgroups    the agent's token and the container's groups; written before the groups are made
 //   pid        the process that the agent started, its start time, the token
 //   status     how the program ended; the init makes it empty at its start
 //   survives   the token, if the container outlives its agent
 //
-// By them, whoever comes after an agent that died can tell what runs, end it, and learn how it ended.
+// After an agent has died, these records let its guard or the next agent find the containers, kill them, and learn how they ended.
 
 import { existsSync, unlinkSync, writeFileSync } from 'node:fs'
 import { rmdir } from 'node:fs/promises'
@@ -70,10 +70,10 @@ import { mountWords, wordsOf } from './mount-order.ts'
 import { lateMount } from './mount-script.ts'
 import type { LinuxPrograms } from './programs.ts'
 
-/** How far the init can be below the process that the agent started, such as a script(1) whose shell becomes an unshare(1). */
+/** How many generations the init can be below the process that the agent started, which may be a script(1) whose shell execs an unshare(1). */
 const MAX_STEPS = 3
 
-/** A kill looks again after this time, if there was nobody to signal yet or not all are gone. The time doubles with each look. */
+/** A kill is retried after this delay if there was no process to signal yet, or some are left. The delay doubles with each retry. */
 const AGAIN_MS = 10
 const MAX_AGAIN_MS = 500
 
@@ -84,7 +84,7 @@ export interface LinuxLauncherOptions {
   readonly controllers: readonly string[]
   readonly programs: LinuxPrograms
   readonly logger: ContainerLogger
-  /** How long a container's groups may take to be removed, until the log reports them. */
+  /** How long the removal of a container's groups may take before an error is logged. */
   readonly destroyTimeoutMs: number
   readonly log: Logger
 }
@@ -142,7 +142,7 @@ export class LinuxLauncher implements Launcher {
     this.#containers.set(pid, container)
     const ending = started.exited.then(exit => {
       this.#containers.delete(pid)
-      // When the agent ends, it kills everything. That is no end of the task's own, and is not reported.
+      // When the agent shuts down, it kills its containers. The task did not end by itself, so the exit is not reported.
       return guard.isClosed ? NEVER : this.#end(container, exit)
     })
     // The next agent waits for this process. The container can be found and ended without this record, by its groups.
@@ -173,7 +173,7 @@ export class LinuxLauncher implements Launcher {
         found.set(id, this.#adopt(id, record))
         continue
       }
-      // A container that is just being started finds this record gone, and ends.
+      // A container that is just being started finds its `survives` record gone, and exits.
       forgetSurvival(guard.runtimeDir, id)
       if (isLeft) log.info({ container_id: id }, 'ending a container that nobody asks for any more')
       if (record) killFirst(record)
@@ -193,7 +193,7 @@ export class LinuxLauncher implements Launcher {
         for (let [first] = tree.members(id); first !== undefined; [first] = tree.members(id))
           await this.#adopted.ended(first, readStat(first)?.start ?? '')
       }
-      // This agent ends as well: the next one will report it.
+      // This agent is shutting down too: the next agent will report the exit.
       if (guard.isClosed) return NEVER
       this.#containers.delete(pid)
       return readEnd(guard.runtimeDir, id) ?? KILLED
@@ -236,7 +236,7 @@ export class LinuxLauncher implements Launcher {
 
   killTree(pid: number, signal: KillSignal): void {
     const container = this.#containers.get(pid)
-    // When the agent ends, executors end and ask for kills. Containers that survive the agent must not be killed by that.
+    // When the agent shuts down, its executors stop and request kills. Containers that survive the agent must not be killed by that.
     if (this.#o.guard.isClosed) return
     if (!container || container.kill === 'SIGKILL' || container.kill === signal) return
     container.kill = signal
@@ -253,7 +253,7 @@ export class LinuxLauncher implements Launcher {
       waitMs = Math.min(2 * waitMs, MAX_AGAIN_MS)
     ) {
       if (guard.isClosed) return
-      // Processes that the container's first one left behind.
+      // Kill the processes that the container's first process left behind.
       tree.kill(containerId)
       await new Promise(resolve => setTimeout(resolve, waitMs))
       waitedMs += waitMs
@@ -284,7 +284,7 @@ export class LinuxLauncher implements Launcher {
     // This is called when the container is gone, and again when its end has been written down.
     if (!existsSync(directory)) return
     const failed = (error: unknown): void => {
-      // Nobody waited for the end of the first call.
+      // An earlier call, which nobody waited for, has removed the directory.
       if ((error as NodeJS.ErrnoException).code === 'ENOENT') return
       log.warn({ directory, error }, 'a runtime directory could not be removed')
     }
@@ -327,7 +327,7 @@ export class LinuxLauncher implements Launcher {
 
   /**
    * How a container ended. The init wrote that down, unless it was killed itself or never started. The exit status of an unshare(1) in
-   * front of the init does not tell: whether it reports that its child was killed depends on its version.
+   * front of the init is unreliable: whether unshare reports that its child was killed depends on its version.
    */
   #end({ id, kill, isDirect }: Container, { code, signal }: Exit): RecordedEnd {
     // The init makes this file before it does anything else.
@@ -360,15 +360,15 @@ export class LinuxLauncher implements Launcher {
     const waits = (pid: number): boolean => isBehindDoor === true && readStat(pid)?.parent === init
     const told = members.filter(each => !spared.has(each) && !waits(each) && !passesOn(each))
     for (const member of told) signalTo(member, 'SIGTERM')
-    // If there was nobody to signal, the init has not started its program yet.
+    // If there was no process to signal, the init has not started its program yet.
     if (told.length > 0 || againMs > MAX_AGAIN_MS) return
     this.#again(() => this.#terminate(container, againMs * 2), againMs)
   }
 
   /**
-   * Kills all processes in the groups again and again until the process that the agent started has ended, since some may still be on
-   * their way into the groups. Started processes are killed first, also those of programs that joined: such a process may be an
-   * unshare(1), which would print on the container's standard error that its child was killed.
+   * Kills all processes in the groups again and again until the process that the agent started has ended, since some may still be on their
+   * way into the groups. The processes that the agent started are killed first, including those of programs that joined: such a process may
+   * be an unshare(1), which would print on the container's standard error that its child was killed.
    */
   #destroy(container: Container, againMs: number): void {
     const { id, pid } = container

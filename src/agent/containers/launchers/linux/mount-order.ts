@@ -56,7 +56,7 @@ export function wordsOf(mount: Mount, sandbox: string, rootfs: string | undefine
   const path = posix.join('/', at.path)
   const makes = isMachines ? '' : 'make'
   if (mount.kind === 'fs') {
-    // On the machine the path is the isolator's own and not a framework's, so links in it may be followed.
+    // On the machine the path comes from an isolator, not from a framework, so links in the path may be followed.
     const [below, rest] = isMachines ? [at.path, ''] : [base, path]
     return ['fs', mount.type, '', below, rest, makes, mount.options]
   }
@@ -104,7 +104,7 @@ function rootWords(root: Root, plan: LaunchPlan, sandbox: string): MountWords[] 
     options,
   ]
   return [
-    // The kernel accepts only a mount as a new root.
+    // The kernel accepts only a mount point as a new root.
     root.overlay
       ? ['overlay', root.overlay.directory, '', rootfs, '', '', root.overlay.options]
       : ['bind', rootfs, '', rootfs, '', '', AS_IS],

@@ -2,8 +2,8 @@
 //
 // The script runs as root, while a sandbox and an image may hold whatever a framework put there, and somebody may be changing a shared
 // sandbox at the same time. So no path inside of them is ever given to mount(8). The script goes to its target part by part, asks the
-// kernel after each step where it is (`cd -P` sets PWD to what getcwd(2) says), and mounts on `.`. The directory that it stands in can
-// then be moved, but not exchanged.
+// kernel after each step where it is (`cd -P` sets PWD to what getcwd(2) says), and mounts on `.`. Somebody can then move the script's
+// current directory, but cannot swap it for another.
 //
 // A root file system is entered by pivot_root(8). After that the machine's root is gone, even for root. The machine's programs that run
 // later (umount, setpriv …) are in the container's /dev, with all that they need (toolbox.ts).
@@ -28,7 +28,7 @@ const READ_ONLY = 'bus fs irq sys sysrq-trigger'
  * Functions of the script:
  *
  * - `enter BASE PATH [make]` goes to PATH below BASE, in which it follows no link; `make`: missing directories are made, for `owner`.
- * - `over` steps out of the directory it stands in and in again, so that it stands in what was just mounted there.
+ * - `over` leaves the current directory and enters it again, so that the script is inside what was just mounted there.
  * - `remount OPTIONS PATH` changes the options of a mount, if there are OPTIONS.
  * - `one` carries out one mount: its arguments are `MountWords`.
  */
@@ -120,8 +120,9 @@ export function mountScript(
 }
 
 /**
- * The command line that carries out one mount in the mount namespace of a container that runs. If the source is mounted there already, or a
- * link leads to it, nothing is done. If the source was deleted and made anew since, the old one is unmounted first: nobody can enter it.
+ * The command line that carries out one mount in the mount namespace of a running container. If the source is mounted there already, or a
+ * link leads to it, nothing is done. If the source was deleted and made anew since, the old mount is removed first, because it can no
+ * longer be entered.
  */
 export const lateMount = (
   words: MountWords,
@@ -149,8 +150,8 @@ shift
 /**
  * Enters the root file system, and then the working directory.
  *
- * If the container sees processes of others in /proc, an image could name a working directory such as /proc/<pid>/root, which leads out
- * of the root file system. The kernel gives no path for such a directory, which `pwd -P` shows.
+ * If the container sees other processes of the machine in /proc, an image could name a working directory such as /proc/<pid>/root, which
+ * leads out of the root file system. The kernel gives no path for such a directory, which `pwd -P` shows.
  *
  * umount(8) gets `-i` because it would otherwise call a program of the image, /sbin/umount.<type>.
  */

@@ -2,7 +2,7 @@
 
 import { findProgram, hasOption } from '../../../machine/programs.ts'
 
-/** Their paths. PATH is not used in containers' scripts: it is the container's. */
+/** Paths of the programs. The scripts of containers do not use PATH, because that is the container's own variable. */
 export interface LinuxPrograms {
   readonly chmod: string
   readonly chown: string
@@ -17,13 +17,13 @@ export interface LinuxPrograms {
   readonly unshare: string
   /**
    * Options of unshare(1) for a new pid namespace. With `--kill-child`, which util-linux 2.32 brought, the container ends if somebody kills
-   * the unshare that waits for it. Without it the agent ends the container then.
+   * the unshare that waits for it. Without that option the agent kills the container in this case.
    */
   readonly pidFlags: readonly string[]
   readonly wc: string
 }
 
-/** Throws a `UserError` if one is missing. */
+/** Throws a `UserError` if a program is missing. */
 export function linuxPrograms(): LinuxPrograms {
   const find = (name: string): string => findProgram(name, '--launcher=linux')
   const unshare = find('unshare')

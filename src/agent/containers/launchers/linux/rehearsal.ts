@@ -1,5 +1,6 @@
-// Tries at the agent's start what each launch needs of control groups. Machines differ: a container may see its groups read-only, a
-// controller may not be delegated, or the kernel may not count swap. What would end every task is an error of the start instead.
+// Tests at the agent's start that control groups can do what each launch needs. Machines differ: a container may see its groups read-only,
+// a controller may not be delegated, or the kernel may not count swap. A problem that would fail every task stops the agent from starting
+// instead.
 
 import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
@@ -19,7 +20,7 @@ const SIZE = { cpus: 0.1, memMb: 32 }
 /** Enters each group that is named. */
 const ENTER = 'for door; do echo 0 >"$door" || exit 1; done'
 
-/** Rejects with a `UserError` that says what to do. */
+/** Puts a trial container into control groups. If that fails, rejects with a `UserError` that says what to do. */
 export async function rehearse(
   tree: CgroupTree,
   controllers: readonly string[],

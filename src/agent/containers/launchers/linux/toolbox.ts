@@ -57,7 +57,7 @@ const REQUIRED = ['umount', 'setpriv', 'prlimit', 'env', 'setsid']
 const SH = '/bin/sh'
 const SCRIPT = '/usr/bin/script'
 const ENV = '/usr/bin/env'
-/** Programs for other names (bash) and terminals (sh, script): without them, containers that want neither still run. */
+/** Programs for setting `argv0` (bash) and for terminals (sh, script). Containers that need neither feature run without them. */
 const OPTIONAL = [BASH, SH, SCRIPT]
 
 const SHELL_OF_SCRIPT = `${INSIDE}/bin/shell`
@@ -88,8 +88,8 @@ export function linkingOf(ldd: string): Linking {
 }
 
 /**
- * Makes the directory, and returns what each launch gets it by. `devices`: paths of more device files that containers find there; who may
- * open them is for their control groups to say. Rejects with a `UserError` if the directory cannot be made.
+ * Makes the directory, and returns a function that gives each launch the toolbox. `devices`: paths of more device files that containers
+ * find there; control groups decide which containers may open them. Rejects with a `UserError` if the directory cannot be made.
  */
 export async function keepToolbox(
   runtimeDir: string,
@@ -101,7 +101,7 @@ export async function keepToolbox(
     const before = last
     const toolbox = await before.catch(() => undefined)
     if (toolbox && existsSync(toolbox.directory)) return toolbox
-    // Launches that find it missing together wait for one new directory.
+    // Concurrent launches that find the directory missing all wait for the same new one.
     if (last === before) last = makeToolbox(runtimeDir, devices)
     return last
   }

@@ -55,9 +55,9 @@ import { posixScripts, PRELUDE_FAILED_STATUS } from './posix-script.ts'
 
 const SHELL = '/bin/sh'
 
-/** After a container has ended, the processes that it left behind are looked for this soon, once for all that ended meanwhile. */
+/** Delay between a container's exit and the sweep for processes that it left behind. One sweep serves all containers that exited meanwhile. */
 const SWEEP_MS = 250
-/** Looking takes at most this part of the agent's time, however many processes the machine has. */
+/** Sweeps take at most this share of the agent's time, however many processes the machine has. */
 const SWEEP_SHARE = 0.05
 
 interface Container {
@@ -113,7 +113,7 @@ export class PosixLauncher implements Launcher {
     const container: Container = { id, pid, start, signalled: new Map() }
     this.#containers.set(pid, container)
     const ending = started.exited.then(exit => {
-      // When the agent ends, it kills everything. That is no end of the task's own, and is not reported.
+      // When the agent shuts down, it kills its containers. The task did not end by itself, so the exit is not reported.
       return this.#closed ? NEVER : this.#end(container, exit, spec.survives)
     })
     return { ...processWithEnd(pid, ending), ...this.#spawner.attached(started, { spec, plan }) }
@@ -146,7 +146,7 @@ export class PosixLauncher implements Launcher {
     return { front, env: { [CONTAINER_MARK]: markOf(this.#token, containerId) }, pid }
   }
 
-  /** Adopts the containers that are known and on record. All others that agents of this token left are ended. */
+  /** Adopts the containers that are known and recorded. All other containers left by agents with this token are killed. */
   async recover(known: ReadonlySet<string>): Promise<ReadonlyMap<string, LaunchedProcess>> {
     const found = new Map<string, LaunchedProcess>()
     for (const id of recordedContainers(this.#runtimeDir)) {
@@ -166,7 +166,7 @@ export class PosixLauncher implements Launcher {
     this.#alive.add(id)
     const ending = async (): Promise<RecordedEnd> => {
       await this.#adopted.ended(pid, start)
-      // This agent ends as well: the next one will report it.
+      // This agent is shutting down too: the next agent will report the exit.
       if (this.#closed) return NEVER
       this.#ended(container)
       const end = readEnd(this.#runtimeDir, id)
@@ -181,12 +181,12 @@ export class PosixLauncher implements Launcher {
     if (!this.#alive.has(containerId)) this.#clear(containerId)
   }
 
-  /** Removes the records of a container that has ended. Those of a surviving one stay until it is forgotten. */
+  /** Removes the records of a container that has ended. The records of a container that outlives agents stay until `forget`. */
   #clear(id: string): void {
     if (survivalOf(this.#runtimeDir, id) === undefined) void this.#forget(id)
   }
 
-  /** Ends a container that nobody knows any more. If it is just being started, it finds its record gone, and ends itself. */
+  /** Kills a container that the agent no longer knows. A container that is still starting finds its record gone, and exits. */
   async #endUnknown(id: string, record: RecordedPid | undefined): Promise<void> {
     forgetSurvival(this.#runtimeDir, id)
     const late = record ?? readPid(this.#runtimeDir, id)
@@ -207,11 +207,11 @@ export class PosixLauncher implements Launcher {
   }
 
   killTree(pid: number, signal: KillSignal): void {
-    // When the agent ends, executors end and ask for kills. Containers that survive the agent must not be killed by that.
+    // When the agent shuts down, its executors stop and request kills. Containers that survive the agent must not be killed by that.
     if (this.#closed) return
     if (!this.#containers.has(pid) || this.#kills.get(pid) === 'SIGKILL') return
     this.#kills.set(pid, signal)
-    // One look at /proc serves all kills of the same moment, such as those of a framework that ends.
+    // One scan of /proc serves all kills of the same moment, such as those of a framework that ends.
     if (this.#kills.size === 1) setImmediate(() => this.#killAll())
   }
 
@@ -265,14 +265,14 @@ export class PosixLauncher implements Launcher {
       return [SHELL, '-c', exec, 'sh', ...record, ...prefix, ...argv]
     }
     if (prefix.length > 0) return [SHELL, '-c', exec, 'sh', ...record, ...prefix, ...named(spec)]
-    // Without bash the program sees its path as its name, which nearly all programs are content with.
+    // Without bash the program sees its path as its name, which is fine for nearly all programs.
     if (!existsSync(BASH)) return [SHELL, '-c', exec, 'sh', ...record, ...argv]
     return [BASH, '-c', execWithName, 'bash', ...record, argv0, ...argv]
   }
 
   /** Kills what the first process left in its process group, and the processes that an earlier kill had found below it. */
   #endRest({ pid, start, signalled }: Container): void {
-    // While a process group has its number, the kernel gives that pid to no process. If another process has it, the group is gone.
+    // While a process group exists, the kernel does not reuse its id as a pid. So if another process has this pid, the group is gone.
     const other = start === undefined ? undefined : readStat(pid)
     if (other === undefined || other.start === start) signalTo(-pid, 'SIGKILL')
     for (const stat of signalled.values()) {
@@ -334,7 +334,7 @@ export class PosixLauncher implements Launcher {
   }
 }
 
-/** Stops all processes that `find` returns, and looks again until none is new. Then kills them: stopped processes cannot fork. */
+/** Sends SIGSTOP to all processes that `find` returns, and repeats until it finds no new ones. Then kills them: stopped processes cannot fork. */
 function killForGood(find: () => readonly Stat[]): void {
   const stopped = new Set<number>()
   for (let isNew = true; isNew; ) {

@@ -1,8 +1,8 @@
 // Script of a container's first process under the posix launcher, run before its program: a few lines for /bin/sh, which is on every machine.
 //
-// The shell writes its own process id into the container's pid file, and then looks for its lease. A guard that acts removes the lease
-// and then looks for pid files (guard/guard-script.ts). So, whichever comes first, either the guard finds the process, or the process
-// finds that its agent is gone, and ends.
+// The shell writes its own process id into the container's pid file, and then looks for its lease. When the agent is gone, the guard
+// removes the lease and then looks for pid files (guard/guard-script.ts). So, whichever comes first, either the guard finds the process, or
+// the process finds that its agent is gone, and ends.
 
 import { BECOME, TELLS_SIGNALS, UNSET } from '../shell-lines.ts'
 
@@ -26,11 +26,11 @@ shift 3
 export interface PosixScripts {
   /** The program replaces the shell. */
   readonly exec: string
-  /** The same with one more argument before the program: the program's name for itself. Only bash can set that. */
+  /** As `exec`, with one more argument before the program: its `argv[0]`. Only bash can set that. */
   readonly execWithName: string
   /**
-   * For a program that outlives its agent. The shell stays and writes down how the program ended, since there may be no agent then. It
-   * ignores the signals by which a whole container is asked to end, so that it lives to do so.
+   * For a program that outlives its agent. The shell stays and records how the program ended, since there may be no agent then. To live
+   * that long, the shell ignores the signals that ask a whole container to end.
    * Arguments: status file, then as for `PRELUDE`.
    */
   readonly supervise: string
