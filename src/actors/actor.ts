@@ -37,7 +37,7 @@ export interface Context {
 }
 
 export interface TerminateOptions {
-  /** Serve what waits in the mailbox before the end. Otherwise it is dropped, and those who asked get an `AskError`. */
+  /** Serve the events in the mailbox before ending. Otherwise they are dropped, and their askers get an `AskError`. */
   readonly drain?: boolean
 }
 
@@ -89,7 +89,7 @@ export abstract class Actor {
   abstract readonly serves: readonly Served[]
   /** Actors that are spawned without an id are called `prefix(1)`, `prefix(2)` … */
   readonly idPrefix: string = 'actor'
-  /** The reach of a handler's error: it ends this actor alone, or the process, if it is useless without this actor. */
+  /** What an error in a handler ends: only this actor, or the whole process if it is useless without this actor. */
   readonly failureEnds: 'actor' | 'process' = 'actor'
 
   #context: Context | undefined;
@@ -196,14 +196,14 @@ export abstract class Actor {
     this.context.link(to, options)
   }
 
-  /** Takes a link back. `exited` is not called for that actor, not even if its end waits in the mailbox already. */
+  /** Removes a link. `exited` is not called for that actor, even if its `exited` event is already in the mailbox. */
   protected unlink(to: Pid): void {
     this.context.unlink(to)
   }
 
   /**
    * Answers HTTP requests for `/<id><path>`, and for `<path>` itself if this actor is the runtime's `delegate`. `realm` decides who may
-   * call it, if the process asks callers who they are; by default `readonly`.
+   * call it, if the process authenticates callers; by default `readonly`.
    */
   protected route(path: string, help: string, handler: HttpHandler, realm?: Realm): void {
     this.context.route(path, help, handler, realm)

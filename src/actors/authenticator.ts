@@ -24,21 +24,24 @@ export interface Exchange {
 }
 
 export interface Authenticator {
-  /** The name of this way to prove. Both sides must use the same one. */
+  /** Name of the authentication scheme. Both sides must use the same one. */
   readonly scheme: string
   /** Principal of this process, such as `cluster` or `executor/<framework>/<executor>`. */
   readonly principal: string
-  /** A fresh text of at most 64 characters that nobody can foresee. */
+  /** Returns a fresh, unpredictable string of at most 64 characters. */
   nonce(): string
   /** The proof that this process, in the role `own`, is who it claims to be; undefined to refuse the other side. */
   prove(own: Role, exchange: Exchange): string | undefined
   /** Whether the other side, in the role `others`, has proved its claims. */
   verify(others: Role, exchange: Exchange, proof: string): boolean
-  /** Makes an authenticator for one connection, which may remember its steps. Absent: this one serves all connections. */
+  /**
+   * Makes an authenticator for one connection, which may keep state between the steps of the handshake. Absent: this object serves all
+   * connections.
+   */
   connect?(): Authenticator
   /**
    * The `features` of this side's claims, by which both sides agree on a key if they have several. `nonce`: the one in these claims.
-   * `dialler`: the claims that are answered; undefined if this side dials. Absent: none.
+   * `dialler`: the claims of the side that dialled; undefined if this side dials. Absent: none.
    */
   features?(nonce: string, dialler: Claims | undefined): readonly string[]
   /** Whether the other side has proved its claims by an old secret, which is about to be refused. */

@@ -8,11 +8,11 @@ export interface Timer {
 
 export interface Clock {
   /**
-   * Milliseconds, with a fraction, for what lasts: ages, limits, time left. Never goes backwards within a process, and does not follow
+   * Monotonic time in fractional milliseconds, for durations: ages, timeouts, time left. Never goes backwards within a process, and does not follow
    * when somebody sets the machine's clock.
    */
   now(): number
-  /** Milliseconds since the Unix epoch, with a fraction, as the machine's clock says at this moment: for what people and others are told. */
+  /** Milliseconds since the Unix epoch, with a fraction, as the machine's clock says at this moment: for timestamps that leave the process. */
   wall(): number
   /** Runs `fn` once, `ms` milliseconds from now. */
   delay(ms: number, fn: () => void): Timer
@@ -24,7 +24,7 @@ export interface Clock {
   soon(fn: () => void, letOthers?: boolean): void
 }
 
-/** Returns what the machine's clock, as it is set at present, says of the moment at which `clock.now()` was `atMs`. */
+/** Converts `atMs`, a value of `clock.now()`, to wall-clock time, by the current setting of the machine's clock. */
 export function wallTimeOf(clock: Pick<Clock, 'now' | 'wall'>, atMs: number): number {
   return Math.round(atMs + clock.wall() - clock.now())
 }

@@ -111,8 +111,8 @@ export function methodNotAllowed(allowed: readonly string[], received: string): 
 }
 
 /**
- * Purpose of a route. Operators close each realm on its own (`routes/authentication.ts`): `readonly` only shows something, `readwrite`
- * may change something, `scheduler` serves frameworks. Everybody may call an `open` route.
+ * Purpose of a route. Operators can close each realm separately, so that it requires credentials (`routes/authentication.ts`): `readonly`
+ * only shows something, `readwrite` may change something, `scheduler` serves frameworks. Everybody may call an `open` route.
  */
 export type Realm = 'open' | 'readonly' | 'readwrite' | 'scheduler'
 
@@ -130,7 +130,7 @@ const JSON_SUFFIX = '.json'
 /**
  * Finds the route that is the longest prefix of the path, in whole segments, as libprocess does: `/a/b/c`, `/a/b`,
  * `/a`. The route `/` serves only the actor's own path, not every path without a route. A path that ends with `.json` leads to the
- * route without that end, if it has none of its own: Mesos had such names before 1.8, and old scripts use them.
+ * route without that suffix, if no other route matches: Mesos had such names before 1.8, and old scripts use them.
  */
 export function findRoute(routes: ReadonlyMap<string, Route>, path: string): Route | undefined {
   const found = findPrefix(routes, path)

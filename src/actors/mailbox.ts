@@ -1,4 +1,4 @@
-// The events that an actor is served, and the queue in which they wait. An actor learns nothing in any other way.
+// The events that an actor handles, and the queue in which they wait. An actor learns nothing in any other way.
 
 import { Fifo } from '../base/fifo.ts'
 import type { HttpRequest, HttpResponse } from './http.ts'
@@ -54,7 +54,7 @@ export type ActorEvent =
       readonly request: HttpRequest
       readonly handler: (request: HttpRequest) => HttpResponse | Promise<HttpResponse>
       readonly respond: (response: HttpResponse) => void
-      /** Whether it is served before all other requests. */
+      /** Whether this request is served before all requests that are not urgent. */
       readonly isUrgent: boolean
     }
   /** A linked actor ended, or its connection broke. */
@@ -77,7 +77,7 @@ const LONGEST_SPARE = 4_096
 type Places = (OrderedEvent | undefined)[]
 
 /**
- * An empty array that has grown already, for the next mailbox that needs one. There is only one, so it takes no memory.
+ * An empty array that has grown already, for the next mailbox that needs one. The process keeps only one, so its memory is negligible.
  */
 let spare: Places | undefined
 
@@ -152,7 +152,7 @@ export class Mailbox {
     return all
   }
 
-  /** Removes the news of another actor's end, after an `unlink`. */
+  /** Removes the `exited` event of another actor, after an `unlink`. */
   withdrawExited(pid: Pid): void {
     for (const event of this.drain()) {
       if (event.type === 'http') this.pushRequest(event)
@@ -160,7 +160,7 @@ export class Mailbox {
     }
   }
 
-  /** How many events of a type wait. Looks at all of them, so it is not for the path of messages. */
+  /** How many events of a type wait. Scans the whole mailbox, so it is too slow to call for each message. */
   count(type: ActorEvent['type']): number {
     let count = 0
     for (const event of this.peek()) if (event.type === type) count++

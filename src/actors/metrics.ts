@@ -16,7 +16,7 @@ export interface Timing {
   record(ms: number): void
 }
 
-/** Runs work, and says how long it took. */
+/** Runs work, and records how long it took. */
 export type Timed = <T>(work: () => Promise<T>) => Promise<T>
 
 export function timedBy(clock: Pick<Clock, 'now'>, timing: Timing): Timed {
@@ -33,7 +33,7 @@ export function timedBy(clock: Pick<Clock, 'now'>, timing: Timing): Timed {
 /** Reads the current value. If it throws, rejects or gives no finite number, the metric is left out of the snapshot. */
 export type Gauge = () => number | Promise<number>
 
-/** Percentiles are of so many latest measurements. */
+/** Percentiles are computed from this many of the latest measurements. */
 const KEPT = 1_000
 
 /** The percentiles of a timing, as in Mesos: the suffix of the name, and which share of the measurements is below. */
@@ -96,7 +96,7 @@ export type NamedGauge = readonly [name: string, value: number, about?: About]
 
 /**
  * Registers the metrics of one part of the process, such as an actor. They are removed when that part ends. `about` is shown to Prometheus:
- * a sentence that says what the metric means, or more.
+ * a sentence that says what the metric means, or a full `Description`.
  */
 export interface MetricsScope {
   /** Throws if the name is taken, as `gauge` and `timing` do. */
@@ -223,7 +223,7 @@ export class Metrics implements MetricsScope {
     return new Map(values)
   }
 
-  /** Adds all values. Returns the gauges that answer later, and add theirs then. */
+  /** Reads all gauges into `values`. Returns promises for the asynchronous gauges, which add their values when they resolve. */
   *#read(values: Map<string, Read>): Steps<readonly Promise<void>[]> {
     const pending: Promise<void>[] = []
     const take = (name: string, value: number, about: About | undefined): void => {
@@ -254,7 +254,7 @@ export class Metrics implements MetricsScope {
           yield
         }
       } catch {
-        // So are gauges whose reader throws.
+        // If the reader of a family of gauges throws, the rest of that family is left out.
       }
     }
     return pending

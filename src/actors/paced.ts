@@ -1,12 +1,12 @@
-// Long work of the process itself, in pieces so short that actors and sockets hardly wait for it.
+// Runs a long computation in short pieces, so that it hardly delays actors and sockets.
 
 import type { Steps } from '../base/steps.ts'
 import type { Clock } from './clock.ts'
 
-/** How long the work goes on without others. */
+/** How long the work runs before it yields to the event loop. */
 const PIECE_MS = 4
 
-/** Others are served between two steps once they have waited for long enough. */
+/** Runs `steps` to the end, and yields to the event loop between two steps whenever `PIECE_MS` have passed. */
 export async function paced<T>(clock: Pick<Clock, 'now' | 'soon'>, steps: Steps<T>): Promise<T> {
   for (let begunMs = clock.now(); ; ) {
     const { done, value } = steps.next()

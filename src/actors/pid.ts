@@ -1,7 +1,7 @@
 // Addresses of actors: `id@host:port`, as in libprocess.
 
 /**
- * The address of a process, `host:port`. One with port 0 can be reached only through a connection that it opened
+ * The address of a process, `host:port`. A process with port 0 can be reached only through a connection that it opened
  * itself.
  */
 export type Address = string

@@ -17,7 +17,7 @@ export interface Description {
   readonly counts?: boolean
 }
 
-/** A text is the help. Null: the metric is the sum of others, which Prometheus can add up by itself, and has only its own name there. */
+/** A string is the help text. Null: the metric is a sum that Prometheus can compute itself, so it is exported only under its own name. */
 export type About = string | Description | null
 
 export interface TimingSample {
@@ -47,8 +47,8 @@ interface Family {
 const BYTES_PER_MEGABYTE = 2 ** 20
 
 /**
- * `allNames`: also the own names of timings, which end with `_ms`, and those that are not fixed. Prometheus takes them, but
- * `promtool check metrics` objects to them.
+ * With `allNames`, timings (whose names end with `_ms`) and metrics without a fixed name are exported under their own names too. Prometheus
+ * accepts such names, but `promtool check metrics` objects to them.
  */
 export function* prometheusText(samples: readonly Sample[], allNames = false): Steps<string> {
   const families = new Map<string, Family>()

@@ -25,7 +25,7 @@ export interface Protocol<E extends Entries = Entries> {
   readonly name: string
   readonly entries: E
   /**
-   * Whether only actors of one process may speak it. A message from another process is refused as if it were unknown.
+   * Whether the protocol may be used only between actors of the same process. A message from another process is refused as if it were unknown.
    */
   readonly local: boolean
   /** The names of the messages on the wire: `wire.promise` is `log.replica/promise`. */

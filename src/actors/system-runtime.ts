@@ -32,7 +32,7 @@ export interface SystemRuntimeOptions {
     readonly socket?: string
   }
   readonly limits?: Partial<Limits>
-  /** How processes prove to each other who they are. Absent: they believe each other. */
+  /** How processes prove to each other who they are. Absent: no authentication. */
   readonly trust?: Trust
   readonly fatal?: Fatal
 }

@@ -17,7 +17,7 @@ export interface BacklogLimits {
   readonly maxTotalWaitingBytes: number
 }
 
-/** Reading stops above a limit, and goes on below this part of it. */
+/** Reading pauses above a limit, and resumes below this fraction of the limit. */
 const RESUME_AT = 0.2
 
 /** The waiting messages of one peer. */
@@ -39,7 +39,7 @@ export class Load {
   }
 }
 
-/** The account of one network message. Its bytes stay in memory until the last of its events is served. */
+/** Counts one network message against its peer's backlog. Its bytes stay in memory until the last of its events is served. */
 export class Charge {
   readonly #backlog: Backlog
   readonly #load: Load
@@ -87,7 +87,7 @@ export class Backlog {
     this.#peers = peers
   }
 
-  /** From how many peers nothing is read. */
+  /** Number of peers from which reading is paused. */
   get paused(): number {
     return this.#paused.size
   }

@@ -6,7 +6,7 @@ import type { Clock } from '../clock.ts'
 
 /** The same warning is logged at most once in this time. */
 const PERIOD_MS = 60_000
-/** So many different warnings are logged in one period. */
+/** At most this many different warnings are logged in one period. */
 const MOST = 50
 
 export class Complaints {

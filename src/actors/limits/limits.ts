@@ -13,7 +13,7 @@ export interface Limits extends BacklogLimits {
    * off, and links to it end.
    */
   readonly maxQueuedBytes: number
-  /** How many bytes may wait for all peers. Above that the peer for which most waits is cut off. */
+  /** How many bytes may wait for all peers. Above that the peer with the longest send queue is cut off. */
   readonly maxTotalQueuedBytes: number
   /** A peer from which nothing was heard for this long is pinged. */
   readonly pingIntervalMs: number
@@ -29,7 +29,7 @@ export interface Limits extends BacklogLimits {
   /** A peer that sends more malformed frames than this in a ping interval is cut off. */
   readonly maxMalformed: number
   /**
-   * How many messages of actors are read from one peer, a second on average. Above that it is read from more slowly.
+   * Rate limit for the messages of one peer, as an average per second. Above it, reading from the peer is throttled.
    */
   readonly maxMessagesPerSecond: number
 }
@@ -57,13 +57,13 @@ export interface Meeting {
 export const DEFAULT_LIMITS: Limits = {
   maxMessageBytes: 64 * 1024 * 1024,
   maxQueuedBytes: 256 * 1024 * 1024,
-  // Mesos' pings give an agent up after as long, so that a network which pauses for a minute costs no tasks. The end of
+  // Mesos has the same ping timeout for agents, so that a network which pauses for a minute costs no tasks. The end of
   // a process is seen at once all the same, since its socket ends.
   pingIntervalMs: 15_000,
   silenceLimitMs: 75_000,
   greetingLimitMs: 10_000,
   maxGreetingBytes: 16 * 1024,
-  // A whole cluster may connect at once, and a test has all of it on one host. Each waits for two answers at most.
+  // A whole cluster may connect at once, and a test has all of it on one host. A half-open connection waits for two answers at most.
   maxHalfOpenPerHost: 4_096,
   maxHalfOpen: 16_384,
   maxMalformed: 100,

@@ -1,4 +1,4 @@
-// Limits how much may be taken a second on average, and how much at once. It has no clock: the caller passes the time.
+// A token bucket: limits the average rate per second, and the size of a burst. It has no clock: the caller passes the time.
 
 export class TokenBucket {
   readonly #perMs: number

@@ -4,7 +4,7 @@ import type { Address } from '../pid.ts'
 import { MAX_GENERATION } from '../wire/frames.ts'
 
 /**
- * So many counts are kept. If one is forgotten, and its connection dies unnoticed, that process has to wait until the
+ * At most this many counts are kept. If a count is forgotten, and its connection dies unnoticed, that process has to wait until the
  * silence limit ends the old connection.
  */
 const MOST = 100_000

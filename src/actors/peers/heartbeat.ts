@@ -40,7 +40,7 @@ export class Heartbeat {
     const mostRounds = Math.ceil(silenceLimitMs / pingIntervalMs)
     for (const peer of [...this.#host.all]) {
       peer.malformed = 0
-      // A peer from which nothing is read cannot be heard.
+      // While reading from a peer is paused, its silence means nothing.
       if (peer.state !== 'open' || peer.paused) continue
       peer.silentRounds = peer.heard ? 0 : peer.silentRounds + 1
       peer.heard = false

@@ -1,5 +1,5 @@
-// Reads the messages of all connections: they are decoded, checked, charged to their sender, and handed over by frame. What is not
-// read at once waits as bytes. A decoded message takes several times as much memory, and V8's collector would have to copy it.
+// Reads the messages of all connections: they are decoded, checked, charged to their sender, and handed over by frame. A message that is
+// not read at once waits undecoded. A decoded message takes several times as much memory, and V8's collector would have to copy it.
 
 import type { Clock } from '../clock.ts'
 import { type Backlog, Charge } from '../limits/backlog.ts'
@@ -49,7 +49,7 @@ export class Inbox {
     return this.#unread.count
   }
 
-  /** A message has come. The host reads it now or, if there is enough to do, later. */
+  /** Queues a received message. The host reads it now, or later if it is busy. */
   take(peer: Peer, bytes: Uint8Array): void {
     if (peer.state === 'ended' || peer.state === 'awaited') return
     peer.hear()
@@ -67,7 +67,7 @@ export class Inbox {
     const { peer } = message
     const pinged = this.#read(message, TURN_BYTES)
     this.#o.host.delivered()
-    // While others wait, answers are gathered. Who has asked after a silence gets them at once, since it may wait for nothing else.
+    // While messages are unread, answers are batched. A peer that had nothing queued gets its answers at once: it may be blocked on them.
     if (this.#unread.isFresh && this.unread > 0) this.#o.answered(peer)
     this.#o.backlog.came(peer.load)
     // A few wrong frames may come from a later version. Many come from an attacker, or from a broken program.
@@ -78,14 +78,14 @@ export class Inbox {
     peer.applyPause()
   }
 
-  /** Reads all that a peer has said. Its connection has ended, and whoever is told of that must have heard the rest before. */
+  /** Reads all unread messages of a peer whose connection has ended. Actors must get these messages before they learn of the end. */
   finish(peer: Peer): void {
     for (let it = this.#unread.takeOf(peer); it; it = this.#unread.takeOf(peer)) {
       this.#read(it, Number.POSITIVE_INFINITY)
     }
   }
 
-  /** Drops what a peer has said and nobody has read. */
+  /** Drops the unread messages of a peer. */
   forget(peer: Peer): void {
     for (let it = this.#unread.takeOf(peer); it; it = this.#unread.takeOf(peer)) it.charge.served()
   }
@@ -140,7 +140,7 @@ export class Inbox {
     }
   }
 
-  /** Charges a message to its peer, as one that waits, and for so many events. */
+  /** Charges a message to its peer as one waiting event. Its size includes the memory of `events` events. */
   #charge(peer: Peer, bytes: Uint8Array, events: number): Charge {
     const charge = new Charge(this.#o.backlog, peer.load, bytes.length + events * EVENT_BYTES)
     charge.add()

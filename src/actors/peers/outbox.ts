@@ -49,7 +49,7 @@ export class Outbox {
   #count = 0
   /** The beginning of the last tell in the open message. The next tell leaves its beginning out if it is the same. */
   #head: Uint8Array | undefined
-  /** The size to reserve for the next message, after the size of the last one. */
+  /** The size to reserve for the next message, estimated from the size of the last one. */
   #expectedBytes = LEAST_BYTES
   /**
    * Frames that were added while a value was being encoded, by a getter or a `toJSON` of that value. They follow the
@@ -58,7 +58,7 @@ export class Outbox {
   #late: Uint8Array[] | undefined
 
   /**
-   * Adds a frame. If it cannot be encoded (this throws) or is against a limit (the result says so), nothing is added.
+   * Adds a frame. If it cannot be encoded (this throws) or exceeds a limit (the result says so), nothing is added.
    */
   add(frame: Frame, limits: OutboxLimits): Overflow | undefined {
     if (isWriting()) return this.#addLate(packing => packing.value(frame), limits)

@@ -6,7 +6,7 @@ import type { Counter, MetricsScope } from '../metrics.ts'
 import type { About } from '../prometheus.ts'
 
 const CUT_OFFS = [
-  /** The peer does not read, and more waits for it than a limit allows. */
+  /** The peer does not read, and its send queue exceeds a limit. */
   'queue_full',
   'message_too_large',
   'malformed',

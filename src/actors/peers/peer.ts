@@ -27,12 +27,12 @@ export type PeerState = 'dialling' | 'greeting' | 'awaited' | 'open' | 'ended'
 const EARLY_BYTES = 64 * 1024
 
 /**
- * If more than this waits unread from a peer, nothing more is taken from its socket. That is as much as Node reads at a time, and more
- * than is served between two looks at the sockets.
+ * Above this many unread bytes of a peer, its socket is paused. Node reads this much at a time, and less than this is served between two
+ * polls of the sockets.
  */
 const MOST_UNREAD_BYTES = 64 * 1024
 
-/** So many pids of one peer's actors are kept for reuse. */
+/** At most this many pids of one peer's actors are kept for reuse. */
 const MOST_SENDERS = 256
 
 export class Peer {
@@ -58,7 +58,7 @@ export class Peer {
   malformed = 0
   /** Counts messages against `maxMessagesPerSecond`, if that is set. */
   bucket: TokenBucket | undefined
-  /** Runs while nothing is read from the peer because it sent more messages than it may. */
+  /** Timer that runs while reading is paused because the peer exceeded its rate limit. */
   throttle: Timer | undefined
   /** Whether this process reads from no peer at all. */
   allPaused = false
@@ -76,12 +76,12 @@ export class Peer {
   /** Whether anything came since the last round of pings, and for how many rounds nothing did. */
   heard = true
   silentRounds = 0
-  /** A new process that claims this one's address, and gets it if this one is dead; see `rivals.ts`. */
+  /** A new process that claims this peer's address, and gets it if this peer is dead; see `rivals.ts`. */
   rival: Peer | undefined
-  /** Called when the peer has answered a doubt, or its process has connected anew. */
+  /** Called when the peer has answered the ping of `Peers.doubt`, or its process has connected anew. */
   lives: (() => void) | undefined
   greetingLimit: Timer | undefined
-  /** Runs after `doubt` has pinged the peer, until anything is heard. */
+  /** Timeout for the ping of `Peers.doubt`. Anything that comes from the peer cancels it. */
   doubt: Timer | undefined
   /** Whether the next `flush` looks at the peer. */
   dirty = false
@@ -131,7 +131,7 @@ export class Peer {
     this.throttle?.cancel()
   }
 
-  /** The name of the peer in complaints. Of a stranger it is only the host, since its port is another one each time. */
+  /** The name of the peer in complaints. For an incoming connection not yet accepted it is only the host, since the port changes each time. */
   get culprit(): string {
     return this.hello || this.outgoing ? this.label : this.label.replace(/:\d+$/, '')
   }
@@ -217,7 +217,7 @@ export class Peer {
   }
 
   /**
-   * Sends what was gathered so far, if it is much, so that the other side can work on it while this turn goes on.
+   * Sends the gathered frames once they reach `EARLY_BYTES`, so that the other side can work on it while this turn goes on.
    * Returns how many bytes were sent. If a limit is exceeded, nothing is sent, and `flush` reports it.
    */
   flushEarly(limits: Limits): number {

@@ -33,7 +33,7 @@ export interface PeersOptions {
   readonly refusals: Refusals
   readonly limits: Limits
   readonly metrics: MetricsScope
-  /** Proves who this process is, and checks the proofs of others. Absent: processes believe each other. */
+  /** Proves who this process is, and checks the proofs of others. Absent: no authentication. */
   readonly authenticator?: Authenticator
   readonly host: PeersHost
 }

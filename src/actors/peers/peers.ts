@@ -129,8 +129,8 @@ export class Peers {
   }
 
   /**
-   * Cuts off a peer for which too much waits. The connection is closed at once, without what waits, and the peer is not
-   * dialled for a while: otherwise as much would wait for it again.
+   * Cuts off a peer whose send queue is full. The connection is closed at once, without sending the queue, and the peer is not dialled for
+   * a while: otherwise the queue would fill up again.
    */
   #overflowed(peer: Peer, overflow: string): void {
     if (peer.state === 'ended') return
@@ -257,7 +257,7 @@ export class Peers {
       }
       if (!same && !peer.outgoing) {
         contest(existing, peer, (rival, reason) => this.#giveUp(rival, reason))
-        // The rival's own greeting must not expire before that.
+        // The ping has to time out before the rival's greeting does.
         this.doubt(hello.address, this.#o.limits.greetingLimitMs / 2)
         return false
       }
@@ -319,7 +319,7 @@ export class Peers {
     this.sending.mark(into)
   }
 
-  /** This process' own dial failed. If the other side's dial has been waiting for that, it is used instead: true. */
+  /** This process' own dial failed. If the other side's crossing dial was waiting, uses that instead and returns true. */
   #yield(peer: Peer): boolean {
     const other = peer.crossing
     if (other?.state !== 'greeting' || this.#closed) return false
@@ -342,7 +342,7 @@ export class Peers {
   /** The other side refused this connection, since it has another one with this process, or is about to have it. */
   #refused(peer: Peer, address: Address): void {
     if (this.#yield(peer)) return
-    // The other side has proved nothing yet. Where proofs are asked for, its word alone must not redirect messages to a
+    // The other side has proved nothing yet. With authentication, its claim alone must not redirect messages to a
     // process that was not dialled.
     if (this.#o.authenticator && !peer.addresses.has(address)) {
       return this.#giveUp(peer, `refused as a duplicate of ${address}, which was not dialled`)
@@ -357,7 +357,7 @@ export class Peers {
   }
 
   /**
-   * Ends a connection with a warning, for a reason that an operator should look into. Restarts of processes are none.
+   * Ends a connection with a warning, for a reason that an operator should look into. The restart of a process is not such a reason.
    */
   #giveUp(peer: Peer, reason: string, cutOff?: CutOff): void {
     if (peer.state === 'ended') return

@@ -1,9 +1,9 @@
-// Processes that were refused lately because they did not prove who they are. The log says so once a minute; people who look at a dashboard
-// have to see it as long as it goes on.
+// Processes that were refused lately because they did not prove who they are. The log reports a refusal only once a minute; the dashboard
+// has to show it for as long as it lasts.
 
 import type { Clock } from '../clock.ts'
 
-/** A refused process is mostly back after some seconds. After this time without a try the refusal is over. */
+/** A refused process usually retries within seconds. After this long without a retry, the refusal is no longer listed. */
 const OVER_MS = 120_000
 const MOST = 50
 

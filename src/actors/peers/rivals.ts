@@ -1,6 +1,6 @@
-// Two processes that call themselves by one address. Either the first one has died unnoticed, and the second is its successor; or two
-// machines advertise one address, as machines do whose own names stand for 127.0.1.1. Only an answer tells: whoever lives keeps the
-// address, or the second process would drive out the first, and the first would drive out the second when it dials again.
+// Decides between two processes that claim the same address. Either the first one has died unnoticed, and the second is its successor; or two
+// machines advertise one address, as happens when their host names resolve to 127.0.1.1. Only a ping can tell. If the first process
+// answers, it keeps the address; otherwise the two would keep displacing each other.
 
 import type { Peer } from './peer.ts'
 

@@ -1,5 +1,5 @@
 // Sends to all peers. What actors send in a turn is gathered, and leaves at the end of the turn as one message for each
-// peer, or earlier if it is much.
+// peer, or earlier if the batch is large.
 
 import type { Limits } from '../limits/limits.ts'
 import type { Frame } from '../wire/frames.ts'
@@ -31,13 +31,13 @@ export class Sending {
     return gathered
   }
 
-  /** Has frames that `peer` gathered sent at the next `flush`, or now if they are much. */
+  /** Schedules the frames gathered for `peer` for the next `flush`, or sends them now if the batch is large. */
   gathered(peer: Peer): void {
     this.sentEarlyBytes += peer.flushEarly(this.#limits)
     this.mark(peer)
   }
 
-  /** Has the next `flush` look at `peer`. */
+  /** Marks `peer` for the next `flush`. */
   mark(peer: Peer): void {
     if (peer.dirty) return
     peer.dirty = true

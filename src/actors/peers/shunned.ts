@@ -1,5 +1,5 @@
-// Remembers processes that were cut off because they did not read. They are not dialled for a while: otherwise as much
-// would wait for them again. They can dial this process as soon as they work again.
+// Remembers processes that were cut off because they did not read. They are not dialled for a while: otherwise their send queues would fill
+// up again. They can dial this process as soon as they work again.
 
 import type { Clock } from '../clock.ts'
 import type { Address } from '../pid.ts'

@@ -1,9 +1,9 @@
 // Limits how many bytes wait to be sent to all peers together; each peer also has a limit of its own. Above the limit,
-// the peer for which most waits is cut off. Only peers for which much waits are counted, so the others cost nothing.
+// the peer with the longest send queue is cut off. Only peers with long queues are counted, so the others cost nothing.
 
 import type { Peer } from './peer.ts'
 
-/** Peers for which less waits are not counted. */
+/** Peers with a shorter send queue are not counted. */
 const MUCH_BYTES = 1024 * 1024
 
 export class SlowReaders {

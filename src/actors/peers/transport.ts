@@ -39,7 +39,7 @@ export interface ChannelEvents {
 export interface Transport {
   /** Tries to connect. Never throws: after a failure, `closed` comes without `opened`, in a later turn. */
   dial(address: Address, events: ChannelEvents): void
-  /** Sets what accepts incoming connections. Called once, before any can come. */
+  /** Sets the callback that accepts incoming connections. Called once, before any can come. */
   onChannel(accept: (channel: Channel) => Omit<ChannelEvents, 'opened'>): void
   /** Closes all channels and stops listening. */
   close(): Promise<void>

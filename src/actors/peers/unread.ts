@@ -1,9 +1,9 @@
-// The messages that have come from other processes and have not been read yet. Those of one peer are read in their order. The peers
-// take turns, and each turn is about as many bytes.
+// The messages that have come from other processes and have not been read yet. The messages of one peer are read in order. The peers take
+// turns of about the same number of bytes.
 //
-// A peer of which nothing waited comes before all others, for one turn. So a framework that asks one question does not wait until a
-// thousand busy agents have had their turns. After that it is one of the others, until a turn comes in which it has nothing to say. So
-// nobody gets more by sending a little at a time. (The two lists are those by which FQ-CoDel shares a network link, RFC 8290.)
+// A peer that had no unread messages comes before all others, for one turn. So a framework that asks one question does not wait until a
+// thousand busy agents have had their turns. After that turn the peer queues with the others, until one of its turns finds no message. So
+// no peer gets a larger share by sending a little at a time. (The two lists are those by which FQ-CoDel shares a network link, RFC 8290.)
 
 import type { Charge } from '../limits/backlog.ts'
 import type { Frame } from '../wire/frames.ts'
@@ -20,18 +20,18 @@ export interface Unread {
   at: number
 }
 
-/** So many bytes are read in one turn. A master needs one or two milliseconds for what is in them. */
+/** This many bytes are read in one turn. A master needs one or two milliseconds to serve them. */
 export const TURN_BYTES = 16 * 1024
 
 export class UnreadMessages {
-  /** Peers of which nothing waited before. */
+  /** Peers that had no unread messages before. They are served first. */
   readonly #fresh = new Set<Peer>()
-  /** All others, in the order of their next turns. Of some nothing waits any more. */
+  /** All other peers, in the order of their next turns. Some may have no unread messages left. */
   readonly #others = new Set<Peer>()
-  /** The peer whose turn it is, and how much it may still say. */
+  /** The peer whose turn it is, and how many bytes are left of that turn. */
   #current: Peer | undefined
   #leftBytes = 0
-  /** Whether nothing of that peer waited before. */
+  /** Whether the current peer was taken from `#fresh`. */
   isFresh = false
   /** How many messages wait. */
   count = 0
@@ -89,7 +89,7 @@ export class UnreadMessages {
     return undefined
   }
 
-  /** Nobody waits, so nobody has had more than others. */
+  /** Resets the turns. With no unread messages, past shares no longer matter. */
   #rest(): void {
     this.#fresh.clear()
     this.#others.clear()

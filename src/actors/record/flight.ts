@@ -6,7 +6,7 @@ export interface FlightEntry {
   /** The name of the message or the timer, the path of a request, or the pid of the linked actor that ended. */
   readonly name: string
   /**
-   * The sender of the message (of several, the first sender), the method of a request, or why the linked actor ended.
+   * The sender of the message (the first sender, if there were several), the method of a request, or why the linked actor ended.
    * Empty if there is none.
    */
   readonly from: string
@@ -19,9 +19,9 @@ export interface FlightEntry {
 /** `ask` is a message that is answered. `resume` is the result of something that a handler awaited. */
 export type FlightType = 'message' | 'ask' | 'dispatch' | 'resume' | 'http' | 'exited' | 'terminate'
 
-/** So many entries are kept beside the latest. With 48 bytes each, the record of an actor stays below 2 KiB. */
+/** This many entries are kept besides the latest. With 48 bytes each, the record of an actor stays below 2 KiB. */
 const OLDER = 31
-/** The fields of an entry in the array of older ones. */
+/** Number of fields per entry in the array of older entries. */
 const STRIDE = 6
 /** Longer names are cut, since a client may send a path of any length. */
 const LONGEST_NAME = 200

@@ -1,4 +1,4 @@
-// Records all that an actor is served and all that it does, from its first event on, so that it can be replayed.
+// Records every event that an actor handles and all that it does, from its first event on, so that it can be replayed.
 
 import * as v from 'valibot'
 import type { Context } from '../actor.ts'
@@ -27,7 +27,7 @@ export interface Recording {
 }
 
 export interface RecorderOptions {
-  /** The size of the whole record. Later events are left out, and the record says so. Default 16 MiB. */
+  /** Size limit of the whole record. Later events are left out, and the record says so. Default 16 MiB. */
   readonly maxBytes?: number
   /** Called after the actor's last event. */
   readonly onEnd?: (recorder: Recorder) => void

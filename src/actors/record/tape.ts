@@ -1,4 +1,4 @@
-// The calls and the acts of an actor, as data. A recorder writes this down. A replay compares it with a record.
+// The inputs and outputs of an actor, as data. A recorder writes this down. A replay compares it with a record.
 
 import { isDeepStrictEqual } from 'node:util'
 import { messageOf } from '../../base/errors.ts'
@@ -20,7 +20,7 @@ export interface KeptError {
 }
 
 /**
- * An event that an actor is served. `op` is the number of the output that caused it: a timer, a question, a callback.
+ * An event that an actor handles. `op` is the number of the output that caused it: a timer, a question, a callback.
  */
 export type Input =
   | { readonly on: 'initialize' | 'finalize' }

@@ -1,5 +1,5 @@
-// Asks callers over HTTP who they are, before any handler runs. A route says which realm it belongs to, and the flags of the process
-// which realms are closed.
+// Authenticates HTTP requests before any handler runs. Each route belongs to a realm, and the flags of the process say which realms are
+// closed (need credentials).
 
 import { type HttpRequest, type HttpResponse, type Realm, text } from '../http.ts'
 import type { Credentials } from './credentials.ts'
@@ -10,7 +10,7 @@ export type IsOperator = (token: string) => boolean
 export interface HttpTrust {
   /** The first part of the realms' names: `mesos-master`, `mesos-agent`. */
   readonly server: string
-  /** The realms in which each request has to prove who sends it. */
+  /** The realms in which every request needs credentials. */
   readonly closed: ReadonlySet<Realm>
   readonly credentials?: Credentials | undefined
   /** Absent: the cluster has no secret. */

@@ -52,17 +52,17 @@ export interface BuiltinsHost {
   }>
 }
 
-/** So many events of each actor are shown in the list of all actors. */
+/** This many events of each actor are shown in the list of all actors. */
 const RECENT = 3
 
 interface Builtin extends Route {
-  /** Whether an actor's route at the same path comes first. */
+  /** Whether an actor's route at the same path takes precedence. */
   readonly yields: boolean
   /** Whether a GET changes something, too. */
   readonly actsOnGet: boolean
 }
 
-/** Mesos lets people call these from the address line of a browser. */
+/** Options of routes that change something on a GET, since Mesos lets people call them from a browser's address bar. */
 const ACTS_ON_GET = { realm: 'readwrite', actsOnGet: true } as const
 
 export class Builtins {
@@ -210,7 +210,7 @@ export class Builtins {
     return answer(timeoutMs)
   }
 
-  /** Describes one actor, or all. Of all, only a few events are shown, since there may be thousands of actors. */
+  /** Describes one actor, or all. The list of all shows only a few events per actor, since there may be thousands of actors. */
   #processes(id: string | null): readonly unknown[] {
     const cells = [...this.#host.cells()].filter(cell => id === null || cell.id === id)
     return cells.map(cell => ({

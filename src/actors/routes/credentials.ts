@@ -45,7 +45,7 @@ export class Credentials {
     const colon = said.indexOf(':')
     if (colon === -1) return undefined
     const [principal, secret] = [said.slice(0, colon), digest(said.slice(colon + 1))]
-    // An unknown principal is compared too: the time does not tell whether there is one of that name.
+    // An unknown principal is compared too: the response time must not reveal whether the principal exists.
     const known = this.#digests.get(principal)
     return timingSafeEqual(secret, known ?? digest('')) && known ? principal : undefined
   }

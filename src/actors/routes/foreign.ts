@@ -1,5 +1,5 @@
-// Refuses what pages of other web sites try to change through the browser of an operator. Such a browser reaches the port, and adds the
-// name and the password that it remembers.
+// Protects against cross-site request forgery: refuses changes that pages of other sites request through an operator's browser. That
+// browser can reach the port, and adds the credentials that it remembers.
 
 import { type HttpRequest, type HttpResponse, text } from '../http.ts'
 import { type IsOwnHost, nameIn } from './host-names.ts'
@@ -10,7 +10,7 @@ const REFUSED = text(
 )
 
 /**
- * The refusal of a request that a page of another origin sends, or a page under a name that this server does not have; undefined for pages of
+ * Returns the refusal for a request from a page of another origin, or from a page under a host name that is not this server's; undefined for pages of
  * this server, and for programs, which send none of these headers. Browsers leave out `Sec-Fetch-Site` if the address is neither https nor
  * this machine. `Origin` then says where the page came from.
  */
@@ -21,7 +21,7 @@ export function whyForeign(
   const { origin, host = '', 'sec-fetch-site': site } = headers
   if (site === undefined && origin === undefined) return undefined
   if (site === undefined ? !isSameOrigin(origin!, headers) : !OWN_SITES.has(site)) return REFUSED
-  // A proxy that speaks https has proved the name of the page to the browser, so nobody made that name lead here.
+  // Behind an https proxy, the browser has checked the certificate for the page's host name, which rules out DNS rebinding.
   const isProved = site !== undefined && origin?.startsWith('https://') === true
   return isProved || isOwnHost(host) ? undefined : unknownName(nameIn(host))
 }
@@ -30,7 +30,8 @@ export function whyForeign(
 const OWN_SITES: ReadonlySet<string> = new Set(['same-origin', 'none'])
 
 function isSameOrigin(origin: string, headers: HttpRequest['headers']): boolean {
-  // A page of another origin cannot send `X-Requested-With`, or `X-Forwarded-Host`: the browser asks this server first, and gets no consent.
+  // A page of another origin cannot send `X-Requested-With`, or `X-Forwarded-Host`: the browser sends a CORS preflight first, which this
+  // server does not grant.
   if (headers['x-requested-with'] !== undefined) return true
   const from = hostOf(origin)
   const names = [headers['host'], ...(headers['x-forwarded-host']?.split(',') ?? [])]
@@ -43,7 +44,7 @@ const unknownName = (name: string): HttpResponse =>
     `Pages may not change anything here under the name '${name}', which this server does not know. If the name is right, start the server with --allowed_hosts=${name}, or open the page by an IP address.\n`,
   )
 
-/** Name and port, without a port that every browser leaves out. */
+/** Host name and port, without the default ports 80 and 443, which browsers leave out. */
 const hostOf = (text: string): string =>
   text
     .trim()

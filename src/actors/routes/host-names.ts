@@ -1,9 +1,9 @@
-// The names under which browsers reach a server. A page of a stranger, whose own name was made to lead to this server (DNS rebinding), is of
-// one origin with it for the browser. But the browser puts that name into the header `Host`, and no page can change this header.
+// The names under which browsers reach a server. If an attacker points their own host name at this server (DNS rebinding), the browser
+// treats their page as same-origin. But the browser puts that name into the header `Host`, and no page can change this header.
 
 import { whyNoIp } from '../../base/server-flags.ts'
 
-/** Whether a server goes by the host of an address: a name or an IP address, with or without a port. */
+/** Whether `host` is one of this server's own. `host` is a name or an IP address, with or without a port. */
 export type IsOwnHost = (host: string) => boolean
 
 /** Stands for every name. */
@@ -11,7 +11,7 @@ const EVERY = '*'
 const LOCAL = ['localhost', '.localhost']
 
 /**
- * IP addresses and `localhost` always count, because nobody can make them lead elsewhere. A name that begins with a dot stands for all names
+ * IP addresses and `localhost` are always accepted, because DNS rebinding cannot affect them. A name that begins with a dot stands for all names
  * that end with it.
  */
 export function ownHosts(names: readonly string[]): IsOwnHost {
@@ -31,7 +31,7 @@ export const nameIn = (host: string): string => plain(host.trim().replace(/:\d*$
 
 const plain = (name: string): string => name.toLowerCase().replace(/\.$/, '')
 
-/** Says why a list is none of names for `ownHosts`; undefined if it is one. */
+/** Says why a list of names is invalid for `ownHosts`; undefined if it is valid. */
 export function whyNoHosts(names: readonly string[]): string | undefined {
   const wrong = names.find(name => name !== EVERY && !/^\.?\w([\w.-]*\w)?$/.test(name))
   return wrong === undefined

@@ -34,7 +34,7 @@ const authenticators = {
   help: 'How callers prove who they are. There is one way: basic, a principal and its secret.',
 } as const
 
-/** Part of the flags of masters and agents: who has to say who they are. */
+/** Part of the flags of masters and agents: which requests need authentication. */
 export const authenticationFlags = {
   authenticate_http_readonly: flag.boolean({
     group: GROUP,

@@ -1,4 +1,4 @@
-// From an HTTP request to who answers it: a route that every process has, an actor's route, or a fixed response. Firewall and
+// Routes an HTTP request to a built-in route, an actor's route, or a fixed response. Firewall and
 // authentication decide first whether it is answered.
 
 import {
@@ -51,7 +51,7 @@ export class Router {
   readonly authentication = new Authentication()
   /** Fixed responses by path, such as the files of the dashboard. Routes come first. */
   readonly assets = new Map<string, HttpResponse>()
-  /** Pages may change something only under these names of the process. */
+  /** Whether a host name is this process' own. Browser pages may change something only under such a name. */
   isOwnHost: IsOwnHost = () => true
   readonly #host: RouterHost
 
@@ -76,8 +76,8 @@ export class Router {
     }
     const asset = route ? undefined : this.assets.get(path)
     if (!route && !asset) return this.#withoutRoute(target !== undefined, cell)
-    // The page belongs to what it shows: a browser asks for a name and a password before it has the page, and not again and again from
-    // within.
+    // The dashboard's files are in the realm `readonly`, like its data. So a browser asks for credentials once, before it loads the page,
+    // and not for each request that the page makes.
     const acts = !LOOKS.has(asked.method) || (route === builtin && builtin?.actsOnGet === true)
     const foreign =
       acts && route && CHANGING.has(route.realm) ? whyForeign(asked, this.isOwnHost) : undefined
@@ -88,14 +88,14 @@ export class Router {
     const { handler } = route
     const { request } = checked
     if (route !== own) return handler(request)
-    // An open route says how the process is, such as `/health`. Thousands of calls may wait for what the actor does.
+    // An open route, such as `/health`, reports the state of the process. It must not queue behind thousands of other calls to the actor.
     const isUrgent = route.realm === 'open'
     return new Promise(respond =>
       cell!.enqueue({ type: 'http', request, handler, respond, isUrgent }),
     )
   }
 
-  /** Clients take a 404 for proof that a task or an app is gone. So only a process whose actors are all at work may say it. */
+  /** Clients take a 404 for proof that a task or an app is gone. So a process answers 404 only while all its actors are running. */
   #withoutRoute(hasTarget: boolean, cell: RoutedCell | undefined): HttpResponse {
     if (this.#host.isEnding()) return ENDING
     if (this.#host.isStarting() || cell?.hasBegun === false) return STARTING

@@ -30,7 +30,7 @@ export interface CellHost {
   requested(cell: Cell): void
   /** Removes a cell that has ended, and tells the actors that are linked to it. */
   ended(cell: Cell, why: 'ended' | 'failed'): void
-  /** An actor has failed without which the process is useless. */
+  /** Called when an actor with `failureEnds: 'process'` has failed. */
   fatal(cell: Cell, error: unknown, lastEvents: readonly string[]): void
 }
 
@@ -42,7 +42,7 @@ export class Cell {
   readonly actor: Actor
   readonly mailbox = new Mailbox()
   // Each collection is made with its first member: most actors need few of them, and there may be a million actors.
-  /** The pids to which this actor is linked, and those whose end waits in its mailbox. */
+  /** The pids to which this actor is linked, and those whose `exited` event waits in its mailbox. */
   links: Set<Pid> | undefined
   /** Actors of this process that are linked to this one. */
   watchers: Set<Cell> | undefined
@@ -72,7 +72,7 @@ export class Cell {
   #repeats = 0
   #timers: Set<Timer> | undefined
   #routes: Map<string, Route> | undefined
-  /** Questions and HTTP requests that the actor has been served and has not answered yet. */
+  /** Questions and HTTP requests whose handlers were called and have not answered yet. */
   #unanswered: Set<Reply> | undefined
   #unresponded: Set<Respond> | undefined
 

@@ -1,4 +1,4 @@
-// Tells actors of the end of those to which they are linked. The end of an actor of another process is reported by that
+// Tells an actor when an actor that it is linked to ends. The end of an actor of another process is reported by that
 // process, or concluded from the loss of the connection. The actor may still live then, as with libprocess' links.
 
 import type { LinkOptions } from '../actor.ts'
@@ -14,7 +14,7 @@ export interface LinksOptions {
   readonly address: Address
   readonly peers: Peers
   readonly cell: (id: string) => Cell | undefined
-  /** Has queued messages sent soon, when they were not queued by a turn. */
+  /** Schedules the sending of messages that were queued outside of a turn. */
   readonly wake: () => void
 }
 

@@ -43,7 +43,7 @@ export interface RefHost {
     what: string,
     forget: (() => void) | undefined,
   ): void
-  /** Has queued messages sent soon. */
+  /** Schedules the sending of queued messages. */
   wake(): void
 }
 

@@ -1,5 +1,5 @@
-// Serves HTTP requests ahead of all messages. A person, a health check or a load balancer waits for the answer, and there are few of
-// them: a master that is behind with a hundred thousand messages answers them at once all the same.
+// Serves HTTP requests ahead of all messages. A person, a health check or a load balancer waits for the answer, and requests are few. So
+// even a master with a backlog of a hundred thousand messages answers them at once.
 //
 // Requests may overtake messages, since no order was ever promised between the two: they come over different connections. Two requests
 // are served in the order in which they came.
@@ -9,7 +9,7 @@ import type { Clock } from '../clock.ts'
 import type { Cell } from './cell.ts'
 
 /**
- * So much time of each slice requests may take. Messages have a whole slice after that, so a flood of requests takes a third of the time
+ * How much time requests may take in each slice. Messages have a whole slice after that, so a flood of requests takes a third of the time
  * and cannot starve them. A single turn may take longer.
  */
 const SHARE_MS = 2.5
@@ -24,7 +24,7 @@ export class Requests {
     this.#clock = clock
   }
 
-  /** Whether some wait. */
+  /** Whether any request is waiting. */
   get wait(): boolean {
     return this.#cells.length > 0
   }

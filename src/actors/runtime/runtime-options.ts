@@ -18,11 +18,11 @@ export interface RuntimeOptions {
   readonly transport: Transport
   readonly log: Logger
   readonly limits?: Partial<Limits>
-  /** Proves who this process is, and checks the proofs of others. Absent: processes believe each other. */
+  /** Proves who this process is, and checks the proofs of others. Absent: no authentication. */
   readonly authenticator?: Authenticator
   /** Encodes and checks messages within this process, too, so that no two actors can share an object. For tests. */
   readonly isolate?: boolean
-  /** Called when an actor has failed without which the process is useless. */
+  /** Called when an actor with `failureEnds: 'process'` has failed. */
   readonly fatal?: Fatal
   /** Serves `/profiler/start` and `/profiler/stop`. Absent: the profiler is not enabled. */
   readonly profiler?: () => Promise<Profiler>

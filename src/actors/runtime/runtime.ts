@@ -33,7 +33,7 @@ export class Runtime {
   readonly metrics = new Metrics()
   /** The id of the actor that serves HTTP paths which name no actor: `/state` is then `/<delegate>/state`. */
   delegate: string | undefined
-  /** Whether actors are still to come. Until then nothing is "not found": such requests are answered 503. */
+  /** Whether the process is still spawning its actors. Meanwhile requests without a route are answered 503 instead of 404. */
   isStarting = false
 
   #isEnding = false
@@ -207,17 +207,17 @@ export class Runtime {
     this.#router.firewall.install(rules)
   }
 
-  /** Refuses what pages in browsers want to change from now on, unless they were opened under one of these names or an IP address. */
+  /** From now on, refuses changes requested by browser pages, unless the page was opened under one of these names or an IP address. */
   installHostNames(names: readonly string[]): void {
     this.#router.isOwnHost = ownHosts(names)
   }
 
-  /** Whether this process goes by that host, as `installHostNames` said. */
+  /** Whether `host` is a name of this process, according to `installHostNames`. */
   isOwnHost(host: string): boolean {
     return this.#router.isOwnHost(host)
   }
 
-  /** Asks callers over HTTP who they are from now on. Without this call everybody is served. */
+  /** Authenticates HTTP requests from now on. Without this call everybody is served. */
   installAuthentication(trust: HttpTrust): void {
     this.#router.authentication.install(trust)
   }
@@ -227,7 +227,7 @@ export class Runtime {
     try {
       return withJsonp(request, await this.#router.answer(request))
     } catch (error) {
-      // Only a route that every process has can throw here. A failing actor answers its requests itself.
+      // Only a built-in route can throw here. A failing actor answers its requests itself.
       this.log.error({ error, path: request.path }, 'a request failed')
       return text(500, 'The request failed inside the server; its log says why.\n')
     }

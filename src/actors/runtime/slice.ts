@@ -3,7 +3,7 @@
 import type { Clock } from '../clock.ts'
 
 /**
- * Whoever sends something waits for the rest of a slice, and perhaps for one more. Looking at all sockets takes a tenth of a
+ * An incoming message waits for the rest of a slice, and perhaps for one more. Polling all sockets takes a tenth of a
  * millisecond, so much shorter slices would cost throughput.
  */
 const SLICE_MS = 5
@@ -30,8 +30,8 @@ export class Slice {
   }
 
   /**
-   * Whether sockets and timers should have their turn. Only work counts, since this process does not learn when the event loop has
-   * served them while there was none. The simulator's clock stands still during all work, so there a slice never ends.
+   * Whether sockets and timers should have their turn. Only working time counts, since the runtime is not told when the event loop serves
+   * them during idle time. The simulator's clock stands still during all work, so there a slice never ends.
    */
   get isOver(): boolean {
     return this.#workedMs() >= SLICE_MS

@@ -1,14 +1,14 @@
 // Decides what this process does next: HTTP requests, the events of its actors, or messages that have come from others.
 //
-// The loop works in slices of a few milliseconds (`slice.ts`). Between two of them the event loop looks at sockets and timers, so nobody waits
-// for longer than that to be heard. In a slice come
+// The loop works in slices of a few milliseconds (`slice.ts`). Between two slices the event loop polls sockets and timers, so no input
+// waits longer than a slice to be noticed. A slice serves, in this order:
 //
 // 1. HTTP requests, up to their share (`requests.ts`);
 // 2. the events that wait in mailboxes, actor by actor;
 // 3. unread messages, in an order that is fair to their senders (`../peers/unread.ts`). The events of each are served before the next is
 //    read, so mailboxes stay short, and what was decoded dies young.
 //
-// The order of the messages from one actor to another is kept: those of one process are read in their order, and a mailbox keeps its own.
+// The order of the messages from one actor to another is kept: those of one process are read in their order, and a mailbox is first-in first-out.
 
 import { wallTimeOf, type Clock } from '../clock.ts'
 import type { Peers } from '../peers/peers.ts'
@@ -17,23 +17,23 @@ import { Requests } from './requests.ts'
 import { Slice } from './slice.ts'
 
 /**
- * A slice also ends after so many events, and after so many bytes were sent: sockets pass them on only when the event loop comes to them.
+ * A slice also ends after this many events, or this many bytes sent: sockets write their data only when the event loop runs.
  */
 const MOST_EVENTS = 2_000
 const MOST_BYTES = 1024 * 1024
-/** The clock is read only once for so many events, since that takes longer than serving a small one. */
+/** The clock is read only once per this many events, since that takes longer than serving a small one. */
 const LOOK_EVERY = 16
 /**
- * Events of this process' own actors, which are charged to no peer (`limits/backlog.ts`). If more than `PAUSE_ABOVE` of
+ * Limits for the events from this process' own actors, which are charged to no peer (`limits/backlog.ts`). If more than `PAUSE_ABOVE` of
  * them wait, nothing more is read from other processes; when fewer than `RESUME_BELOW` are left, reading goes on.
  */
 const PAUSE_ABOVE = 50_000
 const RESUME_BELOW = 10_000
 /** When so many cells have been taken from the run queue, the free space at its front is given back. */
 const MOVE_AT = 1_024
-/** After so many runs in a row that were cut short by continuations, the messages that were gathered are sent. */
+/** After this many runs in a row that were cut short by continuations, the messages that were gathered are sent. */
 const MOST_UNSENT_RUNS = 32
-/** While others wait to be heard, gathered messages are sent after so many events, or so many slices. */
+/** While incoming messages are unread, gathered messages are sent after this many events, or this many slices. */
 const MOST_UNSENT_EVENTS = 256
 const MOST_UNSENT_SLICES = 4
 
@@ -85,7 +85,7 @@ export class Turns {
     if (!this.#scheduled && !this.#working) this.#schedule(true)
   }
 
-  /** Has queued messages sent soon, and whatever waits served. */
+  /** Schedules a run that serves waiting events and sends queued messages. */
   wake(): void {
     if (!this.#scheduled && !this.#working) this.#schedule(this.#isOver)
   }
@@ -145,15 +145,15 @@ export class Turns {
     }
     const isWaiting = this.#runnable.length > this.#firstRunnable || inbox.unread > 0
     if (this.#yielding || isWaiting || this.#requests.wait) {
-      // Requests that are left when nothing else is have used up their share.
+      // If only HTTP requests are left, they have used up their share, and need a new slice.
       this.#schedule(isOver || !(this.#yielding || isWaiting))
     }
     if (backlog.paused > 0) backlog.review()
   }
 
   /**
-   * Whether what was sent waits for more. Each write takes as long as several events, here and in the process that it wakes up. Who asked
-   * a question after a silence has the answer already, see `Inbox.next`.
+   * Whether to hold outgoing messages back, to batch them with later ones. Each write takes as long as several events, here and in the
+   * process that it wakes up. A peer that had nothing else queued has its answer already, see `Inbox.next`.
    */
   #gathers(isOver: boolean): boolean {
     const { inbox, sending } = this.#peers
@@ -181,7 +181,7 @@ export class Turns {
   }
 
   /**
-   * Serves the actors in the run queue, each with the events that it has when its place comes. It stops when continuations may be ready,
+   * Serves the actors in the run queue, each with the events that it has when it reaches the front. It stops when continuations may be ready,
    * since they belong to the turn just served, and goes on after them.
    */
   #serve(): void {

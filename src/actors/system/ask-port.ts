@@ -1,5 +1,4 @@
-// Asks whether something answers at a port, as health checks do. Redirects are not followed, because the one who is asked could send the
-// process anywhere by them.
+// Probes a port, as health checks do. Redirects are not followed, because the probed server could use them to send this process anywhere.
 
 import { request as httpRequest } from 'node:http'
 import { request as httpsRequest } from 'node:https'
@@ -7,7 +6,7 @@ import { connect } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { connect as connectTls } from 'node:tls'
 
-/** The longest headers of an answer. */
+/** Size limit for the headers of a response. */
 const MAX_HEADER_BYTES = 16 * 1024
 
 export interface Page {
@@ -15,7 +14,7 @@ export interface Page {
   readonly host: string
   readonly port: number
   readonly path: string
-  /** Name by which the one who is asked knows the client. */
+  /** Value of the `User-Agent` header. */
   readonly client: string
 }
 
@@ -29,7 +28,7 @@ export interface Reply {
   readonly body: string
 }
 
-/** The answer of a page with the beginning of its body, of at most so many bytes. Otherwise as `statusOf`. */
+/** The response of a page, with at most the first `bytes` bytes of its body. Otherwise as `statusOf`. */
 export function replyOf(
   { scheme, host, port, path, client }: Page,
   signal: AbortSignal,
@@ -42,7 +41,7 @@ export function replyOf(
     path,
     signal,
     maxHeaderSize: MAX_HEADER_BYTES,
-    // Tasks sign their certificates themselves.
+    // Tasks use self-signed certificates.
     rejectUnauthorized: false,
     headers: { 'user-agent': client, accept: '*/*' },
     // With an `agent`, even `false`, Node would not use the given socket but make a connection of its own.

@@ -1,4 +1,4 @@
-// Some clients ask in the head of a request whether they may go on in another protocol. Java's own client does so with every request to
+// Some clients offer to switch to another protocol, by the header `Upgrade`. Java's own client does so with every request to
 // http://, since it would prefer HTTP/2. A server need not take up the offer (RFC 9110, 7.8): it answers as if the client had not asked.
 
 import type { IncomingMessage, Server } from 'node:http'
@@ -9,7 +9,7 @@ const OF_UPGRADE: readonly string[] = ['upgrade', 'http2-settings']
 
 /**
  * Serves a request for which Node has emitted `upgrade`. Node has given the connection away by then, so the connection is handed to the
- * server as a new one, on which the same request comes without the question.
+ * server as a new one, on which the same request arrives without the upgrade headers.
  */
 export function declineUpgrade(
   server: Server,

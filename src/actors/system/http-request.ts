@@ -1,4 +1,4 @@
-// Reads HTTP requests for actors, within limits of size and time. Of a request that sends a stream only the head is read; its
+// Reads HTTP requests for actors, within limits of size and time. For a streaming request only the head is read; its
 // handler reads the rest.
 
 import type { IncomingMessage } from 'node:http'
@@ -85,7 +85,7 @@ export async function readRequest(
     // The handler gets the inflated body, so this header would be wrong.
     delete incoming.headers['content-encoding']
   }
-  // Node has joined all headers that came several times, but for one.
+  // Node has joined the values of all repeated headers, except `set-cookie`.
   const headers = incoming.headers as Record<string, string>
   const cookies = incoming.headers['set-cookie']
   if (cookies) headers['set-cookie'] = cookies.join(', ')

@@ -15,8 +15,8 @@ import { LostClients } from './lost-clients.ts'
 import { accepted } from './system-clock.ts'
 
 /**
- * Long answers leave in portions of this size, and one portion in each round of the event loop. The system copies what it is given: twenty
- * dashboards that get the state of a large cluster at once would else keep a health check waiting for a tenth of a second.
+ * Long answers leave in portions of this size, and one portion in each round of the event loop. The kernel copies all that is written:
+ * without portions, twenty dashboards that fetch the state of a large cluster at once would delay a health check by a tenth of a second.
  */
 const PORTION_BYTES = 512 * 1024
 /** A client that reads nothing of its response for this long is disconnected. */
@@ -34,8 +34,8 @@ const CHECK_INTERVAL_MS = 2_000
  */
 const PROBE_AFTER_MS = 60_000
 /**
- * So many requests of one connection may wait for their answers. With more, the connection is closed. Schedulers acknowledge updates without
- * waiting for the answers, and thousands of tasks may end at once.
+ * At most this many requests of one connection may wait for their answers. With more, the connection is closed. Schedulers acknowledge
+ * updates without waiting for the answers, and thousands of tasks may end at once.
  */
 const MOST_PIPELINED = 10_000
 /** The most connections of one host, and of all hosts. WebSockets of other processes do not count. */
@@ -66,7 +66,7 @@ export class HttpServer {
   /** How many requests of a connection have not been answered. */
   readonly #waiting = new WeakMap<object, number>()
   readonly #gzipped = new Gzipped()
-  /** Ends with the round of the event loop in which the last of the waiting portions leaves. */
+  /** Resolves in the round of the event loop in which the last of the waiting portions leaves. */
   #rounds: Promise<unknown> = Promise.resolve()
   handle: (request: HttpRequest) => Promise<HttpResponse> = () =>
     Promise.resolve(text(503, 'starting\n'))
@@ -82,12 +82,12 @@ export class HttpServer {
     this.#bodies = new Bodies(options.maxBodiesBytes ?? MAX_BODIES_BYTES)
     const headLimitMs = options.headLimitMs ?? HEAD_LIMIT_MS
     const limits = {
-      // Scripts that speak HTTP by hand leave the header out. Nothing here depends on it.
+      // Scripts that speak HTTP by hand leave out the `Host` header. Nothing here depends on it.
       requireHostHeader: false,
-      // None, as in Mesos. Schedulers keep a connection for their calls, however rare these are, and some take it for a failed call if
+      // No idle timeout, as in Mesos. Schedulers keep a connection for their calls, however rare these are, and some take it for a failed call if
       // the server has closed it meanwhile.
       keepAliveTimeout: 0,
-      // These two concern TCP, and the one above HTTP, although their names are alike.
+      // These two options are TCP keep-alive. `keepAliveTimeout` above is HTTP keep-alive.
       keepAlive: true,
       keepAliveInitialDelay: PROBE_AFTER_MS,
       headersTimeout: headLimitMs,
@@ -218,14 +218,14 @@ export class HttpServer {
       if (outgoing.closed) return
     }
     outgoing.end()
-    // The system takes a short answer at once, unless its client leaves others unread.
+    // The kernel takes a short response at once, unless the client has left earlier responses unread.
     if (!isLong && outgoing.writableLength > 0) this.#limitStall(incoming, outgoing)
   }
 
   #limitStall(incoming: IncomingMessage, outgoing: ServerResponse): void {
     outgoing.setTimeout(this.#stallLimitMs, () => outgoing.destroy())
-    // Node leaves the limit on the connection, which may be idle afterwards, or wait for an answer that takes long. It is taken away
-    // before Node passes the connection on to the next answer, which has a limit of its own.
+    // Node leaves the timeout on the connection, which may then be idle, or wait for a slow response. So it is cleared before Node passes
+    // the connection on to the next response, which sets its own.
     outgoing.prependOnceListener('finish', () => incoming.socket.setTimeout(0))
   }
 

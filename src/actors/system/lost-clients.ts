@@ -1,21 +1,21 @@
-// Finds clients that vanished without a word: their machine lost its power, or the network its cable. While something is on its way to
-// such a client, TCP waits for a quarter of an hour before it gives up, and Node offers no way to shorten that. Linux tells how often it
-// has sent the same bytes again without an answer.
+// Finds clients that vanished without closing their connection, after a power failure or a pulled cable. While data is in flight to such a
+// client, TCP waits for a quarter of an hour before it gives up, and Node offers no way to shorten that. Linux reports the number of
+// unanswered retransmissions.
 
 import { readFile } from 'node:fs/promises'
 import type { Socket } from 'node:net'
 import { endianness } from 'node:os'
 
-/** A client is silent when so many copies are unanswered: usually after 6 s, and after 2 s if this machine has lost its own network. */
+/** A client is silent after this many unanswered retransmissions: usually after 6 s, and after 2 s if this machine has lost its own network. */
 const SILENT_AT = 5
-/** A client that is silent at so many checks in a row is lost. One alone may be a cable that somebody moves. */
+/** A client that is silent at this many checks in a row is lost. A single silent check may only mean that somebody is replugging a cable. */
 const SILENT_CHECKS = 4
 const CHECK_INTERVAL_MS = 15_000
 
 /** Returns the kernel's table of TCP connections, as it stands in /proc/net/tcp. */
 export type ReadTable = () => Promise<string>
 
-/** Looks after sockets that are written to for a long time. */
+/** Watches the sockets of long-lived streaming responses. */
 export class LostClients {
   readonly #readTable: ReadTable
   readonly #intervalMs: number
@@ -62,7 +62,7 @@ function silentIn(table: string): Set<string> {
   const silent = new Set<string>()
   for (const line of table.split('\n').slice(1)) {
     const [, local, remote, , , , resent = '', , probes = ''] = line.trim().split(/\s+/)
-    // Bytes that are sent again are counted in hexadecimal. A client that has no room for more is asked about that instead, in decimal.
+    // The table counts retransmissions in hexadecimal. A client with a full receive window gets window probes instead, counted in decimal.
     const count = Number.parseInt(resent, 16) + Number.parseInt(probes, 10)
     if (count >= SILENT_AT) silent.add(`${local} ${remote}`)
   }

@@ -17,7 +17,7 @@ function delay(ms: number, fn: () => void): Timer {
   return { cancel: () => clearTimeout(handle) }
 }
 
-/** After so many calls of `soon` in a row, sockets and timers are served. */
+/** After this many calls of `soon` in a row, sockets and timers are served. */
 const MOST_IN_A_ROW = 32
 let inARow = 0
 

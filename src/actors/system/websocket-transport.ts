@@ -141,7 +141,7 @@ const NO_CLOSE_FRAME = 1006
  */
 const UNMASKED_BYTES = 1024
 
-/** Random bytes for masks. The system takes as long for four bytes as for all of these. */
+/** Random bytes for masks. Fetching four bytes from the system takes as long as filling this whole buffer. */
 const chance = Buffer.alloc(4_096)
 let used = chance.length
 let masked = true
@@ -222,8 +222,7 @@ class Stranger {
   }
 
   readonly #count = (chunk: Buffer): void => {
-    // The library gets each piece first, so this piece may have had the other side accepted. It may hold more than a
-    // greeting.
+    // `ws` gets each chunk first, so this very chunk may have completed the handshake. It may hold more than the greeting.
     if (this.#accepted) return
     this.#receivedBytes += chunk.length
     if (this.#receivedBytes <= MAX_GREETING_BYTES) return

@@ -67,7 +67,7 @@ export function operatorCheck(
 }
 
 export interface MemberOptions {
-  /** The secret before this one: processes that know only that one are accepted, and dialled by it. */
+  /** The previous secret. Processes that know only the previous secret are accepted, and it is used to dial them. */
   readonly old?: string | undefined
   /** Tokens by which a principal is accepted although they were made of an earlier secret. */
   readonly tokens?: (principal: string) => readonly string[]
@@ -174,13 +174,13 @@ function authenticator(
   return { ...connect(), connect }
 }
 
-/** So many addresses are remembered with the key that they were dialled with. */
+/** At most this many addresses are remembered with the key that they were dialled with. */
 const MOST_DIALLED = 10_000
 
 /**
- * Chooses between the keys of the new and the old secret when this process dials. Its greeting names both, by texts that only who knows
- * the secret can make; the other side's answer repeats the one to use. A side that knows neither text is of a version without this
- * choice. It is tried with the old secret, and after a failure with the other one the next time.
+ * Chooses between the keys of the new and the old secret when this process dials. The greeting names both keys, by strings that only a
+ * holder of the secret can compute; the other side's answer repeats the name of the key to use. A side that repeats neither runs a version
+ * without this choice. It is dialled with the old secret first, and after a failure with the other secret.
  */
 class KeyChoice {
   readonly #own: readonly Uint8Array[]
@@ -204,13 +204,13 @@ class KeyChoice {
   }
 }
 
-/** The name of a key in one greeting. It says nothing to others, and is another one in each greeting. */
+/** The name of a key in one greeting. It reveals nothing to anybody without the key, and differs in each greeting. */
 function nameOf(key: Uint8Array, nonce: string): string {
   const name = createHmac('sha256', key).update(`mesos-ts name ${nonce}`).digest('hex')
   return `key:${name.slice(0, 32)}`
 }
 
-/** The first key of the dialler that is known here, as the answer names it. */
+/** The name of the dialler's first key that this process has too, for the `features` of the answer. */
 function chosen(own: readonly Uint8Array[], { features, nonce }: Claims): readonly string[] {
   if (!features.some(feature => feature.startsWith('key:'))) return []
   const known = own.map(key => nameOf(key, nonce))

@@ -1,4 +1,4 @@
-// The flags by which commands get the secret that all processes of their cluster share, and the one before it.
+// The flags by which commands get the secret that all processes of their cluster share, and the previous secret.
 
 import { flag } from '../../base/flag.ts'
 import { MIN_SECRET_LENGTH, secretProblem } from './secret-rule.ts'

@@ -79,7 +79,7 @@ export function decodeFrames(message: Uint8Array): unknown {
 }
 
 /**
- * A frame that is no list does not affect the others. A message with more than so many of them comes from an attacker
+ * A frame that is no list does not affect the others. A message with more than this many such frames comes from an attacker
  * or a broken program, and is not read further.
  */
 const MOST_STRAYS = 1_000

@@ -25,7 +25,7 @@ export const FRAME = {
   challenge: 10,
   proof: 11,
   /**
-   * [again, body]: a tell with the same beginning as the last tell in the message; `decodeFrames` puts that in again
+   * [again, body]: a tell with the same beginning as the last tell in the message; `decodeFrames` restores the beginning
    */
   again: 12,
 } as const

@@ -1,4 +1,4 @@
-// Keeps texts that come again and again, such as ids, message names and keys. Each string is made once, and then found
+// Interns strings that recur, such as ids, message names and keys. Each string is made once, and then found
 // by its bytes.
 
 /** Longer texts are not kept, since few of them come twice. */
@@ -9,9 +9,9 @@ const PLACES = 4_096
 /** A text. If it was the key of a map, it also remembers which keys followed. */
 export interface Text {
   readonly text: string
-  /** The key that followed in the same map, the last time. */
+  /** The key that followed this key in its map, when it was last decoded. */
   next: Text | undefined
-  /** The first key of the map that was the value, or was in the value, the last time. */
+  /** The first key of the map in this key's value, when it was last decoded. */
   inside: Text | undefined
 }
 
