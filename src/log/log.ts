@@ -99,7 +99,7 @@ export interface LogOptions {
 
 export class Log extends Actor {
   override readonly idPrefix = 'log'
-  /** Torn tails that were cut, and damage that was put aside. */
+  /** Warnings from opening the storage: torn tails that were cut, and a damaged log that was put aside. */
   readonly warnings: readonly string[]
 
   readonly #options: LogOptions
@@ -116,7 +116,7 @@ export class Log extends Actor {
   #coordinator: Coordinator | undefined
 
   /**
-   * Reads what `storage` has. Rejects with a `DamagedLogError` (file, offset, what to do), or with another `UserError`:
+   * Opens `storage` and reads the replica's state from it. Rejects with a `DamagedLogError` (file, offset, what to do), or with another `UserError`:
    * the quorum is too small, or the directory is missing or in use by another process.
    */
   static async open(options: LogOptions): Promise<Log> {
@@ -137,7 +137,7 @@ export class Log extends Actor {
     try {
       return await Log.#open(options)
     } catch (error) {
-      // A replica that is alone has lost what cannot be read. Any other can get it from the other replicas.
+      // For a single replica, unreadable data is lost. A replica with other members can recover it from them.
       if (!(error instanceof DamagedLogError) || error.isForeign || !mayHaveOthers) throw error
       await storage.startOver()
       return await Log.#open(options, [`${error.message} ${STARTS_OVER}`])
@@ -180,9 +180,9 @@ export class Log extends Actor {
   }
 
   /**
-   * Says when this process holds a lease that only one process has at a time. As long as it does, its writer stays the
-   * writer, although a replica that has lost its disk stops it for a moment (consensus/reclaim.ts). Without a lease such
-   * a writer has to be started again. Processes with leases must not append records that are equal byte by byte.
+   * Sets the check for whether this process holds the leader's lease. As long as it does, its writer stays the writer, even if a replica
+   * that has lost its disk interrupts it for a moment (consensus/reclaim.ts). Without a lease such a writer has to be started again.
+   * Processes with leases must not append records that are equal byte by byte.
    */
   leadsWhile(leads: () => boolean): void {
     this.#leads = leads
@@ -249,7 +249,7 @@ export class Log extends Actor {
     const look = (): void => {
       const now = members.addresses.toSorted()
       const all = members.addresses.map(address => pid(REPLICA_ID, address))
-      // There are no other members, or the other system does not list this process yet.
+      // There are no other members, or the external system (ZooKeeper) does not list this process yet.
       if (members.version === 0) all.push(this.#replica!)
       network.replace([...new Set(all)], members.membership)
       if (now.join() === known) return
@@ -304,7 +304,7 @@ export class Log extends Actor {
   async #start(): Promise<{ term: number; position?: Position }> {
     await this.#recovered.promise
     const coordinator = this.#coordinator!
-    // Whoever starts last writes, within a process as among processes.
+    // The writer that starts last wins, within one process as well as across processes.
     if (coordinator.state !== 'initial') coordinator.demote()
     for (;;) {
       const election = await coordinator.elect()

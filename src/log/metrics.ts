@@ -1,4 +1,4 @@
-// Metrics of a log: how far it reaches, and how large it is.
+// Metrics of a log: its first, last and learned positions, and its size.
 
 import type { NamedGauge } from '../actors/metrics.ts'
 import type { Storage } from './disk/storage.ts'

@@ -25,7 +25,7 @@ export const LogService = protocol(
     /** Answered when the replica votes. Everything from `begin` to below `learnedBelow` is learned here. */
     range: call(Nothing, v.object({ begin: Position, end: Position, learnedBelow: Position })),
     read: call(v.object({ from: Position, to: Position }), ReadResult),
-    /** Where each member stands. Answered within a second or so. */
+    /** The status of each member's replica. Answered within a second or so. */
     standings: call(
       Nothing,
       v.array(v.object({ member: v.string(), standing: Standing, end: v.optional(Position) })),

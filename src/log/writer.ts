@@ -62,7 +62,7 @@ export class Writer {
     return first === undefined ? undefined : first + nth
   }
 
-  /** Gives up the positions below `to`, which must have been written. Resolves like `append`. */
+  /** Truncates the positions below `to`, which must have been written. Resolves like `append`. */
   async truncate(to: Position): Promise<Position | undefined> {
     const term = this.#started()
     // Records that were appended before this call are written before the truncation.

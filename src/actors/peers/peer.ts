@@ -217,7 +217,7 @@ export class Peer {
   }
 
   /**
-   * Sends the gathered frames once they reach `EARLY_BYTES`, so that the other side can work on it while this turn goes on.
+   * Sends the gathered frames once they reach `EARLY_BYTES`, so that the other side can work on them while this turn goes on.
    * Returns how many bytes were sent. If a limit is exceeded, nothing is sent, and `flush` reports it.
    */
   flushEarly(limits: Limits): number {

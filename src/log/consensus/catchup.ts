@@ -23,7 +23,7 @@ export async function catchUp(
 ): Promise<boolean> {
   const { learnedBelow } = await host.local.ask('state', {})
   if (to - learnedBelow >= FEW) await copy(host, to, stopped)
-  // From the last position to the first: so a TRUNCATE, or an answer that a position was truncated, comes before the
+  // From the last position to the first: this way a TRUNCATE, or an answer that a position was truncated, is learned before the
   // positions that it makes unnecessary.
   for (let last = to; last >= from; ) {
     const range = { from, to: last, limit: FILLED_AT_ONCE }

@@ -2,9 +2,8 @@
 // it succeeds, the local replica has learned everything that was chosen before.
 //
 // The members may have changed without this process knowing. One change adds or removes one member, so a quorum of a
-// membership and a quorum of the next one share a member; a quorum of the one after that need not. So nothing is
-// decided with the members of a membership unless a quorum of them has said, with its promise, that it knows of no
-// later one.
+// membership and a quorum of the next one share a member; quorums that are two changes apart need not. So a membership decides nothing
+// unless a quorum of its members has said, with the promise, that it knows of no later membership.
 //
 // Why that is enough: the next membership is chosen by a quorum of this one, at a position p. If it was chosen before
 // the promises, one of the members that promise has accepted it, and says so: with `changeAt`, or with `membership` if
@@ -13,9 +12,9 @@
 // earlier one, and can be filled with this one (a majority of the new members has learned what was chosen before a
 // change: reconfigure.ts).
 //
-// A member that passes a truncation forgets what it accepted before it, perhaps a change of members. So every message
-// that positions are truncated, a TRUNCATE or a tombstone, says who votes behind them. Whoever forgets the change knows
-// its outcome from that message.
+// A member that learns a truncation forgets what it accepted below it, perhaps a change of members. So every truncation message, a TRUNCATE
+// or a tombstone, carries the membership that votes after the truncated positions. A member that forgets the change learns its outcome from
+// that message.
 
 import type { Position, Proposal } from '../../messages/log.ts'
 import { catchUp } from './catchup.ts'
@@ -36,7 +35,7 @@ export type Claim =
   | { readonly type: 'changed' | 'ignored' | 'stopped' }
 
 /**
- * `wants`: what to write at positions where nothing can be chosen yet, also behind the log's end, up to `last`. Default:
+ * `wants`: what to write at positions where nothing can be chosen yet, also past the log's end, up to `last`. Default:
  * NOP, up to the end.
  */
 export async function claim(
@@ -56,7 +55,7 @@ export async function claim(
     await host.local.ask('adopt', { membership })
     return { type: stopped() ? 'stopped' : 'changed' }
   }
-  // Positions behind a change may belong to the members after it.
+  // Positions after a change may belong to the new membership.
   const to = changeAt ?? Math.max(outcome.position, wants?.last ?? 0)
   const goesOn = await catchUp(
     host,
@@ -71,7 +70,7 @@ export async function claim(
   if (changeAt !== undefined) {
     // The local replica has learned now what became of the change. A member that has accepted the change may have
     // missed that. It would report `changeAt` for ever, and no election would succeed: so all members are told, and ask
-    // this replica for the value. No vote has the proposal 0, so none takes its own vote for the chosen value.
+    // this replica for the value. No vote has the proposal 0, so no member takes its own vote for the chosen value.
     const news = { proposal: 0, from: changeAt, to: changeAt, membership: version }
     host.network.broadcast('chosen', news, host.local.pid)
     return { type: 'changed' }

@@ -7,8 +7,8 @@
 //
 // An election takes a proposal above all that this process knows of, and asks a quorum for an implicit promise of it.
 // Then it fills every position up to the highest that any member of the quorum has seen, with explicit promises from
-// the next proposal on (a proposal is granted once, and this one was). From then on the promise holds for all positions
-// behind, so an append takes one round: write, and tell.
+// the next proposal on (a proposal is granted once, and this one was). From then on the promise holds for all later positions, so an append
+// takes one round: write, then announce that the value is chosen.
 //
 // A coordinator is part of an actor: after each wait it goes on in a turn of that actor, and first compares the round.
 // If it was demoted meanwhile, or asks for a promise anew, it does nothing more.
@@ -35,7 +35,7 @@ import { appendOf } from '../disk/storage.ts'
  * - `initial`: no election was asked for, or the last one was lost.
  * - `electing`: waits for promises, or fills positions.
  * - `elected`: may write; no write is under way.
- * - `writing`: elected, and writes are under way, or wait until the coordinator has taken its place again.
+ * - `writing`: elected, and writes are under way, or wait until the coordinator has reclaimed leadership.
  */
 export type CoordinatorState = 'initial' | 'electing' | 'elected' | 'writing'
 
@@ -66,7 +66,7 @@ interface Writing {
 /** How many requests may wait for their votes at a time. Values that are appended meanwhile share the next request. */
 const MOST_REQUESTS = 8
 /**
- * How many requests may be under way in all, those included that are chosen but that the local replica has not learned,
+ * How many requests may be under way in all, including chosen requests that the local replica has not learned yet
  * because its disk is behind.
  */
 const MOST_UNLEARNED = 16
@@ -153,7 +153,7 @@ export class Coordinator {
     return { type: 'elected', position: outcome.position }
   }
 
-  /** Begins a round. The result tells whether it is over. */
+  /** Begins a round. The returned function tells whether that round is over. */
   #begin(): () => boolean {
     const round = ++this.#round
     return () => round !== this.#round
@@ -189,15 +189,15 @@ export class Coordinator {
     return this.#enqueue(records.map(appendOf))
   }
 
-  /** Gives up all positions below `to`. Resolves like `append`, with the position of the TRUNCATE. */
+  /** Truncates all positions below `to`. Resolves like `append`, with the position of the TRUNCATE. */
   truncate(to: Position): Promise<Position | undefined> {
     return this.#enqueue([{ type: 'TRUNCATE', to }])
   }
 
   /**
-   * Changes the members. Nothing else is written meanwhile: the old members choose everything before the change, the
-   * new members everything behind it. When all earlier writes are done, `settled` is called with the position that the
-   * change would have; if it resolves with false, nothing is changed. Resolves like `append`.
+   * Changes the members. Nothing else is written meanwhile: the old members choose everything before the change, the new members everything
+   * after it. When all earlier writes are done, `settled` is called with the position that the change would have; if it resolves with
+   * false, nothing is changed. Resolves like `append`.
    */
   changeMembers(
     membership: Membership,
@@ -248,7 +248,7 @@ export class Coordinator {
   #send(writings: readonly Writing[]): void {
     const { membership } = this.#host.network
     const given = writings.flatMap(writing => writing.values)
-    // No change of members is under way, so these members vote behind the truncation.
+    // No change of members is under way, so these members vote after the truncation.
     const values = membership ? given.map(value => behind(value, membership)) : given
     this.#waiting -= values.length
     const request = { proposal: this.#proposal, position: this.#next, values }
@@ -327,7 +327,7 @@ export class Coordinator {
   }
 
   /**
-   * Members have promised a higher proposal than that of this coordinator. It takes its place again if it holds the
+   * Members have promised a higher proposal than that of this coordinator. The coordinator reclaims leadership if it holds the
    * lease and nobody else has written (reclaim.ts); otherwise it gives up.
    */
   async #reclaim(): Promise<void> {

@@ -29,7 +29,7 @@ import {
   type WriteOutcome,
 } from './proposer.ts'
 
-/** Services of the actor that its proposer uses. */
+/** The services that a proposer uses from the actor in which it runs. */
 export interface Host {
   /** The members of the latest membership that this process knows. */
   readonly network: Network
@@ -55,13 +55,13 @@ export interface Timing {
   readonly answerMs: number
   /** A round that failed is tried again after a random time in [retryMs, 2 · retryMs), so that rivals drift apart. */
   readonly retryMs: number
-  /** The same for a replica that tries to recover. */
+  /** Like `retryMs`, for a replica that tries to recover. */
   readonly recoverRetryMs: number
 }
 
 export const DEFAULT_TIMING: Timing = { answerMs: 10_000, retryMs: 100, recoverRetryMs: 500 }
 
-/** How long, at least, a member whose disk is behind has until a write is sent to it again. */
+/** Minimum wait before a write is resent to a member whose disk is behind. */
 const BUSY_MS = 1_000
 
 /** Asked after each wait: the caller may have been demoted meanwhile, and then the phase ends. */

@@ -1,4 +1,4 @@
-// The decisions of a proposer: what the answers of the replicas come to. Pure.
+// The decisions of a proposer: what follows from the answers of the replicas. Pure.
 //
 // One collector serves both phases. It waits for a quorum of replicas that vote. One rejection among their answers is
 // enough to give up, as in Mesos: a replica has promised a higher proposal, so a write could fail anyway.
@@ -168,7 +168,7 @@ export type FillStep =
 /**
  * The proposer is free to choose a value only if no member of the quorum accepted one. Then the position is a hole that
  * an append left, and nobody was told that this append succeeded. `since`: no value can be chosen there under a lower
- * proposal, so one that was accepted under a lower one does not bind.
+ * proposal, so a value that was accepted under a lower proposal does not bind the proposer.
  */
 export function fillStep(
   outcome: PromiseOutcome,

@@ -1,25 +1,25 @@
-// How a coordinator that was stopped takes its place again, with all that it was writing.
+// How a coordinator whose writes were rejected reclaims leadership, and completes the writes that were under way.
 //
-// A replica that has lost its disk sets a fence before it votes (recover.ts): the others promise it a proposal above
-// that of the coordinator, and reject the coordinator's next write. Nobody else wants to write. So the coordinator asks
-// for a promise above the fence, puts its values where they were to go, and goes on. Its callers notice nothing.
+// A replica that has lost its disk sets a fence before it votes (recover.ts): the other replicas promise it a proposal above the
+// coordinator's, and reject the coordinator's next write. Nobody else wants to write. So the coordinator asks for a promise above the
+// fence, puts its values where they were to go, and goes on. Its callers notice nothing.
 //
-// Why that is safe, whoever was in the way:
+// Why that is safe, whoever caused the rejection:
 //
-// - The promise. The coordinator does what each new one does (claim.ts): it finds every value that may be chosen at its
-//   positions, and completes that. It writes its own value only where none can be chosen. Its first promise counts on:
-//   at the positions behind its election nothing can be chosen under an earlier proposal, so what a minority accepted
-//   from an earlier coordinator does not bind it. Each of its values is written at one position only, and never twice.
+// - The promise. The coordinator does what every new coordinator does (claim.ts): it finds every value that may be chosen at its
+//   positions, and completes that. It writes its own value only where none can be chosen. The promise from its election still
+//   holds: at the positions after that election nothing can be chosen under an earlier proposal, so what a minority accepted from
+//   an earlier coordinator does not bind it. Each of its values is written at one position only, and never twice.
 // - What the recovering replica may have forgotten. A vote that it gave to this coordinator may be missing now. If that
 //   vote made a value chosen, a member of the fence's quorum has accepted the value too, and the recovering replica has
 //   learned it before it votes. The coordinator counts none of the promises that it had before, and asks for new ones.
-// - Rivals. If another coordinator was elected meanwhile and has written anything, the new promises bring it to light:
-//   there is a value that this one has not written. Then its callers do not know the end of the log any more, and it
-//   gives up. So that nothing of it lands behind the rival's records, it first only looks, and writes when all that it
-//   found is its own. A rival that is elected after the look has to complete these positions before it writes: the look
-//   took a promise for each of them.
-// - The lease. A rival may be elected and have written nothing yet. Two coordinators that both took their places again
-//   would depose each other for ever. So only the holder of the lease does, of which there is one, and only as long as
+// - Rivals. If another coordinator was elected meanwhile and has written anything, the new promises reveal that: there is a value
+//   that this coordinator has not written. Then its callers do not know the end of the log any more, and it gives up. So that
+//   none of its values lands after the rival's records, it first only looks, and writes only if all values that it found are its
+//   own. A rival that is elected after the look has to complete these positions before it writes: the look took a promise for
+//   each of them.
+// - The lease. A rival may be elected and have written nothing yet. Two coordinators that both reclaimed leadership
+//   would depose each other for ever. So only the single holder of the lease reclaims, and only as long as
 //   it holds the lease. If wrong clocks let two of them hold it, the first one that writes wins, by the rule above.
 
 import { MOST_POSITIONS, type Position, type Proposal, type Value } from '../../messages/log.ts'
@@ -68,7 +68,7 @@ export async function reclaim(
 }
 
 /**
- * Compares what the local replica has learned, from `from` to `end`, with these values and nothing but NOP behind them.
+ * Compares what the local replica has learned, from `from` to `end`, with these values and nothing but NOP after them.
  * `incomplete`: all that it has learned is the same, but some positions are missing.
  */
 async function compare(
@@ -85,7 +85,7 @@ async function compare(
       if (!isSame(performed.value, values[position - from])) return 'different'
       same++
     }
-    // An answer without values is about the next `MOST_POSITIONS`.
+    // An empty answer means that none of the next `MOST_POSITIONS` positions is learned.
     next = (actions.at(-1)?.position ?? next + MOST_POSITIONS - 1) + 1
   }
   return same === end - from + 1 ? 'same' : 'incomplete'

@@ -19,7 +19,7 @@ import { majorityOf } from '../members/quorum.ts'
 
 export type Change = { readonly add: Address } | { readonly remove: Address }
 
-/** How long the log stands still at most, while members learn the last positions before a change. */
+/** The longest time for which writes are blocked while members learn the last positions before a change. */
 const STANDSTILL_MS = 3_000
 const ASK_MS = 1_000
 const RETRY_MS = 20
@@ -71,7 +71,7 @@ export async function reconfigure(context: Reconfiguring, change: Change): Promi
   const first = await askSettled(context, next.members, learnedBelow, guest)
   // The member that was added last may not vote yet. It learns that it may from `joined` in the membership in force. So
   // the removal of a member hands `joined` on to the next membership. An addition cannot, since it names its own new
-  // member there: it waits until the last one votes. It does not wait for one that is silent, because that one can
+  // member there: it waits until the previous new member votes. It does not wait if that member is silent, because the member can
   // recover like a replica that has lost its disk.
   const before = last?.joined && next.members.includes(last.joined.member) ? last.joined : undefined
   const answered = before && first.answers[next.members.indexOf(before.member)]

@@ -29,9 +29,9 @@
 // under an older proposal any more. So what they know now is all that B has to learn. B promises the same proposal
 // itself, and so is bound at least as much as before the loss. (Mesos has no fence.)
 //
-// The fence also stops the present coordinator, which takes its place again above it (reclaim.ts). Therefore B leaves
-// positions as they are at which nobody has accepted anything. Nothing can be chosen there under an older proposal. If B
-// put NOP there, a record that the coordinator is just writing would lose its place.
+// The fence also stops the present coordinator, which reclaims leadership with a higher proposal (reclaim.ts). Therefore B does not fill
+// positions at which no replica has accepted anything. Nothing can be chosen there under an older proposal. If B put NOP there, a record
+// that the coordinator is just writing would lose its place.
 //
 // The wait before the fence. Take five replicas A to E. Candidate A has asked for proposal 50. B has promised it, and A
 // still lacks one promise. Now B loses its disk. If B set its fence at once, under a lower proposal, C could promise 50
@@ -139,9 +139,9 @@ export async function recover(host: Host, autoInitialize: boolean): Promise<void
 
 /**
  * Lets a new member vote, whose replica was EMPTY when it was added. It has no vote to forget, so it needs no fence.
- * All positions up to that of the change were chosen without it; when it has learned them, it may vote on those behind.
- * An earlier member may have had the same address, and an old coordinator may still count on a promise of that one. So
- * the new member promises the proposal of the change, which those that added it have promised.
+ * All positions up to that of the change were chosen without it; when it has learned them, it may vote on later positions.
+ * An earlier member may have had the same address, and an old coordinator may still count on a promise of that earlier member. So the new
+ * member promises the proposal of the change, as did the members that added it.
  */
 async function join(host: Host, { at, proposal }: ChosenMembership): Promise<void> {
   for (;;) {
@@ -153,7 +153,10 @@ async function join(host: Host, { at, proposal }: ChosenMembership): Promise<voi
   await host.local.ask('become', { status: 'VOTING', promised: proposal })
 }
 
-/** The wait is this many times `answerMs`, because clocks may run at different speeds. They differ by less than this. */
+/**
+ * The wait before the fence is this many times `answerMs`, because clocks may run at different speeds. Their speeds differ by less than
+ * this factor.
+ */
 const CLOCKS = 1.2
 
 async function catchUpAndVote(host: Host, begin: Position): Promise<void> {
@@ -177,8 +180,7 @@ async function adoptFrom(host: Host, answer: RecoverResponse | undefined): Promi
 }
 
 /**
- * Step A. Resolves with the step that is due; with undefined when all members have answered or were silent, and none
- * is.
+ * Step A. Resolves with the step that is due; with undefined if all members have answered or timed out, and no step is due.
  */
 function askStatus(host: Host, collector: RecoverCollector): Promise<RecoverStep | undefined> {
   return new Promise((resolve, reject) => {

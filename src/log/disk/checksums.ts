@@ -1,14 +1,14 @@
 // The CRC-32 of any range of bytes, in about the same short time for all of them. Pure.
 //
-// A CRC is the remainder of a polynomial with coefficients 0 and 1. The CRC of two ranges, one behind the other, is
+// A CRC is the remainder of a polynomial with coefficients 0 and 1. The CRC of two concatenated ranges is
 // that of the first, multiplied by x to the power of 8 for each byte of the second, plus that of the second (zlib's
-// crc32_combine). With the CRCs of all beginnings known, this can be solved for the second range.
+// crc32_combine). With the CRCs of all prefixes known, this can be solved for the second range.
 
 import { crc32 } from 'node:zlib'
 
 /** The CRC's polynomial. As in all CRCs here, the highest bit is the coefficient of x⁰. */
 const POLYNOMIAL = 0xedb8_8320
-/** The CRC is kept for each beginning whose length is a multiple of this. */
+/** The CRC is kept for each prefix whose length is a multiple of this. */
 const STRIDE = 256
 
 /** x to the power of 8, 16, 32, …: multiplying by one of them appends 1, 2, 4, … bytes. */

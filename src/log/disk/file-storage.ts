@@ -18,7 +18,7 @@ export interface FileStorageOptions {
   readonly directory: string
   /** A segment that has grown beyond this many bytes is closed. */
   readonly segmentBytes?: number
-  /** Space that is reserved behind the last batch: a sync is quicker if the file's size has not changed. */
+  /** Space that is preallocated after the last batch: a sync is quicker if the file's size has not changed. */
   readonly reserveBytes?: number
   /** How many bytes of truncated segments are kept for debugging. The newest are kept; 0 for none, Infinity for all. */
   readonly retainBytes?: number
@@ -59,10 +59,10 @@ export class FileStorage implements Storage {
   #begin: Position = 0
   #released = 0
 
-  /** Whether the last batch may be lost, because it only has what the other replicas can tell again. */
+  /** Whether losing the last batch would be harmless, because the other replicas can resend all that is in it. */
   #isSealed = false
   readonly #reads = new Set<Promise<unknown>>()
-  /** Truncations and the writing of indexes, one after the other. Never rejects. */
+  /** Queue that runs truncations and index writes one after the other. Never rejects. */
   #chores: Promise<unknown> = Promise.resolve()
   readonly #commits: GroupCommit<StoredRecord>
 

@@ -5,7 +5,7 @@ import { randomBytes } from 'node:crypto'
 import { constants, open, readdir, readFile, rename, rm, stat } from 'node:fs/promises'
 import { type Lock, lockDirectory, makeDirectory } from './lock-file.ts'
 
-/** An open file. A `FileHandle` is one. */
+/** An open file. Node's `FileHandle` fits this interface. */
 export interface LogFile {
   read(
     into: Uint8Array,

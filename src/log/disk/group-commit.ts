@@ -38,7 +38,7 @@ export class GroupCommit<R> {
     return this.#failure
   }
 
-  /** Puts records into the next batch, without asking for one. */
+  /** Puts records into the next batch, without starting a write. */
   note(records: readonly R[]): void {
     if (this.#failure) return
     this.#gathered.push(...records)

@@ -16,9 +16,9 @@ export async function readIfThere(file: string): Promise<Buffer | undefined> {
 /**
  * The last segment of a log as it was at some moment, without what was being written then. A file is read piece by
  * piece. A batch that is written meanwhile may seem to be missing although a later one is there, which looks like
- * damage. So this reads again from that place on. The later batch was begun when all before it were on disk: if the
- * place still cannot be read, it is damaged. If it can, the new bytes may seem to be damaged further on, for the same
- * reason, and are read again from there.
+ * damage. So this reads again from that place on. The later batch was begun only when all earlier batches were on disk: if the place still
+ * cannot be read, it is damaged. If it can be read, the new bytes may seem to be damaged further on, for the same reason, and are read again from
+ * there.
  */
 export async function readGrowing(
   file: string,

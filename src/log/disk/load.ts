@@ -1,5 +1,5 @@
-// Reads what a storage needs when it is opened: the last segment, whose first batch restates all earlier ones; and of
-// each other segment its header and that of its index.
+// Reads what a storage needs when it is opened: the last segment, whose first batch restates all earlier ones; and, for each other segment,
+// only the headers of the segment and of its index.
 
 import type { LogFiles } from './files.ts'
 import { checkNotPutAside } from './put-aside.ts'

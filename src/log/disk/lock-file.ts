@@ -8,7 +8,7 @@
 // Only the kernel of the host on which the process runs knows that. If the directory is on a network, other hosts see a
 // socket on which nobody listens. So the name of a lock says on which host it was made, and since which boot of that
 // host. A lock of another boot belongs to a dead process if it was made on this host, or if no other host can have the
-// directory. Any other is left alone, however it looks.
+// directory. Any other lock from another boot is treated as held, even if nobody seems to listen on it.
 //
 // A process first makes its own socket and then looks for others. If two start at once, at least one sees the other, so
 // never do both go on. Both may give up, which is harmless.
@@ -29,7 +29,7 @@ import { hostname } from 'node:os'
 import { dirname, join } from 'node:path'
 import { messageOf, UserError } from '../../base/errors.ts'
 
-/** Locks of an earlier version name no host. They count as made on this one. */
+/** Locks of an earlier version name no host. They count as made on this host. */
 const NAME = /^lock-(\d+)-[0-9a-f]{8}(?:-([0-9a-f]{8})-([0-9a-f]{8})-(.*))?$/
 
 /**
@@ -54,7 +54,7 @@ export interface Host {
 }
 
 function hostOf(directory: string): Host {
-  // Copied machines may have the same machine id, and so may containers, or the same hostname. Together the two differ.
+  // Cloned machines and containers may share a machine id or a hostname. The combination of both tells them apart.
   const id = digits(hostname() + readOr('/etc/machine-id', ''))
   // Cut to what fits into the path of a socket.
   const name = hostname()
@@ -159,7 +159,7 @@ function cannotLock(path: string, cause: unknown): UserError {
 interface Holder {
   readonly file: string
   readonly pid: string
-  /** Name of another host, if the process runs there: then nobody can know here whether it lives. */
+  /** Name of another host, if the process runs there: this host then cannot tell whether the process is alive. */
   readonly elsewhere?: string
 }
 

@@ -1,5 +1,5 @@
 // Puts a damaged log aside, to make room for a new one and to keep the old one for inspection. A power loss may come at
-// any moment: so a mark lies in the directory from the first move until the new log has its first record, and nobody
+// any moment: so a marker file stays in the directory from the first move until the new log has its first record, and nobody
 // takes the directory for a whole log.
 
 import { join } from 'node:path'
@@ -13,7 +13,7 @@ const ASIDE = 'damaged'
 
 export const isMark = (name: string): boolean => name === MARK
 
-/** Throws `DamagedLogError` if the mark is among these names. */
+/** Throws `DamagedLogError` if the marker file is among these names. */
 export function checkNotPutAside(directory: string, names: readonly string[]): void {
   if (!names.includes(MARK)) return
   const what = 'a damaged log was being put aside when the process ended'
@@ -41,7 +41,7 @@ export async function putAside(files: LogFiles, directory: string): Promise<void
   await files.syncDirectory(directory)
 }
 
-/** Removes the mark. Call it when the first record of the new log is on disk. */
+/** Removes the marker file. Call it when the first record of the new log is on disk. */
 export async function isPutAside(files: LogFiles, directory: string): Promise<void> {
   await files.remove(join(directory, MARK))
   await files.syncDirectory(directory)

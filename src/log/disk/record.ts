@@ -215,7 +215,7 @@ function packMembership({ version, members, joined }: Membership): unknown[] {
   return [version, members, joined?.member, joined?.replica]
 }
 
-/** The members that vote behind a truncation. */
+/** Encodes the members that vote after a truncation. */
 function packChosen({ membership }: { membership?: ChosenMembership | undefined }): unknown {
   return membership ? packChosenMembership(membership) : null
 }

@@ -6,7 +6,7 @@ import type { SegmentSummary } from './segment-index.ts'
 import { scanSegment, segmentName, type SegmentScan } from './segment.ts'
 import { DamagedLogError } from './storage.ts'
 
-/** All methods throw `DamagedLogError` if that is not so. */
+/** All methods throw `DamagedLogError` if the segments do not belong together. */
 export class SegmentChain {
   #first: number | undefined
   #previous: { readonly file: string; readonly sequence: number; sizeBytes: number } | undefined

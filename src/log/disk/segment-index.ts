@@ -19,7 +19,7 @@ const FIRST_CAPACITY = 64
 /** Entries that came out of order are sorted in when there are more than this, and more than an eighth of all. */
 const FEW = 1024
 
-/** The batch with a value, and the number of its record there. */
+/** Where a value is stored: offset and length of its batch, and the index of its record in that batch. */
 export interface Place {
   readonly offset: number
   readonly length: number
@@ -92,7 +92,7 @@ export class SegmentIndex {
     this.#columns.put(this.#count++, position, place)
   }
 
-  /** The lowest position in it. */
+  /** The lowest position in the index. */
   get first(): Position | undefined {
     const first = this.#count > 0 ? this.#columns.positions[0]! : Infinity
     const lowest = Math.min(first, ...this.#late.keys())

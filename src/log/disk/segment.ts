@@ -14,7 +14,7 @@
 // A batch that cannot be read is
 // - a *torn tail*, if it is in the last segment and no valid batch lies behind it. A crash interrupted the write. It
 //   was never synced, so nobody was told of it, and it may be cut. (If the disk flips a bit in the very last batch
-//   after the sync, that looks the same. So when nothing else is to be written, a `sealed` record is, which may be lost
+//   after the sync, that looks the same. So when nothing else is to be written, a `sealed` record is written, which can safely be lost
 //   in that way.)
 // - *damage* in every other case: the batch was synced before the ones behind it were written.
 

@@ -1,5 +1,5 @@
-// The segments of one directory, and the places of their values. In memory are the index of the last segment, and those
-// of a few others that were used last.
+// The segments of one directory, and the places of their values. Memory holds the index of the last segment, and the indexes of a few
+// recently used segments.
 
 import { join } from 'node:path'
 import { assert } from '../../base/assert.ts'
@@ -75,7 +75,7 @@ export class Segments {
   readonly #directory: string
   readonly #files: LogFiles
   readonly #indexes = new Map<Segment, Promise<SegmentIndex>>()
-  /** Index of the last segment; undefined if that was not read, because others come behind it. */
+  /** Index of the last segment; undefined if that segment was not read because later segments follow it. */
   #growing: SegmentIndex | undefined
   /** The batch that was read last, because consecutive positions are mostly read one after the other. */
   #lastRead:

@@ -25,7 +25,7 @@ import type {
  * - `settled`: all positions below `below` are learned.
  * - `held`: the state of one position. The bytes of an appended value are in an earlier `write`.
  * - `membership`: this membership is chosen, and no later one is known.
- * - `home`: where the replica lives.
+ * - `home`: the replica's address and members (`Home`).
  * - `sealed`: changes nothing. It shows that everything before it was written whole.
  */
 export type ReplicaRecord =
@@ -50,13 +50,13 @@ export type ReplicaRecord =
   | { readonly type: 'home'; readonly home: Home }
   | { readonly type: 'sealed' }
 
-/** The address of a replica's process, and the members with which that was started. */
+/** The address of a replica's process, and the members with which that process was started. */
 export interface Home {
   readonly self: Address
   /**
    * - `alone`: there was no list of members.
-   * - `list`: there was one.
-   * - `live`: another system keeps it.
+   * - `list`: there was a fixed list.
+   * - `live`: an external system (ZooKeeper) keeps the list.
    */
   readonly kind: 'alone' | 'list' | 'live'
   /** The list; empty if there is none. */
@@ -130,7 +130,7 @@ export interface Storage {
 
   /**
    * Call this after `open` has rejected with `DamagedLogError`. It puts everything aside, so that the next `open` finds
-   * the new log of a RECOVERING replica. That one does not vote, and does not help to start a new log, before it has
+   * the new log of a RECOVERING replica. That replica does not vote, and does not help to start a new log, before it has
    * recovered with others.
    */
   startOver(): Promise<void>
@@ -149,7 +149,7 @@ export interface Storage {
   note(records: readonly ReplicaRecord[]): void
 
   /**
-   * Resolves when all notes are on disk, and something lies behind the last vote. If the vote itself were last and one
+   * Resolves when all notes are on disk, and another record follows the last vote. If the vote itself were last and one
    * of its bits flipped later, it would look like a write that was never completed. Called when nothing else is to be
    * written.
    */

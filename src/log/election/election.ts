@@ -59,13 +59,12 @@ export interface ElectionOptions {
   readonly about: string
   readonly leaseMs?: number
   /**
-   * Called whenever another process leads, with what that one tells about itself; with undefined when no leader is
-   * known.
+   * Called whenever the known leader changes, with the leader's `about`; with undefined when no leader is known.
    */
   readonly leads?: (about: string | undefined) => void
   readonly elected: () => void
   /**
-   * Whether this process could work as the leader now. If not, it leaves the lease to others. Default: always. A process
+   * Whether this process could work as the leader now. If not, it does not ask for the lease. Default: always. A process
    * whose replica does not vote yet cannot read the log.
    */
   readonly able?: () => boolean

@@ -1,11 +1,11 @@
-// The rules of a lease: what one member grants, and what the answers of all come to for the candidate. Pure.
+// The rules of a lease: what one member grants, and what follows for the candidate from the answers of all members. Pure.
 //
 // The lease keeps two processes from leading at the same time. The log is safe without it, because of its own
 // proposals. The lease relies on clocks that run at about the same speed, never on the time that they show. See Gray
 // and Cheriton, "Leases" (1989).
 //
 // A member grants the lease to one candidate at a time, for `ttlMs` by its own clock from the moment at which it is
-// asked. The candidate counts from the moment at which it began to ask, which is earlier, and counts a tenth less. So
+// asked. The candidate counts from the moment at which it began to ask, which is earlier, and takes the lease to be a tenth shorter. So
 // its lease ends before any member can grant one to somebody else.
 //
 // A member that has just started may have granted a lease before it ended. So it grants nothing until `ttlMs` have
@@ -77,14 +77,14 @@ export class Grants {
   }
 }
 
-/** Until when a lease is valid that the candidate asked for at `askedAtMs`, and a quorum granted. */
+/** The time at which a lease expires, if the candidate asked for it at `askedAtMs` and a quorum granted it. */
 export const validUntil = (askedAtMs: number, ttlMs: number): number => askedAtMs + ttlMs * 0.9
 
 /**
  * - `won`: a quorum has granted the lease.
  * - `sure`: all members have answered, and those that did not grant have only just started. The candidate asks again,
  *   as `sure`.
- * - `lost`: too many members hold the lease for another one, or do not answer. None that answered changes its answer
+ * - `lost`: too many members have granted the lease to another candidate, or do not answer. No member that answered changes its answer
  *   before `leftMs` have passed.
  */
 export type Candidacy =

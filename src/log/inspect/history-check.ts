@@ -33,7 +33,7 @@ interface Known {
 export class HistoryCheck {
   #status: ReplicaStatus = 'EMPTY'
   #promised: Proposal = 0
-  /** True at first: the oldest segments may have been removed. */
+  /** Whether batches before the next one were missed. True at first: the oldest segments may have been removed. */
   #hasMissed = true
   readonly #known = new Map<Position, Known>()
 
@@ -158,7 +158,7 @@ type Written = StoredRecord & { readonly type: 'write' }
 /** A tombstone says that a position is truncated, which contradicts no value. */
 const isTombstone = (value: Value): boolean => value.type === 'NOP' && value.tombstone === true
 
-/** The same for equal values. */
+/** A hash of a value. Equal values have the same digest. */
 export function digestOf(value: Value): string {
   const hash = createHash('sha256').update(value.type)
   if (value.type === 'APPEND') hash.update(value.bytes)

@@ -66,7 +66,7 @@ export async function viewLog(directory: string): Promise<LogView> {
   /** Everything below this position is learned. */
   let settledBelow: Position = 0
 
-  /** By position of a truncation: where the log begins if that one is learned. */
+  /** For the position of each truncation: where the log begins once that truncation is learned. */
   const truncations = new Map<Position, Position>()
   const fold = (record: StoredRecord, place: NonNullable<Known['place']>): void => {
     switch (record.type) {
@@ -160,7 +160,7 @@ export async function viewLog(directory: string): Promise<LogView> {
   return { metadata, begin, end: positions.at(-1), warnings, ...(damage && { damage }), entries }
 }
 
-/** The storage that `readLog` reads, and the place where it reports a torn tail. */
+/** The range of positions that `readLog` reads, and a callback for a torn tail. */
 export interface ReadLogOptions {
   /** First position, inclusive. */
   readonly from?: Position

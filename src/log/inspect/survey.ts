@@ -27,9 +27,9 @@ export interface SegmentSurvey {
   readonly fileBytes: number
   /** The file can be read up to this byte. */
   readonly validBytes: number
-  /** Bytes behind that, of a write that was not completed. */
+  /** Number of bytes after `validBytes` that belong to an incomplete write. */
   readonly tornBytes: number
-  /** Batches: a batch is what was synced together. */
+  /** Number of batches. A batch is what was synced together. */
   readonly batches: number
   readonly records: number
   /** The first and the last position that its promises, writes and learned notices are about; absent if it has none. */
@@ -41,7 +41,7 @@ export interface SegmentSurvey {
 
 export interface LogSurvey {
   readonly segments: readonly SegmentSurvey[]
-  /** For each segment the first byte that was synced and cannot be read; missing segments; indexes with wrong places. */
+  /** The damage found: the first synced but unreadable byte of each segment, missing segments, and indexes with wrong entries. */
   readonly damages: Fault[]
   /** Records that no acceptor may write: the first hundred. */
   readonly breaches: readonly Fault[]
@@ -134,7 +134,7 @@ function surveySegment(
   return { survey, ...(damage && { damage }) }
 }
 
-/** An index that is missing or damaged is no fault: it is made again. A whole index is believed, so it must be right. */
+/** An index that is missing or damaged is no fault: it is made again. An index with a correct checksum is trusted, so it must be right. */
 async function checkIndex(
   directory: string,
   { sequence, validBytes }: SegmentSurvey,

@@ -1,5 +1,5 @@
 // The members: the processes that have a replica, and how many of them are a quorum. At first they come from a list
-// that was given when the log was started, or from another system, which may change them at any time. From the first
+// that was given when the log was started, or from an external system (ZooKeeper), which may change them at any time. From the first
 // change that the log itself has chosen (consensus/reconfigure.ts), they are what the log says.
 
 import type { Address } from '../../actors/pid.ts'
@@ -8,7 +8,7 @@ import type { ChosenMembership } from '../../messages/log.ts'
 import { ensembleOf, majorityOf } from './quorum.ts'
 
 export class Members {
-  /** Whether another system keeps the list of members and may change it. */
+  /** Whether an external system (ZooKeeper) keeps the list of members and may change it. */
   readonly isLive: boolean
   readonly #known: Deferred<void> = deferred()
   #addresses: ReadonlySet<Address>
@@ -16,7 +16,7 @@ export class Members {
   #membership: ChosenMembership | undefined
   readonly #followers: (() => void)[] = []
 
-  /** `quorum`: by default more than half of them. */
+  /** `quorum`: by default more than half of the addresses. */
   static fixed(addresses: Iterable<Address>, quorum?: number): Members {
     const all = new Set(addresses)
     const members = new Members(false, quorum ?? majorityOf(Math.max(1, all.size)))

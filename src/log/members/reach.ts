@@ -1,4 +1,4 @@
-// Asks all members where they stand, to tell operators whether a quorum of them votes.
+// Asks all members for their status, to tell operators whether a quorum of them votes.
 
 import { type Address, addressOf } from '../../actors/pid.ts'
 import type { ReplicaStatus } from '../../messages/log.ts'
@@ -7,8 +7,8 @@ import { type Network, silenced } from './network.ts'
 const ANSWER_MS = 1_000
 
 /**
- * - `silent`: it does not answer.
- * - `stranger`: it does not count this process among the members.
+ * - `silent`: the member does not answer.
+ * - `stranger`: the member does not count this process among the members.
  */
 export type Standing = ReplicaStatus | 'silent' | 'stranger'
 

@@ -10,7 +10,7 @@
 // - Everything below `begin` is truncated: a learned TRUNCATE says so.
 //
 // Nothing is kept in memory of positions below `learnedBelow`: their chosen values are in the storage, and no promise
-// can change them. In memory are the first position that is not learned and those behind it. As long as all goes well,
+// can change them. Memory holds the first position that is not learned, and all later positions. As long as all goes well,
 // these are the writes under way.
 
 import { isDeepStrictEqual } from 'node:util'
@@ -94,7 +94,7 @@ export class Acceptor {
     return this.#membership
   }
 
-  /** Where this replica lives; undefined until `settleIn`. */
+  /** The address and members with which this replica was started; undefined until `settleIn`. */
   get home(): Home | undefined {
     return this.#home
   }
@@ -180,7 +180,7 @@ export class Acceptor {
     ])
   }
 
-  /** A position that a request was about has a promise of its own. All others share the implicit one. */
+  /** A position with an entry has its own promise. All other positions share the implicit promise. */
   #promisedAt(position: Position): Proposal {
     return this.#entries.get(position)?.promised ?? this.#metadata.promised
   }
@@ -252,7 +252,7 @@ export class Acceptor {
 
   // Status
 
-  /** Takes note of where this replica lives. */
+  /** Records this replica's home: its address and members. */
   settleIn(home: Home): readonly ReplicaRecord[] {
     if (isDeepStrictEqual(home, this.#home)) return NOTHING
     return this.#decide(undefined, [{ type: 'home', home }]).persist
@@ -357,7 +357,7 @@ export class Acceptor {
 
   #settleBelow(below: Position): void {
     if (below > this.#learnedBelow) {
-      // Takes the shorter way: over the positions that go, or, after a jump far ahead, over all entries.
+      // Uses the shorter loop: over the dropped positions or, after a jump far ahead, over all entries.
       if (below - this.#learnedBelow <= this.#entries.size) {
         for (let p = this.#learnedBelow; p < below; p++) this.#entries.delete(p)
       } else {

@@ -9,8 +9,8 @@ export function learnedAction(position: Position, { proposal, value }: Written):
 }
 
 /**
- * The message that all positions up to this one are truncated, and who votes behind them. It has the proposal 0, which
- * nobody makes: under a real one, some replica may have accepted another value at this position.
+ * The message that all positions up to this one are truncated, with the membership that votes after them. It has the proposal 0, which no
+ * proposer uses: under a real proposal, some replica may have accepted another value at this position.
  */
 export function tombstone(
   position: Position,
@@ -24,5 +24,5 @@ export function tombstone(
   return { position, promised: 0, performed: { proposal: 0, learned: true, value } }
 }
 
-/** Whoever asks for the status and is no member hears only this. */
+/** The answer to a status request from a process that is not a member. */
 export const STRANGER = { status: 'RECOVERING', stranger: true } as const

@@ -19,13 +19,13 @@ import { restore } from './restore.ts'
 export interface Copied {
   /** The first and the last position of the copy; absent if it has none. */
   readonly range?: { readonly begin: Position; readonly end: Position }
-  /** A position of which the replica has no value, though it has some behind it. Nothing from there on is copied. */
+  /** A position of which the replica has no value, though it has values at later positions. Nothing from there on is copied. */
   readonly hole?: Position
 }
 
 const MARGIN = 1_000
 
-/** So many bytes are written at once. */
+/** A batch is written when its values reach this many bytes. */
 const BATCH_BYTES = 1024 * 1024
 
 /**

@@ -9,7 +9,7 @@ import { UserError } from '../../base/errors.ts'
 import type { ReplicaStatus } from '../../messages/log.ts'
 import type { Home } from '../disk/storage.ts'
 
-/** The home of a backup. Also earlier versions refuse it wherever they are started, since no list and no quorum fits it. */
+/** The home of a backup. Earlier versions refuse it too, wherever they are started, since no list and no quorum fits it. */
 export const BACKUP: Home = {
   self: 'backup',
   kind: 'list',

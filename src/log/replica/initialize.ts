@@ -1,6 +1,6 @@
 // Lets an empty replica vote because an operator says that its log is new. Where replicas may not start a new log by
 // themselves (`autoInitialize: false`), the operator has to do this with each of them. It needs an operator, because a
-// replica that has lost its disk looks the same: if that one were initialized, it would vote without its earlier votes.
+// replica that has lost its disk looks the same: if such a replica were initialized, it would vote without its earlier votes.
 
 import { UserError } from '../../base/errors.ts'
 import { restore } from './restore.ts'

@@ -70,9 +70,9 @@ export const LocalReplica = protocol(
     ),
     /** Takes over a membership that other replicas know. Answered when it is on disk. */
     adopt: call(v.object({ membership: ChosenMembership }), Nothing),
-    /** Takes note of where the replica lives. */
+    /** Records the replica's home: its address and members. */
     settleIn: call(v.object({ home: Place }), Nothing),
-    /** From now on the replica answers `fetch` of this process, which is not a member yet, so that it can catch up. */
+    /** From now on the replica answers `fetch` from `guest`, a process that is not a member yet, so that the guest can catch up. */
     welcome: call(v.object({ guest: v.optional(v.string()) }), Nothing),
     /** Like `chosen` of `LogReplica`. The answer says whether some position in the range is still not learned here. */
     chosen: call(Chosen, v.object({ missing: v.boolean() })),

@@ -30,8 +30,8 @@ export async function relocate(
         hint: 'Name as many as there were. To have more or fewer, change them while they run: mesos-log members. If most are lost for good: mesos-log restore.',
       })
     }
-    // The same members with new addresses. It counts as the next change of members, so that a replica that remembers
-    // the last one cannot undo it.
+    // The same members with new addresses. This counts as the next change of members, so that a replica that remembers the previous change
+    // cannot undo the new addresses.
     const renamed = membership && {
       at: membership.at,
       proposal: membership.proposal,

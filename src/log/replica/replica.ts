@@ -37,7 +37,7 @@ import type { ReplicaRecord, Storage } from '../disk/storage.ts'
 import { Values } from './values.ts'
 
 /**
- * Notes go to disk with the next promise or vote. Without one they go there after this time: then the files of an idle
+ * Notes (`Storage.note`) go to disk with the next promise or vote. If none comes, they are flushed after this time: then the files of an idle
  * log show what is learned, and the last vote is sealed.
  */
 const FLUSH_NOTES_MS = 100
@@ -55,7 +55,7 @@ const LogReplicaAlone = protocol('log.replica', LogReplica.entries, { local: tru
 export interface ReplicaOptions {
   /** Restored from `storage`. */
   readonly acceptor: Acceptor
-  /** Is open. It belongs to the replica until that ends. */
+  /** An open storage. It belongs to the replica until the replica ends. */
   readonly storage: Storage
   /** The log's actor in this process. */
   readonly owner: Pid
@@ -177,8 +177,8 @@ export class Replica extends Actor {
   }
 
   // Persist BEFORE reply. A decision changes the state in memory at once, so the next decision builds on it, even if it
-  // comes before the first one is on disk. That is safe, because a storage writes in order: the next one is never on
-  // disk earlier.
+  // comes before the first one is on disk. That is safe, because a storage writes in order: a later decision never reaches the disk before
+  // an earlier one.
 
   async #promise(request: PromiseRequest): Promise<PromiseResponse> {
     const { response, persist } = this.#acceptor.promise(request)
@@ -240,7 +240,7 @@ export class Replica extends Actor {
     )
   }
 
-  /** Waits for the disk if that is behind. The sender waits for the answer, so it brings no more than the disk can take. */
+  /** Learns values, after waiting for the disk if it is behind. The sender awaits the answer, so it sends no more than the disk can take. */
   async #learnedInTime(actions: readonly LearnedAction[]) {
     if (this.#backlog.isFull()) await this.#io(this.#storage.persist([]))
     this.#learned(actions)
@@ -289,13 +289,13 @@ export class Replica extends Actor {
     this.terminate()
   }
 
-  /** Passes the members that the log has chosen on to everybody who speaks to them. */
+  /** Passes the membership that the log has chosen to `Members`, which notifies its followers. */
   #tellMembers(): void {
     const { membership } = this.#acceptor
     if (membership) this.#members.adopt(membership)
   }
 
-  /** Fetches what this replica has missed, up to a position, from one that has it. One fetch at a time is enough. */
+  /** Fetches what this replica has missed, up to a position, from a replica that has it. One fetch at a time is enough. */
   async #fetchFrom(other: Pid, to: Position): Promise<void> {
     if (this.#fetching || addressOf(other) === addressOf(this.self)) return
     this.#fetching = true
