@@ -2,7 +2,7 @@
 
 import { Buffer } from 'node:buffer'
 
-/** Without groups that repeat: V8 needs stack for each repetition, and has too little for a text of 10 MiB. */
+/** Has no repeated groups: V8 needs stack for each repetition, and would overflow on a text of 10 MiB. */
 const FORM = /^[A-Za-z0-9+/]*={0,2}$/
 
 export function toBase64(bytes: Uint8Array): string {

@@ -48,7 +48,7 @@ export class BoundedRing<T> implements Iterable<T> {
     return undefined
   }
 
-  /** Adds items at their places by `time`, where all others are in this order already. Returns the oldest, which had to make room. */
+  /** Inserts items in order of `time`; the ring must already be in that order. Returns the oldest items, which were dropped to make room. */
   merge(items: readonly T[], time: (item: T) => number): readonly T[] {
     const all = [...this.toArray(), ...items].sort((one, other) => time(one) - time(other))
     this.clear()

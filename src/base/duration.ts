@@ -17,7 +17,7 @@ const MS_PER = {
 type Unit = keyof typeof MS_PER
 const UNITS = Object.keys(MS_PER) as readonly Unit[]
 
-/** Usual names of units that Mesos does not know, and the names that it has for them. Errors suggest these. */
+/** Common unit names that Mesos does not accept, mapped to Mesos' names. Error messages suggest the latter. */
 const MEANT: Readonly<Record<string, Unit>> = {
   s: 'secs',
   sec: 'secs',

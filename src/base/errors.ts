@@ -94,8 +94,8 @@ export class UserError extends Error {
 }
 
 /**
- * The text by which commands report something that was thrown. Of a `UserError` that is the message and, on a line of
- * its own, the hint. Of any other error it is the stack, since the program has a bug, and its maintainer has to see
+ * The text by which commands report something that was thrown. For a `UserError` that is the message and, on a line of
+ * its own, the hint. For any other error it is the stack, since the program has a bug, and its maintainer has to see
  * where.
  */
 export function describeError(error: unknown): string {

@@ -1,6 +1,6 @@
-// A queue that stays fast however many wait in it. `Array.shift` moves all that follow once an array is large.
+// A queue that stays fast at any length. `Array.shift` moves all remaining items once an array is large.
 
-/** When so many items have been taken from the array, the free space at its front is given back. */
+/** The array is compacted only after at least this many items have been taken from its front. */
 const MOVE_AT = 1_024
 
 /** Items leave in the order in which they came. Adding and taking one takes the same time in a queue of any length. */

@@ -32,7 +32,7 @@ export interface FlagOptions<T> {
   readonly deprecated?: string
   /** An example of a value, for help and errors. */
   readonly example?: string
-  /** Description of a right value, as the end of the sentence "expected …". By default the kind of flag decides. */
+  /** Description of a valid value, as the end of the sentence "expected …". By default the kind of flag decides. */
   readonly expected?: string
   /** The heading under which the help lists the flag. */
   readonly group?: string
@@ -61,7 +61,7 @@ export interface Flag<T> {
   readonly bare: string | undefined
   /** The placeholder for a value in the help, such as PATH or DURATION. */
   readonly placeholder: string
-  /** Description of a right value, as the end of the sentence "expected …". */
+  /** Description of a valid value, as the end of the sentence "expected …". */
   readonly expected: string
   /** Reads a value. Throws a `UserError` if the text is not what is expected. */
   parse(text: string): Exclude<T, undefined>
@@ -308,7 +308,7 @@ export const flag = {
       options,
     ),
 
-  /** One word of a few; the value's type is their union. */
+  /** One of a few words; the value's type is their union. */
   choice: <
     const C extends string,
     const O extends FlagOptions<C> & {

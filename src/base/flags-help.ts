@@ -9,7 +9,7 @@ export interface CommandHelp {
   /** Purpose of the command, in a sentence or two. */
   readonly summary: string
   readonly flags: Flags
-  /** Flags by their letters: `{ f: 'follow' }` is `-f`. */
+  /** One-letter aliases of flags: `{ f: 'follow' }` makes `-f` mean `--follow`. */
   readonly short?: Readonly<Record<string, string>>
   readonly positionals?: readonly Positional[]
   /** Command lines to copy. */
@@ -22,7 +22,7 @@ export interface FlagRow {
   readonly type: string
   /** How the flag is written: `--port=N`, `--[no-]strict`. */
   readonly usage: string
-  /** Absent when there is none. */
+  /** The default value; absent if the flag has none. */
   readonly default?: string
   readonly required: boolean
   readonly env: string

@@ -35,7 +35,7 @@ export interface FlagInput {
   readonly isPublic?: (path: string) => boolean
   /** The arguments that are allowed beside flags. Any other one is an error. Default: none. */
   readonly positionals?: readonly Positional[]
-  /** Flags of Mesos that the program takes without effect, or refuses with the reason. */
+  /** Flags of Mesos that the program ignores, or refuses with an explanation. */
   readonly foreign?: ForeignFlags
 }
 
@@ -44,9 +44,9 @@ export interface Positional {
   readonly name: string
   readonly help: string
   readonly required?: boolean
-  /** All that can be meant, for the completion of shells. */
+  /** All possible values, for shell completion. */
   readonly values?: readonly string[]
-  /** Takes all remaining arguments. Only for the last one. */
+  /** Takes all remaining arguments. Only for the last positional argument. */
   readonly rest?: boolean
   /** The remaining arguments are another command line, with its own flags. Only with `rest`. */
   readonly isCommand?: boolean

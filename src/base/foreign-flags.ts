@@ -1,13 +1,13 @@
-// Flags of Mesos that this program does not have. Start scripts of Mesos go on to work with those that matter to nobody here, and are told
-// about all others before anything starts.
+// Flags of Mesos that this program does not have. Irrelevant flags are ignored, so that start scripts of Mesos keep working. All others are refused
+// with an explanation before anything starts.
 
-/** The answer to somebody who gives a foreign flag. */
+/** How the program responds when a foreign flag is given. */
 export interface ForeignFlag {
   /** Why the flag has no effect here, and what takes its place: one or more sentences. */
   readonly why: string
-  /** Whether the program must not start with it, since somebody relies on what it does. */
+  /** Whether the program refuses to start with this flag, because its user would rely on the flag's effect. */
   readonly isRefused: boolean
-  /** Values that ask for what happens here anyway. Nothing is said of them. */
+  /** Values that ask for what this program does anyway. They cause neither a warning nor an error. */
   readonly usual: readonly string[]
 }
 
@@ -18,7 +18,7 @@ export type ForeignFlags = ReadonlyMap<string, ForeignFlag>
 export interface ForeignGiven {
   readonly name: string
   readonly text: string
-  /** As in `Given`. */
+  /** Where the value was given, for messages; as in `Given` of flags.ts. */
   readonly origin: string
 }
 

@@ -1,4 +1,4 @@
-// `JSON.parse` in steps, for texts that would keep everybody waiting.
+// `JSON.parse` in steps, for long texts that would block the event loop.
 
 import type { Steps } from './steps.ts'
 
@@ -12,14 +12,14 @@ const [LIST, LIST_END] = [0x5b, 0x5d]
 const [OBJECT, OBJECT_END] = [0x7b, 0x7d]
 
 /**
- * Returns what is left of a value. `name`: of the field that holds the value, or the list around it. Of a long text, values that are read
- * whole go through here one by one, so that those in front leave memory before the last is read. Short texts are not pruned.
+ * Returns the part of a value that is to be kept. `name`: the name of the field that holds the value, or that holds the list around it. In a long
+ * text, each value that is parsed whole is pruned at once, so that its memory is freed before later values are parsed. Short texts are not pruned.
  */
 export type Prune = (value: unknown, name: string) => unknown
 
 /**
- * `bytes`: in UTF-8. `depth`: so many levels of lists and objects are read piece by piece, and what is in them as a whole. Throws the error
- * of `JSON.parse` if they are no JSON.
+ * `bytes`: JSON in UTF-8. `depth`: this many levels of lists and objects are parsed piece by piece; deeper values are parsed whole. Throws the error
+ * of `JSON.parse` if the bytes are not JSON.
  */
 export function* parseInSteps(
   bytes: Uint8Array,
@@ -34,7 +34,7 @@ export function* parseInSteps(
   } catch (error) {
     if (!(error instanceof SyntaxError)) throw error
   }
-  // The whole text says best where it is wrong.
+  // The text is invalid. Parsing it whole gives the best error message.
   return JSON.parse(textOf(bytes))
 }
 
@@ -51,7 +51,7 @@ class Reader {
     this.#prune = prune
   }
 
-  /** The next byte that is no blank, which is not taken. */
+  /** Skips whitespace, and returns the next byte without consuming it. */
   next(): number | undefined {
     while (isBlank(this.#bytes[this.#at])) this.#at++
     return this.#bytes[this.#at]
@@ -110,7 +110,7 @@ class Reader {
 const isBlank = (byte: number | undefined): boolean =>
   byte === 0x20 || byte === 0x0a || byte === 0x0d || byte === 0x09
 
-/** The end of the value that begins at `start`, provided that it is one. */
+/** The end of the value that begins at `start`, assuming that the value is valid JSON. */
 function endOf(bytes: Uint8Array, start: number): number {
   let depth = 0
   for (let at = start; at < bytes.length; at++) {

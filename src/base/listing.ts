@@ -22,8 +22,8 @@ export function sorted<Row>(rows: readonly Row[], { valueOf, descending }: Order
 }
 
 /**
- * Texts become others whose plain order is that in which people count: `task-9` before `task-10`, capitals or not. Each number gets its
- * length in front. Making such a key once is far cheaper than looking for numbers at each comparison.
+ * Returns a key for natural, case-insensitive order: `task-9` before `task-10`. Each number in a text is prefixed with its length. Making such a key
+ * once is far cheaper than looking for numbers at each comparison.
  */
 export function sortKey(value: SortValue): SortValue {
   if (typeof value !== 'string') return value

@@ -1,7 +1,6 @@
-// The end of a process' own log, which operators read over HTTP. Whoever started the process decides where the log is written, and nobody
-// has to tell the process.
+// The end of a process' own log, which operators read over HTTP. It is kept in memory, because the process may not know where its log is written.
 
-/** So much of the log is kept. */
+/** How much of the log is kept. */
 const MAX_BYTES = 4 * 1024 * 1024
 
 export class LogTail {

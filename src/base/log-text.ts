@@ -71,7 +71,7 @@ const escape = (char: string): string =>
 const cut = (text: string): string =>
   text.length <= LONGEST_VALUE ? text : `${text.slice(0, LONGEST_VALUE)}…`
 
-/** The stack of an error. Of a `UserError`, whose stack helps nobody, the hint is shown instead. */
+/** The stack of an error. For a `UserError`, whose stack is of no use, the hint is shown instead. */
 function stackText(error: Error): string {
   if (error instanceof UserError) return error.hint === undefined ? '' : indent(error.hint)
   const stack = indent(error.stack ?? error.message)

@@ -12,7 +12,7 @@ export interface LogMethod {
   (message: string): void
 }
 
-/** A structured log. `createLogger` in logger.ts makes that of a real process. */
+/** A structured log. `createLogger` in logger.ts makes the log of a real process. */
 export interface Logger {
   readonly debug: LogMethod
   readonly info: LogMethod

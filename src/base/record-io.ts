@@ -76,14 +76,14 @@ export class RecordDecoder {
     this.#bytes = bytes
   }
 
-  /** Whether a record has begun that is not complete. */
+  /** Whether the decoder is in the middle of an incomplete record. */
   get isWithin(): boolean {
     return this.#bytes > 0
   }
 
   /**
-   * Finds the record that begins at `from`. If the record is not complete, `end` is after the end of `all`; if not even
-   * its length is complete, by one byte.
+   * Finds the record that begins at `from`. If the record is not complete, `end` is after the end of `all`; if even its length is incomplete, `end`
+   * is one byte after it.
    */
   #find(all: Uint8Array, from: number): { start: number; body: number; end: number } {
     let start = from

@@ -7,7 +7,7 @@
 export function shownUrl(text: string): string {
   const [, scheme, rest = ''] = /^(\s*[a-z][\w+.-]*:\/\/)(.*)$/is.exec(text) ?? []
   if (scheme === undefined) return text
-  // In a malformed URL the password may contain a character that would end it.
+  // In a malformed URL the password may contain `/`, `?` or `#`, so everything up to the last `@` is hidden.
   const clear = URL.canParse(text) ? rest : rest.replace(/^.*@/s, '@')
   const [, place = '', query = '', fragment = ''] = /^([^?#]*)(\?[^#]*)?(.*)$/s.exec(clear) ?? []
   return [

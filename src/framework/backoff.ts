@@ -1,4 +1,4 @@
-// Pauses between attempts: longer each time, and random, so that many clients do not try in step.
+// Retry delays: each is longer than the last, and randomised, so that many clients do not retry at the same time.
 
 import type { Random } from '../base/random.ts'
 
@@ -7,7 +7,7 @@ export interface BackoffOptions {
   readonly maxMs: number
 }
 
-/** With 2, clients that start before their server would wait for it two thirds longer than it takes to start, on average. */
+/** With a factor of 2, clients that start before their server would wait, on average, two thirds longer than the server takes to start. */
 const GROWTH = 1.5
 
 /**
@@ -29,7 +29,7 @@ export class Backoff {
     return Math.min(maxMs, firstMs * GROWTH ** this.#attempts)
   }
 
-  /** The next pause, in milliseconds. The bound for the pause after it is half as long again. */
+  /** The next pause, in milliseconds. The bound for the pause after it is 1.5 times as long. */
   nextMs(random: Random): number {
     const { limitMs } = this
     if (limitMs < this.#options.maxMs) this.#attempts++

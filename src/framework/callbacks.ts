@@ -1,4 +1,4 @@
-// Callbacks of a scheduler, beside offers. Authors of frameworks override what they need.
+// Scheduler callbacks other than `offers`. Framework authors override the ones they need.
 
 import type { MasterInfo } from '../messages/agent.ts'
 import type { AgentID, ExecutorID, FrameworkID, OfferID } from '../messages/ids.ts'
@@ -31,8 +31,8 @@ export abstract class SchedulerCallbacks extends Subscriber {
   protected update(_status: TaskStatus): void | Promise<void> {}
 
   /**
-   * Result of an operation that was given an id, such as RESERVE or CREATE. The same status may come twice, as in `update`. One without
-   * `uuid` comes once.
+   * Result of an operation that was given an id, such as RESERVE or CREATE. The same status may come twice, as in `update`. A status without `uuid`
+   * comes only once.
    */
   protected operationUpdate(_status: OperationStatus): void | Promise<void> {}
 

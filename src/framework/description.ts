@@ -5,7 +5,7 @@ import type { FrameworkInfo } from '../messages/framework.ts'
 /** A FrameworkInfo of which only the name is required. `roles` defaults to `['*']`, `user` to the user of the process. */
 export type FrameworkDescription = Partial<Omit<FrameworkInfo, 'name'>> & { readonly name: string }
 
-/** Capabilities that the library itself has, so every framework has them. */
+/** Capabilities that the library implements, so every framework has them. */
 const OWN_CAPABILITIES = ['MULTI_ROLE', 'RESERVATION_REFINEMENT'] as const
 
 export function describe(description: FrameworkDescription): FrameworkInfo {

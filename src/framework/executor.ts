@@ -16,13 +16,13 @@ import type { ExecutorInfo, KillPolicy, TaskInfo } from '../messages/task.ts'
 import { encodeData } from './data.ts'
 import { Subscriber } from './subscriber.ts'
 
-/** Facts that an executor gets from the agent, by environment variables (MESOS_…). */
+/** Settings that the agent passes to an executor in environment variables (MESOS_…). */
 export interface ExecutorEnvironment {
   readonly agent: Pid
   readonly agentId: AgentID
   readonly frameworkId: FrameworkID
   readonly executorId: ExecutorID
-  /** How long the executor waits for an agent that is away; undefined if it ends with the agent (no checkpointing). */
+  /** How long the executor waits for a disconnected agent; undefined if the executor ends with the agent (no checkpointing). */
   readonly recoveryTimeoutMs: number | undefined
   /** The longest pause between two attempts to reach an agent that is away; undefined if the agent sets no limit. */
   readonly maxRetryMs: number | undefined
@@ -50,7 +50,7 @@ export function executorEnvironment(
   }
   // Agents that recover set both variables for frameworks that checkpoint.
   const recovery = variables['MESOS_CHECKPOINT'] === '1' && variables['MESOS_RECOVERY_TIMEOUT']
-  // An agent that is back waits this long for its executors. With pauses of half that time each executor is in time.
+  // A restarted agent waits this long for its executors. If each executor retries within half that time, it reconnects in time.
   const backoff = variables['MESOS_SUBSCRIPTION_BACKOFF_MAX']
   return {
     agent,
@@ -90,7 +90,7 @@ export abstract class Executor extends Subscriber {
   readonly serves = [serve(ExecutorEvents, { event: (event, from) => this.#event(event, from) })]
 
   readonly #environment: ExecutorEnvironment
-  /** Tasks without a stored update. An agent that was restarted may not know them. */
+  /** Tasks of which the agent has not stored any update yet. A restarted agent may not know these tasks. */
   readonly #unknownTasks = new Map<string, TaskInfo>()
   /** Updates that the agent has not stored yet, by uuid, in the order in which they were made. */
   readonly #unacknowledged = new Map<string, TaskStatus>()
@@ -105,7 +105,7 @@ export abstract class Executor extends Subscriber {
     this.#environment = environment
   }
 
-  /** Whether the executor was asked to end, and did. False while it runs. */
+  /** Whether the executor has been stopped on request. False while it runs. */
   get succeeded(): boolean {
     return !this.#failed
   }
@@ -133,10 +133,10 @@ export abstract class Executor extends Subscriber {
   /** The scheduler sent bytes by `sendMessage`. Messages may be lost. */
   protected message(_data: Uint8Array): void | Promise<void> {}
 
-  /** End all tasks within the grace period, and report their last states. The executor ends when this has returned. */
+  /** End all tasks within the grace period, and report their last states. The executor ends when this callback has returned. */
   protected shutdown(): void | Promise<void> {}
 
-  /** The agent refuses this executor. The executor ends when this has returned. */
+  /** The agent refuses this executor. The executor ends when this callback has returned. */
   protected error(message: string): void | Promise<void> {
     this.log.error({ reason: message }, 'the agent refuses this executor')
   }
@@ -188,7 +188,7 @@ export abstract class Executor extends Subscriber {
     this.#brought = new Set(this.#unacknowledged.keys())
     this.#agent.subscribe({
       agent_id: this.#environment.agentId,
-      // Names and ids are enough: the agent has the rest, and many whole tasks may be more than one message holds.
+      // Names and ids are enough: the agent has the rest, and many complete TaskInfos may not fit into one message.
       unacknowledged_tasks: [...this.#unknownTasks.values()].map(({ name, task_id, agent_id }) => ({
         name,
         task_id,
@@ -216,7 +216,7 @@ export abstract class Executor extends Subscriber {
     if (event.type === 'SUBSCRIBED') {
       if (!this.confirmSubscription(from)) return
       this.#lostAtMs = undefined
-      // Updates that were made while the answer was on its way.
+      // Send the updates that were made while SUBSCRIBE was waiting for its answer.
       for (const [uuid, status] of this.#unacknowledged) {
         if (!this.#brought.has(uuid)) this.#agent.update(status)
       }

@@ -1,4 +1,4 @@
-// From offers to tasks: what fits into an offer, and the TaskInfo that says so. Pure.
+// Fits tasks into offers, and builds their TaskInfos. Pure.
 
 import type { Offer } from '../messages/offer.ts'
 import type { ExecutorInfo, TaskInfo } from '../messages/task.ts'
@@ -11,13 +11,13 @@ export type Needs = Readonly<Record<string, number>>
 /** An executor that is to be started with the first task on an agent. */
 export type ExecutorRequest = Omit<ExecutorInfo, 'resources'> & { readonly needs: Needs }
 
-/** A TaskInfo that does not know yet where it will run, nor with which of an offer's resources. */
+/** A TaskInfo without an agent and without resources of an offer: both are assigned when the task is placed. */
 export type TaskRequest = Omit<TaskInfo, 'agent_id' | 'resources' | 'executor'> & {
   readonly needs: Needs
   readonly executor?: ExecutorRequest
 }
 
-/** Result of packing. `rest` waits for other offers, in the order it was given. */
+/** Result of packing. `rest` has the requests that did not fit, in their original order. */
 export interface Packed<R extends TaskRequest = TaskRequest> {
   readonly tasks: TaskInfo[]
   readonly rest: R[]
@@ -28,25 +28,26 @@ type Offers = Offer | readonly Offer[]
 const listOf = (offers: Offers): readonly Offer[] =>
   Array.isArray(offers) ? (offers as readonly Offer[]) : [offers as Offer]
 
-/** Whether an offer, or several of one agent together, hold this much. */
+/** Whether an offer, or several offers of one agent together, contain enough resources for `needs`. */
 export function fits(offers: Offers, needs: Needs): boolean {
   return new Space(offers).resources.find(needs) !== undefined
 }
 
-/** The task on this offer's agent, with resources out of the offer; undefined if it does not fit. */
+/** Builds the TaskInfo for this offer's agent, with resources from the offer; undefined if the task does not fit. */
 export function taskFromOffer(offers: Offers, request: TaskRequest): TaskInfo | undefined {
   return new Space(offers).place(request)
 }
 
 /**
- * Puts as many tasks as fit into an offer (or several of one agent), in order; one that does not fit is passed over,
- * so that a big one does not keep small ones waiting. An executor's own needs are counted once an agent.
+ * Puts as many tasks as fit into an offer (or several offers of one agent), in order. A task that does not fit is skipped, so that a big task does
+ * not block small ones. An executor's own needs are counted once per agent.
  */
 export function pack<R extends TaskRequest>(offers: Offers, requests: readonly R[]): Packed<R> {
   const space = new Space(offers)
   const tasks: TaskInfo[] = []
   const rest: R[] = []
-  // Room only shrinks here. Most tasks that wait are alike, so thousands need no look at the offer.
+  // Free resources only shrink here, so a task at least as large as one that did not fit is skipped unchecked. Most waiting tasks are alike, so this
+  // saves thousands of checks.
   const tooMuch: Needs[] = []
   for (const request of requests) {
     const isTooLarge = tooMuch.some(needs => isAsLarge(request.needs, needs))
@@ -61,7 +62,7 @@ export function pack<R extends TaskRequest>(offers: Offers, requests: readonly R
   return { tasks, rest }
 }
 
-/** Most sizes of tasks without room that are remembered. Comparing more of them would take longer than a look at the offer. */
+/** How many sizes of tasks that did not fit are remembered. Comparing with more would take longer than checking the offer. */
 const MOST_REMEMBERED = 8
 
 const isAsLarge = (needs: Needs, other: Needs): boolean =>
@@ -112,7 +113,7 @@ export class Space {
     }
   }
 
-  /** Always the same for the same agent and role: the master refuses a second task whose ExecutorInfo differs. */
+  /** Returns the same ExecutorInfo for the same agent and role, because the master refuses a second task whose ExecutorInfo differs. */
   #executorInfo({ needs, ...info }: ExecutorRequest): ExecutorInfo {
     const { allocation_info } = this.offer
     const resources = Object.entries(needs).map(([name, value]) => ({

@@ -1,6 +1,6 @@
 // The base class of schedulers, for authors of frameworks.
 //
-// A scheduler subscribes to the master, and subscribes again under the same framework id whenever the connection is lost, without end.
+// A scheduler subscribes to the master, and subscribes again under the same framework id whenever the connection is lost, with no retry limit.
 
 import { addressOf, type Pid } from '../actors/pid.ts'
 import type { Timer } from '../actors/clock.ts'
@@ -44,7 +44,7 @@ export type { FailureEvent } from './callbacks.ts'
 type Subscribed = Extract<Event, { type: 'SUBSCRIBED' }>['subscribed']
 type WithoutId<T> = T extends unknown ? Omit<T, 'framework_id'> : never
 
-/** After a new subscription, agents register again and bring most answers before this time is over. */
+/** Delay before unanswered launches are first reconciled after a subscription. In this time agents re-register and report most tasks. */
 const FIRST_QUESTION_MS = seconds(1)
 const LONGEST_QUESTION_MS = seconds(60)
 /** How long `teardown` waits for a master that is away. */
@@ -83,7 +83,7 @@ export abstract class Scheduler extends SchedulerCallbacks {
     this.#explicit = options.explicitAcknowledgements ?? false
   }
 
-  /** Given by the master with the first subscription. Undefined before, unless the constructor was given one. */
+  /** Assigned by the master at the first subscription. Undefined until then, unless an id was passed to the constructor. */
   get frameworkId(): FrameworkID | undefined {
     return this.#framework.id
   }
@@ -109,7 +109,7 @@ export abstract class Scheduler extends SchedulerCallbacks {
     for (const offer of offers) this.decline(offer)
   }
 
-  /** The master refuses this framework, or has ended it. The scheduler ends when this has returned. */
+  /** The master refuses this framework, or has ended it. The scheduler ends when this callback has returned. */
   protected error(message: string): void | Promise<void> {
     this.log.error({ reason: message }, 'the master refuses this framework')
   }
@@ -119,7 +119,7 @@ export abstract class Scheduler extends SchedulerCallbacks {
     this.teardown()
   }
 
-  // Calls. Without a connection to the master they do nothing; only launches are answered then, by a status.
+  // Calls. Without a connection to the master they do nothing, except that each launch is answered with a status.
 
   /**
    * Uses offers of one agent for operations, in order. What is left over is offered again after `filters.refuse_seconds`.
@@ -139,7 +139,7 @@ export abstract class Scheduler extends SchedulerCallbacks {
     this.accept(offers, [{ type: 'LAUNCH', launch: { task_infos: [...tasks] } }], filters)
   }
 
-  /** Gives offers back. The framework is not offered them again for `filters.refuse_seconds` (default 5), unless it revives. */
+  /** Gives offers back. The framework is not offered them again for `filters.refuse_seconds` (default 5), unless it calls `revive`. */
   decline(offers: Offers, filters?: Filters): void {
     this.#call({
       type: 'DECLINE',
@@ -147,7 +147,7 @@ export abstract class Scheduler extends SchedulerCallbacks {
     })
   }
 
-  /** ACCEPT: this framework will be off these agents in time. Asked again after `filters.refuse_seconds` (default 5). */
+  /** ACCEPT means that this framework will vacate these agents in time. The master asks again after `filters.refuse_seconds` (default 5). */
   answerInverseOffers(answer: 'ACCEPT' | 'DECLINE', offers: Offers, filters?: Filters): void {
     const answered = { inverse_offer_ids: idsOf(offers), ...(filters && { filters }) }
     const accepted = { type: 'ACCEPT_INVERSE_OFFERS', accept_inverse_offers: answered } as const
@@ -165,7 +165,7 @@ export abstract class Scheduler extends SchedulerCallbacks {
   }
 
   /**
-   * Asks for no more offers, for these roles or all, until `revive`. Also holds after a lost connection. Throws a
+   * Asks for no more offers, for these roles or all, until `revive`. Suppression survives a lost connection. Throws a
    * `UserError` for a role that the framework does not have.
    */
   suppress(roles: readonly string[] = []): void {
@@ -173,7 +173,7 @@ export abstract class Scheduler extends SchedulerCallbacks {
     this.#call({ type: 'SUPPRESS', suppress: { roles: [...roles] } })
   }
 
-  /** Kills a task. Its end comes to `update`, and so does the answer that nobody knows the task. */
+  /** Kills a task. `update` receives the terminal status, or a status that says that the task is unknown. */
   kill(taskId: TaskID, agentId?: AgentID, policy?: KillPolicy): void {
     this.#call({
       type: 'KILL',
@@ -239,8 +239,8 @@ export abstract class Scheduler extends SchedulerCallbacks {
   }
 
   /**
-   * Ends the framework: the master kills its tasks, and this scheduler ends. No callback is called any more. A master that is
-   * away is waited for, five seconds at most; after that the tasks live on for the framework's `failover_timeout`.
+   * Ends the framework: the master kills its tasks, and this scheduler ends. No callback is called any more. If the master is unreachable, the
+   * scheduler waits for at most five seconds; after that the tasks live on for the framework's `failover_timeout`.
    */
   teardown(): void {
     if (this.#ended || this.#leaving) return

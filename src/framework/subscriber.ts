@@ -1,4 +1,4 @@
-// Shared by schedulers and executors: a subscription to a server that may be away, come back, or fall silent.
+// Shared by schedulers and executors: a subscription to a server that may disconnect, come back, or stop answering.
 // The server of a scheduler is the leading master, the server of an executor is its agent.
 
 import { Actor } from '../actors/actor.ts'
@@ -14,7 +14,7 @@ import { Backoff } from './backoff.ts'
 
 const FIRST_RETRY_MS = 100
 const MAX_RETRY_MS = seconds(15)
-/** SUBSCRIBE is repeated at most this often over a connection that stands, so that a busy server does not get busier. */
+/** Minimum interval between SUBSCRIBE retries over an open connection, so that a busy server does not get busier. */
 const ANSWER_LIMIT_MS = 500
 /** After this time without an answer the log says that the server is silent. */
 const PATIENCE_MS = seconds(2)
@@ -26,7 +26,7 @@ const COMPLAINT_INTERVAL_MS = seconds(30)
 export abstract class Subscriber extends Actor {
   /** Undefined while no master is known to lead. */
   #server: Pid | undefined
-  /** Whether `#server` was found, and not named by the user. */
+  /** Whether `#server` was found by leader detection, rather than named by the user. */
   #isFound = false
   #masters: Masters | undefined
   #detector: Detector | undefined
@@ -36,18 +36,18 @@ export abstract class Subscriber extends Actor {
    * - `subscribed`: events come from `#answered`, and calls go to the server.
    */
   #state: 'disconnected' | 'subscribing' | 'subscribed' = 'disconnected'
-  /** The address that the server gave as its own when it answered. Events from other senders are not believed. */
+  /** The address that the server gave as its own when it answered. Events from other senders are ignored. */
   #answered: Pid | undefined
   #retry: Timer | undefined
   readonly #backoff: Backoff
-  /** When the first SUBSCRIBE was sent that is still without an answer. */
+  /** When the oldest unanswered SUBSCRIBE was sent. */
   #askedAtMs: number | undefined
   #heardAtMs = 0
   #silenceLimitMs = 0
   #silence: Timer | undefined
   #complain: ReturnType<typeof onceAWhile> | undefined
   #complainOfMasters: ReturnType<typeof onceAWhile> | undefined
-  /** The log says that there is no connection. */
+  /** Whether a warning about the missing connection has been logged. */
   #isReported = false
 
   /**
@@ -81,7 +81,7 @@ export abstract class Subscriber extends Actor {
 
   protected abstract sendSubscribe(): void
 
-  /** Called whenever the server is out of reach, also if it was never reached. The next attempt is already planned. */
+  /** Called whenever the server is unreachable, even if it was never reached. The next attempt is already scheduled. */
   protected abstract connectionLost(wasSubscribed: boolean): void | Promise<void>
 
   /** Subclasses that override this call `super.initialize()`. */
@@ -108,8 +108,8 @@ export abstract class Subscriber extends Actor {
 
   #appoint(server: Pid): Promise<void> | void {
     if (server === this.#server) return
-    // The master that has this subscription may call itself otherwise than the user does. If the server was found, it is another master: an
-    // answer came from this one when that one seemed to lead, and calls would go to that one for ever.
+    // The master that holds this subscription may report another address than the user gave: then it is the same master. But if `#server` was
+    // detected, the two are different masters: `#answered` replied while `#server` seemed to lead, and calls would go to `#server` for ever.
     if (server === this.#answered && !this.#isFound) return
     if (this.#server !== undefined) this.unlink(this.#server)
     this.#server = server
@@ -126,7 +126,7 @@ export abstract class Subscriber extends Actor {
     this.#askedAtMs ??= this.clock.now()
     this.link(this.#server)
     this.sendSubscribe()
-    // If the connection is refused, `#lost` tries again sooner. Only silence makes this wait count as a failed attempt.
+    // If the connection is refused, `#lost` tries again sooner. This timeout counts as a failed attempt only if no answer comes.
     this.#retry?.cancel()
     this.#retry = this.delay(Math.max(ANSWER_LIMIT_MS, this.#backoff.limitMs), () => {
       this.#backoff.nextMs(this.random)
@@ -170,10 +170,10 @@ export abstract class Subscriber extends Actor {
     })
   }
 
-  /** To be called when SUBSCRIBED comes. False if it answers a repeated SUBSCRIBE: the subscription stands already. */
+  /** To be called when SUBSCRIBED arrives. Returns false if the subscription already exists, as after a repeated SUBSCRIBE. */
   protected confirmSubscription(from: Pid, heartbeatIntervalSeconds?: number): boolean {
     if (this.isSubscribed) {
-      // A master that led before has answered first. The one that leads now gets another SUBSCRIBE.
+      // A former leader answered first. The current leader gets another SUBSCRIBE.
       if (from === this.#server && from !== this.#answered) {
         this.dispatch(() => (this.isSubscribed ? this.#lost('another master leads') : undefined))
       }
@@ -184,7 +184,7 @@ export abstract class Subscriber extends Actor {
     this.#state = 'subscribed'
     this.#answered = from
     this.#askedAtMs = undefined
-    // Whoever has read the warning waits for this line.
+    // Logged as a warning, so that a user who saw "not connected" also sees the recovery.
     if (this.#isReported) this.log.warn({ server: from }, 'connected')
     this.#isReported = false
     this.#heardAtMs = this.clock.now()
@@ -202,7 +202,7 @@ export abstract class Subscriber extends Actor {
     return true
   }
 
-  /** The transport notices a dead connection by itself. This timer notices a server that lives and sends nothing. */
+  /** The transport notices a dead connection by itself. This timer notices a server that is connected but sends nothing. */
   #checkSilenceIn(ms: number): void {
     this.#silence?.cancel()
     this.#silence = this.delay(ms, () => {

@@ -7,9 +7,8 @@ import { pack, type TaskRequest } from './packing.ts'
 import type { Scheduler } from './scheduler.ts'
 
 /**
- * Launches tasks in the order in which they were added; one that does not fit into an offer lets smaller ones pass. While
- * nothing waits, the framework gets no offers and so holds nothing back from others; a new task makes the master offer at
- * once.
+ * Launches tasks in the order in which they were added; smaller tasks may overtake a task that does not fit into an offer. While the queue is empty,
+ * offers are suppressed, so the framework withholds no resources from others. A new task revives offers at once.
  */
 export class TaskQueue {
   readonly #scheduler: Pick<Scheduler, 'launch' | 'revive' | 'suppress' | 'isSubscribed'>
@@ -31,11 +30,11 @@ export class TaskQueue {
     this.#waiting = [...this.#waiting, ...tasks]
     if (!this.#hasAnswered) return
     this.#scheduler.revive()
-    // While the master is away it does not hear this, and may hold back offers after it is back.
+    // A disconnected master misses this REVIVE, and may still hold back offers when it is back.
     if (this.#scheduler.isSubscribed) this.#hasAnswered = false
   }
 
-  /** Takes back a task that waits. False if it does not wait: then it was launched, or never added. */
+  /** Removes a waiting task. Returns false if the task is not waiting: it was launched already, or never added. */
   remove({ value }: TaskID): boolean {
     const left = this.#waiting.filter(({ task_id }) => task_id.value !== value)
     const isFound = left.length < this.#waiting.length

@@ -60,7 +60,7 @@ export class UnansweredLaunches {
 
   /**
    * Any status shows that the launch has arrived, or failed, with one exception: TASK_UNKNOWN without an agent. The master
-   * sends that for a question that names no agent, for example after `kill(taskId)`.
+   * sends that for a request that names no agent, for example after `kill(taskId)`.
    */
   heard({ task_id, state, agent_id }: TaskStatus): void {
     if (state === 'TASK_UNKNOWN' && agent_id === undefined) return

@@ -1,4 +1,4 @@
-// Tasks whose data outlives them: a persistent volume, and the reservation of all that the task needs beside it. Pure.
+// Tasks whose data outlives them: creates a persistent volume, and reserves the other resources that the task needs. Pure.
 
 import type { Offer } from '../messages/offer.ts'
 import type { OfferOperation } from '../messages/operation.ts'
@@ -8,12 +8,12 @@ import { Resources } from '../resources/resources.ts'
 import { DEFAULT_ROLE } from '../resources/roles.ts'
 import { type TaskRequest, taskFromOffer } from './packing.ts'
 
-/** `id`: unique among the volumes of the role. `path`: where the task finds it, relative to its sandbox. `size`: in MB. */
+/** `id`: unique among the volumes of the role. `path`: where the task finds the volume, relative to its sandbox. `size`: in MB. */
 export interface VolumeRequest {
   readonly id: string
   readonly path: string
   readonly size: number
-  /** The framework's own, if it has one. */
+  /** The framework's principal, if it has one. */
   readonly principal?: string
 }
 
@@ -22,7 +22,7 @@ export function volumeIn(offer: Offer, id: string): Resource | undefined {
   return (offer.resources ?? []).find(({ disk }) => disk?.persistence?.id === id)
 }
 
-/** Launches a task on a volume that the offer has. Undefined: the volume is not in this offer, or there is too little beside it. */
+/** Launches a task on a volume in the offer. Undefined if the offer lacks the volume, or has too few other resources. */
 export function launchOnVolume(
   offer: Offer,
   request: TaskRequest,
@@ -46,7 +46,7 @@ export function launchOnNewVolume(
 ): OfferOperation[] | undefined {
   const role = offer.allocation_info?.role ?? DEFAULT_ROLE
   const offered = Resources.of(offer.resources)
-  // All of a volume is reserved in the same way.
+  // The whole disk of a volume must have the same reservation.
   const disk = [offered.reserved(), offered.unreserved()]
     .map(part => part.find({ disk: size }))
     .find(found => found?.kinds().length === 1)
@@ -65,14 +65,14 @@ export function launchOnNewVolume(
   return [...made.operations, { type: 'LAUNCH', launch: { task_infos } }]
 }
 
-/** A volume that is to be made of this part of an offer, which is of one kind. */
+/** A volume to create. `disk` is the part of an offer to use for it, and must be of one kind. */
 export interface NewVolume extends Pick<VolumeRequest, 'id' | 'path'> {
   readonly disk: Resources
 }
 
 /**
- * Makes volumes, and reserves for `role` all that is not reserved yet of them and of what is used `beside` them. After these operations a task
- * gets `volumes`, and parts of `beside` in the form that `reserved` gives them.
+ * Creates volumes, and reserves for `role` the unreserved parts of their disks and of `beside`, the other resources that are used. After these
+ * operations a task can use `volumes`, and parts of `beside` as converted by `reserved`.
  */
 export function makeVolumes(
   role: string,

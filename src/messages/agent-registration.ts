@@ -24,18 +24,18 @@ const identity = {
   agent_capabilities: list(Capability),
   /** The dynamic reservations and volumes that the agent has stored. They are part of the total in `agent.resources`. */
   checkpointed_resources: list(Resource),
-  /** Tells machines apart that have had the same address. Clones of a machine may have the same text. */
+  /** Machine id: distinguishes machines that have had the same address. Clones of a machine may have the same id. */
   machine: optional(text),
-  /** Names the agent's process. After a restart another process has the same address, and an old request may arrive late. */
+  /** Identifies the agent's process. After a restart another process has the same address, and an old request may arrive late. */
   process: optional(text),
   /** Changes with the agent's resources, so that operations which were made for the old ones are refused. */
   resource_version_uuid: optional(bytes),
   /**
    * Whether the agent answers `apply_operation`. The master sends it to no other agent. The capability AGENT_OPERATION_FEEDBACK does not say
-   * so: agents that perform no operations name it, too.
+   * so: agents that perform no operations declare it, too.
    */
   performs_operations: optional(flag),
-  /** Since when `checkpointed_resources` are there, and who made them. Older agents do not remember. */
+  /** When each of the `checkpointed_resources` was made, and by whom. Older agents do not record this. */
   origins: optional(list(Origin)),
 }
 
@@ -66,8 +66,8 @@ export const ReregisterAgent = message({
 export type ReregisterAgent = v.InferOutput<typeof ReregisterAgent>
 
 /**
- * A part of what an agent runs, where all of it is too much for one message. Each part is sent when the master has taken
- * the one before, because the amount that may wait for a peer is limited. `index` counts from 0.
+ * A part of an agent's frameworks, executors and tasks, if they do not fit into one message. Each part is sent after the master has accepted the
+ * previous part, because the send queue for a peer is limited. `index` counts from 0.
  */
 export const ReregisterPart = message({ index: integer, ...content })
 export type ReregisterPart = v.InferOutput<typeof ReregisterPart>
@@ -80,7 +80,7 @@ export type UnregisterAgent = v.InferOutput<typeof UnregisterAgent>
 
 /**
  * A status on its way to the scheduler.
- * - `uuid`: names the update for its acknowledgement. Absent if the master made the status: then there is none.
+ * - `uuid`: identifies the update for its acknowledgement. Absent if the master made the status: then no acknowledgement is needed.
  * - `timestamp`: when the update was made, in seconds since the epoch.
  * - `latest_state`: the task's present state. It may be ahead of `status.state`, because each update waits for the
  *   acknowledgement of the one before.
@@ -106,7 +106,7 @@ export const ExitedExecutor = message({
   framework_id: FrameworkID,
   executor_id: ExecutorID,
   status: integer,
-  /** The first task of the executor. It tells the executor from a later one with the same id. */
+  /** The first task of the executor. It distinguishes the executor from a later one with the same id. */
   launched_for: optional(TaskID),
 })
 export type ExitedExecutor = v.InferOutput<typeof ExitedExecutor>
@@ -121,8 +121,8 @@ export const ExecutorMessage = message({
 export type ExecutorMessage = v.InferOutput<typeof ExecutorMessage>
 
 /**
- * The answer to `ping`, sent at once. `unfit`: why nothing can be launched on the agent at present. The master offers nothing of it then.
- * Sent unasked when that changes.
+ * The answer to `ping`, sent at once. `unfit`: why nothing can be launched on the agent at present. The master then offers none of its resources.
+ * Also sent without a ping when `unfit` changes.
  */
 export const Pong = message({ agent_id: AgentID, unfit: optional(text) })
 export type Pong = v.InferOutput<typeof Pong>
@@ -152,7 +152,7 @@ export const MasterAgent = protocol('master.agent', {
   operation_status: cast(OperationStatusUpdate),
 })
 
-/** After this long without a ping the agent takes the master for lost and registers again. */
+/** After this long without a ping the agent considers the master lost and registers again. */
 export const MasterConnection = message({ total_ping_timeout_seconds: double })
 export type MasterConnection = v.InferOutput<typeof MasterConnection>
 
@@ -189,8 +189,7 @@ export type Reregistered = v.InferOutput<typeof Reregistered>
 
 /**
  * Sent every 15 s by default. `connected` false: the master does not count this agent as registered. `registration`: the
- * master has refused the agent's last registration, because that was made before the agent had received the answer with
- * this name.
+ * master has refused the agent's last registration, because the agent sent it before receiving the answer that has this `registration` value.
  */
 export const Ping = message({ connected: flag, registration: optional(text) })
 export type Ping = v.InferOutput<typeof Ping>
@@ -199,7 +198,7 @@ export type Ping = v.InferOutput<typeof Ping>
  * Run this task. A custom executor is part of `task`.
  * - `framework`: the agent stores it, and reports it when it registers again.
  * - `launch_executor`: whether the master has reserved resources for a new executor. If false, the task is for an executor
- *   that runs. If that one has ended, the agent must not start another, since its resources would not be reserved.
+ *   that runs. If that executor has ended, the agent must not start another, since its resources would not be reserved.
  * - `launched_for`: the first task of that executor, as far as the master knows.
  */
 export const RunTask = message({
@@ -221,8 +220,8 @@ export const RunTaskGroup = message({
 export type RunTaskGroup = v.InferOutput<typeof RunTaskGroup>
 
 /**
- * Kill this task. `kill_policy` replaces the task's own. `why`: stands in the update about the task's end, if it was not the framework
- * that asked for it.
+ * Kill this task. `kill_policy` replaces the task's own. `why`: reason and message for the task's terminal update, if the kill was not requested by
+ * the framework.
  */
 export const KillTask = message({
   framework_id: FrameworkID,
@@ -249,13 +248,13 @@ export type ShutdownFramework = v.InferOutput<typeof ShutdownFramework>
 export const ShutdownExecutor = message({ framework_id: FrameworkID, executor_id: ExecutorID })
 export type ShutdownExecutor = v.InferOutput<typeof ShutdownExecutor>
 
-/** The master refuses the agent, or counts it as gone; `message` says why. The agent ends all that it runs, and itself. */
+/** The master refuses the agent, or counts it as gone; `message` says why. The agent ends all its tasks and executors, and exits. */
 export const Shutdown = message({ message: text })
 export type Shutdown = v.InferOutput<typeof Shutdown>
 
 /**
  * An operator drains the agent: it kills all tasks and refuses new ones. Without `drain` the agent is in service again.
- * Every answer to a registration repeats this.
+ * Every answer to a registration repeats `drain`.
  */
 export const Drain = message({ drain: optional(DrainConfig) })
 export type Drain = v.InferOutput<typeof Drain>
@@ -269,7 +268,7 @@ export type UpdateFramework = v.InferOutput<typeof UpdateFramework>
  * and launches are done in the order in which they arrive. `uuid` names the operation. `framework_id`: absent if an operator asks.
  * `by`: as in `Origin`.
  *
- * The master sends an operation again, behind `reregistered`, if it has had no result and the agent's registration did not name it. The
+ * The master sends an operation again, after `reregistered`, if it has had no result and the agent's registration did not name it. The
  * first message may have arrived all the same: an agent that knows the operation does not perform it twice.
  */
 export const ApplyOperation = message({

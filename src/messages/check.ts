@@ -48,7 +48,7 @@ export const CheckInfo = message({
 })
 export type CheckInfo = v.InferOutput<typeof CheckInfo>
 
-/** A check's last result. The field by `type` is present though empty while there is no result yet. */
+/** A check's last result. The field that `type` selects is present but empty while there is no result yet. */
 export const CheckStatusInfo = message({
   type: choice(['COMMAND', 'HTTP', 'TCP']),
   command: optional(message({ exit_code: optional(integer) })),

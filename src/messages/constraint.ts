@@ -1,4 +1,4 @@
-// Offer constraints: by which attributes of agents a framework restricts its offers, role by role.
+// Offer constraints: for each role, a framework can restrict its offers to agents with certain attributes.
 
 import type * as v from 'valibot'
 import { choice, mapOf, message, optional, repeated, text } from './schema.ts'
@@ -6,7 +6,7 @@ import { choice, mapOf, message, optional, repeated, text } from './schema.ts'
 const Value = message({ value: text })
 const Regex = message({ regex: text })
 
-/** One constraint on one attribute; exactly one field of each of the two is set (protobuf `oneof`). Regexes are RE2. */
+/** One constraint on one attribute; exactly one field of `selector` and one of `predicate` is set (protobuf `oneof`). Regexes are RE2. */
 export const AttributeConstraint = message({
   selector: message({
     pseudoattribute_type: choice(['HOSTNAME', 'REGION', 'ZONE']),

@@ -1,4 +1,4 @@
-// How a task or executor is contained, and what the agent says of a container.
+// The container settings of a task or executor, and the container status that the agent reports.
 
 import type * as v from 'valibot'
 import { ContainerID } from './ids.ts'
@@ -14,7 +14,7 @@ export const PortMapping = message({
 })
 export type PortMapping = v.InferOutput<typeof PortMapping>
 
-/** In a request: the network to join and addresses wanted. In a status: the addresses it has. */
+/** In a request: the network to join and addresses wanted. In a status: the container's addresses. */
 export const NetworkInfo = message({
   ip_addresses: repeated(
     message({ protocol: choice(['IPv4', 'IPv6']), ip_address: optional(text) }),

@@ -1,4 +1,4 @@
-// The master's answer to `GET /drains`: agents that an operator empties, what is left there, and what it waits for.
+// The master's answer to `GET /drains`: agents that are being drained, their remaining tasks, and what each drain waits for.
 
 import * as v from 'valibot'
 import { double, flag, message, oneOf, optional, text, unsigned } from './schema.ts'
@@ -9,7 +9,7 @@ export const DrainingTask = message({
   id: text,
   name: text,
   state: text,
-  /** When the task is killed for good, in seconds since the epoch. Absent if only its executor knows. */
+  /** When the task will be killed by force, in seconds since the epoch. Absent if only its executor knows. */
   until: optional(double),
 })
 export type DrainingTask = v.InferOutput<typeof DrainingTask>
@@ -28,9 +28,9 @@ export const AgentDrain = message({
   mark_gone: flag,
   /** Number of tasks that are left. A task counts until its scheduler has acknowledged the end. */
   tasks: unsigned,
-  /** The first of these tasks. */
+  /** The first few of the remaining tasks. */
   left: v.array(DrainingTask),
-  /** When the last of them is killed for good, as far as that is known. */
+  /** When the last remaining task will be killed by force, as far as that is known. */
   until: optional(double),
   /** The reason why the drain is not finished, in a sentence. */
   waits_for: optional(text),

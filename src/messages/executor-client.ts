@@ -9,7 +9,7 @@ import type { TaskStatus } from './status.ts'
 
 type Subscription = Extract<ExecutorCall, { type: 'SUBSCRIBE' }>['subscribe']
 
-/** The fields of a status that are the same for every executor; the caller gives the others. */
+/** The status fields that `statusOf` fills in; the caller gives the others. */
 type FilledIn = 'source' | 'timestamp' | 'uuid'
 
 /** Sends the calls of the v1 executor API, each with the ids of the executor and its framework. */

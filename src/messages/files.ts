@@ -1,4 +1,4 @@
-// Reading the files that a process shows through its actor `files`: a master's log, the sandboxes of tasks.
+// Reading the files that a process serves through its actor `files`: a master's log, the sandboxes of tasks.
 
 import * as v from 'valibot'
 import { call, protocol } from '../actors/protocol.ts'
@@ -40,7 +40,7 @@ export const BrowseResponse = variant('ok', [
 ])
 export type BrowseResponse = v.InferOutput<typeof BrowseResponse>
 
-/** No answer contains more bytes of a file: 16 pages. */
+/** Maximum number of bytes of a file in one answer: 16 pages. */
 export const MAX_READ_BYTES = 64 * 1024
 
 /** How the bytes of a file become text. Only `base64` keeps all of them. */

@@ -1,4 +1,4 @@
-// The past: the tasks that an agent remembers, and the last output of failed tasks.
+// History: the completed tasks that an agent remembers, and the last output of failed tasks.
 
 import type * as v from 'valibot'
 import { call, protocol } from '../actors/protocol.ts'
@@ -6,11 +6,11 @@ import { FrameworkInfo } from './framework.ts'
 import { bytes, double, message, optional, repeated, text, unsigned } from './schema.ts'
 import { Task } from './task.ts'
 
-/** Served by the agent, beside `agent.master`. An older agent refuses the question. */
+/** Served by the agent, beside `agent.master`. An older agent refuses the call. */
 export const AgentHistory = protocol('agent.history', {
   /**
-   * Tasks that have ended, and whose end is acknowledged: the latest first, without the first `skip`. `frameworks` are theirs. `left` more
-   * are known.
+   * Tasks that have ended, and whose end is acknowledged: the latest first, without the first `skip`. `frameworks`: the frameworks of these tasks.
+   * `left`: how many more tasks the agent knows.
    */
   completed: call(
     message({ skip: unsigned }),
@@ -22,7 +22,7 @@ export const AgentHistory = protocol('agent.history', {
 const KeptEnd = message({ data: bytes, total: unsigned })
 export type KeptEnd = v.InferOutput<typeof KeptEnd>
 
-/** How a task ended that did not end well, and what it wrote last. Masters keep such records on their disks. */
+/** How a failed task ended, and its last output. Masters keep such records on their disks. */
 export const KeptOutput = message({
   framework: FrameworkInfo,
   task: Task,

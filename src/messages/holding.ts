@@ -3,7 +3,7 @@
 import * as v from 'valibot'
 import { double, flag, mapOf, message, optional, repeated, text, unsigned } from './schema.ts'
 
-/** Resources of one agent that are reserved for one role, in one way. A volume is a row of its own. */
+/** Resources of one agent that are reserved for one role, with the same reservation. A volume is a row of its own. */
 export const Holding = message({
   agent_id: text,
   hostname: text,
@@ -16,18 +16,18 @@ export const Holding = message({
   amounts: mapOf(double),
   /** The id of a persistent volume. */
   volume: optional(text),
-  /** Since when it is there, in seconds since the epoch. Absent if its agent does not remember, and for static reservations. */
+  /** When the reservation or volume was made, in seconds since the epoch. Absent if its agent does not remember, and for static reservations. */
   made: optional(double),
   /**
    * The maker of the reservation or volume: an operator if there is no `framework_id`. `name`: the framework's, or the operator's
-   * principal. `exists`: whether that framework still does; absent while the master cannot know, because it has just been elected.
+   * principal. `exists`: whether that framework still exists; absent while the master cannot know, because it has just been elected.
    */
   maker: optional(
     message({ framework_id: optional(text), name: optional(text), exists: optional(flag) }),
   ),
-  /** Names and ids of the frameworks that may use it. */
+  /** Names and ids of the frameworks that may use these resources. */
   frameworks: repeated(message({ id: text, name: text })),
-  /** Whether tasks or executors use some of it. */
+  /** Whether tasks or executors use some of these resources. */
   in_use: flag,
 })
 export type Holding = v.InferOutput<typeof Holding>

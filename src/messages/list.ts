@@ -45,8 +45,8 @@ export const AGENT_STATES = [
   'gone',
 ] as const
 /**
- * `unfit`: it can launch nothing, and says why. `awaited`: it has not come back since this master was elected. Of unreachable and gone
- * agents the master may know no more than the id and the time.
+ * `unfit`: the agent cannot launch tasks, and reports why. `awaited`: the agent has not re-registered since this master was elected. For unreachable
+ * and gone agents the master may know no more than the id and the time.
  */
 export type AgentState = (typeof AGENT_STATES)[number]
 
@@ -113,7 +113,7 @@ export const ListedOffer = message({
 })
 export type ListedOffer = v.InferOutput<typeof ListedOffer>
 
-/** The rows by the name of their list: `GET /list/tasks`. */
+/** The row type of each list, by the list's name, as in `GET /list/tasks`. */
 export interface Lists {
   readonly tasks: ListedTask
   readonly agents: ListedAgent
@@ -125,7 +125,7 @@ export interface Lists {
 export interface ListPage<Row> {
   /** Number of rows that match the search and the filters. */
   readonly total: number
-  /** Number of rows that match the filters, whatever is searched. */
+  /** Number of rows that match the filters, ignoring the search. */
   readonly all: number
   /** Position of the first row in the answer. */
   readonly offset: number
@@ -139,7 +139,7 @@ export const AgentPage = pageOf(ListedAgent)
 export const FrameworkPage = pageOf(ListedFramework)
 export const OfferPage = pageOf(ListedOffer)
 
-/** Failures older than this are history, not news. In seconds. */
+/** How long a failure counts as recent, in seconds. */
 export const RECENT_SECONDS = 15 * 60
 
 const Leader = message({ hostname: text, port: unsigned })
@@ -147,7 +147,7 @@ const Leader = message({ hostname: text, port: unsigned })
 /** A change of the registry, at one position of the log. Texts, to be shown as they are. */
 const PastOperation = message({
   what: text,
-  /** The cause of the operation: somebody, and a reason. */
+  /** Who caused the operation, and why. */
   who: text,
   /** False: written, but not known to be chosen. */
   learned: flag,
@@ -155,14 +155,14 @@ const PastOperation = message({
   more_changes: unsigned,
 })
 
-/** The moment of a past state, as `mesos-log replay --serve` shows it. */
+/** The point in the log at which `mesos-log replay --serve` shows a past state. */
 export const Past = message({
   directory: text,
   /** The positions of the log that are known. */
   first: unsigned,
   last: unsigned,
   position: unsigned,
-  /** The last position up to there at which the registry was written, and when. */
+  /** The last position up to `position` at which the registry was written, and when. */
   written_at: unsigned,
   time_ms: double,
   operations: v.array(PastOperation),
@@ -179,7 +179,7 @@ export const Overview = message({
   leader: optional(Leader),
   start_time: double,
   elected_time: double,
-  /** Numbers of agents, frameworks and tasks by state. A state without any is left out. */
+  /** Numbers of agents, frameworks and tasks by state. States with a count of zero are left out. */
   agents: v.record(v.string(), unsigned),
   frameworks: v.record(v.string(), unsigned),
   tasks: v.record(v.string(), unsigned),
@@ -196,7 +196,7 @@ export const Overview = message({
   ),
   /** Processes that were refused lately because they do not know the cluster's secret. */
   refused: v.array(message({ address: text, reason: text })),
-  /** Present if this is not the cluster as it is, but its registry as it was. */
+  /** Present if the answer shows a past state of the registry, not the live cluster. */
   past: optional(Past),
 })
 export type Overview = v.InferOutput<typeof Overview>

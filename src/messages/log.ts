@@ -1,9 +1,8 @@
 // The conversation of the replicated log: replicas, the coordinator and recovery speak these messages.
 //
-// The algorithm is Multi-Paxos ("The Part-Time Parliament", "Paxos Made Simple", Lamport): one instance a
-// position. A *proposal* is a ballot number; a replica is acceptor and learner in one. Mesos' design document is
-// docs/replicated-log-internals.md. Unlike Mesos a kind never carries fields of another kind: answers and values are
-// variants, so that combinations such as "rejected, with an action" cannot be written.
+// The algorithm is Multi-Paxos ("The Part-Time Parliament", "Paxos Made Simple", Lamport): one instance per position. A *proposal* is a ballot
+// number; a replica is acceptor and learner in one. Mesos' design document is docs/replicated-log-internals.md. Unlike in Mesos, a message type never
+// carries fields of another type: answers and values are variants, so that combinations such as "rejected, with an action" cannot be written.
 
 import * as v from 'valibot'
 import { call, cast, protocol } from '../actors/protocol.ts'
@@ -13,7 +12,7 @@ import { flag, message, oneOf, optional, unsigned, variant } from './schema.ts'
 const Counter = unsigned
 
 /**
- * The highest proposal. It lies far below the numbers to which one cannot be added any more, so the next proposal is always
+ * The highest proposal. It is far below 2⁵³, where adding 1 no longer changes a number, so the next proposal is always
  * higher. At a thousand elections a second it is reached after 140,000 years.
  */
 export const MAX_PROPOSAL = 2 ** 52
@@ -75,7 +74,7 @@ export const Value = variant('type', [
 export type Value = v.InferOutput<typeof Value>
 
 /**
- * A value that was accepted at a position (Mesos: `performed`), and the `proposal` under which. `learned`: a quorum is
+ * A value that was accepted at a position (Mesos: `performed`), and the `proposal` under which it was accepted. `learned`: a quorum is
  * known to have accepted it, so it is chosen and cannot change.
  */
 export const Performed = message({ proposal: Proposal, learned: flag, value: Value })
@@ -99,10 +98,10 @@ export const LearnedAction = message({
 export type LearnedAction = v.InferOutput<typeof LearnedAction>
 
 /**
- * Where a replica stands.
+ * The status of a replica.
  * - `EMPTY`: nothing was ever written, nobody initialised it; it may have lost its disk, so it must not vote.
  * - `STARTING`: first phase of auto-initialisation is done: it knows that enough others were empty too.
- * - `RECOVERING`: it is catching up with a quorum that votes; it must not vote until it has all they may have chosen.
+ * - `RECOVERING`: it is catching up with a quorum that votes; it must not vote until it has every value that the quorum may have chosen.
  * - `VOTING`: a full member; only now may it promise and accept.
  */
 export const ReplicaStatus = oneOf(['VOTING', 'RECOVERING', 'STARTING', 'EMPTY'])
@@ -118,20 +117,20 @@ export type Metadata = v.InferOutput<typeof Metadata>
 
 /**
  * Sent by a proposer to every replica to be allowed to write under `proposal`.
- * - Without `position`: *implicit* promise for all positions nobody has acted on; by a coordinator that wants to be
+ * - Without `position`: *implicit* promise for all positions nobody has acted on; sent by a coordinator that wants to be
  *   elected.
- * - With `position`: *explicit* promise for that one; by whoever fills a hole (coordinator after election, catch-up).
+ * - With `position`: *explicit* promise for that position; sent to fill a hole (coordinator after election, catch-up).
  */
 export const PromiseRequest = message({ proposal: Proposal, position: optional(Position) })
 export type PromiseRequest = v.InferOutput<typeof PromiseRequest>
 
 /**
- * A replica's answer to a `promise`, sent after what it says is on disk. A replica whose disk fails never answers.
+ * A replica's answer to a `promise`, sent after the promise is on disk. A replica whose disk fails never answers.
  * - `accept`: promised. To an implicit request `position` is the replica's last position (its `end`), no `action`; to
  *   an explicit one `position` is the one asked for and `action` what the replica holds there *as it was before this
- *   promise* — absent for a hole; for a truncated position a learned NOP with `tombstone`. With the answer to an
- *   implicit request comes who votes, as far as the replica knows: `membership`, the last one that it has learned, and
- *   `changeAt`, the first position at which it has accepted another that it does not know to be chosen.
+ *   promise* — absent for a hole; for a truncated position a learned NOP with `tombstone`. The answer to an implicit request also names the voters,
+ *   as far as the replica knows: `membership`, the last one that it has learned, and `changeAt`, the first position at which it has accepted another
+ *   membership that it does not know to be chosen.
  * - `reject`: `proposal` is the higher or equal one already promised. A proposal is granted once only (`<=` refuses),
  *   so that two coordinators that chose the same number cannot both be elected.
  * - `ignored`: the replica does not vote (yet); sent rather than silence so that the proposer can retry promptly.
@@ -150,7 +149,7 @@ export const PromiseResponse = variant('type', [
 ])
 export type PromiseResponse = v.InferOutput<typeof PromiseResponse>
 
-/** One message names no more positions than this: a replica looks at each of them in one turn. */
+/** Maximum number of positions in one message: a replica handles all of them in one turn. */
 export const MOST_POSITIONS = 4_096
 
 /**
@@ -166,12 +165,12 @@ export type WriteRequest = v.InferOutput<typeof WriteRequest>
 
 /**
  * A replica's answer to a `write`, sent after the values are on disk.
- * - `accept`: accepted under `proposal` at `position` and behind it.
+ * - `accept`: accepted under `proposal` at `position` and the following positions.
  * - `reject`: `proposal` is the higher one promised meanwhile (an equal one is accepted).
  * - `ignored`: the replica does not vote, or a position is learned already and cannot change. The writer counts this answer
  *   for neither side. `busy`: the replica votes, but its disk is slow and it has not looked at the request, which can be
- *   repeated a while later. `empty`: the replica does not vote because it has no data; a new member gets some soon. The value
- *   is the id of the replica's disk.
+ *   repeated a while later. `empty`: the replica does not vote because it has no data; a new member gets data soon. The value of `empty` is the id of
+ *   the replica's disk.
  */
 export const WriteResponse = variant('type', [
   message({ type: v.literal('accept'), proposal: Proposal, position: Position }),
@@ -186,16 +185,16 @@ export const WriteResponse = variant('type', [
 export type WriteResponse = v.InferOutput<typeof WriteResponse>
 
 /**
- * Told by a proposer to every replica once a quorum accepted: this value is chosen. Not answered; a replica that
+ * Sent by a proposer to every replica once a quorum accepted: this value is chosen. Not answered; a replica that
  * misses it finds a hole later and fills it, so a loss costs time only.
  */
 export const Learned = message({ action: LearnedAction })
 export type Learned = v.InferOutput<typeof Learned>
 
 /**
- * Told by a coordinator to every replica: what was accepted under `proposal` from position `from` to `to` (both included) is
- * chosen. Not answered; a replica that lacks some of it asks the sender's own replica for that (`fetch`). `membership`: the
- * version of who votes there; a replica that knows an earlier one asks for it.
+ * Sent by a coordinator to every replica: the values accepted under `proposal` from position `from` to `to` (both included) are chosen. Not answered;
+ * a replica that lacks some of them gets them from the sender's replica (`fetch`). `membership`: the version of the membership at these positions; a
+ * replica that knows only an earlier version asks for it.
  */
 export const Chosen = v.pipe(
   message({ proposal: Proposal, from: Position, to: Position, membership: optional(Counter) }),
@@ -203,19 +202,19 @@ export const Chosen = v.pipe(
 )
 export type Chosen = v.InferOutput<typeof Chosen>
 
-/** Asked of a replica: what has it learned from this position on? */
+/** Asks a replica for the actions that it has learned from this position on. */
 export const FetchRequest = message({ from: Position })
 
 /**
- * Learned actions in order of position, some of those that there are; positions that are not learned are left out. If what
- * was asked for is truncated, the first says so: a NOP with `tombstone`. Empty: there is nothing.
+ * Learned actions in order of position, not necessarily all; positions that are not learned are left out. If the requested position is truncated, the
+ * first action is a NOP with `tombstone`. Empty if there are no such actions.
  */
 export const FetchResponse = message({ actions: v.array(LearnedAction) })
 
-/** Asked of a replica before members change: have you learned all positions below this one, so that a crash forgets none? */
+/** Asks a replica, before members change, whether it has learned all positions below `below` durably, so that a crash loses none. */
 export const SettledRequest = message({ below: Position })
 
-/** `replica`: the id of its disk. If not settled, it asks the asker's replica for what it lacks. */
+/** `replica`: the id of the replica's disk. A replica that is not settled fetches the missing positions from the caller's replica. */
 export const SettledResponse = message({
   settled: flag,
   learnedBelow: Position,
@@ -228,9 +227,9 @@ export type SettledResponse = v.InferOutput<typeof SettledResponse>
 export const RecoverRequest = message({})
 
 /**
- * Where the asked replica stands. `VOTING` alone carries the range it holds: `begin` the first position not truncated,
+ * The status of the asked replica. Only `VOTING` carries the range that the replica holds: `begin` the first position not truncated,
  * `end` the last position known, `replica` the id of its disk. `stranger`: the asker is no member, as far as the asked
- * replica knows; whether that one votes is not told.
+ * replica knows; the answer then does not reveal whether the asked replica votes.
  */
 export const RecoverResponse = variant('status', [
   message({

@@ -1,17 +1,17 @@
-// Where a master is, as people write it.
+// Parses the addresses of masters, as users write them.
 
 import { parseAddress } from '../actors/pid.ts'
 
 const DEFAULT_MASTER_PORT = 5050
 
-/** `host:port` of what was written, which may leave out the port; undefined if it is no address. */
+/** The text as `host:port`, with the default port if it has none; undefined if the text is not an address. */
 export function masterAddress(text: string): string | undefined {
   const address = /:\d+$/.test(text) ? text : `${text}:${DEFAULT_MASTER_PORT}`
   const parsed = parseAddress(address)
   return parsed && parsed.port > 0 ? address : undefined
 }
 
-/** The addresses of several masters, with commas between; undefined if one is none, or named twice. */
+/** Parses comma-separated addresses of masters; undefined if an address is invalid or occurs twice. */
 export function masterAddresses(text: string): [string, ...string[]] | undefined {
   const addresses = text.split(',').map(part => masterAddress(part.trim()))
   const [first, ...others] = addresses.filter(address => address !== undefined)
@@ -19,7 +19,7 @@ export function masterAddresses(text: string): [string, ...string[]] | undefined
   return [first, ...others]
 }
 
-/** The fault in a text that is no address. */
+/** The error message for a text that is not a valid address. */
 export function masterProblem(text: string): string {
   if (text.includes(',')) return `'${text}' are not addresses of masters, host:port, each once`
   return `'${text}' is not the address of a master, host:port`

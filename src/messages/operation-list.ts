@@ -4,7 +4,7 @@ import * as v from 'valibot'
 import { mapOf, double, message, optional, text, unsigned } from './schema.ts'
 
 export const ListedOperation = message({
-  /** The master's own name for the operation. */
+  /** The master's own id for the operation. */
   uuid: text,
   /** `RESERVE`, `CREATE`, … */
   type: text,

@@ -99,7 +99,7 @@ export const OperationStatus = message({
 })
 export type OperationStatus = v.InferOutput<typeof OperationStatus>
 
-/** The record of an operation. `framework_id` is absent for an operator's. */
+/** The record of an operation. `framework_id` is absent if an operator requested the operation. */
 export const Operation = message({
   framework_id: optional(FrameworkID),
   agent_id: optional(AgentID),

@@ -40,7 +40,7 @@ function durationText({ dataset, addIssue, NEVER }: v.RawTransformContext<string
   }
 }
 
-/** Calls that say nothing but their type. */
+/** Calls that have no fields except their type. */
 const PLAIN = [
   'GET_HEALTH',
   'GET_FLAGS',

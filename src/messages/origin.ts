@@ -6,7 +6,7 @@ import { ReservationInfo } from './resource.ts'
 import { double, message, optional, repeated, text } from './schema.ts'
 
 /**
- * One reservation, by all its levels, or with `volume` a persistent volume on it. `made_ms`: since when it is there, in ms since the epoch.
+ * One reservation, identified by all its levels, or with `volume` a persistent volume on it. `made_ms`: when it was made, in ms since the epoch.
  * `framework_id`: who made it; absent for an operator. `by`: the name of that framework, or the operator's principal.
  */
 export const Origin = message({

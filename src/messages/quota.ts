@@ -6,8 +6,8 @@ import { double, flag, mapOf, message, optional, repeated, text } from './schema
 import { LimitScalar } from './values.ts'
 
 /**
- * The quota of a top-level role, which holds for the role and all roles below it. A resource without a limit is unlimited. `lend`: our
- * own field. False: what is guaranteed to the role and not used lies idle; otherwise it is lent to others.
+ * The quota of a top-level role, which holds for the role and all roles below it. A resource without a limit is unlimited. `lend` is not in Mesos. If
+ * it is false, the unused part of the guarantee stays idle; otherwise that part is lent to other roles.
  */
 export const QuotaConfig = message({
   role: text,
@@ -17,7 +17,7 @@ export const QuotaConfig = message({
 })
 export type QuotaConfig = v.InferOutput<typeof QuotaConfig>
 
-/** The older form: what is guaranteed is the limit, too. */
+/** The older form of a quota: the guarantee is also the limit. */
 export const QuotaRequest = message({
   force: optional(flag),
   role: optional(text),

@@ -46,9 +46,9 @@ export const DiskInfo = message({
 export type DiskInfo = v.InferOutput<typeof DiskInfo>
 
 /**
- * Some amount of one kind of resource, of which `type` is the kind of value (TEXT is for attributes only).
- * Reserved by `reservations`, the outermost last; empty means unreserved. `role` and `reservation` are the form of
- * before reservation refinement (Mesos 1.4), still used towards frameworks without that capability.
+ * An amount of one kind of resource. `type` is the type of its value (TEXT is for attributes only).
+ * Reserved by `reservations`, the outermost last; empty means unreserved. `role` and `reservation` are the format from before reservation refinement
+ * (Mesos 1.4), still used towards frameworks without that capability.
  */
 export const Resource = message({
   provider_id: optional(ResourceProviderID),

@@ -1,4 +1,4 @@
-// Where the files of a task are, in the directories that agents show.
+// Where the files of a task are, in the directories that agents serve.
 
 import type { ContainerID } from './ids.ts'
 

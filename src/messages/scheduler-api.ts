@@ -53,7 +53,7 @@ export type OperationInQuestion = v.InferOutput<typeof OperationInQuestion>
  * - `DECLINE`: gives offers back under `filters`.
  * - `ACCEPT_INVERSE_OFFERS`, `DECLINE_INVERSE_OFFERS`: answers to INVERSE_OFFERS.
  * - `SUPPRESS`: no more offers for these roles, or for all if none is named. `REVIVE`: ends that, and removes all filters.
- * - `KILL`: kills a task; for an unknown task the answer is that to RECONCILE. `SHUTDOWN`: ends an executor and all its tasks.
+ * - `KILL`: kills a task; for an unknown task the answer is the same as to RECONCILE. `SHUTDOWN`: ends an executor and all its tasks.
  * - `ACKNOWLEDGE`: the scheduler has stored a status update that has a uuid. `ACKNOWLEDGE_OPERATION_STATUS`: the same for
  *   operations.
  * - `RECONCILE`: asks for the latest state of these tasks, or of all that are not terminal if none is named.

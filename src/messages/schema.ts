@@ -1,10 +1,9 @@
-// The forms every wire type is built from, and why they are cheap.
+// The schema building blocks of all wire types, and why validating them is cheap.
 //
 // Every message from another process is checked once, where bytes become a message. Valibot checks by copying
 // every object; most of that time buys nothing, since a freshly decoded message has no other owner. So a schema made
-// here first asks a compiled predicate "is this valid, and would valibot return it unchanged?" and, if so, hands the
-// very object on. Only if not does valibot run: it names what is wrong, or mends what may be mended (see `double`,
-// `choice`). A test holds the two ways against each other.
+// here first asks a compiled predicate "is this valid, and would valibot return it unchanged?" and, if so, passes the same object on. Otherwise
+// valibot runs: it reports the error, or repairs the value where that is allowed (see `double`, `choice`). A test compares the two paths.
 //
 // Unknown fields are kept, so that a newer peer's fields survive a hop through an older one.
 
@@ -17,7 +16,7 @@ type Run = (
   config: v.Config<v.BaseIssue<unknown>>,
 ) => v.OutputDataset<unknown, v.BaseIssue<unknown>>
 
-/** Longer ids are refused at the door. What an id may be beyond that (≤ 255, no slash …) the master says. */
+/** Longer ids are refused when a message is parsed. The master checks the other rules for ids (≤ 255, no slash …). */
 export const MAX_ID_LENGTH = 4096
 
 /** The `value` of an id. */
@@ -62,10 +61,7 @@ export const unsigned = v.union([
 /** A required enum: an unknown name makes the message malformed. */
 export const oneOf = v.picklist
 
-/**
- * An optional enum. As in Mesos' JSON reader an unknown name counts as absent: a newer peer's new reason must not cost
- * the whole message.
- */
+/** An optional enum. As in Mesos' JSON reader an unknown name counts as absent: a newer peer's new reason must not invalidate the whole message. */
 export function choice<const N extends readonly string[]>(
   names: N,
 ): v.OptionalSchema<v.PicklistSchema<N, undefined>, undefined> {
@@ -121,7 +117,7 @@ function quick<S extends Schema>(schema: S): S {
 
 const compiled = new WeakMap<object, Check>()
 
-/** The fast predicate of a schema. It may say no to what valibot accepts, never yes to what valibot refuses or changes. */
+/** The fast predicate of a schema. It may reject a value that valibot accepts, but never accepts a value that valibot refuses or changes. */
 export function compile(schema: Schema): Check {
   let check = compiled.get(schema)
   if (!check) {
@@ -204,7 +200,7 @@ function build(parts: Parts): Check {
     case 'variant':
       return buildVariant(parts)
     case 'union':
-      // Valibot takes unchanged whatever the first alternative takes unchanged; the others may be transforms.
+      // Only the first alternative is checked: if it accepts a value unchanged, so does valibot. The others may be transforms.
       return compile(parts.options[0] as Schema)
     case 'lazy': {
       let check: Check | undefined

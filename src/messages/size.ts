@@ -24,7 +24,7 @@ export const MOST_BYTES = {
   call: 32 * 1024 * 1024,
 } as const
 
-/** The fault of a description that is too large, to follow the name of the thing in a sentence; undefined if it is small enough. */
+/** Says why a description is too large, as the rest of a sentence that begins with the name of the thing; undefined if it is small enough. */
 export function whyTooLarge(kind: keyof typeof MOST_BYTES, described: unknown): string | undefined {
   const bytes = encode(described).length
   const most = MOST_BYTES[kind]

@@ -1,4 +1,4 @@
-// Shortens a status that is too large. An executor may put much into one, but the state itself has to arrive.
+// Shortens a status that is too large. An executor may add a lot of data, but the state itself has to arrive.
 
 import { formatBytes } from '../base/bytes.ts'
 import { MOST_BYTES, whyTooLarge } from './size.ts'

@@ -10,11 +10,11 @@ import { bytes, choice, double, flag, message, oneOf, optional, repeated, text }
 import { Labels, TimeInfo } from './values.ts'
 
 /**
- * - `TASK_STAGING`: accepted by the master, not yet started. `TASK_STARTING`: the executor has it.
+ * - `TASK_STAGING`: accepted by the master, not yet started. `TASK_STARTING`: the executor has received the task.
  * - `TASK_RUNNING`. `TASK_KILLING`: being killed (only to frameworks with TASK_KILLING_STATE).
- * - `TASK_FINISHED`: done with success. `TASK_FAILED`: not. `TASK_KILLED`: by the framework, an operator or a policy.
- * - `TASK_ERROR`: its description is invalid; trying again as it is makes no sense.
- * - `TASK_LOST`: for frameworks without PARTITION_AWARE, any of the four below.
+ * - `TASK_FINISHED`: succeeded. `TASK_FAILED`: failed. `TASK_KILLED`: killed by the framework, an operator or a policy.
+ * - `TASK_ERROR`: its description is invalid; retrying the task unchanged is pointless.
+ * - `TASK_LOST`: for frameworks without PARTITION_AWARE, replaces any of the states below.
  * - `TASK_DROPPED`: never started. `TASK_UNREACHABLE`: its agent is out of reach; it may come back.
  * - `TASK_GONE`: is not running any more. `TASK_GONE_BY_OPERATOR`: its agent was declared gone by an operator.
  * - `TASK_UNKNOWN`: the cluster knows nothing of it (answers to reconciliation only).
@@ -67,13 +67,13 @@ const PARTITION_STATES: ReadonlySet<TaskState> = new Set<TaskState>([
   'TASK_UNKNOWN',
 ])
 
-/** The state that a framework is told: without PARTITION_AWARE it knows TASK_LOST in place of the newer states. */
+/** The state to report to a framework. A framework without PARTITION_AWARE gets TASK_LOST in place of the newer states. */
 export function stateFor(framework: FrameworkInfo | undefined, state: TaskState): TaskState {
   const isKnown = !PARTITION_STATES.has(state) || hasCapability(framework, 'PARTITION_AWARE')
   return isKnown ? state : 'TASK_LOST'
 }
 
-/** Which part made the status. A status of the master has no uuid and must not be acknowledged. */
+/** Which component made the status. A status of the master has no uuid and must not be acknowledged. */
 export const TASK_STATUS_SOURCES = ['SOURCE_MASTER', 'SOURCE_AGENT', 'SOURCE_EXECUTOR'] as const
 export type TaskStatusSource = (typeof TASK_STATUS_SOURCES)[number]
 
@@ -121,9 +121,8 @@ export const TASK_STATUS_REASONS = [
 export type TaskStatusReason = (typeof TASK_STATUS_REASONS)[number]
 
 /**
- * The state of a task at one time. `timestamp` in seconds since the epoch; `uuid` (16 bytes, base64) names the update
- * that must be acknowledged with it; `data` is the executor's own; `limitation` lists the resources of which a
- * container took too much.
+ * The state of a task at one time. `timestamp` in seconds since the epoch; `uuid` (16 bytes, base64) identifies the update for its acknowledgement;
+ * `data` is the executor's own; `limitation` lists the resources whose limits the container exceeded.
  */
 export const TaskStatus = message({
   task_id: TaskID,
@@ -150,7 +149,7 @@ export const MAX_STATUSES = 100
 
 /**
  * Adds a status to a task's history, without `data`. Of equal states in a row only the last one stays. When the history is
- * full, the first status stays, which says when the task began, and so do the latest ones.
+ * full, the second oldest status is dropped: the first stays, because it says when the task began.
  */
 export function addStatus(history: TaskStatus[], status: TaskStatus): void {
   const { data: _, ...entry } = status

@@ -19,21 +19,21 @@ export const ShownCommand = message({
 })
 export type ShownCommand = v.InferOutput<typeof ShownCommand>
 
-/** Served by the agent, beside `agent.master`. An agent of an earlier version refuses the question. */
+/** Served by the agent, beside `agent.master`. An agent of an earlier version refuses the call. */
 export const AgentTasks = protocol('agent.tasks', {
-  /** `command` is absent if the agent does not know the task, or its executor alone knows what it runs. */
+  /** `command` is absent if the agent does not know the task, or if only the task's executor knows the command. */
   command: call(
     message({ framework_id: FrameworkID, task_id: TaskID }),
     message({ command: optional(ShownCommand) }),
   ),
 })
 
-/** A moment at which something happens by itself. */
+/** A time at which something will happen to the task automatically. */
 export const Deadline = message({
   /** Seconds since the epoch. */
   time: double,
   what: oneOf(['kill', 'completion', 'failover', 'maintenance']),
-  /** For people, in a sentence. */
+  /** Description for people, in a sentence. */
   text,
 })
 export type Deadline = v.InferOutput<typeof Deadline>

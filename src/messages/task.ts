@@ -43,7 +43,7 @@ export type ExecutorInfo = v.InferOutput<typeof ExecutorInfo>
 
 /**
  * One task. Exactly one of `command` (the agent's command executor runs it) and `executor` is set, except in a group,
- * whose executor stands beside the group. `limits` are upper bounds above the requested `resources` (cpus, mem).
+ * whose executor is given separately. `limits` are upper bounds above the requested `resources` (cpus, mem).
  */
 export const TaskInfo = message({
   name: text,

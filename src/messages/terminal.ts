@@ -1,4 +1,4 @@
-// Terminals that operators open in the containers of tasks. The master passes them on between a browser and an agent.
+// Terminals that operators open in the containers of tasks. The master relays them between a browser and an agent.
 
 import type * as v from 'valibot'
 import { call, cast, protocol } from '../actors/protocol.ts'
@@ -9,22 +9,22 @@ import { bytes, message, oneOf, optional, text, unsigned } from './schema.ts'
 export const TerminalSize = message({ rows: unsigned, columns: unsigned })
 export type TerminalSize = v.InferOutput<typeof TerminalSize>
 
-/** How a terminal ended. `no shell`: none could be started in the container. `killed`: a signal ended the shell. */
+/** How a terminal ended. `no shell`: no shell could be started in the container. `killed`: a signal ended the shell. */
 export const TerminalEnd = oneOf(['exited', 'killed', 'no shell', 'closed'])
 export type TerminalEnd = v.InferOutput<typeof TerminalEnd>
 
 const Named = message({ terminal: text })
 
-/** Served by the agent, for its master only. An agent of an earlier version refuses all of it. */
+/** Served by the agent, for its master only. An agent of an earlier version refuses all these calls. */
 export const AgentTerminals = protocol('agent.terminals', {
-  /** Starts a shell. `by`: who wants it; absent if the master does not know. The answer is a terminal's name, or why there is none. */
+  /** Starts a shell. `by`: who requests it; absent if the master does not know. The answer is the terminal's name, or the reason for a refusal. */
   open: call(
     message({ container_id: ContainerID, size: TerminalSize, by: optional(text) }),
     message({ terminal: optional(text), refusal: optional(text) }),
   ),
   /**
-   * Asks for output, and is answered when there is some, or after a few seconds without. The shell has to wait while nobody asks. `end`:
-   * there is nothing more to come.
+   * Long poll for output: answered when there is output, or after a few seconds without any. The shell blocks while nobody reads. `end`: no more
+   * output will come.
    */
   read: call(Named, message({ data: optional(bytes), end: optional(TerminalEnd) })),
   /** Answered when the terminal has taken the input. */

@@ -20,7 +20,7 @@ export const VALUE_TYPES = ['SCALAR', 'RANGES', 'SET', 'TEXT'] as const
 export const ValueType = oneOf(VALUE_TYPES)
 export type ValueType = v.InferOutput<typeof ValueType>
 
-/** A quantity. Three decimals count (see src/resources). */
+/** A quantity. It is precise to three decimals (see src/resources). */
 export const Scalar = message({ value: double })
 export type Scalar = v.InferOutput<typeof Scalar>
 
@@ -53,7 +53,7 @@ export const Attribute = message({
 })
 export type Attribute = v.InferOutput<typeof Attribute>
 
-/** Nanoseconds since the epoch. Of a present time a double keeps about 256 ns. */
+/** Nanoseconds since the epoch. For present times a double has a resolution of about 256 ns. */
 export const TimeInfo = message({ nanoseconds: double })
 export type TimeInfo = v.InferOutput<typeof TimeInfo>
 
@@ -91,7 +91,7 @@ export const URL = message({
 })
 export type URL = v.InferOutput<typeof URL>
 
-/** A machine of a maintenance schedule; hostname in any case, or ip. */
+/** A machine of a maintenance schedule, named by hostname (case-insensitive) or ip. */
 export const MachineID = message({ hostname: optional(idText), ip: optional(idText) })
 export type MachineID = v.InferOutput<typeof MachineID>
 

@@ -4,7 +4,7 @@ import type * as v from 'valibot'
 import { choice, flag, mapOf, message, oneOf, optional, repeated, text } from './schema.ts'
 import { Credential, Labels, Parameters, Secret } from './values.ts'
 
-/** A container image. `cached` (default true) allows one fetched before. */
+/** A container image. `cached` (default true) allows the use of an image that was fetched earlier. */
 export const Image = message({
   type: oneOf(['APPC', 'DOCKER']),
   appc: optional(message({ name: text, id: optional(text), labels: optional(Labels) })),

@@ -1,4 +1,4 @@
-// The master's answer to "why do I get nothing?": what there is an offer of, and what keeps the rest away.
+// The master's answer to "why do I get nothing?": which resources are offered, and why the others are not.
 
 import * as v from 'valibot'
 import { double, mapOf, message, optional, text, unsigned } from './schema.ts'
@@ -24,9 +24,9 @@ export const WhyReason = message({
   framework_id: optional(text),
   framework: optional(text),
   role: optional(text),
-  /** On how many agents. */
+  /** Number of agents to which the reason applies. */
   agents: unsigned,
-  /** How much the reason keeps away. */
+  /** Amounts of resources that are not offered for this reason. */
   amounts: Amounts,
   /** When the reason ends by itself, in seconds since the epoch. */
   until: optional(double),
@@ -41,9 +41,9 @@ export const Why = message({
   /** Number of agents that were looked at. */
   agents: unsigned,
   offered: v.array(WhyOffered),
-  /** The most important one first. */
+  /** The most important reason comes first. */
   reasons: v.array(WhyReason),
-  /** Number of frameworks that were meant, too, and not looked at. */
+  /** Number of further frameworks that match the question, but were not examined. */
   more_frameworks: optional(unsigned),
 })
 export type Why = v.InferOutput<typeof Why>

@@ -31,29 +31,29 @@ export type { SystemRuntimeOptions } from '../actors/system-runtime.ts'
 export { type Logger, silentLogger } from '../base/log.ts'
 export { createLogger, type LoggerOptions } from '../base/logger.ts'
 
-/** The actors of one process, and their connections to those of others. */
+/** The actors of one process, and their connections to actors of other processes. */
 export interface Runtime {
   /** `host:port` by which other processes know this one. */
   readonly address: Address
   /** The id of the actor that also serves HTTP paths which name no actor. */
   delegate: string | undefined
-  /** Starts an actor. Throws if the id is taken; without one, the actor's `idPrefix` makes it. */
+  /** Starts an actor. Throws if the id is taken. Without an id, one is generated from the actor's `idPrefix`. */
   spawn(actor: Actor, id?: string): Pid
-  /** Ends an actor of this process. What waits in its mailbox is dropped, or with `{ drain: true }` served before. */
+  /** Ends an actor of this process. Messages in its mailbox are dropped, or handled first with `{ drain: true }`. */
   terminate(of: Pid, options?: TerminateOptions): void
-  /** Resolves when an actor of this process has ended: to true; to false if there is none, or not within `timeoutMs`. */
+  /** Resolves to true when an actor of this process has ended; to false if there is no such actor, or it does not end within `timeoutMs`. */
   wait(of: Pid, options?: WaitOptions): Promise<boolean>
-  /** A typed address, for code that is no actor. */
+  /** A typed address, for code outside of actors. */
   ref<E extends Entries>(definition: Protocol<E>, to: Pid): Ref<E>
-  /** Typed addresses of many actors, for telling all of them the same. */
+  /** Typed addresses of many actors, for sending the same message to all of them. */
   refs<E extends Entries>(definition: Protocol<E>, to: readonly Pid[]): Refs<E>
   /** Ends all actors and connections, and stops listening. */
   shutdown(): Promise<void>
 }
 
 /**
- * Makes this process one that actors run in: it listens, if `listen` says where, and can reach other processes. Rejects if it
- * cannot listen there, with an error that says what to do.
+ * Starts the actor runtime of this process. The runtime can reach other processes, and listens if `listen` gives an address. Rejects if it cannot
+ * listen there, with an error that says what to do.
  */
 export function systemRuntime(options: system.SystemRuntimeOptions): Promise<Runtime> {
   return system.systemRuntime(options)

@@ -1,4 +1,4 @@
-// `import … from 'mesos-ts/log'`: the replicated log, for programs of one's own. docs/log.md explains it.
+// `import … from 'mesos-ts/log'`: the replicated log, for use in other programs. docs/log.md explains it.
 
 export {
   DamagedLogError,

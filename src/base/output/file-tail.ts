@@ -2,7 +2,7 @@
 
 import { closeSync, openSync, readSync, statSync } from 'node:fs'
 
-/** A longer part of the file is not read at once: the process does nothing else meanwhile. */
+/** Maximum size of one read. The read is synchronous and blocks the process. */
 const MOST_BYTES = 16 * 1024 * 1024
 
 export class FileTail {
@@ -12,7 +12,7 @@ export class FileTail {
     this.#path = path
   }
 
-  /** The size of the file; 0 if there is none at present, or none that this account can reach. */
+  /** The size of the file; 0 if the file is missing at present, or this account cannot access it. */
   get total(): number {
     try {
       return statSync(this.#path).size
@@ -21,7 +21,7 @@ export class FileTail {
     }
   }
 
-  /** Up to `length` bytes from `from` on. Of a part that is too long for one answer, the end is read. */
+  /** Up to `length` bytes from `from` on. If the range is too long for one answer, only its end is read. */
   read(from: number, length: number): { readonly offset: number; readonly bytes: Uint8Array } {
     const end = Math.min(from + length, this.total)
     const offset = Math.max(from, end - MOST_BYTES)
@@ -32,7 +32,7 @@ export class FileTail {
       file = openSync(this.#path, 'r')
       return { offset, bytes: bytes.subarray(0, readSync(file, bytes, 0, bytes.length, offset)) }
     } catch {
-      // The file is gone since, or not for this account to read.
+      // The file has been removed meanwhile, or this account may not read it.
       return { offset, bytes: new Uint8Array() }
     } finally {
       if (file !== undefined) closeSync(file)

@@ -15,9 +15,9 @@ import { join } from 'node:path'
 import { messageOf } from '../errors.ts'
 import { type LogLevel, logs } from '../log.ts'
 
-/** Number of files of each kind, with the one that is being written. */
+/** Number of files of each kind, including the one that is being written. */
 const KEPT = 5
-/** After an error a file is left alone for this time. */
+/** After a write error, the file is not tried again for this time. */
 const PAUSE_MS = 10_000
 /** The file of each severity, and its part of the space. */
 const KINDS = [
@@ -32,7 +32,7 @@ export interface LogFilesOptions {
   readonly program: string
   /** The space for all files together. */
   readonly maxBytes: number
-  /** Told once why nothing is written, and again after the next time that all was well. */
+  /** Called with the reason when writing fails. Called again only if a write has succeeded in between. */
   readonly complain: (why: string) => void
   /** Milliseconds, for the pause after an error. */
   readonly now: () => number
@@ -59,7 +59,7 @@ export class LogFiles {
     for (const [from, file] of this.#files) if (logs(from, level)) file.write(line)
   }
 
-  /** Has the system write to disk what it still has in memory. */
+  /** Flushes the files to disk, and closes them. */
   close(): void {
     for (const [, file] of this.#files) file.close()
   }
@@ -102,11 +102,11 @@ class RotatedFile {
       }
       this.#isIll = false
     } catch (error) {
-      // Opened again later: the disk may be another one by then.
+      // The file is reopened later: the disk may have been replaced by then.
       this.#release()
       this.#restsUntilMs = now() + PAUSE_MS
       if (this.#isIll) return
-      // The complaint may come back here as a line of the log, and is left out then.
+      // Set first: `complain` may write to this log, and that line must be dropped.
       this.#isIll = true
       complain(`the log cannot be written to ${path}, which is tried again: ${messageOf(error)}`)
     }
@@ -116,7 +116,7 @@ class RotatedFile {
     try {
       if (this.#descriptor !== undefined) fsyncSync(this.#descriptor)
     } catch {
-      // The disk is gone, and so is what was in memory for it.
+      // The disk has failed, so the data that was not flushed is lost.
     }
     this.#release()
   }

@@ -1,4 +1,4 @@
-// Writes the files of `--log_dir` in a thread of its own, so that a disk which takes nothing for a while holds up that thread only.
+// Writes the files of `--log_dir` in a thread of its own, so that a stalled disk blocks only that thread.
 
 import { parentPort, Worker, workerData } from 'node:worker_threads'
 import { LOG_LEVELS, type LogLevel } from '../log.ts'
@@ -7,7 +7,7 @@ import { SharedQueue } from './shared-queue.ts'
 
 /** Space for lines that wait for the disk: some minutes of a usual log. */
 const QUEUE_BYTES = 4 * 1024 * 1024
-/** At its end the process goes on waiting while the disk takes a line within this time. */
+/** At exit, the process waits for the queue to drain, as long as the disk writes at least one line within this time. */
 const LAST_WAIT_MS = 5_000
 
 type Files = Omit<LogFilesOptions, 'complain' | 'now'>
@@ -21,7 +21,7 @@ export interface LogThreadOptions {
   readonly files: Files
   /** The program of the thread, which calls `writeLogFiles`. */
   readonly program: URL
-  /** Told why lines are not written. The complaint may come back here as a line of the log. */
+  /** Called with the reason why lines are not written. It may write to this same log. */
   readonly complain: (why: string) => void
   readonly queueBytes?: number
 }
@@ -30,7 +30,7 @@ export class LogThread {
   readonly #queue: SharedQueue
   readonly #complain: (why: string) => void
   #hasEnded = false
-  /** Lines that were lost since the last one that was taken. */
+  /** Number of lines that were lost since the last line that was queued. */
   #missing = 0
   /** All lines that were lost because the disk did not take them in time, or the thread has ended. */
   lost = 0
@@ -66,7 +66,7 @@ export class LogThread {
     }
   }
 
-  /** Blocks until all lines are written. False if the disk takes nothing. */
+  /** Blocks until all lines are written. Returns false if the disk has stalled. */
   drain(limitMs = LAST_WAIT_MS): boolean {
     return this.#hasEnded || this.#queue.drain(limitMs)
   }
@@ -76,7 +76,7 @@ export class LogThread {
   }
 }
 
-/** The work of the thread, which has no end. */
+/** The main loop of the log thread. It never returns. */
 export function writeLogFiles(): never {
   const { memory, files } = workerData as Order
   const queue = new SharedQueue(memory)

@@ -23,11 +23,11 @@ export interface LogDestination {
 export interface LoggerOptions {
   readonly level: LogThreshold
   readonly format: 'text' | 'json'
-  /** The name of the program. It stands in place of the actor's name in records of code that is no actor. */
+  /** The name of the program. It replaces the actor's name in records that are logged outside of actors. */
   readonly name: string
   /** Default: standard error. It is written synchronously, so that the last records before a crash are not lost. */
   readonly destination?: LogDestination
-  /** Gets the same lines. */
+  /** A second destination that gets the same lines. */
   readonly tail?: LogDestination
   /** Files that get the same lines. */
   readonly files?: { write(line: string, level: LogLevel): void }
@@ -38,7 +38,7 @@ export interface LoggerOptions {
 /**
  * Makes a log. A record is one line in the format of glog, as Mesos' operators know it: `I1123 05:53:02.123456 master:
  * agent registered agent_id=S1 pid=slave(1)@10.0.0.7:5051`. The stack of an error follows, indented. With the format
- * `json`, a record is that of pino: `{"level":30,"time":…,"name":…,"actor":…,…,"msg":…}`.
+ * `json`, a record is in pino's format: `{"level":30,"time":…,"name":…,"actor":…,…,"msg":…}`.
  */
 export function createLogger(options: LoggerOptions): Logger {
   const { level, format, name, destination: to = standardError, tail, files } = options
@@ -53,14 +53,14 @@ export function createLogger(options: LoggerOptions): Logger {
   if (format === 'text') return textLogger({ threshold, name, destination, now }, {})
   const json = pino(
     {
-      // pino writes all records. Those below the threshold, which may change, are dropped before.
+      // pino writes all records. Those below the threshold, which may change, are dropped before they reach pino.
       level: 'debug',
       name,
       // Without `pid`, since that word is an actor's address in this program.
       base: {},
       timestamp: () => `,"time":${Math.floor(now())}`,
       formatters: { log: withErrors },
-      // `withErrors` has serialized errors already. A second time would take the result for an ordinary object.
+      // `withErrors` has serialized errors already. Serializing them again would treat the result as an ordinary object.
       serializers: { err: (value: unknown) => value },
     },
     destination,
@@ -149,10 +149,9 @@ const FULL_PIPE_WAIT_MS = 5
 const FULL_PIPE_WAITS = 200
 
 /**
- * Writes lines by the system call itself. If a pipe stays full for a second, the line is lost, since a reader that
- * hangs must not stop the cluster. Further lines are lost without any wait until the reader goes on; their number is
- * the first thing that it reads then. Lines are also lost if the reader is gone (EPIPE) or the disk is full. The
- * program goes on in any case.
+ * Writes lines directly with the write system call. If a pipe stays full for a second, the line is lost, since a reader that
+ * hangs must not stop the cluster. Further lines are lost without any wait until the reader resumes; the reader then first gets the number of lost
+ * lines. Lines are also lost if the reader is gone (EPIPE) or the disk is full. The program goes on in any case.
  */
 export class PipeDestination implements LogDestination {
   readonly #write: (bytes: Uint8Array) => number

@@ -1,6 +1,6 @@
-// A queue from one thread to another in memory that both see. Its space is fixed, and neither thread waits for the other unless it wants to.
+// A queue from one thread to another in shared memory. Its size is fixed. `put` never blocks; `take` and `drain` do.
 
-/** Positions in the queue that only grow, modulo 2^32. */
+/** Indexes of the write and read positions. Both positions only grow, modulo 2^32. */
 const [PUT, TAKEN] = [0, 1]
 const POSITIONS_BYTES = 8
 const LENGTH_BYTES = 4
@@ -29,7 +29,7 @@ export class SharedQueue {
     return true
   }
 
-  /** Waits for the next item and has it used. It leaves the queue afterwards. Blocks the thread. */
+  /** Blocks the thread until there is an item, and passes it to `use`. The item leaves the queue after `use` has returned. */
   take(use: (bytes: Uint8Array) => void): void {
     const at = Atomics.load(this.#positions, TAKEN)
     // `put` may still wake this thread for an item that it has taken already.
@@ -40,7 +40,9 @@ export class SharedQueue {
     Atomics.notify(this.#positions, TAKEN)
   }
 
-  /** Blocks the thread until the other one has used all items, or nothing has left the queue for `limitMs`. Returns whether it is empty. */
+  /**
+   * Blocks the thread until the other thread has taken all items, or nothing has left the queue for `limitMs`. Returns whether the queue is empty.
+   */
   drain(limitMs: number): boolean {
     for (;;) {
       const taken = Atomics.load(this.#positions, TAKEN)

@@ -4,7 +4,7 @@ import { performance } from 'node:perf_hooks'
 
 /**
  * Returns a function that tells the milliseconds since the Unix epoch. `Date.now` has no fraction, and the monotonic clock does not follow
- * when the machine's clock is set. So the fraction comes from the monotonic clock, and its distance from the other one is measured again
+ * when the machine's clock is set. So the fraction comes from the monotonic clock, and its offset from `Date.now` is measured again
  * as soon as the two differ by more than the missing fraction.
  */
 export function wallClock(

@@ -104,14 +104,14 @@ const POSIX: Readonly<Record<string, Test>> = {
   xdigit: oneOf(digit, range('a', 'f'), range('A', 'F')),
 }
 
-/** Also accepts the other case of each letter. */
+/** Makes a test case-insensitive. */
 export function inAnyCase(test: Test): Test {
-  // The other case of `ß` is two letters, and so no character.
+  // The upper case of `ß` is two letters, so it is not a single character.
   const accepts: Test = other => Array.from(other).length === 1 && test(other)
   return char => test(char) || accepts(char.toLowerCase()) || accepts(char.toUpperCase())
 }
 
-/** All characters outside of a set. Where case is ignored, neither case of its letters is among them. */
+/** The complement of a set. If case is ignored, it excludes both cases of the set's letters. */
 const outside = (test: Test, anyCase: boolean): Test => not(anyCase ? inAnyCase(test) : test)
 
 /** `\d`, `\W`, `\pL`, `\P{Greek}`, after the backslash; undefined if no set follows. */
@@ -140,7 +140,7 @@ function unicode(name: string): Test | undefined {
       const known = new RegExp(`^\\p{${property}}$`, 'u')
       return char => known.test(char)
     } catch {
-      // Not of this kind.
+      // The name is not a value of this property; try the next.
     }
   }
   return undefined
@@ -174,7 +174,7 @@ export function takeEscaped(from: Reader): string {
   if (/[0-7]/.test(char)) {
     let octal = char
     while (octal.length < 3 && /[0-7]/.test(from.next ?? '')) octal += from.take()
-    // One digit alone is a reference to a group, which cannot be matched in linear time.
+    // One digit alone is a backreference, which cannot be matched in linear time.
     if (octal.length === 1 && char !== '0') throw bad()
     return String.fromCodePoint(Number.parseInt(octal, 8))
   }
@@ -201,7 +201,7 @@ function takePosix(from: Reader, anyCase: boolean): Test | undefined {
   const start = from.at
   const name = from.takes('[:') ? from.until(':]') : undefined
   if (name === undefined) {
-    // Without an end, these are characters like any other.
+    // Without a closing `:]`, the characters `[:` are literals.
     from.at = start
     return undefined
   }

@@ -1,6 +1,6 @@
-// Regular expressions of strangers. JavaScript's own would let a hostile pattern block the process: they try one way after the
-// other, of which there may be 2ⁿ. Here all ways are followed at the same time (Thompson, "Regular Expression Search Algorithm", CACM
-// 1968), so a match takes at most the length of the text times the size of the program. That size is limited.
+// Regular expressions from untrusted sources. JavaScript's engine would let a hostile pattern block the process: it backtracks through up to 2ⁿ
+// paths. Here all paths are followed at the same time (Thompson, "Regular Expression Search Algorithm", CACM 1968), so a match takes at most the
+// length of the text times the size of the program. That size is limited.
 
 import { type Test, word } from './characters.ts'
 import { type Expression, parse, type Place } from './syntax.ts'
@@ -70,7 +70,7 @@ export class Pattern {
     return now.has(DONE)
   }
 
-  /** Adds a step, and all that are reached from it without a character, to `reached`. */
+  /** Adds a step to `reached`, and all steps that are reachable from it without consuming a character. */
   #follow(
     first: number,
     before: string | undefined,
@@ -107,7 +107,7 @@ function isAt(place: Place, before: string | undefined, after: string | undefine
   }
 }
 
-/** Adds the steps of an expression that goes on at `next`. Returns the first one. */
+/** Adds the steps of an expression that continues at step `next`. Returns the index of its first step. */
 function compile(of: Expression, next: number, steps: Step[], most: number): number {
   const add = (step: Step): number => {
     if (steps.length >= most) throw new SyntaxError('pattern too large - compile failed')
@@ -136,7 +136,7 @@ function compile(of: Expression, next: number, steps: Step[], most: number): num
       for (let i = 0; i < of.min; i++) {
         const before = steps.length
         first = compile(of.of, first, steps, most)
-        // Nothing, repeated, is nothing. The limit counts steps, and would never end `((((){1000}){1000}){1000}){1000}`.
+        // An empty expression adds no steps however often it is repeated, so the limit on steps would never stop `((((){1000}){1000}){1000}){1000}`.
         if (steps.length === before) break
       }
       return first

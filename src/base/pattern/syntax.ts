@@ -1,4 +1,4 @@
-// Reads a regular expression in the syntax of RE2, which has no references and no looking around: everything it can say is matched
+// Reads a regular expression in the syntax of RE2, which has no backreferences and no lookaround: every pattern is matched
 // in linear time. Errors are worded as RE2 words them.
 
 import {
@@ -39,11 +39,11 @@ interface Flags {
   m: boolean
   /** `.` matches a newline, too. */
   s: boolean
-  /** Which of several matches is preferred. A test for a match does not depend on it. */
+  /** Ungreedy: changes which of several matches is preferred. It does not affect whether a text matches. */
   U: boolean
 }
 
-/** Most characters between braces. */
+/** Maximum number of characters between the braces of a repetition such as `{2,5}`. */
 const LONGEST_NUMBERS = 100
 /** As in RE2. */
 const MOST_REPETITIONS = 1_000
@@ -70,7 +70,7 @@ class Parser {
     return all
   }
 
-  /** Up to the end of the group. Flags that are set inside of it end with it. */
+  /** Parses alternatives up to the end of the group. Flags that are set inside the group end with it. */
   #either(outer: Readonly<Flags>): Expression {
     const flags = { ...outer }
     const of = [this.#sequence(flags)]
@@ -89,7 +89,7 @@ class Parser {
     return { type: 'all', of }
   }
 
-  /** `\Qa.b\E`: characters that mean nothing else. */
+  /** `\Qa.b\E`: literal characters. */
   *#quoted({ i }: Flags): IterableIterator<Expression> {
     while (!this.#in.isAtEnd && !this.#in.takes('\\E')) yield one(range(this.#in.take()), i)
   }

@@ -1,4 +1,4 @@
-// The command line of a framework that a person starts: where the master is.
+// Reads the master's address from the command line of a framework.
 
 import { readFileSync } from 'node:fs'
 import { defineFlags, flag, parseFlags } from '../../base/flags.ts'
@@ -20,10 +20,10 @@ export interface ProgramHelp {
 }
 
 /**
- * Where the master is, for the option `master` of a Scheduler: what the first argument says, or `--master`, or the environment
- * variable MESOS_MASTER; otherwise 127.0.0.1:5050, and then standard error says so. More arguments are left to the program.
+ * The master's address, for the option `master` of a Scheduler. It comes from the first argument, or `--master`, or the environment
+ * variable MESOS_MASTER; the default is 127.0.0.1:5050, with a notice on standard error. More arguments are left to the program.
  *
- * Ends the process after `--help`, and with status 1 when what was given is not the address of a master.
+ * Ends the process after `--help`, and with status 1 if the given value is not the address of a master.
  */
 export function masterFromCommandLine(program: ProgramHelp): string {
   const readFile = (path: string): string => decodeText(readFileSync(path))

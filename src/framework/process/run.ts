@@ -19,7 +19,7 @@ import type { Scheduler } from '../scheduler.ts'
 import { onStopSignal } from './stop-signals.ts'
 
 export interface RunOptions {
-  /** Lines that the library writes to standard error. Default: MESOS_LOGGING_LEVEL (INFO, WARNING or ERROR), or else warnings. */
+  /** Lowest level that the library logs to standard error. Default: MESOS_LOGGING_LEVEL (INFO, WARNING or ERROR), or else warnings. */
   readonly logLevel?: LogThreshold
   /**
    * Effect of Ctrl-C and SIGTERM: end the framework and its tasks (default), or leave the tasks to a later start of the
@@ -28,7 +28,7 @@ export interface RunOptions {
   readonly onSignal?: 'teardown' | 'leave'
   /**
    * The secret that the cluster's processes share. Default: MESOS_CLUSTER_SECRET, which may name a file: `file:///path`. While the
-   * cluster changes its secret, MESOS_OLD_CLUSTER_SECRET may have the one before.
+   * cluster changes its secret, MESOS_OLD_CLUSTER_SECRET may hold the previous secret.
    */
   readonly clusterSecret?: string
 }
@@ -45,7 +45,7 @@ export async function runScheduler(
 ): Promise<number> {
   await prepare(scheduler)
   const leave = options.onSignal === 'leave'
-  // A secret that the program has from elsewhere takes the place of the variable.
+  // A secret that is passed as an option overrides the environment variable.
   const given = options.clusterSecret
   const env =
     given === undefined ? process.env : { ...process.env, MESOS_CLUSTER_SECRET: undefined }
@@ -58,7 +58,7 @@ export async function runScheduler(
   return scheduler.ended === 'teardown' || scheduler.ended === 'stop' ? 0 : 1
 }
 
-/** Finds the master, and tells the scheduler of its process. To be called before the scheduler is spawned. */
+/** Finds the master, and gives the scheduler the user and hostname of this process. To be called before the scheduler is spawned. */
 export async function prepare(scheduler: Scheduler): Promise<void> {
   const masters = await mastersOf(scheduler.master)
   scheduler.fillIn({ user: userName(), hostname: hostname(), masters })
@@ -87,7 +87,7 @@ export async function runExecutor(
 const SIGNALS = { SIGINT: 2, SIGTERM: 15 } as const
 type Signal = keyof typeof SIGNALS
 
-/** Resolves when the actor has ended and its last messages are sent; to the number of the signal that ended it, if one did. */
+/** Resolves when the actor has ended and its last messages are sent. The result is the number of the signal that ended the actor, if any. */
 async function run(
   actor: Actor,
   options: RunOptions,
@@ -107,7 +107,7 @@ async function run(
     received = SIGNALS[signal]
     interrupt()
   }
-  // The first signal may wait for a master that is away; the second one does not.
+  // After the first signal the actor may wait for an unreachable master. A second signal exits at once.
   const stopListening = onStopSignal(['SIGINT', 'SIGTERM'], onSignal, signal =>
     process.exit(128 + SIGNALS[signal]),
   )

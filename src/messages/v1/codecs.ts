@@ -1,5 +1,5 @@
-// The messages of the v1 API as HTTP carries them, each in JSON and in protobuf. What a message has is described once, in
-// `description/`; what a call must have besides, the schemas say that all other ways into the program use too.
+// The messages of the v1 API as HTTP carries them, each in JSON and in protobuf. The fields of a message are described once, in `description/`. Calls
+// are also validated by the same schemas as calls that arrive in other ways.
 
 import * as v from 'valibot'
 import { messageOf, UserError } from '../../base/errors.ts'
@@ -24,12 +24,12 @@ import { syntaxError } from './json-syntax.ts'
 import { decode, encode } from './protobuf.ts'
 
 /**
- * One type of message in both forms. Readers throw a `UserError` in Mesos' words. Its code is `invalid_request` if the
- * body is no such message, `invalid_value` if the message lacks what its type needs, and `not_implemented` if there is no call
+ * One type of message in JSON and protobuf. Readers throw a `UserError` with Mesos' wording. Its code is `invalid_request` if the
+ * body is not such a message, `invalid_value` if the message lacks what its type needs, and `not_implemented` if there is no call
  * of its type.
  */
 export interface Codec<T> {
-  /** As Mesos prints it: fields with a declared default always, other fields that are not set never. */
+  /** Prints JSON as Mesos does: a field with a declared default is always printed; other unset fields are left out. */
   toJson(value: T): string
   toProtobuf(value: T): Uint8Array
   fromJson(body: Uint8Array): T
@@ -42,13 +42,13 @@ export interface Answer {
   readonly [field: string]: unknown
 }
 
-/** How errors begin that say why a body is no message. */
+/** Prefixes of the error messages for a body that cannot be parsed. */
 interface Words {
   readonly json: string
   readonly protobuf: string
 }
 
-/** The field that a message must have besides those that its schema wants; undefined if it has all. */
+/** Returns the name of a missing field that is required beyond the schema; undefined if none is missing. */
 type Missing = (message: Readonly<Record<string, unknown>>) => string | undefined
 
 const CALL: Words = {
@@ -57,14 +57,14 @@ const CALL: Words = {
 }
 const OF_AGENT: Words = { json: '', protobuf: 'Failed to parse body into a protobuf object' }
 
-/** Over HTTP each call has to say whose it is. UNKNOWN is protobuf's word for no type. */
+/** Over HTTP each call except SUBSCRIBE must name its framework. In protobuf, the type UNKNOWN means that there is no type. */
 const missingInSchedulerCall: Missing = ({ type, framework_id }) => {
   if (type === 'SUBSCRIBE') return undefined
   if (type !== undefined && framework_id === undefined) return 'framework_id'
   return type === undefined || type === 'UNKNOWN' ? 'type' : undefined
 }
 
-/** Operations for which an empty body is as good as none: nothing in it is required. */
+/** Operations whose body has no required fields, so that a missing body counts as an empty one. */
 const MAY_BE_EMPTY: ReadonlySet<unknown> = new Set([
   'LAUNCH',
   'RESERVE',
@@ -73,7 +73,7 @@ const MAY_BE_EMPTY: ReadonlySet<unknown> = new Set([
   'DESTROY',
 ])
 
-/** As in Mesos, an operation of an ACCEPT that does not say what to do does nothing, and the call is taken. */
+/** As in Mesos, an operation of an ACCEPT that lacks its body does nothing, and the call is still accepted. */
 function withWholeOperations(call: object): object {
   const { accept } = call as { accept?: { operations?: readonly Record<string, unknown>[] } }
   if (!accept?.operations) return call
@@ -101,7 +101,8 @@ export const masterEvent = codec<Answer>('master.Event')
 
 /**
  * Parts of the master's answers: `Task`, `AgentInfo`, and `GetAgents.Agent`, `GetFrameworks.Framework` and `GetExecutors.Executor` of
- * `master.Response`, and `master.Event.Subscribed`. The master keeps each encoded, and puts the answers about a large cluster together from them.
+ * `master.Response`, and `master.Event.Subscribed`. The master caches each part in encoded form, and assembles the answers about a large cluster from
+ * these parts.
  */
 export const taskEntry = codec<Task>('Task')
 export const agentInfoEntry = codec<AgentInfo>('AgentInfo')
@@ -126,7 +127,7 @@ export function printed<T>(codec: Codec<T>, message: T): unknown {
   return JSON.parse(codec.toJson(message))
 }
 
-/** The calls for nested containers are refused without the parent of the container, except the newer ones, which are for all containers. */
+/** The NESTED calls require the container's parent. The newer calls without NESTED work for all containers, and do not. */
 const missingInAgentCall: Missing = call => {
   const type = String(call['type'])
   if (!type.includes('NESTED')) return undefined
@@ -175,7 +176,7 @@ function codec<T extends object>(
       try {
         message = decode(type(), body)
       } catch (error) {
-        // Mesos says no more than that; the cause is for those who write clients.
+        // The message is as terse as in Mesos; `cause` has the details, for authors of clients.
         throw new UserError('invalid_request', words.protobuf, { cause: error })
       }
       return checked(message)
@@ -200,7 +201,7 @@ function parse(body: Uint8Array): unknown {
   }
 }
 
-/** The message, if it has what its `type` needs. */
+/** Validates the message against its schema and returns it. Throws if a field that its `type` needs is missing or invalid. */
 function complete<T>(schema: v.GenericSchema<unknown, T>, message: object): T {
   const found = v.safeParse(schema, message)
   if (found.success) return found.output

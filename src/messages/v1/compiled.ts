@@ -3,8 +3,8 @@
 import type { Message } from './description/grammar.ts'
 
 /**
- * Gives one function for each type of message. `make` makes it when it is first called, since a process meets few of all types;
- * that also lets a type contain itself.
+ * Caches one function per message type. `make` builds the function at its first call, because a process uses only a few of the types. Building lazily
+ * also allows recursive types.
  */
 export function perMessage<F extends (...args: never[]) => unknown>(
   make: (type: Message) => F,

@@ -1,5 +1,5 @@
-// Bodies of the v1 API, read and written alike by master and agent: which form a request has, which one its answer gets, and
-// what is said to a client whose request is neither.
+// Reads and writes HTTP bodies of the v1 API, for master and agent: the format (JSON or protobuf) of a request and of its answer, and the error for a
+// request in neither format.
 
 import { type HttpRequest, type HttpResponse, type Pieces, text } from '../../actors/http.ts'
 import { messageOf, UserError } from '../../base/errors.ts'
@@ -11,10 +11,10 @@ export type Form = 'json' | 'protobuf'
 export const TYPES = { json: 'application/json', protobuf: 'application/x-protobuf' } as const
 const STREAM_TYPE = 'application/recordio'
 
-/** The messages that requests contain, by the names that errors give them. */
+/** The types of calls, by the names that error messages use for them. */
 export type CallName = 'scheduler::Call' | 'Executor::Call' | 'master::Call' | 'agent::Call'
 
-/** The call in the body of a request, or the answer to a request that has none. */
+/** Reads the call in the body of a request. Returns an error response as `refusal` if the body has no valid call. */
 export function readCall<T>(
   request: Pick<HttpRequest, 'headers' | 'body'>,
   codec: Codec<T>,
@@ -42,7 +42,7 @@ export function readBody<T>(
   try {
     return { value: form === 'json' ? codec.fromJson(body) : codec.fromProtobuf(body) }
   } catch (error) {
-    // Nothing has been done yet, so a body that no reader is prepared for concerns its sender alone, and not the actor that serves it.
+    // Nothing has been changed yet, so an unexpected error in the parser fails only this request, and not the actor that serves it.
     if (!(error instanceof UserError)) {
       return { refusal: text(500, `Failed to read the body: ${messageOf(error)}`) }
     }
@@ -57,7 +57,7 @@ export function formOf(mediaType: string): Form | undefined {
   return type === TYPES.json ? 'json' : type === TYPES.protobuf ? 'protobuf' : undefined
 }
 
-/** The form in which the client wants its answer: JSON, if both will do. */
+/** The format in which the client wants its answer: JSON if the client accepts both; a 406 response if it accepts neither. */
 export function answerForm({ headers }: Pick<HttpRequest, 'headers'>): Form | HttpResponse {
   const { accept } = headers
   if (accepts(accept, TYPES.json)) return 'json'
@@ -65,7 +65,7 @@ export function answerForm({ headers }: Pick<HttpRequest, 'headers'>): Form | Ht
   return text(406, `Expecting 'Accept' to allow '${TYPES.protobuf}' or '${TYPES.json}'`)
 }
 
-/** Whether a header such as `Accept` allows a media type. Absent, it allows all; the weights other than 0 do not matter. */
+/** Whether a header such as `Accept` allows a media type. An absent header allows all types; q-values other than 0 are ignored. */
 export function accepts(header: string | undefined, mediaType: string): boolean {
   if (header === undefined) return true
   const [group] = mediaType.split('/')

@@ -7,7 +7,7 @@ interface Range {
   readonly most: number
 }
 
-/** A number holds the first 53 of 64 bits exactly, so the largest one that fits is less than the largest integer. */
+/** A JavaScript number has only 53 significant bits, so the upper bounds for 64 bits are slightly below the largest integers. */
 const RANGES: Readonly<Record<Integer, Range>> = {
   int32: { least: -(2 ** 31), most: 2 ** 31 - 1 },
   uint32: { least: 0, most: 2 ** 32 - 1 },
@@ -15,7 +15,7 @@ const RANGES: Readonly<Record<Integer, Range>> = {
   uint64: { least: 0, most: 2 ** 64 - 2048 },
 }
 
-/** A function that makes any number one that the type can hold: without a fraction, and the nearest one if it is too large. */
+/** Returns a function that truncates a number to an integer, and clamps it to the range of the type. */
 export function fitting(type: Integer): (value: number) => number {
   const { least, most } = RANGES[type]
   return value => {

@@ -1,5 +1,5 @@
 // JSON values as messages, read as Mesos reads them. `null` counts as absent, unknown fields are left out, numbers and booleans may
-// come as text, and a list of one value may come as that value. What fits as it is, is not copied.
+// come as text, and a list of one value may come as that value. Values that need no conversion are not copied.
 
 import { isBase64 } from '../../base/base64.ts'
 import { UserError } from '../../base/errors.ts'
@@ -18,7 +18,7 @@ interface Progress {
   isIncomplete: boolean
 }
 
-/** Returns the value as the field holds it; undefined if the field is not set. `name` is the field's, for errors. */
+/** Converts a JSON value to the field's type; undefined if the field is not set. `name` is the field's name, for errors. */
 type Fit = (value: unknown, name: string, progress: Progress) => unknown
 
 const misfit = (why: string): UserError => new UserError('invalid_request', why)
@@ -93,7 +93,7 @@ function fieldFitter({ type, form, isRequired }: Field): Fit {
   }
 }
 
-/** JSON can name half a character (`"\ud800"`). Neither UTF-8 nor a URL can, so a task of that name could not be shown. */
+/** JSON can contain a lone surrogate (`"\ud800"`). UTF-8 and URLs cannot, so a task with such a name could not be shown. */
 const HALF = /\p{Surrogate}/gu
 
 function fitterFor(type: Field['type'], isRequired: boolean): Fit {
@@ -120,7 +120,7 @@ function fitterFor(type: Field['type'], isRequired: boolean): Fit {
       return (value, name) => within(fitNumber(value, name))
     }
     case 'Duration':
-      // Operators may write durations in more forms than protobuf has; the schema of their calls judges them.
+      // Operators may write durations in more forms than protobuf has; the schema of the operator calls validates them.
       return value => value
   }
 }
@@ -141,7 +141,7 @@ function fitBytes(value: unknown, name: string): string {
   if (wrong) {
     throw misfit(`Failed to base64 decode bytes field '${name}': Invalid character '${wrong[0]}'`)
   }
-  // Blanks between the characters and a missing `=` at the end are usual.
+  // Normalise: whitespace between the characters and missing `=` padding are common.
   return Buffer.from(value, 'base64').toString('base64')
 }
 

@@ -1,5 +1,5 @@
-// Messages as JSON, as Mesos prints them: only the fields of the description, those with a default always, other lists and fields
-// only if there is something in them.
+// Messages as JSON, as Mesos prints them: only fields of the description are printed. Fields with a default are always printed; other fields only if
+// they are set, and lists only if they are not empty.
 
 import { perMessage } from './compiled.ts'
 import type { Field, Message } from './description/grammar.ts'
@@ -12,11 +12,11 @@ export function print(type: Message, value: object): string {
   return printerOf(type)(value as never)
 }
 
-/** Text that stands in JSON as it is. */
+/** Matches text that needs no escaping in JSON. */
 const PLAIN = /^[ !#-[\]-~]*$/
 const quoted = (text: string): string => (PLAIN.test(text) ? `"${text}"` : JSON.stringify(text))
 
-/** JSON has no numbers for these; protobuf's readers take their names. */
+/** JSON has no Infinity or NaN; protobuf's readers accept them as strings. */
 const printNumber = (value: number): string => (Number.isFinite(value) ? `${value}` : `"${value}"`)
 
 const printerOf = perMessage<Print>(({ fields }) => {
@@ -30,7 +30,7 @@ const printerOf = perMessage<Print>(({ fields }) => {
       const value = message[names[i]!]
       const printed = value === undefined || value === null ? '' : prints[i]!(value as never)
       const shown = printed === '' ? unset[i]! : printed
-      // Appended piece by piece, and never cut: V8 copies such a text once, when it is read.
+      // Only appended to, and never sliced: V8 then copies the string just once, when it is read.
       if (shown !== '') text += (text === '{' ? '' : ',') + heads[i]! + shown
     }
     return `${text}}`

@@ -1,12 +1,12 @@
-// Refuses JSON that would keep the process busy for seconds. Its length does not tell: 16 MB may be one long text, which is read at once,
-// or millions of lists in one another.
+// Refuses JSON that would take seconds to parse. The length alone does not show that: 16 MB may be one long string, which is parsed quickly, or
+// millions of nested lists.
 
 import { UserError } from '../../base/errors.ts'
 import { MAX_DEPTH } from './depth.ts'
 
 /** Shorter texts are read within milliseconds, whatever is in them. */
 const ALWAYS_QUICK = 64 * 1024
-/** Each message may be in a list, and values that are no field of the message are read as well. */
+/** Higher than MAX_DEPTH, because each message may be inside a list, and the values of unknown fields are parsed as well. */
 const MAX_LEVELS = 4 * MAX_DEPTH
 /** More than the largest call that a client has a reason to send: RECONCILE with all tasks of a large cluster. */
 const MAX_VALUES = 2_000_000
@@ -16,7 +16,7 @@ const [QUOTE, BACKSLASH, COMMA] = [0x22, 0x5c, 0x2c]
 const CURLY = 0x20
 const [OPEN, CLOSE] = [0x5b | CURLY, 0x5d | CURLY]
 
-/** Throws a `UserError` if the text has too many values, or too many lists and objects in one another. */
+/** Throws a `UserError` if the text has too many values, or if its lists and objects are nested too deeply. */
 export function checkSize(text: string): void {
   if (text.length <= ALWAYS_QUICK) return
   let levels = 0

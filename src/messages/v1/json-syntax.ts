@@ -1,4 +1,4 @@
-// Says where a text stops being JSON, in Mesos' words. Node's own message names no place that a program could rely on.
+// Describes the syntax error in a JSON text, with Mesos' wording. Node's own message has no position that a program could rely on.
 
 const ESCAPE = /\\(?:["\\/bfnrt]|u[\dA-Fa-f]{4})/y
 const ATOM = /-?(?:0|[1-9]\d*)(?:\.\d+)?(?:e[+-]?\d+)?|true|false|null/iuy
@@ -20,8 +20,8 @@ function lineAt(text: string, position: number): number {
 }
 
 /**
- * The place behind the string that begins at `from`; undefined if there is none. A loop, since anybody may send this text: a regular
- * expression would need exponential time for a string without an end, or more stack than there is for a long one.
+ * The position after the string that begins at `from`; undefined if no valid string begins there. This is a loop because the text is untrusted: a
+ * regular expression would need exponential time for an unterminated string, or overflow the stack for a long one.
  */
 function endOfString(text: string, from: number): number | undefined {
   if (text[from] !== '"') return undefined
@@ -37,7 +37,7 @@ function endOfString(text: string, from: number): number | undefined {
   return undefined
 }
 
-/** `isBehind`: the text begins with a whole JSON value, and what follows is too much. */
+/** `isBehind`: the text begins with a complete JSON value, and has trailing characters after it. */
 function findError(text: string): { readonly position: number; readonly isBehind: boolean } {
   let at = 0
   const take = (pattern: RegExp): boolean => {

@@ -116,7 +116,8 @@ function enumForm({ numbers }: Enum): Form {
   const names = new Map([...numbers].map(([name, number]) => [number, name]))
   return {
     wire: VARINT,
-    // A name that protobuf does not know, such as a capability of a newer framework, is 0: UNKNOWN, where it matters.
+    // A name that protobuf does not know, such as a capability of a newer framework, is written as 0, which means UNKNOWN in the enums where this can
+    // happen.
     write: (to, value) => to.int32(numbers.get(value) ?? 0),
     // A number without a name counts as a field that is not set.
     read: from => names.get(from.int32()),
@@ -199,7 +200,7 @@ const readerOf = perMessage<Read>(({ name, fields }) => {
   }
 })
 
-/** Numbers of a list may come in one piece. */
+/** Reads a list of numbers in protobuf's packed encoding. */
 function takePacked(slot: Slot, message: Fields, from: Reader): void {
   readNested(
     from,
@@ -258,7 +259,7 @@ function slotOf({ name, type, form }: Field): Slot {
             value?: unknown
           }
           const map = (message[name] ??= {}) as Fields
-          // An entry without a value has an empty one; a key that JavaScript takes for the prototype is no name.
+          // An entry without a value gets an empty value. The key `__proto__` is dropped, because it would set the map's prototype.
           if (key !== '__proto__') map[key] = value ?? (typeof type === 'string' ? '' : {})
         },
       }

@@ -3,12 +3,12 @@
 //   TaskInfo: name! task_id:TaskID! resources=4:Resource* limits=15:Value.Scalar{}
 //     .Kind = UNKNOWN SHORT LONG=5
 //
-// A message has fields, an enum has names. Each one's number is that of the one before plus 1, unless it is given: the first
+// A message has fields, an enum has names. Unless a number is given, it is the previous number plus 1: the first
 // field has 1, the first name 0. A field without a type is a string, or has the type that `Name<type>` gives. `!` is required,
-// `*` a list, `+` a list that JSON shows even when it is empty, `{}` a map from texts. `(x)` is a default, which JSON shows
-// when the field is not set. `~` is known to JSON alone: an extension of ours. A
-// type with a dot in front is looked up in this message, then in the messages around it. Lines that continue another one are
-// indented by four blanks, and those that begin a message inside another one by two.
+// `*` a list, `+` a list that JSON shows even when it is empty, `{}` a map with string keys. `(x)` is a default, which JSON shows
+// when the field is not set. `~` marks our own extension, which exists only in JSON. A
+// type with a dot in front is looked up in this message, then in the messages around it. Continuation lines are indented by four spaces, and lines
+// that begin a nested message by two.
 
 import { assert } from '../../../base/assert.ts'
 
@@ -61,10 +61,7 @@ const isScalar = (name: string): name is Scalar => SCALARS.has(name)
 const HEAD = /^((?: {2})*)([\w.]+)(?:<(\w+)>)?(:| =)(?: |$)/
 const FIELD = /^(\w+)(~)?(?:=(\d+))?(?::([\w.]+))?(\{\})?(?:\((.*)\))?([!*+])?$/
 
-/**
- * All types of a description, by their full names. What is in a type is read when somebody looks into it: a process uses few of
- * them.
- */
+/** All types of a description, by their full names. The fields of a type are parsed on first access, because a process uses few of the types. */
 export function parseDescription(text: string): ReadonlyMap<string, Message | Enum> {
   const types = new Map<string, Message | Enum>()
   const around: string[] = []

@@ -1,4 +1,4 @@
-// All types of the v1 API by name. They are parsed at the first question, which a process may never ask.
+// All types of the v1 API by name. They are parsed on first use, because a process may never need them.
 
 import { assert } from '../../../base/assert.ts'
 import { CLUSTER } from './cluster.ts'
