@@ -1,11 +1,11 @@
-// A list that stays in order while items come and go. Finding the place of an item takes a search in halves; only a short piece of the
-// list moves for it.
+// A list that stays sorted while items are added and removed. A binary search finds the place of an item, and only one short piece of the list is
+// shifted.
 
 /** A piece with more items is split. */
 const MOST = 512
 
 export class SortedList<T> {
-  /** In order, none of them empty. */
+  /** The list in consecutive pieces; no piece is empty. */
   readonly #pieces: T[][] = []
   readonly #compare: (a: T, b: T) => number
   #size = 0
@@ -52,7 +52,7 @@ export class SortedList<T> {
     return found
   }
 
-  /** Number of items that pass. All of them have to stand before all others. */
+  /** Number of items that pass the test. These items must come before all others in the list. */
   countFirst(passes: (item: T) => boolean): number {
     let count = 0
     for (const piece of this.#pieces) {
@@ -77,7 +77,7 @@ export class SortedList<T> {
   }
 }
 
-/** The first index whose item passes, if all items after it do, too; the length if there is none. */
+/** Binary search: the index of the first item that passes, or the length if none does. All items after that one must pass, too. */
 function firstIndex<T>(items: readonly T[], passes: (item: T) => boolean): number {
   let low = 0
   let high = items.length

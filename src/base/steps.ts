@@ -1,4 +1,4 @@
-// Long work in steps, so that whoever does it can serve others between two of them.
+// Long work as a generator of steps, so that the caller can handle other events between two steps.
 
 /** Work in steps, and its result. */
 export type Steps<T> = Generator<void, T, void>

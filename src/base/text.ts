@@ -1,4 +1,4 @@
-// Reads text that people saved: flags' files, configuration, and the bodies of requests. Editors and shells write UTF-8 with a
+// Decodes text that people saved: files of flag values, configuration, and the bodies of requests. Editors and shells write UTF-8 with a
 // byte-order mark, and UTF-16; both are read. Text in any other encoding is refused, because a guess would change its letters silently.
 
 import { UserError } from './errors.ts'
@@ -32,15 +32,12 @@ export function decodeText(bytes: Uint8Array): string {
   throw refused(`it has a NUL byte ${placeAfter(text.slice(0, at))}: text has none`)
 }
 
-/**
- * Decodes the text of a file whose line ends do not matter: those of Windows become plain ones, and blanks and empty lines at the end are
- * left out.
- */
+/** Decodes the text of a file whose line endings do not matter: CRLF becomes LF, and trailing whitespace and empty lines are removed. */
 export function decodeLines(bytes: Uint8Array): string {
   return plainLines(decodeText(bytes))
 }
 
-/** As `decodeLines`, for a text that is decoded. */
+/** As `decodeLines`, for a text that is already decoded. */
 export function plainLines(text: string): string {
   return text.replaceAll('\r\n', '\n').trimEnd()
 }
@@ -54,7 +51,7 @@ function markOf([first, second]: Uint8Array): Order | undefined {
   return first === 0xfe && second === 0xff ? 'big' : undefined
 }
 
-/** The order of UTF-32, with its mark or before an ASCII character: no text in UTF-8 or UTF-16 begins so. */
+/** The byte order if the text is UTF-32 that begins with a byte-order mark or an ASCII character. No text in UTF-8 or UTF-16 begins that way. */
 function utf32Order([a, b, c, d]: Uint8Array): Order | undefined {
   if (d === undefined) return undefined
   if (c === 0 && d === 0 && ((a === 0xff && b === 0xfe) || (a !== 0 && b === 0))) return 'little'
@@ -64,8 +61,8 @@ function utf32Order([a, b, c, d]: Uint8Array): Order | undefined {
 }
 
 /**
- * The order of UTF-16 without a mark. It is certain when the text begins with an ASCII character and has no NUL character in that order:
- * text in UTF-8 would have NUL bytes.
+ * The byte order of UTF-16 without a byte-order mark. It is certain if the text begins with an ASCII character and has no NUL character in that
+ * order: read as UTF-8, the text would contain NUL bytes.
  */
 function unmarkedOrder(bytes: Uint8Array): Order | undefined {
   const [first, second] = bytes
@@ -100,22 +97,22 @@ function whyNotUtf8(bytes: Uint8Array): string {
   return `it is not in UTF-8 but in ${nameOf(bytes, at)}: byte ${hex} ${place}`
 }
 
-/** The encoding that a wrong byte comes from, as far as its neighbours tell. */
+/** Guesses the encoding from an invalid byte and the bytes that follow it. */
 function nameOf(bytes: Uint8Array, at: number): string {
   const isHigh = (index: number): boolean => (bytes[index] ?? 0) >= 0x80
-  // Western languages have single letters outside of ASCII.
+  // In Western languages, non-ASCII letters rarely come three in a row.
   if (isHigh(at + 1) && isHigh(at + 2)) return 'a national encoding, such as Windows-1251 or GBK'
   const byte = bytes[at]!
   return byte < 0xa0 ? 'Windows-1252' : 'Latin-1 (ISO 8859-1, Windows-1252)'
 }
 
-/** The first byte that is no part of a character in UTF-8. */
+/** The index of the first byte that is not valid UTF-8. */
 function firstWrong(bytes: Uint8Array): number {
-  // A replacement character stands for each wrong byte there.
+  // In `mended`, invalid bytes are replaced by U+FFFD.
   const mended = new TextEncoder().encode(MENDING.decode(bytes))
   let at = 0
   while (bytes[at] === mended[at]) at++
-  // The wrong byte may begin as that character does.
+  // The invalid bytes may begin like the encoding of U+FFFD, so step back to the end of a whole character.
   while (!isWhole(bytes.subarray(0, at))) at--
   return at
 }

@@ -1,6 +1,6 @@
 // The version of the program, and of the interface that it serves over HTTP.
 
-/** A test checks that package.json has the same. */
+/** A test checks that package.json has the same version. */
 export const VERSION = '0.1.0'
 
 /** The version of Mesos whose HTTP API is served. Clients read it to find out what they may ask for. */

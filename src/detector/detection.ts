@@ -1,11 +1,11 @@
-// Finds the leading master, and stays with whoever leads. For agents and schedulers.
+// Finds the leading master, and follows changes of leader. For agents and schedulers.
 //
-// One living master is enough to begin with, whether it leads or not: masters know each other (search.ts). The detector then
-// waits at one of them, which answers as soon as another master leads or the masters are others (messages/detector.ts). What was
-// learned is kept, so the detector also finds the leader when all masters that its user named are gone.
+// One live master is enough to begin with, whether it leads or not: masters know each other (search.ts). The detector then long-polls one master,
+// which answers as soon as the leader or the set of masters changes (messages/detector.ts). Learned addresses are kept, so the detector also finds
+// the leader when all masters that its user named are gone.
 //
-// An answer may be out of date for a moment. That is harmless: a master is appointed only when it says of itself that it leads,
-// and if it is deposed, whoever is waited at says so.
+// An answer may be out of date for a moment. That is harmless: a master is appointed only when it says itself that it leads, and if it is deposed,
+// the polled master reports that.
 
 import type { Context } from '../actors/actor.ts'
 import { type Address, addressOf, parseAddress, type Pid, pid } from '../actors/pid.ts'
@@ -20,22 +20,22 @@ import {
 import { leaderPid } from './master-node.ts'
 import { type Found, type Said, search, whyNoLeader } from './search.ts'
 
-/** How much later than the time for which a master holds a question its answer may arrive. */
+/** Time allowed for an answer, in addition to the time for which the master may hold the request. */
 const PATIENCE_MS = seconds(2.5)
-/** A single master is asked this seldom: there is nobody else to turn to, and a broken connection is noticed at once. */
+/** Duration of the long poll if there is only one master: there is no other master to try, and a broken connection is noticed at once. */
 const ALONE_WAIT_MS = minutes(10)
 /** The pause between two searches. It doubles each time that no master answers. */
 const FIRST_PAUSE_MS = 50
 const MOST_PAUSE_MS = seconds(2)
-/** The same for a single master. Whoever needs it also tries to reach it. */
+/** The longest pause if there is only one master. It can be long, because the agent or scheduler also tries to reach that master itself. */
 const MOST_PAUSE_ALONE_MS = seconds(15)
-/** All known masters are asked again after this time: the one that is waited at may be none of the present ones any more. */
+/** All known masters are asked again after this time, because the polled master may no longer belong to the cluster. */
 const SEARCH_AGAIN_MS = seconds(30)
-/** An election takes less. Only a longer time without a leader is trouble. */
+/** An election takes less than this. Only a longer time without a leader is reported as `trouble`. */
 const ELECTION_MS = seconds(4)
 /** Most masters to remember besides those that the user named. */
 const MOST_LEARNED = 16
-/** The `known` of a question that is to be answered at once: no master has this id. */
+/** The value of `known` for a request that is to be answered at once: no master has this id. */
 const NOBODY = ''
 
 export interface DetectionOptions {
@@ -53,12 +53,12 @@ interface Answer extends Said {
 
 export class Detection {
   readonly #o: DetectionOptions
-  /** The masters that others named, the latest last. */
+  /** Addresses of masters that were learned from answers, the latest last. */
   #learned: readonly Address[] = []
   /** The id of the last known leader. */
   #known: string | undefined
   #pauseMs = FIRST_PAUSE_MS
-  /** The first search in a row that found no leader, and what the last one heard. */
+  /** Set while no leader is found: the time of the first failed search in a row, and the answers to the last search. */
   #lost: { readonly sinceMs: number; said: Found<Answer>['said'] } | undefined
   #searchedAtMs = 0
   #isEnded = false
@@ -76,7 +76,7 @@ export class Detection {
     this.#isEnded = true
   }
 
-  /** Why no leader is known, for people. Undefined if one is, during an election, or if all there is to say is that nobody answers. */
+  /** Why no leader is known, for people. Undefined if a leader is known, during an election, or if the only known master does not answer. */
   get trouble(): string | undefined {
     if (!this.#lost || this.#o.context.clock.now() - this.#lost.sinceMs < ELECTION_MS)
       return undefined
@@ -108,12 +108,12 @@ export class Detection {
     }
     if (answered.length === 0) return this.#searchAgain()
     this.#pauseMs = FIRST_PAUSE_MS
-    // Detectors wait at different masters, so that one master does not get all questions.
+    // Poll a random master, so that one master does not get the requests of all detectors.
     const { master, answer } = answered[random.integer(answered.length)]!
     return this.#waitAt(master, answer)
   }
 
-  /** Waits until this master answers something else than `last`. */
+  /** Long-polls this master until its answer differs from `last`. */
   async #waitAt(master: Address, last: Answer): Promise<void> {
     const { context } = this.#o
     const answer = await this.#ask(master, last.id, this.#isAlone ? ALONE_WAIT_MS : DETECT_LIMIT_MS)
@@ -173,7 +173,7 @@ function answerOf(asked: Address, { id, leader, masters = [] }: Detected): Answe
     return { leads: false, leader: [], masters: masters.filter(isAddress), id: undefined }
   const named = leaderPid(leader)
   const places = [...(named ? [addressOf(named)] : []), `${leader.hostname}:${leader.port}`]
-  // Older masters do not say who they are.
+  // Older masters do not send their own id.
   const leads = id === undefined ? places[0] === asked : id === leader.id
   return {
     leads,

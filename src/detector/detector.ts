@@ -12,8 +12,8 @@ export interface Detector {
   begin(): void
   end(): void
   /**
-   * Why no leader is known, for people: which masters answer, and what. Undefined if one is known, during an election, and
-   * where the detector itself logs it.
+   * Why no leader is known, for people: which masters answer, and what they say. Undefined if a leader is known, during an election, and if the
+   * detector logs the problem itself.
    */
   readonly trouble?: string | undefined
 }

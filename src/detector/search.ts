@@ -1,5 +1,5 @@
-// Finds the leading master from any one that lives. Whoever is asked names others, who are asked in turn, until a master says of
-// itself that it leads. Commands search over HTTP, agents and schedulers by messages; `ask` is how. Pure.
+// Finds the leading master, starting from any live master. Each master that is asked names other masters, which are asked in turn, until one says
+// that it leads. `ask` is the transport: commands use HTTP, agents and schedulers use messages. Pure.
 
 import type { Address } from '../actors/pid.ts'
 
@@ -26,7 +26,7 @@ export interface Found<S extends Said> {
 /** Most masters to ask. Masters that name ever more masters cannot make a search endless. */
 const MOST_ASKED = 64
 
-/** `ask` resolves with undefined if there is no answer, and never rejects. */
+/** Searches for the leader. `ask` must resolve with undefined if there is no answer, and never reject. */
 export function search<S extends Said>(
   from: readonly Address[],
   ask: (master: Address) => Promise<S | undefined>,
@@ -48,7 +48,7 @@ export function search<S extends Said>(
         if (open.size === 0) resolve({ leader: undefined, said })
       })
     }
-    /** Asks the first of a leader's addresses that is not known to be silent. */
+    /** Asks the first of a leader's addresses that is not known to be unresponsive. */
     const visitFirst = (places: readonly Address[]): void => {
       const at = places.findIndex(place => open.has(place) || !said.has(place) || said.get(place))
       if (at === -1) return

@@ -16,7 +16,7 @@ import type { Member } from '../zookeeper/group.ts'
 
 /** `L` describes a leader to its clients. */
 export interface Leadership<L> {
-  /** Word for the processes among which one leads: `master`. */
+  /** The name of these processes in messages, such as `master`. */
   readonly kind: string
   /** Resolves when this process leads. */
   readonly elected: Promise<void>
@@ -44,7 +44,7 @@ export function assertHeld(leadership: Leadership<unknown>): void {
 export interface ElectionTerms<L> {
   readonly kind: string
   readonly members: readonly Address[] | Members
-  /** This process' description of itself, which the others understand by `read`. */
+  /** This process' description of itself, which the other processes parse with `read`. */
   readonly about: string
   readonly read: (about: string) => L | undefined
   readonly changed: (leader: L | undefined) => void
@@ -81,7 +81,7 @@ export function leadsByElection<L>(
 export interface ZooKeeperTerms<L>
   extends Pick<ContenderOptions, 'url' | 'open' | 'sessionTimeoutMs' | 'label' | 'about'> {
   readonly kind: string
-  /** Path of the nodes' parent. Default: that of the URL. */
+  /** Path of the nodes' parent. Default: the path of the URL. */
   readonly path?: string
   readonly read: (oldest: Member) => L | undefined
   readonly changed: (leader: L | undefined) => void

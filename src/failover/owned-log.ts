@@ -20,13 +20,13 @@ export interface OwnedLog {
   /** Becomes the log's writer. Resolves to the positions of the whole log, all of which can then be read. */
   recover(): Promise<LogRange>
   readonly read: ReadEntries
-  /** Resolves to the entry's position when a quorum has it on disk; rejects if this is no longer the writer. */
+  /** Resolves to the entry's position when a quorum has it on disk; rejects if this process is no longer the writer. */
   append(bytes: Uint8Array): Promise<number>
   /** Drops all entries below `position`. */
   truncate(position: number): Promise<void>
 }
 
-/** `kind`: a word for the processes among which one writes, as in `Leadership`. */
+/** `kind`: the name of these processes in messages, as in `Leadership`. */
 export function ownedLog(log: Ref<(typeof LogService)['entries']>, kind: string): OwnedLog {
   const writer = new Writer(log)
   const reader = new Reader(log)

@@ -1,4 +1,4 @@
-// HTTP requests that reach a standby are answered by the leader. Scripts and load balancers may so use the address of any process.
+// HTTP requests that reach a standby are answered by the leader. Scripts and load balancers can therefore use the address of any process.
 
 import * as v from 'valibot'
 import { Actor } from '../actors/actor.ts'
@@ -33,7 +33,7 @@ export interface RelayOptions {
   readonly leader: () => Address | undefined
   /** Answers a request in this process. Credentials are checked there, so a standby needs no more rights than its client. */
   readonly answer: (request: HttpRequest) => Promise<HttpResponse>
-  /** Whether pages in browsers may reach this process under that host. */
+  /** Whether browsers may reach this process under this host name. */
   readonly isOwnHost: (host: string) => boolean
   /** Name of a header with the leader's address. */
   readonly header: string
@@ -67,14 +67,14 @@ export class RelayActor extends Actor {
 
   async #pass(request: HttpRequest): Promise<HttpResponse> {
     const leader = this.#o.leader()
-    // This process may have been elected just now, and read its records.
+    // If this process is the leader, it has just been elected and is still reading its records.
     if (leader === undefined || leader === addressOf(this.self))
       return text(503, 'No process leads at present. Try again in a few seconds.\n')
     const { method, path, query, body } = request
     const headers = this.#passedOn(request, leader)
     const own = withoutId(path, RELAY_ID)
     const search = query.toString()
-    // An endless answer does not fit into a message, so the client has to ask the leader itself.
+    // An event stream does not fit into a message, so the client is redirected to the leader.
     if (headers['accept']?.includes('text/event-stream')) {
       const location = `http://${leader}${encodeURI(own)}${search && `?${search}`}`
       return { status: 302, headers: { location } }
@@ -93,7 +93,10 @@ export class RelayActor extends Actor {
     }
   }
 
-  /** The leader knows only its own host names. So `host` names the leader, and `x-forwarded-host` this process, as the page did. */
+  /**
+   * The headers to forward. The leader accepts only its own host names, so `host` names the leader, and `x-forwarded-host` keeps the host that the
+   * client used.
+   */
   #passedOn({ headers, clientIp }: HttpRequest, leader: Address): HttpRequest['headers'] {
     const { host = '', 'x-forwarded-for': clients, 'x-forwarded-host': hosts } = headers
     const and = (before: string | undefined, last: string): string =>
@@ -106,7 +109,7 @@ export class RelayActor extends Actor {
   }
 }
 
-/** The path as the leader's process knows it: a path that names no actor reaches this one with its id in front. */
+/** Removes the relay's id from the path. A request whose path names no actor reaches the relay with the relay's id in front. */
 function withoutId(path: string, id: string): string {
   return path.startsWith(`/${id}/`) ? path.slice(id.length + 1) : path
 }

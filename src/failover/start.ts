@@ -1,5 +1,5 @@
-// Starts a scheduler that survives the death of its process: several processes run, one of them leads and has the scheduler, and what the
-// scheduler must not forget is in a log that all of them keep.
+// Starts a scheduler that survives the death of its process: several processes run, one of them leads and has the scheduler, and the scheduler's
+// state is in a log that all of them replicate.
 
 import type { Runtime } from '../actors/runtime/runtime.ts'
 import { type Address, idOf, parseAddress, type Pid } from '../actors/pid.ts'
@@ -15,7 +15,7 @@ import { RELAY_ID, RelayActor } from './relay.ts'
 import { openStore, type Store, StoreActor, StoreProtocol } from './store.ts'
 import { followLogMembers } from './zookeeper-log-members.ts'
 
-/** Word for these processes in messages. */
+/** The name of these processes in messages. */
 const KIND = 'scheduler'
 /** Start of the names of nodes in ZooKeeper. */
 const LABEL = 'process'
@@ -32,7 +32,7 @@ export interface FailoverOptions {
   }
   /** Paths that the scheduler serves. A standby passes requests for them on. */
   readonly paths: readonly string[]
-  /** Name of the header by which a standby says who has answered. */
+  /** Name of the response header in which a standby gives the address of the leader that answered. */
   readonly header: string
   /** Spawns the scheduler. Called when this process has been elected, and has read its records. */
   readonly start: (store: Store) => Pid | Promise<Pid>

@@ -1,8 +1,8 @@
-// Records of a process that leads, by table and key, in a replicated log. Another process that is elected later finds them all.
+// The leader's records, by table and key, in a replicated log. A later leader finds them all.
 //
 // The log holds changes, each the new value of a record or its removal. Applying the same change twice changes nothing, so the log can be
-// shortened without a pause: all records are appended once more, piece by piece, between new changes. When the last piece is written,
-// everything before the first one is dropped, because each record that exists has its latest value behind that point.
+// compacted without a pause: all records are appended once more, piece by piece, between new changes. When the last piece is written,
+// everything before the first piece is dropped, because each record that exists has its latest value after that point.
 
 import * as v from 'valibot'
 import { Actor } from '../actors/actor.ts'
@@ -32,17 +32,17 @@ export interface Store {
   readonly tables: Tables
   /**
    * Resolves when a quorum has these changes on disk, together or not at all. An actor awaits it by `this.resume`. If another process
-   * leads by now, this process ends, and the promise stays open. Rejects with a `UserError` if the changes are too large for one entry.
+   * leads by now, this process ends, and the promise never settles. Rejects with a `UserError` if the changes are too large for one entry.
    */
   commit(changes: readonly Change[]): Promise<void>
 }
 
-/** An entry takes no more records than these when the log is shortened, so that other work is done in between. */
+/** Maximum number of records in one entry while the log is compacted, so that other work is done in between. */
 const RECORDS_IN_PIECE = 200
 const BYTES_IN_PIECE = 1024 * 1024
 /** How many positions are read at once. */
 const READ_AT_ONCE = 64
-/** A log with fewer changes since the last shortening is left as it is. */
+/** The log is compacted only after more than this many changes since the last compaction. */
 const LEAST_CHANGES = 1_000
 
 const Changes = v.array(
@@ -156,7 +156,7 @@ export class StoreActor extends Actor {
         for (let bytes = 0; at < end; at++) {
           const [table, key] = keys[at]!
           const value = this.#tables.get(table)?.get(key)
-          // A record that was removed meanwhile has that change behind the mark.
+          // The record was removed meanwhile, and its removal is in the log after the mark.
           if (value === undefined) continue
           bytes += encode(value).length
           if (piece.length > 0 && bytes > BYTES_IN_PIECE) break
@@ -184,7 +184,7 @@ export async function openStore(ref: Ref<typeof StoreProtocol.entries>): Promise
   }
 }
 
-/** Returns by how many there are more records now. */
+/** Applies a change. Returns the change in the number of records. */
 function put(tables: Map<string, Map<string, unknown>>, { table, key, value }: Change): number {
   let records = tables.get(table)
   if (!records) tables.set(table, (records = new Map()))

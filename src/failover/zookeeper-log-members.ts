@@ -1,7 +1,7 @@
 // Finds the processes that keep a log through ZooKeeper: as in Mesos, they have nodes under a folder of their own.
 //
 // A quorum of N is safe among at most 2N−1 replicas: among more, two separate groups could each have a quorum. So the log never
-// has more members, and a process too many ends with an error. A process that leaves ZooKeeper's list stays a member until
+// has more members, and a surplus process ends with an error. A process that leaves ZooKeeper's list stays a member until
 // another one takes its place: its session may have ended while the process and its replica still run.
 
 import { type Address, addressOf, idOf, parsePid, pid } from '../actors/pid.ts'
@@ -16,7 +16,7 @@ import type { Member, ZooKeeperAccess } from '../zookeeper/group.ts'
 const FOLDER = 'log_replicas'
 /** Start of the nodes' names. Mesos uses only a number, which our library cannot create. No log mixes the two kinds anyway. */
 const LABEL = 'replica'
-/** How many session timeouts a process too many waits before it ends: the node of one that is gone may vanish meanwhile. */
+/** How many session timeouts a surplus process waits before it ends: the node of a dead process may expire meanwhile. */
 const SESSIONS_TO_WAIT = 2
 
 /** The log's new members; undefined if ZooKeeper lists too many processes, so that nothing can change. */
@@ -32,12 +32,12 @@ export function nextMembers(
 }
 
 export interface FollowedLog {
-  /** The log was opened with them. */
+  /** The members with which the log was opened. */
   readonly members: Members
   readonly quorum: number
-  /** Word for the processes that keep the log. Default: `master`. */
+  /** The name of the log's processes in messages. Default: `master`. */
   readonly kind?: string
-  /** Path of the replicas' parent. Default: where Mesos' masters have theirs. */
+  /** Path of the replicas' parent. Default: the path that Mesos' masters use. */
   readonly path?: string
 }
 
@@ -52,7 +52,7 @@ export function followLogMembers(
   let tooMany: readonly Address[] | undefined
   const heard = (entered: readonly Member[]): void => {
     const addresses = entered.map(addressIn).filter(address => address !== undefined)
-    // Until the list contains this process' own node, it is not used.
+    // Ignore the list until it contains this process' own node.
     if (!addresses.includes(runtime.address)) return
     const next = nextMembers(members.addresses, addresses, most)
     tooMany = next ? undefined : addresses
@@ -64,7 +64,7 @@ export function followLogMembers(
     }
   }
   const about = pid(REPLICA_ID, runtime.address)
-  // Number of nodes to read: enough for processes too many, and for those that are gone but still listed.
+  // Number of nodes to read: enough for surplus processes, and for processes that are gone but still listed.
   const read = 4 * most + 16
   const attendant = new Attendant({
     url,

@@ -1,9 +1,9 @@
-// Names and addresses of all that runs in the cluster, kept by the events of the leading master. Pure.
+// Names and addresses of everything that runs in the cluster, updated from the events of the leading master. Pure.
 //
-// An event may concern ten thousand instances, so it is taken in steps. Between two of them all names can be looked up.
+// An event may concern ten thousand instances, so it is applied in steps. Names can be looked up between two steps.
 //
-// A new leader does not know at first what runs on agents that have yet to register with it. What was known of them stays until they
-// have, so no name disappears because masters change.
+// A new leader does not know the tasks of agents that have yet to re-register. The records of those tasks are kept until the agents have
+// re-registered, so no name disappears in a master failover.
 
 import type { Steps } from '../base/steps.ts'
 import { isTerminal } from '../messages/status.ts'
@@ -43,7 +43,7 @@ export class Directory {
   readonly #instances = new Instances()
   readonly #agentIps = new Map<string, string | undefined>()
   readonly #frameworks = new Map<string, FrameworkEntry>()
-  /** Instances that the present leader has not spoken of yet. */
+  /** Instances that the present leader has not confirmed yet. */
   readonly #held = new Set<string>()
   #tellsHealth = true
   /** Whether the directory has taken in the whole state of a master. */
@@ -53,7 +53,9 @@ export class Directory {
     this.#naming = naming
   }
 
-  /** The web addresses of all frameworks with this name. A framework without a scheduler comes last: if it was given up, it stays for days. */
+  /**
+   * The web addresses of all frameworks with this name. Disconnected frameworks come last, because an abandoned framework may stay listed for days.
+   */
   pagesOf(name: string): readonly string[] {
     const called = [...this.#frameworks.values()].filter(each => each.framework_info.name === name)
     return [...called.filter(isConnected), ...called.filter(each => !isConnected(each))].flatMap(
@@ -76,13 +78,13 @@ export class Directory {
     }
   }
 
-  /** Another master leads, or the same one is heard anew. */
+  /** Called when another master leads, or after reconnecting to the same leader. */
   led(known: MastersKnown): void {
     this.#tellsHealth = known.tellsHealth
     this.book.put('masters', masterRecords(known, this.#naming.domain))
   }
 
-  /** Returns the agent that has come back, if it has instances which the leader has not confirmed. */
+  /** Applies an event. If it adds an agent that still has instances which the leader has not confirmed, returns that agent's id. */
   *take(event: MasterEvent): Steps<string | undefined> {
     if (event.subscribed) yield* this.#begin(event.subscribed.get_state ?? {})
     if (event.task_added) this.#put(instanceOf(event.task_added.task))
@@ -113,7 +115,7 @@ export class Directory {
     const { agents = [], recovered_agents: recovered = [] } = state.get_agents ?? {}
     const present = new Set(agents.map(({ agent_info: info }) => info.id?.value))
     const expected = new Set(recovered.map(({ id }) => id?.value))
-    // A leader that knows no agent at all has lost its memory, not its agents.
+    // A leader that knows no agent at all has lost its state; its agents are probably still running.
     const isEmpty = agents.length === 0 && recovered.length === 0
     for (const id of this.#agentIps.keys()) {
       if (!present.has(id) && !expected.has(id) && !isEmpty) yield* this.#removeAgent(id)

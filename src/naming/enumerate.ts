@@ -8,7 +8,7 @@ import { contentOf, type NameRecord } from './records/record.ts'
 /** Longer texts take too long to be encoded in one step. */
 const PIECE_LENGTH = 64 * 1024
 
-/** A step for each task. */
+/** Builds the answer in steps, one for each task. */
 export function* enumeration(frameworks: Iterable<ListedFramework>): Steps<Pieces> {
   const encoder = new TextEncoder()
   const pieces: Uint8Array[] = []

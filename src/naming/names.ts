@@ -23,12 +23,12 @@ import type { MastersKnown } from './records/master-records.ts'
 import { address } from './records/record.ts'
 import type { Naming } from './records/task-records.ts'
 
-/** An agent that has come back tells its master at once what runs on it. */
+/** How long unconfirmed instances are kept after their agent has re-registered. The agent reports its tasks to the master at once. */
 const CONFIRM_MS = seconds(2)
-/** As long as masters wait for their agents after a failover, by default. */
+/** How long unconfirmed instances are kept after a failover: as long as masters wait for their agents by default. */
 const HOLD_MS = minutes(10)
 
-/** Resolves with the answer of another DNS server, to the same bytes; rejects if there is none. */
+/** Forwards a query unchanged to another DNS server. Resolves with its answer; rejects if there is none. */
 export type Forward = (message: Uint8Array, by: Carrier) => Promise<Uint8Array>
 export type Carrier = 'udp' | 'tcp'
 
@@ -44,7 +44,7 @@ export interface NamesOptions {
   readonly config: object
   /** Called with the web addresses of all schedulers named `marathon`, whenever something has changed. */
   readonly changed?: (marathons: readonly string[]) => void
-  /** Called in the first turn with what brings events and questions in. */
+  /** Called in the first turn with the callbacks that deliver events and DNS queries to this actor. */
   readonly open: (inlets: Inlets) => void
 }
 
@@ -52,7 +52,7 @@ export interface NamesOptions {
 export interface Inlets {
   readonly led: (masters: MastersKnown) => void
   readonly heard: (event: MasterEvent) => void
-  /** `reply` is not called for what deserves no answer. */
+  /** Delivers a DNS query. `reply` is not called for a message that gets no answer. */
   readonly asked: (message: Uint8Array, by: Carrier, reply: (answer: Uint8Array) => void) => void
 }
 
@@ -62,13 +62,13 @@ export class Names extends Actor {
   readonly serves = []
   readonly #o: NamesOptions
   readonly #directory: Directory
-  /** In seconds since the epoch, so that it grows across restarts. */
+  /** The zone's SOA serial, in seconds since the epoch, so that it grows across restarts. */
   #serial = 0
   #holding: Timer | undefined
-  /** Changes of the directory. One begins when the one before has ended, though questions are answered meanwhile. */
+  /** Pending changes of the directory. They are applied one after another; queries are answered meanwhile. */
   readonly #changes = new Fifo<() => Steps<void> | void>()
   #isChanging = false
-  /** The answer that is being made for all who ask for the whole list. */
+  /** The answer to `/v1/enumerate` that is being built, shared by concurrent requests. */
   #enumeration: Promise<HttpResponse> | undefined
 
   constructor(options: NamesOptions) {
@@ -142,7 +142,7 @@ export class Names extends Actor {
     return this.#enumeration
   }
 
-  /** Sockets are looked at between two pieces of the work, and questions are answered. Each piece is an event of this actor. */
+  /** Runs the steps in slices, so that sockets are polled and queries answered in between. Each slice is an event of this actor. */
   #paced<T>(steps: Steps<T>): Promise<T> {
     const { clock } = this
     const soon = (run: () => void): void => clock.soon(this.defer(run), true)
@@ -221,6 +221,6 @@ function asName(given: string): [name: string, shown: string] {
   return [name, `${name}.`]
 }
 
-/** Mesos-DNS answers with one empty entry where there is none, and scripts count on it. */
+/** Mesos-DNS answers with one empty entry if nothing is found, and scripts rely on that. */
 const orNothing = <T>(found: readonly T[], nothing: T): readonly T[] =>
   found.length > 0 ? found : [nothing]

@@ -24,7 +24,7 @@ export interface Impossible {
 }
 
 /**
- * Resources that an operation converts, not allocated to a role. They have to be valid; whether they are there is for `applied` to say.
+ * The resources that an operation consumes and produces, not allocated to a role. They must be valid; `applied` checks whether they are available.
  */
 export function convert(operation: OfferOperation): Conversion | Impossible {
   switch (operation.type) {
@@ -69,7 +69,7 @@ export function applied(total: Resources, operation: OfferOperation): Resources 
     return { error: `${describe(total)} does not contain ${describe(from)}` }
   }
   const rest = total.subtract(from)
-  // A shared volume is there once for each of its users.
+  // A shared volume is counted once for each of its users.
   const shared = operation.type === 'DESTROY' ? from.shared().list() : []
   const used = shared.find(volume => rest.contains(Resources.of([volume])))
   if (used) {
@@ -81,7 +81,7 @@ export function applied(total: Resources, operation: OfferOperation): Resources 
   return rest.add(to)
 }
 
-/** The part of an agent's resources that the agent has to store, because its `--resources` do not say it. */
+/** The part of an agent's resources that the agent has to store, because its `--resources` do not include it: dynamic reservations and volumes. */
 export function toBeStored(total: Resources): Resources {
   return total.filter(isMade)
 }
@@ -89,7 +89,7 @@ export function toBeStored(total: Resources): Resources {
 const isMade = ({ disk, reservations }: Kind): boolean =>
   disk?.persistence !== undefined || reservations.some(({ type }) => type === 'DYNAMIC')
 
-/** The operation with other forms of its resources. */
+/** A copy of the operation, with `change` applied to each of its resources. */
 export function mapResources(
   operation: OfferOperation,
   change: (resource: Resource) => Resource,
@@ -137,7 +137,7 @@ function between(from: readonly Resource[], to: readonly Resource[]): Conversion
   return { from: Resources.of(from).unallocate(), to: Resources.of(to).unallocate() }
 }
 
-/** Without the most refined reservation. */
+/** The resource without its most refined reservation. */
 function withoutReservation(resource: Resource): Resource {
   return reserved(resource, reservationsOf(resource).slice(0, -1))
 }

@@ -23,7 +23,7 @@ export class Entry {
   readonly ranges: Ranges
   /** Sorted, without duplicates. */
   readonly items: readonly string[]
-  /** How many of a resource that exists only as a whole there are (see `Kind.wholeMilli`); 1 for all other resources. */
+  /** The number of copies of an indivisible resource (see `Kind.wholeMilli`); 1 for all other resources. */
   readonly count: number
   #resource: Resource | undefined
 

@@ -1,7 +1,7 @@
 // The kind of a resource: all its properties except the amount. Only amounts of the same kind may be added.
 //
 // A kind has a key, a string that contains all these properties. Kinds with equal keys are the same. The key is computed once, and
-// entries that are computed from others share their kind, so most comparisons are those of one string with itself.
+// entries that are computed from others share their kind, so most comparisons compare a string with itself.
 
 import type { DiskInfo, ReservationInfo, Resource } from '../messages/resource.ts'
 import type { ResourceProviderID } from '../messages/ids.ts'

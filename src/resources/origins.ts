@@ -13,7 +13,7 @@ export interface Held {
   readonly origins: readonly Origin[]
 }
 
-/** The origin of what is made now. */
+/** The origin of a reservation or volume that is made now. */
 export const originNow = (
   made_ms: number,
   framework_id: FrameworkID | undefined,
@@ -44,7 +44,7 @@ export function originsAfter(
       reservations: [...reservations],
       ...(volume !== undefined && { volume }),
     }
-    // This asks the resources, not the origins: a reservation or volume made before origins were recorded has none, and gets none now.
+    // Checks the resources, not the origins: a reservation or volume from before origins were recorded has no origin, and must not get one now.
     if (!has(before.resources, origin)) made.set(canonical([reservations, volume]), origin)
   }
   return [...left, ...made.values()]

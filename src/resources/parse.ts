@@ -26,7 +26,7 @@ export function parseResources(text: string, options: ParseOptions = {}): Resour
   return Resources.of(parseResourceList(text, options))
 }
 
-/** Reads the same as a list that keeps amounts of zero: to an agent, `gpus:0` means "no GPUs", and not "count them". */
+/** As `parseResources`, but returns a list that keeps amounts of zero: to an agent, `gpus:0` means "no GPUs", and not "detect the GPUs". */
 export function parseResourceList(text: string, options: ParseOptions = {}): Resource[] {
   const defaultRole = options.defaultRole ?? DEFAULT_ROLE
   const list = text.trimStart().startsWith('[') ? parseJson(text) : parseShort(text)

@@ -1,7 +1,7 @@
 // Sets of integers, such as ports, as arrays of ranges that include both ends.
 //
 // In the normal form the ranges ascend, none is empty, and there is a gap between each two: 31000-31005 and 31006-32000 are one
-// range. All functions expect and return the normal form; `normalise` makes it of any ranges. No function changes its arguments;
+// range. All functions expect and return the normal form; `normalise` converts any ranges to it. No function changes its arguments;
 // a result that equals an argument may be that argument.
 
 import type { Range } from '../messages/values.ts'

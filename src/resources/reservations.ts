@@ -52,8 +52,8 @@ export function toRefinement(resource: Resource): Resource {
 }
 
 /**
- * The new form with the fields of the old one beside it, as far as these can say the same. Operators' tools of all ages read what
- * is shown to them.
+ * The resource in the new form, plus the fields of the old form if they can express the same reservation. Both old and new operator tools can read
+ * this.
  */
 export function toBothForms(resource: Resource): Resource {
   const old = toPreRefinement(resource)

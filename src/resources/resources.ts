@@ -84,7 +84,7 @@ export class Resources {
     return this.#entries.length === 0
   }
 
-  /** Whether all is unreserved, not revocable and not shared: what every framework may be offered. */
+  /** Whether all resources are unreserved, not revocable and not shared, so that every framework may be offered them. */
   get isCommon(): boolean {
     this.#isCommon ??= this.#entries.every(
       ({ kind }) => !kind.isReserved && !kind.revocable && !kind.shared,
@@ -288,7 +288,7 @@ export class Resources {
   }
 }
 
-/** Searches the list. Most agents have four kinds, and for so few a search is faster than a map. */
+/** Linear search. Most agents have four kinds, and for so few this is faster than a map. */
 function indexOf(entries: readonly { readonly kind: Kind }[], kind: Kind): number {
   for (let i = 0; i < entries.length; i++) {
     const other = entries[i]!.kind

@@ -34,7 +34,7 @@ export function taskJson(task: Task): Record<string, unknown> {
   }
 }
 
-/** Accounts are kept in thousandths, but a task has the amounts that its framework gave it. */
+/** Resource accounting rounds to thousandths, but a task is shown with the exact amounts that its framework gave. */
 function taskResources(list: readonly Resource[]): StateResources {
   const shown: Record<string, number | string> = { ...stateResources(Resources.of(list)) }
   for (const { name, revocable, scalar } of list) {
@@ -47,7 +47,7 @@ function taskResources(list: readonly Resource[]): StateResources {
   return shown as StateResources
 }
 
-/** JSON has no number for a limit that is none: its name stands there, as in the v1 API. */
+/** JSON has no number for an unlimited value, so it is shown as the string "Infinity", as in the v1 API. */
 function taskLimits(limits: NonNullable<Task['limits']>): Record<string, number | string> {
   return Object.fromEntries(
     Object.entries(limits).map(([name, { value }]) => [

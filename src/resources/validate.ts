@@ -82,7 +82,7 @@ export function validateAgentResources(resources: readonly Resource[]): string |
   return undefined
 }
 
-/** Why nobody can have so many GPUs; undefined if the resource is another one, or a whole number of them. */
+/** Why an amount of GPUs is invalid; undefined if it is a whole number, or if the resource is not `gpus`. */
 export function validateGpus({ name, scalar }: Resource): string | undefined {
   return name === 'gpus' && scalar && !Number.isInteger(scalar.value)
     ? "The 'gpus' resource must be an unsigned integer"
@@ -181,7 +181,7 @@ function validateReservations(
   return validateBothForms(resource, stack)
 }
 
-/** The fields of the old form may stand beside a single reservation if they say the same. Returns what contradicts it. */
+/** The fields of the old form may accompany a single reservation if they agree with it. Returns the contradiction, if there is one. */
 function validateBothForms(
   { role, reservation }: Resource,
   stack: readonly ReservationInfo[],

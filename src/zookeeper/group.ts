@@ -2,14 +2,14 @@
 // group, and follows its members.
 //
 // The group repeats one round: join, list the nodes, read new ones. A round runs when ZooKeeper reports a change, and at least a few times
-// within the session's timeout. These rounds replace pings: a lost notice costs only a moment, and a silent ZooKeeper is noticed.
+// within the session's timeout. These rounds replace pings: a lost notification costs only a moment, and a silent ZooKeeper is noticed.
 //
 // *This process' own clock decides whether the session lives.* ZooKeeper expires a session when its leading server has heard nothing of it for
-// the timeout. Three things make that earlier than it seems here:
-// - An answer may come late, or be read late by a process that stood still. So time counts from when the request was sent.
-// - A server that is cut off from the others goes on to answer what it knows itself. So only `confirm` counts, which most servers answer.
-// - A server tells the leading one every half tick which sessions it heard of, and may be cut off just before. A timeout is two ticks at
-//   least, so this takes up to a quarter of it.
+// the timeout. For three reasons that can happen earlier than it seems to this process:
+// - An answer may come late, or be read late by a process that was paused. So time counts from when the request was sent.
+// - A server that is cut off from the others keeps answering from its own data. So only `confirm` counts, which needs a majority of the servers.
+// - A server tells the leading server every half tick which sessions it heard of, and may be cut off just before. A timeout is two ticks at
+//   least, so this takes up to a quarter of the timeout.
 
 import type { Context } from '../actors/actor.ts'
 import type { Timer } from '../actors/clock.ts'
@@ -20,9 +20,9 @@ import { type MemberName, memberNames } from './members.ts'
 import { type OpenSession, type Session, ZooKeeperError } from './session.ts'
 import type { ZooKeeperUrl } from './url.ts'
 
-/** Minimum number of rounds within a session's timeout. A member looks more often, so that it can rely on its session for longer. */
+/** Minimum number of rounds within a session's timeout. A member polls more often, so that it can rely on its session for longer. */
 const QUESTIONS = { member: 8, follower: 4 }
-/** The part of the timeout for which a confirmed session lives: all but a quarter, and a little less for slow answers. */
+/** The fraction of the timeout for which a confirmed session certainly lives: three quarters, minus a margin for slow answers. */
 const RELIABLE_PART = 0.7
 const REOPEN_MS = 100
 const COMPLAINT_MS = seconds(30)
@@ -68,7 +68,7 @@ export class Group {
   #session: Session | undefined
   /** When the last answered request was sent. */
   #answeredAtMs: number | undefined
-  /** When the last request was sent by which most servers confirmed this process' node. */
+  /** When the last successful `confirm` of this process' node was sent. */
   #confirmedAtMs: number | undefined
   /** The name of this process' node. */
   #own: string | undefined
@@ -327,7 +327,7 @@ export class Group {
     return undefined
   }
 
-  /** Handles a refused request. It is repeated, unless this process has to join and never can. */
+  /** Handles a refused request. The next round retries it, unless this process has to join and lacks the permission: then this throws. */
   #refused(error: ZooKeeperError): void {
     const { entry, path } = this.#o
     const servers = this.#o.url.servers.join()
@@ -343,7 +343,7 @@ export class Group {
       case 'OTHER':
         return this.#complainOf('ZooKeeper refuses what it is asked', { error: error.message })
       default:
-        // A connection that breaks is made again, and that is told.
+        // Nothing to do: a broken connection is re-established, and the `connected` event starts a new round.
         return
     }
   }

@@ -1,12 +1,12 @@
 // Real sessions with ZooKeeper, by the library node-zookeeper-client.
 //
-// The library speaks the protocol, and changes servers. This file stands between its socket and its parser, which the library calls
+// The library speaks the protocol, and switches between servers. This file stands between its socket and its parser, which the library calls
 // `connectionManager`, and corrects five things:
-// - It cuts whole frames of bounded size. The library would accept any size, and keep half a frame for the next connection.
+// - It passes on only whole frames of bounded size. The library would accept any size, and keep half a frame for the next connection.
 // - A frame that the library cannot read ends the connection, and not the process.
 // - `reconnect` ends a silent connection. The library would wait for ever.
 // - Requests without an answer are rejected when the session ends, or when the answer cannot be read. The library would forget them.
-// - Credentials are sent before requests that waited for the connection. The library would send them last, and ZooKeeper refuse the requests.
+// - Credentials are sent before requests that waited for the connection. The library would send them last, and ZooKeeper would refuse the requests.
 
 import zookeeper, { type Client, type Exception } from 'node-zookeeper-client'
 import type { Socket } from 'node:net'
@@ -29,7 +29,7 @@ const MOST_FRAME_BYTES = 8 * 1024 * 1024
 const SPIN_MS = 1_000
 
 interface Packet {
-  /** `xid` is negative if the library itself asks: a ping, credentials, watches. Requests of others get theirs when they are sent. */
+  /** `xid` is negative for the library's own requests: a ping, credentials, watches. Other requests get their `xid` when they are sent. */
   readonly request: { readonly header: { readonly xid?: number } | null }
 }
 
@@ -167,7 +167,7 @@ class LibrarySession implements Session {
     if (this.#state === 'open') this.#events.changed()
   }
 
-  /** `why`: it has ended by itself. */
+  /** `why` is given if the session ended by itself, and not by `abandon`. */
   #end(why?: string): void {
     if (this.#state === 'ended') return
     const wasOpen = this.#state === 'open'
@@ -176,7 +176,7 @@ class LibrarySession implements Session {
     if (why !== undefined && wasOpen) this.#events.ended(why)
   }
 
-  /** All that is under way. */
+  /** Rejects all pending requests. */
   #reject(code: ZooKeeperCode, why: string): void {
     for (const reject of this.#asked) reject(new ZooKeeperError(code, why))
     this.#asked.clear()
@@ -199,7 +199,7 @@ class LibrarySession implements Session {
     })
   }
 
-  /** Puts itself between the library's socket and its parser. */
+  /** Installs the hooks between the library's socket and its parser. */
   #guard(): void {
     const manager = this.#manager
     for (const name of ['onSocketData', 'onSocketConnected', 'connect'] as const)
@@ -213,7 +213,7 @@ class LibrarySession implements Session {
       if (this.#state !== 'open') return this.#hangUp()
       const { queue } = manager.packetQueue
       const waiting = queue.splice(0)
-      // This puts credentials and watches into the queue. Those that an earlier connection did not send are out of date.
+      // This queues the credentials and watches. The library's own requests that are left from an earlier connection are out of date, and dropped.
       onConnected()
       queue.push(...waiting.filter(({ request }) => !((request.header?.xid ?? 0) < 0)))
     }
@@ -223,7 +223,7 @@ class LibrarySession implements Session {
         for (const frame of frames.push(chunk)) {
           this.heard++
           onFrame(frame)
-          // One frame may end the connection, and what follows it belongs to nobody then.
+          // A frame may end the connection; the frames after it are then discarded.
           if (socket?.destroyed) return
         }
       } catch (error) {
@@ -234,12 +234,12 @@ class LibrarySession implements Session {
   }
 }
 
-/** Cuts a stream of bytes into frames: a length of four bytes, and as many bytes. */
+/** Splits a stream of bytes into frames: a four-byte length, then that many bytes. */
 export class Frames {
   #waiting: Buffer[] = []
   #bytes = 0
 
-  /** The frames that are whole by now, each with its length. Throws if one is longer than there is reason to. */
+  /** Adds a chunk, and returns the frames that are complete now, each with its length prefix. Throws if a length is negative or too large. */
   push(chunk: Buffer): Buffer[] {
     const frames: Buffer[] = []
     this.#waiting.push(chunk)
@@ -256,7 +256,7 @@ export class Frames {
     return frames
   }
 
-  /** The first chunk, which has so many bytes at least. */
+  /** Returns the first chunk, after joining all chunks if it is shorter than `bytes`. */
   #whole(bytes: number): Buffer {
     if (this.#waiting[0]!.length < bytes) this.#waiting = [Buffer.concat(this.#waiting)]
     return this.#waiting[0]!

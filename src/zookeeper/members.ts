@@ -1,7 +1,6 @@
 // Finds the members of a group from the names of its nodes: `label_0000000007`, or the number alone. Pure.
 //
-// ZooKeeper appends the number, one higher for each node, so that the lowest is the oldest. Whatever else lies there (the log's
-// own folder, for one) is nobody's.
+// ZooKeeper appends the number, one higher for each node, so that the lowest is the oldest. Other nodes, such as the log's folder, are not members.
 
 export interface MemberName {
   readonly name: string
@@ -16,7 +15,7 @@ export function memberName(name: string): MemberName | undefined {
   return digits === undefined ? undefined : { name, label, sequence: Number(digits) }
 }
 
-/** Those of these nodes that are members, the oldest first, whatever their labels. */
+/** The nodes among `names` that are members, the oldest first, whatever their labels. */
 export function memberNames(names: readonly string[]): readonly MemberName[] {
   return names
     .map(memberName)

@@ -12,10 +12,10 @@ export type ZooKeeperCode =
   | 'NODE_EXISTS'
   | 'NO_AUTH'
   | 'INVALID_ACL'
-  /** The answer will not come: what was asked for may have been done. */
+  /** The answer will not come; the request may or may not have taken effect. */
   | 'CONNECTION_LOSS'
   | 'SESSION_ENDED'
-  /** Whatever else it may say. */
+  /** Any other error. */
   | 'OTHER'
 
 export class ZooKeeperError extends Error {
@@ -27,7 +27,7 @@ export class ZooKeeperError extends Error {
     this.code = code
   }
 
-  /** Whether ZooKeeper itself has spoken: then it knows the session. */
+  /** Whether the error is an answer from ZooKeeper, which shows that ZooKeeper still knows the session. */
   get isAnswer(): boolean {
     return this.code !== 'CONNECTION_LOSS' && this.code !== 'SESSION_ENDED'
   }
@@ -37,42 +37,45 @@ export type NodeKind = 'persistent' | 'ephemeral sequential'
 
 export interface NodeContent {
   readonly data: Uint8Array
-  /** The id of the session that it ends with; of a persistent node none that there is. */
+  /** The id of the session that owns an ephemeral node. For a persistent node, an id that no session has. */
   readonly owner: string
 }
 
-/** All that is asked rejects with a `ZooKeeperError`. Paths are absolute. */
+/** A failed request rejects with a `ZooKeeperError`. Paths are absolute. */
 export interface Session {
-  /** Hexadecimal. Known once it was connected. */
+  /** The session id, in hexadecimal. Known after the first connection. */
   readonly id: string
-  /** As ZooKeeper has granted it, which may differ from what was asked for. Known once it was connected. */
+  /** The session timeout that ZooKeeper has granted, which may differ from the requested one. Known after the first connection. */
   readonly timeoutMs: number
-  /** How many times anything was heard of ZooKeeper. */
+  /** Number of messages received from ZooKeeper so far. */
   readonly heard: number
-  /** `changed` is called, once, when that changes. */
+  /** Whether the node exists. Leaves a watch: `changed` is called once when that changes. */
   exists(path: string): Promise<boolean>
-  /** Names. `changed` is called, once, when there are others, or the node goes. */
+  /** The names of the node's children. Leaves a watch: `changed` is called once when the children change, or the node is deleted. */
   children(path: string): Promise<readonly string[]>
   read(path: string): Promise<NodeContent>
-  /** Whoever has given credentials owns the node, and others may read it; without, it is everybody's. Resolves to its path. */
+  /**
+   * Creates a node, and resolves to its path. With credentials, the creator owns the node and others may only read it; without, everybody has full
+   * access.
+   */
   create(path: string, data: Uint8Array, kind: NodeKind): Promise<string>
   /**
-   * Resolves if the node exists by agreement of most servers, which also know this session. Other answers than this one and that of `create`
-   * come from a single server, which may have lost the others.
+   * Resolves if a majority of the servers agree that the node exists, and also know this session. Except for `confirm` and `create`, answers come
+   * from a single server, which may be cut off from the others.
    */
   confirm(path: string): Promise<void>
-  /** Breaks the connection, which seems dead; another one is made by itself. */
+  /** Closes a connection that seems dead; a new connection is made automatically. */
   reconnect(): void
-  /** Says nothing more to ZooKeeper, which will find the session expired. */
+  /** Stops talking to ZooKeeper without closing the session, which will then expire. */
   abandon(): void
   /** Ends the session, with its nodes, at once if ZooKeeper can be reached. */
   close(): void
 }
 
 export interface SessionEvents {
-  /** Again after each lost connection. */
+  /** Called when the session is connected, and again after each reconnect. */
   readonly connected: () => void
-  /** ZooKeeper has ended it. Not called after `abandon` or `close`. */
+  /** ZooKeeper has ended the session. Not called after `abandon` or `close`. */
   readonly ended: (why: string) => void
   readonly changed: () => void
 }
@@ -83,5 +86,5 @@ export interface SessionOptions {
   readonly timeoutMs: number
 }
 
-/** Resolves or fails by the events; never throws. */
+/** Opens a session. Success and failure are reported through `events`; this never throws. */
 export type OpenSession = (options: SessionOptions, events: SessionEvents) => Session

@@ -10,7 +10,7 @@ export interface Credentials {
 
 export interface ZooKeeperUrl {
   readonly servers: readonly Address[]
-  /** Path of the node under which everything is kept; begins with `/`, and is longer than that. */
+  /** Path of the node under which everything is kept; begins with `/`, and is not the root itself. */
   readonly path: string
   readonly credentials?: Credentials
 }
@@ -56,12 +56,12 @@ function parsePath(text: string): string {
   if (path === '') {
     refuse("it needs the path of a node, such as /mesos: '/' itself is not supported")
   }
-  // Before an @ there may be a password, where a slash has come into the user's name or into the password itself.
+  // Hide the text before an @: it may be a password, if the user name or the password contains a slash.
   if (!isNodePath(path)) refuse(`'${text.replace(/^.*@/s, '<secret>@')}' is not the path of a node`)
   return path
 }
 
-/** A path that ZooKeeper takes: no empty or relative parts, and no characters that nobody sees. */
+/** Whether ZooKeeper accepts the path: no empty or relative parts, and no unprintable characters. */
 function isNodePath(path: string): boolean {
   const parts = path.split('/').slice(1)
   // oxlint-disable-next-line no-control-regex -- they are what is looked for

@@ -1,4 +1,4 @@
-// The answer to a question about a name of the cluster.
+// The answer to a DNS query for a name of the cluster.
 
 import type { Random } from '../../base/random.ts'
 import type { NameBook } from '../records/name-book.ts'
@@ -9,7 +9,7 @@ import { type Reply, type ReplyRecord, type StartOfAuthority, TYPES } from './re
 export interface Zone {
   readonly domain: string
   readonly book: NameBook
-  /** False until a master has been heard: a name that is not known yet may exist. */
+  /** False until a master's state has been received: until then an unknown name may still exist. */
   readonly isKnown: boolean
   readonly serial: number
   /** In seconds. */
@@ -17,13 +17,13 @@ export interface Zone {
 }
 
 const CLASSES: readonly number[] = [1, TYPES.ANY]
-/** Clients follow the first services of an answer, and ask for the addresses of others. */
+/** Addresses are added for at most this many SRV records. Clients use the first records of an answer, and can query the addresses of the others. */
 const MOST_ADDITIONAL = 32
 
-/** No record takes less. */
+/** Minimum size of a record in a reply. */
 const LEAST_RECORD_BYTES = 16
 
-/** `most`: bytes that the client takes. Undefined if the name belongs to others. */
+/** `most`: the largest reply that the client accepts, in bytes. Undefined if the name is outside of the cluster's domain. */
 export function answer(query: Query, zone: Zone, random: Random, most: number): Reply | undefined {
   const { name } = query
   if (query.edns && query.edns.version > 0) return { rcode: 'BADVERS' }
@@ -31,7 +31,7 @@ export function answer(query: Query, zone: Zone, random: Random, most: number): 
   if (name !== zone.domain && !name.endsWith(`.${zone.domain}`)) return undefined
   if (!CLASSES.includes(query.class)) return { rcode: 'REFUSED' }
   if (!zone.isKnown) return { rcode: 'SERVFAIL' }
-  // One more than fit, so that the client hears of those that are missing.
+  // Take more records than fit, so that the reply is marked as truncated if records are missing.
   const some: Some = records => sample(records, Math.ceil(most / LEAST_RECORD_BYTES), random)
   const answers = recordsFor(query, zone, some)
   if (answers.length > 0) {

@@ -1,5 +1,5 @@
-// Reads questions in the form of DNS messages (RFC 1035, RFC 6891). Any bytes are read in one pass: the only name that matters stands first,
-// where a compression pointer has nothing to point to, so pointers are refused and never followed.
+// Parses DNS queries (RFC 1035, RFC 6891). Any input is read in one pass: the only name that matters comes first, where a compression pointer has
+// nothing to point to, so pointers are refused and never followed.
 
 export interface Query {
   readonly id: number
@@ -9,7 +9,7 @@ export interface Query {
   readonly name: string
   readonly type: number
   readonly class: number
-  /** The question as it was asked: clients compare upper and lower case. */
+  /** The question section, byte for byte, to be echoed in the reply: clients check that its letter case is unchanged. */
   readonly question: Uint8Array
   /** The largest answer that the client takes over UDP, if it says so. */
   readonly edns?: { readonly bytes: number; readonly version: number }
@@ -25,11 +25,11 @@ export const HEADER_BYTES = 12
 const LONGEST_NAME = 255
 const LONGEST_LABEL = 63
 const OPT = 41
-/** Behind the question: EDNS, and perhaps a signature. */
+/** Maximum number of additional records after the question: EDNS, and perhaps a signature. */
 const MOST_ADDITIONAL = 4
 const RESPONSE = 0x80
 
-/** Undefined for what gets no answer: less than a header, or an answer. */
+/** Undefined for a message that gets no reply: one that is shorter than a header, or is itself a response. */
 export function readQuery(bytes: Uint8Array): Query | Malformed | undefined {
   if (bytes.length < HEADER_BYTES || (bytes[2]! & RESPONSE) !== 0) return undefined
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length)
@@ -66,7 +66,7 @@ function readName(bytes: Uint8Array, from: number): { text: string; end: number 
   return undefined
 }
 
-/** Bytes that no name here has, a dot among them, become a character that no name here has. */
+/** Replaces bytes that cannot occur in the cluster's names (including dots) by `?`, so that the label matches no name. */
 function labelText(bytes: Uint8Array): string {
   const text = String.fromCharCode(...bytes)
   return text.replace(/[^\w-]/g, '?').toLowerCase()

@@ -20,7 +20,7 @@ export interface StartOfAuthority {
   readonly nameserver: string
   readonly mailbox: string
   readonly serial: number
-  /** In seconds, for which a missing name may be remembered. */
+  /** How long clients may cache that a name does not exist, in seconds. */
   readonly minimum: number
 }
 
@@ -40,14 +40,14 @@ export interface Reply {
   readonly additional?: readonly ReplyRecord[]
 }
 
-/** RFC 6891: what every client on the way takes in one piece. */
+/** The largest UDP reply that this server sends with EDNS (RFC 6891): a size that avoids fragmentation. */
 const OWN_UDP_BYTES = 1_232
 const LEAST_UDP_BYTES = 512
 export const TCP_BYTES = 65_535
 const OPT_BYTES = 11
 const IN = 1
 const POINTER = 0xc000
-/** A pointer has 14 bits for the place. */
+/** A compression pointer has 14 bits for the offset. */
 const POINTER_END = 0x4000
 
 const FLAGS = {
@@ -74,7 +74,7 @@ export interface Terms {
   readonly ttl: number
   /** The largest message that the client takes, in bytes. */
   readonly most: number
-  /** Whether names of others are looked up, too. */
+  /** Whether recursion is available: names outside of the cluster's domain are resolved, too. */
   readonly recurses: boolean
 }
 
@@ -116,7 +116,7 @@ class Writer {
   at = 0
   #bytes: Uint8Array
   #view: DataView
-  /** Where a name stands that others may point to. */
+  /** Offsets of the names written so far, as targets for compression pointers. */
   readonly #names = new Map<string, number>()
 
   constructor(most: number) {
@@ -146,7 +146,7 @@ class Writer {
     this.at += question.length
   }
 
-  /** False if the record does not fit; nothing of it is left then. */
+  /** Writes a record. If it does not fit, undoes the write and returns false. */
   record(record: ReplyRecord, ttl: number): boolean {
     const start = this.at
     this.#name(record.name, true)
@@ -197,7 +197,7 @@ class Writer {
     this.numbers(1, [0])
   }
 
-  /** A long answer has thousands of labels. */
+  /** Writes directly into the buffer, for speed: a long answer has thousands of labels. */
   #label(text: string, length: number): void {
     this.#reserve(length + 1)
     this.#bytes[this.at++] = length

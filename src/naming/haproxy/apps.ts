@@ -1,4 +1,4 @@
-// Apps and their instances as Marathon's API lists them (`/v2/apps?embed=apps.tasks`), and the places where requests for them can go.
+// Apps and their instances as Marathon's API lists them (`/v2/apps?embed=apps.tasks`), and the addresses to which their requests can be sent.
 
 import * as v from 'valibot'
 import type { Steps } from '../../base/steps.ts'
@@ -34,7 +34,7 @@ export interface App extends Omit<v.InferOutput<typeof App>, 'tasks'> {
 }
 const Apps = v.object({ apps: v.array(App) })
 
-/** A step for each instance. Throws a `ValiError` if this is no list of apps. */
+/** Parses Marathon's answer, one step for each instance. Throws a `ValiError` if it is not a list of apps. */
 export function* readApps(said: unknown): Steps<readonly App[]> {
   const apps: App[] = []
   for (const app of v.parse(Apps, said).apps) {
@@ -59,7 +59,7 @@ export function servicePorts({ ports, container }: App): readonly number[] {
   return mapped.length > 0 ? mapped.map(({ servicePort }) => servicePort) : ports
 }
 
-/** Where the port with this index is served. Instances that fail their checks are left out, unless all do. */
+/** The addresses that serve the port with this index. Instances that fail their health checks are left out, unless all instances fail them. */
 export function placesOf(app: App, index: number): readonly Place[] {
   const running = app.tasks.filter(({ state }) => state === 'TASK_RUNNING')
   const healthy = running.filter(task => isHealthy(app, task))
@@ -71,10 +71,10 @@ export function placesOf(app: App, index: number): readonly Place[] {
 const isHealthy = ({ healthChecks }: App, { healthCheckResults: results }: Task): boolean =>
   healthChecks.length === 0 || (results.length > 0 && results.every(({ alive }) => alive))
 
-/** A port of the agent if there is one, otherwise the container's own. */
+/** The instance's port on its agent if it has one, otherwise the container's own address and port. */
 function placeOf({ container, networks }: App, task: Task, index: number): Place | undefined {
   const mapping = container?.portMappings?.[index]
-  // For a port that is not mapped to the agent, `task.ports` has the container's number.
+  // For a port that is not mapped to the agent, `task.ports` has the container's port number.
   const isInside = networks[0]?.mode === 'container' && typeof mapping?.hostPort !== 'number'
   const onAgent = isInside ? undefined : task.ports[index]
   if (onAgent) return { host: task.host, port: onAgent }

@@ -16,7 +16,7 @@ export interface PortSettings {
   readonly hasHsts: boolean
 }
 
-/** Texts go into a configuration as they are, so that each must be what it is meant to be, and stay on its line. */
+/** The allowed form of each label. Values go into the configuration verbatim, so each must be validated, and must not contain a line break. */
 const FORMS = {
   MODE: /^(http|tcp)$/,
   PORT: /^[1-9]\d{0,4}$/,
@@ -33,7 +33,7 @@ const FORMS = {
 } as const
 type Label = keyof typeof FORMS
 
-/** Undefined if the port is not to be served. `refuse` is told of values that are not understood; they count as absent. */
+/** Undefined if the port is not to be served. `refuse` is called for invalid label values, which count as absent. */
 export function settingsOf(
   app: App,
   index: number,

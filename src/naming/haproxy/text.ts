@@ -1,4 +1,4 @@
-// The configuration of HAProxy for all apps. The same apps give the same text, so that nothing is loaded again without need.
+// The configuration of HAProxy for all apps. The same apps give the same text, so that HAProxy is not reloaded needlessly.
 
 import type { Steps } from '../../base/steps.ts'
 import { type App, type Place, placesOf, servicePorts } from './apps.ts'
@@ -14,7 +14,7 @@ export interface ProxyOptions {
 
 export interface ProxyText {
   readonly text: string
-  /** Wishes that could not be met, for people. */
+  /** Messages for people about settings of apps that could not be applied. */
   readonly problems: readonly string[]
 }
 
@@ -52,7 +52,7 @@ interface Served {
   readonly isChecked: boolean
 }
 
-/** Several steps for each port. */
+/** Builds the configuration in steps, several for each port. */
 export function* proxyText(apps: readonly App[], options: ProxyOptions): Steps<ProxyText> {
   const problems: string[] = []
   const served = yield* servedPorts(apps, options, problems)
@@ -68,7 +68,7 @@ export function* proxyText(apps: readonly App[], options: ProxyOptions): Steps<P
       ? [byHost('marathon_https_in', `*:443 ssl${secure}`, named)]
       : []),
   ]
-  // HAProxy lets two frontends listen at one port, and gives each a part of the connections.
+  // Ports of the virtual hosts get no second frontend: HAProxy would accept it, and split the connections between the two.
   const ofHosts = named.length === 0 ? [] : secure === '' ? [80] : [80, 443]
   for (const each of served) {
     const { address, port, hosts } = each.settings
@@ -112,7 +112,7 @@ const lines = (...all: readonly (string | false | undefined)[]): string =>
   `${all.filter(Boolean).join('\n  ')}\n`
 
 function byHost(name: string, bind: string, served: readonly Served[]): string {
-  // The longest path first: it says most exactly what is meant.
+  // The longest path comes first, because it is the most specific.
   const length = ({ settings }: Served): number => settings.path?.length ?? 0
   const rules = [...served]
     .sort((a, b) => length(b) - length(a))

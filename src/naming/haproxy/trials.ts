@@ -1,5 +1,5 @@
 // Keeps one app from breaking the configuration of all. HAProxy refuses a whole file for one misspelt label, one missing certificate or one
-// port that is in use, and then goes on with instances that have long ended.
+// port that is in use, and then keeps its old configuration, with instances that have long ended.
 //
 // So an app that is new, or has new labels or ports, is on trial until HAProxy has loaded it. If the load fails, the next configuration has
 // the app as it was loaded last, or not at all. The suspects are then tried one at a time.
@@ -38,7 +38,7 @@ export class Trials {
   #remediesDueMs = 0
   #waiting: readonly App[] = []
 
-  /** The ids of apps whose present labels or ports HAProxy does not take. */
+  /** The ids of apps whose present labels or ports HAProxy refuses. */
   get refused(): readonly string[] {
     return [...this.#suspects].flatMap(([id, { isRefused }]) => (isRefused ? [id] : []))
   }
@@ -48,7 +48,7 @@ export class Trials {
     return this.#waiting.some(({ id }) => (this.#suspects.get(id)?.dueMs ?? nowMs) <= nowMs)
   }
 
-  /** The apps for the next configuration. The caller reports its fate by `loaded` or `failed`. */
+  /** The apps for the next configuration. The caller reports the result of the load by `loaded` or `failed`. */
   choose(apps: readonly App[], nowMs: number): readonly App[] {
     const loaded = this.#loaded
     if (!loaded) return (this.#chosen = apps)
@@ -94,13 +94,13 @@ export class Trials {
     this.#hasFailed = true
   }
 
-  /** While the apps fail as they were loaded, the changes to those apps are tried all together. */
+  /** While loads fail even with no app on trial, all changes to apps that were loaded before are tried together, since one of them may be the fix. */
   #remedies(changed: readonly App[], nowMs: number): readonly App[] {
     if (!this.#isBroken || nowMs < this.#remediesDueMs) return []
     return changed.filter(({ id }) => this.#loaded!.has(id))
   }
 
-  /** All apps that are not suspected yet; without such apps, one suspect. */
+  /** The apps to try next: all changed apps that are not suspects yet, or else one suspect that is due. */
   #next(changed: readonly App[], nowMs: number): readonly App[] {
     const fresh = changed.filter(({ id }) => !this.#suspects.has(id))
     if (fresh.length > 0) return fresh

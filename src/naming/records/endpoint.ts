@@ -1,4 +1,4 @@
-// Addresses in what masters say. Names get addresses only: whoever runs this process would otherwise wait for another DNS server.
+// Extracts addresses from the master's events. Only IP addresses are used: resolving host names would make this process wait for another DNS server.
 
 import { type Address, addressOf, parseAddress, parsePid } from '../../actors/pid.ts'
 import { whyNoIp } from '../../base/server-flags.ts'
@@ -23,7 +23,7 @@ export function agentEndpoint({ agent_info: info, pid = '' }: AgentEntry): Endpo
   return endpointOf(parsed ? addressOf(parsed) : `${info.hostname}:0`)
 }
 
-/** Where a framework has its page: its scheduler serves there, too. */
+/** The address of a framework's web page, where its scheduler serves, too. */
 export function frameworkEndpoint({
   webui_url: page,
   hostname,

@@ -13,10 +13,10 @@ export type Described = Pick<
 export interface Instance {
   readonly task: Described
   readonly state: TaskState
-  /** Addresses of the container's own, as the agent reported them. */
+  /** The container's own IP addresses, as the agent reported them. */
   readonly ips: readonly string[]
   readonly hasCheck: boolean
-  /** Undefined until a check has said something. */
+  /** Undefined until a health check has reported a result. */
   readonly healthy: boolean | undefined
 }
 
@@ -32,7 +32,7 @@ export function instanceOf(task: Task): Instance {
   }
 }
 
-/** A shorter task, of which `instanceOf` makes the same. */
+/** A reduced copy of the task, from which `instanceOf` makes the same instance. */
 export const essentialOf = (task: Task): Task => ({
   ...descriptionOf(task),
   state: task.state,
@@ -45,7 +45,7 @@ function descriptionOf(task: Task): Described {
   return { name, task_id, framework_id, agent_id, resources, container, discovery }
 }
 
-/** One status that says what all statuses of a task say together. */
+/** Merges all statuses of a task into one: the latest state, health and container status. */
 function sumOf({ task_id, statuses = [], state: known }: Task): TaskStatus {
   const { state = known } = statuses.at(-1) ?? {}
   const { healthy } = statuses.findLast(each => each.healthy !== undefined) ?? {}
@@ -67,15 +67,15 @@ const ipsIn = (infos: NetworkInfos = []): readonly string[] =>
     all.flatMap(({ ip_address: ip }) => (ip !== undefined && isUsable(ip) ? [ip] : [])),
   )
 
-/** Addresses that begin with fe80 hold on one link only. */
+/** Link-local IPv6 addresses (fe80::/10) are not usable from other networks. */
 const isUsable = (ip: string): boolean =>
   whyNoIp(ip) === undefined || (/^[\da-f]*:[\da-f:]*$/i.test(ip) && !/^fe[89ab]/i.test(ip))
 
-/** Whether a task has the same records before and after some news. */
+/** Whether a task has the same records before and after an update. */
 export const haveSameRecords = (before: Instance, after: Instance): boolean =>
   before.state === after.state && before.ips.join() === after.ips.join()
 
 export const isRunning = ({ state }: Instance): boolean => state === 'TASK_RUNNING'
 
-/** Whether clients should be sent to it. One with a check is not ready before the check has passed once. */
+/** Whether clients should be sent to the instance. An instance with a health check is not ready until the check has passed once. */
 export const isHealthy = ({ hasCheck, healthy }: Instance): boolean => healthy ?? !hasCheck

@@ -1,4 +1,5 @@
-// All known instances. They can also be found by agent and by framework, because news of one agent concerns few of ten thousand.
+// All known instances. They can also be found by agent and by framework, because an event about one agent concerns only a few of many thousand
+// instances.
 
 import type { Instance } from './instance.ts'
 
@@ -17,7 +18,7 @@ export class Instances {
     return this.#all.keys()
   }
 
-  /** Keys of the instances on this agent. The set changes with them. */
+  /** Keys of the instances on this agent. The set is live, not a copy. */
   onAgent(id: string): ReadonlySet<string> {
     return this.#onAgents.get(id) ?? NONE
   }

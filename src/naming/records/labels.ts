@@ -9,8 +9,8 @@ const MOST = { rfc1123: 63, rfc952: 24 } as const
 const BEFORE = { rfc1123: /^-+/, rfc952: /^[-\d]+/ } as const
 
 /**
- * Dots and underscores become minus signs; other characters that a host name cannot have are left out. Where a cut leaves minus signs at
- * the end, characters from behind the cut take their place.
+ * Dots and underscores become minus signs; other characters that a host name cannot have are left out. If truncation leaves minus signs at the end,
+ * they are replaced by the characters that follow the cut.
  */
 export function labelOf(name: string, rule: LabelRule = 'rfc1123'): string {
   const clean = name
@@ -43,7 +43,7 @@ function withoutEnd(label: string): string {
 const ALPHABET = 'ybndrfg8ejkmcpqxot1uwisza345h769'
 const HASH_LENGTH = 5
 
-/** The part of a task's own name that tells it from others of the same name. */
+/** A hash of the task id, which distinguishes the task's own DNS name from those of other tasks with the same name. */
 export function hashOf(taskId: string): string {
   const bits = createHash('sha1').update(taskId).digest().readUInt32BE(0)
   return Array.from({ length: HASH_LENGTH }, (_, i) => ALPHABET[(bits >>> (27 - 5 * i)) & 31]).join(

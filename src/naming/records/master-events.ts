@@ -19,7 +19,7 @@ const FrameworkInfo = message({
   webui_url: optional(text),
 })
 export type FrameworkInfo = v.InferOutput<typeof FrameworkInfo>
-/** `connected`: whether it has a scheduler at present. */
+/** `connected`: whether the framework has a scheduler at present. */
 const FrameworkEntry = message({
   framework_info: FrameworkInfo,
   connected: optional(v.boolean()),
@@ -76,8 +76,8 @@ interface Subscription {
 }
 
 /**
- * The event as it was sent, with a step for each task that it lists. `refuse` is told of tasks that are not understood, which are left out;
- * any other part that is not understood makes this throw a `ValiError`.
+ * Parses an event, one step for each task that it lists. Invalid tasks are reported to `refuse` and left out; any other invalid part makes this throw
+ * a `ValiError`.
  */
 export function* readEvent(said: unknown, refuse: (why: string) => void): Steps<MasterEvent> {
   const listed = (said as Subscription | null)?.subscribed?.get_state?.get_tasks

@@ -7,7 +7,7 @@ import { address, type NameRecord, service } from './record.ts'
 export interface MastersKnown {
   readonly leader: Address
   readonly masters: readonly Address[]
-  /** Whether the leader tells when a task becomes healthy. Masters of Apache Mesos do not. */
+  /** Whether the leader reports when a task becomes healthy. Masters of Apache Mesos do not. */
   readonly tellsHealth: boolean
 }
 

@@ -14,16 +14,16 @@ interface Records {
   others: RecordBag | undefined
 }
 
-/** Most names have one record, so that a `Map` for each would take more memory than all else. */
+/** Records by type. A plain object, because most names have one record, and a `Map` for each name would take more memory than everything else. */
 type Types = { -readonly [T in RecordType]: Records | undefined }
 
 export class NameBook {
   readonly #names = new Map<string, Types>()
   readonly #sources = new Map<string, Source>()
-  /** How many names end with a dot and this one. */
+  /** For each name, the number of names below it. */
   readonly #below = new Map<string, number>()
 
-  /** Replaces the records of a source. Those that are not `isPreferred` are found only under names that have no others. */
+  /** Replaces the records of a source. If `isPreferred` is false, they are found only where a name has no preferred records of the same type. */
   put(id: string, records: readonly NameRecord[], isPreferred = true): void {
     this.remove(id)
     if (records.length === 0) return
@@ -49,7 +49,7 @@ export class NameBook {
     return this.#sources.get(id)?.records ?? []
   }
 
-  /** Without duplicates. The list changes with the book. */
+  /** The records of a name and type, without duplicates. The list is live, not a copy. */
   find<T extends RecordType>(name: string, type: T): readonly Extract<NameRecord, { type: T }>[] {
     const { preferred, others } = this.#names.get(name)?.[type] ?? NOTHING
     const { list } = preferred ?? others ?? NONE
@@ -96,15 +96,15 @@ export class NameBook {
   }
 }
 
-/** Shorter lists are searched from one end to the other. */
+/** Lists up to this length are searched linearly. */
 const SHORT = 8
 
-/** A list in any order, in which equal records stand once. */
+/** An unordered list that holds equal records only once, and counts them. */
 class RecordBag {
   readonly list: NameRecord[] = []
-  /** How many sources have the record at the same place of the list. */
+  /** For each index of `list`, the number of sources that have this record. */
   readonly #counts: number[] = []
-  /** Places by content, in a long list. */
+  /** Indexes in `list` by the record's content. Only for long lists. */
   #places: Map<string, number> | undefined
 
   add(record: NameRecord): void {

@@ -29,6 +29,6 @@ export const service = (name: string, target: string, port: number): ServiceReco
   port,
 })
 
-/** The content of a record, by which equal ones are told. */
+/** The content of a record as text, for comparing records. */
 export const contentOf = (record: NameRecord): string =>
   record.type === 'SRV' ? `${record.target}:${record.port}` : record.ip

@@ -6,17 +6,17 @@ import { agentTail, domainOf, hashOf, type LabelRule, labelOf, longLabel } from 
 import { address, type NameRecord, service } from './record.ts'
 
 /**
- * Where a task's address comes from. `host`: its agent. `netinfo`: what the agent reports of its container. `autoip`: that of the container
- * if it has a network of its own and others can reach its ports there, otherwise the agent's.
+ * Where a task's address comes from. `host`: its agent. `netinfo`: what the agent reports of its container. `autoip`: the container's address if the
+ * container has its own network and no port mappings, otherwise the agent's.
  */
 export const IP_SOURCES = ['autoip', 'netinfo', 'host'] as const
 export type IpSource = (typeof IP_SOURCES)[number]
 
 export interface Naming {
-  /** Without dots at its ends. */
+  /** The cluster's domain, without leading or trailing dots. */
   readonly domain: string
   readonly rule: LabelRule
-  /** The first that knows an address counts. */
+  /** The first source that has an address is used. */
   readonly sources: readonly IpSource[]
 }
 
@@ -24,7 +24,7 @@ const PROTOCOLS = ['tcp', 'udp'] as const
 /** A task that holds all ports of a machine does not get a record for each. */
 const MOST_PORTS = 1_000
 
-/** `framework`: its name. `agentIp`: of the agent that runs the task. */
+/** `framework`: the framework's name. `agentIp`: the address of the agent that runs the task. */
 export function taskRecords(
   instance: Instance,
   framework: string,
@@ -46,7 +46,7 @@ export function taskRecords(
     `-${hashOf(task.task_id.value)}-${agentTail(task.agent_id.value)}`,
   )
   const ips = addressesOf(instance, agentIp, naming.sources)
-  // Dots in the name that a framework gives for discovery are understood both ways, as by Mesos-DNS.
+  // A discovery name with dots gets two names, as in Mesos-DNS: one with the dots replaced, and one with the dots kept.
   const names = discovery?.name ? [...new Set([label, domainOf(name, rule)])] : [label]
   const records = names.flatMap(each => [
     ...ips.map(ip => address(`${each}.${tail}`, ip)),
@@ -71,7 +71,7 @@ function addressesOf(
   return []
 }
 
-/** Whether the container has an address of its own, and no ports of its agent lead to it. */
+/** Whether the container has an address of its own, and no ports of its agent are mapped to it. */
 function isReachedInside({ container }: Described): boolean {
   if (!container) return false
   const { docker, network_infos: networks = [] } = container
@@ -87,7 +87,7 @@ interface Place {
   readonly rule: LabelRule
 }
 
-/** `name`: with the underscore. */
+/** The SRV records of a task. `name` includes the leading underscore. */
 function services(
   task: Described,
   name: string,
