@@ -53,7 +53,8 @@ function Standby({ host, leader }: { readonly host: string; readonly leader: Lea
   const address = addressOf(leader)
   return (
     <>
-      <strong>{host} stands by</strong>; the leading master is {/* Links to the same view on the leader. */}
+      <strong>{host} stands by</strong>; the leading master is{' '}
+      {/* Links to the same view on the leader. */}
       <a href={`//${address}/${location.hash}`}>{address}</a>
     </>
   )
