@@ -62,10 +62,13 @@ t.test('no data is destroyed that was not named', async t => {
   t.equal(await master.run(giveBackCommand, 'db', '--destroy_data'), 'done\n')
   t.equal(await master.run(giveBackCommand, 'd'), 'done\n', 'db is not below d')
   t.equal(await master.run(giveBackCommand, 'eng', '--agent=host'), 'done\n')
+  await t.rejects(master.run(giveBackCommand, 'db', '--agent=host'), { message })
+  t.equal(await master.run(giveBackCommand, 'db', '--agent=M-S9'), 'done\n', 'no volume is there')
   t.strictSame(master.calls, [
     { role: 'db' },
     { role: 'd', keep_data: 'true' },
     { role: 'eng', agent: 'M-S1', keep_data: 'true' },
+    { role: 'db', agent: 'M-S9', keep_data: 'true' },
   ])
   master.refusal = [409, 'not now']
   await t.rejects(master.run(giveBackCommand, 'eng'), { message: /answered 409: not now/ })

@@ -104,8 +104,14 @@ export const giveBackCommand: Command<typeof giveBackFlags> = {
   run: async (given, { positional: [role = ''] }) => {
     const leader = await leaderOf(given)
     const { holdings } = await readFromMaster(leader, '/holdings', Holdings)
+    const agent = given.agent === undefined ? undefined : (await agentMeant(leader, given.agent)).id
     const isMeant = (of: string): boolean => of === role || of.startsWith(`${role}/`)
-    const volumes = holdings.filter(each => each.volume !== undefined && isMeant(each.role))
+    const volumes = holdings.filter(
+      each =>
+        each.volume !== undefined &&
+        isMeant(each.role) &&
+        (agent ?? each.agent_id) === each.agent_id,
+    )
     if (volumes.length > 0 && !given.destroy_data) {
       const ids = volumes.slice(0, 5).map(({ volume, hostname }) => `'${volume}' on ${hostname}`)
       throw new UserError(
@@ -116,13 +122,12 @@ export const giveBackCommand: Command<typeof giveBackFlags> = {
         },
       )
     }
-    const agent =
-      given.agent === undefined ? {} : { agent: (await agentMeant(leader, given.agent)).id }
     // A volume may have been made since the check above, and disconnected agents may have more volumes.
     const keeping = given.destroy_data ? {} : { keep_data: 'true' }
-    const answer = await answerOf(leader, '/give-back', { form: { role, ...agent, ...keeping } })
+    const meant = { role, ...(agent !== undefined && { agent }) }
+    const answer = await answerOf(leader, '/give-back', { form: { ...meant, ...keeping } })
     if (answer.status !== 200) throw refusal(`The master at ${leader.address}`, answer)
-    show(given.json, { role, ...agent, message: answer.text.trim() }, () => cleanLines(answer.text))
+    show(given.json, { ...meant, message: answer.text.trim() }, () => cleanLines(answer.text))
     return 0
   },
 }
