@@ -86,8 +86,8 @@ function rank(file) {
   return place < 0 ? SLOW.length : place
 }
 
-/** One file more than there are cores: some wait for real processes most of the time. */
-const AT_ONCE = availableParallelism() + 1
+/** Two files more than there are cores: some wait for real processes most of the time. */
+const AT_ONCE = availableParallelism() + 2
 
 /**
  * @param {string[]} files
