@@ -275,6 +275,7 @@ t.test('isolators are found by name, and are always in the same order', async t 
     /'cgroups\/cpu' needs '--launcher=linux'/,
   )
   t.match(errors('--isolation=nothing'), /'nothing' is no isolator/)
+  t.match(errors('--isolation=constructor'), /'constructor' is no isolator/)
   t.match(
     errors('--cgroups_enable_cfs'),
     /--cgroups_enable_cfs' is for the isolator 'cgroups\/cpu'/,

@@ -22,7 +22,7 @@ export interface RecoverTokensOptions {
   readonly secrets: readonly string[]
 }
 
-/** Resolves to the tokens of each principal. A file that cannot be read is skipped here: `recover` reports it. */
+/** Resolves to the tokens of each principal. A file that cannot be read is skipped, so its executor cannot prove who it is. */
 export async function recoverTokens({
   disk,
   workDir,

@@ -59,8 +59,9 @@ export function parseIsolation(text: string): Isolation | string {
   const wanted = new Set<IsolatorName>()
   for (const part of text.split(',')) {
     const name = part.trim()
-    const meant = ALIASES[name] ?? ISOLATORS.filter(known => known === name)
-    if (meant.length === 0 && !(name in ALIASES)) {
+    const alias = Object.hasOwn(ALIASES, name) ? ALIASES[name] : undefined
+    const meant = alias ?? ISOLATORS.filter(known => known === name)
+    if (meant.length === 0 && !alias) {
       const known = [...Object.keys(ALIASES), ...ISOLATORS].join(', ')
       return `'${name}' is no isolator of this agent; it has ${known}`
     }

@@ -37,7 +37,7 @@ export class Spill {
 
   append(bytes: Uint8Array): void {
     // The bytes are a view of a whole segment of the log, which would stay in memory without this copy.
-    this.#gathered.push(bytes.slice())
+    this.#gathered.push(new Uint8Array(bytes))
     this.#gatheredBytes += bytes.length
     this.#sizeBytes += bytes.length
     if (this.#gatheredBytes >= GATHERED_BYTES) this.#write()

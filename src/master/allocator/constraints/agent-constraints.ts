@@ -34,7 +34,7 @@ export class AgentConstraints {
         groups.map(({ attribute_constraints: all = [] }) => {
           if (all.length === 0) {
             throw new Error(
-              `'OfferConstraints::RoleConstraints::groups' for role ${role}` +
+              `'OfferConstraints::RoleConstraints::groups' for role ${role} ` +
                 'contains an empty RoleConstraints::Group',
             )
           }
