@@ -158,7 +158,7 @@ export function validateConstrainedRoles(
   const foreign = Object.keys(byRole).find(role => !roles.includes(role))
   return foreign === undefined
     ? undefined
-    : `Offer constraints specify \`role_constraints\` for a role '${foreign}' ` +
+    : `Offer constraints specify \`role_constraints\` for a role '${foreign}'` +
         'not contained in the set of roles'
 }
 

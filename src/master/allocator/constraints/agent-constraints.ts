@@ -33,8 +33,9 @@ export class AgentConstraints {
         role,
         groups.map(({ attribute_constraints: all = [] }) => {
           if (all.length === 0) {
+            // The text is Mesos' own, with its missing space.
             throw new Error(
-              `'OfferConstraints::RoleConstraints::groups' for role ${role} ` +
+              `'OfferConstraints::RoleConstraints::groups' for role ${role}` +
                 'contains an empty RoleConstraints::Group',
             )
           }
