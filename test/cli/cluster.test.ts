@@ -6,6 +6,7 @@ import { createServer } from 'node:net'
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t, { type Test } from 'tap'
+import { freePorts } from '../../bench/ports.ts'
 import { Child } from '../../src/cli/cluster/children.ts'
 import { portsOf, startCluster } from '../../src/cli/cluster/cluster.ts'
 import { clusterFlags, clusterOptions } from '../../src/cli/cluster/local.ts'
@@ -102,7 +103,9 @@ t.test('a cluster that cannot start leaves nothing behind', async t => {
   const begin = (more: object) => startCluster({ ...options, ...more }, () => {}, signal)
   // Beside this test's modules there are no programs.
   const workDir = t.testdir()
-  await t.rejects(begin({ workDir }), {
+  // Another test's master may get a port that the kernel has chosen for this one, and answer in its place.
+  const [unused] = await freePorts(1)
+  await t.rejects(begin({ workDir, port: unused }), {
     code: 'internal',
     message: /^The process (master|agent-0) has ended at once:$/,
     hint: /Cannot find module .*\/mesos-(master|agent)\.js/,
