@@ -70,8 +70,9 @@ const ALONE = new Set(['test/process/fairness.long.test.ts'])
 /** @param {string} file */
 const isInBrowser = file => /^test\/web\/[^/]+$/.test(file)
 
-/** Files of these folders take longest. One of them at the end would leave the other cores idle. */
+/** Files whose paths begin so take longest. One of them at the end would leave the other cores idle. */
 const SLOW = [
+  'test/services/many-',
   'test/process/',
   'test/web/',
   'test/agent/',
