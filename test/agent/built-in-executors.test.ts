@@ -393,6 +393,32 @@ t.test('of an adopted command only what was not said yet is said', async t => {
   }
 })
 
+t.test("a kill keeps its grace period when the machine's clock is set", async t => {
+  const HOUR = 3_600_000
+  // How far the clock is set before the kill, and between the two agents; when the next agent sends SIGKILL.
+  const cases: [number, number, number][] = [
+    [HOUR, 0, 2_000],
+    [-HOUR, 0, 2_000],
+    [0, -HOUR, 3_000],
+  ]
+  for (const [beforeMs, betweenMs, killedMs] of cases) {
+    const first = bench()
+    const noted: KillRecord[] = []
+    await first.single({ noteKill: async kill => void noted.push(kill) })
+    await first.launch()
+    await first.runs()
+    first.world.setClock(AGENT, beforeMs)
+    await first.kill({ grace_period: ms(3_000) })
+    t.equal(noted[0]?.time_ms, first.now() + beforeMs)
+
+    const next = bench()
+    next.world.setClock(AGENT, beforeMs + 1_000 + betweenMs)
+    await next.single({ adopted: adopted(next.process(7), { kill: noted[0] }) })
+    await next.world.advance(5_000)
+    t.strictSame(next.done, ['SIGTERM 7 at 0', `SIGKILL 7 at ${killedMs}`])
+  }
+})
+
 t.test('a command that had ended before its adoption has no process id', async t => {
   const b = bench()
   const process = b.process(0)

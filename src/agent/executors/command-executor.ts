@@ -1,6 +1,6 @@
 // Runs one command for a task that names no executor. Mesos spends a process on that; here it is an actor in the agent's process.
 
-import type { Clock, Timer } from '../../actors/clock.ts'
+import { type Clock, type Timer, wallTimeOf } from '../../actors/clock.ts'
 import type { Served } from '../../actors/protocol.ts'
 import { messageOf } from '../../base/errors.ts'
 import { hasCapability } from '../../messages/framework.ts'
@@ -182,7 +182,9 @@ export class CommandExecutor extends BuiltInExecutor<CommandExecutorOptions> {
     if (state === 'TASK_STAGING' || state === 'TASK_STARTING') this.#runs()
     if (kill) {
       // The earlier agent may have died before it reported TASK_KILLING, or before it sent the signal.
-      this.#killing = this.#killingBy(kill)
+      // If the machine's clock was set back since, the kill seems to lie in the future. It then counts from now.
+      const agoMs = Math.max(0, this.clock.wall() - kill.time_ms)
+      this.#killing = this.#killingBy({ ...kill, time_ms: this.clock.now() - agoMs })
       if (state !== 'TASK_KILLING') this.#tellKilling()
       this.#killing.begin()
     } else if (this.#killing) this.#killing.begin()
@@ -284,10 +286,13 @@ export class CommandExecutor extends BuiltInExecutor<CommandExecutorOptions> {
     if (this.#process) killing.begin()
   }
 
+  /** `record` has the time of the monotonic clock. The checkpoint gets wall-clock time, which the next agent can compare with its own. */
   #killingBy(record: KillRecord): Killing {
+    const { noteKill } = this.options
     return new Killing(record, {
       clock: this.#time,
-      note: this.options.noteKill,
+      note:
+        noteKill && (kill => noteKill({ ...kill, time_ms: wallTimeOf(this.clock, kill.time_ms) })),
       signal: signal => this.#signal(signal),
     })
   }
