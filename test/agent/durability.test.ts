@@ -131,7 +131,7 @@ t.test('groups, tokens and standalone containers are read as they were written',
   t.match(found?.standalone, [standalone])
   t.strictSame(found?.frameworks[0]?.executors[0]?.tasks[0]?.group, ['t', 'u'])
   const tokens = async () => [
-    ...(await recoverTokens({ disk, workDir: '/w', secrets: [] })).values(),
+    ...(await recoverTokens({ disk, workDir: '/w', secrets: [], warn: () => {} })).values(),
   ]
   t.strictSame(await tokens(), [['token']])
   for (const [path, text] of disk.files) if (text.includes('"tokens"')) disk.files.set(path, 'x\n')

@@ -33,7 +33,8 @@ t.test('a token is found again under the next secret, until its executor has end
   const { disk, checkpoints, run } = await scene()
   const token = deriveToken(FIRST, CUSTOM)
   await checkpoints.token(run, token)
-  const found = () => recoverTokens({ disk, workDir: '/w', secrets: [SECOND] })
+  const found = () =>
+    recoverTokens({ disk, workDir: '/w', secrets: [SECOND], warn: text => t.fail(text) })
   t.strictSame([...(await found())], [[CUSTOM, [token]]])
   t.strictSame([...(await found())], [[CUSTOM, [token]]])
   await checkpoints.executorEnded(run)
@@ -49,18 +50,31 @@ t.test('executors of an agent that wrote no tokens down', async t => {
   await disk.write(`${executors}/default/runs/C2/executor.info`, record('default'))
   await disk.write(`${executors}/task/runs/C3/tasks/task/task.info`, 'of a command')
   await disk.write(`${executors}/torn/runs/C4/executor.info`, 'damaged')
+  const warnings: string[] = []
+  const warn = (text: string) => void warnings.push(text)
   const custom = async (secrets: readonly string[]) =>
-    (await recoverTokens({ disk, workDir: '/w', secrets })).get(CUSTOM)
+    (await recoverTokens({ disk, workDir: '/w', secrets, warn })).get(CUSTOM)
   const made = [FIRST, SECOND].map(secret => deriveToken(secret, CUSTOM))
   t.strictSame(await custom([FIRST, SECOND]), made, 'either secret may have been theirs')
   t.strictSame(await custom([SECOND]), made, 'and it is written down now')
   const written = [...disk.files.keys()].filter(path => path.endsWith('/executor.token'))
   t.strictSame(written, [`${executors}/custom/runs/C1/executor.token`])
+  warnings.length = 0
+  await disk.write(`${executors}/custom/runs/C1/executor.token`, 'damaged')
+  t.strictSame(await custom([SECOND]), [])
+  t.strictSame(
+    warnings.map(text => /executors\/(\w+)\/runs\/C\d cannot be recovered/.exec(text)?.[1]),
+    ['custom', 'torn'],
+  )
 })
 
 t.test('an agent that is the first one here', async t => {
   const disk = new MemoryCheckpoints()
-  t.equal((await recoverTokens({ disk, workDir: '/w', secrets: [FIRST] })).size, 0)
+  t.equal(
+    (await recoverTokens({ disk, workDir: '/w', secrets: [FIRST], warn: text => t.fail(text) }))
+      .size,
+    0,
+  )
 })
 
 t.test('a web token is that of one executor, and of one run of it', async t => {

@@ -4,6 +4,7 @@
 
 import { deriveToken, executorPrincipal } from '../../actors/trust/shared-secret.ts'
 import { checked } from '../../base/checked.ts'
+import { messageOf } from '../../base/errors.ts'
 import type { CheckpointDisk } from '../machine/disk/checkpoint-disk.ts'
 import {
   EXECUTOR_INFO,
@@ -20,6 +21,8 @@ export interface RecoverTokensOptions {
   readonly workDir: string
   /** The secrets that the agent knows. Older agents checkpointed no tokens, and derived them from one of these secrets. */
   readonly secrets: readonly string[]
+  /** Gets a sentence for the operator about each executor whose tokens cannot be recovered. */
+  readonly warn: (text: string) => void
 }
 
 /** Resolves to the tokens of each principal. A file that cannot be read is skipped, so its executor cannot prove who it is. */
@@ -27,6 +30,7 @@ export async function recoverTokens({
   disk,
   workDir,
   secrets,
+  warn,
 }: RecoverTokensOptions): Promise<ReadonlyMap<string, readonly string[]>> {
   const tokens = new Map<string, readonly string[]>()
   const agentId = await disk.readLink(metaLatestLink(workDir))
@@ -55,7 +59,10 @@ export async function recoverTokens({
       const made = secrets.map(secret => deriveToken(secret, principal))
       await disk.write(`${run}/${EXECUTOR_TOKENS}`, toLine({ tokens: made }))
       return made
-    } catch {
+    } catch (error) {
+      warn(
+        `The token of the executor in ${run} cannot be recovered: ${messageOf(error)}. The executor may be refused when it reconnects; its tasks are then lost.`,
+      )
       return []
     }
   }

@@ -83,9 +83,10 @@ export const agentCommand: Command<typeof agentFlags> = {
       }
       return () => agent.close()
     }
-    const tokens = await tokensIn(workDir, flags)
+    const allWarnings = [...warnings]
+    const tokens = await tokensIn(workDir, flags, text => allWarnings.push(text))
     try {
-      return await serve('agent', flags, warnings, start, {
+      return await serve('agent', flags, allWarnings, start, {
         ...(tokens && { tokens }),
         ...(socket !== undefined && { socket }),
       })
@@ -123,6 +124,7 @@ function readKey(path: string): Uint8Array {
 async function tokensIn(
   workDir: string,
   { cluster_secret: secret, old_cluster_secret: old, jwt_secret_key }: AgentFlags,
+  warn: (text: string) => void,
 ): Promise<MemberOptions['tokens']> {
   if (secret === undefined && jwt_secret_key === undefined) return undefined
   const [{ recoverTokens }, { SystemDisk }] = await Promise.all([
@@ -131,6 +133,6 @@ async function tokensIn(
   ])
   const secrets = [secret, old].filter(each => each !== undefined)
   const disk = new SystemDisk({ take: async () => {} })
-  const tokens = await recoverTokens({ disk, workDir, secrets })
+  const tokens = await recoverTokens({ disk, workDir, secrets, warn })
   return principal => tokens.get(principal) ?? []
 }
