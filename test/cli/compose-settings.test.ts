@@ -1,11 +1,12 @@
 // Which Compose file and which group the commands mean.
 
 import { createServer } from 'node:http'
+import { Readable } from 'node:stream'
 import t, { type Test } from 'tap'
 import { composeFile, overrideText } from '../../src/cli/services/compose-file.ts'
 import { rollbackCommand } from '../../src/cli/services/rollback.ts'
 import { listen } from '../agent/web-servers.ts'
-import { commandsHere } from './here.ts'
+import { commandsHere, replace } from './here.ts'
 
 const FILE = 'name: My_Shop\nservices:\n  web: {command: serve}\n'
 
@@ -16,6 +17,11 @@ function inDirectory(t: Test, files: Parameters<Test['testdir']>[0]): void {
   t.teardown(() => process.chdir(before))
 }
 
+async function withoutServices(t: Test) {
+  const server = createServer((_, response) => response.writeHead(404).end())
+  return commandsHere(t, `--marathon=127.0.0.1:${await listen(t, server)}`)
+}
+
 t.test('.env may name the file', async t => {
   inDirectory(t, { 'compose.yaml': FILE, 'live.yaml': FILE, '.env': 'COMPOSE_FILE=live.yaml\n' })
   t.equal((await composeFile({}, {})).path, 'live.yaml')
@@ -23,6 +29,42 @@ t.test('.env may name the file', async t => {
     (error: unknown) => error,
   )
   t.match(refusal, { hint: /compose config/ })
+})
+
+const SERVES = 'services:\n  web: {command: "serve $A $B $C"}\n'
+
+t.test('the .env that names the file counts more than the one beside the file', async t => {
+  inDirectory(t, {
+    '.env': 'COMPOSE_FILE=shop/live.yaml\nA=here\nB=here\n',
+    shop: { 'live.yaml': SERVES, '.env': 'A=beside\nB=beside\nC=beside-$B\n' },
+  })
+  const appOf = async (chosen: object) =>
+    JSON.stringify((await composeFile(chosen, { A: 'shell' })).convert().group?.apps)
+  t.match(await appOf({}), /shell\W+here\W+beside-here/)
+  t.match(await appOf({ path: 'shop/live.yaml' }), /shell\W+beside\W+beside-beside/)
+})
+
+t.test('a dash reads the file from standard input, with the .env of this directory', async t => {
+  inDirectory(t, { 'compose.yaml': FILE, '.env': 'A=one\nB=two\n' })
+  const bytes = Buffer.from(`\ufeffname: piped\n${SERVES}`, 'utf16le')
+  replace(t, process, 'stdin', Readable.from([bytes.subarray(0, 7), bytes.subarray(7)]))
+  const file = await composeFile({ path: '-' }, {})
+  const { group, notes } = file.convert()
+  t.strictSame([file.path, group?.id], ['stdin', '/piped'])
+  t.match(JSON.stringify(group?.apps), /one\W+two/)
+  t.match(notes, [{ line: 3, message: /variable C is not set/ }])
+})
+
+t.test('a rollback does not guess the group from half a name', async t => {
+  for (const name of ['shop-$NO_SUCH_STAGE', 'shop-$\u007bNO_SUCH_STAGE:?}']) {
+    await t.test(name, async t => {
+      inDirectory(t, { 'compose.yaml': FILE.replace('My_Shop', name) })
+      const { outcome } = await withoutServices(t)
+      await t.rejects(outcome(rollbackCommand), { message: /variable that is not set/ })
+      t.equal((await composeFile({}, { NO_SUCH_STAGE: 'x' })).convert().id, '/shop-x')
+      t.equal((await composeFile({}, { COMPOSE_PROJECT_NAME: 'p' })).convert().id, '/p')
+    })
+  }
 })
 
 t.test('an empty setting is none, and a directory .env has no variables', async t => {
@@ -39,8 +81,7 @@ t.test('a note names the second file that Compose would read', async t => {
 
 t.test("a rollback finds the group without the file's variables, and by its project", async t => {
   inDirectory(t, { 'compose.yaml': FILE.replace('serve}', '"serve $\u007bNO_SUCH_TAG:?}"}') })
-  const server = createServer((_, response) => response.writeHead(404).end())
-  const { outcome } = commandsHere(t, `--marathon=127.0.0.1:${await listen(t, server)}`)
+  const { outcome } = await withoutServices(t)
   const message = 'There are no services in /my-shop.'
   await t.rejects(outcome(rollbackCommand), { message })
   await t.rejects(outcome(rollbackCommand, 'My_Shop'), { message })

@@ -194,7 +194,7 @@ t.test('notes on a file are told with their lines, and only mistakes if it has s
   writeFileSync('compose.yaml', 'services: [')
   t.equal(
     await told(rollbackCommand),
-    'invalid_value: The Compose file of this directory has mistakes, so its group is not known.',
+    'invalid_value: The group of the Compose file in this directory is not known: the file has mistakes, or its name has a variable that is not set.',
   )
 })
 

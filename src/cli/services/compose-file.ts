@@ -2,9 +2,11 @@
 
 import { existsSync, readFileSync, statSync } from 'node:fs'
 import { basename, delimiter, dirname, resolve } from 'node:path'
+import { buffer } from 'node:stream/consumers'
 import { messageOf, UserError } from '../../base/errors.ts'
 import { decodeText } from '../../base/text.ts'
 import type { Converted, Surroundings } from '../../services/compose/compose.ts'
+import type { Lookup } from '../../services/compose/variables.ts'
 import { clean } from '../shell/table.ts'
 
 const NAMES = ['compose.yaml', 'compose.yml', 'docker-compose.yaml', 'docker-compose.yml'] as const
@@ -42,16 +44,20 @@ export async function composeFile(
     import('../../services/compose/compose.ts'),
     import('../../services/compose/variables.ts'),
   ])
-  const variablesIn = (directory: string): Surroundings['variables'] => {
-    const more = readVariables(envText(chosen.env_file, directory), name => env[name])
-    return name => env[name] ?? more.get(name)
+  const withEnvFile = (known: Lookup, directory: string): Lookup => {
+    const more = readVariables(envText(chosen.env_file, directory), known)
+    return name => known(name) ?? more.get(name)
   }
-  // As in Compose, the `.env` of this directory may name the file, and an empty value counts as unset.
-  const said = chosen.path ?? (variablesIn('.')('COMPOSE_FILE') || undefined)
-  const { path, source } = find(said)
+  // As in Compose, the `.env` of this directory may name the file, and then counts more than the `.env` beside that file. An empty value
+  // counts as unset.
+  const inEnv: Lookup = name => env[name]
+  const here = chosen.path === undefined ? withEnvFile(inEnv, '.') : inEnv
+  const said = chosen.path ?? (here('COMPOSE_FILE') || undefined)
+  const { path, source } =
+    said === '-' ? { path: 'stdin', source: decodeText(await buffer(process.stdin)) } : find(said)
   const override = said === undefined ? overrideOf(path) : undefined
   const directory = dirname(resolve(path))
-  const variables = variablesIn(directory)
+  const variables = withEnvFile(here, directory)
   const surroundings: Surroundings = {
     variables,
     readFile: name => textOf(resolve(directory, name)),
@@ -78,7 +84,7 @@ function envText(said: string | undefined, directory: string): string {
 const overrideOf = (path: string): string | undefined =>
   ['yaml', 'yml'].map(end => path.replace(/ya?ml$/, `override.${end}`)).find(existsSync)
 
-const SEVERAL = "'docker compose config' writes several files as one, and that can be deployed"
+const SEVERAL = "'docker compose config | mesos deploy - --yes' deploys several files as one"
 
 function find(said: string | undefined): { readonly path: string; readonly source: string } {
   if (said !== undefined) {

@@ -39,7 +39,10 @@ export const deployCommand: Command<typeof flags> = {
   flags,
   hasHyphens: true,
   positionals: [
-    { name: 'FILE', help: 'The Compose file. Default: compose.yaml in this directory.' },
+    {
+      name: 'FILE',
+      help: 'The Compose file, or - for standard input. Default: compose.yaml in this directory.',
+    },
   ],
   examples: [
     'mesos deploy',

@@ -101,7 +101,7 @@ async function groupHere(): Promise<string> {
   if (id !== undefined) return id
   throw new UserError(
     'invalid_value',
-    'The Compose file of this directory has mistakes, so its group is not known.',
+    'The group of the Compose file in this directory is not known: the file has mistakes, or its name has a variable that is not set.',
     {
       hint: 'Name the group: mesos rollback shop',
     },

@@ -27,7 +27,7 @@ export interface Surroundings {
 }
 
 export interface Converted {
-  /** The id of the group. It is known for many files that are refused, too. */
+  /** The id of the group. It is known for many files that are refused, too. Absent if the name has a variable that is not set. */
   readonly id?: string
   /** Absent if a note refuses the file. */
   readonly group?: { readonly id: string; readonly apps: readonly Given[] }
@@ -38,9 +38,11 @@ export interface Converted {
 /** Never throws for a file, whatever is in it. */
 export function readCompose(source: string, surroundings: Surroundings): Converted {
   const notes = new Notes()
+  const unsureLines = new Set<number>()
   const change = (text: string, place: Place): string => {
     const { text: expanded, unset, mistake } = expand(text, surroundings.variables)
     if (mistake !== undefined) notes.refuse(place, mistake)
+    if (mistake !== undefined || unset.length > 0) unsureLines.add(place.line)
     for (const name of unset) {
       notes.leaveOut(
         place,
@@ -50,15 +52,18 @@ export function readCompose(source: string, surroundings: Surroundings): Convert
     return expanded
   }
   let group: Converted['group']
+  let isIdSure = true
   try {
     const tree = readTree(source, (text, line) => change(text, { line, path: '' }))
-    group = new File(tree, surroundings, notes, change).group()
+    const file = new File(tree, surroundings, notes, change)
+    group = file.group()
+    isIdSure = file.nameLine === undefined || !unsureLines.has(file.nameLine)
   } catch (error) {
     if (!(error instanceof NotYaml)) throw error
     notes.refuse({ line: error.line, path: '' }, `no YAML that can be read: ${messageOf(error)}`)
   }
   return {
-    ...(group && { id: group.id }),
+    ...(group && isIdSure && { id: group.id }),
     ...(group && !notes.isRefused && { group }),
     notes: notes.all,
   }
@@ -67,6 +72,8 @@ export function readCompose(source: string, surroundings: Surroundings): Convert
 const DEFAULT_MIB = 1_024
 
 class File {
+  /** The line of `name`, if the group has its id from there. Set by `group`. */
+  nameLine: number | undefined
   readonly #root: Field
   readonly #surroundings: Surroundings
   readonly #notes: Notes
@@ -101,7 +108,10 @@ class File {
       "is not read here: 'docker compose config' writes the whole file, and that can be deployed"
     reader.each(this.#root, {
       services: at => (services = at),
-      name: at => (name = reader.text(at)),
+      name: at => {
+        name = reader.text(at)
+        if (this.#surroundings.project === undefined) this.nameLine = at.node.line
+      },
       volumes: at => this.#readVolumes(at),
       networks: at => this.#readNetworks(at),
       include: at => this.#notes.refuse(at, whole),
