@@ -26,8 +26,8 @@ t.test('A task fails again and again', skip, async t => {
 t.test('A task runs out of memory', skip, async t => {
   const { cluster, start } = await scene(t)
   await start()
-  // Slow enough for the agent to see who takes the memory.
-  const slowly = 'for i in $(seq 200); do head -c 1m /dev/zero; sleep 0.05; done | tail'
+  // The task stays near its limit for a while, so that the agent sees who has the memory. A busy agent looks only every few seconds.
+  const slowly = '(head -c 55m /dev/zero; sleep 10; head -c 100m /dev/zero) | tail'
   await execute(cluster, 'greedy', slowly).exited
   await play(t, 'A task runs out of memory', { cluster })
 })
