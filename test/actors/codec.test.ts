@@ -2,7 +2,6 @@
 
 import { deepEqual, throws } from 'node:assert/strict'
 import { isDeepStrictEqual } from 'node:util'
-import fc from 'fast-check'
 import { Packr } from 'msgpackr'
 import t from 'tap'
 import {
@@ -13,6 +12,7 @@ import {
   MalformedError,
 } from '../../src/actors/wire/codec.ts'
 import { LIST_HEADER_BYTES, Packing } from '../../src/actors/wire/packing.ts'
+import fc from '../properties.ts'
 
 // Checks in long loops are those of `node:assert`: tap would report each one, and take most of the time for that.
 

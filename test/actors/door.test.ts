@@ -1,7 +1,6 @@
 // What other processes may send, before and after they are accepted: each limit, and random messages.
 
 import { equal, ok } from 'node:assert/strict'
-import fc from 'fast-check'
 import t from 'tap'
 import type { Limits } from '../../src/actors/limits/limits.ts'
 import { pid } from '../../src/actors/pid.ts'
@@ -10,6 +9,7 @@ import { memberAuthenticator } from '../../src/actors/trust/shared-secret.ts'
 import { decode, encode } from '../../src/actors/wire/codec.ts'
 import { FRAME, type Frame, type Hello } from '../../src/actors/wire/frames.ts'
 import { SeededRandom } from '../../src/base/random.ts'
+import fc from '../properties.ts'
 import { bare } from './bare.ts'
 import { A, B, C, Probe } from './probe.ts'
 
@@ -312,7 +312,7 @@ t.test(
             await world.settle()
           },
         ),
-        { numRuns: 1_500, seed: 20_251 },
+        { numRuns: 1_500 },
       )
       for (const name of ['half_open', 'connected', 'waiting_events', 'waiting_bytes', 'paused']) {
         t.equal(await metric(name), 0, name)
@@ -357,7 +357,7 @@ t.test('nor does any sequence of answers to a dial', async t => {
       await world.settle()
       probe.unlink(pid('far', B))
     }),
-    { numRuns: 1_000, seed: 20_252 },
+    { numRuns: 1_000 },
   )
   t.strictSame(runtime.actors, ['x'])
   t.equal(await metric('connected'), 0)
@@ -382,7 +382,7 @@ t.test('a greeting of any shape is either valid or malformed', async t => {
         peer.events.closed('gone')
       },
     ),
-    { numRuns: 1_000, seed: 20_253 },
+    { numRuns: 1_000 },
   )
   t.pass('nothing was thrown')
 })

@@ -1,6 +1,5 @@
 // The handshake with a secret: who is accepted by a proof or a token, and who is not. Step by step, and in a world.
 
-import fc from 'fast-check'
 import t from 'tap'
 import type { Authenticator } from '../../src/actors/authenticator.ts'
 import { pid } from '../../src/actors/pid.ts'
@@ -21,6 +20,7 @@ import {
 } from '../../src/actors/trust/shared-secret.ts'
 import { FRAME, type Frame, type Hello } from '../../src/actors/wire/frames.ts'
 import { SeededRandom } from '../../src/base/random.ts'
+import fc from '../properties.ts'
 import { A, B, C, outcome, withStage } from './probe.ts'
 
 const NAT = 'nat-1:0'

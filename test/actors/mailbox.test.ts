@@ -1,7 +1,6 @@
 // The queue of an actor's events: their order, and what is left after each way to take some out.
 
 import { deepEqual } from 'node:assert/strict'
-import fc from 'fast-check'
 import t from 'tap'
 import {
   type ActorEvent,
@@ -10,6 +9,7 @@ import {
   type Request,
 } from '../../src/actors/mailbox.ts'
 import { pid } from '../../src/actors/pid.ts'
+import fc from '../properties.ts'
 
 const exited = (id: string): OrderedEvent => ({
   type: 'exited',

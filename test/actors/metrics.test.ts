@@ -1,9 +1,9 @@
 // Counters, gauges and timings, as a JSON snapshot and as text for Prometheus.
 
-import fc from 'fast-check'
 import t from 'tap'
 import { Metrics, timedBy } from '../../src/actors/metrics.ts'
 import { VirtualClock } from '../../src/sim/virtual-clock.ts'
+import fc from '../properties.ts'
 import { A, withStage } from './probe.ts'
 
 const clock = new VirtualClock()

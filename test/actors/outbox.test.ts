@@ -1,11 +1,11 @@
 // The frames that wait for one peer: complete, in order, and in messages within the limit.
 
-import fc from 'fast-check'
 import t from 'tap'
 import { Outbox, SharedFrame } from '../../src/actors/peers/outbox.ts'
 import { decodeFrames, encode } from '../../src/actors/wire/codec.ts'
 import { FRAME, type Frame } from '../../src/actors/wire/frames.ts'
 import { beginning } from '../../src/actors/wire/packing.ts'
+import fc from '../properties.ts'
 
 const LIMITS = { maxMessageBytes: 1_000, maxQueuedBytes: 5_000 }
 

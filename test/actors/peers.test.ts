@@ -1,7 +1,6 @@
 // Connections between processes: one for each pair, whichever side dials, and what is lost when one breaks.
 
 import { deepEqual, equal } from 'node:assert/strict'
-import fc from 'fast-check'
 import t from 'tap'
 import { DEFAULT_LIMITS } from '../../src/actors/limits/limits.ts'
 import { pid } from '../../src/actors/pid.ts'
@@ -10,6 +9,7 @@ import { memberAuthenticator } from '../../src/actors/trust/shared-secret.ts'
 import { decodeFrames, encode } from '../../src/actors/wire/codec.ts'
 import { FRAME } from '../../src/actors/wire/frames.ts'
 import { SeededRandom } from '../../src/base/random.ts'
+import fc from '../properties.ts'
 import { bare } from './bare.ts'
 import { A, B, C, Chat, outcome, Probe, type Stage, stage, withStage } from './probe.ts'
 

@@ -1,12 +1,12 @@
 // The order in which messages from other processes are read.
 
 import { deepEqual } from 'node:assert/strict'
-import fc from 'fast-check'
 import t from 'tap'
 import { Backlog, Charge } from '../../src/actors/limits/backlog.ts'
 import { DEFAULT_LIMITS } from '../../src/actors/limits/limits.ts'
 import { Peer } from '../../src/actors/peers/peer.ts'
 import { TURN_BYTES, type Unread, UnreadMessages } from '../../src/actors/peers/unread.ts'
+import fc from '../properties.ts'
 
 const backlog = new Backlog(DEFAULT_LIMITS, () => 1)
 

@@ -1,6 +1,6 @@
-import * as fc from 'fast-check'
 import t from 'tap'
 import * as b from '../../src/base/base64.ts'
+import fc from '../properties.ts'
 
 t.test('bytes survive encoding and decoding', async () => {
   fc.assert(

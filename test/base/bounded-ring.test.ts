@@ -1,7 +1,7 @@
-import * as fc from 'fast-check'
 import t from 'tap'
 import { AssertionError } from '../../src/base/assert.ts'
 import { BoundedRing } from '../../src/base/bounded-ring.ts'
+import fc from '../properties.ts'
 
 t.test('a ring keeps the last items that were pushed', async () => {
   fc.assert(

@@ -1,6 +1,6 @@
-import * as fc from 'fast-check'
 import t from 'tap'
 import * as b from '../../src/base/bytes.ts'
+import fc from '../properties.ts'
 
 /** Makes a pattern for `t.throws`, whose type has only the fields of `Error`. */
 const expected = (message: RegExp, hint: RegExp): Error =>

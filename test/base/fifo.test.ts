@@ -1,6 +1,6 @@
-import * as fc from 'fast-check'
 import t from 'tap'
 import { Fifo } from '../../src/base/fifo.ts'
+import fc from '../properties.ts'
 
 t.test('items leave in the order in which they came, however many wait', async () => {
   const steps = fc.array(fc.integer({ min: -3000, max: 3000 }), { maxLength: 20 })

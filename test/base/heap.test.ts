@@ -1,8 +1,8 @@
-import * as fc from 'fast-check'
 import t from 'tap'
 import { AssertionError } from '../../src/base/assert.ts'
 import { Heap } from '../../src/base/heap.ts'
 import { SeededRandom } from '../../src/base/random.ts'
+import fc from '../properties.ts'
 
 interface Item {
   readonly key: number

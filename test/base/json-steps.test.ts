@@ -1,10 +1,10 @@
 // Long JSON is read in steps, with the same result.
 
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
 import t from 'tap'
 import { parseInSteps } from '../../src/base/json-steps.ts'
 import { atOnce } from '../../src/base/steps.ts'
+import fc from '../properties.ts'
 
 /** Makes a text long enough to be read in steps. */
 const PADDING = 'é"\\'.repeat(11_000)

@@ -1,6 +1,6 @@
-import * as fc from 'fast-check'
 import t from 'tap'
 import { editDistance, nearest } from '../../src/base/nearest.ts'
+import fc from '../properties.ts'
 
 t.test('the distance counts edits, and a swap as one', async t => {
   t.equal(editDistance('work_dir', 'work_dir'), 0)

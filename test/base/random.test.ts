@@ -1,6 +1,6 @@
-import * as fc from 'fast-check'
 import t from 'tap'
 import { SeededRandom } from '../../src/base/random.ts'
+import fc from '../properties.ts'
 
 const draw = (random: SeededRandom, count: number): number[] =>
   Array.from({ length: count }, () => random.next())

@@ -1,8 +1,8 @@
 // A sorted list holds the same as an array that is sorted after each change.
 
-import * as fc from 'fast-check'
 import t from 'tap'
 import { SortedList } from '../../src/base/sorted-list.ts'
+import fc from '../properties.ts'
 
 t.test('items come and go, in whatever order', async t => {
   const change = fc.tuple(fc.boolean(), fc.nat(2000))

@@ -3,13 +3,13 @@
 import { once } from 'node:events'
 import { existsSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import fc from 'fast-check'
 import t from 'tap'
 import { experiment, goalText, reaches, runExperiment, select } from '../../bench/harness.ts'
 import { breakdown } from '../../bench/profile.ts'
 import { jsonLine, tableText } from '../../bench/report.ts'
 import { Scope } from '../../bench/scope.ts'
 import { compare, median, percentile } from '../../bench/statistics.ts'
+import fc from '../properties.ts'
 
 const positive = fc.double({ min: 1e-3, max: 1e6, noNaN: true })
 

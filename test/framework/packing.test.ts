@@ -1,7 +1,7 @@
-import fc from 'fast-check'
 import t from 'tap'
 import { fits, pack, Space, type TaskRequest, taskFromOffer } from '../../src/framework/packing.ts'
 import { Resources } from '../../src/resources/resources.ts'
+import fc from '../properties.ts'
 import { offerOf } from './scripted-master.ts'
 
 const task = (

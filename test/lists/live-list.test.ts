@@ -1,12 +1,12 @@
 // A list that changes while people look at it shows the same as one that is made anew.
 
-import * as fc from 'fast-check'
 import t from 'tap'
 import { atOnce } from '../../src/base/steps.ts'
 import { KINDS } from '../../src/lists/kinds.ts'
 import { LiveList, pageOfRows } from '../../src/lists/live-list.ts'
 import { type ListQuery, queryOf } from '../../src/lists/query.ts'
 import type { ListedOffer, ListedTask } from '../../src/messages/list.ts'
+import fc from '../properties.ts'
 
 const offer = (id: string, role: string, cpus: number): ListedOffer => ({
   id,

@@ -1,4 +1,3 @@
-import fc from 'fast-check'
 import t from 'tap'
 import * as v from 'valibot'
 import {
@@ -15,6 +14,7 @@ import {
   type PromiseResponse,
   type Value,
 } from '../../src/messages/log.ts'
+import fc from '../properties.ts'
 
 const to = (n: number): Value => ({ type: 'TRUNCATE', to: n })
 

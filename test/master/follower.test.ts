@@ -1,9 +1,9 @@
-import fc from 'fast-check'
 import t from 'tap'
 import { decode, encode } from '../../src/actors/wire/codec.ts'
 import { encodeEntry, Replay } from '../../src/master/registry/entry.ts'
 import { Follower } from '../../src/master/registry/follower.ts'
 import type { Operation } from '../../src/master/registry/operations.ts'
+import fc from '../properties.ts'
 
 const envelope = { version: 2 as const, time_ms: 1, master_id: 'm1' }
 const agent = (id: number) => ({ id: { value: `S${id}` }, hostname: `h${id}.example` })

@@ -1,6 +1,5 @@
 // Lent resources come back when their owner wants them: offers first, then the tasks whose end costs least.
 
-import fc from 'fast-check'
 import t from 'tap'
 import type { Reclaim } from '../../src/master/allocator/terms.ts'
 import { cheapest } from '../../src/master/lending/cheapest.ts'
@@ -9,6 +8,7 @@ import { parseResources } from '../../src/resources/parse.ts'
 import { covers, parseQuantities } from '../../src/resources/quantities.ts'
 import { Resources } from '../../src/resources/resources.ts'
 import type { Offer } from '../../src/messages/offer.ts'
+import fc from '../properties.ts'
 import { Cluster, type FakeAgent, type FakeScheduler, MULTI_ROLE, task } from './cluster.ts'
 
 t.test('the tasks that end give back enough, and none of them ends in vain', async t => {

@@ -1,4 +1,3 @@
-import fc from 'fast-check'
 import t from 'tap'
 import { encode } from '../../src/actors/wire/codec.ts'
 import {
@@ -13,6 +12,7 @@ import type { Entry, Operation } from '../../src/master/registry/operations.ts'
 import { memoryLog } from '../../src/master/registry/registry-log.ts'
 import { Registry, RegistryError } from '../../src/master/registry/registry.ts'
 import type { MachineID } from '../../src/messages/values.ts'
+import fc from '../properties.ts'
 import { RELEASED_ENTRIES, RELEASED_OPERATIONS, RELEASED_SNAPSHOT } from './released-registry.ts'
 
 const agent = (id: string, hostname = `${id}.example`) => ({ id: { value: id }, hostname })

@@ -1,4 +1,3 @@
-import * as fc from 'fast-check'
 import { Packr } from 'msgpackr'
 import t from 'tap'
 import * as v from 'valibot'
@@ -20,6 +19,7 @@ import {
   TaskStatus,
 } from '../../src/messages/status.ts'
 import { Task } from '../../src/messages/task.ts'
+import fc from '../properties.ts'
 import * as wire from './wire-examples.ts'
 
 type Schema = v.GenericSchema<unknown, unknown>
@@ -149,7 +149,7 @@ t.test('fast equals dumb', async t => {
         else refused++
       },
     ),
-    { numRuns: 600, seed: 1 },
+    { numRuns: 600 },
   )
   t.ok(accepted > 50 && refused > 50, `the cases are of both sorts: ${accepted}, ${refused}`)
 })

@@ -3,7 +3,6 @@
 import { createSocket } from 'node:dgram'
 import { Resolver } from 'node:dns/promises'
 import { connect } from 'node:net'
-import fc from 'fast-check'
 import t, { type Test } from 'tap'
 import { systemRuntime } from '../../src/actors/system-runtime.ts'
 import { bodyText } from '../../src/actors/http.ts'
@@ -18,6 +17,7 @@ import { type Inlets, Names, type NamesOptions } from '../../src/naming/names.ts
 import type { MasterEvent } from '../../src/naming/records/master-events.ts'
 import { NameBook } from '../../src/naming/records/name-book.ts'
 import { address, service } from '../../src/naming/records/record.ts'
+import fc from '../properties.ts'
 import { NAMING, subscribed, task } from './events.ts'
 
 interface Asked {
@@ -50,7 +50,7 @@ t.test('any bytes are read, or refused', async t => {
       const written = writeReply(query, reply, terms)
       t.ok(written.length <= 512 && written[0] === bytes[0])
     }),
-    { seed: 1, numRuns: 2_000 },
+    { numRuns: 2_000 },
   )
 })
 

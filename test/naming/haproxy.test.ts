@@ -4,13 +4,13 @@ import { existsSync, readFileSync } from 'node:fs'
 import { createServer, type ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
-import fc from 'fast-check'
 import t from 'tap'
 import { silentLogger } from '../../src/base/log.ts'
 import { ProxyFile } from '../../src/cli/names/proxy-file.ts'
 import { atOnce } from '../../src/base/steps.ts'
 import { type App, readApps } from '../../src/naming/haproxy/apps.ts'
 import { DEFAULT_HEAD, type ProxyOptions, proxyText } from '../../src/naming/haproxy/text.ts'
+import fc from '../properties.ts'
 
 const ALL = { groups: ['*'], certificates: [] }
 
@@ -123,7 +123,6 @@ t.test('no label writes lines of its own', async t => {
       t.notOk(text.slice(DEFAULT_HEAD.length).includes('#'))
       t.notOk(text.includes('always_true'))
     }),
-    { seed: 1 },
   )
 })
 

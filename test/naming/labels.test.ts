@@ -1,8 +1,8 @@
 // Names as labels of DNS. Clients of Mesos-DNS have the results in their configuration.
 
-import fc from 'fast-check'
 import t from 'tap'
 import { agentTail, domainOf, hashOf, labelOf, longLabel } from '../../src/naming/records/labels.ts'
+import fc from '../properties.ts'
 
 t.test('a name becomes a label', async t => {
   const long = 'a'.repeat(60)
@@ -29,7 +29,6 @@ t.test('every name gives a label that DNS allows', async t => {
       t.match(labelOf(text), /^([a-z\d]([a-z\d-]{0,61}[a-z\d])?)?$/)
       t.match(labelOf(text, 'rfc952'), /^([a-z]([a-z\d-]{0,22}[a-z\d])?)?$/)
     }),
-    { seed: 1 },
   )
 })
 

@@ -1,12 +1,12 @@
 // The state of a large cluster is read and taken in piece by piece.
 
-import fc from 'fast-check'
 import t from 'tap'
 import { atOnce } from '../../src/base/steps.ts'
 import type { Task } from '../../src/messages/task.ts'
 import { Directory } from '../../src/naming/directory.ts'
 import { essentialOf, instanceOf } from '../../src/naming/records/instance.ts'
 import { prune, readEvent } from '../../src/naming/records/master-events.ts'
+import fc from '../properties.ts'
 import { ipsOf, NAMING, subscribed, take, task } from './events.ts'
 
 const status = fc.record(

@@ -1,4 +1,3 @@
-import * as fc from 'fast-check'
 import t from 'tap'
 import type { OfferOperation } from '../../src/messages/operation.ts'
 import type { ReservationInfo, Resource } from '../../src/messages/resource.ts'
@@ -13,6 +12,7 @@ import {
 import { describe } from '../../src/resources/format.ts'
 import { parseResources } from '../../src/resources/parse.ts'
 import { Resources } from '../../src/resources/resources.ts'
+import fc from '../properties.ts'
 
 const MACHINE = Resources.of([
   ...parseResources('cpus:4;mem(eng):2048;mem:1024;disk:1000;ports:[1-9]').list(),

@@ -1,4 +1,3 @@
-import * as fc from 'fast-check'
 import t from 'tap'
 import type { Range } from '../../src/messages/values.ts'
 import type { Resource } from '../../src/messages/resource.ts'
@@ -11,6 +10,7 @@ import {
   unionRanges,
 } from '../../src/resources/ranges.ts'
 import { Resources } from '../../src/resources/resources.ts'
+import fc from '../properties.ts'
 
 const role = fc.constantFrom('*', 'eng', 'eng/web')
 const reservations = fc.constantFrom<Resource['reservations'][]>(

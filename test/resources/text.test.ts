@@ -1,4 +1,3 @@
-import * as fc from 'fast-check'
 import t from 'tap'
 import type { Resource } from '../../src/messages/resource.ts'
 import {
@@ -40,6 +39,7 @@ import {
   validateResource,
   validateResources,
 } from '../../src/resources/validate.ts'
+import fc from '../properties.ts'
 
 const cpus = (value: number, fields: Partial<Resource> = {}): Resource => ({
   name: 'cpus',

@@ -1,7 +1,6 @@
 // The library against a server that says what it likes: nothing of that ends the process, or waits for ever.
 
 import { createServer, type Server, type Socket } from 'node:net'
-import fc from 'fast-check'
 import t from 'tap'
 import { Frames, openSession } from '../../src/zookeeper/library.ts'
 import {
@@ -10,6 +9,7 @@ import {
   type SessionOptions,
   ZooKeeperError,
 } from '../../src/zookeeper/session.ts'
+import fc from '../properties.ts'
 import { KEPT, wireZooKeeper } from './wire-zookeeper.ts'
 
 /** A frame's length, and its content. */

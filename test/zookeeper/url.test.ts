@@ -1,11 +1,11 @@
 // zk://…: what it says, what is wrong with it, and that nobody is shown the password. And members' names.
 
-import fc from 'fast-check'
 import t from 'tap'
 import { UserError } from '../../src/base/errors.ts'
 import { whyNoMasters } from '../../src/detector/location.ts'
 import { memberNames } from '../../src/zookeeper/members.ts'
 import { hidePassword, parseZooKeeperUrl } from '../../src/zookeeper/url.ts'
+import fc from '../properties.ts'
 
 t.test('what it says', async t => {
   t.strictSame(parseZooKeeperUrl('zk://h1:2181,h2:2182/mesos'), {

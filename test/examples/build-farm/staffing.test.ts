@@ -1,6 +1,5 @@
 // How many workers a build farm starts and ends. The cases are what users of other build farms complained about.
 
-import fc from 'fast-check'
 import t from 'tap'
 import {
   nextWorker,
@@ -8,6 +7,7 @@ import {
   staffing,
   type Worker,
 } from '../../../examples/build-farm/staffing.ts'
+import fc from '../../properties.ts'
 
 const rules: StaffingRules = { most: 10, idleMs: 60_000, startMs: 30_000 }
 const now = 1_000_000

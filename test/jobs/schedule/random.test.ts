@@ -1,8 +1,8 @@
 // Random schedules around the nights on which clocks are changed, compared with a search that looks at every minute.
 
-import fc from 'fast-check'
 import t from 'tap'
 import { next, parseSchedule } from '../../../src/jobs/schedule/schedule.ts'
+import fc from '../../properties.ts'
 
 const MINUTE = 60_000
 const DAY = 24 * 60 * MINUTE
@@ -99,7 +99,7 @@ t.test('lines of cron', t => {
       return found.join() === wanted.filter(ms => ms > fromMs).join()
     },
   )
-  fc.assert(property, { numRuns: 60, seed: 1 })
+  fc.assert(property, { numRuns: 60 })
   t.end()
 })
 
@@ -130,7 +130,7 @@ t.test('the next due time of an interval is later, and the same from every momen
       return due > from && following > due && next(schedule, due - 1) === due
     },
   )
-  fc.assert(property, { numRuns: 300, seed: 1 })
+  fc.assert(property, { numRuns: 300 })
   t.end()
 })
 
@@ -150,6 +150,6 @@ t.test('any text is read, or refused with a reason', t => {
       return (error as Error).constructor.name === 'ScheduleError'
     }
   })
-  fc.assert(property, { numRuns: 3_000, seed: 1 })
+  fc.assert(property, { numRuns: 3_000 })
   t.end()
 })

@@ -1,4 +1,3 @@
-import fc from 'fast-check'
 import t from 'tap'
 import { Heap } from '../../../src/base/heap.ts'
 import { SeededRandom } from '../../../src/base/random.ts'
@@ -12,6 +11,7 @@ import type {
 import { parseResources } from '../../../src/resources/parse.ts'
 import { parseAlternatives } from '../../../src/resources/quantities.ts'
 import { Resources } from '../../../src/resources/resources.ts'
+import fc from '../../properties.ts'
 
 const R = parseResources
 

@@ -1,9 +1,9 @@
 import { deepEqual, ok } from 'node:assert/strict'
-import fc from 'fast-check'
 import t from 'tap'
 import { DrfSorter } from '../../../src/master/allocator/drf-sorter.ts'
 import { Totals, type Vector } from '../../../src/master/allocator/totals.ts'
 import type { Quantities } from '../../../src/resources/quantities.ts'
+import fc from '../../properties.ts'
 
 /** CPUs and memory, in thousandths. */
 const scalars = (cpus: number, mem: number): Vector => [cpus * 1000, mem * 1000]

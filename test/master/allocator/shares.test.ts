@@ -2,7 +2,6 @@
 // that frameworks hold.
 
 import { ok } from 'node:assert/strict'
-import fc from 'fast-check'
 import t from 'tap'
 import { SeededRandom } from '../../../src/base/random.ts'
 import { Allocator } from '../../../src/master/allocator/allocator.ts'
@@ -10,8 +9,8 @@ import type { Grant, Reclaim } from '../../../src/master/allocator/terms.ts'
 import { parseResources } from '../../../src/resources/parse.ts'
 import { parseQuantities, type Quantities } from '../../../src/resources/quantities.ts'
 import { Resources } from '../../../src/resources/resources.ts'
+import fc from '../../properties.ts'
 
-fc.configureGlobal({ includeErrorInReport: true })
 const NAMES = ['cpus', 'mem']
 const RUNS = 100
 

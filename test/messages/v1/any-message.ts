@@ -1,7 +1,7 @@
 // Random messages of the types that the v1 API describes.
 
-import * as fc from 'fast-check'
 import type { Field, Message } from '../../../src/messages/v1/description/grammar.ts'
+import fc from '../../properties.ts'
 
 /** Messages inside messages, down to here. */
 const DEPTH = 4

@@ -1,4 +1,3 @@
-import * as fc from 'fast-check'
 import t from 'tap'
 import { decode as unpack, encode as pack } from '../../../src/actors/wire/codec.ts'
 import { UserError } from '../../../src/base/errors.ts'
@@ -27,6 +26,7 @@ import { messageNamed } from '../../../src/messages/v1/description/types.ts'
 import { fit } from '../../../src/messages/v1/json-in.ts'
 import { print } from '../../../src/messages/v1/json-out.ts'
 import { decode, encode } from '../../../src/messages/v1/protobuf.ts'
+import fc from '../../properties.ts'
 import * as wire from '../wire-examples.ts'
 import { anyMessage } from './any-message.ts'
 

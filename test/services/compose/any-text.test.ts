@@ -1,8 +1,8 @@
 // No text makes the reader of Compose files throw, or takes it long.
 
-import fc from 'fast-check'
 import t from 'tap'
 import { readCompose } from '../../../src/services/compose/compose.ts'
+import fc from '../../properties.ts'
 
 const WORDS = `services: |volumes: |networks: |image: |build: |ports: |environment: |deploy: |resources: |limits: |healthcheck: |test: |
 |  |    |- |* |& |&a |*a |<<: |{|}|[|]|: |, |"|'|\${|}|:-|$|x|80:80|/a:/b|~|null|5|__proto__: |constructor: |--- |# |? |! |\\|\t|command: |a:`
@@ -30,7 +30,7 @@ t.test('any text becomes apps or refusals', async t => {
     if (notes.some(note => note.line < 1 || note.message === ''))
       throw new Error('a note says nothing')
   }
-  fc.assert(fc.property(fc.oneof(texts, files), check), { seed: 7, numRuns: 3_000 })
+  fc.assert(fc.property(fc.oneof(texts, files), check), { numRuns: 3_000 })
   t.pass()
 })
 

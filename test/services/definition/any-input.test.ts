@@ -1,6 +1,5 @@
 // Definitions of any kind are read, or refused with reasons; and what is read can be shown and read again.
 
-import fc from 'fast-check'
 import t from 'tap'
 import { changeApp } from '../../../src/services/definition/change.ts'
 import { Invalid } from '../../../src/services/definition/invalid.ts'
@@ -8,6 +7,7 @@ import type { ReadOptions } from '../../../src/services/definition/options.ts'
 import { type ReadApp, readApp } from '../../../src/services/definition/read.ts'
 import { showApp } from '../../../src/services/definition/show.ts'
 import type { App } from '../../../src/services/model/app.ts'
+import fc from '../../properties.ts'
 import { SAMPLES } from './samples.ts'
 
 const OPTIONS: ReadOptions = {
@@ -83,7 +83,7 @@ t.test('definitions out of parts of others', async t => {
           changed,
         )
     }),
-    { seed: 1, numRuns: 400 },
+    { numRuns: 400 },
   )
   t.ok(count > 100, `only ${count} definitions were read`)
 })
@@ -91,7 +91,7 @@ t.test('definitions out of parts of others', async t => {
 t.test('any JSON', async t => {
   fc.assert(
     fc.property(fc.jsonValue(), json => void attempt(() => readApp(json, OPTIONS))),
-    { seed: 1, numRuns: 500 },
+    { numRuns: 500 },
   )
   t.pass('was read or refused')
 })

@@ -1,8 +1,8 @@
 // GROUP_BY, with any number of racks and hosts of any size.
 
-import fc from 'fast-check'
 import t from 'tap'
 import type { Constraint } from '../../../src/services/model/app.ts'
+import fc from '../../properties.ts'
 import { appWith, countBy, Round, spaceOf } from './given.ts'
 
 /** By rack, then by host: how many instances it can take. */

@@ -1,6 +1,5 @@
 // Random changes of a small tree, one after the other. What must hold after each of them stands in `check`.
 
-import fc from 'fast-check'
 import t, { type Test } from 'tap'
 import { groupsAround } from '../../../src/services/definition/ids.ts'
 import { Invalid } from '../../../src/services/definition/invalid.ts'
@@ -12,6 +11,7 @@ import { putGroup, removeGroup } from '../../../src/services/tree/groups.ts'
 import { affected, plan } from '../../../src/services/tree/plan.ts'
 import { revert } from '../../../src/services/tree/revert.ts'
 import type { Change, Terms } from '../../../src/services/tree/terms.ts'
+import fc from '../../properties.ts'
 import { at } from './make.ts'
 
 type Make = (tree: Tree, terms: Terms) => Change
@@ -120,7 +120,7 @@ t.test('any changes', async t => {
         tree = next
       }
     }),
-    { seed: 1, numRuns: 150 },
+    { numRuns: 150 },
   )
   t.ok(count > 300, `only ${count} changes were made`)
 })

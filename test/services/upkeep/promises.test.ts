@@ -1,14 +1,13 @@
 // Random histories of one app: tasks that start, fail, get lost and come back, in upgrades and without.
 
 import { ok } from 'node:assert/strict'
-import fc from 'fast-check'
 import t from 'tap'
 import type { App } from '../../../src/services/model/app.ts'
+import fc from '../../properties.ts'
 import { seeds } from '../../seeds.ts'
 import { Cluster } from './cluster.ts'
 import { appOf, CHECKS, VOLUME } from './samples.ts'
 
-fc.configureGlobal({ includeErrorInReport: true })
 const RUNS = seeds(100, 5000).length
 const SHARES = [0, 0.25, 0.5, 1]
 
@@ -145,6 +144,6 @@ for (const [name, fields] of Object.entries({ plain, single, resident })) {
       const resting = [...instances.values()].filter(({ goal }) => goal === 'rest').length
       ok(instances.size - resting === app.instances, 'instances are left behind')
     })
-    fc.assert(property, { numRuns: RUNS, seed: 1 })
+    fc.assert(property, { numRuns: RUNS })
   })
 }

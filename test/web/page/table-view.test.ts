@@ -1,8 +1,8 @@
 // Tables are filtered, sorted and paged: quickly, and with the same result as the simple way.
 
-import * as fc from 'fast-check'
 import t from 'tap'
 import { filterRows, pageOf, pageSize, sortRows } from '../../../src/web/page/table-view.ts'
+import fc from '../../properties.ts'
 
 const same = (text: string) => text
 

@@ -1,6 +1,5 @@
 // The page follows a file: no byte is shown twice or missed, whatever the text.
 
-import * as fc from 'fast-check'
 import t from 'tap'
 import {
   keptBytes,
@@ -10,6 +9,7 @@ import {
   type TailView,
   wholeCharacters,
 } from '../../../src/web/page/tail.ts'
+import fc from '../../properties.ts'
 import { type Answer, reply, settle, unreachable, VirtualWorld } from './virtual-world.ts'
 
 /** A file as the agent reads it: by bytes, at most 64 KiB at once, torn characters as U+FFFD. */

@@ -1,6 +1,5 @@
 // What the page makes of the master's state: rows, sums, warnings, timelines, addresses and words.
 
-import * as fc from 'fast-check'
 import t from 'tap'
 import { type ListedTask, RECENT_SECONDS } from '../../../src/messages/list.ts'
 import { changed, chosenIn, queryIn } from '../../../src/web/page/address.ts'
@@ -19,6 +18,7 @@ import { amounts } from '../../../src/web/page/state.ts'
 import { isTerminal } from '../../../src/web/page/task-state.ts'
 import { sandboxPath, timelineOf } from '../../../src/web/page/timeline.ts'
 import { titleOf } from '../../../src/web/page/titles.ts'
+import fc from '../../properties.ts'
 import { agent, agentId, cluster, framework, frameworkId, task } from '../canned.ts'
 import { overviewOf } from '../lists.ts'
 

@@ -1,0 +1,10 @@
+// fast-check with a fixed seed, so that a property test tries the same cases in every run. `MESOS_TEST_SEED` chooses other cases.
+
+import fc from 'fast-check'
+
+const said = process.env['MESOS_TEST_SEED'] ?? '1'
+if (!/^\d{1,9}$/.test(said)) throw new Error(`MESOS_TEST_SEED must be a number, not '${said}'.`)
+
+fc.configureGlobal({ seed: Number(said), includeErrorInReport: true })
+
+export { default } from 'fast-check'
