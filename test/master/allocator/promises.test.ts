@@ -2,7 +2,6 @@
 // frameworks hold.
 
 import { ok } from 'node:assert/strict'
-import fc from 'fast-check'
 import t from 'tap'
 import { SeededRandom } from '../../../src/base/random.ts'
 import { Allocator } from '../../../src/master/allocator/allocator.ts'
@@ -10,6 +9,7 @@ import type { Against, Grant, Quota } from '../../../src/master/allocator/terms.
 import { parseResources } from '../../../src/resources/parse.ts'
 import { parseQuantities, type Quantities } from '../../../src/resources/quantities.ts'
 import { Resources } from '../../../src/resources/resources.ts'
+import fc from '../../properties.ts'
 
 const AGENTS = ['a0', 'a1', 'a2']
 const FRAMEWORKS = { f0: ['eng'], f1: ['eng/dev', 'ops'], f2: ['ops'], f3: ['db'], f4: ['eng/dev'] }
@@ -312,6 +312,22 @@ t.test('nothing is given twice, no limit is passed, and what is guaranteed is ke
   t.doesNotThrow(() => fc.assert(property, { numRuns: 400 }))
 })
 
+const guarantee = (top: string): Operation => ({
+  op: 'quota',
+  top,
+  guarantees: parseQuantities('mem:3000'),
+  above: undefined,
+  lends: false,
+})
+
+/** Two roles lack memory of their guarantees, and one of them could borrow all that is free. */
+const CONTESTED: Operation[] = [
+  guarantee('eng'),
+  { op: 'allocate' },
+  guarantee('db'),
+  { op: 'time', ms: 1_000 },
+]
+
 t.test('offers that come back for somebody do not go to and fro', async t => {
   const property = fc.property(fc.array(operation, { maxLength: 60 }), operations => {
     const cluster = run(operations)
@@ -324,7 +340,7 @@ t.test('offers that come back for somebody do not go to and fro', async t => {
     }
     throw new Error('the same is offered and taken back without end')
   })
-  t.doesNotThrow(() => fc.assert(property, { numRuns: 400 }))
+  t.doesNotThrow(() => fc.assert(property, { numRuns: 400, examples: [[CONTESTED]] }))
 })
 
 t.test('what `why` says is true: once the reasons have ended, the offer comes', async t => {
