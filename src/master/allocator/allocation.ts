@@ -2,7 +2,7 @@
 //
 // Roles whose guarantee is not met come first. Then all roles are served by fair share. The rest is kept for guarantees, and may be lent.
 
-import { type Quantities, subtractQuantities } from '../../resources/quantities.ts'
+import { covers, type Quantities, subtractQuantities } from '../../resources/quantities.ts'
 import { Resources } from '../../resources/resources.ts'
 import { topOf } from './accounts.ts'
 import type { AgentSlot } from './agent-slot.ts'
@@ -66,11 +66,14 @@ export class Allocation {
     }
     this.#round(forGood)
     if (this.#b.borrowers > 0 && headroom.sum.size > 0) {
-      this.#loans = lendable(this.#b)
-      if (this.#loans.size > 0) {
+      const before = lendable(this.#b)
+      this.#loans = before
+      if (before.size > 0) {
         this.#round((agent, role, { terms }) =>
           terms.takesRevocable ? loanFor(this.#b, agent, role, this.#loans) : Resources.empty,
         )
+        // Quota may have withheld an agent's CPUs because its memory could not go with them. If that memory is lent now, the CPUs can go alone.
+        if (!covers(this.#loans, before)) this.#round(forGood)
       }
     }
     for (const agent of changed) agent.returnedFor = undefined

@@ -196,6 +196,9 @@ export class Allocator {
     if (framework.refusals.add(agentId, refusal, nowMs)) {
       this.#expiries.add(untilMs, agentId)
     }
+    // The role is below its guarantee again, and may have that from any agent that keeps headroom. These agents have not changed.
+    const { accounts, headroom } = this.#b
+    if (headroom.sum.size > 0 && accounts.unmet(topOf(role))) this.#newcomers.add(framework)
   }
 
   /** Stops offers for these roles, or for all roles of the framework if none is named. */

@@ -372,3 +372,23 @@ t.test('frameworks that take turns are told apart by their offers, not their tas
   }
   t.strictSame([next(), next(), next()], ['f', 'g', 'f'])
 })
+
+t.test('a role that refuses the agent of its guarantee is offered one that is kept', async t => {
+  const { a, agent, join, quota } = allocator()
+  agent('b')
+  quota('web', ALL)
+  quota('idle', ALL)
+  join('web')
+  const refused = () =>
+    a.allocate().map(({ agentId, resources }) => {
+      a.recover('web', agentId, 'web', resources, { refuseSeconds: 3_600 })
+      return agentId
+    })
+  const offered = [refused(), refused(), refused()]
+  t.strictSame(
+    offered.map(agents => agents.length),
+    [1, 1, 0],
+    'one at a time, so that the other guarantee stays free',
+  )
+  t.strictSame(offered.flat().sort(), ['a', 'b'])
+})

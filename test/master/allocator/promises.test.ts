@@ -108,16 +108,21 @@ class Cluster {
 
   /** Takes offers back that have to come back, and begins to end tasks. */
   takeBack(): void {
-    for (const { forShare, frameworkId, role, agentId } of this.allocator.reclaims()) {
+    for (const { forShare, frameworkId, role, agentId, resources } of this.allocator.reclaims()) {
       const taskId = forShare?.taskId
       this.held = this.held.map(held =>
         held.taskId === taskId ? { ...held, isEnding: true } : held,
       )
       if (taskId !== undefined) continue
+      // For a loan, the master takes back only offers that have some of the wanted resources as a loan.
+      const wanted = [...resources.revocable().scalars().keys()]
+      const helps = (held: Held) =>
+        wanted.length === 0 || wanted.some(name => held.resources.revocable().get(name) > 0)
       this.giveBack(
         this.held.filter(
           held =>
             !held.isUsed &&
+            helps(held) &&
             held.frameworkId === frameworkId &&
             held.role === role &&
             held.agentId === agentId,
@@ -343,6 +348,25 @@ t.test('offers that come back for somebody do not go to and fro', async t => {
   t.doesNotThrow(() => fc.assert(property, { numRuns: 400, examples: [[CONTESTED]] }))
 })
 
+/** The limit of `eng` leaves no memory for the last agent. Then all memory there is lent, and one CPU is left. */
+const CPU_LEFT: Operation[] = [
+  {
+    op: 'quota',
+    top: 'eng',
+    guarantees: parseQuantities('cpus:8'),
+    above: parseQuantities('mem:1000'),
+    lends: false,
+  },
+  {
+    op: 'quota',
+    top: 'db',
+    guarantees: parseQuantities('mem:3000'),
+    above: undefined,
+    lends: true,
+  },
+  { op: 'suppress', framework: 'f3' },
+]
+
 t.test('what `why` says is true: once the reasons have ended, the offer comes', async t => {
   const property = fc.property(
     fc.array(operation, { maxLength: 60 }),
@@ -369,5 +393,5 @@ t.test('what `why` says is true: once the reasons have ended, the offer comes', 
       throw new Error('the offer does not come')
     },
   )
-  t.doesNotThrow(() => fc.assert(property, { numRuns: 400 }))
+  t.doesNotThrow(() => fc.assert(property, { numRuns: 400, examples: [[CPU_LEFT, 'f0', 'a2']] }))
 })
