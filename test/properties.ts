@@ -5,6 +5,11 @@ import fc from 'fast-check'
 const said = process.env['MESOS_TEST_SEED'] ?? '1'
 if (!/^\d{1,9}$/.test(said)) throw new Error(`MESOS_TEST_SEED must be a number, not '${said}'.`)
 
-fc.configureGlobal({ seed: Number(said), includeErrorInReport: true })
+fc.configureGlobal({
+  seed: Number(said),
+  includeErrorInReport: true,
+  // Without this, arrays and strings have about ten elements at most, whatever their `maxLength` is.
+  defaultSizeToMaxWhenMaxSpecified: true,
+})
 
 export { default } from 'fast-check'

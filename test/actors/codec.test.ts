@@ -165,7 +165,7 @@ const plain = fc.letrec(tie => ({
     fc.double({ noNaN: true }).map(x => (x === 0 ? 0 : x)),
     fc.string({ unit: 'grapheme', maxLength: 80 }),
     fc.uint8Array({ maxLength: 300 }).map(array => Buffer.from(array)),
-    fc.array(tie('value'), { maxLength: 20 }),
+    fc.array(tie('value'), { maxLength: 20, size: 'small' }),
     fc.dictionary(
       fc.string({ unit: 'grapheme', maxLength: 20 }).filter(key => key !== '__proto__'),
       tie('value'),
