@@ -8,7 +8,7 @@ import { common, lend, NOTHING } from './amounts.ts'
 import type { Books } from './books.ts'
 import { refusalOf } from './filters.ts'
 import type { FrameworkSlot } from './framework-slot.ts'
-import { isAwake } from './portions.ts'
+import { waitsFor } from './portions.ts'
 import type { Refusal } from './refusals.ts'
 
 /** A fraction above this counts as the whole cluster, to allow for rounding errors. */
@@ -44,23 +44,28 @@ export function propose(
   const isMixed = agent.lentPart(offer).size > 0 && covers(offer.scalars(), framework.need)
   if (!refusal || !isMixed) return { offer, refusal }
   const lent = [...common(offer)].filter(([name]) => agent.isLent(name))
-  if (lent.length === 0 || isContested(b, role, lent)) return { offer, refusal }
+  if (lent.length === 0 || isContested(b, agent, role, lent)) return { offer, refusal }
   const loan = lend(offer, new Map(lent))
   const other = refusalOf(framework, role, agent, loan, nowMs)
   return other ? { offer, refusal } : { offer: loan, refusal: other }
 }
 
 /**
- * Whether the role and another waiting role both lack one of these resources for their guarantees. A loan does not count towards a
+ * Whether the role and another role that waits for this agent both lack one of these resources for their guarantees. A loan does not count towards a
  * guarantee, so the role would keep its place before the other one: the loan would be reclaimed and offered to the role again, without end.
  */
-function isContested(b: Books, role: string, amounts: readonly [string, number][]): boolean {
+function isContested(
+  b: Books,
+  agent: AgentSlot,
+  role: string,
+  amounts: readonly [string, number][],
+): boolean {
   const own = topOf(role)
   const due = b.accounts.unmet(own)
   const names = amounts.flatMap(([name]) => (due?.has(name) ? [name] : []))
   if (names.length === 0) return false
   for (const [top, unmet] of b.accounts.unmetRoles) {
-    if (top !== own && names.some(name => unmet.has(name)) && isAwake(b, top)) return true
+    if (top !== own && names.some(name => unmet.has(name)) && waitsFor(b, agent, top)) return true
   }
   return false
 }

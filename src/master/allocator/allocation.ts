@@ -95,15 +95,18 @@ export class Allocation {
     for (const agent of this.#agents) {
       this.#serve(agent, portion, visit => shares.some(visit, isMeant))
     }
-    if (this.#newcomers.length === 0) return
     const meant = isMeant
       ? this.#newcomers.filter(seat => isMeant(topOf(seat.role)))
       : this.#newcomers
+    if (meant.length === 0) return
     let order = shares.sort(meant)
     for (const agent of agents.values()) {
       if (this.#agents.has(agent)) continue
       const served = this.#serve(agent, portion, visit => order.some(visit))
-      if (served) order = shares.sort(meant)
+      if (!served) continue
+      order = shares.sort(meant)
+      // The agent keeps less headroom now, so other frameworks may get the rest.
+      if (isMeant) this.#agents.add(agent)
     }
   }
 

@@ -16,6 +16,7 @@ import { awaitsLoans } from './portions.ts'
 import { forgottenOffers, loansToCall, PATIENCE_MS } from './reclaims.ts'
 import { refusedUntilMs, type Return } from './refusals.ts'
 import { ShareCalls } from './share-calls.ts'
+import { Retries } from './retries.ts'
 import type { Seat } from './role-shares.ts'
 import type {
   Against,
@@ -39,6 +40,7 @@ export class Allocator {
   /** Frameworks that may want any agent now, whether it has changed or not. */
   readonly #newcomers = new Set<FrameworkSlot>()
   readonly #expiries = new Expiries(() => this.#refusals())
+  readonly #retries = new Retries()
   readonly #calls: ShareCalls
 
   /** Earliest time of the next check for unanswered offers, in ms. */
@@ -196,9 +198,8 @@ export class Allocator {
     if (framework.refusals.add(agentId, refusal, nowMs)) {
       this.#expiries.add(untilMs, agentId)
     }
-    // The role is below its guarantee again, and may have that from any agent that keeps headroom. These agents have not changed.
-    const { accounts, headroom } = this.#b
-    if (headroom.sum.size > 0 && accounts.unmet(topOf(role))) this.#newcomers.add(framework)
+    const top = topOf(role)
+    if (this.#b.headroom.sum.size > 0 && this.#b.accounts.unmet(top)) this.#retries.add(top)
   }
 
   /** Stops offers for these roles, or for all roles of the framework if none is named. */
@@ -262,9 +263,10 @@ export class Allocator {
     if (holder) this.#b.book(agent, holder, 'offered', to, 1)
   }
 
-  /** When the next refusal expires, in ms; undefined if there is none. */
+  /** When the next refusal expires or a role is due for a retry, in ms; undefined if there is neither. */
   get nextExpiryMs(): number | undefined {
-    return this.#expiries.nextMs
+    const times = [this.#expiries.nextMs, this.#retries.nextMs].filter(ms => ms !== undefined)
+    return times.length > 0 ? Math.min(...times) : undefined
   }
 
   /** Dominant share of a role, divided by its weight. */
@@ -297,6 +299,9 @@ export class Allocator {
     for (const agentId of this.#expiries.take(nowMs)) {
       const agent = this.#b.agents.get(agentId)
       if (agent) this.#b.changed.add(agent)
+    }
+    for (const top of this.#retries.take(nowMs)) {
+      if (this.#b.accounts.unmet(top)) this.#reconsider(top)
     }
     if (this.#b.changed.size === 0 && this.#newcomers.size === 0) return []
     this.#b.atMs = nowMs
@@ -358,9 +363,13 @@ export class Allocator {
     this.#relax(topOf(seat.role))
   }
 
-  /** A role that was at its limit may have room again, so its frameworks are considered for all agents. */
+  /** A role that was at its limit may have room again. */
   #relax(top: string): void {
-    if (!this.#b.limited.delete(top)) return
+    if (this.#b.limited.delete(top)) this.#reconsider(top)
+  }
+
+  /** The role's frameworks are considered for all agents in the next allocation. */
+  #reconsider(top: string): void {
     this.#b.shares.someOf(top, ({ frameworkId }) => {
       this.#newcomers.add(this.#b.frameworks.get(frameworkId)!)
       return false

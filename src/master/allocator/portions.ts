@@ -6,6 +6,7 @@ import { topOf } from './accounts.ts'
 import type { AgentSlot } from './agent-slot.ts'
 import { addTo, common, ESSENTIAL, largest, lend, NOTHING, upTo } from './amounts.ts'
 import type { Books } from './books.ts'
+import { unfit } from './filters.ts'
 import type { FrameworkSlot } from './framework-slot.ts'
 import type { FrameworkTerms } from './terms.ts'
 
@@ -132,4 +133,12 @@ export function awaitsLoans(
 /** Whether a framework of the role, or of one below it, waits for resources. */
 export function isAwake({ shares, frameworks }: Books, top: string): boolean {
   return shares.someOf(top, ({ frameworkId }) => frameworks.get(frameworkId)?.wants ?? false)
+}
+
+/** Whether a framework of the role, or of one below it, waits for resources and can use this agent. */
+export function waitsFor(b: Books, agent: AgentSlot, top: string): boolean {
+  return b.shares.someOf(top, ({ frameworkId, role }) => {
+    const framework = b.frameworks.get(frameworkId)!
+    return framework.wants && !unfit(framework, role, agent, b.options)
+  })
 }

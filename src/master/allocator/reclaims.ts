@@ -8,7 +8,7 @@ import { type AgentSlot, type Holding, isOfferable } from './agent-slot.ts'
 import { addTo, least, NOTHING, revocableUpTo } from './amounts.ts'
 import type { Books } from './books.ts'
 import { demandsOf, isEnough, minimumOf, refusalOf, unfit } from './filters.ts'
-import { isAwake, within } from './portions.ts'
+import { isAwake, waitsFor, within } from './portions.ts'
 import type { Seat } from './role-shares.ts'
 import type { Reclaim } from './terms.ts'
 
@@ -111,7 +111,7 @@ function reaches(b: Books): (top: string) => Reach {
       const has = (agent: AgentSlot): boolean => {
         const before = fit.get(agent)
         if (before !== undefined) return before
-        const is = isFit(b, agent, top)
+        const is = waitsFor(b, agent, top)
         fit.set(agent, is)
         return is
       }
@@ -119,13 +119,6 @@ function reaches(b: Books): (top: string) => Reach {
     }
     return reach
   }
-}
-
-function isFit(b: Books, agent: AgentSlot, top: string): boolean {
-  return b.shares.someOf(top, ({ frameworkId, role }) => {
-    const framework = b.frameworks.get(frameworkId)!
-    return framework.wants && !unfit(framework, role, agent, b.options)
-  })
 }
 
 /** Offers that have waited too long for an answer, and that another framework could use. */

@@ -54,7 +54,7 @@ export class OfferRounds {
     this.#notBeforeMs = endMs + (endMs - startMs) * PAUSE
   }
 
-  /** Sets one timer, for the refusal that expires first. */
+  /** Sets one timer, for the first time at which the allocator has more to offer, such as when a refusal expires. */
   #awaitExpiry(): void {
     const atMs = this.#m.allocator.nextExpiryMs
     if (atMs === undefined || (this.#expiry && this.#expiry.atMs <= atMs)) return

@@ -373,22 +373,60 @@ t.test('frameworks that take turns are told apart by their offers, not their tas
   t.strictSame([next(), next(), next()], ['f', 'g', 'f'])
 })
 
-t.test('a role that refuses the agent of its guarantee is offered one that is kept', async t => {
-  const { a, agent, join, quota } = allocator()
-  agent('b')
-  quota('web', ALL)
-  quota('idle', ALL)
-  join('web')
-  const refused = () =>
-    a.allocate().map(({ agentId, resources }) => {
-      a.recover('web', agentId, 'web', resources, { refuseSeconds: 3_600 })
+/** Each agent is kept for a guarantee: one for `web`, the others for a role without frameworks. */
+function allKept(count: number) {
+  const made = allocator()
+  for (let i = 1; i < count; i++) made.agent(`b${i}`)
+  made.quota('web', ALL)
+  made.quota('idle', `cpus:${8 * (count - 1)};mem:${800 * (count - 1)}`)
+  const refused = (refuseSeconds: number) =>
+    made.a.allocate().map(({ frameworkId, agentId, resources }) => {
+      made.a.recover(frameworkId, agentId, 'web', resources, { refuseSeconds })
       return agentId
     })
-  const offered = [refused(), refused(), refused()]
+  return { ...made, refused }
+}
+
+t.test('a role that refuses its guarantee is offered other kept agents, one a second', async t => {
+  const { a, at, join, refused } = allKept(3)
+  join('web')
+  const offered = [refused(3_600), refused(3_600), refused(3_600)]
+  t.equal(a.nextExpiryMs, 1_000)
+  for (at.ms of [999, 1_000, 2_000]) offered.push(refused(3_600))
   t.strictSame(
     offered.map(agents => agents.length),
-    [1, 1, 0],
-    'one at a time, so that the other guarantee stays free',
+    [1, 1, 0, 0, 1, 0],
   )
-  t.strictSame(offered.flat().sort(), ['a', 'b'])
+  t.strictSame(offered.flat().sort(), ['a', 'b1', 'b2'])
+  t.equal(a.nextExpiryMs, 3_600_000)
+})
+
+t.test('short refusals do not hide kept agents from a role', async t => {
+  const { at, join, refused } = allKept(12)
+  join('web')
+  const seen = new Set<string>()
+  for (; at.ms < 100_000; at.ms += 100) for (const id of refused(2.1)) seen.add(id)
+  t.equal(seen.size, 12)
+})
+
+t.test('the refusal of one framework frees the guarantee for others of its role', async t => {
+  const { a, join, grants } = allKept(2)
+  join('f', onlyOn('web', 'a'), 'web')
+  t.strictSame(grants(), [`f a ${ALL}`])
+  join('g', onlyOn('web', 'b1'), 'web')
+  t.strictSame(grants(), [])
+  a.recover('f', 'a', 'web', R(ALL), { refuseSeconds: 3_600 })
+  t.strictSame(grants(), [`g b1 ${ALL}`])
+})
+
+t.test('a role may borrow all of an agent that another waiting role cannot use', async t => {
+  const { a, join, quota, grants } = allocator({ borrowersOn: () => [] })
+  quota('eng', 'cpus:4')
+  quota('db', 'cpus:1')
+  join('eng', BORROWS)
+  join('db', onlyOn('db', 'away'))
+  const [first] = a.allocate()
+  t.match(told(first!.resources), /^cpus:4.* \+ lent cpus:3/)
+  a.recover('eng', 'a', 'eng', first!.resources, { refuseSeconds: 5 })
+  t.strictSame(grants(), ['eng a lent cpus:7;mem:800'])
 })
