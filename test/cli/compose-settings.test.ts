@@ -56,15 +56,26 @@ t.test('a dash reads the file from standard input, with the .env of this directo
 })
 
 t.test('a rollback does not guess the group from half a name', async t => {
-  for (const name of ['shop-$NO_SUCH_STAGE', 'shop-$\u007bNO_SUCH_STAGE:?}']) {
-    await t.test(name, async t => {
-      inDirectory(t, { 'compose.yaml': FILE.replace('My_Shop', name) })
+  for (const [name, env] of [
+    ['shop-$NO_SUCH_STAGE', ''],
+    ['shop-$\u007bNO_SUCH_STAGE:?}', ''],
+    ['shop', 'COMPOSE_PROJECT_NAME=shop-$NO_SUCH_STAGE'],
+    ['$\u007bWHOLE:-shop}', 'PART=$NO_SUCH_STAGE\nWHOLE=shop-$PART'],
+  ] as const) {
+    await t.test(`${name} ${JSON.stringify(env)}`, async t => {
+      inDirectory(t, { 'compose.yaml': FILE.replace('My_Shop', name), '.env': env })
       const { outcome } = await withoutServices(t)
       await t.rejects(outcome(rollbackCommand), { message: /variable that is not set/ })
-      t.equal((await composeFile({}, { NO_SUCH_STAGE: 'x' })).convert().id, '/shop-x')
-      t.equal((await composeFile({}, { COMPOSE_PROJECT_NAME: 'p' })).convert().id, '/p')
+      t.equal((await composeFile({}, { NO_SUCH_STAGE: 'x' })).groupId(), '/shop-x')
+      t.equal((await composeFile({}, { COMPOSE_PROJECT_NAME: 'p' })).groupId(), '/p')
     })
   }
+})
+
+t.test('a variable that is not set beside the name leaves the group known', async t => {
+  const file = { name: 'shop', services: { web: { command: 'serve $TAG $OTHER' } } }
+  inDirectory(t, { 'compose.yaml': JSON.stringify(file), '.env': 'OTHER=$TAG' })
+  t.equal((await composeFile({}, {})).groupId(), '/shop')
 })
 
 t.test('an empty setting is none, and a directory .env has no variables', async t => {

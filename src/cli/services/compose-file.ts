@@ -25,6 +25,8 @@ export interface ComposeFile {
   readonly override?: string
   /** Converts the file to a group of apps. May be called again with the current instance counts. */
   convert(instancesOf?: Surroundings['instancesOf']): Converted
+  /** The id of the group, also for many files that are refused. Undefined if the id depends on a variable that is not set. */
+  groupId(): string | undefined
 }
 
 function textOf(path: string): string | undefined {
@@ -44,8 +46,9 @@ export async function composeFile(
     import('../../services/compose/compose.ts'),
     import('../../services/compose/variables.ts'),
   ])
+  const partial = new Set<string>()
   const withEnvFile = (known: Lookup, directory: string): Lookup => {
-    const more = readVariables(envText(chosen.env_file, directory), known)
+    const more = readVariables(envText(chosen.env_file, directory), known, partial)
     return name => known(name) ?? more.get(name)
   }
   // As in Compose, the `.env` of this directory may name the file, and then counts more than the `.env` beside that file. An empty value
@@ -68,7 +71,14 @@ export async function composeFile(
   }
   const convert: ComposeFile['convert'] = instancesOf =>
     readCompose(source, { ...surroundings, ...(instancesOf && { instancesOf }) })
-  return { path, ...(override !== undefined && { override }), convert }
+  const groupId = (): string | undefined => {
+    if (chosen.project_name === undefined && partial.has('COMPOSE_PROJECT_NAME')) return undefined
+    // The id depends on a value that lacks a part if another value in its place gives another id.
+    const other: Lookup = name => (partial.has(name) ? `${variables(name)}x` : variables(name))
+    const { id } = readCompose(source, { ...surroundings, variables: other })
+    return id === convert().id ? id : undefined
+  }
+  return { path, ...(override !== undefined && { override }), convert, groupId }
 }
 
 /** A `.env` need not be there. If it is there and cannot be read, services would be deployed without its values, so that is an error. */

@@ -97,7 +97,7 @@ async function groupNamed(said: string): Promise<string> {
 
 /** The group of the Compose file in this directory. The file need not be deployable: its variables may have been set only for `mesos deploy`. */
 async function groupHere(): Promise<string> {
-  const { id } = (await composeFile({})).convert()
+  const id = (await composeFile({})).groupId()
   if (id !== undefined) return id
   throw new UserError(
     'invalid_value',

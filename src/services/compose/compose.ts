@@ -38,11 +38,12 @@ export interface Converted {
 /** Never throws for a file, whatever is in it. */
 export function readCompose(source: string, surroundings: Surroundings): Converted {
   const notes = new Notes()
-  const unsureLines = new Set<number>()
+  /** Texts with a variable that is not set, each after its line. */
+  const partial = new Set<string>()
   const change = (text: string, place: Place): string => {
     const { text: expanded, unset, mistake } = expand(text, surroundings.variables)
     if (mistake !== undefined) notes.refuse(place, mistake)
-    if (mistake !== undefined || unset.length > 0) unsureLines.add(place.line)
+    if (mistake !== undefined || unset.length > 0) partial.add(`${place.line} ${expanded}`)
     for (const name of unset) {
       notes.leaveOut(
         place,
@@ -57,7 +58,7 @@ export function readCompose(source: string, surroundings: Surroundings): Convert
     const tree = readTree(source, (text, line) => change(text, { line, path: '' }))
     const file = new File(tree, surroundings, notes, change)
     group = file.group()
-    isIdSure = file.nameLine === undefined || !unsureLines.has(file.nameLine)
+    isIdSure = !file.name || !partial.has(`${file.name.line} ${file.name.text}`)
   } catch (error) {
     if (!(error instanceof NotYaml)) throw error
     notes.refuse({ line: error.line, path: '' }, `no YAML that can be read: ${messageOf(error)}`)
@@ -72,8 +73,8 @@ export function readCompose(source: string, surroundings: Surroundings): Convert
 const DEFAULT_MIB = 1_024
 
 class File {
-  /** The line of `name`, if the group has its id from there. Set by `group`. */
-  nameLine: number | undefined
+  /** The file's `name`, if the group has its id from there. Set by `group`. */
+  name: { readonly line: number; readonly text: string } | undefined
   readonly #root: Field
   readonly #surroundings: Surroundings
   readonly #notes: Notes
@@ -110,7 +111,8 @@ class File {
       services: at => (services = at),
       name: at => {
         name = reader.text(at)
-        if (this.#surroundings.project === undefined) this.nameLine = at.node.line
+        if (this.#surroundings.project === undefined)
+          this.name = { line: at.node.line, text: name ?? '' }
       },
       volumes: at => this.#readVolumes(at),
       networks: at => this.#readNetworks(at),

@@ -113,11 +113,13 @@ class Expansion {
 
 /**
  * Reads a file of variables, such as `.env`: `NAME=value` lines, with comments and quotes. In double quotes and without quotes, variables
- * are replaced by `known` ones and by those of earlier lines.
+ * are replaced by `known` ones and by those of earlier lines. `partial` has the names of variables whose values lack a part, because
+ * another variable is not set; such names of this file are added.
  */
 export function readVariables(
   source: string,
   known: Lookup = () => undefined,
+  partial = new Set<string>(),
 ): Map<string, string> {
   const found = new Map<string, string>()
   const pattern =
@@ -130,7 +132,16 @@ export function readVariables(
     } else {
       const text =
         double?.replaceAll(/\\([nrt"\\])/g, (_, c: string) => ESCAPES[c]!) ?? bare(plain!)
-      const { text: value, mistake } = expand(text, other => known(other) ?? found.get(other))
+      let isPartial = false
+      const {
+        text: value,
+        unset,
+        mistake,
+      } = expand(text, other => {
+        isPartial ||= partial.has(other)
+        return known(other) ?? found.get(other)
+      })
+      if ((isPartial || unset.length > 0) && known(name) === undefined) partial.add(name)
       found.set(name, mistake === undefined ? value : text)
     }
   }
