@@ -15,9 +15,10 @@ import type { FailureEvent } from '../framework/scheduler.ts'
 import type { MasterInfo } from '../messages/agent.ts'
 import type { AgentID, ExecutorID, FrameworkID } from '../messages/ids.ts'
 import { installRoutes } from './api/routes.ts'
+import { Invalid } from './definition/invalid.ts'
 import { Appetite } from './engine/appetite.ts'
 import { Books } from './engine/books.ts'
-import { Caretaker } from './engine/caretaker.ts'
+import { Caretaker, type Errands } from './engine/caretaker.ts'
 import { Changes } from './engine/changes.ts'
 import { failedChecks } from './engine/check-events.ts'
 import { type Ask, Checker } from './engine/checker.ts'
@@ -344,16 +345,7 @@ export class Marathon extends Scheduler {
     const fromMs = this.clock.now()
     const errands = this.caretaker.settle(this.clock.wall())
     this.#pace.took(fromMs, this.clock.now())
-    for (const failed of errands.failed) {
-      const { events, apps } = this.#changes.giveUp(failed, {
-        nowMs: this.clock.wall(),
-        id: this.random.uuid(),
-        rollbackOf: failed.reason ?? 'failed',
-      })
-      for (const id of apps) this.caretaker.changed(id)
-      this.#listeners.tell(...events)
-      void this.settle()
-    }
+    for (const failed of errands.failed) this.#giveUp(failed)
     this.#again?.cancel()
     if (errands.againAtMs !== Infinity) {
       const ms = Math.max(LEAST_PAUSE_MS, errands.againAtMs - this.clock.wall())
@@ -367,6 +359,25 @@ export class Marathon extends Scheduler {
     this.#listeners.tell(...errands.events)
     round.resolve()
     this.#ask()
+  }
+
+  /** Rolls a failed deployment back. If that is not possible, its apps stay as they are, as after a deployment that was stopped. */
+  #giveUp(failed: Errands['failed'][number]): void {
+    const { id, after } = failed.deployment
+    let apps: readonly string[] = Object.keys(after)
+    try {
+      const rollbackOf = failed.reason ?? 'failed'
+      const terms = { nowMs: this.clock.wall(), id: this.random.uuid(), rollbackOf }
+      const begun = this.#changes.giveUp(failed, terms)
+      this.#listeners.tell(...begun.events)
+      apps = begun.apps
+    } catch (error) {
+      if (!(error instanceof Invalid)) throw error
+      const fields = { deployment: id, apps, reason: error.message, details: error.details }
+      this.log.error(fields, 'a failed deployment cannot be rolled back; change its apps by hand')
+    }
+    for (const app of apps) this.caretaker.changed(app)
+    void this.settle()
   }
 
   /** Revives offers when more instances are to be placed, and suppresses offers when none are needed. */

@@ -338,3 +338,26 @@ t.test('a deployment that is not done in time is led back, and says why', async 
   })
   t.ok(events.some(({ eventType }) => eventType === 'deployment_info'))
 })
+
+t.test('a failed deployment whose way back is closed ends, and the scheduler goes on', async t => {
+  const settings = { ...DEFAULT_SETTINGS, limits: { timeoutMs: 5_000 } }
+  const apps = [appOf({ dependencies: ['/db'] }), appOf({ id: '/db', instances: 0 })]
+  const { send, calls, events, changes } = await started(t, { apps }, { settings })
+  void send('PUT /v2/apps/web', { cmd: 'next', dependencies: [] })
+  await calls(1_000)
+  // With this, the earlier /web would close a circle.
+  void send('PUT /v2/apps/db', { dependencies: ['/web'] })
+  await calls(1_000)
+  events.length = 0
+  await calls(4_000)
+  t.match(
+    events.filter(({ eventType }) => /^deployment_(failed|info)/.test(String(eventType))),
+    { 0: { eventType: 'deployment_failed' }, length: 1 },
+  )
+  t.equal(changes.findLast(({ table }) => table === 'deployments')?.value, undefined, 'stored')
+  void send('PUT /v2/apps/web', { cmd: 'mended' })
+  await calls(100)
+  t.match(changes.findLast(({ table }) => table === 'deployments')?.value, {
+    after: { '/web': { cmd: 'mended' } },
+  })
+})

@@ -6,7 +6,7 @@ import type { App, AppId, Tree, Version } from '../model/app.ts'
 import type { Action, Deployment } from '../model/deployment.ts'
 import { type Instance, isCurrent } from '../model/instance.ts'
 import { affected, plan } from '../tree/plan.ts'
-import { revert } from '../tree/revert.ts'
+import { changedGroups, revert } from '../tree/revert.ts'
 import type { Change, Terms } from '../tree/terms.ts'
 import { keptFrom, type Progress } from '../upkeep/advance.ts'
 import { locking } from '../upkeep/records.ts'
@@ -86,6 +86,7 @@ export class Changes {
       currentStep: 0,
       startedAtMs: nowMs,
       before: from,
+      ...changedGroups(before, tree),
       after: to,
       ...keptFrom(failed ? [...rivals, failed] : rivals, apps),
       ...(rollbackOf !== undefined && { rollbackOf }),
@@ -148,7 +149,7 @@ export class Changes {
     }
   }
 
-  /** As `rollBack`, for a deployment that has failed: apps that are new stay, and are shown as failed. */
+  /** As `rollBack`, for a deployment that has failed: apps that are new stay, and are shown as failed. Throws `Invalid`. */
   giveUp(
     { deployment, back }: Pick<Progress, 'deployment' | 'back'>,
     terms: Omit<ChangeTerms, 'force'>,

@@ -1,6 +1,6 @@
 // A deployment: the way from one tree of apps to another, in steps.
 
-import type { App, AppId, Version } from './app.ts'
+import type { App, AppId, Group, Version } from './app.ts'
 
 export const ACTIONS = [
   'StartApplication',
@@ -24,6 +24,8 @@ export interface Deployment {
   readonly startedAtMs: number
   /** The affected apps as they were before, for a rollback; null for an app that did not exist. */
   readonly before: Readonly<Record<AppId, App | null>>
+  /** The earlier settings of groups that the deployment changes or removes, for a rollback. */
+  readonly groupsBefore?: Readonly<Record<string, Pick<Group, 'dependencies' | 'enforceRole'>>>
   /**
    * Definitions in force until an app's step comes, if they differ from `before` because another deployment was replaced before it reached these
    * apps. null: no instance was started yet.

@@ -214,6 +214,26 @@ t.test('a deployment that fails leads old apps back, and leaves new ones', async
   })
 })
 
+t.test('a rollback restores the dependencies of groups, too', async t => {
+  const office = new Office()
+  const tree = (ofWeb: string[], ofDb: string[]) => ({
+    apps: [{ ...WEB, dependencies: ofWeb }],
+    groups: [
+      { id: 'db', dependencies: ofDb, apps: [{ ...WEB, id: 'main', cmd: ofDb.join() || 'x' }] },
+    ],
+  })
+  await office.ask('PUT /v2/groups', tree(['/db'], []))
+  await office.ask('DELETE /v2/deployments/d1?force=true')
+  await office.ask('PUT /v2/groups', tree([], ['/web']))
+  const dependencies = () => [
+    office.app().dependencies,
+    office.books.tree.groups.get('/db')?.dependencies,
+  ]
+  t.strictSame(dependencies(), [[], ['/web']])
+  await office.ask(`DELETE /v2/deployments/${[...office.books.deployments.keys()].join()}`)
+  t.strictSame(dependencies(), [['/db'], []])
+})
+
 t.test('the next round is due when a deadline of a deployment or an app comes', async t => {
   const office = new Office({ limits: { timeoutMs: 9_000 }, launchTimeoutMs: 20_000 })
   t.equal(office.settle().againAtMs, Infinity)

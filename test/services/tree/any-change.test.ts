@@ -9,7 +9,7 @@ import { addApp, putApp, removeApp, restartApp } from '../../../src/services/tre
 import { emptyTree } from '../../../src/services/tree/edit.ts'
 import { putGroup, removeGroup } from '../../../src/services/tree/groups.ts'
 import { affected, plan } from '../../../src/services/tree/plan.ts'
-import { revert } from '../../../src/services/tree/revert.ts'
+import { changedGroups, revert } from '../../../src/services/tree/revert.ts'
 import type { Change, Terms } from '../../../src/services/tree/terms.ts'
 import fc from '../../properties.ts'
 import { at } from './make.ts'
@@ -95,7 +95,8 @@ function check(t: Test, before: Tree, after: Tree, terms: Terms): void {
   for (const [name, app] of Object.entries<App | null>(changed.after)) {
     if (app && app.version !== terms.now) throw new Error(`${name} has no new version`)
   }
-  const back = revert(after, changed, { ...terms, now: `${terms.now} back` }).tree
+  const deployment = { ...changed, ...changedGroups(before, after) }
+  const back = revert(after, deployment, { ...terms, now: `${terms.now} back` }).tree
   t.strictSame(contents(back), contents(before), 'the way back leads to what was there')
 }
 
