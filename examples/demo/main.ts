@@ -46,7 +46,8 @@ async function demonstrate(
     say('The same follows on virtual machines, which takes a while.\n')
     const scale = virtualScale(machines)
     const program = fileURLToPath(import.meta.url)
-    say(tableOf(await runVirtualDays({ seed, scale, show }, program, signal)))
+    const options = { seed, scale, show, tell: say }
+    say(`\n${tableOf(await runVirtualDays(options, program, signal))}`)
     say(`The page stays until Ctrl-C: ${page.url}`)
     await interrupted
   } finally {

@@ -27,7 +27,7 @@ t.test('a day of real tasks, one of virtual tasks, and an end by Ctrl-C', async 
   await says('The page stays')
   t.match(
     output,
-    /Real tasks on three agents[^]*Builds wait [^]*6 virtual machines[^]*Machines needed /,
+    /Real tasks on three agents[^]*Builds wait [^]*21 of 24 hours[^]*6 virtual machines[^]*Machines needed /,
   )
   demo.kill('SIGINT')
   t.equal(await ended, 0, output)

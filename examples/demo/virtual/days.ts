@@ -12,6 +12,8 @@ export interface DaysOptions {
   readonly scale: Scale
   /** Called again and again with what has happened until now. */
   readonly show: (comparison: Comparison) => void
+  /** Gets a line about the progress now and then. */
+  readonly tell: (text: string) => void
 }
 
 /** Work is twice as large as with real tasks, so that there is half as much to simulate. */
@@ -26,6 +28,8 @@ export const virtualScale = (machines: number): Scale => ({
 const LOOKS = 288
 /** Figures take longer than a look, since they are about all work until then. */
 const LOOKS_PER_FIGURES = 12
+/** A line about the progress comes after this many figures, each of which is about one hour. */
+const HOURS_PER_LINE = 3
 
 interface Part {
   readonly seed: number
@@ -60,7 +64,7 @@ const MEMORY = { maxYoungGenerationSizeMb: 192, maxOldGenerationSizeMb: 4_096 }
 
 /** `program`: the file of this program, which calls `playDayInThread` in all threads but the first. */
 export async function runVirtualDays(
-  { seed, scale, show }: DaysOptions,
+  { seed, scale, show, tell }: DaysOptions,
   program: string,
   signal: AbortSignal,
 ): Promise<Comparison> {
@@ -72,9 +76,13 @@ export async function runVirtualDays(
     const title = `${scale.machines.toLocaleString('en')} virtual machines`
     return shared && partitioned && { title, dayMs: scale.dayMs, partitions, shared, partitioned }
   }
+  const played = { shared: 0, partitioned: 0 }
   const play = (name: 'shared' | 'partitioned', part: Part): Promise<void> =>
     inThread(program, part, signal, side => {
       sides[name] = side
+      const hour = ++played[name]
+      const isBehind = hour === Math.min(played.shared, played.partitioned)
+      if (isBehind && hour % HOURS_PER_LINE === 0) tell(`${hour} of 24 hours are played.`)
       const comparison = present()
       if (comparison) show(comparison)
     })
