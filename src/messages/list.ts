@@ -147,7 +147,7 @@ const Leader = message({ hostname: text, port: unsigned })
 /** A change of the registry, at one position of the log. Texts, to be shown as they are. */
 const PastOperation = message({
   what: text,
-  /** Who caused the operation, and why. */
+  /** The person or framework that caused the operation, and the reason. */
   who: text,
   /** False: written, but not known to be chosen. */
   learned: flag,

@@ -88,7 +88,7 @@ async function look(masters: Masters, id: string): Promise<Seen> {
   }
 }
 
-/** What the drain is waiting for. Empty for an old master, which has no `/drains`. */
+/** A text about the tasks and operations that the drain waits for. Empty for an old master, which has no `/drains`. */
 async function detailsOf(leader: Server, id: string): Promise<string> {
   const answer = await readFromMaster(leader, '/drains', Drains).catch(() => undefined)
   const drain = answer?.drains.find(({ agent_id }) => agent_id === id)

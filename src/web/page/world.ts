@@ -25,7 +25,7 @@ export interface Reply {
 export type Method = 'PUT' | 'DELETE'
 
 export interface World {
-  /** What messages call the server, such as `scheduler`. Default: `master`. */
+  /** The server's name in messages, such as `scheduler`. Default: `master`. */
   readonly peer?: string
   /** Milliseconds since the epoch by this machine's clock. */
   now(): number
