@@ -2,9 +2,9 @@
 
 import type { App } from '../src/services/model/app.ts'
 import type { Instance } from '../src/services/model/instance.ts'
-import { decide } from '../src/services/upkeep/decide.ts'
-import type { Change, Facts } from '../src/services/upkeep/decision.ts'
-import { appOf, CHECKS, GOOD, NOW, several, V2 } from '../test/services/upkeep/samples.ts'
+import { decide } from '../src/services/reconcile/decide.ts'
+import type { Change, Facts } from '../src/services/reconcile/decision.ts'
+import { appOf, CHECKS, GOOD, NOW, several, V2 } from '../test/services/reconcile/samples.ts'
 import { experiment } from './harness.ts'
 
 const STEADY = 'upkeep.steady'

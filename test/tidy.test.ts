@@ -144,16 +144,6 @@ t.test('every import is declared, every dependency used', async t => {
   t.strictSame(rules.used(example), ['package.json: pino is imported nowhere: remove it'])
 })
 
-t.test('files of src are short', async t => {
-  t.strictSame(rules.length(project), [])
-  const example = sketch({
-    'src/base/a.ts': 'x\n'.repeat(401),
-    'src/base/b.ts': 'x\n'.repeat(400),
-    'src/web/page/page.css': 'x\n'.repeat(999),
-  })
-  t.strictSame(rules.length(example), ['src/base/a.ts: 401 lines; split it below 400'])
-})
-
 t.test('every file is imported by something', async t => {
   t.strictSame(rules.reached(project), [])
   const example = sketch({

@@ -3,7 +3,7 @@
 import { days, minutes, seconds } from '../base/duration.ts'
 import { defineFlags, type FlagValues, flag } from '../base/flags.ts'
 import type { Feature } from './definition/options.ts'
-import type { Settings } from './engine/settings.ts'
+import type { Settings } from './state/settings.ts'
 
 const FEATURES: readonly Feature[] = ['external_volumes', 'gpu_resources', 'secrets']
 /** Features that Marathon switches on by the same flag, and that are always on here. */

@@ -16,29 +16,29 @@ import type { MasterInfo } from '../messages/agent.ts'
 import type { AgentID, ExecutorID, FrameworkID } from '../messages/ids.ts'
 import { installRoutes } from './api/routes.ts'
 import { Invalid } from './definition/invalid.ts'
-import { Appetite } from './engine/appetite.ts'
-import { Books } from './engine/books.ts'
-import { Caretaker, type Errands } from './engine/caretaker.ts'
-import { Changes } from './engine/changes.ts'
-import { failedChecks } from './engine/check-events.ts'
-import { type Ask, Checker } from './engine/checker.ts'
+import { Appetite } from './placement/demand.ts'
+import { ServiceState } from './state/state.ts'
+import { Caretaker, type Errands } from './reconcile/reconciler.ts'
+import { Changes } from './deployment/deployments.ts'
+import { failedChecks } from './state/check-events.ts'
+import { type Ask, Checker } from './reconcile/checker.ts'
 import { Desk } from './engine/desk.ts'
-import { healthChanged, instanceChanged, statusUpdate } from './engine/events.ts'
-import { killPolicy } from './engine/kill-policy.ts'
+import { healthChanged, instanceChanged, statusUpdate } from './state/events.ts'
+import { killPolicy } from './reconcile/kill-policy.ts'
 import { Listeners } from './engine/listeners.ts'
-import { logControl } from './engine/log-control.ts'
+import { logControl } from './state/log-control.ts'
 import { isKillUnheard, stillWanted } from './engine/orders.ts'
-import { Pace } from './engine/pace.ts'
-import { Placements } from './engine/placements.ts'
+import { Pace } from './reconcile/pace.ts'
+import { Placements } from './placement/offers.ts'
 import { Reviver } from './engine/reviver.ts'
-import type { About } from './engine/service.ts'
-import { AGENTS_BACK_MS, FIRST_RECONCILIATION_MS, type Settings } from './engine/settings.ts'
-import { instanceOfTask } from './launch/ids.ts'
-import { OfferedAgents } from './launch/offered-agents.ts'
+import type { About } from './state/context.ts'
+import { AGENTS_BACK_MS, FIRST_RECONCILIATION_MS, type Settings } from './state/settings.ts'
+import { instanceOfTask } from './model/ids.ts'
+import { OfferedAgents } from './state/offered-agents.ts'
 import { type App, agentChecks } from './model/app.ts'
 import type { Instance } from './model/instance.ts'
-import { checked } from './upkeep/health.ts'
-import { heard } from './upkeep/heard.ts'
+import { checked } from './model/health.ts'
+import { heard } from './reconcile/status.ts'
 
 /** Minimum delay of the upkeep timer, so that deadlines close to each other are handled in one round. */
 const LEAST_PAUSE_MS = 100
@@ -62,7 +62,7 @@ export interface MarathonOptions {
 export class Marathon extends Scheduler {
   override readonly idPrefix = 'marathon'
   override readonly failureEnds = 'process'
-  readonly books: Books
+  readonly books: ServiceState
   readonly caretaker: Caretaker
   readonly settings: Settings
   readonly #options: MarathonOptions
@@ -86,7 +86,7 @@ export class Marathon extends Scheduler {
 
   constructor(options: MarathonOptions) {
     const { store, master, framework, settings, ask } = options
-    const books = new Books(store.tables)
+    const books = new ServiceState(store.tables)
     const { frameworkId } = books
     super({
       master,

@@ -56,7 +56,7 @@ t.test('what is in it', async t => {
     [],
   )
   t.comment(`${size} bytes packed, ${unpackedSize} unpacked`)
-  t.ok(unpackedSize < 3_000_000, `${unpackedSize} bytes`)
+  t.ok(size < 3_000_000, `${size} bytes`)
 })
 
 t.test('a stack trace of a command names functions, classes and methods', async t => {

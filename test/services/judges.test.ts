@@ -2,10 +2,10 @@
 
 import t from 'tap'
 import type { Change, Store } from '../../src/failover/store.ts'
-import { Books } from '../../src/services/engine/books.ts'
-import { Caretaker } from '../../src/services/engine/caretaker.ts'
-import { DEFAULT_SETTINGS } from '../../src/services/engine/settings.ts'
-import { OfferedAgents } from '../../src/services/launch/offered-agents.ts'
+import { ServiceState } from '../../src/services/state/state.ts'
+import { Caretaker } from '../../src/services/reconcile/reconciler.ts'
+import { DEFAULT_SETTINGS } from '../../src/services/state/settings.ts'
+import { OfferedAgents } from '../../src/services/state/offered-agents.ts'
 import { Belief } from './sim/belief.ts'
 import { judgeKills } from './sim/kill-judge.ts'
 import { RunJudge } from './sim/run-judge.ts'
@@ -83,7 +83,7 @@ t.test('instances that end without a reason', async t => {
   await bed.advance(2_000)
   await bed.ask('PUT', '/v2/apps/web', { cmd: 'serve', instances: 2, cpus: 0.1, mem: 32 })
   await bed.advance(5_000)
-  const books = new Books(bed.tables)
+  const books = new ServiceState(bed.tables)
   const caretaker = new Caretaker(books, DEFAULT_SETTINGS, new OfferedAgents(0))
   const decide = caretaker.settle.bind(caretaker)
   caretaker.settle = nowMs => {

@@ -1,6 +1,6 @@
 import t from 'tap'
 import type { LogThreshold } from '../../src/base/log.ts'
-import { logControl } from '../../src/services/engine/log-control.ts'
+import { logControl } from '../../src/services/state/log-control.ts'
 
 t.test('after a level for a while, the level last set for good holds again', t => {
   const log = {

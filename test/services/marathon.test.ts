@@ -2,8 +2,8 @@
 
 import t from 'tap'
 import { bodyText } from '../../src/actors/http.ts'
-import type { Question } from '../../src/services/engine/checker.ts'
-import { Pace } from '../../src/services/engine/pace.ts'
+import type { Question } from '../../src/services/reconcile/checker.ts'
+import { Pace } from '../../src/services/reconcile/pace.ts'
 import { Marathon } from '../../src/services/marathon.ts'
 import { Services, type ShownTask } from './services.ts'
 

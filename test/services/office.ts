@@ -5,19 +5,19 @@ import type { BodyStream } from '../../src/actors/http-stream.ts'
 import { SeededRandom } from '../../src/base/random.ts'
 import type { Offer } from '../../src/messages/offer.ts'
 import { installRoutes } from '../../src/services/api/routes.ts'
-import { Books } from '../../src/services/engine/books.ts'
-import { Caretaker, type Errands } from '../../src/services/engine/caretaker.ts'
-import { Changes } from '../../src/services/engine/changes.ts'
-import type { Reply } from '../../src/services/engine/checker.ts'
+import { ServiceState } from '../../src/services/state/state.ts'
+import { Caretaker, type Errands } from '../../src/services/reconcile/reconciler.ts'
+import { Changes } from '../../src/services/deployment/deployments.ts'
+import type { Reply } from '../../src/services/reconcile/checker.ts'
 import { Desk } from '../../src/services/engine/desk.ts'
 import { Listeners } from '../../src/services/engine/listeners.ts'
-import { type Placed, Placements } from '../../src/services/engine/placements.ts'
-import type { ServiceEvent } from '../../src/services/engine/service.ts'
-import { DEFAULT_SETTINGS, type Settings } from '../../src/services/engine/settings.ts'
-import { OfferedAgents } from '../../src/services/launch/offered-agents.ts'
+import { type Placed, Placements } from '../../src/services/placement/offers.ts'
+import type { ServiceEvent } from '../../src/services/state/context.ts'
+import { DEFAULT_SETTINGS, type Settings } from '../../src/services/state/settings.ts'
+import { OfferedAgents } from '../../src/services/state/offered-agents.ts'
 import type { App } from '../../src/services/model/app.ts'
 import type { Instance } from '../../src/services/model/instance.ts'
-import { instanceOf, NOW } from './upkeep/samples.ts'
+import { instanceOf, NOW } from './reconcile/samples.ts'
 
 export const WEB = { id: '/web', cmd: 'serve', cpus: 0.1, mem: 32 }
 
@@ -36,7 +36,7 @@ export class Office {
   masterPage: string | undefined = 'http://master:5050/'
   agentCount: number | undefined
   resigned = 0
-  readonly books = new Books(new Map())
+  readonly books = new ServiceState(new Map())
   readonly agents = new OfferedAgents()
   readonly caretaker: Caretaker
   readonly changes: Changes

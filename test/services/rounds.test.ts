@@ -2,20 +2,20 @@
 
 import t from 'tap'
 import { SeededRandom } from '../../src/base/random.ts'
-import { Books } from '../../src/services/engine/books.ts'
-import { Caretaker } from '../../src/services/engine/caretaker.ts'
-import { Pace } from '../../src/services/engine/pace.ts'
-import { Placements } from '../../src/services/engine/placements.ts'
+import { ServiceState } from '../../src/services/state/state.ts'
+import { Caretaker } from '../../src/services/reconcile/reconciler.ts'
+import { Pace } from '../../src/services/reconcile/pace.ts'
+import { Placements } from '../../src/services/placement/offers.ts'
 import { Reviver } from '../../src/services/engine/reviver.ts'
-import { DEFAULT_SETTINGS } from '../../src/services/engine/settings.ts'
-import { OfferedAgents } from '../../src/services/launch/offered-agents.ts'
+import { DEFAULT_SETTINGS } from '../../src/services/state/settings.ts'
+import { OfferedAgents } from '../../src/services/state/offered-agents.ts'
 import { Services } from './services.ts'
-import { appWith, NOW_MS, offerOf } from './launch/given.ts'
+import { appWith, NOW_MS, offerOf } from './placement/given.ts'
 
 /** An app that wants so many instances, and whoever places them. */
 function wanting(instances: number) {
   const app = appWith({ instances, cpus: 0.1, mem: 32 })
-  const books = new Books(new Map())
+  const books = new ServiceState(new Map())
   books.plant({ ...books.tree, apps: new Map([[app.id, app]]) })
   const agents = new OfferedAgents()
   const caretaker = new Caretaker(books, DEFAULT_SETTINGS, agents)

@@ -1,9 +1,9 @@
 // Marathon on a whole cluster, in virtual time.
 
 import { bodyText } from '../../src/actors/http.ts'
-import { agentsIn } from '../../src/services/engine/agent-count.ts'
-import type { Question, Reply } from '../../src/services/engine/checker.ts'
-import { DEFAULT_SETTINGS } from '../../src/services/engine/settings.ts'
+import { agentsIn } from '../../src/services/deployment/agent-count.ts'
+import type { Question, Reply } from '../../src/services/reconcile/checker.ts'
+import { DEFAULT_SETTINGS } from '../../src/services/state/settings.ts'
 import { Marathon } from '../../src/services/marathon.ts'
 import { MASTER } from '../../src/sim/cluster.ts'
 import type { VirtualProgram } from '../../src/sim/virtual-processes.ts'

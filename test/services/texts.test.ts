@@ -4,13 +4,13 @@ import t from 'tap'
 import { bodyText, Pieces } from '../../src/actors/http.ts'
 import { showWhole } from '../../src/services/api/show.ts'
 import { answerOf, listText, objectText, wholeText } from '../../src/services/api/texts.ts'
-import { Books } from '../../src/services/engine/books.ts'
-import type { Service } from '../../src/services/engine/service.ts'
+import { ServiceState } from '../../src/services/state/state.ts'
+import type { Service } from '../../src/services/state/context.ts'
 import type { App } from '../../src/services/model/app.ts'
-import { appOf, GOOD, several } from './upkeep/samples.ts'
+import { appOf, GOOD, several } from './reconcile/samples.ts'
 
 t.test('a long answer is right, also when something has changed', t => {
-  const books = new Books(new Map())
+  const books = new ServiceState(new Map())
   const plant = (app: App) => books.plant({ ...books.tree, apps: new Map([[app.id, app]]) })
   const service = {
     books,

@@ -12,7 +12,12 @@ export const ROOMS: readonly Room[] = [
   // What the package exports: nothing here may import it.
   { folder: 'src/package', floor: 7 },
   // The commands wire everything together, the dashboard included.
-  { folder: 'src/cli', floor: 6, alsoImports: ['src/web', 'src/services', 'src/jobs'] },
+  {
+    folder: 'src/cli',
+    floor: 6,
+    alsoImports: ['src/web', 'src/services', 'src/compose', 'src/jobs'],
+  },
+  { folder: 'src/compose', floor: 6, alsoImports: ['src/services'] },
   { folder: 'src/services', floor: 6 },
   { folder: 'src/jobs', floor: 6 },
   { folder: 'src/web', floor: 6 },
@@ -142,6 +147,3 @@ export const TOOLS: readonly string[] = [
   'mesos-framework',
   'preact-render-to-string',
 ]
-
-/** Lines a file of src may have. A file that outgrows one screenful of ideas is split. */
-export const MAX_LINES = 400

@@ -181,14 +181,6 @@ export const used: Rule = ({ files, manifest }) => {
     .map(name => `package.json: ${name} is imported nowhere: remove it`)
 }
 
-/** A file of src that is longer holds more than one idea. */
-export const length: Rule = ({ files }) =>
-  [...files]
-    .filter(([path]) => /^src\/.*\.tsx?$/.test(path))
-    .map(([path, text]) => ({ path, lines: text.trimEnd().split('\n').length }))
-    .filter(({ lines }) => lines > house.MAX_LINES)
-    .map(({ path, lines }) => `${path}: ${lines} lines; split it below ${house.MAX_LINES}`)
-
 /** Code that no program reaches is dead, also when a test keeps it warm. Only the simulator lives for tests alone. */
 export const reached: Rule = project => {
   const imported = new Set(

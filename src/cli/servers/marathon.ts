@@ -30,7 +30,7 @@ export const marathonCommand: Command<typeof flags> = {
     const [{ connects, replyOf }, { Marathon }, { agentsIn }, { PATHS }] = await Promise.all([
       import('../../actors/system/ask-port.ts'),
       import('../../services/marathon.ts'),
-      import('../../services/engine/agent-count.ts'),
+      import('../../services/deployment/agent-count.ts'),
       import('../../services/api/routes.ts'),
     ])
     const { framework_name: name, failover_timeout, webui_url, master } = values

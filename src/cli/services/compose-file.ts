@@ -5,8 +5,8 @@ import { basename, delimiter, dirname, resolve } from 'node:path'
 import { buffer } from 'node:stream/consumers'
 import { messageOf, UserError } from '../../base/errors.ts'
 import { decodeText } from '../../base/text.ts'
-import type { Converted, Surroundings } from '../../services/compose/compose.ts'
-import type { Lookup } from '../../services/compose/variables.ts'
+import type { Converted, Surroundings } from '../../compose/compose.ts'
+import type { Lookup } from '../../compose/variables.ts'
 import { clean } from '../shell/table.ts'
 
 const NAMES = ['compose.yaml', 'compose.yml', 'docker-compose.yaml', 'docker-compose.yml'] as const
@@ -43,8 +43,8 @@ export async function composeFile(
   env: NodeJS.ProcessEnv = process.env,
 ): Promise<ComposeFile> {
   const [{ readCompose }, { readVariables }] = await Promise.all([
-    import('../../services/compose/compose.ts'),
-    import('../../services/compose/variables.ts'),
+    import('../../compose/compose.ts'),
+    import('../../compose/variables.ts'),
   ])
   const partial = new Set<string>()
   const withEnvFile = (known: Lookup, directory: string): Lookup => {

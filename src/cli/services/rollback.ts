@@ -90,7 +90,7 @@ export const rollbackCommand: Command<typeof flags> = {
 
 /** Converts a project name to the id of the group that `mesos deploy` creates for it. */
 async function groupNamed(said: string): Promise<string> {
-  const { slug } = await import('../../services/compose/compose.ts')
+  const { slug } = await import('../../compose/compose.ts')
   const parts = said.split('/').filter(part => part !== '')
   return `/${parts.map(part => slug(part) || encodeURIComponent(part)).join('/')}`
 }

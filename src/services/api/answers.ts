@@ -7,8 +7,8 @@ import { messageOf } from '../../base/errors.ts'
 import { Invalid } from '../definition/invalid.ts'
 import type { Warning } from '../definition/options.ts'
 import type { Terms } from '../tree/terms.ts'
-import type { Begun } from '../engine/changes.ts'
-import { Locked } from '../engine/changes.ts'
+import type { Begun } from '../deployment/deployments.ts'
+import { Locked } from '../deployment/deployments.ts'
 
 export function answer(
   status: number,

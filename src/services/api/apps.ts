@@ -9,7 +9,7 @@ import {
 } from '../../actors/http.ts'
 import { isWithin } from '../definition/ids.ts'
 import { showApp } from '../definition/show.ts'
-import type { Service } from '../engine/service.ts'
+import type { Service } from '../state/context.ts'
 import type { AppId } from '../model/app.ts'
 import { addApp, putApp, putApps, removeApp, restartApp } from '../tree/apps.ts'
 import { selectApps } from '../tree/select.ts'

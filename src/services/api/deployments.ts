@@ -1,7 +1,7 @@
 // /v2/deployments: changes that are under way.
 
 import { type HttpRequest, type HttpResponse, json, methodNotAllowed } from '../../actors/http.ts'
-import type { Service } from '../engine/service.ts'
+import type { Service } from '../state/context.ts'
 import { answer, deployed, isSet, notFound } from './answers.ts'
 import { showDeployment } from './show.ts'
 

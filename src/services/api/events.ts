@@ -2,7 +2,7 @@
 
 import { type HttpRequest, type HttpResponse, methodNotAllowed, text } from '../../actors/http.ts'
 import type { BodyStream } from '../../actors/http-stream.ts'
-import type { Service, ServiceEvent } from '../engine/service.ts'
+import type { Service, ServiceEvent } from '../state/context.ts'
 import { clientOf } from './answers.ts'
 
 export function events(

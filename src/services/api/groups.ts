@@ -3,7 +3,7 @@
 import { type HttpRequest, type HttpResponse, json, methodNotAllowed } from '../../actors/http.ts'
 import { isWithin } from '../definition/ids.ts'
 import { showApp } from '../definition/show.ts'
-import type { Service } from '../engine/service.ts'
+import type { Service } from '../state/context.ts'
 import type { App } from '../model/app.ts'
 import { addGroup, patchGroup, putGroup, removeGroup } from '../tree/groups.ts'
 import { affected, plan } from '../tree/plan.ts'

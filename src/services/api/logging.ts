@@ -6,7 +6,7 @@ import type { LogThreshold } from '../../base/log.ts'
 import { amount, fields, text, word } from '../definition/fields.ts'
 import { parse } from '../definition/parse.ts'
 import { notValid, Problems } from '../definition/problems.ts'
-import type { Service } from '../engine/service.ts'
+import type { Service } from '../state/context.ts'
 import { bodyOf } from './answers.ts'
 
 const LEVELS: Readonly<Record<string, LogThreshold>> = {

@@ -2,9 +2,9 @@
 
 import { type HttpRequest, type HttpResponse, json, methodNotAllowed } from '../../actors/http.ts'
 import { showApp } from '../definition/show.ts'
-import type { Wanted } from '../engine/caretaker.ts'
-import { funnel } from '../engine/offer-notes.ts'
-import type { Service } from '../engine/service.ts'
+import type { Wanted } from '../reconcile/reconciler.ts'
+import { funnel } from '../state/offer-notes.ts'
+import type { Service } from '../state/context.ts'
 import { notFound } from './answers.ts'
 import { embedded, timeOf } from './show.ts'
 import { whyWaiting } from './why-waiting.ts'

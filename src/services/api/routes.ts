@@ -10,7 +10,7 @@ import {
   text,
 } from '../../actors/http.ts'
 import type { BodyStream } from '../../actors/http-stream.ts'
-import type { Service } from '../engine/service.ts'
+import type { Service } from '../state/context.ts'
 import { answer, refusal } from './answers.ts'
 import { apps } from './apps.ts'
 import { deployments } from './deployments.ts'

@@ -2,11 +2,11 @@
 
 import { portTable } from '../definition/port-table.ts'
 import { servicePorts, showApp } from '../definition/show.ts'
-import type { Service } from '../engine/service.ts'
+import type { Service } from '../state/context.ts'
 import type { App, AppId } from '../model/app.ts'
 import type { Deployment } from '../model/deployment.ts'
 import type { Failure, Instance } from '../model/instance.ts'
-import { locking } from '../upkeep/records.ts'
+import { locking } from '../reconcile/records.ts'
 import { countTasks, taskStats } from './task-stats.ts'
 import { whyWaiting } from './why-waiting.ts'
 

@@ -2,7 +2,7 @@
 
 import type { App } from '../model/app.ts'
 import type { Instance } from '../model/instance.ts'
-import { isHealthy } from '../upkeep/health.ts'
+import { isHealthy } from '../model/health.ts'
 
 export interface Counts {
   readonly staged: number

@@ -9,7 +9,7 @@ import {
 } from '../../actors/http.ts'
 import { Invalid } from '../definition/invalid.ts'
 import { servicePorts } from '../definition/show.ts'
-import type { Service } from '../engine/service.ts'
+import type { Service } from '../state/context.ts'
 import { type App, ON_EVERY_AGENT, runsEverywhere } from '../model/app.ts'
 import type { Instance } from '../model/instance.ts'
 import { scaleApps } from '../tree/apps.ts'

@@ -2,7 +2,7 @@
 // long as its object lives: an app or an instance is never changed, but replaced.
 
 import { type HttpResponse, jsonText, Pieces } from '../../actors/http.ts'
-import type { Service } from '../engine/service.ts'
+import type { Service } from '../state/context.ts'
 import type { App } from '../model/app.ts'
 import type { Instance } from '../model/instance.ts'
 import { showDefinition, showState, showTask, tasksOf } from './show.ts'

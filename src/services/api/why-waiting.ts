@@ -1,7 +1,7 @@
 // Why an app is not as it shall be, in one sentence: what it waits for, and if that is an offer, why the best offer does not fit.
 
-import type { Service } from '../engine/service.ts'
-import { REASONS } from '../launch/reason.ts'
+import type { Service } from '../state/context.ts'
+import { REASONS } from '../model/reason.ts'
 import type { AppId } from '../model/app.ts'
 
 /** Empty if the app waits for nothing. */

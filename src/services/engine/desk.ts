@@ -3,18 +3,18 @@
 import type { AppId } from '../model/app.ts'
 import type { Instance } from '../model/instance.ts'
 import type { Change, Terms } from '../tree/terms.ts'
-import type { Books } from './books.ts'
-import type { Caretaker } from './caretaker.ts'
-import type { Begun, Changes, ChangeTerms } from './changes.ts'
-import type { Reply } from './checker.ts'
+import type { ServiceState } from '../state/state.ts'
+import type { Caretaker } from '../reconcile/reconciler.ts'
+import type { Begun, Changes, ChangeTerms } from '../deployment/deployments.ts'
+import type { Reply } from '../reconcile/checker.ts'
 import type { Listeners } from './listeners.ts'
-import type { OfferNotes } from './offer-notes.ts'
-import type { Placements } from './placements.ts'
-import type { About, LogControl, Service, ServiceEvent } from './service.ts'
+import type { OfferNotes } from '../state/offer-notes.ts'
+import type { Placements } from '../placement/offers.ts'
+import type { About, LogControl, Service, ServiceEvent } from '../state/context.ts'
 
 /** Parts of the scheduler that the desk uses. */
 export interface DeskHost {
-  readonly books: Books
+  readonly books: ServiceState
   readonly caretaker: Caretaker
   readonly changes: Changes
   readonly placements: Placements
@@ -40,7 +40,7 @@ export class Desk implements Service {
     this.#host = host
   }
 
-  get books(): Books {
+  get books(): ServiceState {
     return this.#host.books
   }
 

@@ -1,6 +1,6 @@
 // Subscribers to the events of the service.
 
-import type { ServiceEvent } from './events.ts'
+import type { ServiceEvent } from '../state/events.ts'
 
 type Heard = (event: ServiceEvent) => void
 

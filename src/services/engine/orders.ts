@@ -1,7 +1,7 @@
 // Launches and kills that may have crossed each other, or were lost with a master. Pure.
 
 import type { OfferOperation } from '../../messages/operation.ts'
-import { instanceOfTask } from '../launch/ids.ts'
+import { instanceOfTask } from '../model/ids.ts'
 import type { Instance } from '../model/instance.ts'
 
 /** Whether a kill was sent, and no status has confirmed it. */

@@ -2,7 +2,7 @@
 
 import t from 'tap'
 import { idsOf, Office, timeAt, WEB } from '../office.ts'
-import { GOOD, ILL, NOW } from '../upkeep/samples.ts'
+import { GOOD, ILL, NOW } from '../reconcile/samples.ts'
 
 t.test('a new app is answered with itself, and a change with its deployment', async t => {
   const office = new Office()

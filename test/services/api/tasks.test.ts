@@ -1,9 +1,9 @@
 // Tasks as they are shown and ended, and the lists of what waits: deployments and the queue.
 
 import t from 'tap'
-import { offerOf } from '../launch/given.ts'
+import { offerOf } from '../placement/given.ts'
 import { idsOf, Office, timeAt } from '../office.ts'
-import { GOOD, NOW } from '../upkeep/samples.ts'
+import { GOOD, NOW } from '../reconcile/samples.ts'
 
 const task = (instance: string): string => `${instance}._app.1`
 const stopped = ({ books }: Office): string[] =>

@@ -4,7 +4,7 @@ import t, { type Test } from 'tap'
 import { changeApp } from '../../../src/services/definition/change.ts'
 import type { ReadOptions } from '../../../src/services/definition/options.ts'
 import { readApp } from '../../../src/services/definition/read.ts'
-import { appOf } from '../upkeep/samples.ts'
+import { appOf } from '../reconcile/samples.ts'
 import { BRIDGE, check as times, HOST, port } from './sample.ts'
 
 const OPTIONS: ReadOptions = {

@@ -3,23 +3,23 @@
 import t from 'tap'
 import { WITHOUT_DELAY } from '../../../src/messages/kill-delay.ts'
 import type { OfferOperation } from '../../../src/messages/operation.ts'
-import { agentsIn } from '../../../src/services/engine/agent-count.ts'
-import { Appetite } from '../../../src/services/engine/appetite.ts'
-import { Books } from '../../../src/services/engine/books.ts'
-import type { Wanted } from '../../../src/services/engine/caretaker.ts'
-import { Everywhere } from '../../../src/services/engine/everywhere.ts'
-import { killPolicy } from '../../../src/services/engine/kill-policy.ts'
-import { OfferNotes } from '../../../src/services/engine/offer-notes.ts'
+import { agentsIn } from '../../../src/services/deployment/agent-count.ts'
+import { Appetite } from '../../../src/services/placement/demand.ts'
+import { ServiceState } from '../../../src/services/state/state.ts'
+import type { Wanted } from '../../../src/services/reconcile/reconciler.ts'
+import { Everywhere } from '../../../src/services/state/global-apps.ts'
+import { killPolicy } from '../../../src/services/reconcile/kill-policy.ts'
+import { OfferNotes } from '../../../src/services/state/offer-notes.ts'
 import { isKillUnheard, stillWanted } from '../../../src/services/engine/orders.ts'
-import { Pace } from '../../../src/services/engine/pace.ts'
+import { Pace } from '../../../src/services/reconcile/pace.ts'
 import { Reviver } from '../../../src/services/engine/reviver.ts'
-import { OfferedAgents } from '../../../src/services/launch/offered-agents.ts'
+import { OfferedAgents } from '../../../src/services/state/offered-agents.ts'
 import type { App } from '../../../src/services/model/app.ts'
 import type { Instance } from '../../../src/services/model/instance.ts'
-import { offerOf } from '../launch/given.ts'
-import { appOf, CHECK, ILL, instanceOf, NOW, V2 } from '../upkeep/samples.ts'
+import { offerOf } from '../placement/given.ts'
+import { appOf, CHECK, ILL, instanceOf, NOW, V2 } from '../reconcile/samples.ts'
 
-function plant(books: Books, ...apps: readonly App[]): Books {
+function plant(books: ServiceState, ...apps: readonly App[]): ServiceState {
   books.plant({ ...books.tree, apps: new Map(apps.map(app => [app.id, app])) })
   return books
 }
@@ -132,7 +132,7 @@ t.test('a launch is left out if its instance has ended, or has another task by n
 
 t.test('only an instance that clients may still use gets a delay before its end', async t => {
   const portDefinitions = [{ port: 80, protocol: 'tcp', labels: {} }] as const
-  const books = plant(new Books(new Map()), appOf({ portDefinitions }))
+  const books = plant(new ServiceState(new Map()), appOf({ portDefinitions }))
   plant(books, appOf({ portDefinitions, healthChecks: [CHECK] }, V2))
   const policy = (fields: Partial<Instance>) =>
     killPolicy(books, instanceOf(fields), { shutdownDelayMs: 2_000 })
@@ -146,7 +146,7 @@ const labels = { MARATHON_ON_EVERY_AGENT: 'true' }
 
 function everywhereWith(fields: Partial<App> = {}) {
   const app = appOf({ labels, ...fields })
-  const books = plant(new Books(new Map()), app)
+  const books = plant(new ServiceState(new Map()), app)
   const agents = new OfferedAgents()
   const everywhere = new Everywhere(books, agents)
   const size = (nowMs = NOW) => everywhere.sized(app, nowMs).instances

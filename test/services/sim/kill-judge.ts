@@ -1,8 +1,8 @@
 // Why a scheduler of services ends instances: each kill needs a reason, and an upgrade leaves enough others in service. The reasons are
 // looked up in the books before the decision, by rules that share no code with it.
 
-import type { Books } from '../../../src/services/engine/books.ts'
-import type { Errands } from '../../../src/services/engine/caretaker.ts'
+import type { ServiceState } from '../../../src/services/state/state.ts'
+import type { Errands } from '../../../src/services/reconcile/reconciler.ts'
 import type { App } from '../../../src/services/model/app.ts'
 import type { Instance } from '../../../src/services/model/instance.ts'
 import type { Marathon } from '../../../src/services/marathon.ts'
@@ -27,7 +27,7 @@ export function judgeKills(
 }
 
 function unfounded(
-  books: Books,
+  books: ServiceState,
   before: ReadonlyMap<string, Instance>,
   { kills }: Errands,
   nowMs: number,
@@ -58,7 +58,7 @@ const isIll = ({ health }: Instance): boolean =>
 
 /** Undefined if there is a reason for the kill. */
 function reasonAgainst(
-  books: Books,
+  books: ServiceState,
   before: ReadonlyMap<string, Instance>,
   instance: Instance,
   nowMs: number,
@@ -82,7 +82,7 @@ function reasonAgainst(
 
 /** A kill may not take more from service than the app allows. */
 function tooFew(
-  books: Books,
+  books: ServiceState,
   before: ReadonlyMap<string, Instance>,
   app: App,
   kills: readonly Instance[],

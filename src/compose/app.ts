@@ -1,0 +1,198 @@
+// A service as the definition of an app.
+
+import type { Given } from '../services/definition/given.ts'
+import type { Draft } from './draft.ts'
+import type { Notes, Place } from './notes.ts'
+import { mappingsOf } from './ports.ts'
+import { lineOf, wordsIn } from './units.ts'
+
+/** One of the file's volumes. `driver` names a volume plugin, which finds the data from every agent. */
+export type Volume =
+  | { readonly mebibytes: number }
+  | {
+      readonly driver: string
+      readonly name: string
+      readonly options: Readonly<Record<string, string>>
+    }
+
+export interface Terms {
+  readonly id: string
+  /** Instances of an app for which the file gives no number. */
+  readonly instances: number
+  readonly containerizer: 'DOCKER' | 'MESOS'
+  readonly volumes: ReadonlyMap<string, Volume>
+  /** Ids of the services that this one depends on. */
+  readonly dependencies: readonly string[]
+  readonly notes: Notes
+}
+
+/** Processors of a service that says nothing of resources. As in Compose it may use more. */
+const CPUS = 0.1
+const MEMORY_MIB = 128
+
+type Container = NonNullable<Given['container']>
+
+export function appOf(draft: Draft, place: Place, terms: Terms): Given {
+  const { image, env, labels, constraints, healthCheck, graceSeconds, backoffSeconds } = draft
+  const instances = draft.instances ?? terms.instances
+  const type = image === undefined ? 'MESOS' : terms.containerizer
+  const container = containerOf(draft, type, terms)
+  return {
+    id: terms.id,
+    instances,
+    ...commandOf(draft, type),
+    ...resourcesOf(draft, type, place, terms.notes),
+    ...(Object.keys(env).length > 0 && { env }),
+    ...(Object.keys(labels).length > 0 && { labels }),
+    ...(constraints.length > 0 && { constraints }),
+    ...(terms.dependencies.length > 0 && { dependencies: [...terms.dependencies] }),
+    ...(healthCheck && { healthChecks: [healthCheck] }),
+    ...(graceSeconds !== undefined && { taskKillGracePeriodSeconds: Math.ceil(graceSeconds) }),
+    ...(backoffSeconds !== undefined && { backoffSeconds }),
+    ...(type === 'MESOS' && draft.user !== undefined && { user: draft.user }),
+    ...(!container?.volumes?.some(({ persistent }) => persistent) && {
+      upgradeStrategy: upgradeOf(draft, instances),
+    }),
+    ...networkOf(draft),
+    ...(container && { container }),
+    ...draft.own,
+  }
+}
+
+function commandOf(
+  { image, command, entrypoint }: Draft,
+  type: Container['type'],
+): Pick<Given, 'cmd' | 'args'> {
+  // Without an image there is a shell on the agent, and nothing else.
+  if (image === undefined && typeof command === 'string' && !entrypoint) return { cmd: command }
+  const words = typeof command === 'string' ? (wordsIn(command) ?? []) : (command ?? [])
+  if (type === 'MESOS' && entrypoint) return { cmd: lineOf([...entrypoint, ...words]) }
+  // Docker takes one word as the entry point; the others come before the arguments.
+  const args = [...(entrypoint ?? []).slice(1), ...words]
+  return args.length > 0 ? { args } : {}
+}
+
+function resourcesOf(
+  { requests, limits }: Draft,
+  type: Container['type'],
+  place: Place,
+  notes: Notes,
+): Pick<Given, 'cpus' | 'mem' | 'resourceLimits'> {
+  const cpus = requests.cpus ?? limits.cpus ?? CPUS
+  const mem = requests.mem ?? limits.mem ?? MEMORY_MIB
+  if ((limits.cpus ?? cpus) < cpus) notes.refuse(place, 'reserves more processors than its limit')
+  if ((limits.mem ?? mem) < mem) notes.refuse(place, 'reserves more memory than its limit')
+  // Agents need control groups for a limit, unless Docker runs the container.
+  const mostMem = limits.mem ?? (type === 'DOCKER' ? ('unlimited' as const) : mem)
+  const resourceLimits = {
+    ...(limits.cpus !== undefined && limits.cpus !== cpus && { cpus: limits.cpus }),
+    ...(mostMem !== mem && { mem: mostMem }),
+  }
+  return { cpus, mem, ...(Object.keys(resourceLimits).length > 0 && { resourceLimits }) }
+}
+
+/** Clamps a share to 0…1. Callers round it so that the scheduler, which rounds as well, arrives at whole instances. */
+const share = (part: number): number => Math.min(1, Math.max(0, part))
+
+/** Whether an instance needs certain ports of its machine, and so has no place beside an old one. */
+const isFixed = ({ image, network, ports }: Draft): boolean =>
+  ports.some(({ isOnMachine }) => isOnMachine) ||
+  (image !== undefined && network.mode === 'host' && ports.length > 0)
+
+/** Instances are replaced one by one, each new one starting before the old one stops if both have room, unless the file says something else. */
+function upgradeOf(
+  draft: Draft,
+  instances: number,
+): { readonly minimumHealthCapacity: number; readonly maximumOverCapacity: number } {
+  const { parallelism = 1, order = isFixed(draft) ? 'stop-first' : 'start-first' } = draft.upgrade
+  const atOnce = (parallelism || instances) / Math.max(1, instances)
+  if (order === 'start-first') {
+    return { minimumHealthCapacity: 1, maximumOverCapacity: share(Math.ceil(atOnce * 1e6) / 1e6) }
+  }
+  return {
+    minimumHealthCapacity: share(Math.floor((1 - atOnce) * 1e6) / 1e6),
+    maximumOverCapacity: 0,
+  }
+}
+
+function networkOf(draft: Draft): Pick<Given, 'networks' | 'portDefinitions' | 'requirePorts'> {
+  const { image, network, ports } = draft
+  if (image !== undefined && network.mode !== 'host') return { networks: [network] }
+  // A program in a container has its port built in. A program without a container listens where $PORT says.
+  const requirePorts = isFixed(draft)
+  const portDefinitions = ports.map(({ target, published, protocol, name }) => ({
+    port: image === undefined ? (published ?? (requirePorts ? target : 0)) : target,
+    protocol,
+    ...(name !== undefined && { name }),
+  }))
+  return {
+    networks: [{ mode: 'host' }],
+    portDefinitions,
+    ...(requirePorts && { requirePorts }),
+  }
+}
+
+function containerOf(draft: Draft, type: 'DOCKER' | 'MESOS', terms: Terms): Container | undefined {
+  const { image, entrypoint, user, options, isPulled, isPrivileged, network, ports } = draft
+  const { notes } = terms
+  const volumes = volumesOf(draft, terms)
+  if (type === 'MESOS') {
+    for (const option of options) {
+      notes.refuse(
+        option,
+        image === undefined ? "needs an 'image'" : 'needs Docker: --containerizer=docker',
+      )
+    }
+    if (image === undefined) return volumes.length > 0 ? { type, volumes } : undefined
+  }
+  const parameters = [
+    ...options.map(({ key, value }) => ({ key, value })),
+    ...(user === undefined ? [] : [{ key: 'user', value: user }]),
+    ...(entrypoint ? [{ key: 'entrypoint', value: entrypoint[0] ?? '' }] : []),
+  ]
+  return {
+    type,
+    docker: {
+      image: image!,
+      ...(isPulled && { forcePullImage: true }),
+      ...(isPrivileged && { privileged: true }),
+      ...(type === 'DOCKER' && parameters.length > 0 && { parameters }),
+    },
+    ...(network.mode !== 'host' && { portMappings: mappingsOf(ports) }),
+    ...(volumes.length > 0 && { volumes }),
+  }
+}
+
+function volumesOf(
+  { mounts }: Draft,
+  { volumes, notes }: Terms,
+): NonNullable<Container['volumes']> {
+  const persistent = new Set<string>()
+  return mounts.flatMap((mounted): NonNullable<Container['volumes']> => {
+    const { place, target, isReadOnly, directory, volume = '' } = mounted
+    const mode = isReadOnly ? ('RO' as const) : ('RW' as const)
+    const mount = { containerPath: target, mode }
+    if (directory !== undefined) return [{ ...mount, hostPath: directory }]
+    const found = volumes.get(volume)
+    if (!found) {
+      notes.refuse(
+        place,
+        `names the volume '${volume}', which has to stand below 'volumes' at the end of the file`,
+      )
+      return []
+    }
+    if ('driver' in found) {
+      const options = { 'dvdi/driver': found.driver, ...found.options }
+      return [{ ...mount, external: { provider: 'dvdi', name: found.name, options } }]
+    }
+    // A persistent volume is in the sandbox; from there it is mounted where the container wants it.
+    const inSandbox = [{ ...mount, hostPath: volume }]
+    if (persistent.has(volume)) return inSandbox
+    persistent.add(volume)
+    const size = Math.max(1, Math.ceil(found.mebibytes))
+    return [
+      { containerPath: volume, mode: 'RW' as const, persistent: { type: 'root' as const, size } },
+      ...inSandbox,
+    ]
+  })
+}

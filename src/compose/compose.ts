@@ -1,0 +1,322 @@
+// A Compose file as a group of apps. Pure: variables and other files come in by argument.
+
+import { messageOf } from '../base/errors.ts'
+import type { Given } from '../services/definition/given.ts'
+import { mistakeInId } from '../services/definition/ids.ts'
+import { appOf, type Volume } from './app.ts'
+import type { Draft } from './draft.ts'
+import { Extender } from './extends.ts'
+import { type Field, fieldOf, Reader } from './fields.ts'
+import { type Note, Notes, type Place } from './notes.ts'
+import { readService } from './service.ts'
+import { type Node, NotYaml, readTree } from './tree.ts'
+import { expand, type Lookup } from './variables.ts'
+
+export interface Surroundings {
+  readonly variables: Lookup
+  /** The content of a file beside the Compose file. Undefined if it cannot be read. */
+  readonly readFile?: (path: string) => string | undefined
+  /** Name of the group, which overrides the name in the file. */
+  readonly project?: string | undefined
+  /** Name of the group if no other is given: the name of the file's directory. */
+  readonly directory?: string
+  readonly profiles?: readonly string[]
+  /** How many instances an app has now. It keeps them if the file does not say. */
+  readonly instancesOf?: (id: string) => number | undefined
+  readonly containerizer?: 'docker' | 'mesos'
+}
+
+export interface Converted {
+  /** The id of the group. It is known for many files that are refused, too. Absent if the name has a variable that is not set. */
+  readonly id?: string
+  /** Absent if a note refuses the file. */
+  readonly group?: { readonly id: string; readonly apps: readonly Given[] }
+  /** Parts of the file that are not possible or have no effect in a cluster, in file order. */
+  readonly notes: readonly Note[]
+}
+
+/** Never throws for a file, whatever is in it. */
+export function readCompose(source: string, surroundings: Surroundings): Converted {
+  const notes = new Notes()
+  /** Texts with a variable that is not set, each after its line. */
+  const partial = new Set<string>()
+  const change = (text: string, place: Place): string => {
+    const { text: expanded, unset, mistake } = expand(text, surroundings.variables)
+    if (mistake !== undefined) notes.refuse(place, mistake)
+    if (mistake !== undefined || unset.length > 0) partial.add(`${place.line} ${expanded}`)
+    for (const name of unset) {
+      notes.leaveOut(
+        place,
+        `the variable ${name} is not set, and stands for nothing; write \${${name}:-default} for another value`,
+      )
+    }
+    return expanded
+  }
+  let group: Converted['group']
+  let isIdSure = true
+  try {
+    const tree = readTree(source, (text, line) => change(text, { line, path: '' }))
+    const file = new File(tree, surroundings, notes, change)
+    group = file.group()
+    isIdSure = !file.name || !partial.has(`${file.name.line} ${file.name.text}`)
+  } catch (error) {
+    if (!(error instanceof NotYaml)) throw error
+    notes.refuse({ line: error.line, path: '' }, `no YAML that can be read: ${messageOf(error)}`)
+  }
+  return {
+    ...(group && isIdSure && { id: group.id }),
+    ...(group && !notes.isRefused && { group }),
+    notes: notes.all,
+  }
+}
+
+const DEFAULT_MIB = 1_024
+
+class File {
+  /** The file's `name`, if the group has its id from there. Set by `group`. */
+  name: { readonly line: number; readonly text: string } | undefined
+  readonly #root: Field
+  readonly #surroundings: Surroundings
+  readonly #notes: Notes
+  readonly #reader: Reader
+  readonly #expand: (text: string, place: Place) => string
+  readonly #volumes = new Map<string, Volume>()
+  /** Networks that agents have; others are only names in the file. */
+  readonly #networks = new Map<string, string | undefined>([['default', undefined]])
+
+  constructor(
+    node: Node,
+    surroundings: Surroundings,
+    notes: Notes,
+    expand: (text: string, place: Place) => string,
+  ) {
+    this.#expand = expand
+    this.#root = { line: node.line, path: '', node }
+    this.#surroundings = surroundings
+    this.#notes = notes
+    this.#reader = new Reader(notes)
+  }
+
+  group(): Converted['group'] {
+    const reader = this.#reader
+    if (isFirstForm(this.#root.node)) {
+      this.#notes.refuse(this.#root, "the services have to stand below 'services:'")
+      return undefined
+    }
+    let services: Field | undefined
+    let name: string | undefined
+    const whole =
+      "is not read here: 'docker compose config' writes the whole file, and that can be deployed"
+    reader.each(this.#root, {
+      services: at => (services = at),
+      name: at => {
+        name = reader.text(at)
+        if (this.#surroundings.project === undefined)
+          this.name = { line: at.node.line, text: name ?? '' }
+      },
+      volumes: at => this.#readVolumes(at),
+      networks: at => this.#readNetworks(at),
+      include: at => this.#notes.refuse(at, whole),
+      // Each service that uses them says so, and is refused.
+      configs: () => {},
+      secrets: () => {},
+      models: () => {},
+      version: () => {},
+    })
+    if (!services) {
+      this.#notes.refuse(this.#root, "there is no 'services' in the file")
+      return undefined
+    }
+    const { project, directory = 'app' } = this.#surroundings
+    const id = `/${slug(project ?? name ?? directory)}`
+    const mistake = mistakeInId(id)
+    if (mistake !== undefined) {
+      const advice = "choose another one with 'name:' or '--project_name'"
+      this.#notes.refuse(this.#root, `the name of the project ${mistake}; ${advice}`)
+      return undefined
+    }
+    return { id, apps: this.#apps(id, services) }
+  }
+
+  #apps(group: string, services: Field): Given[] {
+    const { variables, readFile = () => undefined, instancesOf, containerizer } = this.#surroundings
+    const all = this.#reader.map(services)
+    const chosen = new Map(
+      [...all].filter(([name, field]) => !name.startsWith('x-') && this.#isChosen(field)),
+    )
+    const hosts = new Map(
+      [...all.keys()].map(name => [name, `${slug(name)}.${group.slice(1)}.marathon.mesos`]),
+    )
+    const sources = { variables, readFile, services: hosts }
+    const extender = new Extender(services.node, {
+      readFile,
+      expand: this.#expand,
+      notes: this.#notes,
+    })
+    const ids = new Map<string, string>()
+    const owners = new Map<string, string>()
+    const apps: Given[] = []
+    for (const [name, own] of chosen) {
+      const field = extender.whole(own)
+      const id = `${group}/${slug(name)}`
+      const mistake = mistakeInId(id)
+      if (mistake !== undefined) this.#notes.refuse(field, `the name ${mistake}`)
+      const other = ids.get(id)
+      if (other !== undefined)
+        this.#notes.refuse(field, `is ${id} in the cluster, and so is '${other}'`)
+      ids.set(id, name)
+      const draft = readService(field, this.#reader, sources)
+      this.#join(draft)
+      this.#noteShared(draft, name, owners)
+      const dependencies = draft.dependencies.flatMap(place => {
+        if (chosen.has(place.name)) return [`${group}/${slug(place.name)}`]
+        const why = all.has(place.name) ? 'has a profile that is not chosen' : 'is not in the file'
+        this.#notes.refuse(place, `needs '${place.name.slice(0, 60)}', which ${why}`)
+        return []
+      })
+      const terms = {
+        id,
+        instances: instancesOf?.(id) ?? 1,
+        containerizer: containerizer === 'mesos' ? ('MESOS' as const) : ('DOCKER' as const),
+        volumes: this.#volumes,
+        dependencies: [...new Set(dependencies)],
+        notes: this.#notes,
+      }
+      apps.push(appOf(draft, field, terms))
+    }
+    if (apps.length === 0) this.#notes.refuse(services, 'has no service to deploy')
+    return apps
+  }
+
+  #isChosen({ node }: Field): boolean {
+    const profiles = node.kind === 'map' ? node.entries.get('profiles') : undefined
+    if (!profiles) return true
+    const own = this.#reader.texts(fieldOf(this.#root, 'profiles', profiles))
+    const { profiles: chosen = [] } = this.#surroundings
+    return own.length === 0 || chosen.includes('*') || own.some(name => chosen.includes(name))
+  }
+
+  /** Services that share a volume in Compose would each find one of their own. `owners`: the service that has each volume, by the volume's name. */
+  #noteShared({ mounts }: Draft, service: string, owners: Map<string, string>): void {
+    for (const { place, volume = '' } of mounts) {
+      const found = this.#volumes.get(volume)
+      const owner = owners.get(volume) ?? service
+      if (!found || 'driver' in found) continue
+      owners.set(volume, owner)
+      if (owner === service) continue
+      this.#notes.refuse(
+        place,
+        `cannot be the '${volume}' of '${owner}': a service has its volume on the agent where it runs. Use a directory that all agents share, or a volume with a 'driver'`,
+      )
+    }
+  }
+
+  /** Joins a service to the network that it names, if that is a network on the agents (`external`). */
+  #join(draft: Draft): void {
+    for (const place of draft.networks) {
+      if (!this.#networks.has(place.name)) {
+        this.#notes.refuse(
+          place,
+          `names the network '${place.name.slice(0, 60)}', which has to stand below 'networks' at the end of the file`,
+        )
+      }
+    }
+    const real = draft.networks.flatMap(({ name }) => this.#networks.get(name) ?? [])
+    const [name] = real
+    if (name !== undefined) draft.network = { mode: 'container', name }
+    if (new Set(real).size > 1) {
+      this.#notes.refuse(
+        draft.networks[1]!,
+        'cannot be a second network: a container of Docker joins one',
+      )
+    }
+  }
+
+  #readVolumes(field: Field): void {
+    const reader = this.#reader
+    for (const [key, volume] of reader.map(field)) {
+      const found = {
+        driver: 'local',
+        name: key,
+        isExternal: false,
+        options: {} as Record<string, string>,
+      }
+      let size: number | undefined
+      reader.each(volume, {
+        driver: at => (found.driver = reader.text(at) ?? 'local'),
+        driver_opts: at => {
+          for (const [name, option] of reader.map(at)) {
+            if (name === 'size') size = reader.mebibytes(option)
+            found.options[name] = reader.text(option) ?? ''
+          }
+        },
+        external: at => (found.isExternal = reader.flag(at) ?? false),
+        name: at => (found.name = reader.text(at) ?? key),
+        labels: at => this.#notes.leaveOut(at, 'has no effect: volumes have no labels'),
+      })
+      const { driver, name, isExternal, options } = found
+      if (driver !== 'local') this.#volumes.set(key, { driver, name, options })
+      else {
+        if (isExternal || options['device'] !== undefined) {
+          this.#notes.refuse(
+            volume,
+            'is known to one machine only: mount it on all agents, and name its path in the service; or name the driver that finds it from everywhere',
+          )
+        }
+        if (size === undefined) {
+          this.#notes.leaveOut(
+            volume,
+            `gets ${DEFAULT_MIB} MiB of an agent's disk for each instance; say 'driver_opts: {size: 10g}' for more`,
+          )
+        }
+        this.#volumes.set(key, { mebibytes: size ?? DEFAULT_MIB })
+      }
+    }
+  }
+
+  #readNetworks(field: Field): void {
+    const reader = this.#reader
+    for (const [key, network] of reader.map(field)) {
+      let [name, isExternal] = [key, false]
+      const options: Field[] = []
+      const keep = (at: Field) => options.push(at)
+      reader.each(network, {
+        name: at => (name = reader.text(at) ?? key),
+        external: at => (isExternal = reader.flag(at) ?? false),
+        driver: keep,
+        driver_opts: keep,
+        attachable: keep,
+        enable_ipv4: keep,
+        enable_ipv6: keep,
+        internal: keep,
+        ipam: keep,
+        labels: keep,
+      })
+      this.#networks.set(key, isExternal ? name : undefined)
+      if (!isExternal && key !== 'default') {
+        this.#notes.leaveOut(
+          network,
+          "separates nothing: all services reach each other. Make a network on all agents, and say 'external: true' here",
+        )
+      } else
+        for (const option of options)
+          this.#notes.leaveOut(option, 'has no effect: the network is set up on the agents')
+    }
+  }
+}
+
+/** Whether services stand at the top, as in version 1 of the Compose format. */
+const isFirstForm = (node: Node): boolean =>
+  node.kind === 'map' &&
+  !node.entries.has('services') &&
+  [...node.entries.values()].some(
+    ({ value }) =>
+      value.kind === 'map' && (value.entries.has('image') || value.entries.has('build')),
+  )
+
+/** A name of Compose as a part of an id: `My_Shop` becomes `my-shop`. */
+export const slug = (name: string): string =>
+  name
+    .toLowerCase()
+    .replaceAll(/[^a-z0-9.-]+/g, '-')
+    .replaceAll(/^[-.]+|[-.]+$/g, '')

@@ -1,0 +1,84 @@
+// A service of a Compose file as it is read, before it becomes an app.
+
+import type { Given } from '../services/definition/given.ts'
+import type { Place } from './notes.ts'
+
+export interface Port {
+  /** The port inside of the container. */
+  readonly target: number
+  /** The port by which others know the service. */
+  readonly published?: number
+  readonly protocol: 'tcp' | 'udp'
+  readonly name?: string
+  /** The port is opened on the agent itself, not on a load balancer. */
+  readonly isOnMachine: boolean
+}
+
+export interface Mount {
+  readonly place: Place
+  readonly target: string
+  readonly isReadOnly: boolean
+  /** A directory of the machine. */
+  readonly directory?: string
+  /** One of the file's volumes. */
+  readonly volume?: string
+}
+
+/** Processors, and memory in MiB. */
+export interface Amounts {
+  cpus?: number | undefined
+  mem?: number | undefined
+}
+
+export type Network =
+  | { readonly mode: 'container/bridge' | 'host' }
+  | { readonly mode: 'container'; readonly name: string }
+
+export interface Draft {
+  image?: string | undefined
+  isPulled?: boolean | undefined
+  isPrivileged?: boolean | undefined
+  /** A shell command line, or a list of arguments. */
+  command?: string | readonly string[] | undefined
+  entrypoint?: readonly string[] | undefined
+  user?: string | undefined
+  readonly env: Record<string, string>
+  readonly labels: Record<string, string>
+  readonly ports: Port[]
+  readonly mounts: Mount[]
+  /** Names of other services. */
+  readonly dependencies: (Place & { readonly name: string })[]
+  readonly constraints: string[][]
+  /** Options of `docker create`. */
+  readonly options: (Place & { readonly key: string; readonly value: string })[]
+  network: Network
+  /** The file's networks that the service is in. */
+  readonly networks: (Place & { readonly name: string })[]
+  instances?: number | undefined
+  readonly requests: Amounts
+  readonly limits: Amounts
+  healthCheck?: NonNullable<Given['healthChecks']>[number] | undefined
+  readonly upgrade: {
+    parallelism?: number | undefined
+    order?: 'start-first' | 'stop-first' | undefined
+  }
+  graceSeconds?: number | undefined
+  backoffSeconds?: number | undefined
+  /** Fields of the app's definition that the file gives as they are, in `x-marathon`. */
+  own?: Readonly<Record<string, unknown>> | undefined
+}
+
+export const newDraft = (): Draft => ({
+  env: {},
+  labels: {},
+  ports: [],
+  mounts: [],
+  dependencies: [],
+  constraints: [],
+  options: [],
+  network: { mode: 'container/bridge' },
+  networks: [],
+  requests: {},
+  limits: {},
+  upgrade: {},
+})

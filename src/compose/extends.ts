@@ -1,0 +1,202 @@
+// `extends`: a service inherits the settings of another service, in this file or in another file. Its own settings win.
+
+import { messageOf } from '../base/errors.ts'
+import type { Field } from './fields.ts'
+import type { Notes, Place } from './notes.ts'
+import { type Entry, type Node, NotYaml, readTree } from './tree.ts'
+
+type Services = ReadonlyMap<string, Entry>
+
+/** A file with services. */
+interface Source {
+  readonly services: Services
+  /** Empty for the file that is deployed, whose lines people see in notes. */
+  readonly path: string
+}
+
+export interface World {
+  readonly readFile: (path: string) => string | undefined
+  /** Substitutes variables in a text; errors are reported at `place`. */
+  readonly expand: (text: string, place: Place) => string
+  readonly notes: Notes
+}
+
+/** Longest chain of `extends`; no real file has a longer one. */
+const MAX_DEPTH = 20
+/** Limit on the number of copied values: a few lines that extend a large service could stand for billions. */
+const MAX_VALUES = 100_000
+
+/** Lists that are replaced as a whole. */
+const WHOLE = new Set(['command', 'entrypoint', 'test'])
+/** `name: value`, or a list of `name=value`. */
+const PAIRS = new Set(['environment', 'labels', 'sysctls', 'storage_opt', 'depends_on', 'networks'])
+/** A text or a list of texts. */
+const TEXTS = new Set(['env_file', 'dns', 'dns_search', 'tmpfs', 'profiles'])
+
+export class Extender {
+  readonly #world: World
+  readonly #own: Source
+  readonly #files = new Map<string, Source | undefined>()
+  #copied = 0
+
+  constructor(services: Node, world: World) {
+    this.#world = world
+    this.#own = { services: entriesOf(services), path: '' }
+  }
+
+  /** The service with all that it inherits. */
+  whole(field: Field): Field {
+    const { node } = field
+    if (node.kind !== 'map' || !node.entries.has('extends')) return field
+    return { ...field, node: this.#whole(node, this.#own, field, 0) }
+  }
+
+  #whole(node: Node, source: Source, place: Place, depth: number): Node {
+    if (node.kind !== 'map') return node
+    const own = new Map(node.entries)
+    const said = own.get('extends')
+    own.delete('extends')
+    const files = own.get('env_file')
+    if (files) own.set('env_file', { ...files, value: located(files.value, source.path) })
+    const rest: Node = { ...node, entries: own }
+    if (!said) return rest
+    const at = depth === 0 ? { line: said.line, path: `${place.path}.extends` } : place
+    if (depth === MAX_DEPTH) {
+      this.#world.notes.refuse(at, 'leads in a circle, or through too many services')
+      return rest
+    }
+    const { name, file } = wanted(said.value)
+    const from = file === undefined ? source : this.#file(beside(source.path, file), at)
+    const base = from?.services.get(name)?.value
+    if (!base) {
+      if (from)
+        this.#world.notes.refuse(at, `names the service '${name.slice(0, 60)}', which is not there`)
+      return rest
+    }
+    const found = this.#whole(base, from, at, depth + 1)
+    const isForeign = from.path !== '' && source.path === ''
+    return this.#merge('', isForeign ? this.#moved(found, at.line) : found, rest)
+  }
+
+  #file(path: string, place: Place): Source | undefined {
+    if (this.#files.has(path)) return this.#files.get(path)
+    const { readFile, expand, notes } = this.#world
+    const text = readFile(path)
+    let source: Source | undefined
+    if (text === undefined) {
+      notes.refuse(place, `names the file '${path.slice(0, 200)}', which cannot be read`)
+    } else {
+      try {
+        const root = readTree(text, value => expand(value, place))
+        source = { services: entriesOf(entriesOf(root).get('services')?.value), path }
+      } catch (error) {
+        if (!(error instanceof NotYaml)) throw error
+        notes.refuse(
+          place,
+          `names ${path.slice(0, 200)}:${error.line}, which is no YAML: ${messageOf(error)}`,
+        )
+      }
+    }
+    this.#files.set(path, source)
+    return source
+  }
+
+  #merge(key: string, base: Node, own: Node): Node {
+    if (own.kind === 'nothing') return base
+    if (WHOLE.has(key) || base.kind === 'nothing') return own
+    const [first, second] = [shaped(key, base), shaped(key, own)]
+    if (first.kind === 'list' && second.kind === 'list') {
+      const targets = new Set(second.items.map(item => targetOf(key, item)))
+      const kept = first.items.filter(item => !targets.has(targetOf(key, item)))
+      this.#count(kept.length)
+      return { ...second, items: [...kept, ...second.items] }
+    }
+    if (first.kind !== 'map' || second.kind !== 'map') return own
+    const entries = new Map(first.entries)
+    this.#count(entries.size)
+    for (const [name, entry] of second.entries) {
+      const before = entries.get(name)
+      const value = before ? this.#merge(name, before.value, entry.value) : entry.value
+      entries.set(name, { ...entry, value })
+    }
+    return { ...second, entries }
+  }
+
+  /** A value of another file, at the line of this file that names it. */
+  #moved(node: Node, line: number): Node {
+    this.#count(1)
+    if (node.kind === 'list') {
+      return { ...node, line, items: node.items.map(item => this.#moved(item, line)) }
+    }
+    if (node.kind !== 'map') return { ...node, line }
+    const entries = [...node.entries].map(
+      ([name, { value }]) => [name, { line, value: this.#moved(value, line) }] as const,
+    )
+    return { ...node, line, entries: new Map(entries) }
+  }
+
+  #count(values: number): void {
+    this.#copied += values
+    if (this.#copied > MAX_VALUES) {
+      throw new NotYaml(
+        1,
+        `with all that services extend, the file has more than ${MAX_VALUES} values`,
+      )
+    }
+  }
+}
+
+const entriesOf = (node: Node | undefined): Services =>
+  node?.kind === 'map' ? node.entries : new Map<string, Entry>()
+
+const textIn = (node: Node | undefined): string | undefined =>
+  node?.kind === 'text' ? node.text : undefined
+
+function wanted(node: Node): { readonly name: string; readonly file?: string } {
+  const entries = entriesOf(node)
+  const file = textIn(entries.get('file')?.value)
+  return {
+    name: textIn(node) ?? textIn(entries.get('service')?.value) ?? '',
+    ...(file !== undefined && { file }),
+  }
+}
+
+/** A path in the file `from`, as the file that is deployed would name it. */
+const beside = (from: string, path: string): string =>
+  path.startsWith('/') ? path : from.slice(0, from.lastIndexOf('/') + 1) + path
+
+/** Makes the paths in an `env_file` of the file `from` relative to the file that is deployed. */
+function located(node: Node, from: string): Node {
+  if (from === '') return node
+  if (node.kind === 'text') return { ...node, text: beside(from, node.text) }
+  if (node.kind === 'list') return { ...node, items: node.items.map(item => located(item, from)) }
+  const path = entriesOf(node).get('path')
+  if (node.kind !== 'map' || !path) return node
+  const moved = { ...path, value: located(path.value, from) }
+  return { ...node, entries: new Map(node.entries).set('path', moved) }
+}
+
+/** The form in which two values of a key can be put together. */
+function shaped(key: string, node: Node): Node {
+  if (TEXTS.has(key) && node.kind === 'text')
+    return { kind: 'list', line: node.line, items: [node] }
+  if (!PAIRS.has(key) || node.kind !== 'list') return node
+  const entries = node.items.flatMap(item => {
+    const { line } = item
+    const text = textIn(item)
+    if (text === undefined) return []
+    const at = text.indexOf('=')
+    const value: Node =
+      at === -1 ? { kind: 'nothing', line } : { kind: 'text', line, text: text.slice(at + 1) }
+    return [[at === -1 ? text : text.slice(0, at), { line, value }] as const]
+  })
+  return { kind: 'map', line: node.line, entries: new Map(entries) }
+}
+
+/** The identity of a list item in a merge: mounts with the same target are the same item, and so are equal texts. */
+function targetOf(key: string, item: Node): unknown {
+  const text = textIn(item)
+  if (text === undefined) return textIn(entriesOf(item).get('target')?.value) ?? item
+  const [first, second] = text.split(':')
+  return key === 'volumes' ? (second ?? first) : text
+}

@@ -1,0 +1,149 @@
+// `deploy`: how many instances, how large, where, and how they are replaced.
+
+import { ON_EVERY_AGENT } from '../services/model/app.ts'
+import type { Amounts, Draft } from './draft.ts'
+import type { Field, Reader } from './fields.ts'
+
+export function readDeploy(field: Field, draft: Draft, reader: Reader): void {
+  const { notes } = reader
+  const none = (what: string) => (at: Field) => notes.leaveOut(at, what)
+  reader.each(field, {
+    replicas: at => (draft.instances = reader.whole(at)),
+    mode: at => {
+      if (reader.word(at, 'replicated', 'global') === 'global')
+        draft.labels[ON_EVERY_AGENT] = 'true'
+    },
+    labels: at => Object.assign(draft.labels, textsOf(at, reader)),
+    resources: at =>
+      reader.each(at, {
+        limits: of => readAmounts(of, draft.limits, draft, reader),
+        reservations: of => readAmounts(of, draft.requests, draft, reader),
+      }),
+    restart_policy: at =>
+      reader.each(at, {
+        condition: of => {
+          const found = reader.word(of, 'any', 'on-failure', 'none')
+          if (found !== undefined) noteRestart(of, found, reader)
+        },
+        delay: of => (draft.backoffSeconds = reader.seconds(of)),
+        max_attempts: none(
+          'has no effect: a service is started again for ever, after longer and longer pauses',
+        ),
+        window: none(
+          'has no effect: a service is started again for ever, after longer and longer pauses',
+        ),
+      }),
+    update_config: at => readUpdate(at, draft, reader),
+    rollback_config: none("has no effect: the way back is taken as 'update_config' says"),
+    placement: at => readPlacement(at, draft, reader),
+    endpoint_mode: none('has no effect: each instance has an address of its own'),
+  })
+}
+
+export function textsOf(field: Field, reader: Reader): Record<string, string> {
+  return Object.fromEntries([...reader.pairs(field)].map(([name, { text }]) => [name, text ?? '']))
+}
+
+/** Services are always started again. */
+export function noteRestart(at: Field, condition: string, reader: Reader): void {
+  if (condition === 'on-failure') {
+    reader.notes.leaveOut(
+      at,
+      'has the effect of always: an instance that ends is replaced, whatever its exit status',
+    )
+  } else if (condition === 'none' || condition === 'no') {
+    reader.notes.refuse(
+      at,
+      'is for programs that end, and a service is started again. Take it out of this file, and make it a job of mesos-chronos',
+    )
+  }
+}
+
+function readAmounts(field: Field, amounts: Amounts, draft: Draft, reader: Reader): void {
+  reader.each(field, {
+    cpus: at => (amounts.cpus = reader.number(at)),
+    memory: at => (amounts.mem = reader.mebibytes(at)),
+    pids: at => {
+      const value = reader.text(at)
+      if (value !== undefined) draft.options.push({ ...at, key: 'pids-limit', value })
+    },
+    devices: at =>
+      reader.notes.refuse(
+        at,
+        "has another form in a cluster: 'x-marathon: {gpus: 1}' beside 'image'",
+      ),
+    generic_resources: at =>
+      reader.notes.refuse(
+        at,
+        "has another form in a cluster: 'x-marathon: {gpus: 1}' beside 'image'",
+      ),
+  })
+}
+
+function readUpdate(field: Field, draft: Draft, reader: Reader): void {
+  const none = (what: string) => (at: Field) => reader.notes.leaveOut(at, what)
+  reader.each(field, {
+    parallelism: at => (draft.upgrade.parallelism = reader.whole(at)),
+    order: at => (draft.upgrade.order = reader.word(at, 'start-first', 'stop-first')),
+    failure_action: at => {
+      if (reader.word(at, 'continue', 'pause', 'rollback') === 'rollback') {
+        reader.notes.leaveOut(
+          at,
+          'is up to the scheduler, for all services: mesos-marathon --deployment_max_failures=3',
+        )
+      }
+    },
+    max_failure_ratio: none(
+      'is up to the scheduler, for all services: mesos-marathon --deployment_max_failures=3',
+    ),
+    delay: none(
+      "has no effect: the next instance is replaced when the last one is healthy. Give the service a 'healthcheck'",
+    ),
+    monitor: none(
+      "has no effect: an instance counts when it is healthy. Give the service a 'healthcheck'",
+    ),
+  })
+}
+
+const quoted = (text: string): string => text.replaceAll(/[.*+?^${}()|[\]\\]/g, String.raw`\$&`)
+
+function readPlacement(field: Field, draft: Draft, reader: Reader): void {
+  const { notes } = reader
+  const attribute = (said: string): string | undefined => {
+    if (said === 'node.hostname') return 'hostname'
+    return /^(?:node|engine)\.labels\.([\w.-]+)$/.exec(said)?.[1]
+  }
+  reader.each(field, {
+    constraints: at => {
+      for (const each of reader.list(at)) {
+        const text = reader.text(each) ?? ''
+        const [, said = '', operator = '', value = ''] =
+          /^\s*([\w.-]+)\s*([=!]=)\s*(\S.*)$/.exec(text) ?? []
+        const name = attribute(said)
+        if (name === undefined) {
+          notes.refuse(
+            each,
+            "has to ask for 'node.hostname' or 'node.labels.NAME', an attribute of the agents (--attributes)",
+          )
+        } else if (operator === '==') draft.constraints.push([name, 'IS', value.trim()])
+        else draft.constraints.push([name, 'UNLIKE', quoted(value.trim())])
+      }
+    },
+    preferences: at => {
+      for (const each of reader.list(at)) {
+        reader.each(each, {
+          spread: of => {
+            const name = attribute(reader.text(of) ?? '')
+            if (name === undefined)
+              notes.refuse(of, "has to be 'node.labels.NAME', an attribute of the agents")
+            else draft.constraints.push([name, 'GROUP_BY'])
+          },
+        })
+      }
+    },
+    max_replicas_per_node: at => {
+      const most = reader.whole(at)
+      if (most !== undefined) draft.constraints.push(['hostname', 'MAX_PER', String(most)])
+    },
+  })
+}

@@ -1,0 +1,93 @@
+// Results of health checks, and the gate that an instance has to pass before it counts.
+
+import { type App, mostFailures } from './app.ts'
+import type { Health, Instance } from './instance.ts'
+
+export interface Result {
+  readonly alive: boolean
+  /** Cause of a failure, for people. */
+  readonly cause?: string
+}
+
+/**
+ * The instance after one more result of the app's health check with this index, if the leader does that check. Failures before the first
+ * success and inside the grace period are shown, but do not count.
+ */
+export function checked(
+  app: App,
+  instance: Instance,
+  index: number,
+  result: Result,
+  nowMs: number,
+): Instance {
+  const before = instance.health[index]
+  const graceMs = app.healthChecks[index]!.gracePeriodSeconds * 1000
+  const isInGrace = nowMs < (instance.startedAtMs ?? instance.stagedAtMs) + graceMs
+  const counts = before?.firstSuccessMs !== undefined || !isInGrace
+  return withHealth(instance, [index], afterResult(before, result, nowMs, counts))
+}
+
+export function afterResult(
+  before: Health | undefined,
+  { alive, cause }: Result,
+  nowMs: number,
+  counts = true,
+): Health {
+  if (alive) {
+    const firstSuccessMs = before?.firstSuccessMs ?? nowMs
+    return { ...before, alive, consecutiveFailures: 0, firstSuccessMs, lastSuccessMs: nowMs }
+  }
+  const consecutiveFailures = (before?.consecutiveFailures ?? 0) + (counts ? 1 : 0)
+  const failure = { ...before, alive, consecutiveFailures, lastFailureMs: nowMs }
+  return cause === undefined ? failure : { ...failure, lastFailureCause: cause }
+}
+
+/** The instance with this result for the checks with these indexes. */
+export function withHealth(
+  instance: Instance,
+  indexes: readonly number[],
+  health: Health,
+): Instance {
+  const all: (Health | undefined)[] = [...instance.health]
+  for (const index of indexes) all[index] = health
+  return { ...instance, health: all }
+}
+
+/** Whether the instance runs, and all its health checks succeeded the last time. */
+export function isHealthy(app: App, instance: Instance): boolean {
+  return (
+    instance.state === 'TASK_RUNNING' &&
+    app.healthChecks.every((_, index) => instance.health[index]?.alive === true)
+  )
+}
+
+/** The gate: an instance counts while it is healthy and ready. */
+export function isServing(app: App, instance: Instance): boolean {
+  return instance.isReady && isHealthy(app, instance)
+}
+
+/** Whether the instance runs and has been healthy, though it may fail a check right now. */
+export function wasHealthy(app: App, instance: Instance): boolean {
+  return (
+    instance.state === 'TASK_RUNNING' &&
+    app.healthChecks.every((_, index) => instance.health[index]?.firstSuccessMs !== undefined)
+  )
+}
+
+/** A health check whose failures end an instance, by its index. */
+export interface Fatal {
+  readonly index: number
+  readonly maximum: number
+}
+
+/** The checks after whose failures the leader ends an instance. */
+export const fatalChecks = (app: App): readonly Fatal[] =>
+  app.healthChecks.flatMap((check, index) => {
+    const maximum = mostFailures(check)
+    return maximum === undefined ? [] : [{ index, maximum }]
+  })
+
+/** The check that has failed too often in a row, if there is one. */
+export function failedCheck(checks: readonly Fatal[], { health }: Instance): Fatal | undefined {
+  return checks.find(({ index, maximum }) => (health[index]?.consecutiveFailures ?? 0) > maximum)
+}

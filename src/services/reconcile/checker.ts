@@ -1,0 +1,148 @@
+// Checks that the leader makes itself: health checks that an agent cannot do, and whether a new instance is ready.
+
+import type { Timer } from '../../actors/clock.ts'
+import { messageOf } from '../../base/errors.ts'
+import { addressToCheck } from '../placement/checks.ts'
+import { agentChecks, type App, type HealthCheck, type ReadinessCheck } from '../model/app.ts'
+import type { Instance } from '../model/instance.ts'
+import type { Result } from '../model/health.ts'
+
+/** A probe of a port. `page` is absent for a plain TCP check. */
+export interface Question {
+  readonly host: string
+  readonly port: number
+  readonly page?: { readonly scheme: 'http' | 'https'; readonly path: string }
+  readonly keepsBody?: boolean
+}
+
+export interface Reply {
+  readonly status: number
+  readonly contentType?: string
+  readonly body?: string
+}
+
+/**
+ * Resolves to the HTTP response, or to status 200 if a TCP check has connected. Rejects if nothing answers before `signal` is aborted. The body is
+ * wanted only if `keepsBody`.
+ */
+export type Ask = (question: Question, signal: AbortSignal) => Promise<Reply>
+
+/** Services of the scheduler that the checker uses. */
+export interface CheckerHost {
+  readonly ask: Ask
+  find(id: string): { readonly instance: Instance; readonly app: App } | undefined
+  delay(ms: number, run: () => unknown): Timer
+  resume<T>(promise: Promise<T>): Promise<T>
+  /** Reports a result of the health check with this index. */
+  healthy(instance: Instance, index: number, result: Result): void
+  ready(instance: Instance): void
+}
+
+const READY = -1
+
+export class Checker {
+  readonly #host: CheckerHost
+  /** Instance and index of each active check. */
+  readonly #going = new Set<string>()
+  /** Last responses of readiness checks with `preserveLastResponse`, by instance. They are lost with this process, as in Marathon. */
+  readonly responses = new Map<string, Reply>()
+
+  constructor(host: CheckerHost) {
+    this.#host = host
+  }
+
+  /** Starts the checks of a running instance, unless they are active already. */
+  watch(instance: Instance, app: App): void {
+    if (instance.state !== 'TASK_RUNNING') return
+    const byAgent = agentChecks(app)
+    for (const [index, { protocol }] of app.healthChecks.entries())
+      if (!byAgent.includes(index) && protocol !== 'COMMAND') this.#begin(instance.id, index)
+    if (!instance.isReady && app.readinessChecks.length > 0) this.#begin(instance.id, READY)
+  }
+
+  #begin(id: string, index: number): void {
+    const key = `${id} ${index}`
+    if (this.#going.has(key)) return
+    this.#going.add(key)
+    void this.#check(id, index).then(againMs => {
+      if (againMs === undefined) this.#going.delete(key)
+      else this.#again(key, id, index, againMs)
+    })
+  }
+
+  #again(key: string, id: string, index: number, ms: number): void {
+    this.#host.delay(ms, () => {
+      this.#going.delete(key)
+      this.#begin(id, index)
+    })
+  }
+
+  /** Resolves to the pause before the next check; undefined when there is none. */
+  async #check(id: string, index: number): Promise<number | undefined> {
+    const found = this.#host.find(id)
+    if (!found || found.instance.state !== 'TASK_RUNNING') {
+      this.responses.delete(id)
+      return undefined
+    }
+    const { app, instance } = found
+    if (index === READY) {
+      const [check] = app.readinessChecks
+      if (!check || instance.isReady) return undefined
+      const result = await this.#result(readiness(app, instance, check), check.timeoutSeconds)
+      const isReady = check.httpStatusCodesForReady.includes(result.reply?.status ?? 0)
+      if (check.preserveLastResponse && result.reply && !isReady)
+        this.responses.set(id, result.reply)
+      else this.responses.delete(id)
+      if (isReady) this.#host.ready(instance)
+      return isReady ? undefined : check.intervalSeconds * 1000
+    }
+    const check = app.healthChecks[index]
+    if (!check || agentChecks(app).includes(index)) return undefined
+    const place = addressToCheck(app, check, instance)
+    const question = place && { ...place, ...pageOf(check) }
+    const { reply, cause } = await this.#result(question, check.timeoutSeconds)
+    const status = reply?.status
+    const isIgnored = check.ignoreHttp1xx === true && status !== undefined && status < 200
+    if (!isIgnored) this.#host.healthy(instance, index, resultOf(status, cause))
+    return check.intervalSeconds * 1000
+  }
+
+  async #result(
+    question: Question | undefined,
+    timeoutSeconds: number,
+  ): Promise<{ readonly reply?: Reply; readonly cause?: string }> {
+    if (!question) return { cause: 'the instance has no such port' }
+    const stop = new AbortController()
+    const timer = this.#host.delay(timeoutSeconds * 1000, () => stop.abort())
+    try {
+      return { reply: await this.#host.resume(this.#host.ask(question, stop.signal)) }
+    } catch (error) {
+      const cause = stop.signal.aborted ? `no answer within ${timeoutSeconds} s` : messageOf(error)
+      return { cause }
+    } finally {
+      timer.cancel()
+    }
+  }
+}
+
+const pathOf = (path = '/'): string => (path.startsWith('/') ? path : `/${path}`)
+
+function pageOf({ protocol, path }: HealthCheck): Pick<Question, 'page'> {
+  if (protocol.includes('TCP')) return {}
+  return { page: { scheme: protocol.includes('HTTPS') ? 'https' : 'http', path: pathOf(path) } }
+}
+
+function resultOf(status: number | undefined, cause: string | undefined): Result {
+  if (status !== undefined && status >= 200 && status < 400) return { alive: true }
+  return { alive: false, cause: cause ?? `status ${status}` }
+}
+
+function readiness(
+  app: App,
+  instance: Instance,
+  { protocol, path, portName, preserveLastResponse: keepsBody }: ReadinessCheck,
+): Question | undefined {
+  const place = addressToCheck(app, { portName }, instance)
+  const scheme = protocol === 'HTTPS' ? 'https' : 'http'
+  return place && { ...place, page: { scheme, path: pathOf(path) }, keepsBody }
+}

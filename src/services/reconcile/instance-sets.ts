@@ -1,0 +1,197 @@
+// The instances of an app, classified by their state and version; and the kills that are due whatever else is decided.
+
+import { withFields } from '../../base/with-fields.ts'
+import { type App, isResident, type Version } from '../model/app.ts'
+import { type Instance, isCurrent } from '../model/instance.ts'
+import type { Facts, Kill } from './decision.ts'
+import { type Fatal, failedCheck, fatalChecks } from '../model/health.ts'
+import { failureOf } from './status.ts'
+
+/** A kill is repeated after this time. If the agent has said that the task is being killed, its grace period comes on top. */
+export const KILL_AGAIN_MS = 10_000
+const LAUNCH_TIMEOUT_MS = 300_000
+
+interface Standard {
+  readonly app: App
+  readonly fatal: readonly Fatal[]
+}
+
+export class Census {
+  /** Instances that count, of the app's present version: launched, running, or unreachable for a short time only. */
+  current: Instance[] = []
+  /** Instances of other versions that count. */
+  old: Instance[] = []
+  /** Instances that have been unreachable for so long that they are replaced. */
+  readonly inactive: Instance[] = []
+  /** Unreachable, and to be killed when they are back. */
+  readonly unseen: Instance[] = []
+  readonly resting: Instance[] = []
+  /** Members of `current` and `old` that have failed too many health checks. */
+  readonly failing: Instance[] = []
+  /** Number of tasks that are being killed. */
+  ending = 0
+  /** Instances that are to end, but on agents that may be back at any time. */
+  awaited: Instance[] = []
+  readonly kill: Kill[] = []
+  readonly expunge: Instance[] = []
+  readonly forget: Instance[] = []
+  againAtMs = Number.POSITIVE_INFINITY
+  readonly #app: App
+  readonly #facts: Facts
+  readonly #nowMs: number
+  /** Definitions by which instances are judged, and their fatal checks. */
+  readonly #standards = new Map<Version, Standard>()
+  readonly #inactiveAfterMs: number
+  readonly #expungeAfterMs: number
+
+  constructor(app: App, instances: Iterable<Instance>, nowMs: number, facts: Facts) {
+    this.#app = app
+    this.#facts = facts
+    this.#nowMs = nowMs
+    this.#standards.set(app.versionInfo.lastConfigChangeAt, { app, fatal: fatalChecks(app) })
+    const strategy = isResident(app) ? 'disabled' : app.unreachableStrategy
+    const isPatient = strategy === 'disabled'
+    this.#inactiveAfterMs = isPatient ? Infinity : strategy.inactiveAfterSeconds * 1000
+    this.#expungeAfterMs = isPatient ? Infinity : strategy.expungeAfterSeconds * 1000
+    for (const instance of instances) this.#enter(instance)
+  }
+
+  /** The definition by which the instance is judged. */
+  definition(instance: Instance): App {
+    return this.#standard(instance).app
+  }
+
+  failedCheck(instance: Instance): Fatal | undefined {
+    return failedCheck(this.#standard(instance).fatal, instance)
+  }
+
+  #standard(instance: Instance): Standard {
+    const known = this.#standards.get(instance.version)
+    if (known) return known
+    const { definitionOf, before } = this.#facts
+    const app = definitionOf?.(instance) ?? before ?? this.#app
+    const standard = { app, fatal: fatalChecks(app) }
+    this.#standards.set(instance.version, standard)
+    return standard
+  }
+
+  /** Tasks that may run now. */
+  get total(): number {
+    return this.current.length + this.old.length + this.ending + this.awaited.length
+  }
+
+  /** Kills instances that counted so far. `blame` gives the message of the failure to record. */
+  stop(
+    instances: readonly Instance[],
+    why: Kill['why'],
+    blame?: (instance: Instance) => string,
+  ): void {
+    if (instances.length === 0) return
+    const stopped = new Set(instances)
+    this.current = this.current.filter(instance => !stopped.has(instance))
+    this.old = this.old.filter(instance => !stopped.has(instance))
+    for (const instance of instances) {
+      this.#end(instance)
+      this.#kill(instance, why, blame?.(instance))
+    }
+  }
+
+  /** Gives up an unreachable instance: it is killed if it comes back. */
+  giveUp(instance: Instance): void {
+    this.expunge.push({ ...instance, goal: 'expunge' })
+  }
+
+  /** Whether the instance has run for `settleMs`. Always true if the app has health checks. */
+  hasSettled({ startedAtMs }: Instance): boolean {
+    const { settleMs = 0 } = this.#facts
+    if (settleMs === 0 || this.#app.healthChecks.length > 0 || startedAtMs === undefined)
+      return true
+    const atMs = startedAtMs + settleMs
+    if (this.#nowMs >= atMs) return true
+    this.wakeAt(atMs)
+    return false
+  }
+
+  wakeAt(ms: number): void {
+    if (ms < this.againAtMs) this.againAtMs = ms
+  }
+
+  #enter(instance: Instance): void {
+    const { goal, state } = instance
+    if (goal === 'rest') (instance.wipe ? this.forget : this.resting).push(instance)
+    else if (goal !== 'run') this.#seeOff(instance)
+    else if (state === 'TASK_UNREACHABLE') this.#miss(instance)
+    else if (state === 'TASK_KILLING') this.#end(instance)
+    else if (state === 'TASK_RUNNING') this.#count(instance)
+    else this.#await(instance)
+  }
+
+  #count(instance: Instance): void {
+    ;(isCurrent(this.#app, instance) ? this.current : this.old).push(instance)
+    // The health of an unreachable instance is unknown.
+    if (instance.state !== 'TASK_UNREACHABLE' && this.failedCheck(instance))
+      this.failing.push(instance)
+  }
+
+  #await(instance: Instance): void {
+    const timeoutMs = this.#facts.launchTimeoutMs ?? LAUNCH_TIMEOUT_MS
+    const lateAtMs = instance.stagedAtMs + timeoutMs
+    if (this.#nowMs < lateAtMs) {
+      this.wakeAt(lateAtMs)
+      return this.#count(instance)
+    }
+    this.#end(instance)
+    this.#kill(instance, 'late', `not running ${timeoutMs / 1000} s after its launch`)
+  }
+
+  /** An instance that cannot be reached. */
+  #miss(instance: Instance): void {
+    const sinceMs = instance.unreachableSinceMs ?? this.#nowMs
+    const expungeAtMs = sinceMs + this.#expungeAfterMs
+    if (expungeAtMs <= this.#nowMs) return this.giveUp(instance)
+    this.wakeAt(expungeAtMs)
+    const inactiveAtMs = sinceMs + this.#inactiveAfterMs
+    if (inactiveAtMs <= this.#nowMs) {
+      this.inactive.push(instance)
+    } else {
+      this.wakeAt(inactiveAtMs)
+      this.#count(instance)
+    }
+  }
+
+  /** An instance that is to end. */
+  #seeOff(instance: Instance): void {
+    const { goal, state, killedAtMs } = instance
+    const isAway = state === 'TASK_UNREACHABLE'
+    if (isAway && goal === 'expunge') return
+    this.#end(instance)
+    if (isAway) {
+      this.unseen.push(instance)
+      return
+    }
+    const graceMs =
+      state === 'TASK_KILLING' ? (this.#app.taskKillGracePeriodSeconds ?? 0) * 1000 : 0
+    const dueAtMs = killedAtMs === undefined ? this.#nowMs : killedAtMs + KILL_AGAIN_MS + graceMs
+    if (this.#nowMs < dueAtMs) return this.wakeAt(dueAtMs)
+    this.#kill(instance, killedAtMs === undefined ? 'asked' : 'again')
+  }
+
+  #end(instance: Instance): void {
+    if (instance.state !== 'TASK_UNREACHABLE') {
+      this.ending++
+      return
+    }
+    const inactiveAtMs = (instance.unreachableSinceMs ?? this.#nowMs) + this.#inactiveAfterMs
+    if (inactiveAtMs <= this.#nowMs) return
+    this.awaited.push(instance)
+    this.wakeAt(inactiveAtMs)
+  }
+
+  #kill(instance: Instance, why: Kill['why'], blame?: string): void {
+    const goal = instance.goal === 'run' ? 'stop' : instance.goal
+    const kill: Kill = { instance: withFields(instance, { goal, killedAtMs: this.#nowMs }), why }
+    const failure = blame && failureOf(instance, 'TASK_KILLED', blame, this.#nowMs)
+    this.kill.push(failure ? { ...kill, failure } : kill)
+    this.wakeAt(this.#nowMs + KILL_AGAIN_MS)
+  }
+}

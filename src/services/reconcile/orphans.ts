@@ -1,0 +1,34 @@
+// The end of instances whose app is gone, because the deployment that removed it was stopped half way.
+
+import type { Instance } from '../model/instance.ts'
+import { KILL_AGAIN_MS } from './instance-sets.ts'
+
+export interface Farewell {
+  /** Instances as they are from now on. */
+  readonly put: readonly Instance[]
+  /** The part of `put` whose tasks are to be killed. */
+  readonly kill: readonly Instance[]
+  readonly forget: readonly Instance[]
+  /** When to look again, in case a kill was lost. */
+  readonly againAtMs: number
+}
+
+export function farewell(instances: Iterable<Instance>, nowMs: number): Farewell {
+  const put: Instance[] = []
+  const kill: Instance[] = []
+  const forget: Instance[] = []
+  let againAtMs = Infinity
+  for (const instance of instances) {
+    const { goal, state, killedAtMs = -Infinity } = instance
+    if (goal === 'rest') forget.push(instance)
+    else if (state === 'TASK_UNREACHABLE') {
+      // The task is killed when its agent comes back.
+      if (goal === 'run') put.push({ ...instance, goal: 'expunge' })
+    } else {
+      const isDue = goal === 'run' || nowMs >= killedAtMs + KILL_AGAIN_MS
+      if (isDue) kill.push({ ...instance, goal: 'stop', killedAtMs: nowMs })
+      againAtMs = Math.min(againAtMs, (isDue ? nowMs : killedAtMs) + KILL_AGAIN_MS)
+    }
+  }
+  return { put: [...put, ...kill], kill, forget, againAtMs }
+}

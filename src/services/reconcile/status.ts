@@ -1,0 +1,154 @@
+// From a status of a task to the next state of its instance.
+
+import { isTerminal, type TaskState, type TaskStatus } from '../../messages/status.ts'
+import type { Failure, Instance } from '../model/instance.ts'
+import { afterResult, withHealth } from '../model/health.ts'
+
+export interface Heard {
+  /** The next state of the instance: the same object if nothing changed, and absent if it has ended and leaves nothing behind. */
+  readonly instance?: Instance
+  /** The task of the status is not wanted any more, but runs: kill it. */
+  readonly kill: boolean
+  /** The instance's task has ended, though nobody asked for that. */
+  readonly failure?: Failure
+  /** For `Backoffs`: a failure makes the delay grow, unless the task was killed; an agent that is drained resets it. */
+  readonly delay?: 'grow' | 'reset'
+}
+
+/** Terminal states that delay the next start. A killed task does not, whoever killed it. */
+const DELAYING: ReadonlySet<TaskState> = new Set<TaskState>([
+  'TASK_FAILED',
+  'TASK_FINISHED',
+  'TASK_ERROR',
+  'TASK_GONE',
+  'TASK_DROPPED',
+])
+
+/** A task goes through these states in this order. */
+const PROGRESS: readonly TaskState[] = [
+  'TASK_STAGING',
+  'TASK_STARTING',
+  'TASK_RUNNING',
+  'TASK_KILLING',
+]
+
+/** `checks`: the health checks that the agent does (`agentChecks` of the instance's version of the app). */
+export function heard(
+  instance: Instance,
+  status: TaskStatus,
+  nowMs: number,
+  checks: readonly number[] = [0],
+): Heard {
+  const state = plainState(status)
+  const isOver = isTerminal(state) || state === 'TASK_UNKNOWN'
+  const isAway = state === 'TASK_UNREACHABLE'
+  if (status.task_id.value !== instance.taskId) {
+    // An earlier task of an instance with volumes.
+    return { instance, kill: !isOver && !isAway }
+  }
+  if (instance.goal === 'rest') return roused(instance, state, isOver || isAway, nowMs)
+  if (isOver) return ended(instance, state, status, nowMs)
+  if (isAway) return { instance: lostSight(instance, status, nowMs), kill: false }
+  const next = progressed(instance, state, status, nowMs, checks)
+  if (instance.goal !== 'expunge') return { instance: next, kill: false }
+  return { instance: { ...next, killedAtMs: nowMs }, kill: true }
+}
+
+/** A task that was thought to be over runs after all. Its volumes are in use, so it has to end before the next one may begin. */
+function roused(instance: Instance, state: TaskState, isQuiet: boolean, nowMs: number): Heard {
+  if (isQuiet) return { instance, kill: false }
+  return { instance: { ...instance, state, goal: 'stop', killedAtMs: nowMs }, kill: true }
+}
+
+/** The state without TASK_LOST, which older masters send in place of others. */
+function plainState({ state, reason }: TaskStatus): TaskState {
+  if (state !== 'TASK_LOST') return state
+  if (reason === 'REASON_AGENT_DISCONNECTED' || reason === 'REASON_AGENT_REMOVED') {
+    return 'TASK_UNREACHABLE'
+  }
+  return reason === 'REASON_RECONCILIATION' ? 'TASK_UNKNOWN' : 'TASK_DROPPED'
+}
+
+function lostSight(instance: Instance, status: TaskStatus, nowMs: number): Instance {
+  if (instance.state === 'TASK_UNREACHABLE') return instance
+  const { nanoseconds } = status.unreachable_time ?? {}
+  const sinceMs = nanoseconds === undefined ? nowMs : Math.min(nowMs, nanoseconds / 1e6)
+  return { ...instance, state: 'TASK_UNREACHABLE', unreachableSinceMs: sinceMs }
+}
+
+function progressed(
+  instance: Instance,
+  state: TaskState,
+  status: TaskStatus,
+  nowMs: number,
+  checks: readonly number[],
+): Instance {
+  const wasAway = instance.state === 'TASK_UNREACHABLE'
+  const isNews = wasAway || PROGRESS.indexOf(state) > PROGRESS.indexOf(instance.state)
+  let next = instance
+  if (isNews) {
+    const { unreachableSinceMs: _, ...seen } = instance
+    next = { ...seen, state }
+    if (status.message !== undefined) next = { ...next, message: status.message }
+    if (state === 'TASK_RUNNING' && next.startedAtMs === undefined) {
+      next = { ...next, startedAtMs: nowMs }
+    }
+  }
+  return examined(located(next, status), status, nowMs, checks)
+}
+
+/** The instance with the addresses that its container has, once they are known. */
+function located(instance: Instance, { container_status: container }: TaskStatus): Instance {
+  const found = (container?.network_infos ?? []).flatMap(({ ip_addresses = [] }) =>
+    ip_addresses.flatMap(({ ip_address, protocol }) =>
+      ip_address === undefined ? [] : [{ ipAddress: ip_address, protocol: protocol ?? 'IPv4' }],
+    ),
+  )
+  const isSame =
+    found.length === instance.ipAddresses.length &&
+    found.every(({ ipAddress }, index) => ipAddress === instance.ipAddresses[index]!.ipAddress)
+  return found.length === 0 || isSame ? instance : { ...instance, ipAddresses: found }
+}
+
+/** Agents report the first result, and each failure. The answer to a reconciliation repeats the last result. */
+function examined(
+  instance: Instance,
+  { healthy: alive, reason, message }: TaskStatus,
+  nowMs: number,
+  checks: readonly number[],
+): Instance {
+  const [first] = checks
+  if (alive === undefined || first === undefined) return instance
+  const before = instance.health[first]
+  if (before?.alive === alive && (alive || reason === 'REASON_RECONCILIATION')) return instance
+  const result = message === undefined ? { alive } : { alive, cause: message }
+  return withHealth(instance, checks, afterResult(before, result, nowMs))
+}
+
+function ended(instance: Instance, state: TaskState, status: TaskStatus, nowMs: number): Heard {
+  const next = leftOver(instance, state)
+  const heard: Heard = next === undefined ? { kill: false } : { instance: next, kill: false }
+  if (instance.goal !== 'run') return heard
+  if (status.reason === 'REASON_AGENT_DRAINING') return { ...heard, delay: 'reset' }
+  // A task that is killed by its own executor has failed its health checks.
+  if (state === 'TASK_KILLED' && status.healthy !== false) return heard
+  const failure = failureOf(instance, state, status.message ?? '', nowMs)
+  return DELAYING.has(state) ? { ...heard, failure, delay: 'grow' } : { ...heard, failure }
+}
+
+/** The instance without its task, if it has volumes to keep. */
+function leftOver(instance: Instance, state: TaskState): Instance | undefined {
+  const isKept = instance.localVolumes.length > 0 && !instance.wipe
+  if (!isKept || state === 'TASK_GONE_BY_OPERATOR') return undefined
+  const { unreachableSinceMs: _, killedAtMs: __, startedAtMs: ___, ...kept } = instance
+  return { ...kept, state, goal: 'rest', health: [], ipAddresses: [] }
+}
+
+export function failureOf(
+  { appId, taskId, agentId, host, version }: Instance,
+  state: TaskState,
+  message: string,
+  atMs: number,
+): Failure {
+  return { appId, taskId, agentId, host, state, message, atMs, version }
+}

@@ -1,0 +1,75 @@
+// Apps that run on every agent. How many instances they have follows from the agents that are there, and not from a number that somebody has
+// to keep right.
+
+import { isTerminal } from '../../messages/status.ts'
+import { unfit } from '../placement/constraints.ts'
+import type { OfferedAgents } from './offered-agents.ts'
+import { siteOf } from '../placement/site.ts'
+import { type App, type AppId, runsEverywhere, type Tree } from '../model/app.ts'
+import type { Instance } from '../model/instance.ts'
+import type { ServiceState } from './state.ts'
+
+export class Everywhere {
+  readonly #books: ServiceState
+  readonly #offered: OfferedAgents
+  /** When an agent for the app was last seen, by app and agent. */
+  readonly #agents = new Map<AppId, Map<string, number>>()
+  readonly #sized = new WeakMap<App, App>()
+  #tree: Tree | undefined
+  #ids: readonly AppId[] = []
+
+  constructor(books: ServiceState, offered: OfferedAgents) {
+    this.#books = books
+    this.#offered = offered
+  }
+
+  /** Ids of the apps that run on every agent. Apps with 0 instances are stopped, and left out. */
+  get ids(): readonly AppId[] {
+    const { tree } = this.#books
+    if (tree !== this.#tree) {
+      this.#tree = tree
+      const all = [...tree.apps.values()]
+      this.#ids = all.filter(app => runsEverywhere(app) && app.instances > 0).map(({ id }) => id)
+      for (const id of this.#agents.keys()) if (!tree.apps.has(id)) this.#agents.delete(id)
+    }
+    return this.#ids
+  }
+
+  /** The app with one instance for each agent; the same object while their number is the same. Other apps are returned as they are. */
+  sized(app: App, nowMs: number): App {
+    if (!runsEverywhere(app) || app.instances === 0) return app
+    const agents = this.#agents.get(app.id) ?? new Map<string, number>()
+    this.#agents.set(app.id, agents)
+    for (const [id, atMs] of agents) if (atMs <= nowMs - this.#offered.memoryMs) agents.delete(id)
+    for (const instance of this.#books.instancesOf(app.id).values())
+      if (isThere(app, instance, nowMs)) agents.set(instance.agentId, nowMs)
+    for (const space of this.#offered) {
+      const site = siteOf(space)
+      const isForApp = (space.offer.allocation_info?.role ?? app.role) === app.role
+      if (isForApp && unfit(app, site) === undefined) agents.set(site.agentId, nowMs)
+    }
+    // An app that was just added waits for the first offers, and is not done before.
+    const instances = Math.max(1, agents.size)
+    const last = this.#sized.get(app)
+    if (last?.instances === instances) return last
+    const sized = { ...app, instances }
+    this.#sized.set(app, sized)
+    return sized
+  }
+
+  lost(agentId: string): void {
+    for (const agents of this.#agents.values()) agents.delete(agentId)
+  }
+}
+
+/** Whether an instance shows that its agent is present. An instance that has just ended does, too: the agent is offered again soon. */
+function isThere(
+  { unreachableStrategy: strategy }: App,
+  { state, goal, unreachableSinceMs = 0 }: Instance,
+  nowMs: number,
+): boolean {
+  if (goal === 'expunge' || (isTerminal(state) && goal !== 'rest')) return false
+  if (state !== 'TASK_UNREACHABLE') return true
+  const patienceMs = strategy === 'disabled' ? Infinity : strategy.inactiveAfterSeconds * 1000
+  return goal === 'run' && unreachableSinceMs + patienceMs > nowMs
+}

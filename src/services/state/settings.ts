@@ -1,0 +1,42 @@
+// Settings of the whole service, with Marathon's defaults.
+
+import { minutes, seconds } from '../../base/duration.ts'
+import type { Feature } from '../definition/options.ts'
+import type { Defaults } from '../placement/placing.ts'
+import type { Limits } from '../reconcile/advance.ts'
+
+export interface Settings {
+  /** Role of the framework, and of apps that name none. */
+  readonly role: string
+  readonly user?: string
+  /** Network of apps with mode `container` that name none. */
+  readonly network?: string
+  readonly features: ReadonlySet<Feature>
+  readonly defaults: Defaults
+  readonly servicePorts: { readonly min: number; readonly max: number }
+  readonly limits: Limits
+  readonly maxInstancesPerOffer: number
+  readonly maxRunningDeployments: number
+  /** For how long an offer of no use is declined. */
+  readonly declineMs: number
+  readonly launchTimeoutMs: number
+  readonly reconciliationMs: number
+}
+
+export const DEFAULT_SETTINGS: Settings = {
+  role: '*',
+  features: new Set(),
+  defaults: {},
+  servicePorts: { min: 10_000, max: 20_000 },
+  limits: {},
+  maxInstancesPerOffer: 5,
+  maxRunningDeployments: 100,
+  declineMs: minutes(2),
+  launchTimeoutMs: minutes(5),
+  reconciliationMs: minutes(10),
+}
+
+/** Agents need about so long to register with a new master, which passes no kill on before that. */
+export const AGENTS_BACK_MS = seconds(2)
+/** A new leader first waits for the agents, which may register with a new master at the same time. */
+export const FIRST_RECONCILIATION_MS = seconds(15)

@@ -1,0 +1,242 @@
+// The persistent state of the service, held in memory. Each change is also noted as a change of records, for the replicated log.
+
+import type { Change, Tables } from '../../failover/store.ts'
+import type { App, AppId, Group, Tree, Version } from '../model/app.ts'
+import type { Deployment } from '../model/deployment.ts'
+import type { Failure, Instance } from '../model/instance.ts'
+
+/** How many versions of an app, and of the whole tree, are kept for rollbacks. */
+const DEFAULT_VERSIONS = 50
+
+/** A version of the whole tree. The apps are stored separately. */
+interface TreeRecord {
+  readonly version: Version
+  readonly apps: Readonly<Record<AppId, Version>>
+  readonly groups: readonly Group[]
+}
+
+const ROOT: Group = {
+  id: '/',
+  dependencies: [],
+  enforceRole: false,
+  version: '1970-01-01T00:00:00.000Z',
+}
+
+export class ServiceState {
+  readonly instances = new Map<string, Instance>()
+  readonly deployments: Map<string, Deployment>
+  readonly failures: Map<AppId, Failure>
+  readonly #byApp = new Map<AppId, Map<string, Instance>>()
+  readonly #versions = new Map<AppId, Map<Version, App>>()
+  readonly #trees: Map<Version, TreeRecord>
+  readonly #mostVersions: number
+  #tree: Tree
+  #frameworkId: string | undefined
+  /** Pending writes, by table and key. If a record changes several times, only the last change is stored. */
+  readonly #changes = new Map<string, Change>()
+
+  constructor(tables: Tables, mostVersions = DEFAULT_VERSIONS) {
+    const records = <T>(table: string): Map<string, T> =>
+      new Map((tables.get(table) ?? new Map()) as ReadonlyMap<string, T>)
+    this.#mostVersions = mostVersions
+    this.deployments = records('deployments')
+    this.failures = records('failures')
+    this.#frameworkId = records<string>('framework').get('id')
+    for (const app of records<App>('versions').values()) this.#keep(app)
+    const trees = [...records<TreeRecord>('trees').values()]
+    this.#trees = new Map(
+      trees.toSorted((a, b) => (a.version < b.version ? -1 : 1)).map(tree => [tree.version, tree]),
+    )
+    const groups = records<Group>('groups')
+    if (!groups.has('/')) groups.set('/', ROOT)
+    this.#tree = {
+      apps: records('apps'),
+      groups,
+      version:
+        trees
+          .map(({ version }) => version)
+          .toSorted()
+          .at(-1) ?? ROOT.version,
+    }
+    for (const instance of records<Instance>('instances').values()) this.#index(instance)
+  }
+
+  /** Agents that still hold volumes of removed instances. The volumes are released with the agent's next offer. */
+  readonly abandoned = new Set<string>()
+
+  get tree(): Tree {
+    return this.#tree
+  }
+
+  get frameworkId(): string | undefined {
+    return this.#frameworkId
+  }
+
+  set frameworkId(value: string | undefined) {
+    if (value === this.#frameworkId) return
+    this.#frameworkId = value
+    this.#note('framework', 'id', value)
+  }
+
+  /** The app's instances, those of older versions too, by id. */
+  instancesOf(id: AppId): ReadonlyMap<string, Instance> {
+    return this.#byApp.get(id) ?? new Map()
+  }
+
+  put(instance: Instance): void {
+    if (this.instances.get(instance.id) === instance) return
+    this.#index(instance)
+    this.#note('instances', instance.id, instance)
+  }
+
+  remove({ id, appId, agentId, localVolumes }: Instance): void {
+    if (localVolumes.length > 0) this.abandoned.add(agentId)
+    this.instances.delete(id)
+    const others = this.#byApp.get(appId)
+    others?.delete(id)
+    if (others?.size === 0) this.#byApp.delete(appId)
+    this.#note('instances', id)
+  }
+
+  putDeployment(deployment: Deployment): void {
+    if (this.deployments.get(deployment.id) === deployment) return
+    this.deployments.set(deployment.id, deployment)
+    this.#note('deployments', deployment.id, deployment)
+  }
+
+  removeDeployment(id: string): void {
+    if (this.deployments.delete(id)) this.#note('deployments', id)
+  }
+
+  failed(failure: Failure): void {
+    this.failures.set(failure.appId, failure)
+    this.#note('failures', failure.appId, failure)
+  }
+
+  /** Makes this the tree that is meant to run. */
+  plant(next: Tree): void {
+    const before = this.#tree
+    this.#tree = next
+    for (const [id, app] of next.apps) {
+      if (before.apps.get(id) === app) continue
+      this.#note('apps', id, app)
+      this.#note('versions', versionKey(app), app)
+      this.#keep(app)
+      this.#forgetOldest(id)
+    }
+    for (const id of before.apps.keys()) if (!next.apps.has(id)) this.#forgetApp(id)
+    for (const [id, group] of next.groups)
+      if (before.groups.get(id) !== group) this.#note('groups', id, group)
+    for (const id of before.groups.keys()) if (!next.groups.has(id)) this.#note('groups', id)
+    const apps = Object.fromEntries([...next.apps].map(([id, { version }]) => [id, version]))
+    const record = { version: next.version, apps, groups: [...next.groups.values()] }
+    this.#trees.set(next.version, record)
+    this.#note('trees', next.version, record)
+    const [oldest] = this.#trees.keys()
+    if (this.#trees.size <= this.#mostVersions || oldest === undefined) return
+    const { apps: past } = this.#trees.get(oldest)!
+    this.#trees.delete(oldest)
+    this.#note('trees', oldest)
+    for (const [id, version] of Object.entries(past)) this.#forgetUnused(id, version)
+  }
+
+  /** Versions of an app that are still stored, the newest first. Versions of a deleted app with the same id are left out. */
+  versionsOf(id: AppId): readonly Version[] {
+    const without = this.treeVersions.find(
+      version => !Object.hasOwn(this.#trees.get(version)!.apps, id),
+    )
+    const all = [...(this.#versions.get(id)?.keys() ?? [])].toSorted().toReversed()
+    return without === undefined ? all : all.filter(version => version > without)
+  }
+
+  version(id: AppId, version: Version): App | undefined {
+    return this.#versions.get(id)?.get(version)
+  }
+
+  /** The definition that an instance was started with, including later changes that needed no restart. */
+  definitionOf({ appId, version }: Instance): App | undefined {
+    const app = this.#tree.apps.get(appId)
+    if (app?.versionInfo.lastConfigChangeAt === version) return app
+    const past = [...(this.#versions.get(appId)?.values() ?? [])]
+    return past.findLast(({ versionInfo }) => versionInfo.lastConfigChangeAt === version)
+  }
+
+  /** Versions of the whole tree, the newest first. */
+  get treeVersions(): readonly Version[] {
+    return [...this.#trees.keys()].toReversed()
+  }
+
+  /** An earlier tree. Undefined if it, or a version of one of its apps, is forgotten. */
+  pastTree(version: Version): Tree | undefined {
+    const record = this.#trees.get(version)
+    if (!record) return undefined
+    const apps = new Map<AppId, App>()
+    for (const [id, of] of Object.entries(record.apps)) {
+      const app = this.version(id, of)
+      if (!app) return undefined
+      apps.set(id, app)
+    }
+    return { apps, groups: new Map(record.groups.map(group => [group.id, group])), version }
+  }
+
+  /** The changes since the last call, to be stored together. */
+  takeChanges(): readonly Change[] {
+    const changes = [...this.#changes.values()]
+    this.#changes.clear()
+    return changes
+  }
+
+  #note(table: string, key: string, value?: unknown): void {
+    this.#changes.set(
+      `${table} ${key}`,
+      value === undefined ? { table, key } : { table, key, value },
+    )
+  }
+
+  #index(instance: Instance): void {
+    const { id, appId } = instance
+    this.instances.set(id, instance)
+    const others = this.#byApp.get(appId)
+    if (others) others.set(id, instance)
+    else this.#byApp.set(appId, new Map([[id, instance]]))
+  }
+
+  #keep(app: App): void {
+    const versions = this.#versions.get(app.id)
+    if (versions) versions.set(app.version, app)
+    else this.#versions.set(app.id, new Map([[app.version, app]]))
+  }
+
+  /** Versions that instances still run are kept, however old they are. */
+  #forgetOldest(id: AppId): void {
+    const versions = this.#versions.get(id)
+    if (!versions || versions.size <= this.#mostVersions) return
+    const used = new Set([...this.instancesOf(id).values()].map(({ version }) => version))
+    const oldest = [...versions.values()].find(
+      ({ version, versionInfo }) => !used.has(version) && !used.has(versionInfo.lastConfigChangeAt),
+    )
+    if (!oldest) return
+    versions.delete(oldest.version)
+    this.#note('versions', versionKey(oldest))
+  }
+
+  #forgetApp(id: AppId): void {
+    this.#note('apps', id)
+    for (const version of [...(this.#versions.get(id)?.keys() ?? [])]) {
+      this.#forgetUnused(id, version)
+    }
+    if (this.failures.delete(id)) this.#note('failures', id)
+  }
+
+  /** Forgets a version of an app that is gone, unless a stored version of the tree still refers to it. */
+  #forgetUnused(id: AppId, version: Version): void {
+    const versions = this.#versions.get(id)
+    if (this.#tree.apps.has(id) || !versions?.has(version)) return
+    for (const { apps } of this.#trees.values()) if (apps[id] === version) return
+    versions.delete(version)
+    if (versions.size === 0) this.#versions.delete(id)
+    this.#note('versions', versionKey({ id, version }))
+  }
+}
+
+const versionKey = ({ id, version }: Pick<App, 'id' | 'version'>): string => `${id} ${version}`
