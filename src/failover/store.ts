@@ -3,6 +3,11 @@
 // The log holds changes, each the new value of a record or its removal. Applying the same change twice changes nothing, so the log can be
 // compacted without a pause: all records are appended once more, piece by piece, between new changes. When the last piece is written,
 // everything before the first piece is dropped, because each record that exists has its latest value after that point.
+//
+// A commit that exceeds one entry spans several consecutive entries, all but the last marked with
+// `more`. If the log ends with such an entry, the commit is incomplete. The next leader drops it,
+// and completes it with the previous values of its records. So older readers, which ignore `more`
+// and apply every entry, arrive at the same records.
 
 import * as v from 'valibot'
 import { Actor } from '../actors/actor.ts'
@@ -13,7 +18,7 @@ import { formatBytes } from '../base/bytes.ts'
 import { problemIn } from '../base/checked.ts'
 import { UserError } from '../base/errors.ts'
 import { LogService } from '../log/log.ts'
-import { MOST_RECORD_BYTES } from '../log/writer.ts'
+import { MOST_RECORD_BYTES as MAX_ENTRY_BYTES } from '../log/writer.ts'
 import { type OwnedLog, ownedLog } from './owned-log.ts'
 
 /** The new value of a record. Without a value the record is removed. */
@@ -32,10 +37,14 @@ export interface Store {
   readonly tables: Tables
   /**
    * Resolves when a quorum has these changes on disk, together or not at all. An actor awaits it by `this.resume`. If another process
-   * leads by now, this process ends, and the promise never settles. Rejects with a `UserError` if the changes are too large for one entry.
+   * leads by now, this process ends, and the promise never settles. Rejects with a `UserError` if one record exceeds
+   * `MAX_RECORD_BYTES`; nothing is written then. The number and total size of the changes are not limited.
    */
   commit(changes: readonly Change[]): Promise<void>
 }
+
+/** Maximum size of one record (table, key and value) as msgpack. It has to fit into one entry. */
+export const MAX_RECORD_BYTES = MAX_ENTRY_BYTES - 1024
 
 /** Maximum number of records in one entry while the log is compacted, so that other work is done in between. */
 const RECORDS_IN_PIECE = 200
@@ -58,6 +67,8 @@ const Entry = v.object({
       v.strictTuple([v.string(), v.string(), v.unknown()]),
     ]),
   ),
+  /** The commit continues in the next entry. */
+  more: v.optional(v.literal(true)),
 })
 type Entry = v.InferOutput<typeof Entry>
 
@@ -66,7 +77,7 @@ export const StoreProtocol = protocol(
   {
     /** Reads all records. Sent once, by the process that is elected. */
     open: call(v.object({}), v.object({ records: Changes })),
-    /** `refusal`: the changes are too large, and nothing was written. */
+    /** `refusal`: a record is too large, and nothing was written. */
     commit: call(v.object({ changes: Changes }), v.object({ refusal: v.optional(v.string()) })),
   },
   { local: true },
@@ -87,6 +98,8 @@ export class StoreActor extends Actor {
   #records = 0
   #sinceShortened = 0
   #isShortening = false
+  /** The latest commit that spans entries. Later entries wait for it, so none comes in between. */
+  #spanning: Promise<unknown> = Promise.resolve()
 
   constructor(logPid: Pid) {
     super()
@@ -107,31 +120,61 @@ export class StoreActor extends Actor {
 
   async #open(): Promise<Change[]> {
     const { begin, end } = await this.resume(this.#log.recover())
+    let incomplete: (readonly Change[])[] = []
     for (let from = begin; from <= end; from += READ_AT_ONCE) {
       const to = Math.min(end, from + READ_AT_ONCE - 1)
       for (const bytes of await this.resume(this.#log.read(from, to))) {
-        const changes = readEntry(bytes)
-        this.#apply(changes)
+        const { changes, more } = readEntry(bytes)
+        incomplete.push(changes)
         this.#sinceShortened += changes.length
+        if (more) continue
+        for (const part of incomplete) this.#apply(part)
+        incomplete = []
       }
     }
+    if (incomplete.length > 0) await this.resume(this.#rollBack(incomplete.flat()))
     this.log.info({ records: this.#records, entries: end - begin + 1 }, 'records read')
     return [...this.#tables].flatMap(([table, records]) =>
       [...records].map(([key, value]) => ({ table, key, value })),
     )
   }
 
+  /** Appends the previous values of the records that an incomplete commit has changed. */
+  #rollBack(changes: readonly Change[]): Promise<number> {
+    this.log.warn({ changes: changes.length }, 'an incomplete commit is rolled back')
+    const previous = changes.map(({ table, key }) => ({
+      table,
+      key,
+      value: this.#tables.get(table)?.get(key),
+    }))
+    return this.#append(encodeCommit(previous, previous.map(sizeOf)))
+  }
+
+  /** Appends the entries of one commit. Resolves to the position of the last one. */
+  #append(entries: readonly Uint8Array[]): Promise<number> {
+    const written = this.#spanning.then(async () => {
+      let position = 0
+      // One at a time: of several appends under way, a failover may lose one and keep a later one.
+      for (const bytes of entries) position = await this.#log.append(bytes)
+      return position
+    })
+    if (entries.length > 1) this.#spanning = written
+    return written
+  }
+
   async #commit(changes: readonly Change[]): Promise<{ refusal?: string }> {
     if (changes.length === 0) return {}
-    const bytes = encodeEntry(changes)
-    if (bytes.length > MOST_RECORD_BYTES) {
+    const sizes = changes.map(sizeOf)
+    const tooLarge = sizes.findIndex(size => size > MAX_RECORD_BYTES)
+    if (tooLarge !== -1) {
+      const { table, key } = changes[tooLarge]!
       return {
-        refusal: `${formatBytes(bytes.length)} cannot be stored at once: ${formatBytes(MOST_RECORD_BYTES)} at most`,
+        refusal: `The record '${key.slice(0, 200)}' of '${table}' cannot be stored: it has ${formatBytes(sizes[tooLarge]!)}, and the limit is ${formatBytes(MAX_RECORD_BYTES)}`,
       }
     }
     this.#apply(changes)
     this.#sinceShortened += changes.length
-    await this.resume(this.#log.append(bytes))
+    await this.resume(this.#append(encodeCommit(changes, sizes)))
     if (this.#sinceShortened > Math.max(LEAST_CHANGES, this.#records)) this.#shorten()
     return {}
   }
@@ -149,7 +192,7 @@ export class StoreActor extends Actor {
         [...records.keys()].map(key => [table, key] as const),
       )
       // The entry without changes marks the place before which everything is dropped.
-      const first = await this.resume(this.#log.append(encodeEntry([])))
+      const first = await this.resume(this.#append([encodeEntry([])]))
       for (let at = 0; at < keys.length; ) {
         const piece: Change[] = []
         const end = Math.min(keys.length, at + RECORDS_IN_PIECE)
@@ -162,7 +205,7 @@ export class StoreActor extends Actor {
           if (piece.length > 0 && bytes > BYTES_IN_PIECE) break
           piece.push({ table, key, value })
         }
-        await this.resume(this.#log.append(encodeEntry(piece)))
+        await this.resume(this.#append([encodeEntry(piece)]))
       }
       await this.resume(this.#log.truncate(first))
       this.#isShortening = false
@@ -194,19 +237,39 @@ function put(tables: Map<string, Map<string, unknown>>, { table, key, value }: C
   return records.size - before
 }
 
-function encodeEntry(changes: readonly Change[]): Uint8Array {
-  const entry: Entry = {
-    version: 1,
-    changes: changes.map(({ table, key, value }) =>
-      value === undefined ? [table, key] : [table, key, value],
-    ),
-  }
+function tupleOf({ table, key, value }: Change): Entry['changes'][number] {
+  return value === undefined ? [table, key] : [table, key, value]
+}
+
+function sizeOf(change: Change): number {
+  return encode(tupleOf(change)).length
+}
+
+function encodeEntry(changes: readonly Change[], more = false): Uint8Array {
+  const entry: Entry = { version: 1, changes: changes.map(tupleOf), ...(more && { more }) }
   return encode(entry)
 }
 
-/** The changes in an entry. Throws an `Error` that says what is wrong with it. */
-export function readEntry(bytes: Uint8Array): readonly Change[] {
+/** The entries of a commit. It gets a single one if it fits, which is atomic for older readers too. */
+function encodeCommit(changes: readonly Change[], sizes: readonly number[]): Uint8Array[] {
+  if (sizes.reduce((sum, size) => sum + size, 0) <= MAX_RECORD_BYTES) return [encodeEntry(changes)]
+  const entries: Uint8Array[] = []
+  let [from, bytes] = [0, 0]
+  for (const [at, size] of sizes.entries()) {
+    if (at > from && bytes + size > BYTES_IN_PIECE) {
+      entries.push(encodeEntry(changes.slice(from, at), true))
+      from = at
+      bytes = 0
+    }
+    bytes += size
+  }
+  return [...entries, encodeEntry(changes.slice(from))]
+}
+
+/** Decodes an entry. Throws an `Error` that says what is wrong with it. */
+export function readEntry(bytes: Uint8Array): { changes: readonly Change[]; more: boolean } {
   const found = v.safeParse(Entry, decode(bytes, Number.POSITIVE_INFINITY))
   if (!found.success) throw new Error(`not an entry of records: ${problemIn(found.issues)}`)
-  return found.output.changes.map(([table, key, value]) => ({ table, key, value }))
+  const changes = found.output.changes.map(([table, key, value]) => ({ table, key, value }))
+  return { changes, more: found.output.more ?? false }
 }

@@ -8,7 +8,7 @@ import { silentLogger } from '../../src/base/log.ts'
 import { assertHeld, leadsAlone } from '../../src/failover/leadership.ts'
 import { ownedLog } from '../../src/failover/owned-log.ts'
 import { startWithFailover } from '../../src/failover/start.ts'
-import { type Change, readEntry, type Store } from '../../src/failover/store.ts'
+import { type Change, MAX_RECORD_BYTES, readEntry, type Store } from '../../src/failover/store.ts'
 import { Log, LogService } from '../../src/log/log.ts'
 import { MemoryDisk } from '../../src/sim/memory-storage.ts'
 import { World } from '../../src/sim/world.ts'
@@ -39,7 +39,7 @@ async function started(t: Test, disk = new MemoryDisk()) {
   /** How many changes each entry of the log has. */
   const entries = async () => {
     const { begin, end } = await done(other.learned())
-    return (await done(other.read(begin, end))).map(bytes => readEntry(bytes).length)
+    return (await done(other.read(begin, end))).map(bytes => readEntry(bytes).changes.length)
   }
   const commit = (...all: Change[][]) => done(Promise.all(all.map(it => store.commit(it))))
   const restarted = () => {
@@ -114,6 +114,42 @@ t.test('a record that is larger than a piece has an entry of its own', async t =
   t.strictSame(await entries(), [0, 1, 1, 1])
 })
 
+t.test('a commit that exceeds an entry spans several, with no other entry in between', async t => {
+  const { store, done, entries, commit, restarted } = await started(t)
+  const large = records(3, new Uint8Array(22 * 1024 * 1024), 1)
+  await commit([...large, ...records(2, 'large', 4)], [...records(1, 'later', 4), ...again(2)])
+  t.strictSame(await entries(), [1, 1, 1, 2, 3])
+  const tooLarge = [...records(1), ...records(1, new Uint8Array(MAX_RECORD_BYTES), 7)]
+  await done(t.rejects(store.commit(tooLarge), { code: 'too_large', message: /'7' of 't'/ }))
+  const second = await restarted()
+  const table = second.store.tables.get('t')!
+  t.strictSame([[...table.keys()].sort().join(''), table.get('4')], ['012345', 'later'])
+  // The first commit starts a compaction while the second is written.
+  await second.commit(again(1_001), [...large, ...records(3, undefined, 1)])
+  t.strictSame(await second.entries(), [0, 3])
+})
+
+t.test('an incomplete commit is rolled back, also for readers that ignore the mark', async t => {
+  const first = await started(t)
+  await first.commit(records(2, 'old'))
+  await first.done(first.other.recover())
+  const part = [
+    ['t', '0', 'new'],
+    ['t', '1'],
+    ['t', '2', 'new'],
+  ]
+  await first.done(first.other.append(encode({ version: 1, changes: part, more: true })))
+  const second = await first.restarted()
+  t.strictSame(Object.fromEntries(second.store.tables.get('t')!), { 0: 'old', 1: 'old' })
+  await second.commit(records(1, 'later', 3))
+  const { begin, end } = await second.done(second.other.learned())
+  const entries = await second.done(second.other.read(begin, end))
+  const applied = entries.flatMap(bytes => readEntry(bytes).changes).map(it => [it.key, it.value])
+  t.strictSame(Object.fromEntries(applied), { 0: 'old', 1: 'old', 2: undefined, 3: 'later' })
+  const { store } = await second.restarted()
+  t.strictSame(Object.fromEntries(store.tables.get('t')!), { 0: 'old', 1: 'old', 3: 'later' })
+})
+
 t.test('a process ends when another writer has its log', async t => {
   const { world, store, other, done } = await started(t)
   await done(other.recover())
@@ -133,7 +169,7 @@ t.test('a process ends with its log', async t => {
 })
 
 t.test('an entry of another form is refused', async t => {
-  t.strictSame(readEntry(encode({ version: 1, changes: [['t', 'k', 1]] })), [
+  t.strictSame(readEntry(encode({ version: 1, changes: [['t', 'k', 1]] })).changes, [
     { table: 't', key: 'k', value: 1 },
   ])
   for (const entry of [
