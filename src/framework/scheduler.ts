@@ -15,6 +15,7 @@ import type { OfferOperation, OperationStatus } from '../messages/operation.ts'
 import {
   type Call,
   type Event,
+  FRAMEWORK_REMOVED,
   MasterScheduler,
   type OperationInQuestion,
   SchedulerEvents,
@@ -38,6 +39,12 @@ export interface SchedulerOptions {
   /** True: the framework calls `acknowledge` itself. Default: a status is acknowledged when `update` has done its work. */
   readonly explicitAcknowledgements?: boolean
 }
+
+/**
+ * `framework_removed`: the master has killed the framework's tasks, and refuses its id for good.
+ * `refused`: any other error, such as an invalid role or a failover. The tasks may still run.
+ */
+export type SchedulerErrorCode = 'framework_removed' | 'refused'
 
 export type { FailureEvent } from './callbacks.ts'
 
@@ -110,8 +117,8 @@ export abstract class Scheduler extends SchedulerCallbacks {
   }
 
   /** The master refuses this framework, or has ended it. The scheduler ends when this callback has returned. */
-  protected error(message: string): void | Promise<void> {
-    this.log.error({ reason: message }, 'the master refuses this framework')
+  protected error(message: string, code?: SchedulerErrorCode): void | Promise<void> {
+    this.log.error({ reason: message, code }, 'the master refuses this framework')
   }
 
   /** Ctrl-C or SIGTERM. Ends the framework; an override calls `teardown` or `stop` when it has tidied up. */
@@ -345,7 +352,8 @@ export abstract class Scheduler extends SchedulerCallbacks {
 
   #refused(message: string): Promise<void> {
     this.#ended = 'error'
-    return this.#endAfter(this.error(message))
+    const code = message === FRAMEWORK_REMOVED ? 'framework_removed' : 'refused'
+    return this.#endAfter(this.error(message, code))
   }
 
   #updated(status: TaskStatus): void | Promise<void> {

@@ -5,6 +5,7 @@ import {
   type FrameworkDescription,
   type Offer,
   Scheduler,
+  type SchedulerErrorCode,
   type TaskStatus,
 } from '../framework/framework.ts'
 import type { Timer } from '../actors/clock.ts'
@@ -92,9 +93,9 @@ export class Chronos extends Scheduler {
     await this.#save(true)
   }
 
-  protected override async error(message: string): Promise<void> {
+  protected override async error(message: string, code: SchedulerErrorCode): Promise<void> {
     this.log.error({ reason: message }, 'the master refuses this framework')
-    if (!message.includes('removed')) return
+    if (code !== 'framework_removed') return
     // A framework that was away for too long is removed, and its tasks are killed. The next process begins as a new framework.
     this.#commit([{ table: 'framework', key: 'id' }])
     await this.resume(this.#stored)

@@ -23,6 +23,12 @@ import { bytes, double, integer, message, optional, repeated, text, variant } fr
 import { TaskStatus } from './status.ts'
 import { KillPolicy } from './task.ts'
 
+/**
+ * The message of the ERROR event for a framework that the master has removed. The event has no code
+ * in Mesos' API, so schedulers compare the whole text. It is the same in all released masters.
+ */
+export const FRAMEWORK_REMOVED = 'Framework has been removed'
+
 const framework_id = optional(FrameworkID)
 const Roles = message({ roles: repeated(text) })
 const Subscription = message({

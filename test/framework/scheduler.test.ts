@@ -61,8 +61,8 @@ class Recorder extends Scheduler {
   protected override failure(event: FailureEvent): void {
     this.heard.push(['failure', event.agent_id?.value, event.executor_id?.value, event.status])
   }
-  protected override error(message: string): void | Promise<void> {
-    this.heard.push(['error', message])
+  protected override error(message: string, code?: string): void | Promise<void> {
+    this.heard.push(['error', message, code])
   }
 }
 
@@ -620,7 +620,7 @@ t.test('an error ends it, after the callback', async t => {
   await world.advance(10)
   t.ok(await ended)
   t.equal(scheduler.ended, 'error')
-  t.same(scheduler.heard.slice(1), [['error', 'Framework has been removed']])
+  t.same(scheduler.heard.slice(1), [['error', 'Framework has been removed', 'framework_removed']])
   await world.stop()
 })
 
@@ -634,7 +634,7 @@ t.test('a refusal of the first subscription ends it too', async t => {
   const ended = runtime.wait(runtime.spawn(scheduler))
   await world.advance(100)
   t.ok(await ended)
-  t.same(scheduler.heard, [['error', 'no']])
+  t.same(scheduler.heard, [['error', 'no', 'refused']])
   await world.stop()
 })
 

@@ -116,6 +116,7 @@ t.test('the framework is described as the flags say, and its id is stored once',
 t.test('the stored id is forgotten only if the master has removed the framework', async t => {
   for (const [message, commits] of [
     ['Framework has been removed', [[{ table: 'framework', key: 'id' }]]],
+    ["Roles { removed } are not present in the master's --roles", []],
     ['Framework failed over', []],
   ] as const) {
     const bed = await started(t, { storedId: 'F1' })

@@ -3,7 +3,7 @@
 import { messageOf } from '../../base/errors.ts'
 import { MESOS_VERSION } from '../../base/version.ts'
 import type { FrameworkInfo } from '../../messages/framework.ts'
-import type { CallOf } from '../../messages/scheduler-api.ts'
+import { type CallOf, FRAMEWORK_REMOVED } from '../../messages/scheduler-api.ts'
 import { whyTooLarge } from '../../messages/size.ts'
 import { AgentConstraints } from '../allocator/constraints/agent-constraints.ts'
 import type { MasterConfig } from '../books/config.ts'
@@ -49,7 +49,7 @@ export function subscribe(
   const invalid = validateFramework(info, m.config)
   if (invalid !== undefined) return refuse(invalid)
   if (inside !== undefined && m.state.removedFrameworks.has(inside)) {
-    return refuse('Framework has been removed')
+    return refuse(FRAMEWORK_REMOVED)
   }
   const wishes = wishesOf(subscription, m.config)
   if (typeof wishes === 'string') return refuse(wishes)

@@ -1,5 +1,6 @@
 // An operator ends a framework.
 
+import { FRAMEWORK_REMOVED } from '../../messages/scheduler-api.ts'
 import type { MasterContext } from '../books/context.ts'
 import { removeFramework } from '../frameworks/frameworks.ts'
 import { type Answer, DONE, invalid } from './answer.ts'
@@ -10,7 +11,7 @@ export function teardown(m: MasterContext, frameworkId: string): Answer {
   m.log.info({ framework_id: frameworkId }, 'an operator ends the framework')
   // An HTTP scheduler sees its stream end. A scheduler that is an actor has no stream, so it gets an error.
   if (framework.scheduler?.pid !== undefined) {
-    m.tellFramework(framework, { type: 'ERROR', error: { message: 'Framework has been removed' } })
+    m.tellFramework(framework, { type: 'ERROR', error: { message: FRAMEWORK_REMOVED } })
   }
   removeFramework(m, framework)
   return DONE
