@@ -41,6 +41,7 @@ import {
   reregistered,
   shutdown,
 } from './registration/master-messages.ts'
+import { watchNetworks } from './registration/network-watch.ts'
 import { statusAcknowledged } from './registration/operation-statuses.ts'
 import { applyOperation } from './registration/operations.ts'
 import {
@@ -189,6 +190,7 @@ export class Agent extends Actor {
     }
     for (const measure of measures) measure(this.metrics)
     watchMachine(a)
+    if (options.listNetworks) await watchNetworks(a, options.listNetworks)
     usage.begin()
     void gc?.begin(path => state.usesSandbox(path))
     const changed = (leader: Pid) => appointMaster(a, leader)

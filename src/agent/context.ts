@@ -44,6 +44,8 @@ export interface AgentWorld {
    * Absent: this agent has no images.
    */
   readonly pruneImages?: (excluded: readonly Image[]) => Promise<void>
+  /** Reads the names of the CNI networks. Absent: the agent has none, or they are unknown. */
+  readonly listNetworks?: () => Promise<readonly string[]>
   /** Recreates those of the agent's own files that somebody has removed. Called before each launch. */
   readonly renew?: () => void
   /** Whether the agent launches trial containers to find out if launches work (tasks/fitness.ts). */

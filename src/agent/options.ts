@@ -96,6 +96,7 @@ export function agentOptions(flags: AgentFlags, own: AgentProcess): AgentSetup {
     files: own.files,
     ...(own.gc && { gc: own.gc }),
     ...(own.pruneImages && { pruneImages: own.pruneImages }),
+    ...(own.listNetworks && { listNetworks: own.listNetworks }),
     ...(own.renew && { renew: own.renew }),
     ...(own.triesLaunches && { triesLaunches: true }),
     ...(own.measures && { measures: own.measures }),

@@ -12,6 +12,7 @@ import { startDocker } from './containers/docker/start.ts'
 import { startFetcher } from './containers/fetcher/start.ts'
 import { runtimeToken } from './containers/guard/runtime-token.ts'
 import { chooseLauncher } from './containers/launchers/choose-launcher.ts'
+import { listNetworks } from './containers/networks/configs.ts'
 import { readGpus } from './containers/spec/isolation-flags.ts'
 import { VolumeUse } from './containers/spec/volume-use.ts'
 import { WebClient } from './containers/transfer/client.ts'
@@ -199,6 +200,9 @@ async function thisWorld(
     files: new SystemFiles(),
     gc,
     ...(pruneImages && { pruneImages }),
+    ...(isolation.has('network/cni') && {
+      listNetworks: () => listNetworks(flags.network_cni_config_dir!),
+    }),
     measures: [metrics => gc.measure(metrics), metrics => fetcher.measure(metrics)],
   }
   const close = (): Promise<void> => {

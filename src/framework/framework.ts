@@ -13,6 +13,7 @@ export type { FrameworkDescription } from './description.ts'
 export { Executor, type ExecutorEnvironment, type StatusUpdate } from './executor.ts'
 export { fits, type Needs, pack, type TaskRequest, taskFromOffer } from './packing.ts'
 export { runExecutor, type RunOptions, runScheduler } from './run.ts'
+export { whyNotRunnable } from './runnable.ts'
 export { Scheduler, type SchedulerErrorCode, type SchedulerOptions } from './scheduler.ts'
 export { TaskQueue } from './task-queue.ts'
 export {

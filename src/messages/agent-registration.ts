@@ -6,6 +6,7 @@
 import * as v from 'valibot'
 import { call, cast, protocol } from '../actors/protocol.ts'
 import { AgentInfo, DrainConfig } from './agent.ts'
+import { ContainerSupport } from './container-support.ts'
 import { Capability, FrameworkInfo } from './framework.ts'
 import { AgentID, ExecutorID, FrameworkID, TaskID } from './ids.ts'
 import { Resource } from './resource.ts'
@@ -37,6 +38,7 @@ const identity = {
   performs_operations: optional(flag),
   /** When each of the `checkpointed_resources` was made, and by whom. Older agents do not record this. */
   origins: optional(list(Origin)),
+  container_support: ContainerSupport,
 }
 
 /** Sent by an agent without id, again and again with back-off, until `registered`. */

@@ -18,3 +18,17 @@ export const shutdownDelayMs = (
   asked: KillPolicy | undefined,
   own: KillPolicy | undefined,
 ): number => delayIn(asked) ?? delayIn(own) ?? 0
+
+/**
+ * How long after the start of a drain a running task is killed. The drain delay gets what the
+ * shutdown delay and the grace period leave of the drain's `max_grace_period`.
+ */
+export function drainDelayMs(
+  own: KillPolicy | undefined,
+  graceMs: number,
+  maxGraceMs = Number.POSITIVE_INFINITY,
+): number {
+  if (!own?.drain_delay) return 0
+  const availableMs = maxGraceMs - graceMs - shutdownDelayMs(undefined, own)
+  return Math.max(0, Math.min(durationMs(own.drain_delay), availableMs))
+}

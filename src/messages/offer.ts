@@ -2,6 +2,7 @@
 
 import type * as v from 'valibot'
 import { DomainInfo } from './agent.ts'
+import { ContainerSupport } from './container-support.ts'
 import { AgentID, ExecutorID, FrameworkID, OfferID } from './ids.ts'
 import { AllocationInfo, Resource } from './resource.ts'
 import { double, message, optional, repeated, text } from './schema.ts'
@@ -23,6 +24,8 @@ export const Offer = message({
   executor_ids: repeated(ExecutorID),
   unavailability: optional(Unavailability),
   allocation_info: optional(AllocationInfo),
+  /** Not part of the v1 API. Read it with `whyNotRunnable`. */
+  container_support: ContainerSupport,
 })
 export type Offer = v.InferOutput<typeof Offer>
 

@@ -12,12 +12,14 @@ import { TaskState, TaskStatus } from './status.ts'
 import { DurationInfo, Labels, LimitScalar } from './values.ts'
 
 /**
- * How a task is killed: TASK_KILLING at once, SIGTERM after the shutdown delay, SIGKILL after the grace period. Mesos has no
- * `shutdown_delay`.
+ * How a task is killed: TASK_KILLING at once, SIGTERM after the shutdown delay, SIGKILL after the
+ * grace period. A draining agent first notifies the scheduler and waits for the drain delay, so
+ * that the task can be replaced. Mesos has neither delay.
  */
 export const KillPolicy = message({
   grace_period: optional(DurationInfo),
   shutdown_delay: optional(DurationInfo),
+  drain_delay: optional(DurationInfo),
 })
 export type KillPolicy = v.InferOutput<typeof KillPolicy>
 

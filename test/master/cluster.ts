@@ -325,6 +325,7 @@ export interface FakeAgentOptions {
   readonly machine?: string
   /** The name of the agent's process. Absent: the agent is of a version that has none. */
   process?: string
+  containerSupport?: string[] | undefined
   /** What else it says of itself, or says otherwise. */
   readonly info?: Partial<AgentInfo>
   /** Default: as an agent of today. */
@@ -566,6 +567,7 @@ export class FakeAgent extends Actor {
       ],
       checkpointed_resources: [...toBeStored(this.store.resources).list()],
       ...(this.options.performs && { performs_operations: true }),
+      ...(this.options.containerSupport && { container_support: this.options.containerSupport }),
       ...(this.options.machine !== undefined && { machine: this.options.machine }),
       ...(this.options.process !== undefined && { process: this.options.process }),
     }

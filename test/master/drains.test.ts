@@ -7,6 +7,7 @@ import { drains } from '../../src/master/views/draining.ts'
 interface Left {
   readonly of: 'web' | 'db'
   readonly state: string
+  readonly kill_policy?: object
 }
 
 const RUNS = { of: 'web', state: 'TASK_RUNNING' } as const
@@ -19,13 +20,14 @@ function drain(
 ) {
   const { connected = true, operations = [], state = 'DRAINING' } = more
   const tasks = new Map<string, Map<string, object>>()
-  for (const [index, { of, state }] of left.entries()) {
+  for (const [index, { of, state, kill_policy }] of left.entries()) {
     const own = tasks.get(of) ?? new Map<string, object>()
     const task = {
       task_id: { value: `t${index}` },
       agent_id: { value: 'S' },
       name: `n${index}`,
       state,
+      kill_policy,
     }
     tasks.set(of, own.set(`t${index}`, { task, statuses: [] }))
   }
@@ -105,4 +107,11 @@ t.test('a drain waits for one thing after the other, and names it', async t => {
   t.equal(waits([], { operations: [true, false] }), '1 operation on its resources')
   t.equal(waits([], { operations: [false, false] }), '2 operations on its resources')
   t.equal(waits([], { operations: [true] }), 'the registry is being written')
+})
+
+t.test('a task with a drain delay waits for its replacement', async t => {
+  const delayed = { ...RUNS, kill_policy: { drain_delay: { nanoseconds: 60e9 } } }
+  t.match(drain([RUNS, delayed]), { waits_for: "waits for the replacement of 'n1'", until: 68 })
+  t.match(waits(Array.from({ length: 7 }, () => delayed)), /'n4' and 2 more$/)
+  t.equal(waits([{ ...delayed, state: 'TASK_KILLING' }]), '1 task has not ended')
 })

@@ -9,7 +9,7 @@ import type {
 } from '../../messages/agent-registration.ts'
 import type { Task } from '../../messages/task.ts'
 import type { AgentContext } from '../context.ts'
-import { agentCapabilities } from '../state/agent-capabilities.ts'
+import { agentCapabilities, containerSupport } from '../state/agent-capabilities.ts'
 import type { AgentExecutor, AgentState } from '../state/agent-state.ts'
 import { taskRecord } from '../state/task-record.ts'
 
@@ -31,6 +31,7 @@ const PART_BYTES = 1024 * 1024
 
 /** The request that the agent is to send now. */
 export function requestOf({ options, state }: AgentContext): RegistrationRequest {
+  const support = containerSupport(options, state.networks)
   const identity: RegisterAgent = {
     agent: { ...state.info, resources: state.total.list() },
     version: options.version,
@@ -40,6 +41,7 @@ export function requestOf({ options, state }: AgentContext): RegistrationRequest
     origins: [...state.stored.origins],
     ...(options.machineMark !== undefined && { machine: options.machineMark }),
     process: state.master.process,
+    ...(support && { container_support: support }),
   }
   if (!state.info.id) return { type: 'register', body: identity }
   const { lastAnswer } = state.master

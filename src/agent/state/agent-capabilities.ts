@@ -1,6 +1,14 @@
 // The capabilities that an agent names when it registers.
 
 import type { AgentCapability } from '../../messages/agent.ts'
+import {
+  ANY_CNI_NETWORK,
+  CONTAINER_ISOLATORS,
+  type ContainerSupport,
+  cniNetwork,
+  DEFAULT_CONTAINER,
+} from '../../messages/container-support.ts'
+import type { ContainerInfo } from '../../messages/container.ts'
 import type { Isolation } from '../containers/spec/isolation.ts'
 
 /**
@@ -24,4 +32,24 @@ const ALWAYS: readonly AgentCapability[] = [
 export function agentCapabilities(isolation: Isolation): readonly AgentCapability[] {
   const keepsLimits = isolation.has('cgroups/cpu') && isolation.has('cgroups/mem')
   return keepsLimits ? [...ALWAYS, 'TASK_RESOURCE_LIMITS'] : ALWAYS
+}
+
+interface ContainerOptions {
+  readonly containerizers?: ReadonlySet<string>
+  readonly isolation: Isolation
+  readonly defaultContainer?: ContainerInfo
+}
+
+/** What the agent can run. Undefined for a simulated agent, which names no containerizers. */
+export function containerSupport(
+  { containerizers, isolation, defaultContainer }: ContainerOptions,
+  networks: readonly string[] | undefined,
+): ContainerSupport | undefined {
+  if (!containerizers) return undefined
+  return [
+    ...[...containerizers].toSorted(),
+    ...CONTAINER_ISOLATORS.filter(name => isolation.has(name)),
+    ...(isolation.has('network/cni') ? (networks?.map(cniNetwork) ?? [ANY_CNI_NETWORK]) : []),
+    ...(defaultContainer ? [DEFAULT_CONTAINER] : []),
+  ]
 }

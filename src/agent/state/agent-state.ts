@@ -169,6 +169,10 @@ export class AgentState {
   readonly startedAtMs: number
   /** Undefined while the agent is in service. */
   drain: Drain | undefined
+  /** Fires when the next drain delay ends. */
+  drainTimer: Timer | undefined
+  /** Names of the CNI networks; undefined if they are unknown. */
+  networks: readonly string[] | undefined
   readonly fitness: Fitness = {
     why: undefined,
     next: undefined,

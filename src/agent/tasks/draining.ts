@@ -1,18 +1,23 @@
 // Draining: the agent kills all its tasks, refuses new tasks (run-task.ts), and says in the updates of killed tasks that it is being
-// drained (status-updates.ts).
+// drained (status-updates.ts). A running task with a `drain_delay` is killed only after that delay,
+// so that its scheduler, which is notified at once, can replace it first.
 //
 // The master decides whether the agent drains. It repeats the drain config in every answer to a registration, and the config holds until
 // the master changes it. The agent also checkpoints the config, so that it goes on draining if it restarts while there is no master.
 
+import { formatDuration } from '../../base/duration.ts'
 import { messageOf } from '../../base/errors.ts'
+import type { KillTask } from '../../messages/agent-registration.ts'
 import type { DrainConfig } from '../../messages/agent.ts'
-import { shutdownDelayMs } from '../../messages/kill-delay.ts'
-import type { KillPolicy } from '../../messages/task.ts'
+import { drainDelayMs, shutdownDelayMs } from '../../messages/kill-delay.ts'
+import type { KillPolicy, Task } from '../../messages/task.ts'
+import { durationMs } from '../../messages/values.ts'
 import type { AgentContext } from '../context.ts'
 import type { AgentExecutor, Drain } from '../state/agent-state.ts'
 import { DEFAULT_KILL_GRACE_MS } from '../state/settings.ts'
 import { tasksOf } from './executor-containers.ts'
 import { killTask } from './kill-task.ts'
+import { notifyOfDrain } from './status-updates.ts'
 
 /** The master says how the agent is to be drained; `config` undefined: the agent is in service. */
 export async function followDrain(a: AgentContext, config: DrainConfig | undefined): Promise<void> {
@@ -25,13 +30,11 @@ export async function followDrain(a: AgentContext, config: DrainConfig | undefin
     await actor.resume(writeDown(a, state.drain))
   }
   // The master may have changed or cancelled the drain meanwhile.
-  if (config && state.drain && isSame(config, state.drain.config)) await killAll(a, config)
+  if (config && state.drain && isSame(config, state.drain.config)) await drainTasks(a)
 }
 
 /** Resumes the drain of an earlier agent. */
-export async function resumeDrain(a: AgentContext): Promise<void> {
-  if (a.state.drain) await killAll(a, a.state.drain.config)
-}
+export const resumeDrain = drainTasks
 
 async function writeDown(
   { log, options, state }: AgentContext,
@@ -45,60 +48,78 @@ async function writeDown(
   }
 }
 
-async function killAll(a: AgentContext, config: DrainConfig): Promise<void> {
-  const kills = [...a.state.executors()].flatMap(executor => killsOf(executor))
-  if (kills.length > 0) a.log.info({ tasks: kills.length }, 'draining: killing tasks')
-  await Promise.all(
-    kills.map(async ({ executor, taskId, policy: own }) => {
-      const policy = policyOf(a, executor, own, config)
-      await killTask(a, {
-        framework_id: { value: executor.framework.id },
-        task_id: { value: taskId },
-        ...(policy && { kill_policy: policy }),
-      })
-    }),
-  )
+/** Kills the tasks that are due, notifies the schedulers of the others, and sets the timer. */
+async function drainTasks(a: AgentContext): Promise<void> {
+  const { actor, log, state } = a
+  const { drain } = state
+  state.drainTimer?.cancel()
+  if (!drain) return
+  const elapsedMs = Math.max(0, actor.clock.wall() - drain.time_ms)
+  const due: KillTask[] = []
+  const updates: Promise<void>[] = []
+  let nextMs = Number.POSITIVE_INFINITY
+  for (const executor of state.executors()) {
+    for (const { task_id, kill_policy: own } of tasksOf(executor)) {
+      const { delayMs, policy } = planKill(a, executor, own, drain.config)
+      const remainingMs = delayMs - elapsedMs
+      const task = executor.tasks.get(task_id.value)
+      if (remainingMs <= 0 || !task || !hasStarted(task)) {
+        const framework_id = { value: executor.framework.id }
+        due.push({ framework_id, task_id, ...(policy && { kill_policy: policy }) })
+        continue
+      }
+      nextMs = Math.min(nextMs, remainingMs)
+      if (!needsNotice(task)) continue
+      const remaining = formatDuration(Math.ceil(remainingMs / 1000) * 1000)
+      const message = `The agent is draining, and kills the task in ${remaining}`
+      updates.push(notifyOfDrain(a, executor, task, message))
+    }
+  }
+  if (Number.isFinite(nextMs)) state.drainTimer = actor.delay(nextMs, () => drainTasks(a))
+  if (due.length > 0) log.info({ tasks: due.length }, 'draining: killing tasks')
+  await Promise.all([...updates, ...due.map(async kill => killTask(a, kill))])
 }
 
-interface Kill {
-  readonly executor: AgentExecutor
-  readonly taskId: string
-  readonly policy: KillPolicy | undefined
-}
+const hasStarted = ({ state }: Task): boolean =>
+  state === 'TASK_RUNNING' || state === 'TASK_KILLING'
 
-function killsOf(executor: AgentExecutor): Kill[] {
-  return tasksOf(executor).map(({ task_id, kill_policy: policy }) => ({
-    executor,
-    taskId: task_id.value,
-    policy,
-  }))
+const needsNotice = ({ state, statuses }: Task): boolean =>
+  state === 'TASK_RUNNING' && statuses?.at(-1)?.reason !== 'REASON_AGENT_DRAINING'
+
+interface KillPlan {
+  /** Counts from the start of the drain. */
+  readonly delayMs: number
+  /** Absent: the task's own policy applies. */
+  readonly policy?: KillPolicy
 }
 
 /**
- * The kill policy for a drained task. Undefined means the task's own policy, which applies if it takes no longer than the drain allows. A
- * custom executor's default grace period is unknown, so its tasks without a policy get the longest time that is allowed.
- *
- * The shutdown delay is cut before the grace period: without the delay clients only try a second address, but without the grace period data
- * may be lost.
+ * Fits a task's kill into `max_grace_period`. The drain delay is cut first, then the shutdown
+ * delay, and the grace period last, because without it data may be lost. A custom executor's
+ * default grace period is unknown, so its tasks without one get all the time that is allowed.
  */
-function policyOf(
+function planKill(
   { options }: AgentContext,
   { kind }: AgentExecutor,
   own: KillPolicy | undefined,
-  { max_grace_period: longest }: DrainConfig,
-): KillPolicy | undefined {
-  if (!longest) return undefined
+  { max_grace_period: max }: DrainConfig,
+): KillPlan {
+  if (!max) return { delayMs: drainDelayMs(own, 0) }
   const { dockerStopTimeoutMs = 0 } = options.settings
-  const usualMs = Math.max(DEFAULT_KILL_GRACE_MS, dockerStopTimeoutMs)
-  const usual = kind === 'custom' ? undefined : { nanoseconds: usualMs * 1e6 }
-  const wanted = own?.grace_period ?? usual
-  const isWithin = wanted !== undefined && wanted.nanoseconds <= longest.nanoseconds
-  const grace = isWithin ? wanted : longest
-  const room = longest.nanoseconds - grace.nanoseconds
-  if (shutdownDelayMs(undefined, own) * 1e6 > room) {
-    return { grace_period: grace, shutdown_delay: { nanoseconds: room } }
+  const defaultMs = Math.max(DEFAULT_KILL_GRACE_MS, dockerStopTimeoutMs)
+  const wanted =
+    own?.grace_period ?? (kind === 'custom' ? undefined : { nanoseconds: defaultMs * 1e6 })
+  const fits = wanted !== undefined && wanted.nanoseconds <= max.nanoseconds
+  const grace = fits ? wanted : max
+  const delayMs = drainDelayMs(own, durationMs(grace), durationMs(max))
+  const available = max.nanoseconds - grace.nanoseconds
+  const shutdown = shutdownDelayMs(undefined, own) * 1e6
+  // After a drain delay the policy is explicit, to shorten a slower kill by the scheduler.
+  if (shutdown > available || delayMs > 0) {
+    const shutdown_delay = { nanoseconds: Math.min(shutdown, available) }
+    return { delayMs, policy: { grace_period: grace, shutdown_delay } }
   }
-  return isWithin ? undefined : { grace_period: grace }
+  return fits ? { delayMs } : { delayMs, policy: { grace_period: grace } }
 }
 
 function isSame(a: DrainConfig, b: DrainConfig): boolean {

@@ -48,6 +48,21 @@ export async function updateFromAgent(
   await take(a, executor.framework, executor, status, status.uuid)
 }
 
+/** Tells the scheduler that a drain will kill this running task. Repeats the task's last status. */
+export async function notifyOfDrain(
+  a: AgentContext,
+  executor: AgentExecutor,
+  task: Task,
+  message: string,
+): Promise<void> {
+  const verdict = { state: task.state, reason: 'REASON_AGENT_DRAINING', message } as const
+  const status = {
+    ...task.statuses?.at(-1),
+    ...statusOf(a, executor.framework, task.task_id.value, verdict, executor.info.executor_id),
+  }
+  await take(a, executor.framework, executor, status, status.uuid)
+}
+
 /**
  * An update about a task that no executor has. Its framework is kept until the update is acknowledged. `executorId`: the executor that
  * would have had the task.

@@ -116,6 +116,7 @@ export function addAgent(
     pid,
     version: from.version,
     capabilities: from.agent_capabilities,
+    containerSupport: from.container_support,
     machineMark: from.machine,
     process: from.process,
     total: Resources.of(info.resources),

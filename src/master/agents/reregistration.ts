@@ -209,8 +209,11 @@ function returned(
     agent.pid = from
     m.state.agentsByPid.set(from, agent)
   }
-  const isOther = !sameTraits(agent.info, message.agent)
+  const isOther =
+    !sameTraits(agent.info, message.agent) ||
+    !sameJson(agent.containerSupport, message.container_support)
   agent.info = message.agent
+  agent.containerSupport = message.container_support
   // If the agent stayed connected, operations may have changed its resources since it made the list, and this master knows them.
   if (!agent.connected || !agent.performs) operationsBack(m, agent, message)
   if (isOther) {

@@ -5,6 +5,7 @@ import type { Timer } from '../../actors/clock.ts'
 import type { Pid } from '../../actors/pid.ts'
 import type { KillTask, ReregisterPart } from '../../messages/agent-registration.ts'
 import type { AgentInfo } from '../../messages/agent.ts'
+import type { ContainerSupport } from '../../messages/container-support.ts'
 import type { OfferConstraints } from '../../messages/constraint.ts'
 import type { Capability, FrameworkInfo } from '../../messages/framework.ts'
 import type { Offer } from '../../messages/offer.ts'
@@ -141,6 +142,8 @@ export interface AgentRecord {
   process: string | undefined
   /** Resources of tasks and executors that were given up when the connection broke. They come back with the agent. */
   awaited: Resources
+  /** What the agent can run. Undefined for older versions. */
+  containerSupport?: ContainerSupport | undefined
   /** Why the agent cannot launch tasks, as the agent reports it. */
   unfit?: string | undefined
   /** Set while another process claims the agent's id. Called when the registered process answers a ping, or is gone. */

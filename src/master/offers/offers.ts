@@ -70,6 +70,7 @@ function makeOffer(
     attributes: agent.info.attributes ?? [],
     executor_ids: executors ? [...executors.keys()].map(value => ({ value })) : [],
     ...(multiRole && { allocation_info: { role } }),
+    ...(agent.containerSupport && { container_support: agent.containerSupport }),
   }
   const record: OfferRecord = {
     id,

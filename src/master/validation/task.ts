@@ -237,11 +237,10 @@ function validateTaskResources(
 }
 
 function validatePolicies({ kill_policy, max_completion_time }: TaskInfo): string | undefined {
-  if ((kill_policy?.grace_period?.nanoseconds ?? 0) < 0) {
-    return "Task's 'kill_policy.grace_period' must be non-negative"
-  }
-  if ((kill_policy?.shutdown_delay?.nanoseconds ?? 0) < 0) {
-    return "Task's 'kill_policy.shutdown_delay' must be non-negative"
+  for (const field of ['grace_period', 'shutdown_delay', 'drain_delay'] as const) {
+    if ((kill_policy?.[field]?.nanoseconds ?? 0) < 0) {
+      return `Task's 'kill_policy.${field}' must be non-negative`
+    }
   }
   if ((max_completion_time?.nanoseconds ?? 0) < 0) {
     return "Task's `max_completion_time` must be non-negative"

@@ -11,6 +11,7 @@ import { hostOf } from './member-rows.ts'
 
 /** Number of listed tasks of an agent; the others are counted. */
 const MOST_LISTED = 20
+const MAX_NAMED = 5
 
 export function drains(m: MasterContext): Drains {
   return {
@@ -70,11 +71,21 @@ const entryOf = ({ id, info }: FrameworkRecord, { task }: TaskRecord): DrainingT
   state: task.state,
 })
 
+/** A task whose drain delay has ended is in TASK_KILLING, or about to end. */
+const awaitsReplacement = ({ task, kill }: TaskRecord): boolean =>
+  task.state === 'TASK_RUNNING' && !kill && (task.kill_policy?.drain_delay?.nanoseconds ?? 0) > 0
+
 function waitsFor(agent: AgentRecord | undefined, tasks: readonly Left[]): string {
   if (!agent?.connected) {
     return 'the agent is away; its tasks are killed when it is back. If it never comes back, mark it gone'
   }
   const running = tasks.filter(({ record }) => !isTerminal(record.task.state))
+  const delayed = running.filter(({ record }) => awaitsReplacement(record))
+  if (delayed.length > 0) {
+    const names = [...new Set(delayed.map(({ record }) => `'${record.task.name}'`))]
+    const more = names.length > MAX_NAMED ? ` and ${names.length - MAX_NAMED} more` : ''
+    return `waits for the replacement of ${names.slice(0, MAX_NAMED).join(', ')}${more}`
+  }
   if (running.length > 0) {
     return running.length === 1 ? '1 task has not ended' : `${running.length} tasks have not ended`
   }

@@ -1,6 +1,6 @@
 // When a task that is being killed ends at the latest.
 
-import { shutdownDelayMs } from '../../messages/kill-delay.ts'
+import { drainDelayMs, shutdownDelayMs } from '../../messages/kill-delay.ts'
 import type { KillPolicy } from '../../messages/task.ts'
 import { durationMs } from '../../messages/values.ts'
 import type { FrameworkRecord, TaskRecord } from '../books/state.ts'
@@ -13,7 +13,7 @@ export interface Kill {
   readonly policy?: KillPolicy | undefined
   /** A drain's maximum grace period. It can shorten the task's grace period, but never extends it. */
   readonly longestMs?: number | undefined
-  /** When the kill began, in ms since the epoch. Used if the task has no TASK_KILLING status. */
+  /** When the drain began, in ms since the epoch. Used if the task has no TASK_KILLING status. */
   readonly sinceMs?: number | undefined
 }
 
@@ -24,13 +24,16 @@ export function killedBy(
   { policy, longestMs, sinceMs }: Kill,
 ): number | undefined {
   const begun = statuses.findLast(({ state }) => state === 'TASK_KILLING')?.timestamp
-  const since = begun ?? (sinceMs === undefined ? undefined : sinceMs / 1000)
   const executorId = task.executor_id?.value
   const executors = framework.executors.get(task.agent_id.value)
   const isBuiltIn = executorId === undefined || executors?.get(executorId)?.info.type === 'DEFAULT'
   const wanted = policy?.grace_period ?? task.kill_policy?.grace_period
   const ownMs = wanted ? durationMs(wanted) : isBuiltIn ? USUAL_GRACE_MS : longestMs
-  if (since === undefined || ownMs === undefined) return undefined
+  if (ownMs === undefined) return undefined
+  const delayMs =
+    task.state === 'TASK_RUNNING' ? drainDelayMs(task.kill_policy, ownMs, longestMs) : 0
+  const since = begun ?? (sinceMs === undefined ? undefined : (sinceMs + delayMs) / 1000)
+  if (since === undefined) return undefined
   const wholeMs = shutdownDelayMs(policy, task.kill_policy) + ownMs
   return since + Math.min(wholeMs, longestMs ?? wholeMs) / 1000
 }

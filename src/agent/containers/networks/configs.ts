@@ -12,11 +12,11 @@ const MAX_FILES = 1_000
 
 export class NetworkConfigs {
   readonly #directory: string
-  readonly #log: Logger
+  readonly #log: Pick<Logger, 'error'>
   /** Path of each network's file, by the network's name. */
   #files = new Map<string, string>()
 
-  constructor(directory: string, log: Logger) {
+  constructor(directory: string, log: Pick<Logger, 'error'>) {
     this.#directory = directory
     this.#log = log
   }
@@ -80,6 +80,13 @@ export class NetworkConfigs {
       .slice(0, MAX_FILES)
       .map(name => `${this.#directory}/${name}`)
   }
+}
+
+/** The sorted names of the networks in a directory. Broken files are logged by launches, not here. */
+export async function listNetworks(directory: string): Promise<string[]> {
+  const configs = new NetworkConfigs(directory, { error: () => {} })
+  await configs.load()
+  return configs.names.toSorted()
 }
 
 async function textOf(path: string): Promise<string> {

@@ -61,7 +61,7 @@ DiscoveryInfo: visibility:.Visibility! name environment location version ports:P
 Ports: ports:Port*
 Port: number:uint32! name protocol visibility:DiscoveryInfo.Visibility labels:Labels
 
-KillPolicy: grace_period:DurationInfo shutdown_delay=1000:DurationInfo
+KillPolicy: grace_period:DurationInfo shutdown_delay=1000:DurationInfo drain_delay:DurationInfo
 ExecutorInfo: executor_id:ExecutorID! data=4:bytes resources:Resource* command=7:CommandInfo
     framework_id:FrameworkID name source container:ContainerInfo discovery:DiscoveryInfo
     shutdown_grace_period:DurationInfo labels:Labels type:.Type
