@@ -157,7 +157,8 @@ function plainKey(name: string, type: KindType, allocationRole: string | undefin
 function keyOf(kind: Kind): string {
   let key = plainKey(kind.name, kind.type, kind.allocationRole)
   if (kind.isReserved) key += `\0r${kind.reservations.map(canonical).join()}`
-  if (kind.disk) key += `\0d${canonical(kind.disk)}`
+  // As in Mesos, `disk.volume` is ignored: it says how one task mounts a volume, not which one.
+  if (kind.disk) key += `\0d${canonical({ ...kind.disk, volume: undefined })}`
   if (kind.revocable) key += '\0v'
   if (kind.shared) key += '\0s'
   if (kind.providerId) key += `\0p${canonical(kind.providerId.value)}`

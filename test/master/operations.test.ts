@@ -89,6 +89,24 @@ t.test('one ACCEPT reserves, creates a volume and launches on it', async t => {
   t.same(JSON.parse(await operator(c, 'GET_OPERATIONS')).get_operations, {})
 })
 
+t.test('a task mounts a volume at another path than it was created with', async t => {
+  const c = await Cluster.start()
+  const db = await c.subscribed(DB)
+  const agent = await c.registered(MACHINE)
+  db.operate([await c.offer(db)], reserve('disk:100'), create(volume('v')))
+  const offer = await next(c, db)
+  const disk = { persistence: { id: 'v' }, volume: { mode: 'RW', container_path: 'pg' } } as const
+  const on = { resources: [...parseResources('cpus:1').list(), volume('v', 100, { disk })] }
+  db.operate([offer], { type: 'LAUNCH', launch: { task_infos: [task('t', offer, on)] } })
+  await c.settle()
+  const launch = agent.heard.find(({ name }) => name === 'run_task')
+  t.match(JSON.stringify(launch), '"container_path":"pg"')
+  t.equal(text(await next(c, db)), 'cpus:3; disk:900; mem:1024', 'the volume is in use')
+  agent.update('t', 'TASK_FINISHED')
+  await c.settle()
+  t.match(text(await next(c, db)), '[v:data]:100', 'and is offered as it was created')
+})
+
 t.test('an operation with an id is followed until its framework has the result', async t => {
   const c = await Cluster.start()
   const db = await c.subscribed(DB)
