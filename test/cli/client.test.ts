@@ -7,7 +7,6 @@ import { agentsAt, wholeAgent } from '../../src/cli/client/agents.ts'
 import { askMaster } from '../../src/cli/client/ask-master.ts'
 import { chosen, matching, type Naming } from '../../src/cli/client/choose.ts'
 import { readConfig } from '../../src/cli/client/config.ts'
-import { Follower } from '../../src/cli/client/follower.ts'
 import { httpRequest, parseJson } from '../../src/cli/client/http.ts'
 import { withConfig } from '../../src/cli/client/settings.ts'
 import { listed } from '../../src/cli/client/listed.ts'
@@ -205,18 +204,14 @@ t.test('a file is read in parts, in their order', async t => {
     return { offset, data: bytes.subarray(offset, offset + lengthBytes).toString('base64') }
   }
   const sandbox = new Sandbox(() => ({ address: '' }), task('a'), read)
-  const copy = async (from?: number) => {
+  const copy = async () => {
     const pieces: Uint8Array[] = []
     asked.length = 0
-    await sandbox.copy('f', piece => pieces.push(piece), from)
+    await sandbox.copy('f', piece => pieces.push(piece))
     return Buffer.concat(pieces)
   }
   t.ok((await copy()).equals(bytes))
   t.strictSame(asked, [...[0, 1, 2, 3, 4].map(n => [n * size, size] as const), [5 * size, 7]])
-  t.ok((await copy(5 * size + 1)).equals(bytes.subarray(5 * size + 1)))
-  t.strictSame(asked, [[5 * size + 1, 6]])
-  t.equal((await copy(bytes.length)).length, 0)
-  t.strictSame(asked, [])
   const gone = new Sandbox(
     () => ({ address: '' }),
     task('a'),
@@ -227,52 +222,6 @@ t.test('a file is read in parts, in their order', async t => {
     hint: /mesos ls a$/,
   })
   t.equal(gone.missing('').message, "Task 'a' has no sandbox any more.")
-})
-
-t.test('a rotated file is followed through at most nine old ones', async t => {
-  const files: Record<string, string> = { log: 'one\n' }
-  const read = async (path: string, offset: number) =>
-    files[path] === undefined
-      ? undefined
-      : { offset, data: Buffer.from(files[path]).subarray(offset).toString('base64') }
-  let seen = ''
-  const changes: string[] = []
-  const follower = new Follower('log', read, bytes => (seen += Buffer.from(bytes).toString()), {
-    changed: how => changes.push(how),
-  })
-  await follower.catchUp()
-  const rotate = (count: number, word: string) => {
-    for (let n = 0; n < count; n++) {
-      for (let i = 9; i > 0; i--) {
-        const older = files[i === 1 ? 'log' : `log.${i - 1}`]
-        if (older !== undefined) files[`log.${i}`] = older
-      }
-      files['log'] = `${word} ${n}\n`
-    }
-  }
-  rotate(9, 'new')
-  await follower.catchUp()
-  t.equal(seen, `one\n${Array.from({ length: 9 }, (_, n) => `new ${n}\n`).join('')}`)
-  seen = ''
-  rotate(10, 'late')
-  await follower.catchUp()
-  t.equal(seen, 'late 9\n', 'what is older is lost')
-  t.strictSame(changes, ['rotated', 'rewritten'])
-})
-
-t.test('who begins at the end of a file notices that it becomes another one', async t => {
-  let file = 'old\n'
-  const read = async (path: string, offset: number) =>
-    path === 'log' ? { offset, data: btoa(file.slice(offset)) } : undefined
-  let seen = ''
-  const follower = new Follower('log', read, bytes => (seen += Buffer.from(bytes).toString()), {
-    fromBytes: file.length,
-  })
-  await follower.catchUp()
-  t.equal(seen, '')
-  file = 'new and longer\n'
-  await follower.catchUp()
-  t.equal(seen, file)
 })
 
 t.test('what a configuration file says takes the place of variables', async t => {

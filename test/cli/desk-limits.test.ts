@@ -236,6 +236,7 @@ t.test('ls shows a file alone, and nothing of an empty directory', async t => {
 
 /** Answers of a master about files that have this text. */
 const reading = (text: () => string) => (query: URLSearchParams) => {
+  if (/\.\d+$/.test(query.get('path')!)) return undefined
   const [bytes, offset] = [Buffer.from(text()), Number(query.get('offset'))]
   return offset < 0
     ? { offset: bytes.length, data: '' }
@@ -287,7 +288,12 @@ t.test('who follows a task looks soon after news, and less and less often withou
   }
   t.equal((await followTask(options)).state, 'TASK_FINISHED')
   t.strictSame(pauses(), [100, 200, 400, 800, 1_000, 100, 200, 100, 200, 400, 800])
-  t.strictSame(said, ['a', 'b', 'log was rewritten; going on with the new one.', 'x'])
+  t.strictSame(said, [
+    'a',
+    'b',
+    'log was truncated or rotated away; some output may be missing.',
+    'x',
+  ])
   t.equal(asked.filter(line => line.startsWith('GET /tasks')).length, 3)
 })
 

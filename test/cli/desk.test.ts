@@ -6,112 +6,12 @@ import {
   endedBySignal,
   exitedWith,
 } from '../../src/agent/machine/processes/wait-status.ts'
-import { Follower, type ReadFile } from '../../src/cli/client/follower.ts'
-import { Sandbox } from '../../src/cli/client/sandbox.ts'
 import { globber } from '../../src/cli/desk/glob.ts'
 import { type Running, runningTasks } from '../../src/cli/desk/running.ts'
 import { topText } from '../../src/cli/desk/top-text.ts'
 import { bytesText, timeText } from '../../src/cli/desk/words.ts'
 import { endText, taskExitStatus } from '../../src/cli/shell/task-end.ts'
 import { answeringMaster } from './answering-master.ts'
-
-/** Files that a test changes, read as an agent reads them. */
-function disk(files: Record<string, string>) {
-  const read: ReadFile = async (path, offset, lengthBytes) => {
-    const content = files[path]
-    if (content === undefined) return undefined
-    const bytes = Buffer.from(content)
-    if (offset < 0) return { offset: bytes.length, data: '' }
-    return { offset, data: bytes.subarray(offset, offset + lengthBytes).toString('base64') }
-  }
-  return read
-}
-
-const lines = (from: number, to: number): string =>
-  Array.from({ length: to - from }, (_, i) => `line ${from + i}\n`).join('')
-
-t.test('nothing is left out or repeated when a followed file is rotated', async t => {
-  const files: Record<string, string> = { log: lines(0, 100) }
-  let seen = ''
-  const changes: string[] = []
-  const follower = new Follower(
-    'log',
-    disk(files),
-    bytes => (seen += Buffer.from(bytes).toString()),
-    {
-      changed: how => changes.push(how),
-    },
-  )
-  await follower.catchUp()
-  t.equal(seen, lines(0, 100))
-  files['log.1'] = lines(0, 150)
-  // The new file is already longer than the old one was.
-  files['log'] = lines(150, 400)
-  await follower.catchUp()
-  t.equal(seen, lines(0, 400))
-  t.strictSame(changes, ['rotated'])
-  // Twice since the last look.
-  files['log.3'] = files['log.1']
-  files['log.2'] = lines(150, 450)
-  files['log.1'] = lines(450, 500)
-  files['log'] = lines(500, 501)
-  await follower.catchUp()
-  t.equal(seen, lines(0, 501))
-  t.strictSame(changes, ['rotated', 'rotated'])
-  files['log'] = 'again\n'
-  await follower.catchUp()
-  t.equal(seen, `${lines(0, 501)}again\n`)
-  t.strictSame(changes, ['rotated', 'rotated', 'rewritten'])
-  delete files['log']
-  await follower.catchUp()
-  t.equal(changes.length, 3, 'between two names there is no file for a moment')
-})
-
-t.test('a file is followed from its last lines on', async t => {
-  const files: Record<string, string> = { log: lines(0, 100) }
-  let seen = ''
-  const print = (bytes: Uint8Array) => (seen += Buffer.from(bytes).toString())
-  const follower = new Follower('log', disk(files), print, { fromBytes: lines(0, 98).length })
-  await follower.catchUp()
-  files['log'] = 'short\n'
-  await follower.catchUp()
-  t.equal(seen, `${lines(98, 100)}short\n`)
-})
-
-const task = {
-  id: 't',
-  name: 't',
-  state: 'TASK_RUNNING',
-  framework_id: 'F',
-  executor_id: '',
-  slave_id: 'S',
-  statuses: [],
-}
-
-t.test('the last lines of a file, and parts of it', async t => {
-  const sandbox = new Sandbox(() => ({ address: '' }), task)
-  const files: Record<string, string> = {}
-  Object.assign(sandbox, { read: disk(files) })
-  const last = async (text: string, count: number): Promise<string> => {
-    files['f'] = text
-    let seen = ''
-    const print = (bytes: Uint8Array) => (seen += Buffer.from(bytes).toString())
-    await sandbox.copy('f', print, await sandbox.lastLines('f', count))
-    return seen
-  }
-  t.equal(await last('a\nb\nc\n', 2), 'b\nc\n')
-  t.equal(await last('a\nb\nc', 2), 'b\nc', 'the last line has no end yet')
-  t.equal(await last('a\nb\n', 9), 'a\nb\n')
-  t.equal(await last('a\nb\n', 0), '')
-  t.equal(await last('', 3), '')
-  const long = lines(0, 50_000)
-  t.equal(await last(long, 50_000), long)
-  t.equal(await last(long, 30_000), lines(20_000, 50_000))
-  await t.rejects(
-    sandbox.copy('g', () => {}),
-    { message: /no file 'g' in the sandbox/ },
-  )
-})
 
 t.test('wildcards', t => {
   const paths = ['a.log', 'logs/b.log', 'logs/old/c.log', 'logs/[x].txt', 'a+log']

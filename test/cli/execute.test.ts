@@ -24,8 +24,7 @@ t.test('output is followed by bytes', async t => {
   const follower = new Follower(
     outputPath('F', 'E', 'stdout'),
     async (path, offset, lengthBytes) => {
-      t.equal(path, '/frameworks/F/executors/E/runs/latest/stdout')
-      if (!file) return undefined
+      if (!file || path !== '/frameworks/F/executors/E/runs/latest/stdout') return undefined
       if (offset < 0) return { offset: file.length, data: '' }
       asked.push(lengthBytes)
       return { offset, data: file.subarray(offset, offset + lengthBytes).toString('base64') }

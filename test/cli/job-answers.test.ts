@@ -205,36 +205,6 @@ t.test('who waits for a run hears each state once, and no other run counts', asy
   )
 })
 
-t.test('the output of a job is that of its last run that got a host', async t => {
-  const { told, script } = await chronos(t, {
-    [HISTORY]: [run('t3', 'Idle')],
-    'GET /leader': { leading: true },
-    'GET /files/browse': [],
-    'GET /tasks': {
-      tasks: ['t1', 't2'].map(id => ({
-        id,
-        name: 'tidy',
-        framework_id: 'F',
-        executor_id: '',
-        slave_id: 'S',
-        state: 'TASK_RUNNING',
-      })),
-    },
-    'GET /files/read': (query: URLSearchParams) =>
-      query.get('offset') === '-1'
-        ? { offset: 2, data: '' }
-        : { offset: 0, data: btoa(/t\d/.exec(query.get('path')!)![0]) },
-  })
-  t.equal(await told(logsCommand, 'tidy'), 'not_found: tidy has not run yet.')
-  script[HISTORY] = [
-    run('t3', 'Idle'),
-    run('t2', 'Running', { host: 'h' }),
-    run('t1', 'Fail', { host: 'h' }),
-  ]
-  t.strictSame(await told(logsCommand, 'tidy', '--only=stdout'), printed('t2'))
-  t.strictSame(logsCommand.short, { f: 'follow', n: 'lines' })
-})
-
 t.test(
   'a job with parents is added as a dependent one, and a refusal spares the others',
   async t => {

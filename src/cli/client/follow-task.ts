@@ -73,6 +73,8 @@ export async function followTask(options: FollowOptions): Promise<WholeTask> {
       trouble = error.message
       pauseMs = LATE_MS
       master = await leaderOf(masters).catch(() => master)
+      // The task may end while its agent is away.
+      task = (await taskNow(master, task).catch(() => undefined)) ?? task
     }
     await new Promise(resolve => setTimeout(resolve, pauseMs))
   }
@@ -85,29 +87,26 @@ class FollowedFiles {
   readonly #followers: readonly Follower[]
   #isNew = false
 
-  private constructor(
-    sandbox: Sandbox,
-    { files, notice }: FollowOptions,
-    begins: readonly number[],
-  ) {
-    this.#followers = files.map(({ path, print }, i) => {
+  private constructor(sandbox: Sandbox, { files, notice }: FollowOptions) {
+    this.#followers = files.map(({ path, print }) => {
       const see: Print = bytes => {
         this.#isNew = true
         return print(bytes)
       }
-      const changed = (how: string): void =>
-        notice(`${path} was ${how}; going on with the new one.`)
-      return new Follower(path, sandbox.read, see, { fromBytes: begins[i]!, changed })
+      const onGap = (): void =>
+        notice(`${path} was truncated or rotated away; some output may be missing.`)
+      return new Follower(path, sandbox.read, see, onGap)
     })
   }
 
   static async begin(sandbox: Sandbox, options: FollowOptions): Promise<FollowedFiles> {
-    const { files, lines } = options
-    const begins = files.map(async ({ path }) => {
-      if (lines === undefined || !(await sandbox.read(path, -1, 0))) return 0
-      return sandbox.lastLines(path, lines)
-    })
-    return new FollowedFiles(sandbox, options, await Promise.all(begins))
+    const files = new FollowedFiles(sandbox, options)
+    const { lines } = options
+    // All output of a task that had not started is new.
+    if (lines !== undefined && options.sandbox.task.state !== 'TASK_STAGING') {
+      await Promise.all(files.#followers.map(follower => follower.seek(lines)))
+    }
+    return files
   }
 
   /** Resolves with whether there was anything new. */

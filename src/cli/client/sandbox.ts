@@ -5,12 +5,11 @@ import type { FileInfo } from '../../messages/files.ts'
 import { taskDirectory } from '../../messages/sandbox-path.ts'
 import { browseThrough, readThrough } from './agent-files.ts'
 import type { Server } from './caller.ts'
-import { type Print, type ReadFile, STEP_BYTES } from './follower.ts'
+import { Follower, type Print, type ReadFile, STEP_BYTES } from './follower.ts'
 import { containerOf, type WholeTask } from './whole-task.ts'
 
 /** Maximum number of concurrent reads of one file. */
 const AHEAD = 4
-const LINE_END = 0x0a
 
 export class Sandbox {
   readonly task: WholeTask
@@ -47,11 +46,11 @@ export class Sandbox {
     return end.offset
   }
 
-  /** Prints a file from `fromBytes` on, up to the length that it has now. */
-  async copy(path: string, print: Print, fromBytes = 0): Promise<void> {
+  /** Prints a file up to the length that it has now. */
+  async copy(path: string, print: Print): Promise<void> {
     const size = await this.sizeOf(path)
     const parts: Promise<Uint8Array>[] = []
-    for (let at = fromBytes; at < size || parts.length > 0; at += STEP_BYTES) {
+    for (let at = 0; at < size || parts.length > 0; at += STEP_BYTES) {
       if (at < size) {
         const part = this.#part(path, at, Math.min(STEP_BYTES, size - at))
         // Avoids an unhandled rejection. The error is thrown when this part is awaited.
@@ -62,21 +61,12 @@ export class Sandbox {
     }
   }
 
-  /** Where the last `lines` lines of a file begin. */
-  async lastLines(path: string, lines: number): Promise<number> {
-    let at = await this.sizeOf(path)
-    // A newline at the end of the file does not begin another line.
-    let left = lines + 1
-    for (let isLast = true; at > 0; isLast = false) {
-      const from = Math.max(0, at - STEP_BYTES)
-      const bytes = await this.#part(path, from, at - from)
-      if (isLast && bytes.at(-1) !== LINE_END) left--
-      for (let i = bytes.length - 1; i >= 0; i--) {
-        if (bytes[i] === LINE_END && --left === 0) return from + i + 1
-      }
-      at = from
-    }
-    return 0
+  /** Prints the last `lines` lines of a file and its rotated predecessors; by default all. */
+  async tail(path: string, print: Print, lines?: number): Promise<void> {
+    const follower = new Follower(path, this.read, print)
+    const bytes = await follower.seek(lines)
+    if (bytes === undefined) throw this.missing(path)
+    await follower.catchUp(bytes)
   }
 
   missing(path: string): UserError {

@@ -48,9 +48,7 @@ export const tailCommand: Command<typeof flags> = {
     const printer = (path: string) => (values.json ? objects.printer(path) : textPrinter(path))
     const { lines } = values
     if (!values.follow) {
-      for (const path of paths) {
-        await sandbox.copy(path, printer(path), await sandbox.lastLines(path, lines))
-      }
+      for (const path of paths) await sandbox.tail(path, printer(path), lines)
       objects.end()
       return 0
     }

@@ -1,23 +1,32 @@
-// mesos service logs: prints the output of a service's instances, each line prefixed with its instance's id.
+// mesos service logs: prints the output of a service's instances, each line prefixed with its
+// instance's id. The master is asked for the tasks, because the scheduler forgets those that ended.
 
 import * as v from 'valibot'
 import { UserError } from '../../base/errors.ts'
-import { defineFlags, flag } from '../../base/flags.ts'
-import { leaderOf, type Masters, type Server } from '../client/caller.ts'
+import { defineFlags, type FlagValues, flag } from '../../base/flags.ts'
+import { leaderOf, type Server } from '../client/caller.ts'
 import { followTask } from '../client/follow-task.ts'
+import { answerOf } from '../client/http-answer.ts'
+import { sandboxOrRest } from '../client/kept-output.ts'
+import { listed } from '../client/listed.ts'
+import { everyTask, hasEnded } from '../client/meant.ts'
 import { Sandbox } from '../client/sandbox.ts'
 import { marathonOf, servicesFlags } from '../client/scheduler.ts'
-import { wholeTask } from '../client/whole-task.ts'
+import { taskNow, type WholeTask } from '../client/whole-task.ts'
 import { JsonLines } from '../desk/json-lines.ts'
 import type { Command } from '../shell/main.ts'
 import { jsonFlag } from '../shell/output.ts'
 import { clean } from '../shell/table.ts'
-import { read, Task } from './api.ts'
+import { endText } from '../shell/task-end.ts'
+import { read } from './api.ts'
 import { SERVICE, serviceMeant } from './meant.ts'
-import { NamedLines, type Printers } from './named-lines.ts'
+import { NamedLines } from './named-lines.ts'
 
 const STREAMS = ['stdout', 'stderr'] as const
-const ASK_MS = 1_000
+const POLL_INTERVAL_MS = 1_000
+/** A task's logger may still be writing when the task's end is reported. */
+const FLUSH_DELAY_MS = 200
+const MAX_CLOCK_SKEW_SECONDS = 60
 
 const flags = defineFlags({
   ...servicesFlags,
@@ -28,69 +37,183 @@ const flags = defineFlags({
     default: 20,
     help: 'Number of last lines of each stream of each instance.',
   }),
+  ended: flag.integer({
+    min: 0,
+    default: 3,
+    help: 'Include this many of the instances that ended last.',
+  }),
 })
+type Given = FlagValues<typeof flags>
+
+const Row = v.object({
+  id: v.string(),
+  name: v.string(),
+  state: v.string(),
+  framework_id: v.string(),
+  /** In seconds since the epoch. */
+  ended: v.optional(v.number()),
+})
+type Row = v.InferOutput<typeof Row>
+
+interface Service {
+  readonly id: string
+  readonly frameworkId?: string | null | undefined
+}
 
 export const logsCommand: Command<typeof flags> = {
   name: 'mesos service logs',
-  summary: 'Prints what the instances of a service say, each line behind the id of its instance.',
+  summary: "Prints the output of a service's running instances, and of those that ended last.",
   flags,
   short: { f: 'follow', n: 'lines' },
   positionals: [SERVICE],
-  examples: ['mesos service logs web', 'mesos service logs -f web'],
-  run: async (given, { positional: [said = ''] }) => {
+  examples: ['mesos service logs web', 'mesos service logs -f --ended=0 web'],
+  run: async (given, { positional: [name = ''] }) => {
     const server = await marathonOf(given)
-    const { id, lastTaskFailure: last } = await serviceMeant(server, said)
-    const printed = new Set<string>()
-    const { follow, lines, json } = given
-    const printers = json ? new JsonLines() : new NamedLines()
-    for (;;) {
-      const tasks = (await tasksOf(server, id)).filter(task => !printed.has(task))
-      for (const task of tasks) printed.add(task)
-      const each = tasks.map(task => print(given, task, printers, { follow, lines }))
-      if (!follow) {
-        await Promise.all(each)
-        printers.end()
-        if (tasks.length > 0) return 0
-        const why = last ? ` The last one ended: ${last.message || last.state}.` : ''
-        throw new UserError('not_found', `No instance of ${id} runs.${why}`)
-      }
-      for (const one of each) one.catch(notice)
-      await new Promise(resolve => setTimeout(resolve, ASK_MS))
+    const { id, lastTaskFailure: last } = await serviceMeant(server, name)
+    const Info = v.object({ frameworkId: v.nullish(v.string()) })
+    const service = { id, ...(await read(server, '/v2/info', Info)) }
+    const master = await leaderOf(given)
+    if (given.follow) return follow(given, master, service, server)
+    const all = await tasksOf(master, service)
+    const started = all.filter(task => !hasEnded(task) && task.state !== 'TASK_STAGING')
+    const tasks = [...lastEnded(all, given.ended), ...started]
+    if (tasks.length === 0) {
+      const why = last ? ` The last one ended: ${last.message || last.state}.` : ''
+      throw new UserError('not_found', `No instance of ${id} runs.${why}`)
     }
+    return print(given, master, tasks)
   },
 }
 
-const notice = (error: unknown): void => {
+const notice = (text: string): void =>
+  void process.stderr.write(`mesos service logs: ${clean(text)}\n`)
+
+const pause = (ms: number): Promise<void> => new Promise(resolve => setTimeout(resolve, ms))
+
+function reasonOf(error: unknown): string {
   if (!(error instanceof UserError)) throw error
-  process.stderr.write(`mesos service logs: ${clean(error.message)}\n`)
+  return error.message
 }
 
-/** Ids of the tasks that have begun to run. */
-async function tasksOf(server: Server, id: string): Promise<readonly string[]> {
-  const { tasks } = await read(server, `/v2/apps${id}/tasks`, v.object({ tasks: v.array(Task) }))
-  return tasks.filter(({ state }) => state === 'TASK_RUNNING').map(task => task.id)
+async function tasksOf(master: Server, { id, frameworkId }: Service): Promise<readonly Row[]> {
+  // Tasks of `/shop/web` are named `web.shop`, and their ids begin with `shop_web.`.
+  const parts = id.slice(1).split('/')
+  const [prefix, name] = [`${parts.join('_')}.`, parts.toReversed().join('.')]
+  const rows = (await listed(master, 'tasks', prefix, Row)) ?? (await everyTask(master, Row))
+  return rows
+    .filter(row => row.id.startsWith(prefix) && row.name === name)
+    .filter(row => row.framework_id === (frameworkId ?? row.framework_id))
+    .toReversed()
 }
 
-async function print(
-  masters: Masters,
-  id: string,
-  printers: Printers,
-  { follow, lines }: { readonly follow: boolean; readonly lines: number },
-): Promise<void> {
-  const master = await leaderOf(masters)
-  const sandbox = new Sandbox(() => master, await wholeTask(master, { task: id }))
+/** The `count` tasks that ended last, the oldest first. */
+function lastEnded(tasks: readonly Row[], count: number): readonly Row[] {
+  const ended = tasks.filter(hasEnded).sort((a, b) => (a.ended ?? 0) - (b.ended ?? 0))
+  return ended.slice(Math.max(0, ended.length - count))
+}
+
+/** Returns 1 if the output of an instance that has not ended is missing, or all output. */
+async function print(given: Given, master: Server, tasks: readonly Row[]): Promise<number> {
+  // All are read at once, so that an agent that is away costs one timeout.
+  const reads = tasks.map(async row => {
+    const chunks = { stdout: [] as Uint8Array[], stderr: [] as Uint8Array[] }
+    const notices: string[] = []
+    try {
+      const sandbox = await sandboxOf(master, row, text => notices.push(`${row.id}: ${text}`))
+      if (hasEnded(sandbox.task)) notices.push(endOf(sandbox.task))
+      for (const path of STREAMS) {
+        await sandbox.tail(path, bytes => chunks[path].push(bytes), given.lines)
+      }
+      return { row, chunks, notices, isRead: true }
+    } catch (error) {
+      notices.push(`Cannot read the logs of ${row.id}: ${reasonOf(error)}`)
+      return { row, chunks, notices, isRead: false }
+    }
+  })
+  const unread: Row[] = []
+  for (const each of reads) {
+    const { row, chunks, notices, isRead } = await each
+    const output = outputOf(given, row)
+    for (const { path, print } of output.files) for (const bytes of chunks[path]) await print(bytes)
+    output.end()
+    notices.forEach(notice)
+    if (!isRead) unread.push(row)
+  }
+  return unread.length < tasks.length && unread.every(hasEnded) ? 0 : 1
+}
+
+/** Ends only when the service is deleted. */
+async function follow(
+  given: Given,
+  first: Server,
+  service: Service,
+  scheduler: Server,
+): Promise<never> {
+  const sinceSeconds = Date.now() / 1_000 - MAX_CLOCK_SKEW_SECONDS
+  const seen = new Set<string>()
+  let [master, endedLeft, isFirst, problem] = [first, given.ended, true, '']
+  let isDeleted = false
+  while (!isDeleted) {
+    try {
+      const tasks = (await tasksOf(master, service)).filter(({ id }) => !seen.has(id))
+      // After a failover the master learns of old tasks late. They are not new instances.
+      const isOld = (task: Row): boolean =>
+        hasEnded(task) && (isFirst || (task.ended ?? Infinity) < sinceSeconds)
+      const old = lastEnded(tasks.filter(isOld), endedLeft)
+      endedLeft -= old.length
+      for (const { id } of tasks) seen.add(id)
+      for (const task of [...old, ...tasks.filter(each => !isOld(each))]) {
+        void followInstance(given, task, isFirst || isOld(task) ? given.lines : undefined).then(
+          isDone => isDone || seen.delete(task.id),
+        )
+      }
+      isFirst = false
+      problem = ''
+    } catch (error) {
+      const reason = reasonOf(error)
+      if (reason !== problem) notice(`${reason} Trying again.`)
+      problem = reason
+      master = await leaderOf(given).catch(() => master)
+    }
+    // Logs do not depend on the scheduler, so its absence is no error.
+    const answer = answerOf(scheduler, `/v2/apps${service.id}/tasks`).catch(() => undefined)
+    void answer.then(got => (isDeleted ||= got?.status === 404))
+    await pause(POLL_INTERVAL_MS)
+  }
+  throw new UserError('not_found', `The service ${service.id} was deleted.`)
+}
+
+/** Returns false if the master could not be asked for the task, so that it is to be retried. */
+async function followInstance(given: Given, row: Row, lines: number | undefined): Promise<boolean> {
+  const tell = (text: string): void => notice(`${row.id}: ${text}`)
+  if (hasEnded(row)) await pause(FLUSH_DELAY_MS)
+  const output = outputOf(given, row)
+  let sandbox: Sandbox | undefined
+  try {
+    sandbox = await sandboxOf(await leaderOf(given), row, tell)
+    const { files } = output
+    const task = await followTask({ masters: given, sandbox, files, lines, notice: tell })
+    output.end()
+    notice(endOf(task))
+    return true
+  } catch (error) {
+    output.end()
+    notice(`Cannot read the logs of ${row.id}: ${reasonOf(error)}`)
+    return sandbox !== undefined || (error as UserError).code === 'forbidden'
+  }
+}
+
+async function sandboxOf(master: Server, row: Row, tell: (text: string) => void): Promise<Sandbox> {
+  const task = await taskNow(master, row)
+  if (!task) throw new UserError('not_found', 'The master does not know this task any more.')
+  return sandboxOrRest(new Sandbox(() => master, task), master, tell)
+}
+
+const endOf = (task: WholeTask): string =>
+  endText(task.id, task.statuses.findLast(hasEnded) ?? task)
+
+function outputOf({ json }: Given, { id }: Row) {
+  const printers = json ? new JsonLines() : new NamedLines()
   const files = STREAMS.map(path => ({ path, print: printers.printer(`${id} ${path}`) }))
-  if (follow) {
-    await followTask({
-      masters,
-      sandbox,
-      files,
-      lines,
-      notice: text => notice(new UserError('unavailable', text)),
-    })
-    return
-  }
-  for (const file of files) {
-    await sandbox.copy(file.path, file.print, await sandbox.lastLines(file.path, lines))
-  }
+  return { files, end: () => printers.end() }
 }

@@ -53,10 +53,7 @@ export const logsCommand: Command<typeof flags> = {
         : (bytes: Uint8Array) => write(process[path], bytes),
     }))
     if (!follow) {
-      for (const { path, print } of files) {
-        const from = lines === undefined ? 0 : await sandbox.lastLines(path, lines)
-        await sandbox.copy(path, print, from)
-      }
+      for (const { path, print } of files) await sandbox.tail(path, print, lines)
       objects.end()
       const end = sandbox.task.statuses.findLast(hasEnded)
       if (end) notice(endText(sandbox.task.id, end))
