@@ -204,10 +204,11 @@ export class Names extends Actor {
     const most = by === 'tcp' ? TCP_BYTES : udpBytes(query)
     const terms = { ttl, most, recurses: forward !== undefined }
     const say = (said: Reply): void => reply(writeReply(query, said, terms))
-    const own = answer(query, zone, this.random, most)
-    if (own) return say(own)
-    if (!forward) return say({ rcode: 'REFUSED' })
+    // No query may end the process.
     try {
+      const own = answer(query, zone, this.random, most)
+      if (own) return say(own)
+      if (!forward) return say({ rcode: 'REFUSED' })
       reply(await this.resume(forward(message, by)))
     } catch {
       say({ rcode: 'SERVFAIL' })

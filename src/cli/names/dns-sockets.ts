@@ -1,10 +1,10 @@
 // DNS over UDP and TCP, at one port.
 
-import { createSocket, type Socket as Datagrams } from 'node:dgram'
 import { createServer, type Socket } from 'node:net'
 import { seconds } from '../../base/duration.ts'
 import { messageOf, UserError } from '../../base/errors.ts'
 import type { Inlets } from '../../naming/names.ts'
+import { UdpServer } from './udp-server.ts'
 
 export interface Place {
   readonly ip: string
@@ -22,45 +22,34 @@ const IDLE_MS = seconds(10)
 const MOST_CONNECTIONS = 1_000
 /** A client that does not read its answers is disconnected when this many bytes are queued. */
 const MOST_UNREAD_BYTES = 2 ** 20
+/** A connection is not read while this many of its queries wait for their answers. */
+const MAX_PENDING_QUERIES = 100
 
 /** Rejects with a `UserError` that says what to do if the port cannot be bound. */
 export async function listenForQuestions(
   { ip, port }: Place,
   ask: Inlets['asked'],
 ): Promise<DnsServer> {
-  const datagrams = createSocket('udp4')
-  datagrams.on('message', (message, { address, port: from }) => {
-    if (message.length > MOST_QUESTION_BYTES) return
-    ask(message, 'udp', answer => datagrams.send(answer, from, address, () => {}))
+  const udp = new UdpServer((message, reply) => {
+    if (message.length <= MOST_QUESTION_BYTES) ask(message, 'udp', reply)
   })
-  const server = createServer(socket => serve(socket, ask))
-  server.maxConnections = MOST_CONNECTIONS
+  const tcp = createServer({ allowHalfOpen: true }, socket => serve(socket, ask))
+  tcp.maxConnections = MOST_CONNECTIONS
+  const close = (): void => {
+    udp.close()
+    tcp.close()
+  }
   try {
-    const chosen = await bound(datagrams, { ip, port })
+    const chosen = await udp.listen(ip, port)
     await new Promise<void>((resolve, reject) => {
-      server.once('error', reject).listen({ host: ip, port: chosen }, resolve)
+      // The listener stays: a later failure to accept a connection must not end the process.
+      tcp.on('error', reject).listen({ host: ip, port: chosen }, resolve)
     })
-    return {
-      port: chosen,
-      close: () => {
-        datagrams.close()
-        server.close()
-      },
-    }
+    return { port: chosen, close }
   } catch (error) {
+    close()
     throw refused({ ip, port }, error)
   }
-}
-
-function bound(datagrams: Datagrams, { ip, port }: Place): Promise<number> {
-  return new Promise((resolve, reject) => {
-    datagrams.once('error', reject)
-    datagrams.bind({ address: ip, port, exclusive: true }, () => {
-      // An ICMP message about a client that has gone must not end the server.
-      datagrams.off('error', reject).on('error', () => {})
-      resolve(datagrams.address().port)
-    })
-  })
 }
 
 function refused({ ip, port }: Place, error: unknown): UserError {
@@ -82,21 +71,33 @@ function refused({ ip, port }: Place, error: unknown): UserError {
 /** Over TCP each message is prefixed with its length. A client may send several queries on one connection. */
 function serve(socket: Socket, ask: Inlets['asked']): void {
   let unread: Buffer = Buffer.alloc(0)
-  socket.setTimeout(IDLE_MS, () => socket.destroy())
-  socket.on('error', () => socket.destroy())
-  const reply = (answer: Uint8Array): void => {
-    if (socket.writableLength > MOST_UNREAD_BYTES) socket.destroy()
-    else if (socket.writable) socket.write(framed(answer))
-  }
-  socket.on('data', piece => {
-    unread = Buffer.concat([unread, piece])
-    while (unread.length >= 2) {
+  let pending = 0
+  const advance = (): void => {
+    while (unread.length >= 2 && pending < MAX_PENDING_QUERIES && !socket.destroyed) {
       const end = 2 + unread.readUInt16BE()
       if (end > MOST_QUESTION_BYTES) return void socket.destroy()
-      if (unread.length < end) return
-      ask(unread.subarray(2, end), 'tcp', reply)
+      if (unread.length < end) break
+      const message = unread.subarray(2, end)
       unread = unread.subarray(end)
+      pending++
+      ask(message, 'tcp', reply)
     }
+    if (pending >= MAX_PENDING_QUERIES) socket.pause()
+    else socket.resume()
+    // A client may close its side right after its last query, and still wait for the answers.
+    if (socket.readableEnded && pending === 0) socket.end()
+  }
+  const reply = (answer: Uint8Array): void => {
+    pending--
+    if (socket.writableLength > MOST_UNREAD_BYTES) socket.destroy()
+    else if (socket.writable) socket.write(framed(answer))
+    queueMicrotask(advance)
+  }
+  socket.setTimeout(IDLE_MS, () => socket.destroy())
+  socket.on('error', () => socket.destroy()).on('end', advance)
+  socket.on('data', piece => {
+    unread = Buffer.concat([unread, piece])
+    advance()
   })
 }
 

@@ -2,36 +2,88 @@
 
 import { createSocket } from 'node:dgram'
 import { connect } from 'node:net'
+import { RCODES } from '../../naming/dns/reply.ts'
 import type { Carrier, Forward } from '../../naming/names.ts'
 import { framed, type Place } from './dns-sockets.ts'
 
 /** Maximum number of concurrent queries. Each needs a socket of its own, so that a forger has to guess its source port. */
 const MOST_AT_ONCE = 500
+/** After this time without an answer, the next resolver is asked as well. */
+const HEDGE_DELAY_MS = 250
+/** SERVFAIL, NOTIMP and REFUSED say nothing about the name, so the next resolver is asked. */
+const FAILURE_CODES: readonly number[] = [RCODES.SERVFAIL, RCODES.NOTIMP, RCODES.REFUSED]
 
-/** Tries the resolvers in order until one answers, each with a timeout of `limitMs`. */
+/**
+ * Asks the resolvers in order, each with a timeout of `limitMs`. One that was silent is asked last,
+ * until it answers a copy of a later query.
+ */
 export function forwardTo(resolvers: readonly Place[], limitMs: number): Forward {
+  const silent = new Set<Place>()
+  const probed = new Set<Place>()
   let open = 0
   return async (message, by) => {
     if (open >= MOST_AT_ONCE) throw new Error('too many questions at once')
+    const attempt = async (resolver: Place, signal?: AbortSignal): Promise<Uint8Array> => {
+      const answer = await ask(resolver, message, by, limitMs, signal)
+      silent.delete(resolver)
+      return answer
+    }
+    const responsive = resolvers.filter(each => !silent.has(each))
+    const others = resolvers.filter(each => silent.has(each))
+    for (const resolver of responsive.length > 0 ? others : []) {
+      if (probed.has(resolver)) continue
+      probed.add(resolver)
+      void Promise.allSettled([attempt(resolver)]).then(() => probed.delete(resolver))
+    }
     open++
     try {
-      return await first(resolvers, resolver => ask(resolver, message, by, limitMs))
+      return await race([...responsive, ...others], attempt, resolver => silent.add(resolver))
     } finally {
       open--
     }
   }
 }
 
-async function first<T>(
-  [resolver, ...others]: readonly Place[],
-  attempt: (resolver: Place) => Promise<T>,
-): Promise<T> {
-  try {
-    return await attempt(resolver!)
-  } catch (error) {
-    if (others.length === 0) throw error
-    return first(others, attempt)
-  }
+/** Resolves with the first useful answer. If there is none, a failure code beats an error. */
+function race(
+  resolvers: readonly Place[],
+  attempt: (resolver: Place, signal: AbortSignal) => Promise<Uint8Array>,
+  onSilence: (resolver: Place) => void,
+): Promise<Uint8Array> {
+  const waiting = [...resolvers]
+  const running = new Set<AbortController>()
+  let failure: Uint8Array | undefined
+  let hedge: NodeJS.Timeout | undefined
+  return new Promise((resolve, reject) => {
+    const askNext = async (): Promise<void> => {
+      const resolver = waiting.shift()
+      if (!resolver) return
+      const own = new AbortController()
+      running.add(own)
+      clearTimeout(hedge)
+      hedge = setTimeout(() => {
+        if (running.has(own)) onSilence(resolver)
+        void askNext()
+      }, HEDGE_DELAY_MS)
+      const result = await attempt(resolver, own.signal).catch((error: Error) => error)
+      running.delete(own)
+      if (own.signal.aborted) return
+      if (!(result instanceof Error)) {
+        if (FAILURE_CODES.includes(result[3]! & 0x0f)) failure = result
+        else {
+          clearTimeout(hedge)
+          for (const other of running) other.abort()
+          return resolve(result)
+        }
+      }
+      if (waiting.length > 0) return askNext()
+      if (running.size > 0) return
+      clearTimeout(hedge)
+      if (failure) resolve(failure)
+      else reject(result)
+    }
+    void askNext()
+  })
 }
 
 function ask(
@@ -39,6 +91,7 @@ function ask(
   message: Uint8Array,
   by: Carrier,
   limitMs: number,
+  signal: AbortSignal | undefined,
 ): Promise<Uint8Array> {
   const isAnswer = (answer: Uint8Array): boolean =>
     answer.length >= 12 && answer[0] === message[0] && answer[1] === message[1]
@@ -51,15 +104,15 @@ function ask(
       else resolve(result)
     }
     const close = by === 'udp' ? byDatagram() : byStream()
+    signal?.addEventListener('abort', () => end(new Error('aborted')))
 
     function byDatagram(): () => void {
       const socket = createSocket('udp4')
       let isOpen = true
       socket.on('error', end)
       socket.on('message', answer => void (isAnswer(answer) && end(answer)))
-      socket.connect(port, ip, () => {
-        if (isOpen) socket.send(message)
-      })
+      // A callback of `connect` would also be called on failure, such as without a route.
+      socket.on('connect', () => void (isOpen && socket.send(message))).connect(port, ip)
       return () => {
         if (isOpen) socket.close()
         isOpen = false
