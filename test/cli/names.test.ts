@@ -195,7 +195,13 @@ async function names(t: Test, ...argv: string[]) {
 t.test('mesos-dns answers for the tasks of its master, and tells HAProxy of Marathon', async t => {
   const { read, know, addressesOf, followed, stop, listens } = await names(t, '--haproxy=/unused')
   await know(
-    subscribed('https://secure:1', 'x http://odd:1', 'http://first:1/ui', 'http://second:1'),
+    subscribed(
+      'https://secure:1',
+      'x http://odd:1',
+      'http://a b',
+      'http://first:1/ui',
+      'http://second:1',
+    ),
     'mesos',
   )
   t.strictSame(await addressesOf('1web.marathon.mesos'), [{ address: '10.0.0.1', ttl: 1 }])

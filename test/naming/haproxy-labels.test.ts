@@ -39,7 +39,7 @@ t.test('a value is understood only as a whole', async t => {
     ],
     VHOST: [
       ['a.org', 'a.org,b.org', 'a.org  ,  b.org, c'],
-      ['a.org,', 'a b', 'a$,b', 'a,$b'],
+      ['a.org,', 'a b', 'a$,b', 'a,$b', '-m,reg,.', 'a,-f'],
     ],
     PATH: [['/', '/~a/b%20.c'], ['a']],
     ...{ STICKY: truth, REDIRECT_TO_HTTPS: truth, USE_HSTS: truth, ENABLED: truth },
@@ -75,7 +75,7 @@ t.test('labels for HTTP have no effect on a port for TCP', async t => {
   const lines = (labels: Record<string, string>) =>
     linesOf([labelled({ ...bind, ...labels }, { tasks })], { certificates: ['/a.pem'] })
   const common = (mode: string) => [
-    ...['head', 'frontend a_1', 'bind *:1 ssl crt /c.pem alpn h2', `mode ${mode}`],
+    ...['head', 'frontend a_1_in', 'bind *:1 ssl crt /c.pem alpn h2', `mode ${mode}`],
     ...['default_backend a_1', 'backend a_1', `mode ${mode}`, 'balance roundrobin'],
   ]
   const server = 'server fd00__1_7 [fd00::1]:7'

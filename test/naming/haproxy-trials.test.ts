@@ -108,7 +108,7 @@ t.test('port 80 has one frontend', async t => {
   const named = { labels: { HAPROXY_0_VHOST: 'example.org' } }
   const both = textOf(app('/shop', 80), app('/web', 1, named))
   t.equal(both.text.match(/bind \*:80$/gm)!.length, 1)
-  t.strictSame(both.problems, ['shop_80: virtual hosts have port 80'])
+  t.strictSame(both.problems, ['/shop: virtual hosts have port 80'])
   t.match(textOf(app('/shop', 80)).text, 'frontend shop_80')
 })
 

@@ -33,7 +33,7 @@ t.test('a service port leads to all instances', async t => {
   t.equal(
     text.slice(DEFAULT_HEAD.length),
     `
-frontend shop_web_10001
+frontend shop_web_10001_in
   bind *:10001
   mode tcp
   default_backend shop_web_10001

@@ -1,8 +1,10 @@
 // Keeps HAProxy's configuration up to date: follows Marathon, and writes the file and reloads HAProxy when something has changed.
 
 import { execFile } from 'node:child_process'
+import { existsSync } from 'node:fs'
 import { readFile, rename, writeFile } from 'node:fs/promises'
 import { type ClientRequest, get } from 'node:http'
+import { resolve as resolvePath } from 'node:path'
 import { paced } from '../../actors/paced.ts'
 import { systemClock } from '../../actors/system/system-clock.ts'
 import { seconds } from '../../base/duration.ts'
@@ -56,6 +58,8 @@ export class ProxyFile {
   #isStale = false
   #isLoaded = true
   #problems = ''
+  /** The configuration that HAProxy has loaded last. It says which app has which port. */
+  #loadedText: string | undefined
 
   constructor(options: ProxyFileOptions) {
     this.#o = options
@@ -89,7 +93,7 @@ export class ProxyFile {
         sent.setTimeout(this.#o.silenceMs ?? SILENCE_MS, () => sent.destroy())
         sent.on('error', () => resolve())
         this.#request = sent
-      })
+      }).catch(() => {}) // An invalid address is reported by the update.
       await pause(PAUSE_MS)
       this.#changed()
     }
@@ -139,12 +143,13 @@ export class ProxyFile {
     )
     if (status !== 200) throw new Error(`Marathon at ${address} answered ${status}`)
     const apps = this.#trials.choose(await paced(systemClock, appsIn(answer)), Date.now())
-    const { text, problems } = await paced(systemClock, proxyText(apps, proxy))
+    const before = await readFile(path, 'utf8').catch(() => undefined)
+    this.#loadedText ??= before
+    const { text, problems } = await paced(systemClock, proxyText(apps, proxy, this.#loadedText))
     const refused = this.#trials.refused.map(id => `${id}: HAProxy refuses its labels or ports`)
     const told = [...problems, ...refused].join('; ')
     if (told !== '' && told !== this.#problems) log.warn({ problems: told }, 'not all is served')
     this.#problems = told
-    const before = await readFile(path, 'utf8').catch(() => undefined)
     if (before !== text) {
       await writeFile(`${path}.new`, text)
       await rename(`${path}.new`, path)
@@ -158,10 +163,28 @@ export class ProxyFile {
       throw error
     }
     this.#trials.loaded()
+    this.#loadedText = text
     if (!isNews) return false
     this.#isLoaded = true
     log.info({ path }, 'HAProxy has a new configuration')
     return true
+  }
+}
+
+const CHROOT = '/var/lib/haproxy'
+const NOBODY = 65_534
+
+/**
+ * The lines of `global` by which HAProxy gives up root. An HAProxy that is started without root
+ * fails on them, so a file of an ordinary user outside of /etc gets none.
+ */
+export async function defaultAccount(path: string): Promise<readonly string[]> {
+  if (process.getuid?.() !== 0 && !resolvePath(path).startsWith('/etc/')) return []
+  try {
+    await run('test "$(id -gn haproxy)" = haproxy')
+    return ['user haproxy', 'group haproxy', ...(existsSync(CHROOT) ? [`chroot ${CHROOT}`] : [])]
+  } catch {
+    return [`uid ${NOBODY}`, `gid ${NOBODY}`]
   }
 }
 

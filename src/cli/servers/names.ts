@@ -78,7 +78,7 @@ const flags = defineFlags({
   }),
   resolvers: flag.list({
     group: 'Other names',
-    help: 'DNS servers that are asked about all other names, one after the other. A port may follow the address.',
+    help: 'DNS servers that are asked about all other names, in this order; the next one if one fails or is slow. A port may follow the address.',
     defaultText: 'none: such questions are refused',
     example: '10.0.0.2,10.0.0.3:5353',
     validate: list => {
@@ -187,8 +187,9 @@ async function proxyOf(
 ): Promise<NamesOptions['changed']> {
   const { haproxy: path, reload, marathon, haproxy_groups: groups, haproxy_head: head } = values
   if (path === undefined) return undefined
-  const { ProxyFile } = await import('../names/proxy-file.ts')
-  const proxy = { head, groups, certificates: values.haproxy_certs ?? [] }
+  const { defaultAccount, ProxyFile } = await import('../names/proxy-file.ts')
+  const account = head === undefined ? await defaultAccount(path) : undefined
+  const proxy = { head, account, groups, certificates: values.haproxy_certs ?? [] }
   const file = new ProxyFile({ path, reload, proxy, caller: values, log })
   if (marathon !== undefined) {
     file.follow(marathon)
@@ -196,7 +197,9 @@ async function proxyOf(
   }
   return pages => {
     const found = pages.flatMap(page => /^http:\/\/([^/]+)/.exec(page)?.[1] ?? [])
-    if (found[0] !== undefined) file.follow(found[0])
+    // Any framework can register under this name, with any text as its address.
+    const address = found.find(each => URL.canParse(`http://${each}`))
+    if (address !== undefined) file.follow(address)
   }
 }
 

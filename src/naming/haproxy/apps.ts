@@ -4,6 +4,7 @@ import * as v from 'valibot'
 import type { Steps } from '../../base/steps.ts'
 
 const port = v.nullish(v.number(), 0)
+const protocol = v.nullish(v.string(), 'tcp')
 const Task = v.object({
   host: v.string(),
   state: v.optional(v.string(), 'TASK_RUNNING'),
@@ -15,7 +16,14 @@ type Task = v.InferOutput<typeof Task>
 
 const Container = v.object({
   portMappings: v.nullish(
-    v.array(v.object({ containerPort: port, hostPort: v.nullish(v.number()), servicePort: port })),
+    v.array(
+      v.object({
+        containerPort: port,
+        hostPort: v.nullish(v.number()),
+        servicePort: port,
+        protocol,
+      }),
+    ),
     [],
   ),
 })
@@ -24,6 +32,9 @@ const App = v.object({
   id: v.string(),
   labels: v.nullish(v.record(v.string(), v.string()), {}),
   ports: v.nullish(v.array(v.number()), []),
+  portDefinitions: v.nullish(v.array(v.object({ protocol })), []),
+  requirePorts: v.nullish(v.boolean(), false),
+  versionInfo: v.nullish(v.object({ lastConfigChangeAt: v.optional(v.string()) })),
   container: v.nullish(Container),
   networks: v.nullish(v.array(v.object({ mode: v.string() })), []),
   healthChecks: v.nullish(v.array(v.unknown()), []),
@@ -57,6 +68,18 @@ export interface Place {
 export function servicePorts({ ports, container }: App): readonly number[] {
   const mapped = container?.portMappings ?? []
   return mapped.length > 0 ? mapped.map(({ servicePort }) => servicePort) : ports
+}
+
+export function isTcp({ container, portDefinitions }: App, index: number): boolean {
+  const { protocol: names = 'tcp' } = container?.portMappings[index] ?? portDefinitions[index] ?? {}
+  return names.includes('tcp')
+}
+
+/** The TCP ports that each instance needs on its agent. */
+export function fixedHostPorts(app: App): readonly number[] {
+  const mapped = (app.container?.portMappings ?? []).map(({ hostPort }) => hostPort ?? 0)
+  const ports = mapped.length === 0 && app.requirePorts ? app.ports : mapped
+  return ports.filter((each, index) => each > 0 && isTcp(app, index))
 }
 
 /** The addresses that serve the port with this index. Instances that fail their health checks are left out, unless all instances fail them. */

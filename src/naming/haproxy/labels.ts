@@ -6,6 +6,8 @@ export interface PortSettings {
   readonly mode: 'http' | 'tcp'
   readonly port: number
   readonly address: string
+  /** Whether a label chooses the port or the address. */
+  readonly isExplicit: boolean
   readonly bindOptions: string
   readonly certificate: string | undefined
   readonly balance: string
@@ -24,7 +26,8 @@ const FORMS = {
   BIND_OPTIONS: /^[\w !+,./:@=-]*$/,
   SSL_CERT: /^[\w./-]+$/,
   BALANCE: /^[a-z]+(\([\w-]+\)| [\w-]+)?$/,
-  VHOST: /^[\w.-]+(\s*,\s*[\w.-]+)*$/,
+  // A word that begins with '-' would be a flag of the ACL.
+  VHOST: /^[\w.][\w.-]*(\s*,\s*[\w.][\w.-]*)*$/,
   PATH: /^\/[\w./~%-]*$/,
   STICKY: /^(true|false)$/i,
   REDIRECT_TO_HTTPS: /^(true|false)$/i,
@@ -48,14 +51,16 @@ export function settingsOf(
     return undefined
   }
   const isTrue = (label: Label): boolean => read(label)?.toLowerCase() === 'true'
-  const port = Number(read('PORT') ?? servicePort)
+  const [givenPort, address] = [read('PORT'), read('BIND_ADDR')]
+  const port = Number(givenPort ?? servicePort)
   if (read('ENABLED')?.toLowerCase() === 'false' || port === 0 || port > 65_535) return undefined
   const hosts = (read('VHOST') ?? '').split(',').map(host => host.trim().toLowerCase())
   const named = hosts.filter(host => host !== '')
   return {
     mode: named.length > 0 || read('MODE') === 'http' ? 'http' : 'tcp',
     port,
-    address: read('BIND_ADDR') ?? '*',
+    address: address ?? '*',
+    isExplicit: (givenPort ?? address) !== undefined,
     bindOptions: read('BIND_OPTIONS') ?? '',
     certificate: read('SSL_CERT'),
     balance: read('BALANCE') ?? 'roundrobin',

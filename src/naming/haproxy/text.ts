@@ -1,12 +1,14 @@
 // The configuration of HAProxy for all apps. The same apps give the same text, so that HAProxy is not reloaded needlessly.
 
 import type { Steps } from '../../base/steps.ts'
-import { type App, type Place, placesOf, servicePorts } from './apps.ts'
-import { isInGroup, type PortSettings, settingsOf } from './labels.ts'
+import { type App, placesOf } from './apps.ts'
+import { type Route, routesOf } from './routes.ts'
 
 export interface ProxyOptions {
   /** Replaces `DEFAULT_HEAD`. */
   readonly head?: string | undefined
+  /** Lines that are added to `global` of `DEFAULT_HEAD`, by which HAProxy gives up root. */
+  readonly account?: readonly string[] | undefined
   readonly groups: readonly string[]
   /** Files with certificates for port 443. */
   readonly certificates: readonly string[]
@@ -45,105 +47,91 @@ listen stats
   monitor-uri /_haproxy_health_check
 `
 
-interface Served {
-  readonly name: string
-  readonly settings: PortSettings
-  readonly places: readonly Place[]
-  readonly isChecked: boolean
-}
+/** HAProxy refuses a line of more than 64 words. */
+const MAX_HOSTS_PER_RULE = 40
 
-/** Builds the configuration in steps, several for each port. */
-export function* proxyText(apps: readonly App[], options: ProxyOptions): Steps<ProxyText> {
+/** Builds the configuration in steps. Apps keep the ports and hosts that they have in `previous`. */
+export function* proxyText(
+  apps: readonly App[],
+  { groups, certificates, account = [], head: given }: ProxyOptions,
+  previous = '',
+): Steps<ProxyText> {
   const problems: string[] = []
-  const served = yield* servedPorts(apps, options, problems)
-  const named = served.filter(({ settings }) => settings.hosts.length > 0)
-  const secure = options.certificates.map(file => ` crt ${file}`).join('')
+  const report = (problem: string): void => void problems.push(problem)
+  const head = given ?? DEFAULT_HEAD.replace('global\n', lines('global', ...account))
+  const secure = certificates.map(file => ` crt ${file}`).join('')
+  const virtualHostPorts = secure === '' ? [80] : [80, 443]
+  const routes = yield* routesOf(apps, { groups, head, virtualHostPorts, previous }, report)
+  const named = routes.filter(({ hosts }) => hosts.length > 0)
   if (secure === '' && named.some(({ settings }) => settings.redirects)) {
-    problems.push('without certificates nothing is redirected to HTTPS')
+    report('without certificates nothing is redirected to HTTPS')
   }
   const parts = [
-    `${(options.head ?? DEFAULT_HEAD).trimEnd()}\n`,
+    `${head.trimEnd()}\n`,
     ...(named.length > 0 ? [byHost('marathon_http_in', '*:80', named)] : []),
     ...(named.length > 0 && secure !== ''
       ? [byHost('marathon_https_in', `*:443 ssl${secure}`, named)]
       : []),
   ]
-  // Ports of the virtual hosts get no second frontend: HAProxy would accept it, and split the connections between the two.
-  const ofHosts = named.length === 0 ? [] : secure === '' ? [80] : [80, 443]
-  for (const each of served) {
-    const { address, port, hosts } = each.settings
-    if (address !== '*' || !ofHosts.includes(port)) parts.push(frontend(each))
-    else if (hosts.length === 0) problems.push(`${each.name}: virtual hosts have port ${port}`)
-    parts.push(backend(each, secure !== ''))
+  for (const route of routes) {
+    if (route.isBound) parts.push(frontend(route))
+    parts.push(backend(route, secure !== '', report))
     yield
   }
   return { text: parts.join('\n'), problems }
 }
 
-function* servedPorts(
-  apps: readonly App[],
-  { groups }: ProxyOptions,
-  problems: string[],
-): Steps<readonly Served[]> {
-  const taken = new Map<string, string>()
-  const served: Served[] = []
-  for (const app of [...apps].sort((a, b) => (a.id < b.id ? -1 : 1))) {
-    for (const [index, servicePort] of servicePorts(app).entries()) {
-      if (!isInGroup(app, index, groups)) continue
-      const settings = settingsOf(app, index, servicePort, problem => problems.push(problem))
-      if (!settings) continue
-      const at = `${settings.address}:${settings.port}`
-      const owner = taken.get(at)
-      if (owner !== undefined) {
-        problems.push(`${app.id}: ${owner} has ${at} already`)
-        continue
-      }
-      taken.set(at, app.id)
-      const name = `${app.id.replace(/^\//, '').replace(/[^\w.-]/g, '_')}_${settings.port}`
-      const isChecked = app.healthChecks.length > 0
-      served.push({ name, settings, places: placesOf(app, index), isChecked })
-      yield
-    }
-  }
-  return served
-}
-
 const lines = (...all: readonly (string | false | undefined)[]): string =>
   `${all.filter(Boolean).join('\n  ')}\n`
 
-function byHost(name: string, bind: string, served: readonly Served[]): string {
+function byHost(name: string, bind: string, routes: readonly Route[]): string {
   // The longest path comes first, because it is the most specific.
-  const length = ({ settings }: Served): number => settings.path?.length ?? 0
-  const rules = [...served]
-    .sort((a, b) => length(b) - length(a))
-    .map(({ name: target, settings: { hosts, path } }) => {
-      const of = `{ hdr(host),field(1,:) -i ${hosts.join(' ')} }`
-      return `use_backend ${target} if ${of}${path === undefined ? '' : ` { path_beg ${path} }`}`
-    })
+  const length = ({ settings }: Route): number => settings.path?.length ?? 0
+  const rules: string[] = []
+  for (const route of routes.toSorted((a, b) => length(b) - length(a))) {
+    const { path } = route.settings
+    const below = path === undefined ? '' : ` { path_beg ${path} }`
+    for (let at = 0; at < route.hosts.length; at += MAX_HOSTS_PER_RULE) {
+      const hosts = route.hosts.slice(at, at + MAX_HOSTS_PER_RULE).join(' ')
+      rules.push(`use_backend ${route.name} if { hdr(host),field(1,:) -i ${hosts} }${below}`)
+    }
+  }
   return lines(`frontend ${name}`, `bind ${bind}`, 'mode http', ...rules)
 }
 
-function frontend({ name, settings }: Served): string {
+function frontend({ name, settings }: Route): string {
   const { address, port, certificate, bindOptions, mode } = settings
   const secure = certificate === undefined ? '' : ` ssl crt ${certificate}`
   const options = bindOptions === '' ? '' : ` ${bindOptions}`
   return lines(
-    `frontend ${name}`,
+    // HAProxy 3.3 refuses a frontend with the name of a backend.
+    `frontend ${name}_in`,
     `bind ${address}:${port}${secure}${options}`,
     `mode ${mode}`,
     `default_backend ${name}`,
   )
 }
 
-function backend({ name, settings, places, isChecked }: Served, isSecure: boolean): string {
-  const { mode, balance, hosts, isSticky, redirects, hasHsts } = settings
+function backend(
+  { name, app, index, settings, hosts }: Route,
+  isSecure: boolean,
+  report: (problem: string) => void,
+): string {
+  const { mode, balance, isSticky, redirects, hasHsts } = settings
   const isHttp = mode === 'http'
-  const servers = places.map(({ host, port }) => {
+  const check = app.healthChecks.length > 0 ? ' check inter 2s fall 2' : ''
+  // HAProxy 3.3 refuses two servers of one name.
+  const servers = new Map<string, string>()
+  for (const { host, port } of placesOf(app, index)) {
+    if (!/^[\w.:-]+$/.test(host)) {
+      report(`${app.id}: ${JSON.stringify(host)} is not a host name`)
+      continue
+    }
     const id = `${host.replace(/[^\w-]/g, '_')}_${port}`
     const at = host.includes(':') ? `[${host}]` : host
     const cookie = isHttp && isSticky ? ` cookie ${id}` : ''
-    return `server ${id} ${at}:${port}${cookie}${isChecked ? ' check inter 2s fall 2' : ''}`
-  })
+    servers.set(id, `server ${id} ${at}:${port}${cookie}${check}`)
+  }
   return lines(
     `backend ${name}`,
     `mode ${mode}`,
@@ -154,6 +142,6 @@ function backend({ name, settings, places, isChecked }: Served, isSecure: boolea
     isHttp && isSticky && 'cookie mesos_server insert indirect nocache',
     isHttp && hasHsts && 'http-response set-header Strict-Transport-Security max-age=15768000',
     redirects && isSecure && hosts.length > 0 && 'redirect scheme https code 301 if !{ ssl_fc }',
-    ...servers,
+    ...servers.values(),
   )
 }
