@@ -113,7 +113,7 @@ export const agentFlags = defineFlags({
   recover: flag.choice(['reconnect', 'cleanup'], {
     group: 'Recovery',
     default: 'reconnect',
-    help: 'What to do with the tasks that an earlier agent left running, those of frameworks that checkpoint. reconnect: go on with them. cleanup: end them, and exit; the next agent is a new one.',
+    help: 'What to do with the tasks that an earlier agent left running, those of frameworks that checkpoint. reconnect: go on with them. cleanup: end them, and exit; the next agent has a new id, and keeps the persistent volumes.',
   }),
   recovery_timeout: flag.duration({
     group: 'Recovery',

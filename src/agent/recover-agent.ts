@@ -11,6 +11,7 @@ import { standaloneContainer } from './api/standalone.ts'
 import { type Policy, whyIncompatible } from './checkpoint/compatible.ts'
 import { readPastTasks } from './checkpoint/past-tasks.ts'
 import {
+  NEW_ID_WARNING,
   type RecoveredAgent,
   type RecoveredExecutor,
   type RecoveredTask,
@@ -120,7 +121,7 @@ function checkCompatible(before: AgentInfo, agent: AgentSetup, policy: Policy): 
     {
       hint:
         'Start it as it was; or with --reconfiguration_policy=additive, if there is only more than before; or end its tasks with ' +
-        `--recover=cleanup, after which a new agent can start here (so it can when the link ${metaLatestLink(workDir)} is removed).`,
+        `--recover=cleanup, after which a new agent can start here (so it can when the link ${metaLatestLink(workDir)} is removed). ${NEW_ID_WARNING}`,
     },
   )
 }

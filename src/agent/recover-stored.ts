@@ -33,7 +33,7 @@ export async function recoverStored(
 }
 
 const givingUp = (path: string): string =>
-  `To give up all reservations and volumes, remove ${path}; the data of the volumes stays on the disks until you delete it.`
+  `To give up all reservations and volumes, remove ${path}; the data of the volumes stays on the disks until you delete it, but no task finds it any more.`
 
 export interface Room {
   readonly workDir: string
@@ -62,7 +62,7 @@ export function withRoom(
     'conflict',
     `More is reserved on this agent than it has: there is no room for ${describe(Resources.of(missing))} in ${describe(Resources.of(resources))}.`,
     {
-      hint: `Start it with --resources that have all of it, as before; then have it unreserved by the master, and start it with less. ${givingUp(storedResourcesPath(workDir))}`,
+      hint: `Start it with --resources that have all of it, as before; then have it unreserved by the master, and start it with less (the disk of a volume is freed only by destroying the volume, which deletes its data). ${givingUp(storedResourcesPath(workDir))}`,
     },
   )
 }

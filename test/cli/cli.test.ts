@@ -27,7 +27,10 @@ t.test('a directory that cannot be used is refused with what mends it', async t 
   const missing = refusal(() => checkDirectory('work_dir', join(top, 'no', 'such dir')))
   t.equal(missing.code, 'path_missing')
   t.match(missing.message, /^Flag '--work_dir': .*such dir does not exist\.$/)
-  t.equal(missing.hint, `Create it: mkdir -p '${join(top, 'no', 'such dir')}'`)
+  t.equal(
+    missing.hint,
+    `Create it: mkdir -p '${join(top, 'no', 'such dir')}'\nIf its disk is not mounted, mount that instead: a new directory has none of the data.`,
+  )
   t.equal(refusal(() => checkDirectory('work_dir', join(top, 'file'))).code, 'not_a_directory')
   t.equal(
     refusal(() => checkDirectory('work_dir', join(top, 'file', 'in'))).code,

@@ -119,7 +119,7 @@ const amounts = { resources: none, used_resources: none, offered_resources: none
 t.test('agents that offer nothing, and how long they do not', async t => {
   const agent = { id: 'S0', hostname: 'h', port: 5051, tasks: 0, attributes: {}, ...amounts }
   const start = "Start its machine, or there 'systemctl start mesos-agent'."
-  const gone = `${start} If it never comes back: mesos agent gone h:5051`
+  const gone = `${start} If it never comes back, give up its tasks and the data in its volumes: mesos agent gone S0`
   const again = 'If it is to work again: mesos reactivate h:5051'
   for (const [state, level, what, todo] of [
     ['active'],
@@ -129,7 +129,7 @@ t.test('agents that offer nothing, and how long they do not', async t => {
       'unfit',
       'wrong',
       'the agent can launch nothing: no disk',
-      'Mend that on its machine; it is offered again within a minute.',
+      'Fix that on its machine; it is offered again within a minute.',
     ],
     ['disconnected', 'wrong', 'the agent has lost its connection', gone],
     ['unreachable', 'wrong', 'the agent is unreachable for 2 h', gone],
@@ -146,6 +146,19 @@ t.test('agents that offer nothing, and how long they do not', async t => {
     where: 'S0',
     what: /^the agent is unreachable$/,
   })
+  const beside = (more: Partial<Parameters<typeof agentFinding>[0]>) =>
+    agentFinding({ ...agent, state: 'unreachable' }, 0, [
+      { ...agent, id: 'S1', state: 'active', ...more },
+    ])
+  t.match(beside({}), {
+    level: 'note',
+    what: 'the agent S0 is back under the new id S1',
+    todo: /do not mark it gone/,
+  })
+  t.match(beside({ port: 5052 }), { level: 'wrong', todo: /^Its machine runs the agent h:5052/ })
+  for (const more of [{ hostname: 'other' }, { state: 'gone' }, { state: 'awaited' }] as const) {
+    t.match(beside(more), { level: 'wrong', todo: gone })
+  }
 })
 
 t.test('frameworks whose tasks are in danger', async t => {
@@ -171,6 +184,13 @@ t.test('frameworks whose tasks are in danger', async t => {
   })
   t.equal(of({ failover_timeout: 60 }), undefined)
   t.equal(of({ state: 'recovered', tasks: 0 }), undefined)
+  const away = { ...framework, name: 'marathon', state: 'disconnected', tasks: 0 } as const
+  t.match(of(away), {
+    level: 'wrong',
+    todo: /may lose the data in their volumes: mesos framework teardown F$/,
+  })
+  t.match(of({ ...away, name: 'chronos' }), { what: /^the scheduler of jobs is away/ })
+  t.equal(frameworkFinding(away, [{ ...away, state: 'active' }]), undefined)
   for (const state of ['disconnected', 'recovered'] as const) {
     t.strictSame(of({ state, failover_timeout: 3_600 }), {
       level: 'wrong',
@@ -182,18 +202,6 @@ t.test('frameworks whose tasks are in danger', async t => {
 })
 
 t.test('what the master knows of the whole cluster', async t => {
-  const task = {
-    id: "web's",
-    name: 'web',
-    framework_id: 'F',
-    framework: 'f',
-    slave_id: 'S',
-    role: '*',
-    state: 'TASK_FAILED',
-    user: '',
-    message: 'exited\nmore',
-    resources: none,
-  }
   const overview = {
     version: '',
     id: 'M',
@@ -226,20 +234,6 @@ t.test('what the master knows of the whole cluster', async t => {
       where: 'x:1',
       what: 'the master refuses this process: old',
       todo: "Start it with the cluster's secret ('--cluster_secret').",
-    },
-  ])
-  t.strictSame(of({ failed: { count: 2, latest: task } }), [
-    {
-      level: 'note',
-      where: 'web',
-      what: '2 tasks failed or were lost within 15 minutes, the last for: exited',
-      todo: String.raw`Read what it said: mesos task logs 'web'\''s'`,
-    },
-  ])
-  t.match(of({ failed: { count: 1, latest: { ...task, state: 'TASK_LOST', message: '' } } }), [
-    {
-      what: '1 task failed or was lost within 15 minutes, the last for: TASK_LOST',
-      todo: 'Its framework should start it again elsewhere.',
     },
   ])
 })

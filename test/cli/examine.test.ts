@@ -113,6 +113,39 @@ t.test('all troubles of masters, agents and machines are told at once', async t 
   t.match(out, /\n2 masters and 2 agents were asked\.\n$/)
 })
 
+t.test('schedulers are asked about their services and jobs', async t => {
+  const { master, answers } = await cluster(t)
+  const job = { name: 'dump', state: 'idle', schedule: '', parents: [], disabled: false }
+  const workloads: Answers = {
+    '/v2/apps': { apps: [{ id: '/web', instances: 1, tasksRunning: 1 }] },
+    '/v1/scheduler/jobs/summary': { jobs: [{ ...job, status: 'success' }] },
+  }
+  const { address } = await answeringMaster(t, workloads)
+  const register = (webui_url: string): void => {
+    const rows = ['marathon', 'chronos'].map(name => ({
+      ...{ id: name, name, state: 'active', hostname: '', webui_url, user: '', principal: '' },
+      ...{ roles: [], tasks: 0, failover_timeout: 60, ...amounts },
+    }))
+    answers['/list/frameworks'] = { total: rows.length, rows }
+  }
+  const doctor = (...argv: string[]) => master.outcome(doctorCommand, ...argv)
+  register(`http://${address}`)
+  t.match(await doctor(), { status: 0, out: /^All is well/ })
+  workloads['/v2/volumes'] = { volumes: [{ name: '/old', state: 'available', appId: null }] }
+  t.match(await doctor(), { status: 0, out: /^note: volume \/old: .*\nAll is well/ })
+  workloads['/v2/apps'] = { apps: [{ id: '/web', instances: 1, status: { state: 'failing' } }] }
+  workloads['/v1/scheduler/jobs/summary'] = { jobs: [{ ...job, status: 'failure' }] }
+  const both = /^service \/web: it is failing .*\njob dump: its last run failed/
+  t.match(await doctor(), { status: 1, out: both })
+  register(`http://${await silent(t)}`)
+  t.match(await doctor(), { status: 1, out: /its services could not be checked: No answer/ })
+  register('')
+  t.match(await doctor(), { status: 1, out: /its jobs could not be checked: it advertises no/ })
+  t.match(await doctor(`--marathon=${address}`, `--chronos=${address}`), { out: both })
+  workloads['/v2/apps'] = new Refused(401)
+  t.match(await doctor(`--marathon=${address}`), { status: 1, out: /Give valid credentials/ })
+})
+
 t.test('a master that shows nothing', async t => {
   const { master, answers } = await cluster(t)
   const found = async (...argv: readonly string[]) => {
@@ -180,7 +213,7 @@ t.test('what only the machine itself can tell', async t => {
       level: 'wrong',
       where: 'this machine',
       what: `${dir}/none, the work_dir in ${dir}/mesos-agent, does not exist`,
-      todo: `Create it: mkdir -p ${dir}/none`,
+      todo: `If its disk is not mounted, mount it: a new directory has none of the data. Otherwise create it: mkdir -p ${dir}/none`,
     },
   ])
 })

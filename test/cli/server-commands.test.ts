@@ -338,7 +338,7 @@ t.test('the advice for a directory depends on what the system refuses', async t 
     t.equal(advice({ [`writeFileSync ${work}`]: code }), undefined, 'there may be room again')
   t.equal(
     advice({ [`accessSync ${work}`]: 'EACCES' }, `${work}/a/b`),
-    `does not exist. Create it: sudo mkdir -p ${work}/a/b`,
+    `does not exist. Create it: sudo mkdir -p ${work}/a/b\nIf its disk is not mounted, mount that instead: a new directory has none of the data.`,
   )
   t.equal(advice({}, `${top}/file`), 'is not a directory. Name a directory, or move the file away.')
   t.equal(

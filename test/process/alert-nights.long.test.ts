@@ -22,7 +22,7 @@ t.test('A process ends again and again', async t => {
   const failing = cluster.command('mesos-agent', flags)
   await failing.exited
   const machines = {
-    'host-7# journalctl -u mesos-agent -n 2': () => failing.stderr.replaceAll(missing, WORK_DIR),
+    'host-7# journalctl -u mesos-agent -n 3': () => failing.stderr.replaceAll(missing, WORK_DIR),
     [`host-7# mount ${WORK_DIR}`]: () => start(),
   }
   await play(t, 'A process ends again and again', { cluster, names, machines })

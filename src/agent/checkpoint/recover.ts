@@ -39,6 +39,11 @@ import {
   TASK_UPDATES,
 } from '../machine/disk/meta-paths.ts'
 
+/** Ends each hint that leads to a new agent id. */
+export const NEW_ID_WARNING =
+  'The new agent keeps the persistent volumes of this work directory; the sandboxes of the old one are deleted after --gc_delay. ' +
+  'Do not mark the old id gone: frameworks may then delete those volumes.'
+
 export interface RecoveredTask {
   readonly info: TaskInfoType
   /** The ids of all tasks of its group, this one's among them. */
@@ -111,7 +116,7 @@ class Recovery {
     const id = await disk.readLink(latest)
     if (id === undefined) return undefined
     const path = agentInfoPath(workDir, id)
-    const hint = `Restore the file; or, to start as a new agent whose old tasks are ended and reported lost, remove the link ${latest}.`
+    const hint = `Restore the file; or, to start as a new agent whose old tasks are ended and reported lost, remove the link ${latest}. ${NEW_ID_WARNING}`
     let info: AgentInfoType
     try {
       const text = await disk.read(path)

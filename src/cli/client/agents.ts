@@ -34,3 +34,7 @@ export async function wholeAgent(master: Server, id: string): Promise<object> {
   const rows = (await listed(master, 'agents', id, Row)) ?? []
   return rows.find(row => row.id === id) ?? { id }
 }
+
+/** Advice for an agent that is away. It names the id, since a host name may get a new agent. */
+export const goneAdvice = (id: string): string =>
+  `If it never comes back, give up its tasks and the data in its volumes: mesos agent gone ${id}`

@@ -5,20 +5,22 @@ import { addressOf, parsePid } from '../../actors/pid.ts'
 import { UserError } from '../../base/errors.ts'
 import { VERSION } from '../../base/version.ts'
 import { isList } from '../../detector/location.ts'
-import { ListedAgent, ListedFramework, Overview } from '../../messages/list.ts'
+import { ListedAgent, ListedFramework, Overview, TaskPage } from '../../messages/list.ts'
 import { LeaderAnswer } from '../client/ask-master.ts'
 import { authorizationOf } from '../client/authorization.ts'
-import type { Masters, Server } from '../client/caller.ts'
+import type { Server } from '../client/caller.ts'
 import { readFromMaster } from '../client/http-answer.ts'
 import { leaderAddress } from '../client/leader.ts'
 import { listed } from '../client/listed.ts'
 import { locate } from '../client/locate.ts'
 import { clockFindings } from './clocks.ts'
+import { failureFindings } from './failures.ts'
 import { type Finding, note, wrong } from './finding.ts'
 import { isHere, ownDiskFindings, serviceFindings } from './local.ts'
 import { get, look, type Seen, valueOf } from './look.ts'
 import { givenOut, masterFindings, type SeenMaster } from './masters.ts'
 import { agentFinding, frameworkFinding, overviewFindings } from './members.ts'
+import { schedulerFindings, type Targets } from './schedulers.ts'
 import { diskFindings, isLoopback, rightsFindings, versionFindings } from './servers.ts'
 
 export interface Examined {
@@ -31,8 +33,10 @@ export interface Examined {
 /** Maximum number of agents that are queried concurrently. */
 const AT_ONCE = 64
 const MOST_MASTERS = 64
+/** Maximum number of failed tasks, and of others, that are compared. */
+const MAX_TASKS = 1_000
 
-export async function examine(given: Masters): Promise<Examined> {
+export async function examine(given: Targets): Promise<Examined> {
   const authorization = authorizationOf(given)
   const masters = await askMasters(await startingPoints(given.master), authorization)
   const leader = masters.find(({ said }) => said?.leading)
@@ -45,6 +49,7 @@ export async function examine(given: Masters): Promise<Examined> {
       isHere(master.address) ? ownDiskFindings(master.address, master) : [],
     ),
     ...(cluster?.findings ?? []),
+    ...(await schedulerFindings(given, cluster?.frameworks ?? [])),
     ...agents.flatMap(aboutAgent),
     ...clockFindings([
       ...masters,
@@ -94,6 +99,7 @@ interface Cluster {
   readonly findings: readonly Finding[]
   /** Addresses of the active agents, keyed by `hostname:port`. */
   readonly pids: ReadonlyMap<string, string>
+  readonly frameworks?: readonly ListedFramework[] | undefined
 }
 
 const Agents = v.object({
@@ -120,8 +126,9 @@ async function askLeader(leader: Server): Promise<Cluster> {
     const now = Date.now()
     const findings = [
       ...overviewFindings(overview, leader.address),
-      ...(agents ?? []).flatMap(agent => agentFinding(agent, now) ?? []),
-      ...(frameworks ?? []).flatMap(framework => frameworkFinding(framework) ?? []),
+      ...(agents ?? []).flatMap(agent => agentFinding(agent, now, agents) ?? []),
+      ...(frameworks ?? []).flatMap(framework => frameworkFinding(framework, frameworks) ?? []),
+      ...(await askFailures(leader, overview)),
       ...down.map(({ hostname, ip }) => {
         const host = hostname ?? ip ?? ''
         return note(
@@ -135,7 +142,7 @@ async function askLeader(leader: Server): Promise<Cluster> {
       const parsed = parsePid(pid)
       return active && parsed ? [[`${hostname}:${port}`, addressOf(parsed)] as const] : []
     })
-    return { findings, pids: new Map(pids) }
+    return { findings, pids: new Map(pids), frameworks }
   } catch (error) {
     if (!(error instanceof UserError)) throw error
     if (error.code === 'unauthenticated' && leader.authorization !== undefined) {
@@ -150,6 +157,22 @@ async function askLeader(leader: Server): Promise<Cluster> {
     const what = `its agents, frameworks and tasks could not be looked at: ${error.message.replace(/\.$/, '')}`
     return { findings: [wrong(leader.address, what, todo)], pids: new Map() }
   }
+}
+
+async function askFailures(leader: Server, overview: Overview): Promise<readonly Finding[]> {
+  const { count } = overview.failed
+  if (count === 0) return []
+  const tasks = async (query: string, limit: number) =>
+    (await readFromMaster(leader, `/list/tasks?${query}&limit=${limit}`, TaskPage)).rows
+  const [failed, others] = await Promise.all([
+    tasks(
+      'state=failed,error,lost,dropped,gone,gone_by_operator&sort=-ended',
+      Math.min(count, MAX_TASKS),
+    ),
+    tasks('state=running,finished&sort=-started', MAX_TASKS),
+  ])
+  const activeAgents = overview.agents['active'] ?? 0
+  return failureFindings({ failed, others, activeAgents, nowSeconds: Date.now() / 1000 })
 }
 
 interface SeenAgent {

@@ -27,7 +27,13 @@ export function ownDiskFindings(where: string, { flags }: Seen): readonly Findin
     const { files, ffree } = statfsSync(path)
     if (files > 0 && ffree / files < LEAST_FILES) {
       const what = `the disk with ${path} has room for only ${ffree} more files`
-      found.push(wrong(where, what, 'Remove directories with many small files.'))
+      found.push(
+        wrong(
+          where,
+          what,
+          "Find them: 'du --inodes -x WORK_DIR'. Delete nothing in its 'volumes', 'meta' or 'replicated_log': those hold the data of services and of the cluster.",
+        ),
+      )
     }
   } catch (error) {
     const what = `its --work_dir cannot be looked at: ${messageOf(error)}`
@@ -60,7 +66,7 @@ function directoryFindings(path: string): readonly Finding[] {
       wrong(
         'this machine',
         `${workDir}, the work_dir in ${path}, does not exist`,
-        `Create it: mkdir -p ${workDir}`,
+        `If its disk is not mounted, mount it: a new directory has none of the data. Otherwise create it: mkdir -p ${workDir}`,
       ),
     ]
   } catch (error) {

@@ -72,7 +72,7 @@ function leaders(masters: readonly SeenMaster[]): readonly Finding[] {
       wrong(
         names,
         what,
-        "Start all masters with the same list '--masters', those that have no agents with empty work_dirs.",
+        "Start all masters with the same list '--masters', those that have no agents with new, empty work_dirs. Those lose their registry, with its quotas, weights and maintenance schedule: keep the old directories.",
       ),
     ]
   }

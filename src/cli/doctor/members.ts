@@ -1,25 +1,53 @@
-// Problems that the leading master knows of: agents, frameworks, tasks. Pure.
+// Problems that the leading master knows of: agents and frameworks. Pure.
 
-import { minutes, seconds } from '../../base/duration.ts'
+import { seconds } from '../../base/duration.ts'
 import type { ListedAgent, ListedFramework, Overview } from '../../messages/list.ts'
 import { addressText } from '../../lists/address.ts'
-import { quote } from '../servers/work-dir.ts'
+import { goneAdvice } from '../client/agents.ts'
 import { ageText } from '../shell/age.ts'
-import { whyEnded } from '../shell/task-end.ts'
 import { type Finding, note, plural, spanText, wrong } from './finding.ts'
 
-export function agentFinding(agent: ListedAgent, nowMs: number): Finding | undefined {
+/** The schedulers that report on their workloads, and what they run. */
+export const SCHEDULERS = { marathon: 'services', chronos: 'jobs' } as const
+export type SchedulerKind = keyof typeof SCHEDULERS
+
+/** Recognizes a scheduler by its framework's name, as the commands for services and jobs do. */
+export const schedulerKind = (name: string): SchedulerKind | undefined =>
+  (['marathon', 'chronos'] as const).find(kind => name.toLowerCase().includes(kind))
+
+const isAway = ({ state }: ListedAgent): boolean =>
+  state === 'disconnected' || state === 'unreachable' || state === 'awaited'
+
+/** `all`: the cluster's agents, among which this one may be back under a new id. */
+export function agentFinding(
+  agent: ListedAgent,
+  nowMs: number,
+  all: readonly ListedAgent[] = [],
+): Finding | undefined {
   const { id, hostname, state, unfit, since } = agent
   const where = hostname === '' ? id : addressText(agent)
-  const start = "Start its machine, or there 'systemctl start mesos-agent'."
-  const gone = `${start} If it never comes back: mesos agent gone ${where}`
+  const neighbours = isAway(agent)
+    ? all.filter(other => other.hostname === hostname && !isAway(other) && other.state !== 'gone')
+    : []
+  const successor = neighbours.find(({ port }) => port === agent.port)
+  if (successor) {
+    return note(
+      where,
+      `the agent ${id} is back under the new id ${successor.id}`,
+      'With the same work_dir it has kept its volumes. The master forgets the old id by itself; do not mark it gone, since frameworks may then delete those volumes.',
+    )
+  }
+  const start = neighbours[0]
+    ? `Its machine runs the agent ${addressText(neighbours[0])}: if that one has its work_dir, it has its volumes, and nothing needs to be done. Otherwise start it.`
+    : "Start its machine, or there 'systemctl start mesos-agent'."
+  const gone = `${start} ${goneAdvice(id)}`
   const ago = since === undefined ? '' : ` for ${ageText(since, nowMs / 1000)}`
   switch (state) {
     case 'unfit':
       return wrong(
         where,
         `the agent can launch nothing: ${unfit}`,
-        'Mend that on its machine; it is offered again within a minute.',
+        'Fix that on its machine; it is offered again within a minute.',
       )
     case 'disconnected':
       return wrong(where, 'the agent has lost its connection', gone)
@@ -41,10 +69,26 @@ export function agentFinding(agent: ListedAgent, nowMs: number): Finding | undef
   }
 }
 
-export function frameworkFinding(framework: ListedFramework): Finding | undefined {
+/** `all`: the cluster's frameworks, among which this one may have a successor. */
+export function frameworkFinding(
+  framework: ListedFramework,
+  all: readonly ListedFramework[] = [],
+): Finding | undefined {
   const { id, name, state, tasks, failover_timeout: timeout } = framework
+  const isDisconnected = state === 'disconnected' || state === 'recovered'
+  const kind = schedulerKind(name)
+  if (kind && isDisconnected) {
+    const isReplaced = all.some(other => other.name === name && other.state === 'active')
+    if (isReplaced && tasks === 0) return undefined
+    const risk = kind === 'marathon' ? ' and may lose the data in their volumes' : ''
+    return wrong(
+      `${name} (${id})`,
+      `the scheduler of ${SCHEDULERS[kind]} is away: it starts nothing, and its ${plural(tasks, 'task')} will be killed ${spanText(seconds(timeout))} after it left`,
+      `Start mesos-${kind} again, with its work_dir. To retire it, which ends all its ${SCHEDULERS[kind]}${risk}: mesos framework teardown ${id}`,
+    )
+  }
   if (tasks === 0) return undefined
-  if (state === 'disconnected' || state === 'recovered') {
+  if (isDisconnected) {
     const what = `its scheduler is away, and ${plural(tasks, 'task')} will be killed ${spanText(seconds(timeout))} after it left`
     return wrong(
       `${name} (${id})`,
@@ -58,7 +102,7 @@ export function frameworkFinding(framework: ListedFramework): Finding | undefine
 }
 
 export function overviewFindings(
-  { agents, refused, failed }: Overview,
+  { agents, refused }: Overview,
   leader: string,
 ): readonly Finding[] {
   const found = refused.map(({ address, reason }) =>
@@ -77,15 +121,5 @@ export function overviewFindings(
         `Start agents with '--master=${leader}'; their logs say why they cannot register.`,
       ),
     )
-  const { count, latest } = failed
-  if (latest) {
-    const why = whyEnded({ message: latest.message, reason: latest.state })
-    const what = `${plural(count, 'task')} failed or ${count === 1 ? 'was' : 'were'} lost within ${spanText(minutes(15))}, the last for: ${why}`
-    const todo =
-      latest.state === 'TASK_FAILED'
-        ? `Read what it said: mesos task logs ${quote(latest.id)}`
-        : 'Its framework should start it again elsewhere.'
-    found.push(note(latest.name, what, todo))
-  }
   return found
 }

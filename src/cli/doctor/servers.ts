@@ -45,8 +45,8 @@ export function diskFindings(where: string, { metrics }: Seen, kind: Kind): read
   const what = `the disk with its --work_dir is full but for ${Math.round(free / 1e6)} MB`
   const todo =
     kind === 'agent'
-      ? "Find large sandboxes: 'du -xsh WORK_DIR/slaves/*/frameworks/*/executors/*'; keep old ones for less time by --gc_delay."
-      : "Free space there: without it the master ends. The metric 'log/size_bytes' says how much its log has."
+      ? "Find large sandboxes: 'du -xsh WORK_DIR/slaves/*/frameworks/*/executors/*'; a shorter --gc_delay deletes those of ended tasks sooner, with their logs. WORK_DIR/volumes holds the data of services: delete nothing there."
+      : "Free space there, but delete nothing in the work_dir, which holds the registry: without space the master ends. The metric 'log/size_bytes' says how much its log has."
   return [wrong(where, what, todo)]
 }
 

@@ -1,18 +1,18 @@
 // mesos doctor: checks a cluster for common problems, and says what to do.
 
 import { defineFlags } from '../../base/flags.ts'
-import { clientFlags } from '../client/client-flags.ts'
+import { jobsFlags, servicesFlags } from '../client/scheduler.ts'
 import { examine } from '../doctor/examine.ts'
 import { findingsText, plural } from '../doctor/finding.ts'
 import type { Command } from '../shell/main.ts'
 import { jsonFlag, show } from '../shell/output.ts'
 
-const flags = defineFlags({ ...clientFlags, ...jsonFlag })
+const flags = defineFlags({ ...servicesFlags, ...jobsFlags, ...jsonFlag })
 
 export const doctorCommand: Command<typeof flags> = {
   name: 'mesos doctor',
   summary:
-    'Tries what usually is wrong: addresses, clocks, versions, ports, who leads and votes, disks, agents that are away or refused, rights, frameworks without their scheduler. Prints a line for each trouble, with what to do, and changes nothing. The exit status is 0 only if nothing is wrong; notes do not count.',
+    'Checks for common problems: addresses, clocks, versions, ports, who leads and votes, disks, agents that are away or refused, rights, frameworks without their scheduler, services that are down, waiting or failing, jobs whose last run failed. Prints a line for each problem, with what to do, and changes nothing. The exit status is 0 only if nothing is wrong; notes do not count.',
   flags,
   examples: [
     'mesos doctor',

@@ -3,7 +3,7 @@
 import * as v from 'valibot'
 import { UserError } from '../../base/errors.ts'
 import { type AgentDrain, Drains } from '../../messages/draining.ts'
-import { agentsAt } from '../client/agents.ts'
+import { agentsAt, goneAdvice } from '../client/agents.ts'
 import { leaderOf, type Masters, type Server } from '../client/caller.ts'
 import { readFromMaster } from '../client/http-answer.ts'
 import { hasEnded } from '../client/meant.ts'
@@ -42,7 +42,7 @@ export async function drained(
         'unreachable',
         `Agent ${id} is unreachable. It is drained and marked gone when it is back.`,
         {
-          hint: `If it never comes back: mesos agent gone ${id}`,
+          hint: goneAdvice(id),
         },
       )
     }
@@ -83,7 +83,7 @@ async function look(masters: Masters, id: string): Promise<Seen> {
   if (isIn(registry.gone)) return { state: 'GONE' }
   return {
     state: 'The agent is away; it is drained when it is back.',
-    details: `If it never comes back: mesos agent gone ${id}`,
+    details: goneAdvice(id),
     isUnreachable: isIn(registry.unreachable),
   }
 }

@@ -14,7 +14,7 @@ const drainFlags = defineFlags({
   ...clientFlags,
   ...jsonFlag,
   max_grace_period: flag.duration({
-    help: 'Maximum time for each task to end. Without this flag the kill policy of each task decides.',
+    help: 'Limit the time for each task to be replaced and to end. Without this flag the kill policy of each task decides.',
     min: 0,
     example: '10mins',
   }),
@@ -52,7 +52,7 @@ function command<const F extends Flags>(
 
 export const drainCommand = command('drain', {
   summary:
-    "Kills all tasks of an agent and offers it no more. 'mesos reactivate' puts it back into service once it is drained.",
+    "Kills all tasks of an agent and offers it no more; services start their replacements first. 'mesos reactivate' puts it back into service once it is drained.",
   flags: drainFlags,
   run: async (given, { positional }) => {
     const { max_grace_period: grace, mark_gone, wait } = given

@@ -22,7 +22,7 @@ export function checkDirectory(flag: string, path: string): void {
       throw refuse(
         'path_missing',
         'does not exist',
-        `Create it: ${asOwner(path)}mkdir -p ${quote(path)}`,
+        `Create it: ${asOwner(path)}mkdir -p ${quote(path)}\nIf its disk is not mounted, mount that instead: a new directory has none of the data.`,
       )
     }
     if (code === 'ENOTDIR') {

@@ -77,7 +77,7 @@ const awaitsReplacement = ({ task, kill }: TaskRecord): boolean =>
 
 function waitsFor(agent: AgentRecord | undefined, tasks: readonly Left[]): string {
   if (!agent?.connected) {
-    return 'the agent is away; its tasks are killed when it is back. If it never comes back, mark it gone'
+    return 'the agent is away; its tasks are killed when it is back. If it never comes back, mark it gone, which gives up the data in its volumes'
   }
   const running = tasks.filter(({ record }) => !isTerminal(record.task.state))
   const delayed = running.filter(({ record }) => awaitsReplacement(record))

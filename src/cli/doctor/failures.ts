@@ -1,0 +1,97 @@
+// Attributes recent task failures to their owners, or to an agent. Pure.
+//
+// An owner is a service, a job, or any other framework. Failures are the owner's unless there is
+// evidence against the agent. All findings are notes: the failures may be over, and schedulers
+// report what is failing now.
+
+import { addressText } from '../../lists/address.ts'
+import { type ListedTask, RECENT_SECONDS } from '../../messages/list.ts'
+import { quote } from '../servers/work-dir.ts'
+import { whyEnded } from '../shell/task-end.ts'
+import { type Finding, note, plural, spanText } from './finding.ts'
+import { schedulerKind } from './members.ts'
+
+/** A task that has run for this long works. A crashing task is running, too, for a moment. */
+const MIN_RUNNING_SECONDS = 10
+/** Tasks that started longer than this before a failure may be of another version. */
+const SAME_ROLLOUT_SECONDS = 60
+const RECENTLY = `within ${spanText(RECENT_SECONDS * 1000)}`
+
+export interface RecentTasks {
+  /** Tasks that failed or were lost, the latest first. */
+  readonly failed: readonly ListedTask[]
+  /** Tasks that are running or have finished. */
+  readonly others: readonly ListedTask[]
+  readonly activeAgents: number
+  readonly nowSeconds: number
+}
+
+export function failureFindings(recent: RecentTasks): readonly Finding[] {
+  // A lost task says nothing about launches on its agent.
+  const crashed = recent.failed.filter(({ state }) => state === 'TASK_FAILED')
+  const blamed = groups(crashed, task => task.slave_id).flatMap(
+    tasks => blameAgent(tasks, crashed, recent) ?? [],
+  )
+  const explained = new Set(blamed.flatMap(({ tasks }) => tasks))
+  const rest = recent.failed.filter(task => !explained.has(task))
+  return [...blamed.map(({ finding }) => finding), ...groups(rest, ownerOf).map(ownerFinding)]
+}
+
+/** `here`: the failed tasks of one agent. Returns those that the agent is blamed for. */
+function blameAgent(
+  here: readonly ListedTask[],
+  crashed: readonly ListedTask[],
+  { others, activeAgents, nowSeconds }: RecentTasks,
+): { readonly tasks: readonly ListedTask[]; readonly finding: Finding } | undefined {
+  const isHere = ({ slave_id }: ListedTask): boolean => slave_id === here[0]!.slave_id
+  const sinceSeconds = (here.at(-1)!.ended ?? nowSeconds) - SAME_ROLLOUT_SECONDS
+  const working = others.filter(
+    ({ state, healthy, started = 0 }) =>
+      started >= sinceSeconds &&
+      healthy !== false &&
+      (state === 'TASK_FINISHED' || nowSeconds - started >= MIN_RUNNING_SECONDS),
+  )
+  const failElsewhere = new Set(crashed.filter(task => !isHere(task)).map(programOf))
+  const workHere = new Set(working.filter(isHere).map(programOf))
+  const work = new Set(working.map(programOf))
+  const onlyHere = here.filter(task => !failElsewhere.has(programOf(task)))
+  const workElsewhere = onlyHere.filter(
+    task => work.has(programOf(task)) && !workHere.has(programOf(task)),
+  )
+  const blame = (tasks: readonly ListedTask[], evidence: string) => {
+    const latest = tasks[0]!
+    const what = `${plural(tasks.length, 'task')} ${evidence} failed on this agent ${RECENTLY}, the last for: ${reasonOf(latest)}`
+    const todo = `Check the agent's log and its machine, and read the task's output: mesos task logs ${quote(latest.id)}`
+    return { tasks, finding: note(addressText(latest) || latest.slave_id, what, todo) }
+  }
+  if (workElsewhere.length > 1) return blame(workElsewhere, 'that work on other agents')
+  // On the only agent of a cluster, all tasks that fail do so there.
+  const owners = new Set(onlyHere.map(ownerOf)).size
+  if (owners < 2 || workHere.size > 0 || activeAgents < 2) return undefined
+  return blame(onlyHere, `of ${owners} owners`)
+}
+
+function ownerFinding(tasks: readonly ListedTask[]): Finding {
+  const latest = tasks[0]!
+  const isOneProgram = tasks.every(({ name }) => name === latest.name)
+  const where = isOneProgram ? latest.name.replace(/^ChronosTask:/, 'job ') : latest.framework
+  const what = `${plural(tasks.length, 'task')} failed or ${tasks.length === 1 ? 'was' : 'were'} lost ${RECENTLY}, the last for: ${reasonOf(latest)}`
+  const todo =
+    latest.state === 'TASK_FAILED'
+      ? `Read its output: mesos task logs ${quote(latest.id)}`
+      : 'Its framework should start it again elsewhere.'
+  return note(where, what, todo)
+}
+
+const reasonOf = ({ message, state }: ListedTask): string => whyEnded({ message, reason: state })
+
+const programOf = ({ framework_id, name }: ListedTask): string => `${framework_id} ${name}`
+
+const ownerOf = (task: ListedTask): string =>
+  schedulerKind(task.framework) ? programOf(task) : task.framework_id
+
+function groups(tasks: readonly ListedTask[], keyOf: (task: ListedTask) => string): ListedTask[][] {
+  const byKey = new Map<string, ListedTask[]>()
+  for (const task of tasks) byKey.set(keyOf(task), [...(byKey.get(keyOf(task)) ?? []), task])
+  return [...byKey.values()]
+}

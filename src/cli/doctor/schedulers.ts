@@ -1,0 +1,73 @@
+// Asks the schedulers of services and jobs about their workloads.
+
+import * as v from 'valibot'
+import { UserError } from '../../base/errors.ts'
+import type { ListedFramework } from '../../messages/list.ts'
+import { type Masters, type Server, serverAt } from '../client/caller.ts'
+import { answerOf, readFrom, understood } from '../client/http-answer.ts'
+import { schedulerAddress } from '../client/scheduler-address.ts'
+import { jobsAt } from '../jobs/api.ts'
+import { type Finding, wrong } from './finding.ts'
+import { SCHEDULERS, type SchedulerKind, schedulerKind } from './members.ts'
+import { appFinding, jobFinding, Service, Volume, volumeFinding } from './workloads.ts'
+
+/** The flags `--marathon` and `--chronos`, beside those of the masters. */
+export type Targets = Masters & { readonly [K in SchedulerKind]?: string | undefined }
+
+const NOT_FOUND = 404
+const UNEXPECTED = 'not what mesos-marathon does'
+
+/** Asks the scheduler that a flag names, or else all that are connected to the master. */
+export async function schedulerFindings(
+  given: Targets,
+  frameworks: readonly ListedFramework[],
+): Promise<readonly Finding[]> {
+  const asked = (['marathon', 'chronos'] as const).flatMap(kind => {
+    const address = given[kind]
+    if (address !== undefined) {
+      return [serverAt(schedulerAddress(address)!, given).then(server => ask(kind, server))]
+    }
+    return frameworks
+      .filter(({ name, state }) => state === 'active' && schedulerKind(name) === kind)
+      .map(async ({ name, webui_url: url }) => {
+        const advertised = schedulerAddress(url)
+        // Any framework can register under this name, so it gets no credentials.
+        if (advertised !== undefined) return ask(kind, { address: advertised })
+        const what = `its ${SCHEDULERS[kind]} could not be checked: it advertises no HTTP address`
+        return [wrong(name, what, `Give its address with '--${kind}=HOST:PORT'.`)]
+      })
+  })
+  return (await Promise.all(asked)).flat()
+}
+
+async function ask(kind: SchedulerKind, server: Server): Promise<readonly Finding[]> {
+  try {
+    if (kind === 'marathon') return await askServices(server)
+    return (await jobsAt(server)).flatMap(job => jobFinding(job) ?? [])
+  } catch (error) {
+    if (!(error instanceof UserError)) throw error
+    const what = `its ${SCHEDULERS[kind]} could not be checked: ${error.message.replace(/\.$/, '')}`
+    const todo =
+      error.code === 'unauthenticated'
+        ? `Give valid credentials, and '--${kind}=${server.address}': they are sent only to an address that you name.`
+        : `Check its log, and that its port can be reached; '--${kind}=HOST:PORT' names another address.`
+    return [wrong(`mesos-${kind}`, what, todo)]
+  }
+}
+
+async function askServices(server: Server): Promise<readonly Finding[]> {
+  const path = '/v2/apps?embed=apps.status&embed=apps.counts&embed=apps.lastTaskFailure'
+  const [{ apps }, answer] = await Promise.all([
+    readFrom(server, path, v.object({ apps: v.array(Service) }), { what: UNEXPECTED }),
+    answerOf(server, '/v2/volumes'),
+  ])
+  // Older schedulers do not list volumes.
+  const { volumes } =
+    answer.status === NOT_FOUND
+      ? { volumes: [] }
+      : understood(server, answer, v.object({ volumes: v.array(Volume) }), UNEXPECTED)
+  return [
+    ...apps.flatMap(app => appFinding(app, Date.now()) ?? []),
+    ...volumes.flatMap(volume => volumeFinding(volume) ?? []),
+  ]
+}

@@ -1,0 +1,80 @@
+// Problems of services, their volumes, and jobs, as their schedulers report them. Pure.
+
+import * as v from 'valibot'
+import { seconds } from '../../base/duration.ts'
+import type { Job } from '../jobs/api.ts'
+import { quote } from '../servers/work-dir.ts'
+import { whyEnded } from '../shell/task-end.ts'
+import { type Finding, note, plural, wrong } from './finding.ts'
+
+/** With a scheduler that reports no `status`, a service is failing for this long after a failure. */
+const FAILING_WINDOW_MS = seconds(30)
+
+export const Service = v.object({
+  id: v.string(),
+  instances: v.number(),
+  healthChecks: v.optional(v.array(v.unknown()), []),
+  tasksRunning: v.optional(v.number(), 0),
+  tasksHealthy: v.optional(v.number(), 0),
+  deployments: v.optional(v.array(v.unknown()), []),
+  waitsFor: v.optional(v.string(), ''),
+  lastTaskFailure: v.optional(v.object({ message: v.optional(v.string()), timestamp: v.string() })),
+  status: v.optional(v.object({ state: v.string() })),
+})
+export type Service = v.InferOutput<typeof Service>
+
+export function appFinding(app: Service, nowMs: number): Finding | undefined {
+  const { id, instances, waitsFor, lastTaskFailure: failure } = app
+  const state = app.status?.state ?? inferState(app, nowMs)
+  if (state === 'stopped') return undefined
+  const isChecked = app.healthChecks.length > 0
+  const available = isChecked ? app.tasksHealthy : app.tasksRunning
+  const count = `${available} of ${plural(instances, 'instance')} ${isChecked ? 'healthy' : 'running'}`
+  const logs = `Read its output: mesos service logs ${quote(id)}`
+  const inspect = `Show the details: mesos service inspect ${quote(id)}`
+  const problem = (what: string, why: string, todo: string): Finding =>
+    wrong(`service ${id}`, `${what} (${count})${why && `: ${why.replace(/\.$/, '')}`}`, todo)
+  if (state === 'failing') return problem('it is failing', whyEnded(failure ?? {}), logs)
+  if (state === 'waiting') return problem('it is waiting', waitsFor, inspect)
+  if (available === 0 && instances > 0) return problem('it is down', waitsFor, logs)
+  if (state === 'deploying' && app.deployments.length > 0) {
+    return note(`service ${id}`, `it is being deployed (${count})`, inspect)
+  }
+  const isComplete = state === 'running' && available >= instances
+  return isComplete ? undefined : problem('it is degraded', waitsFor, logs)
+}
+
+function inferState(app: Service, nowMs: number): string {
+  if (app.instances === 0) return 'stopped'
+  const failedAtMs = Date.parse(app.lastTaskFailure?.timestamp ?? '')
+  if (nowMs - failedAtMs < FAILING_WINDOW_MS) return 'failing'
+  if (app.waitsFor !== '') return 'waiting'
+  return app.deployments.length > 0 ? 'deploying' : 'running'
+}
+
+export const Volume = v.object({
+  name: v.string(),
+  state: v.string(),
+  replica: v.nullish(v.number()),
+  appId: v.nullish(v.string()),
+})
+
+export function volumeFinding(volume: v.InferOutput<typeof Volume>): Finding | undefined {
+  const { name, state, replica, appId } = volume
+  if (state !== 'available' || (appId && typeof replica === 'number')) return undefined
+  return note(
+    `volume ${name}`,
+    'no service uses it, and its data is kept',
+    "Nothing needs to be done; 'mesos volume list' shows it.",
+  )
+}
+
+export function jobFinding({ name, status, reason }: Job): Finding | undefined {
+  if (status === 'failure') {
+    const todo = `Read its output: mesos job logs ${quote(name)}`
+    return wrong(`job ${name}`, 'its last run failed', todo)
+  }
+  if (reason === undefined) return undefined
+  const what = `a run is waiting: ${reason.replace(/\.$/, '')}`
+  return note(`job ${name}`, what, "'mesos job list' shows when it starts.")
+}
