@@ -3,7 +3,7 @@
 import type { App } from '../src/services/model/app.ts'
 import type { Instance } from '../src/services/model/instance.ts'
 import { decide } from '../src/services/reconcile/decide.ts'
-import type { Change, Facts } from '../src/services/reconcile/decision.ts'
+import type { Change, Facts } from '../src/services/model/decision.ts'
 import { appOf, CHECKS, GOOD, NOW, several, V2 } from '../test/services/reconcile/samples.ts'
 import { experiment } from './harness.ts'
 

@@ -1,49 +1,55 @@
-// The scheduler of long-running services: Marathon's API, its behaviour, and state that survives this process.
+// The scheduler of services, with Marathon's API: one actor that routes each event to the function
+// that serves it. The functions share the state in state/context.ts.
+//
+//   people ──HTTP──▶ api/ ──▶ tree/ ──▶ deployment/ ─┐ desired state
+//                      └────▶ volumes/ ──────────────┤
+//   master ──statuses──▶ reconcile/updates.ts ───────┤ observed state
+//                                                    ▼
+//                         reconcile/reconciler.ts ──▶ store ──▶ kills
+//                                                    │ queue
+//                                                    ▼
+//   master ──offers──▶ volumes/discovery.ts ──▶ placement/offers.ts ──▶ store ──▶ launches
+//
+// Nothing is sent to the master before it is stored, so the next leader knows all that may run.
 
 import type { Timer } from '../actors/clock.ts'
 import { addressOf } from '../actors/pid.ts'
 import { type Deferred, deferred } from '../base/deferred.ts'
+import { seconds } from '../base/duration.ts'
 import type { Store } from '../failover/store.ts'
 import {
   type FrameworkDescription,
-  isTerminal,
   type Offer,
   Scheduler,
   type TaskStatus,
 } from '../framework/framework.ts'
-import type { FailureEvent } from '../framework/scheduler.ts'
-import type { MasterInfo } from '../messages/agent.ts'
+import type { FailureEvent, SchedulerErrorCode } from '../framework/scheduler.ts'
 import type { AgentID, ExecutorID, FrameworkID } from '../messages/ids.ts'
+import type { OperationStatus } from '../messages/operation.ts'
 import { installRoutes } from './api/routes.ts'
-import { Invalid } from './definition/invalid.ts'
-import { Appetite } from './placement/demand.ts'
-import { ServiceState } from './state/state.ts'
-import { Caretaker, type Errands } from './reconcile/reconciler.ts'
-import { Changes } from './deployment/deployments.ts'
-import { failedChecks } from './state/check-events.ts'
-import { type Ask, Checker } from './reconcile/checker.ts'
-import { Desk } from './engine/desk.ts'
-import { healthChanged, instanceChanged, statusUpdate } from './state/events.ts'
-import { killPolicy } from './reconcile/kill-policy.ts'
-import { Listeners } from './engine/listeners.ts'
-import { logControl } from './state/log-control.ts'
-import { isKillUnheard, stillWanted } from './engine/orders.ts'
-import { Pace } from './reconcile/pace.ts'
-import { Placements } from './placement/offers.ts'
-import { Reviver } from './engine/reviver.ts'
-import type { About } from './state/context.ts'
-import { AGENTS_BACK_MS, FIRST_RECONCILIATION_MS, type Settings } from './state/settings.ts'
-import { instanceOfTask } from './model/ids.ts'
-import { OfferedAgents } from './state/offered-agents.ts'
-import { type App, agentChecks } from './model/app.ts'
+import { rollBackFailed } from './deployment/deployments.ts'
 import type { Instance } from './model/instance.ts'
-import { checked } from './model/health.ts'
-import { heard } from './reconcile/status.ts'
+import { OfferDemand } from './placement/demand.ts'
+import { stillWanted, useOffers } from './placement/offers.ts'
+import { type Ask, Checker } from './reconcile/checker.ts'
+import { isKillUnconfirmed, killPolicy } from './reconcile/kill-policy.ts'
+import { Pace } from './reconcile/pace.ts'
+import { type Effects, reconcile } from './reconcile/reconciler.ts'
+import { applyUpdate, forgetTasks } from './reconcile/updates.ts'
+import { type About, newContext, type ServiceContext } from './state/context.ts'
+import { logControl } from './state/log-control.ts'
+import { AGENTS_BACK_MS, FIRST_RECONCILIATION_MS, type Settings } from './state/settings.ts'
+import { ServiceState } from './state/state.ts'
+import { applyProbe, discoverVolumes, PROBE_TASK } from './volumes/discovery.ts'
+import { applyOperationStatus } from './volumes/lifecycle.ts'
+import { migrateVolumes } from './volumes/migration.ts'
 
-/** Minimum delay of the upkeep timer, so that deadlines close to each other are handled in one round. */
-const LEAST_PAUSE_MS = 100
-/** Timeout of the wait for offers. The master makes offers each second, if it has any. */
-const OFFERS_MS = 5_000
+/** Minimum delay of the timer, so that deadlines close to each other are handled in one round. */
+const MIN_DELAY_MS = 100
+/** The master makes offers each second, if it has any. */
+const OFFERS_TIMEOUT_MS = seconds(5)
+/** How long an offer is declined that may be needed soon. */
+const DEFER_MS = seconds(2)
 
 export interface MarathonOptions {
   readonly store: Store
@@ -53,7 +59,7 @@ export interface MarathonOptions {
   readonly about: Omit<About, 'leader'>
   /** Sends the requests of checks that agents cannot do. */
   readonly ask: Ask
-  /** Asks the master at this URL for an upper bound of the number of agents; undefined if it does not say. */
+  /** Asks the master at this URL for an upper bound of the number of agents. */
   readonly countAgents?: (masterPage: string) => Promise<number | undefined>
   /** Ends this process, so that another one leads. */
   readonly resign: () => void
@@ -62,32 +68,22 @@ export interface MarathonOptions {
 export class Marathon extends Scheduler {
   override readonly idPrefix = 'marathon'
   override readonly failureEnds = 'process'
-  readonly books: ServiceState
-  readonly caretaker: Caretaker
-  readonly settings: Settings
+  readonly state: ServiceState
+  /** Available once the actor is initialized. */
+  services!: ServiceContext
   readonly #options: MarathonOptions
-  readonly #changes: Changes
-  readonly #checker: Checker
-  readonly #agents: OfferedAgents
-  #placements!: Placements
-  #round: Deferred<void> | undefined
   readonly #pace = new Pace()
-  #again: Timer | undefined
+  #checker!: Checker
+  #demand!: OfferDemand
+  #round: Deferred<void> | undefined
+  #timer: Timer | undefined
   /** Resolved when the next offers arrive. */
-  #offered: Deferred<void> | undefined
-  readonly #appetite = new Appetite()
-  readonly #reviver = new Reviver({
-    now: () => this.clock.now(),
-    delay: (ms, run) => this.delay(ms, run),
-    offers: () => this.#agents.size,
-    ...{ revive: () => this.revive(), suppress: () => this.suppress() },
-  })
-  readonly #listeners = new Listeners(() => this.clock.wall())
+  #nextOffers: Deferred<void> | undefined
 
   constructor(options: MarathonOptions) {
-    const { store, master, framework, settings, ask } = options
-    const books = new ServiceState(store.tables)
-    const { frameworkId } = books
+    const { store, master, framework, settings } = options
+    const state = new ServiceState(store.tables)
+    const { frameworkId } = state
     super({
       master,
       framework: {
@@ -103,58 +99,153 @@ export class Marathon extends Scheduler {
       },
     })
     this.#options = options
-    this.books = books
-    this.settings = settings
-    this.#agents = new OfferedAgents(settings.declineMs)
-    this.caretaker = new Caretaker(books, settings, this.#agents)
-    this.#changes = new Changes(books, settings)
-    this.#checker = new Checker({
-      ask,
-      find: id => this.#find(id),
-      delay: (ms, run) => this.delay(ms, run),
-      resume: promise => this.resume(promise),
-      healthy: (instance, index, result) => {
-        const now = this.#find(instance.id)
-        if (!now) return
-        const after = checked(now.app, now.instance, index, result, this.clock.wall())
-        this.#know(now.instance, after)
-      },
-      ready: ({ id }) => {
-        const now = this.books.instances.get(id)
-        if (now) this.#know(now, { ...now, isReady: true })
-      },
-    })
+    this.state = state
+    migrateVolumes(state)
   }
 
   protected override async initialize(): Promise<void> {
-    await super.initialize()
-    this.#placements = new Placements(this.books, this.settings, this.random, this.#agents)
-    const { books, caretaker } = this
-    const desk = new Desk({
-      ...{ books, caretaker },
-      ...{ changes: this.#changes, placements: this.#placements, listeners: this.#listeners },
-      log: logControl(this.log, (ms, then) => this.delay(ms, then)),
-      responses: this.#checker.responses,
-      nowMs: () => this.clock.wall(),
-      uuid: () => this.random.uuid(),
-      about: () => this.#about(),
-      settle: () => this.settle(),
+    const { settings, about, ask, resign } = this.#options
+    const delay = (ms: number, run: () => unknown): Timer => this.delay(ms, run)
+    const s = newContext(this.state, settings, {
+      log: this.log,
+      logControl: logControl(this.log, delay),
+      random: this.random,
+      now: () => this.clock.wall(),
+      about: () => ({ ...about, leader: addressOf(this.self), masterPage: this.masterPage }),
+      commit: () => this.#commit(),
       countAgents: () => this.#countAgents(),
-      seeAgents: () => this.#seeAgents(),
-      resign: this.#options.resign,
+      refreshOffers: () => this.#refreshOffers(),
+      resign,
     })
-    installRoutes(desk, {
+    this.services = s
+    this.#checker = new Checker(s, { ask, delay, resume: promise => this.resume(promise) })
+    this.#demand = new OfferDemand(s, {
+      now: () => this.clock.now(),
+      delay,
+      revive: () => this.revive(),
+      suppress: () => this.suppress(),
+    })
+    await super.initialize()
+    installRoutes(s, {
       route: (...route) => this.route(...route),
       open: closed => this.stream({ onClosed: closed }),
     })
-    for (const { id } of this.books.instances.values()) this.#watch(id)
-    this.#reconcileIn(FIRST_RECONCILIATION_MS)
-    void this.settle()
+    for (const instance of this.state.instances.values()) this.#checker.watch(instance)
+    this.#reconcileTasksIn(FIRST_RECONCILIATION_MS)
+    void this.#commit()
   }
 
-  #about(): About {
-    const { masterPage } = this
-    return { ...this.#options.about, leader: addressOf(this.self), masterPage }
+  // Events from the master
+
+  protected override async subscribed({ value }: FrameworkID): Promise<void> {
+    const isFirst = this.state.frameworkId === undefined
+    const eventType = `scheduler_${isFirst ? 'registered' : 'reregistered'}_event`
+    this.services.events.emit({ eventType, frameworkId: value, master: this.masterPage })
+    this.state.frameworkId = value
+    this.#demand.reset()
+    this.#retryKills()
+    this.delay(AGENTS_BACK_MS, () => this.#retryKills())
+    await this.#commit()
+  }
+
+  protected override disconnected(): void {
+    this.services.events.emit({ eventType: 'scheduler_disconnected_event' })
+  }
+
+  protected override message(agent: AgentID, executor: ExecutorID, data: Uint8Array): void {
+    this.services.events.emit({
+      eventType: 'framework_message_event',
+      slaveId: agent.value,
+      executorId: executor.value,
+      message: Buffer.from(data).toString('base64'),
+    })
+  }
+
+  protected override async error(message: string, code?: SchedulerErrorCode): Promise<void> {
+    await super.error(message, code)
+    if (code !== 'framework_removed') return
+    // The next process subscribes as a new framework.
+    forgetTasks(this.services)
+    await this.#store()
+  }
+
+  protected override async offers(offers: readonly Offer[]): Promise<void> {
+    const s = this.services
+    const spaces = s.agents.offered(offers, s.now())
+    this.#nextOffers?.resolve()
+    const probes = new Map(spaces.map(space => [space, discoverVolumes(s, space)]))
+    for (const value of new Set([...probes.values()].flat()))
+      this.reconcile([{ task_id: { value: PROBE_TASK }, agent_id: { value } }])
+    if (this.#resizeGlobalApps()) await this.#commit()
+    const { uses, isCut } = useOffers(s, spaces)
+    // Decline at once: an app that is added during the write below revives offers, and a later
+    // decline would undo that.
+    for (const { space, operations, isDeferred } of uses) {
+      if (operations.length > 0) continue
+      const isNeededSoon = isDeferred || probes.get(space)!.length > 0
+      const ms = isNeededSoon ? Math.min(DEFER_MS, s.settings.declineMs) : s.settings.declineMs
+      this.decline(space.offer, { refuse_seconds: ms / 1000 })
+    }
+    const accepted = uses.filter(({ operations }) => operations.length > 0)
+    if (accepted.length === 0 && !this.state.hasChanges) return
+    await this.#commit()
+    for (const { space, operations } of accepted)
+      this.accept(space.offer, stillWanted(operations, this.state.instances), { refuse_seconds: 0 })
+    if (isCut && s.queue.size > 0) this.#demand.revive()
+  }
+
+  protected override failure({ agent_id, executor_id }: FailureEvent): void {
+    if (!agent_id || executor_id) return
+    this.services.agents.lost(agent_id.value)
+    this.services.globalApps.lost(agent_id.value)
+    if (this.#resizeGlobalApps()) void this.#commit()
+  }
+
+  protected override async update(status: TaskStatus): Promise<void> {
+    if (status.task_id.value === PROBE_TASK) {
+      applyProbe(this.services, status)
+      return this.#commit()
+    }
+    const { instance, kill, events } = applyUpdate(this.services, status)
+    await this.#commit()
+    if (kill) this.kill(status.task_id, status.agent_id)
+    if (instance) this.#checker.watch(instance)
+    this.services.events.emit(...events)
+  }
+
+  protected override operationUpdate(status: OperationStatus): Promise<void> {
+    applyOperationStatus(this.services, status)
+    return this.#commit()
+  }
+
+  /** Agents have come or gone, which changes the size of global apps. False if there are none. */
+  #resizeGlobalApps(): boolean {
+    const { globalApps, dirty } = this.services
+    for (const id of globalApps.ids) dirty.add(id)
+    return globalApps.ids.length > 0
+  }
+
+  // Requests to the master
+
+  /** A kill may have been lost with the master that was to pass it on. */
+  #retryKills(): void {
+    for (const it of this.state.instances.values())
+      if (isKillUnconfirmed(it)) this.kill({ value: it.taskId }, { value: it.agentId })
+  }
+
+  #reconcileTasksIn(ms: number): void {
+    this.delay(ms, () => {
+      const tasks = [...this.state.instances.values()]
+        .filter(({ goal }) => goal !== 'rest')
+        .map(({ taskId, agentId }) => ({
+          task_id: { value: taskId },
+          agent_id: { value: agentId },
+        }))
+      if (tasks.length > 0) this.reconcile(tasks)
+      // Without a list, the master reports all tasks, including those that the state lacks.
+      this.reconcile()
+      this.#reconcileTasksIn(this.#options.settings.reconciliationMs)
+    })
   }
 
   async #countAgents(): Promise<number | undefined> {
@@ -163,229 +254,61 @@ export class Marathon extends Scheduler {
     return count && this.resume(count.catch(() => undefined))
   }
 
-  /** Revives offers and waits for them, to learn which resources the agents have free. */
-  async #seeAgents(): Promise<void> {
-    const offered = deferred()
-    this.#offered = offered
-    this.#reviver.forget()
+  async #refreshOffers(): Promise<void> {
+    const offered = (this.#nextOffers ??= deferred())
+    this.#demand.reset()
     this.revive()
-    this.delay(OFFERS_MS, () => offered.resolve())
+    this.delay(OFFERS_TIMEOUT_MS, () => offered.resolve())
     await this.resume(offered.promise)
-    this.#offered = undefined
+    this.#nextOffers = undefined
   }
 
-  // From the master
-
-  protected override async subscribed({ value }: FrameworkID, _: MasterInfo | undefined) {
-    const isFirst = this.books.frameworkId === undefined
-    const eventType = `scheduler_${isFirst ? 'registered' : 'reregistered'}_event`
-    this.#listeners.tell({ eventType, frameworkId: value, master: this.masterPage })
-    this.books.frameworkId = value
-    this.#appetite.forget()
-    this.#reviver.forget()
-    this.#killAgain()
-    this.delay(AGENTS_BACK_MS, () => this.#killAgain())
-    await this.settle()
-  }
-
-  /** A kill may have been lost with the master that was to pass it on. */
-  #killAgain(): void {
-    for (const it of this.books.instances.values())
-      if (isKillUnheard(it)) this.kill({ value: it.taskId }, { value: it.agentId })
-  }
-
-  protected override disconnected(): void {
-    this.#listeners.tell({ eventType: 'scheduler_disconnected_event' })
-  }
-
-  protected override message(agent: AgentID, executor: ExecutorID, data: Uint8Array): void {
-    this.#listeners.tell({
-      eventType: 'framework_message_event',
-      slaveId: agent.value,
-      executorId: executor.value,
-      message: Buffer.from(data).toString('base64'),
-    })
-  }
-
-  protected override async error(message: string): Promise<void> {
-    this.log.error({ reason: message }, 'the master refuses this framework')
-    if (!message.includes('removed')) return
-    // The master has killed all tasks of a framework that was away for too long. The next process begins as a new one.
-    this.books.frameworkId = undefined
-    for (const instance of this.books.instances.values()) this.books.remove(instance)
-    await this.resume(this.#options.store.commit(this.books.takeChanges()))
-  }
-
-  protected override async offers(offers: readonly Offer[]): Promise<void> {
-    const nowMs = this.clock.wall()
-    const spaces = this.#agents.offered(offers, nowMs)
-    this.#offered?.resolve()
-    if (this.#lookEverywhere()) await this.settle()
-    const { uses, left, isCut } = this.#placements.place(spaces, this.caretaker.queue, nowMs)
-    for (const [id, wanted] of left) this.caretaker.placed(id, wanted)
-    // Decline at once: an app that is added during the write below revives offers, and a later decline would undo that revive.
-    for (const { offer, operations } of uses)
-      if (operations.length === 0)
-        this.decline(offer, { refuse_seconds: this.settings.declineMs / 1000 })
-    const launches = uses.filter(({ operations }) => operations.length > 0)
-    if (launches.length === 0) return
-    // Instances are stored before they are launched, so that the next leader knows of each task that may run.
-    await this.settle()
-    for (const { offer, operations } of launches)
-      this.accept(offer, stillWanted(operations, this.books.instances), { refuse_seconds: 0 })
-    if (isCut && this.caretaker.queue.size > 0) this.#reviver.ask()
-  }
-
-  protected override failure({ agent_id, executor_id }: FailureEvent): void {
-    if (!agent_id || executor_id) return
-    this.#agents.lost(agent_id.value)
-    this.caretaker.everywhere.lost(agent_id.value)
-    if (this.#lookEverywhere()) void this.settle()
-  }
-
-  /** Agents have come or gone, which changes how many instances some apps have. False if there are no such apps. */
-  #lookEverywhere(): boolean {
-    const { ids } = this.caretaker.everywhere
-    for (const id of ids) this.caretaker.changed(id)
-    return ids.length > 0
-  }
-
-  protected override async update(status: TaskStatus): Promise<void> {
-    const { task_id, agent_id, state, message = '' } = status
-    const id = instanceOfTask(task_id.value)
-    const instance = id === undefined ? undefined : this.books.instances.get(id)
-    if (!instance) {
-      const isOver = isTerminal(state) || state === 'TASK_UNREACHABLE' || state === 'TASK_UNKNOWN'
-      if (!isOver) this.kill(task_id, agent_id)
-      this.#listeners.tell({
-        eventType: 'unknown_instance_terminated_event',
-        instanceId: id ?? task_id.value,
-      })
-      return
-    }
-    const nowMs = this.clock.wall()
-    const app = this.books.definitionOf(instance)
-    const checks = app ? agentChecks(app) : []
-    const { instance: next, kill, failure, delay } = heard(instance, status, nowMs, checks)
-    if (next) this.books.put(next)
-    else this.books.remove(instance)
-    if (failure) this.caretaker.blame(failure)
-    if (app && delay === 'grow') this.caretaker.backoffs.failed(app, nowMs, instance.version)
-    if (delay === 'reset') this.caretaker.backoffs.reset(instance.appId)
-    this.caretaker.changed(instance.appId)
-    await this.settle()
-    if (kill) this.kill(task_id, agent_id)
-    if (next) this.#watch(next.id)
-    const shown = next ?? { ...instance, state }
-    this.#listeners.tell(statusUpdate(shown, message), instanceChanged(shown))
-    this.#tellHealth(app, instance, shown)
-  }
-
-  #tellHealth(app: App | undefined, before: Instance, after: Instance): void {
-    const { health } = after
-    if (app) this.#listeners.tell(...failedChecks(app, before, after))
-    const wasAlive = before.health.every(result => result?.alive)
-    const isAlive = health.every(result => result?.alive)
-    if (health.length > 0 && (wasAlive !== isAlive || before.health.length === 0))
-      this.#listeners.tell(...healthChanged({ ...before, health }, isAlive))
-  }
-
-  #find(id: string) {
-    const instance = this.books.instances.get(id)
-    const app = instance && this.books.definitionOf(instance)
-    return app && { instance, app }
-  }
-
-  #watch(id: string): void {
-    const found = this.#find(id)
-    if (found) this.#checker.watch(found.instance, found.app)
-  }
-
-  /** Records the result of a health or readiness check that the leader did itself. */
-  #know(before: Instance, after: Instance): void {
-    this.books.put(after)
-    this.caretaker.changed(after.appId)
-    void this.settle()
-    this.#tellHealth(this.books.definitionOf(before), before, after)
-  }
-
-  #reconcileIn(ms: number): void {
-    this.delay(ms, () => {
-      const known = [...this.books.instances.values()].filter(({ goal }) => goal !== 'rest')
-      const tasks = known.map(({ taskId, agentId }) => ({
-        task_id: { value: taskId },
-        agent_id: { value: agentId },
-      }))
-      if (tasks.length > 0) this.reconcile(tasks)
-      // Without a list, the master reports all tasks, including those that are not in the books.
-      this.reconcile()
-      this.#reconcileIn(this.settings.reconciliationMs)
-    })
-  }
-
-  // Upkeep
+  // Rounds of reconciliation
 
   /**
-   * Decides what follows from all changes so far, stores it, and does it. Changes that wait in the mailbox are served first, so that many of
-   * them cost one decision and one write. With thousands of instances a round waits a little for more changes.
+   * Reconciles, stores the result, and acts on it. Events that wait in the mailbox are served first,
+   * so that many changes cost one decision and one write.
    */
-  settle(): Promise<void> {
+  #commit(): Promise<void> {
     if (!this.#round) {
       const round = deferred()
       this.#round = round
-      const restMs = this.#pace.restMs(this.clock.now())
-      if (restMs > 0) this.delay(restMs, () => this.#settle(round))
-      else this.dispatch(() => this.#settle(round))
+      const waitMs = this.#pace.restMs(this.clock.now())
+      if (waitMs > 0) this.delay(waitMs, () => this.#runRound(round))
+      else this.dispatch(() => this.#runRound(round))
     }
     return this.#round.promise
   }
 
-  async #settle(round: Deferred<void>): Promise<void> {
+  /** The decisions of one round. The simulator checks them here. */
+  decide(): Effects {
+    return reconcile(this.services)
+  }
+
+  async #runRound(round: Deferred<void>): Promise<void> {
+    const s = this.services
     this.#round = undefined
     const fromMs = this.clock.now()
-    const errands = this.caretaker.settle(this.clock.wall())
+    const { kills, events, failed, againAtMs } = this.decide()
     this.#pace.took(fromMs, this.clock.now())
-    for (const failed of errands.failed) this.#giveUp(failed)
-    this.#again?.cancel()
-    if (errands.againAtMs !== Infinity) {
-      const ms = Math.max(LEAST_PAUSE_MS, errands.againAtMs - this.clock.wall())
-      this.#again = this.delay(ms, () => this.settle())
-    }
-    await this.resume(this.#options.store.commit(this.books.takeChanges()))
-    for (const instance of errands.kills) {
-      const policy = killPolicy(this.books, instance, this.settings.defaults)
-      this.kill({ value: instance.taskId }, { value: instance.agentId }, policy)
-    }
-    this.#listeners.tell(...errands.events)
+    const rollbacks = failed.flatMap(progress => rollBackFailed(s, progress))
+    if (failed.length > 0) void this.#commit()
+    this.#timer?.cancel()
+    if (againAtMs !== Infinity)
+      this.#timer = this.delay(Math.max(MIN_DELAY_MS, againAtMs - s.now()), () => this.#commit())
+    await this.#store()
+    for (const instance of kills) this.#killInstance(instance)
+    for (const event of [...events, ...rollbacks]) s.events.emit(event)
     round.resolve()
-    this.#ask()
+    if (this.isSubscribed) this.#demand.update(this.#nextOffers !== undefined)
   }
 
-  /** Rolls a failed deployment back. If that is not possible, its apps stay as they are, as after a deployment that was stopped. */
-  #giveUp(failed: Errands['failed'][number]): void {
-    const { id, after } = failed.deployment
-    let apps: readonly string[] = Object.keys(after)
-    try {
-      const rollbackOf = failed.reason ?? 'failed'
-      const terms = { nowMs: this.clock.wall(), id: this.random.uuid(), rollbackOf }
-      const begun = this.#changes.giveUp(failed, terms)
-      this.#listeners.tell(...begun.events)
-      apps = begun.apps
-    } catch (error) {
-      if (!(error instanceof Invalid)) throw error
-      const fields = { deployment: id, apps, reason: error.message, details: error.details }
-      this.log.error(fields, 'a failed deployment cannot be rolled back; change its apps by hand')
-    }
-    for (const app of apps) this.caretaker.changed(app)
-    void this.settle()
+  #store(): Promise<void> {
+    return this.resume(this.#options.store.commit(this.state.takeChanges()))
   }
 
-  /** Revives offers when more instances are to be placed, and suppresses offers when none are needed. */
-  #ask(): void {
-    if (!this.isSubscribed) return
-    const { size } = this.books.abandoned
-    const { queue, everywhere } = this.caretaker
-    const isWatching = everywhere.ids.length > 0 || this.#offered !== undefined
-    this.#reviver.follow(this.#appetite.look(queue, size, this.clock.wall(), isWatching))
+  #killInstance(instance: Instance): void {
+    const policy = killPolicy(this.state, instance, this.#options.settings.defaults)
+    this.kill({ value: instance.taskId }, { value: instance.agentId }, policy)
   }
 }

@@ -108,10 +108,12 @@ t.test('only a framework that was removed forgets its id and its instances', asy
   const stored = { frameworkId: 'F1', apps: [appOf()], instances: [instanceOf({ id: 'i' })] }
   const forgotten = {
     'Framework has been removed': [
+      { table: 'former-frameworks', key: 'F1', value: true },
       { table: 'framework', key: 'id' },
       { table: 'instances', key: 'i' },
     ],
     'Framework failed over': [],
+    "Role 'removed' is not known": [],
   }
   for (const [message, expected] of Object.entries(forgotten)) {
     const { master, changes, calls } = await started(t, stored)
@@ -189,16 +191,16 @@ t.test('a failure delays the next start, and a drained agent ends that delay', a
   const [first, second, third] = [instanceOf(), instanceOf(), instanceOf()]
   const apps = [appOf({ instances: 3, backoffSeconds: 60 })]
   const { tell, events, scheduler } = await started(t, { apps, instances: [first, second, third] })
-  const isHeld = () => scheduler.caretaker.queue.get('/web')?.heldUntilMs !== undefined
+  const isHeld = () => scheduler.services.queue.get('/web')?.heldUntilMs !== undefined
   t.match(await tell(first.taskId, 'TASK_KILLED'), [{ type: 'REVIVE' }])
-  t.strictSame([isHeld(), scheduler.books.failures.size], [false, 0])
+  t.strictSame([isHeld(), scheduler.state.failures.size], [false, 0])
   t.match(await tell(second.taskId, 'TASK_FAILED', { message: 'exit 1' }), [{ type: 'SUPPRESS' }])
   t.match(events, {
     0: { taskId: second.taskId, taskStatus: 'TASK_FAILED', message: 'exit 1' },
     1: { instanceId: second.id, condition: 'Failed' },
     length: 2,
   })
-  t.match(scheduler.books.failures.get('/web'), { taskId: second.taskId })
+  t.match(scheduler.state.failures.get('/web'), { taskId: second.taskId })
   await tell(third.taskId, 'TASK_RUNNING')
   t.equal(isHeld(), true)
   await tell(third.taskId, 'TASK_KILLED', { reason: 'REASON_AGENT_DRAINING' })
@@ -261,7 +263,7 @@ t.test('an answer about an instance that has ended meanwhile is dropped', async 
   await tell(instance.taskId, 'TASK_KILLED')
   answers[0]!()
   await calls()
-  t.equal(scheduler.books.instances.size, 0)
+  t.equal(scheduler.state.instances.size, 0)
   t.match(await tell('odd', 'TASK_RUNNING'), [{ type: 'KILL' }], 'the scheduler goes on')
 })
 
@@ -269,7 +271,7 @@ t.test('an app on every agent follows the agents that come and go', async t => {
   const { master, types, scheduler } = await started(t, { apps: [appOf(EVERYWHERE)] })
   const wanted = async () => {
     await types()
-    return scheduler.caretaker.queue.get('/web')?.start
+    return scheduler.services.queue.get('/web')?.start
   }
   master.offer(...['S1', 'S2', 'S3'].map(agent => offerOf(agent, agent, 0.1, 1)))
   t.equal(await wanted(), 3)

@@ -4,23 +4,23 @@ import t from 'tap'
 import { WELL } from '../../src/sim/virtual-probes.ts'
 import { Services } from './services.ts'
 
-interface Heard {
+interface StatusEffect {
   readonly eventType: string
   readonly timestamp: string
   readonly [field: string]: unknown
 }
 
 /** Reads a stream to its end, event by event. */
-async function follow(bed: Services, query = ''): Promise<Heard[]> {
+async function follow(bed: Services, query = ''): Promise<StatusEffect[]> {
   const { stream } = await bed.ask('GET', `/v2/events${query}`, undefined, {
     accept: 'text/event-stream',
     'x-forwarded-for': '10.9.9.9',
   })
-  const heard: Heard[] = []
+  const heard: StatusEffect[] = []
   const read = async (): Promise<void> => {
     for await (const chunk of stream!) {
       const [, data] = /^data: (.*)$/m.exec(new TextDecoder().decode(chunk as Uint8Array)) ?? []
-      if (data !== undefined) heard.push(JSON.parse(data) as Heard)
+      if (data !== undefined) heard.push(JSON.parse(data) as StatusEffect)
     }
   }
   // The stream breaks off when the scheduler ends.

@@ -3,14 +3,12 @@
 import t from 'tap'
 import type { Change, Store } from '../../src/failover/store.ts'
 import { ServiceState } from '../../src/services/state/state.ts'
-import { Caretaker } from '../../src/services/reconcile/reconciler.ts'
-import { DEFAULT_SETTINGS } from '../../src/services/state/settings.ts'
-import { OfferedAgents } from '../../src/services/state/offered-agents.ts'
 import { Belief } from './sim/belief.ts'
 import { judgeKills } from './sim/kill-judge.ts'
 import { RunJudge } from './sim/run-judge.ts'
 import type { Seen } from './sim/task-watch.ts'
 import { StoreWatch } from './sim/watched-store.ts'
+import { ApiBed } from './api-bed.ts'
 import { Services } from './services.ts'
 
 t.test('a request without an answer may take effect late, and an acknowledged one must', t => {
@@ -83,18 +81,17 @@ t.test('instances that end without a reason', async t => {
   await bed.advance(2_000)
   await bed.ask('PUT', '/v2/apps/web', { cmd: 'serve', instances: 2, cpus: 0.1, mem: 32 })
   await bed.advance(5_000)
-  const books = new ServiceState(bed.tables)
-  const caretaker = new Caretaker(books, DEFAULT_SETTINGS, new OfferedAgents(0))
-  const decide = caretaker.settle.bind(caretaker)
-  caretaker.settle = nowMs => {
-    const [one] = [...books.instances.values()]
-    const errands = decide(nowMs)
-    if (!one) return errands
-    books.put({ ...one, goal: 'stop' })
-    return { ...errands, kills: [one] }
+  const state = new ServiceState(bed.tables)
+  const marathon = {
+    services: { ...new ApiBed().s, state, now: () => bed.nowMs },
+    decide: () => {
+      const [one] = [...state.instances.values()]
+      state.put({ ...one!, goal: 'stop' })
+      return { kills: [one!], events: [], failed: [], againAtMs: Infinity }
+    },
   }
-  judgeKills({ books, caretaker }, text => problems.push(text))
-  caretaker.settle(bed.nowMs)
+  judgeKills(marathon, text => problems.push(text))
+  marathon.decide()
   t.match(problems, [/is killed though 2 are wanted and 2 are there/, /1 serve on: 2 have to/])
   await bed.stop()
 })

@@ -1,46 +1,36 @@
-// Rounds of offers and of upkeep, when there are many.
+// Rounds of offers and of reconciliation, when there are many.
 
 import t from 'tap'
-import { SeededRandom } from '../../src/base/random.ts'
-import { ServiceState } from '../../src/services/state/state.ts'
-import { Caretaker } from '../../src/services/reconcile/reconciler.ts'
+import type { OfferOperation } from '../../src/messages/operation.ts'
+import { stillWanted } from '../../src/services/placement/offers.ts'
 import { Pace } from '../../src/services/reconcile/pace.ts'
-import { Placements } from '../../src/services/placement/offers.ts'
-import { Reviver } from '../../src/services/engine/reviver.ts'
-import { DEFAULT_SETTINGS } from '../../src/services/state/settings.ts'
-import { OfferedAgents } from '../../src/services/state/offered-agents.ts'
+import { OfferNotes } from '../../src/services/state/offer-notes.ts'
+import { ApiBed } from './api-bed.ts'
+import { instanceOf, NOW, plant } from './reconcile/samples.ts'
 import { Services } from './services.ts'
-import { appWith, NOW_MS, offerOf } from './placement/given.ts'
+import { appWith, offerOf } from './placement/given.ts'
 
 /** An app that wants so many instances, and whoever places them. */
 function wanting(instances: number) {
   const app = appWith({ instances, cpus: 0.1, mem: 32 })
-  const books = new ServiceState(new Map())
-  books.plant({ ...books.tree, apps: new Map([[app.id, app]]) })
-  const agents = new OfferedAgents()
-  const caretaker = new Caretaker(books, DEFAULT_SETTINGS, agents)
-  caretaker.settle(NOW_MS)
-  const placements = new Placements(books, DEFAULT_SETTINGS, new SeededRandom(1), agents)
-  const offer = (...hosts: readonly string[]) => {
-    const offers = hosts.map(host => offerOf(host))
-    const spaces = agents.offered(offers, NOW_MS)
-    const placed = placements.place(spaces, caretaker.queue, NOW_MS)
-    for (const [id, left] of placed.left) caretaker.placed(id, left)
-    return placed
-  }
-  return { app, books, caretaker, offer }
+  const bed = new ApiBed()
+  plant(bed.state, app)
+  bed.s.dirty.add(app.id)
+  bed.settle()
+  const offer = (...hosts: readonly string[]) => bed.offer(...hosts.map(host => offerOf(host)))
+  return { bed, state: bed.state, offer }
 }
 
 t.test('offers that come before the next decision get only what is left', t => {
-  const { books, caretaker, offer } = wanting(6)
+  const { bed, state, offer } = wanting(6)
   offer('h1')
-  t.equal(books.instances.size, 5, 'one offer gets five instances at most')
+  t.equal(state.instances.size, 5, 'one offer gets five instances at most')
   offer('h2', 'h3')
-  t.equal(books.instances.size, 6)
-  t.equal(caretaker.queue.size, 0)
+  t.equal(state.instances.size, 6)
+  t.equal(bed.s.queue.size, 0)
   offer('h4')
-  t.equal(books.instances.size, 6)
-  t.strictSame(caretaker.settle(NOW_MS).kills, [])
+  t.equal(state.instances.size, 6)
+  t.strictSame(bed.settle().kills, [])
   const { isCut } = wanting(11).offer('h1', 'h2')
   t.equal(isCut, false)
   t.end()
@@ -56,53 +46,19 @@ t.test('the rest of an offer is asked for at once, unless more agents may come',
 })
 
 t.test('of several changes of a record only the last one is stored', t => {
-  const { books, offer } = wanting(1)
-  books.takeChanges()
+  const { state, offer } = wanting(1)
+  state.takeChanges()
   offer('h1')
-  const [instance] = books.instances.values()
-  books.put({ ...instance!, state: 'TASK_RUNNING' })
-  t.match(books.takeChanges(), [{ table: 'instances', value: { state: 'TASK_RUNNING' } }])
-  books.put({ ...instance!, state: 'TASK_KILLING' })
-  books.remove(instance!)
-  t.strictSame(books.takeChanges(), [{ table: 'instances', key: instance!.id }])
+  const [instance] = state.instances.values()
+  state.put({ ...instance!, state: 'TASK_RUNNING' })
+  t.match(state.takeChanges(), [{ table: 'instances', value: { state: 'TASK_RUNNING' } }])
+  state.put({ ...instance!, state: 'TASK_KILLING' })
+  state.remove(instance!)
+  t.strictSame(state.takeChanges(), [{ table: 'instances', key: instance!.id }])
   t.end()
 })
 
-t.test('all offers are asked for again only when there was time for those before', t => {
-  let nowMs = 1_000
-  let asked = 0
-  let later: { readonly ms: number; readonly run: () => void } | undefined
-  const reviver = new Reviver({
-    now: () => nowMs,
-    delay: (ms, run) => {
-      later = { ms, run }
-      return { cancel: () => {} }
-    },
-    offers: () => 200,
-    revive: () => asked++,
-    suppress: () => {},
-  })
-  reviver.ask()
-  t.equal(asked, 1)
-  nowMs += 50
-  reviver.ask()
-  reviver.ask()
-  t.equal(asked, 1)
-  t.equal(later?.ms, 150)
-  nowMs += 150
-  later?.run()
-  t.equal(asked, 2)
-  reviver.ask()
-  reviver.follow('none')
-  nowMs += 200
-  later?.run()
-  t.equal(asked, 2, 'nothing is wanted any more')
-  reviver.follow('enough')
-  t.equal(asked, 3)
-  t.end()
-})
-
-t.test('long rounds of upkeep leave most of the time to others', t => {
+t.test('long rounds of reconciliation leave most of the time to others', t => {
   const pace = new Pace()
   t.equal(pace.restMs(1_000), 0)
   pace.took(1_000, 1_000.05)
@@ -111,4 +67,35 @@ t.test('long rounds of upkeep leave most of the time to others', t => {
   t.equal(pace.restMs(1_010), 90)
   t.equal(pace.restMs(1_200), 0)
   t.end()
+})
+
+t.test('a pause of a millisecond between rounds is kept', async t => {
+  const pace = new Pace()
+  pace.took(0, 1)
+  t.equal(pace.restMs(9), 1)
+})
+
+t.test('notes about offers are kept only for apps that still wait', async t => {
+  const notes = new OfferNotes()
+  for (const id of ['/a', '/b']) notes.used(id, NOW)
+  notes.keepOnly(new Map([['/a', 1]]))
+  t.match(notes.of('/a'), { processed: 1, lastProcessed: 1, unused: 0 })
+  t.equal(notes.of('/b'), undefined)
+})
+
+t.test('a launch is left out if its instance has ended, or has another task by now', async t => {
+  const [running, ending] = [instanceOf(), instanceOf({ goal: 'stop' })]
+  const launch = (...ids: string[]) =>
+    ({
+      type: 'LAUNCH',
+      launch: { task_infos: ids.map(value => ({ task_id: { value } })) },
+    }) as unknown as OfferOperation
+  const wanted = [{ type: 'RESERVE', reserve: {} } as OfferOperation, launch(running.taskId)]
+  const unwanted = [
+    launch(running.taskId, ending.taskId),
+    launch(`${running.id}._app.2`),
+    launch(instanceOf().taskId),
+  ]
+  const instances = new Map([running, ending].map(it => [it.id, it]))
+  t.strictSame(stillWanted([...wanted, ...unwanted], instances), wanted)
 })

@@ -2,7 +2,8 @@
 
 import { bodyText } from '../../src/actors/http.ts'
 import { agentsIn } from '../../src/services/deployment/agent-count.ts'
-import type { Question, Reply } from '../../src/services/reconcile/checker.ts'
+import type { Question } from '../../src/services/reconcile/checker.ts'
+import type { CheckResponse } from '../../src/services/state/context.ts'
 import { DEFAULT_SETTINGS } from '../../src/services/state/settings.ts'
 import { Marathon } from '../../src/services/marathon.ts'
 import { MASTER } from '../../src/sim/cluster.ts'
@@ -14,7 +15,7 @@ export interface ServiceOptions extends Omit<BedOptions, 'make'> {
   /** The effect of an instance's command. Default: it runs until it is killed. */
   readonly program?: (command: string) => VirtualProgram
   /** Answers of instances to the leader. Default: all is well. */
-  readonly ask?: (question: Question) => Promise<number | Reply>
+  readonly ask?: (question: Question) => Promise<number | CheckResponse>
   /** How long it takes until the number of agents is known. */
   readonly countingMs?: number
 }

@@ -101,7 +101,8 @@ t.test('whoever empties an agent gives its instances the same time', async t => 
   const { bed, alive } = await serving()
   const agent_id = { value: (await bed.tasks('/web'))[0]!.slaveId }
   void bed.cluster.request('/api/v1', { type: 'DRAIN_AGENT', drain_agent: { agent_id } })
-  await bed.advance(1_000)
+  // The drain waits 30 s for room on another agent.
+  await bed.advance(31_000)
   t.equal((await bed.running('/web')).length, 0)
   t.equal(alive(), 2)
   await bed.advance(1_500)

@@ -4,21 +4,16 @@ import t from 'tap'
 import { bodyText, Pieces } from '../../src/actors/http.ts'
 import { showWhole } from '../../src/services/api/show.ts'
 import { answerOf, listText, objectText, wholeText } from '../../src/services/api/texts.ts'
-import { ServiceState } from '../../src/services/state/state.ts'
-import type { Service } from '../../src/services/state/context.ts'
 import type { App } from '../../src/services/model/app.ts'
+import { ApiBed } from './api-bed.ts'
 import { appOf, GOOD, several } from './reconcile/samples.ts'
 
 t.test('a long answer is right, also when something has changed', t => {
-  const books = new ServiceState(new Map())
-  const plant = (app: App) => books.plant({ ...books.tree, apps: new Map([[app.id, app]]) })
-  const service = {
-    books,
-    caretaker: { sized: (app: App) => app, waitsFor: () => '' },
-  } as unknown as Service
+  const { state, s: service } = new ApiBed()
+  const plant = (app: App) => state.setTree({ ...state.tree, apps: new Map([[app.id, app]]) })
   const embed = new Set(['tasks', 'readiness'])
   const check = (what: string): void => {
-    const app = books.tree.apps.get('/web')!
+    const app = state.tree.apps.get('/web')!
     const answer = answerOf(objectText('apps', listText([wholeText(service, app, embed)])))
     const shown = JSON.stringify({ apps: [showWhole(service, app, embed)] })
     t.strictSame(JSON.parse(bodyText(answer)), JSON.parse(shown), what)
@@ -26,10 +21,10 @@ t.test('a long answer is right, also when something has changed', t => {
   plant(appOf({ labels: { city: 'Zürich' } }))
   check('without instances')
   const instances = several(1_000)
-  for (const instance of instances) books.put(instance)
+  for (const instance of instances) state.put(instance)
   check('with a thousand')
-  books.put({ ...instances[7]!, health: [GOOD] })
-  books.remove(instances[8]!)
+  state.put({ ...instances[7]!, health: [GOOD] })
+  state.remove(instances[8]!)
   check('with other instances')
   plant(appOf({ portDefinitions: [{ port: 10_001, protocol: 'tcp', labels: {} }] }))
   check('with another definition')

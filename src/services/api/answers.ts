@@ -6,8 +6,7 @@ import { decodeText } from '../../base/text.ts'
 import { messageOf } from '../../base/errors.ts'
 import { Invalid } from '../definition/invalid.ts'
 import type { Warning } from '../definition/options.ts'
-import type { Terms } from '../tree/terms.ts'
-import type { Begun } from '../deployment/deployments.ts'
+import type { StartedDeployment } from '../deployment/deployments.ts'
 import { Locked } from '../deployment/deployments.ts'
 
 export function answer(
@@ -30,10 +29,6 @@ export function isSet({ query }: HttpRequest, name: string, fallback = false): b
 /** IP address of the client, also behind proxies and standbys. */
 export const clientOf = ({ headers, clientIp = '' }: HttpRequest): string =>
   headers['x-forwarded-for']?.split(',')[0]?.trim() ?? clientIp
-
-/** With `?strict=true` a definition is refused for what is otherwise only warned of. */
-export const strictly = (request: HttpRequest, terms: Terms): Terms =>
-  isSet(request, 'strict') ? { ...terms, strict: true } : terms
 
 /** A change is stored several times at once: as the next definition, in the deployment, and for a rollback. All of that is one entry of the log. */
 const MOST_BYTES = 8 * 1024 * 1024
@@ -70,7 +65,7 @@ class WrongType extends Error {
 
 /** The answer to a change: the version of the tree and the deployment that leads there. */
 export function deployed(
-  { version, deploymentId, warnings }: Begun,
+  { version, deploymentId, warnings }: StartedDeployment,
   {
     status = 200,
     value = { version, deploymentId },

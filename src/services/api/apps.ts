@@ -7,20 +7,24 @@ import {
   methodNotAllowed,
   text,
 } from '../../actors/http.ts'
+import { moveInstances } from '../deployment/deployments.ts'
 import { isWithin } from '../definition/ids.ts'
 import { showApp } from '../definition/show.ts'
-import type { Service } from '../state/context.ts'
+import type { ServiceContext } from '../state/context.ts'
 import type { AppId } from '../model/app.ts'
+import { instancesToMove } from '../placement/offers.ts'
 import { addApp, putApp, putApps, removeApp, restartApp } from '../tree/apps.ts'
 import { selectApps } from '../tree/select.ts'
-import { answer, clientOf, deployed, isSet, jsonBodyOf, notFound, strictly } from './answers.ts'
+import { destroyVolumes, volumesOfApp } from '../volumes/lifecycle.ts'
+import { answer, clientOf, deployed, isSet, jsonBodyOf, notFound } from './answers.ts'
 import { embedded, showTask, showWhole, tasksOf } from './show.ts'
+import { committed, submit } from './submit.ts'
 import { endpoints, endTasks, wantsLines } from './tasks.ts'
 import { answerOf, listText, objectText, tasksText, wholeText } from './texts.ts'
 
 /** `rest`: the path after `/v2/apps`. */
 export function apps(
-  service: Service,
+  service: ServiceContext,
   request: HttpRequest,
   rest: string,
 ): HttpResponse | Promise<HttpResponse> {
@@ -36,55 +40,54 @@ export function apps(
     if (last === 'versions') return versions(service, request, id(1))
   }
   // A group has no tasks of its own: if `/shop` is a group, `/shop/tasks/mail` is the id of an app.
-  if (segments.length > 2 && !service.books.tree.groups.has(id(2))) {
+  if (segments.length > 2 && !service.state.tree.groups.has(id(2))) {
     if (beforeLast === 'tasks') return tasks(service, request, id(2), last)
     if (beforeLast === 'versions') return versions(service, request, id(2), last)
   }
   return oneApp(service, request, id(0))
 }
 
-async function allApps(service: Service, request: HttpRequest): Promise<HttpResponse> {
+async function allApps(service: ServiceContext, request: HttpRequest): Promise<HttpResponse> {
   const { method, query } = request
   if (method === 'GET') {
     const by = (name: string) => {
       const value = query.get(name)
       return value === null ? {} : { [name]: value }
     }
-    const found = selectApps(service.books.tree, { ...by('cmd'), ...by('id'), ...by('label') })
+    const found = selectApps(service.state.tree, { ...by('cmd'), ...by('id'), ...by('label') })
     const embed = embedded(query)
     return answerOf(objectText('apps', listText(found.map(app => wholeText(service, app, embed)))))
   }
-  const force = isSet(request, 'force')
   if (method === 'POST') {
     const body = jsonBodyOf(request)
-    const before = service.books.tree.apps
-    const begun = await service.change(
-      terms => addApp(service.books.tree, body, strictly(request, terms)),
-      force,
-    )
-    const [app] = begun.apps
+    const before = service.state.tree.apps
+    const started = await submit(service, request, (tree, context) => addApp(tree, body, context))
+    const [app] = started.apps
       .filter(id => !before.has(id))
-      .map(id => service.books.tree.apps.get(id))
-    tellOf(service, request, body)
-    if (!app) return deployed(begun, { status: 201 })
+      .map(id => service.state.tree.apps.get(id))
+    emitPost(service, request, body)
+    if (!app) return deployed(started, { status: 201 })
     const value = showWhole(service, app, new Set(['tasks']))
-    const made = deployed(begun, { status: 201, value })
+    const made = deployed(started, { status: 201, value })
     return { ...made, headers: { ...made.headers, location: `/v2/apps${app.id}` } }
   }
   if (method !== 'PUT' && method !== 'PATCH')
     return methodNotAllowed(['GET', 'POST', 'PUT', 'PATCH'], method)
   const body = jsonBodyOf(request)
   const options = { partial: isSet(request, 'partialUpdate', true), creates: method === 'PUT' }
-  const begun = await service.change(
-    terms => putApps(service.books.tree, body, strictly(request, terms), options),
-    force,
+  const started = await submit(service, request, (tree, context) =>
+    putApps(tree, body, context, options),
   )
-  return deployed(begun)
+  return deployed(started)
 }
 
-async function oneApp(service: Service, request: HttpRequest, id: AppId): Promise<HttpResponse> {
+async function oneApp(
+  service: ServiceContext,
+  request: HttpRequest,
+  id: AppId,
+): Promise<HttpResponse> {
   const { method } = request
-  const app = service.books.tree.apps.get(id)
+  const app = service.state.tree.apps.get(id)
   if (method === 'GET') {
     if (!app) return notFound(`App '${id}'`)
     const embed = new Set(['tasks', 'lastTaskFailure', 'readiness', ...embedded(request.query)])
@@ -92,64 +95,87 @@ async function oneApp(service: Service, request: HttpRequest, id: AppId): Promis
   }
   if (method === 'DELETE') {
     if (!app) return notFound(`App '${id}'`)
-    const force = isSet(request, 'force', true)
-    return deployed(await service.change(terms => removeApp(service.books.tree, id, terms), force))
+    const started = await submit(
+      service,
+      request,
+      (tree, context) => removeApp(tree, id, context),
+      {
+        force: isSet(request, 'force', true),
+        also: () => {
+          if (isSet(request, 'wipe', true)) destroyVolumes(service, volumesOfApp(service, app))
+        },
+      },
+    )
+    return deployed(started)
   }
   if (method !== 'PUT' && method !== 'PATCH')
     return methodNotAllowed(['GET', 'PUT', 'PATCH', 'DELETE'], method)
   if (method === 'PATCH' && !app) return notFound(`App '${id}'`)
   const body = jsonBodyOf(request)
   const options = { partial: isSet(request, 'partialUpdate', true), creates: true }
-  const begun = await service.change(
-    terms => putApp(service.books.tree, id, body, strictly(request, terms), options),
-    isSet(request, 'force'),
+  const started = await submit(service, request, (tree, context) =>
+    putApp(tree, id, body, context, options),
   )
-  tellOf(service, request, body)
-  return deployed(begun, { status: app ? 200 : 201 })
+  emitPost(service, request, body)
+  return deployed(started, { status: app ? 200 : 201 })
 }
 
-function tellOf(service: Service, request: HttpRequest, appDefinition: unknown): void {
+function emitPost(service: ServiceContext, request: HttpRequest, appDefinition: unknown): void {
   const clientIp = clientOf(request)
-  service.tell({ eventType: 'api_post_event', clientIp, uri: request.path, appDefinition })
+  service.events.emit({ eventType: 'api_post_event', clientIp, uri: request.path, appDefinition })
 }
 
 /** `/v2/apps/{group}/*` */
-function below(service: Service, { method, query }: HttpRequest, group: string): HttpResponse {
+function below(
+  service: ServiceContext,
+  { method, query }: HttpRequest,
+  group: string,
+): HttpResponse {
   if (method !== 'GET') return methodNotAllowed(['GET'], method)
-  const inside = [...service.books.tree.apps.values()].filter(({ id }) => isWithin(id, group))
+  const inside = [...service.state.tree.apps.values()].filter(({ id }) => isWithin(id, group))
   const embed = embedded(query)
   return answerOf(objectText('*', listText(inside.map(app => wholeText(service, app, embed)))))
 }
 
-async function restart(service: Service, request: HttpRequest, id: AppId): Promise<HttpResponse> {
+async function restart(
+  service: ServiceContext,
+  request: HttpRequest,
+  id: AppId,
+): Promise<HttpResponse> {
   if (request.method !== 'POST') return methodNotAllowed(['POST'], request.method)
-  if (!service.books.tree.apps.has(id)) return notFound(`App '${id}'`)
-  const force = isSet(request, 'force')
-  if (isSet(request, 'rebalance')) return deployed(await service.rebalance(id, force))
-  return deployed(await service.change(terms => restartApp(service.books.tree, id, terms), force))
+  if (!service.state.tree.apps.has(id)) return notFound(`App '${id}'`)
+  if (!isSet(request, 'rebalance'))
+    return deployed(
+      await submit(service, request, (tree, context) => restartApp(tree, id, context)),
+    )
+  await service.refreshOffers()
+  const app = service.state.tree.apps.get(id)
+  if (!app) return notFound(`App '${id}'`)
+  const started = moveInstances(service, id, instancesToMove(service, app), isSet(request, 'force'))
+  return deployed(await committed(service, started))
 }
 
 function versions(
-  { books }: Service,
+  { state }: ServiceContext,
   { method }: HttpRequest,
   id: AppId,
   version?: string,
 ): HttpResponse {
   if (method !== 'GET') return methodNotAllowed(['GET'], method)
-  if (!books.tree.apps.has(id)) return notFound(`App '${id}'`)
-  if (version === undefined) return json({ versions: books.versionsOf(id) })
-  const app = books.version(id, version)
+  if (!state.tree.apps.has(id)) return notFound(`App '${id}'`)
+  if (version === undefined) return json({ versions: state.versionsOf(id) })
+  const app = state.version(id, version)
   return app ? json(showApp(app, { old: true })) : notFound(`Version '${version}' of app '${id}'`)
 }
 
 async function tasks(
-  service: Service,
+  service: ServiceContext,
   request: HttpRequest,
   id: AppId,
   taskId?: string,
 ): Promise<HttpResponse> {
   const { method, query } = request
-  const app = service.books.tree.apps.get(id)
+  const app = service.state.tree.apps.get(id)
   if (!app) return notFound(`App '${id}'`)
   if (method === 'GET' && taskId === undefined)
     return wantsLines(request)

@@ -1,12 +1,14 @@
 // /v2/deployments: changes that are under way.
 
 import { type HttpRequest, type HttpResponse, json, methodNotAllowed } from '../../actors/http.ts'
-import type { Service } from '../state/context.ts'
+import { rollBack, stopDeployment } from '../deployment/deployments.ts'
+import type { ServiceContext } from '../state/context.ts'
 import { answer, deployed, isSet, notFound } from './answers.ts'
 import { showDeployment } from './show.ts'
+import { committed } from './submit.ts'
 
 export async function deployments(
-  service: Service,
+  service: ServiceContext,
   request: HttpRequest,
   rest: string,
 ): Promise<HttpResponse> {
@@ -14,11 +16,14 @@ export async function deployments(
   const { method } = request
   if (id === '') {
     if (method !== 'GET') return methodNotAllowed(['GET'], method)
-    const running = [...service.books.deployments.values()]
+    const running = [...service.state.deployments.values()]
     return json(running.map(deployment => showDeployment(service, deployment)))
   }
   if (method !== 'DELETE') return methodNotAllowed(['DELETE'], method)
-  const cancelled = await service.cancel(id, isSet(request, 'force'))
-  if (!cancelled) return notFound(`Deployment '${id}'`)
-  return cancelled.begun ? deployed(cancelled.begun) : { ...answer(202, {}), body: '' }
+  const deployment = service.state.deployments.get(id)
+  if (!deployment) return notFound(`Deployment '${id}'`)
+  if (!isSet(request, 'force'))
+    return deployed(await committed(service, rollBack(service, deployment)))
+  await committed(service, { events: stopDeployment(service, deployment, 'stopped by request') })
+  return { ...answer(202, {}), body: '' }
 }

@@ -2,11 +2,12 @@
 
 import { type HttpRequest, type HttpResponse, methodNotAllowed, text } from '../../actors/http.ts'
 import type { BodyStream } from '../../actors/http-stream.ts'
-import type { Service, ServiceEvent } from '../state/context.ts'
+import type { ServiceContext } from '../state/context.ts'
+import type { ServiceEvent } from '../state/events.ts'
 import { clientOf } from './answers.ts'
 
 export function events(
-  service: Service,
+  service: ServiceContext,
   request: HttpRequest,
   open: (closed: () => void) => BodyStream,
 ): HttpResponse {
@@ -18,14 +19,14 @@ export function events(
   const remoteAddress = clientOf(request)
   const stream = open(() => {
     stop()
-    service.tell({ eventType: 'event_stream_detached', remoteAddress })
+    service.events.emit({ eventType: 'event_stream_detached', remoteAddress })
   })
-  const stop = service.listen(event => {
+  const stop = service.events.add(event => {
     if (types.size === 0 || types.has(event.eventType)) stream.write(frame(event))
   })
   // An empty line, so that the client sees at once that it is connected.
   stream.write('\r\n')
-  service.tell({ eventType: 'event_stream_attached', remoteAddress })
+  service.events.emit({ eventType: 'event_stream_attached', remoteAddress })
   const type = { 'content-type': 'text/event-stream', 'cache-control': 'no-cache' }
   return { status: 200, headers: type, stream }
 }

@@ -1,23 +1,25 @@
 // /v2/groups: apps by groups, changed and shown together.
 
 import { type HttpRequest, type HttpResponse, json, methodNotAllowed } from '../../actors/http.ts'
+import { outdatedInstances, planDeployment } from '../deployment/deployments.ts'
 import { isWithin } from '../definition/ids.ts'
 import { showApp } from '../definition/show.ts'
-import type { Service } from '../state/context.ts'
-import type { App } from '../model/app.ts'
+import type { ServiceContext } from '../state/context.ts'
+import { type App, isResident, type Tree } from '../model/app.ts'
+import type { VolumeRecord } from '../model/volume.ts'
 import { addGroup, patchGroup, putGroup, removeGroup } from '../tree/groups.ts'
-import { affected, plan } from '../tree/plan.ts'
 import { showGroup } from '../tree/show.ts'
-import type { Terms } from '../tree/terms.ts'
-import { answer, bodyOf, deployed, isSet, notFound, strictly } from './answers.ts'
+import { destroyVolumes, claimants, isUnnamedOf, volumesOfApp } from '../volumes/lifecycle.ts'
+import { answer, bodyOf, deployed, isSet, notFound } from './answers.ts'
 import { embedded, showWhole } from './show.ts'
+import { type Edit, submit, withChange } from './submit.ts'
 
 /** Values of `embed` that choose lists of a group. Without any of them, all lists are shown. */
 const LISTS = new Set(['group.apps', 'group.groups', 'group.pods'])
 
 /** `rest`: the path after `/v2/groups`. */
 export async function groups(
-  service: Service,
+  service: ServiceContext,
   request: HttpRequest,
   rest: string,
 ): Promise<HttpResponse> {
@@ -28,8 +30,7 @@ export async function groups(
   // A group may be called `apps`. Only a GET without a slash at its end means the list of apps.
   const onlyApps = request.method === 'GET' && last === 'apps' && !rest.endsWith('/')
   const id = `/${(onlyApps ? segments.slice(0, -1) : segments).join('/')}`
-  const { books } = service
-  const force = isSet(request, 'force')
+  const { state } = service
   switch (request.method) {
     case 'GET': {
       const embed = embedded(request.query)
@@ -37,62 +38,93 @@ export async function groups(
       const lists = request.query.getAll('embed').filter(name => LISTS.has(name))
       const has = (list: string): boolean => lists.length === 0 || lists.includes(list)
       const parts = { apps: has('group.apps'), groups: has('group.groups') }
-      const group = showGroup(books.tree, id, { show, ...parts })
+      const group = showGroup(state.tree, id, { show, ...parts })
       if (!group) return notFound(`Group '${id}'`)
       if (!onlyApps) return json(group)
-      return json([...books.tree.apps.values()].filter(app => isWithin(app.id, id)).map(show))
+      return json([...state.tree.apps.values()].filter(app => isWithin(app.id, id)).map(show))
     }
     case 'POST': {
       const body = bodyOf(request)
-      const begun = await service.change(
-        terms => addGroup(books.tree, id, body, strictly(request, terms)),
-        force,
-      )
-      return deployed(begun, { status: 201 })
+      const edit: Edit = (tree, context) => addGroup(tree, id, body, context)
+      return deployed(await submit(service, request, edit), { status: 201 })
     }
     case 'PUT': {
       const body = bodyOf(request)
-      if (isSet(request, 'dryRun')) return dryRun(service, id, body)
-      return deployed(
-        await service.change(
-          terms => putGroup(books.tree, id, body, strictly(request, terms)),
-          force,
-        ),
-      )
+      const edit: Edit = (tree, context) => putGroup(tree, id, body, context)
+      if (isSet(request, 'dryRun')) return dryRun(service, request, edit)
+      return deployed(await submit(service, request, edit))
     }
     case 'PATCH': {
       const body = bodyOf(request)
-      const patch = (terms: Terms) => patchGroup(books.tree, id, body, strictly(request, terms))
-      return deployed(await service.change(patch, force))
+      const edit: Edit = (tree, context) => patchGroup(tree, id, body, context)
+      return deployed(await submit(service, request, edit))
     }
     case 'DELETE': {
-      if (!books.tree.groups.has(id)) return notFound(`Group '${id}'`)
-      return deployed(await service.change(terms => removeGroup(books.tree, id, terms), force))
+      if (!state.tree.groups.has(id)) return notFound(`Group '${id}'`)
+      const also = (before: Tree): void =>
+        destroyVolumes(service, wipedWith(service, request, id, before))
+      const edit: Edit = (tree, context) => removeGroup(tree, id, context)
+      return deployed(await submit(service, request, edit, { also }))
     }
     default:
       return methodNotAllowed(['GET', 'POST', 'PUT', 'PATCH', 'DELETE'], request.method)
   }
 }
 
-/** The steps that a deployment would have, and the apps that it would change as they would be. */
-async function dryRun(service: Service, id: string, body: unknown): Promise<HttpResponse> {
-  const { books } = service
-  const { tree, warnings } = await service.attempt(terms => putGroup(books.tree, id, body, terms))
-  const steps = plan(books.tree, tree).map(actions => ({ actions }))
-  const { after } = affected(books.tree, tree)
-  const apps = Object.values(after).flatMap(app => (app ? [showApp(app)] : []))
-  return answer(200, { steps, apps, warnings })
+/**
+ * The volumes that the removal of a group destroys: by default, as in Marathon, those that belong to
+ * its apps because they have no name. `wipe=true` adds all named ones, and `wipe=false` keeps all.
+ */
+function wipedWith(
+  service: ServiceContext,
+  request: HttpRequest,
+  group: string,
+  { apps }: Tree,
+): readonly VolumeRecord[] {
+  if (!isSet(request, 'wipe', true)) return []
+  const removed = [...apps.values()].filter(app => isWithin(app.id, group) && isResident(app))
+  if (!isSet(request, 'wipe')) {
+    return removed.flatMap(app =>
+      volumesOfApp(service, app).filter(({ name }) => isUnnamedOf(app.id, name)),
+    )
+  }
+  const names = new Set(
+    removed.flatMap(app => service.state.volumes.claims(app).map(it => it.name)),
+  )
+  // An app outside of the group may claim a name below it.
+  const claimed = claimants(service)
+  return service.state.volumes
+    .all()
+    .filter(({ name }) => names.has(name) || name.startsWith(group === '/' ? '/' : `${group}/`))
+    .filter(({ name }) => !claimed.has(name))
+}
+
+/** What a deployment would do: its steps, the apps as they would be, instances and volumes. */
+function dryRun(service: ServiceContext, request: HttpRequest, edit: Edit): Promise<HttpResponse> {
+  return withChange(service, request, edit, change => {
+    const { steps, after, volumes } = planDeployment(service, change, isSet(request, 'force'))
+    const apps = Object.values(after).filter(app => app !== null)
+    return answer(200, {
+      steps: steps.map(actions => ({ actions })),
+      apps: apps.map(app => showApp(app)),
+      warnings: change.warnings,
+      outdated: Object.fromEntries(
+        apps.map(app => [app.id, outdatedInstances(service, app).length]),
+      ),
+      volumes: volumes.changes,
+    })
+  })
 }
 
 function versions(
-  { books }: Service,
+  { state }: ServiceContext,
   { method }: HttpRequest,
   segments: readonly string[],
   version?: string,
 ): HttpResponse {
   if (method !== 'GET') return methodNotAllowed(['GET'], method)
-  if (version === undefined) return json(books.treeVersions)
-  const tree = books.pastTree(version)
+  if (version === undefined) return json(state.treeVersions)
+  const tree = state.pastTree(version)
   const group = tree && showGroup(tree, `/${segments.join('/')}`)
   return group ? json(group) : notFound(`Version '${version}'`)
 }

@@ -6,7 +6,7 @@ import type { LogThreshold } from '../../base/log.ts'
 import { amount, fields, text, word } from '../definition/fields.ts'
 import { parse } from '../definition/parse.ts'
 import { notValid, Problems } from '../definition/problems.ts'
-import type { Service } from '../state/context.ts'
+import type { ServiceContext } from '../state/context.ts'
 import { bodyOf } from './answers.ts'
 
 const LEVELS: Readonly<Record<string, LogThreshold>> = {
@@ -25,7 +25,7 @@ const LevelChange = fields({
   durationSeconds: amount(1),
 })
 
-export function logging({ log }: Service, request: HttpRequest): HttpResponse {
+export function logging({ logControl: log }: ServiceContext, request: HttpRequest): HttpResponse {
   const { method } = request
   if (method === 'GET') return json({ ROOT: log.level.toUpperCase() })
   if (method !== 'POST') return methodNotAllowed(['GET', 'POST'], method)

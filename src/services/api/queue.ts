@@ -2,15 +2,15 @@
 
 import { type HttpRequest, type HttpResponse, json, methodNotAllowed } from '../../actors/http.ts'
 import { showApp } from '../definition/show.ts'
-import type { Wanted } from '../reconcile/reconciler.ts'
+import { launchCount } from '../model/decision.ts'
 import { funnel } from '../state/offer-notes.ts'
-import type { Service } from '../state/context.ts'
+import type { QueueEntry, ServiceContext } from '../state/context.ts'
 import { notFound } from './answers.ts'
 import { embedded, timeOf } from './show.ts'
 import { whyWaiting } from './why-waiting.ts'
 
 export async function queue(
-  service: Service,
+  service: ServiceContext,
   request: HttpRequest,
   rest: string,
 ): Promise<HttpResponse> {
@@ -19,30 +19,28 @@ export async function queue(
   if (segments.length === 0) {
     if (method !== 'GET') return methodNotAllowed(['GET'], method)
     const withOffers = embedded(query).has('lastUnusedOffers')
-    const waiting = [...service.caretaker.queue.values()]
-    return json({ queue: waiting.map(wanted => show(service, wanted, withOffers)) })
+    const waiting = [...service.queue.values()]
+    return json({ queue: waiting.map(entry => show(service, entry, withOffers)) })
   }
   const id = `/${segments.slice(0, -1).join('/')}`
   if (segments.at(-1) !== 'delay') return notFound(`'${request.path}'`)
   if (method !== 'DELETE') return methodNotAllowed(['DELETE'], method)
-  if (!service.caretaker.queue.has(id)) return notFound(`App '${id}' in the queue`)
-  await service.hurry(id)
+  if (!service.queue.has(id)) return notFound(`App '${id}' in the queue`)
+  service.backoffs.reset(id)
+  service.dirty.add(id)
+  await service.commit()
   return { status: 204 }
 }
 
-function show(
-  service: Service,
-  { app, start, resume, sinceMs, heldUntilMs = 0 }: Wanted,
-  withOffers: boolean,
-) {
-  const { notes, nowMs } = service
-  const seen = notes.of(app.id)
-  const leftMs = Math.max(0, heldUntilMs - nowMs)
+function show(service: ServiceContext, entry: QueueEntry, withOffers: boolean) {
+  const { app, sinceMs, heldUntilMs = 0 } = entry
+  const seen = service.offerNotes.of(app.id)
+  const leftMs = Math.max(0, heldUntilMs - service.now())
   const at = (name: string, ms: number | undefined) =>
     ms === undefined ? {} : { [name]: timeOf(ms) }
   return {
     app: showApp(app),
-    count: start + resume.length,
+    count: launchCount(entry),
     role: app.role,
     since: timeOf(sinceMs),
     delay: { timeLeftSeconds: Math.ceil(leftMs / 1000), overdue: leftMs === 0 },

@@ -10,7 +10,7 @@ import {
   text,
 } from '../../actors/http.ts'
 import type { BodyStream } from '../../actors/http-stream.ts'
-import type { Service } from '../state/context.ts'
+import type { ServiceContext } from '../state/context.ts'
 import { answer, refusal } from './answers.ts'
 import { apps } from './apps.ts'
 import { deployments } from './deployments.ts'
@@ -19,9 +19,10 @@ import { groups } from './groups.ts'
 import { logging } from './logging.ts'
 import { queue } from './queue.ts'
 import { tasks } from './tasks.ts'
+import { volumes } from './volumes.ts'
 
 type Serve = (
-  service: Service,
+  service: ServiceContext,
   request: HttpRequest,
   rest: string,
 ) => HttpResponse | Promise<HttpResponse>
@@ -30,6 +31,7 @@ const ROUTES: readonly (readonly [path: string, help: string, serve: Serve, real
   ['/v2/apps', 'Apps: definitions, versions, tasks.', apps, 'readwrite'],
   ['/v2/groups', 'Groups of apps.', groups, 'readwrite'],
   ['/v2/tasks', 'Tasks of all apps.', tasks, 'readwrite'],
+  ['/v2/volumes', 'Persistent volumes, used or not.', volumes, 'readwrite'],
   ['/v2/deployments', 'Changes that are under way.', deployments, 'readwrite'],
   ['/v2/queue', 'Instances that wait for an offer, and why.', queue, 'readwrite'],
   ['/v2/info', 'This process, its leader and its flags.', info],
@@ -47,7 +49,7 @@ export interface Router {
   open(closed: () => void): BodyStream
 }
 
-export function installRoutes(service: Service, router: Router): void {
+export function installRoutes(service: ServiceContext, router: Router): void {
   for (const [path, help, serve, realm] of ROUTES) {
     const handler: HttpHandler = async request => {
       const rest = request.path.slice(request.path.indexOf(path) + path.length)
@@ -63,10 +65,10 @@ export function installRoutes(service: Service, router: Router): void {
   router.route('/v2/events', 'Events as they happen.', stream)
 }
 
-function info({ about, books }: Service, { method }: HttpRequest): HttpResponse {
+function info({ about, state }: ServiceContext, { method }: HttpRequest): HttpResponse {
   if (method !== 'GET') return methodNotAllowed(['GET'], method)
-  const { name, version, leader, masterPage, flags } = about
-  const { frameworkId = null } = books
+  const { name, version, leader, masterPage, flags } = about()
+  const { frameworkId = null } = state
   return json({
     name,
     version,
@@ -81,8 +83,8 @@ function info({ about, books }: Service, { method }: HttpRequest): HttpResponse 
   })
 }
 
-function leader(service: Service, { method, query }: HttpRequest): HttpResponse {
-  if (method === 'GET') return json({ leader: service.about.leader })
+function leader(service: ServiceContext, { method, query }: HttpRequest): HttpResponse {
+  if (method === 'GET') return json({ leader: service.about().leader })
   if (method !== 'DELETE') return methodNotAllowed(['GET', 'DELETE'], method)
   const other = ['backup', 'restore'].find(name => query.has(name))
   if (other !== undefined)

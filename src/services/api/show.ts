@@ -2,11 +2,12 @@
 
 import { portTable } from '../definition/port-table.ts'
 import { servicePorts, showApp } from '../definition/show.ts'
-import type { Service } from '../state/context.ts'
+import type { ServiceContext } from '../state/context.ts'
 import type { App, AppId } from '../model/app.ts'
 import type { Deployment } from '../model/deployment.ts'
 import type { Failure, Instance } from '../model/instance.ts'
-import { locking } from '../reconcile/records.ts'
+import { locking } from '../deployment/records.ts'
+import { statusOf } from './status.ts'
 import { countTasks, taskStats } from './task-stats.ts'
 import { whyWaiting } from './why-waiting.ts'
 
@@ -67,8 +68,8 @@ const healthResults = ({ id, health }: Instance): readonly Shown[] =>
  */
 export const isShown = ({ goal }: Instance): boolean => goal === 'run' || goal === 'stop'
 
-export const tasksOf = ({ books }: Service, id: AppId): readonly Instance[] =>
-  [...books.instancesOf(id).values()].filter(isShown)
+export const tasksOf = ({ state }: ServiceContext, id: AppId): readonly Instance[] =>
+  [...state.instancesOf(id).values()].filter(isShown)
 
 export function counts(app: App, tasks: readonly Instance[]): Shown {
   const { staged, running, healthy, unhealthy } = countTasks(app, tasks)
@@ -85,11 +86,15 @@ export function showFailure({ atMs, agentId, ...failure }: Failure): Shown {
 }
 
 /** Parts that `embed` may name after `apps.`, `app.` or `group.apps.`. */
-export type Embedded = 'tasks' | 'lastTaskFailure' | 'readiness' | 'taskStats'
+export type Embedded = 'tasks' | 'lastTaskFailure' | 'readiness' | 'taskStats' | 'status'
 
 /** An app with counts and deployments, why it waits, and the parts that are asked for. */
-export const showWhole = (service: Service, app: App, embed: ReadonlySet<string>): Shown => ({
-  ...showDefinition(service.caretaker.sized(app)),
+export const showWhole = (
+  service: ServiceContext,
+  app: App,
+  embed: ReadonlySet<string>,
+): Shown => ({
+  ...showDefinition(service.globalApps.sized(app, service.reconciledAtMs)),
   ...showState(service, app, embed),
   ...(embed.has('tasks') && { tasks: tasksOf(service, app.id).map(task => showTask(app, task)) }),
 })
@@ -101,26 +106,27 @@ export const showDefinition = (app: App): Shown => ({
 })
 
 /** The part of `showWhole` that changes with the app's instances, without its tasks. */
-export function showState(service: Service, app: App, embed: ReadonlySet<string>): Shown {
-  const { books } = service
-  const failure = books.failures.get(app.id)
+export function showState(service: ServiceContext, app: App, embed: ReadonlySet<string>): Shown {
+  const { state } = service
+  const failure = state.failures.get(app.id)
   const has = (part: Embedded): boolean => embed.has(part)
   const waitsFor = whyWaiting(service, app.id)
   const tasks = tasksOf(service, app.id)
   return {
     ...counts(app, tasks),
-    deployments: locking(books.deployments.values(), [app.id]).map(({ id }) => ({ id })),
+    deployments: locking(state.deployments.values(), [app.id]).map(({ id }) => ({ id })),
     ...(waitsFor !== '' && { waitsFor }),
     ...(has('lastTaskFailure') && failure && { lastTaskFailure: showFailure(failure) }),
-    ...(has('taskStats') && { taskStats: taskStats(app, tasks, service.nowMs) }),
+    ...(has('taskStats') && { taskStats: taskStats(app, tasks, service.now()) }),
+    ...(has('status') && { status: statusOf(service, app, tasks) }),
     ...(has('readiness') && { readinessCheckResults: unready(service, app.id) }),
   }
 }
 
-function unready({ books, responses }: Service, appId: AppId): readonly Shown[] {
-  const name = books.tree.apps.get(appId)?.readinessChecks[0]?.name ?? 'readinessCheck'
-  return [...books.instancesOf(appId).values()]
-    .filter(({ isReady }) => !isReady)
+function unready({ state, responses }: ServiceContext, appId: AppId): readonly Shown[] {
+  const name = state.tree.apps.get(appId)?.readinessChecks[0]?.name ?? 'readinessCheck'
+  return [...state.instancesOf(appId).values()]
+    .filter(instance => !instance.isReady && isShown(instance))
     .map(({ id, taskId }) => {
       const lastResponse = responses.get(id)
       return { name, taskId, ready: false, ...(lastResponse && { lastResponse }) }
@@ -133,7 +139,7 @@ export function embedded(query: URLSearchParams): ReadonlySet<string> {
   return new Set(names.flatMap(name => (name === 'failures' ? ['tasks', 'lastTaskFailure'] : name)))
 }
 
-export function showDeployment(service: Service, deployment: Deployment): Shown {
+export function showDeployment(service: ServiceContext, deployment: Deployment): Shown {
   const { id, version, steps, currentStep, before, after } = deployment
   const current = steps[currentStep] ?? []
   const waits = (app: AppId): Shown => {

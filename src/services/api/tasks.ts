@@ -9,24 +9,25 @@ import {
 } from '../../actors/http.ts'
 import { Invalid } from '../definition/invalid.ts'
 import { servicePorts } from '../definition/show.ts'
-import type { Service } from '../state/context.ts'
-import { type App, ON_EVERY_AGENT, runsEverywhere } from '../model/app.ts'
+import type { ServiceContext } from '../state/context.ts'
+import { type App, ON_EVERY_AGENT, runsEverywhere, type Tree } from '../model/app.ts'
 import type { Instance } from '../model/instance.ts'
 import { scaleApps } from '../tree/apps.ts'
-import type { Terms } from '../tree/terms.ts'
+import { destroyVolumes, moveReplicasLast } from '../volumes/lifecycle.ts'
 import { bodyOf, deployed, isSet } from './answers.ts'
 import { isShown, showTask, tasksOf } from './show.ts'
+import { type Edit, submit } from './submit.ts'
 import { answerOf, listText, objectText, taskText } from './texts.ts'
 
 export function tasks(
-  service: Service,
+  service: ServiceContext,
   request: HttpRequest,
   rest: string,
 ): HttpResponse | Promise<HttpResponse> {
   if (rest.replaceAll('/', '') === 'delete') return remove(service, request)
   const { method, query } = request
   if (method !== 'GET') return methodNotAllowed(['GET'], method)
-  const apps = [...service.books.tree.apps.values()]
+  const apps = [...service.state.tree.apps.values()]
   if (wantsLines(request)) return text(200, endpoints(service, apps))
   const wanted = new Set([...query.getAll('status'), ...query.getAll('status[]')])
   const shown = apps.flatMap(app =>
@@ -47,7 +48,7 @@ export const wantsLines = ({ headers }: HttpRequest): boolean =>
   headers['accept']?.startsWith('text/plain') === true
 
 /** A line for each service port, which scripts for old load balancers read: name, port, and where its instances listen. */
-export function endpoints(service: Service, apps: readonly App[]): string {
+export function endpoints(service: ServiceContext, apps: readonly App[]): string {
   const lines = apps.flatMap(app => {
     const running = tasksOf(service, app.id).filter(({ state }) => state === 'TASK_RUNNING')
     const name = app.id.slice(1).replaceAll('/', '_')
@@ -61,7 +62,7 @@ export function endpoints(service: Service, apps: readonly App[]): string {
   return lines.map(line => `${line}\n`).join('')
 }
 
-async function remove(service: Service, request: HttpRequest): Promise<HttpResponse> {
+async function remove(service: ServiceContext, request: HttpRequest): Promise<HttpResponse> {
   if (request.method !== 'POST') return methodNotAllowed(['POST'], request.method)
   const { ids } = (bodyOf(request) ?? {}) as { readonly ids?: unknown }
   if (!Array.isArray(ids) || !ids.every(id => typeof id === 'string'))
@@ -69,17 +70,17 @@ async function remove(service: Service, request: HttpRequest): Promise<HttpRespo
       { path: '/ids', errors: ['expected a list of texts'] },
     ])
   const wanted = new Set<string>(ids)
-  const chosen = [...service.books.instances.values()].filter(
+  const chosen = [...service.state.instances.values()].filter(
     instance => isShown(instance) && (wanted.has(instance.taskId) || wanted.has(instance.id)),
   )
   const scaled = await endTasks(service, request, chosen)
-  const { apps } = service.books.tree
+  const { apps } = service.state.tree
   return scaled ?? json({ tasks: chosen.map(task => showTask(apps.get(task.appId), task)) })
 }
 
 /** Ends tasks. With `scale=true` they are not replaced, and the answer names the deployment. */
 export async function endTasks(
-  service: Service,
+  service: ServiceContext,
   request: HttpRequest,
   chosen: readonly Instance[],
 ): Promise<HttpResponse | undefined> {
@@ -88,25 +89,49 @@ export async function endTasks(
   if (isScaling && wipe)
     throw new Invalid(400, "The parameters 'scale' and 'wipe' exclude each other.")
   if (!isScaling) {
-    await service.end(chosen, wipe)
+    stopInstances(service, chosen)
+    const ids = chosen.flatMap(({ localVolumes }) => localVolumes.map(it => it.persistenceId))
+    if (wipe)
+      destroyVolumes(
+        service,
+        ids.flatMap(id => service.state.volumes.get(id) ?? []),
+      )
+    await service.commit()
     return undefined
   }
-  const { apps } = service.books.tree
+  const { apps } = service.state.tree
   const endless = chosen.find(({ appId }) => runsEverywhere({ labels: {}, ...apps.get(appId) }))
   if (endless)
     throw new Invalid(
       422,
       `${endless.appId} runs on every agent (${ON_EVERY_AGENT}), so no number of instances can be lowered. Leave 'scale' out.`,
     )
-  const force = isSet(request, 'force')
-  const scale = (terms: Terms) => {
-    const { tree } = service.books
+  const scale: Edit = (tree, context) => {
     const fewer = new Map<string, number>()
     for (const { appId } of chosen) {
       const instances = fewer.get(appId) ?? tree.apps.get(appId)?.instances ?? 0
       fewer.set(appId, Math.max(0, instances - 1))
     }
-    return scaleApps(tree, fewer, terms)
+    return scaleApps(tree, fewer, context)
   }
-  return deployed(await service.change(scale, force, chosen))
+  const also = (before: Tree): void => {
+    const { volumes } = service.state
+    for (const app of new Set(chosen.flatMap(({ appId }) => before.apps.get(appId) ?? []))) {
+      const claims = volumes.claims(app)
+      const replicas = chosen.flatMap(instance => volumes.replicaOf(claims, instance) ?? [])
+      moveReplicasLast(service, app, new Set(replicas.filter(replica => replica < app.instances)))
+    }
+    stopInstances(service, chosen)
+  }
+  return deployed(await submit(service, request, scale, { also }))
+}
+
+function stopInstances({ state, dirty }: ServiceContext, chosen: readonly Instance[]): void {
+  for (const { id, taskId } of chosen) {
+    // An instance that was chosen before an `await` may have changed or ended since.
+    const instance = state.instances.get(id)
+    if (instance?.taskId !== taskId || instance.goal !== 'run') continue
+    state.put({ ...instance, goal: 'stop' })
+    dirty.add(instance.appId)
+  }
 }

@@ -2,7 +2,7 @@
 // long as its object lives: an app or an instance is never changed, but replaced.
 
 import { type HttpResponse, jsonText, Pieces } from '../../actors/http.ts'
-import type { Service } from '../state/context.ts'
+import type { ServiceContext } from '../state/context.ts'
 import type { App } from '../model/app.ts'
 import type { Instance } from '../model/instance.ts'
 import { showDefinition, showState, showTask, tasksOf } from './show.ts'
@@ -48,11 +48,11 @@ export function* listText(members: Iterable<Iterable<string>>): Generator<string
 
 /** The JSON of `showWhole`. */
 export function* wholeText(
-  service: Service,
+  service: ServiceContext,
   app: App,
   embed: ReadonlySet<string>,
 ): Generator<string> {
-  yield definitionText(service.caretaker.sized(app)).slice(0, -1)
+  yield definitionText(service.globalApps.sized(app, service.reconciledAtMs)).slice(0, -1)
   yield `,${JSON.stringify(showState(service, app, embed)).slice(1, -1)}`
   if (embed.has('tasks')) {
     yield ',"tasks":'
@@ -62,7 +62,7 @@ export function* wholeText(
 }
 
 /** All tasks of an app. */
-export const tasksText = (service: Service, app: App): Generator<string> =>
+export const tasksText = (service: ServiceContext, app: App): Generator<string> =>
   listText(tasksOf(service, app.id).map(instance => [taskText(app, instance)]))
 
 /** The JSON of `showTask`. */

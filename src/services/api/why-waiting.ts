@@ -1,19 +1,49 @@
-// Why an app is not as it shall be, in one sentence: what it waits for, and if that is an offer, why the best offer does not fit.
+// Why an app is not as it shall be, in one sentence: what it waits for, and why no offer suits.
 
-import type { Service } from '../state/context.ts'
-import { REASONS } from '../model/reason.ts'
 import type { AppId } from '../model/app.ts'
+import { REASONS } from '../model/reason.ts'
+import type { QueueEntry, ServiceContext } from '../state/context.ts'
+import { pendingOf } from '../volumes/migration.ts'
 
 /** Empty if the app waits for nothing. */
-export function whyWaiting({ caretaker, notes, about }: Service, id: AppId): string {
-  const waits = caretaker.waitsFor(id)
-  if (waits === '') return ''
-  const wanted = caretaker.queue.get(id)
-  if (!wanted || wanted.heldUntilMs !== undefined) return waits
-  if (about.masterPage === undefined) return `${waits} (no master is connected)`
+export function whyWaiting(s: ServiceContext, id: AppId): string {
+  const waits = s.decisions.get(id)?.decision.waitsFor ?? ''
+  const entry = s.queue.get(id)
+  if (waits === '' || !entry || entry.heldUntilMs !== undefined) return waits
+  if (s.about().masterPage === undefined) return `${waits} (no master is connected)`
   // An offer that was declined for a later reason has passed all earlier tests.
-  const [best] = (notes.of(id)?.offers ?? []).toSorted(
+  const [best] = (s.offerNotes.of(id)?.offers ?? []).toSorted(
     (a, b) => REASONS.indexOf(b.miss.reason) - REASONS.indexOf(a.miss.reason) || b.atMs - a.atMs,
   )
-  return best ? `${waits} (no offer suits: ${best.miss.message})` : waits
+  const isAboutVolume = !best || best.miss.reason === 'NoCorrespondingReservationFound'
+  const why =
+    (isAboutVolume && whyVolumeMissing(s, entry)) ||
+    (best && `no offer suits: ${best.miss.message}`)
+  return why ? `${waits} (${why})` : waits
+}
+
+function whyVolumeMissing(
+  { state }: ServiceContext,
+  { app, replicas: [replica] }: QueueEntry,
+): string | undefined {
+  if (replica === undefined) return undefined
+  const names = state.volumes.claims(app).map(({ name }) => name)
+  const volumes = names.flatMap(name => state.volumes.replica(name, replica) ?? [])
+  const [first] = volumes
+  if (!first) {
+    const name = names.find(it => pendingOf(state, it).length > 0)
+    return (
+      name &&
+      `it is unknown which of the volumes ${name} has the latest data: choose with 'mesos volume attach'`
+    )
+  }
+  const { name, site, phase } = first
+  const apart = volumes.find(it => it.site.agentId !== site.agentId)
+  if (apart) {
+    return `the volumes ${name} on ${site.host} and ${apart.name} on ${apart.site.host} must be on one agent: move one with 'mesos volume backup' and 'restore'`
+  }
+  if (phase === 'creating') return `the volume ${name} is being created on ${site.host}`
+  const user = state.usersOf(first.id).find(({ goal }) => goal !== 'rest')
+  if (user) return `the volume ${name} on ${site.host} is still used by a task of ${user.appId}`
+  return `waits for ${site.host} to offer the volume ${name}; if that machine is lost, use 'mesos volume restore'`
 }

@@ -27,13 +27,19 @@ export function readHealthChecks(
     if (isCommand && (command?.value ?? '') === '') {
       problems.add(`${at}/command`, 'must say what to run, such as {"value": "test -e ready"}')
     }
+    if (command?.arguments && (command.arguments[0] ?? '') === '') {
+      problems.add(`${at}/command/arguments`, 'must begin with a program, or be absent')
+    }
     if (!isCommand && port === undefined) checkIndex(portIndex!, ports, `${at}/portIndex`, problems)
     return present({
       protocol,
       path,
       portIndex,
       port,
-      command: command?.value === undefined ? undefined : { value: command.value },
+      command:
+        command?.value === undefined
+          ? undefined
+          : present({ value: command.value, arguments: command.arguments }),
       gracePeriodSeconds: check.gracePeriodSeconds ?? 300,
       intervalSeconds: check.intervalSeconds ?? 60,
       timeoutSeconds: check.timeoutSeconds ?? 20,

@@ -35,6 +35,7 @@ const volume = fields({
   mode: word('RO', 'RW'),
   secret: text,
   persistent: fields({
+    name: text,
     type: word('root', 'path', 'mount'),
     size: whole(1, Number.MAX_SAFE_INTEGER),
     maxSize: whole(1, Number.MAX_SAFE_INTEGER),
@@ -55,7 +56,7 @@ const healthCheck = fields({
   path: text,
   portIndex: whole(),
   port,
-  command: fields({ value: text }),
+  command: fields({ value: text, arguments: list(text) }),
   gracePeriodSeconds: amount(),
   intervalSeconds: amount(),
   timeoutSeconds: amount(),

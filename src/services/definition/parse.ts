@@ -27,6 +27,7 @@ const ANSWERED = new Set([
   'storeUrls',
   'waitsFor',
   'portTable',
+  'status',
 ])
 
 /** Fields that have a wrong type are reported, and left out. */

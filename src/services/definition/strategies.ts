@@ -4,6 +4,7 @@ import {
   type App,
   isSingle as isSingleApp,
   MAX_FAILURES,
+  MIN_READY_SECONDS,
   numberIn,
   TIMEOUT_SECONDS,
   type Volume,
@@ -26,9 +27,15 @@ export function readStrategies(
 ): Pick<App, 'upgradeStrategy' | 'unreachableStrategy'> {
   const isResident = volumes.some(volume => 'persistent' in volume)
   const { labels = {} } = given
-  for (const label of [MAX_FAILURES, TIMEOUT_SECONDS]) {
+  for (const label of [MAX_FAILURES, MIN_READY_SECONDS, TIMEOUT_SECONDS]) {
     if (labels[label] === undefined || numberIn({ labels }, label) !== undefined) continue
     problems.add(`/labels/${label}`, `must be a whole number, not '${labels[label]}'`)
+  }
+  if (isResident && given.killSelection === 'OLDEST_FIRST') {
+    problems.warn(
+      '/killSelection',
+      'does not choose among instances with persistent volumes: scaling down stops the highest replicas',
+    )
   }
   return {
     upgradeStrategy: readUpgradeStrategy(given, volumes, isResident, problems),

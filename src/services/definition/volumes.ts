@@ -1,6 +1,7 @@
 // Volumes of an app's container, of four kinds.
 
 import type { Constraint, Volume } from '../model/app.ts'
+import { volumeNameProblem } from '../model/volume.ts'
 import { readConstraint } from './constraints.ts'
 import type { Given } from './given.ts'
 import type { ReadOptions } from './options.ts'
@@ -56,11 +57,13 @@ function persistentVolume(
   persistent: NonNullable<GivenVolume['persistent']>,
   say: Say,
 ): Volume {
-  const { profileName, size = 0, maxSize, constraints = [] } = persistent
+  const { name, profileName, size = 0, maxSize, constraints = [] } = persistent
   const type = persistent.type ?? (profileName === undefined ? 'root' : 'mount')
   if (containerPath.includes('/') || containerPath === '.' || containerPath === '..') {
     say('/containerPath', 'must be a name without a slash, in the sandbox of the task')
   }
+  const badName = name === undefined ? undefined : volumeNameProblem(name)
+  if (badName !== undefined) say('/persistent/name', badName)
   if (mode !== 'RW') say('/mode', 'must be RW for a persistent volume')
   if (size === 0) say('/persistent/size', 'must say how many MiB the volume has')
   if (maxSize !== undefined && type !== 'mount') {
@@ -75,6 +78,7 @@ function persistentVolume(
     containerPath,
     mode,
     persistent: present({
+      name,
       type,
       size,
       maxSize,

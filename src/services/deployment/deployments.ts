@@ -1,19 +1,24 @@
-// Changes of the desired state. Each one becomes a deployment, which locks its apps until it ends.
+// Starts and ends deployments. Each change of the desired state becomes one, which locks its apps.
 
+import { formatBytes } from '../../base/bytes.ts'
+import { MAX_RECORD_BYTES } from '../../failover/store.ts'
 import { Invalid } from '../definition/invalid.ts'
 import type { Warning } from '../definition/options.ts'
 import type { App, AppId, Tree, Version } from '../model/app.ts'
-import type { Action, Deployment } from '../model/deployment.ts'
+import type { Deployment } from '../model/deployment.ts'
 import { type Instance, isCurrent } from '../model/instance.ts'
+import { checkChanges } from '../state/check-events.ts'
+import type { ServiceContext } from '../state/context.ts'
+import { deploymentEvents, type ServiceEvent } from '../state/events.ts'
+import type { Change, EditContext } from '../tree/change.ts'
 import { affected, plan } from '../tree/plan.ts'
 import { changedGroups, revert } from '../tree/revert.ts'
-import type { Change, Terms } from '../tree/terms.ts'
-import { keptFrom, type Progress } from '../reconcile/advance.ts'
-import { locking } from '../reconcile/records.ts'
-import type { ServiceState } from '../state/state.ts'
-import { checkChanges } from '../state/check-events.ts'
-import { deploymentEvents, type ServiceEvent } from '../state/events.ts'
-import type { Settings } from '../state/settings.ts'
+import { planVolumes, type VolumePlan } from '../volumes/claims.ts'
+import { keptFrom, type Progress, unfinished } from './advance.ts'
+import { locking } from './records.ts'
+
+/** A deployment is one record. The rest of the limit is left for what is added while it runs. */
+const MAX_DEFINITION_BYTES = MAX_RECORD_BYTES / 2
 
 /** Another deployment works on the same apps. */
 export class Locked extends Error {
@@ -28,168 +33,227 @@ export class Locked extends Error {
   }
 }
 
-export interface Begun {
+export interface StartedDeployment {
   readonly version: Version
   readonly deploymentId: string
   readonly warnings: readonly Warning[]
+  /** To be emitted when the deployment is stored. */
   readonly events: readonly ServiceEvent[]
-  /** The apps that the deployment changes, followed by the apps of the deployments that it has replaced, which no deployment handles any more. */
   readonly apps: readonly AppId[]
 }
 
-export interface ChangeTerms {
-  readonly nowMs: number
-  /** Id of the deployment. */
-  readonly id: string
-  /** Stops deployments that lock the apps, at whatever step they are. */
+export interface StartOptions {
+  /** Replaces the deployments that lock the apps, at whatever step they are. */
   readonly force: boolean
-  readonly rollbackOf?: string
-  /** A deployment that has just ended without reaching all of its apps. */
-  readonly failed?: Deployment
+  /** The deployment that this one rolls back, and why, if it has failed. */
+  readonly reverts?: { readonly deployment: Deployment; readonly failure?: string }
 }
 
-export class Changes {
-  readonly #books: ServiceState
-  readonly #settings: Settings
+export interface Plan extends Pick<Deployment, 'before' | 'after' | 'steps'> {
+  /** The running deployments that lock some of the apps. */
+  readonly rivals: readonly Deployment[]
+  readonly volumes: VolumePlan
+}
 
-  constructor(books: ServiceState, settings: Settings) {
-    this.#books = books
-    this.#settings = settings
+export function editContext({ state, settings, now }: ServiceContext): EditContext {
+  const { role, user, network, features, servicePorts } = settings
+  // The machine's clock may have been set back since the last change.
+  const versionMs = Math.max(now(), Date.parse(state.tree.version) + 1)
+  return {
+    now: new Date(versionMs).toISOString(),
+    role,
+    ...(user !== undefined && { user }),
+    ...(network !== undefined && { network }),
+    features,
+    servicePorts,
+    past: {
+      app: (id, version) => state.version(id, version),
+      tree: version => state.pastTree(version),
+    },
+    running: id => {
+      const running = [...state.instancesOf(id).values()].filter(({ goal }) => goal === 'run')
+      const byVersion = new Map(running.map(instance => [instance.version, instance]))
+      return [...byVersion.keys()]
+        .toSorted()
+        .toReversed()
+        .flatMap(version => state.definitionOf(byVersion.get(version)!) ?? [])
+    },
   }
+}
 
-  /** Starts a deployment for a change of the current tree. Throws `Invalid` or `Locked`, and then nothing has changed. */
-  begin(
-    { tree, warnings, ids }: Omit<Change, 'needsAgents'>,
-    { nowMs, id, force, rollbackOf, failed }: ChangeTerms,
-  ): Begun {
-    const books = this.#books
-    const before = books.tree
-    const halfDone = ids.flatMap(app => this.#halfDone(app, tree))
-    if (tree === before && halfDone.length === 0)
-      return { version: before.version, deploymentId: id, warnings, events: [], apps: [] }
-    const differing = affected(before, tree)
-    const same = Object.fromEntries(halfDone.map(app => [app.id, app]))
-    const from = { ...differing.before, ...same }
-    const to = { ...differing.after, ...same }
-    const apps = Object.keys(to)
-    const rivals = locking(books.deployments.values(), apps)
-    if (rivals.length > 0 && !force) throw new Locked(rivals)
-    if (books.deployments.size - rivals.length >= this.#settings.maxRunningDeployments)
-      throw new Invalid(
-        403,
-        `${books.deployments.size} deployments are running, and no more are allowed at once (--max_running_deployments).`,
-      )
-    const deployment: Deployment = {
-      id,
-      version: tree.version,
-      steps: [...plan(before, tree), ...restarts(halfDone)],
-      currentStep: 0,
-      startedAtMs: nowMs,
-      before: from,
-      ...changedGroups(before, tree),
-      after: to,
-      ...keptFrom(failed ? [...rivals, failed] : rivals, apps),
-      ...(rollbackOf !== undefined && { rollbackOf }),
-    }
-    const events = rivals.flatMap(rival => this.#stop(rival, `replaced by deployment ${id}`))
-    books.plant(tree)
-    if (apps.length > 0) {
-      books.putDeployment(deployment)
-      events.push(...deploymentEvents(deployment, 'info'), ...checkChanges(deployment))
-    }
-    const others = rivals.flatMap(rival => Object.keys(rival.after))
-    const all = [...new Set([...apps, ...others])]
-    return { version: tree.version, deploymentId: id, warnings, events, apps: all }
+/** The instances that a deployment of this definition replaces. */
+export const outdatedInstances = ({ state }: ServiceContext, app: App): readonly Instance[] =>
+  [...state.instancesOf(app.id).values()].filter(
+    instance => instance.goal === 'run' && !instance.isDraining && !isCurrent(app, instance),
+  )
+
+/** What a deployment of the change would do. Throws `Invalid`. */
+export function planDeployment(
+  s: ServiceContext,
+  { tree, ids }: Pick<Change, 'tree' | 'ids'>,
+  force: boolean,
+): Plan {
+  const { state } = s
+  const { before: from, after: to } = affected(state.tree, tree)
+  const [before, after] = [{ ...from }, { ...to }]
+  const volumes = planVolumes(state, tree, Object.keys(after))
+  const incomplete = new Set<AppId>()
+  const include = (id: AppId): void => {
+    incomplete.add(id)
+    if (!Object.hasOwn(after, id)) before[id] = after[id] = tree.apps.get(id) ?? null
   }
-
-  /** Returns the app if it is unchanged, but an upgrade to it was stopped, and instances of older versions are left. */
-  #halfDone(id: AppId, { apps }: Tree): readonly App[] {
-    const books = this.#books
-    const app = apps.get(id)
-    if (!app || app !== books.tree.apps.get(id)) return []
-    const isOld = (instance: Instance): boolean =>
-      instance.goal === 'run' && !isCurrent(app, instance)
-    const isLeft = [...books.instancesOf(id).values()].some(isOld)
-    return isLeft && locking(books.deployments.values(), [id]).length === 0 ? [app] : []
+  // An earlier upgrade was stopped half way, so naming the app is enough to finish it.
+  for (const app of ids.flatMap(id => tree.apps.get(id) ?? [])) {
+    if (outdatedInstances(s, app).length === 0) continue
+    const isFree = force || locking(state.deployments.values(), [app.id]).length === 0
+    if (isFree || Object.hasOwn(after, app.id)) include(app.id)
   }
-
-  /** Starts a new deployment that restores the apps as they were before `deployment`. */
-  rollBack(deployment: Deployment, terms: Omit<ChangeTerms, 'force'>): Begun {
-    const back = revert(this.#books.tree, deployment, this.terms(terms.nowMs))
-    return this.begin(back, { ...terms, force: true })
+  // Success must mean that all apps run their definitions, also those of replaced deployments.
+  const rivals = locking(state.deployments.values(), Object.keys(after))
+  if (force) for (const rival of rivals) for (const id of unfinished(rival)) include(id)
+  const steps = plan(state.tree, tree, { before, after }, incomplete)
+  // A rollback leads to the last definitions that were deployed completely.
+  for (const rival of force ? rivals : []) {
+    if (rival.rollbackOf !== undefined) continue
+    for (const id of unfinished(rival))
+      if (state.tree.apps.has(id) || !tree.apps.has(id)) before[id] = rival.before[id] ?? null
   }
+  return { before, after, steps, rivals, volumes }
+}
 
-  /** Replaces these instances of an app without changing its definition. Throws as `begin` does, and then no instance moves. */
-  move(id: AppId, instances: readonly Instance[], terms: ChangeTerms): Begun {
-    const books = this.#books
-    const rivals = locking(books.deployments.values(), [id])
-    if (rivals.length > 0 && !terms.force) throw new Locked(rivals)
-    const stopped = rivals.flatMap(rival => this.#stop(rival, `replaced by deployment ${terms.id}`))
-    for (const instance of instances) {
-      const now = books.instances.get(instance.id)
-      if (now) books.put({ ...now, moves: true })
-    }
-    try {
-      const { apps, events, ...begun } = this.begin(
-        { tree: books.tree, ids: [id], warnings: [] },
-        terms,
-      )
-      const others = rivals.flatMap(rival => Object.keys(rival.after))
-      return { ...begun, events: [...stopped, ...events], apps: [...new Set([...apps, ...others])] }
-    } catch (error) {
-      this.#stay(id)
-      throw error
-    }
-  }
-
-  #stay(id: AppId): void {
-    for (const instance of this.#books.instancesOf(id).values()) {
-      const { moves, ...rest } = instance
-      if (moves) this.#books.put(rest)
-    }
-  }
-
-  /** As `rollBack`, for a deployment that has failed: apps that are new stay, and are shown as failed. Throws `Invalid`. */
-  giveUp(
-    { deployment, back }: Pick<Progress, 'deployment' | 'back'>,
-    terms: Omit<ChangeTerms, 'force'>,
-  ): Begun {
-    const after = Object.fromEntries(
-      Object.entries(deployment.after).filter(([id]) => Object.hasOwn(back, id)),
+/** Makes the change's tree the desired state. Throws `Invalid` or `Locked`, and changes nothing. */
+export function startDeployment(
+  s: ServiceContext,
+  change: Omit<Change, 'needsAgents'>,
+  { force, reverts }: StartOptions,
+): StartedDeployment {
+  const { state, settings } = s
+  const { tree, warnings } = change
+  const id = s.random.uuid()
+  const { rivals, volumes, ...planned } = planDeployment(s, change, force)
+  const apps = Object.keys(planned.after)
+  const started = { version: tree.version, deploymentId: id, warnings, apps }
+  if (tree === state.tree && apps.length === 0) return { ...started, events: [] }
+  if (rivals.length > 0 && !force) throw new Locked(rivals)
+  if (state.deployments.size - rivals.length >= settings.maxRunningDeployments)
+    throw new Invalid(
+      403,
+      `${state.deployments.size} deployments are running, and no more are allowed at once (--max_running_deployments).`,
     )
-    return this.rollBack({ ...deployment, before: back, after }, { ...terms, failed: deployment })
+  const deployment: Deployment = {
+    id,
+    version: tree.version,
+    currentStep: 0,
+    startedAtMs: s.now(),
+    ...planned,
+    // Cancelling a rollback undoes the rollback alone.
+    ...(reverts && { before: currentDefinitions(state.tree, apps) }),
+    ...changedGroups(state.tree, tree),
+    ...keptFrom(reverts?.failure === undefined ? rivals : [...rivals, reverts.deployment], apps),
+    ...(reverts?.failure !== undefined && { rollbackOf: reverts.failure }),
   }
-
-  /** Ends a deployment where it is. What it has done stays. */
-  stop(deployment: Deployment): readonly ServiceEvent[] {
-    return this.#stop(deployment, 'stopped by request')
+  assertStorable(deployment, tree)
+  const events = rivals.flatMap(rival => stopDeployment(s, rival, `replaced by deployment ${id}`))
+  for (const [former, name] of volumes.renames) state.volumes.rename(former, name)
+  state.setTree(tree)
+  for (const app of apps) s.dirty.add(app)
+  if (apps.length > 0) {
+    state.putDeployment(deployment)
+    events.push(...deploymentEvents(deployment, 'info'))
   }
+  return { ...started, events: events.concat(checkChanges(deployment)) }
+}
 
-  #stop(deployment: Deployment, reason: string): ServiceEvent[] {
-    this.#books.removeDeployment(deployment.id)
-    for (const id of Object.keys(deployment.after)) this.#stay(id)
-    return [...deploymentEvents(deployment, 'failed', reason)]
+const currentDefinitions = ({ apps }: Tree, ids: readonly AppId[]): Deployment['before'] =>
+  Object.fromEntries(ids.map(id => [id, apps.get(id) ?? null]))
+
+function assertStorable(deployment: Deployment, { apps, groups }: Tree): void {
+  const bytesOf = (value: unknown): number => Buffer.byteLength(JSON.stringify(value))
+  const limit = formatBytes(MAX_DEFINITION_BYTES)
+  const bytes = bytesOf(deployment)
+  if (bytes > MAX_DEFINITION_BYTES)
+    throw new Invalid(
+      413,
+      `The changed apps take ${formatBytes(bytes)} with their defaults and former definitions, and the limit is ${limit}: change fewer apps at a time.`,
+    )
+  const index = [Array.from(apps.values(), app => [app.id, app.version]), [...groups.values()]]
+  if (bytesOf(index) > MAX_DEFINITION_BYTES)
+    throw new Invalid(
+      413,
+      `The list of all apps and groups would take more than ${limit}: remove some first.`,
+    )
+}
+
+/** Ends a deployment where it is. What it has done stays. */
+export function stopDeployment(
+  s: ServiceContext,
+  deployment: Deployment,
+  reason: string,
+): readonly ServiceEvent[] {
+  s.state.removeDeployment(deployment.id)
+  for (const id of Object.keys(deployment.after)) {
+    s.dirty.add(id)
+    cancelMoves(s, id)
   }
+  return deploymentEvents(deployment, 'failed', reason)
+}
 
-  terms(nowMs: number): Terms {
-    const { role, user, network, features, servicePorts } = this.#settings
-    const books = this.#books
-    // The machine's clock may have been set back since the last change.
-    const laterMs = Math.max(nowMs, Date.parse(books.tree.version) + 1)
-    return {
-      now: new Date(laterMs).toISOString(),
-      role,
-      ...(user !== undefined && { user }),
-      ...(network !== undefined && { network }),
-      features,
-      servicePorts,
-      past: {
-        app: (id, version) => books.version(id, version),
-        tree: version => books.pastTree(version),
-      },
-    }
+/** Starts a deployment that restores the apps as they were before `deployment`. */
+export function rollBack(
+  s: ServiceContext,
+  deployment: Deployment,
+  failure?: string,
+): StartedDeployment {
+  const change = revert(s.state.tree, deployment, editContext(s))
+  const reverts = { deployment, ...(failure !== undefined && { failure }) }
+  return startDeployment(s, change, { force: true, reverts })
+}
+
+/** Rolls back a failed deployment. New apps stay, and so do all if a rollback is not possible. */
+export function rollBackFailed(
+  s: ServiceContext,
+  { deployment, back, reason = 'failed' }: Pick<Progress, 'deployment' | 'back' | 'reason'>,
+): readonly ServiceEvent[] {
+  try {
+    return rollBack(s, { ...deployment, before: back }, reason).events
+  } catch (error) {
+    if (!(error instanceof Invalid)) throw error
+    const { message, details } = error
+    const fields = { deployment: deployment.id, apps: Object.keys(back), reason: message, details }
+    s.log.error(fields, 'a failed deployment cannot be rolled back; change its apps by hand')
+    return []
   }
 }
 
-const restarts = (apps: readonly App[]): readonly (readonly Action[])[] =>
-  apps.length === 0 ? [] : [apps.map(({ id }) => ({ action: 'RestartApplication', app: id }))]
+/** Replaces these instances of an app without changing its definition. Throws as a start does. */
+export function moveInstances(
+  s: ServiceContext,
+  id: AppId,
+  instances: readonly Instance[],
+  force: boolean,
+): StartedDeployment {
+  const { state } = s
+  const rivals = locking(state.deployments.values(), [id])
+  if (rivals.length > 0 && !force) throw new Locked(rivals)
+  const mark = (): void => {
+    for (const { id: instanceId } of instances)
+      state.put({ ...state.instances.get(instanceId)!, moves: true })
+  }
+  mark()
+  try {
+    const started = startDeployment(s, { tree: state.tree, ids: [id], warnings: [] }, { force })
+    // Stopping a replaced deployment has cancelled all moves.
+    mark()
+    return started
+  } catch (error) {
+    cancelMoves(s, id)
+    throw error
+  }
+}
+
+function cancelMoves({ state }: ServiceContext, id: AppId): void {
+  for (const instance of state.instancesOf(id).values()) {
+    const { moves, ...rest } = instance
+    if (moves) state.put(rest)
+  }
+}

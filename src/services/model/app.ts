@@ -34,7 +34,8 @@ export interface HealthCheck {
   /** Index in the app's list of ports. `port` takes its place if both are given. */
   readonly portIndex?: number
   readonly port?: number
-  readonly command?: { readonly value: string }
+  /** `arguments`: the program and its arguments, which then run without a shell. */
+  readonly command?: { readonly value: string; readonly arguments?: readonly string[] }
   readonly gracePeriodSeconds: number
   readonly intervalSeconds: number
   readonly timeoutSeconds: number
@@ -108,6 +109,8 @@ export interface PersistentVolume {
   readonly containerPath: string
   readonly mode: 'RW' | 'RO'
   readonly persistent: {
+    /** Relative to the app's group, or absolute. Another app that names it gets the same data. */
+    readonly name?: string
     readonly type: 'root' | 'path' | 'mount'
     readonly size: number
     readonly maxSize?: number
@@ -288,6 +291,8 @@ export function mostFailures(check: HealthCheck): number | undefined {
 /** Labels by which an app limits its deployments, as whole numbers. They override the flags of the same names. */
 export const MAX_FAILURES = 'MARATHON_DEPLOYMENT_MAX_FAILURES'
 export const TIMEOUT_SECONDS = 'MARATHON_DEPLOYMENT_TIMEOUT_SECONDS'
+/** Label for how long a new instance has to run before it counts in an upgrade. */
+export const MIN_READY_SECONDS = 'MARATHON_MIN_READY_SECONDS'
 
 /** The number in a label; undefined if there is none. */
 export function numberIn({ labels }: Pick<App, 'labels'>, label: string): number | undefined {

@@ -74,6 +74,12 @@ export function wasHealthy(app: App, instance: Instance): boolean {
   )
 }
 
+/** Since when the instance has run and passed its checks; undefined if it has not. */
+export function healthySinceMs(app: App, instance: Instance): number | undefined {
+  if (instance.startedAtMs === undefined || !wasHealthy(app, instance)) return undefined
+  return Math.max(instance.startedAtMs, ...instance.health.map(it => it?.firstSuccessMs ?? 0))
+}
+
 /** A health check whose failures end an instance, by its index. */
 export interface Fatal {
   readonly index: number

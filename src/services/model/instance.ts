@@ -2,7 +2,7 @@
 // one with persistent volumes stays, and gets a new task on the same agent.
 
 import type { TaskState } from '../../messages/status.ts'
-import type { App, AppId, Version } from './app.ts'
+import { type App, type AppId, isResident, type Version } from './app.ts'
 
 /** Results of one health check, as the API shows them. Times in milliseconds. */
 export interface Health {
@@ -34,7 +34,7 @@ export interface Instance {
    * - `run`: the instance counts, and is replaced if it ends.
    * - `stop`: it is being killed, or waits for that, and is not replaced automatically.
    * - `expunge`: it was given up while unreachable, and is killed if it comes back.
-   * - `rest`: it keeps volumes and a reservation without a task, for a later task of the same app.
+   * - `rest`: it has no task, and keeps a reservation beside its volumes for the next one.
    */
   readonly goal: 'run' | 'stop' | 'expunge' | 'rest'
   readonly agentId: string
@@ -48,7 +48,7 @@ export interface Instance {
   readonly ports: readonly number[]
   readonly ipAddresses: readonly { readonly ipAddress: string; readonly protocol: string }[]
   readonly localVolumes: readonly LocalVolume[]
-  /** The volumes are destroyed when the task that is being killed has ended. Otherwise the instance keeps them, and rests. */
+  /** Only in stores without volume records: the instance's volumes are to be destroyed. */
   readonly wipe?: true
   readonly stagedAtMs: number
   readonly startedAtMs?: number
@@ -56,6 +56,8 @@ export interface Instance {
   readonly unreachableSinceMs?: number
   /** A rebalance has chosen the instance to move. It is replaced as if it were of another version. */
   readonly moves?: true
+  /** Its agent is being drained, and waits for the instance's replacement. */
+  readonly isDraining?: true
   /** When the last kill was sent. */
   readonly killedAtMs?: number
   /** Health check results, by the index of the app's check. Empty before the first result. */
@@ -68,8 +70,25 @@ export interface Instance {
 /** Whether an upgrade to this definition leaves the instance as it is. */
 export const isCurrent = (
   { versionInfo }: Pick<App, 'versionInfo'>,
-  { version, moves }: Pick<Instance, 'version' | 'moves'>,
-): boolean => version === versionInfo.lastConfigChangeAt && moves !== true
+  { version, moves, isDraining }: Pick<Instance, 'version' | 'moves' | 'isDraining'>,
+): boolean => version === versionInfo.lastConfigChangeAt && !moves && !isDraining
+
+/** Whether the instance has a task on an agent that answers. */
+export const isReachable = ({ goal, state }: Instance): boolean =>
+  goal !== 'rest' && state !== 'TASK_UNREACHABLE'
+
+/** The instance without its task. */
+export function resting(instance: Instance, state: TaskState): Instance {
+  const { unreachableSinceMs: _u, killedAtMs: _k, startedAtMs: _s, ...rest } = instance
+  return { ...rest, state, goal: 'rest', health: [], ipAddresses: [] }
+}
+
+/** From when on an unreachable instance no longer counts, so that it is replaced. */
+export function inactiveAtMs(app: App, { unreachableSinceMs }: Instance, nowMs: number): number {
+  const { unreachableStrategy: strategy } = app
+  if (strategy === 'disabled' || isResident(app)) return Infinity
+  return (unreachableSinceMs ?? nowMs) + strategy.inactiveAfterSeconds * 1000
+}
 
 /** The most recent failure of an app's instance. */
 export interface Failure {

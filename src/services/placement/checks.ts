@@ -51,6 +51,11 @@ export function healthCheck(app: App, ports: readonly Port[]): AgentCheck | unde
   if (!first) return undefined
   const { protocol, ipProtocol = 'IPv4', path = '/' } = first
   if (protocol === 'COMMAND') {
+    const argv = checks.length === 1 ? first.command?.arguments : undefined
+    if (argv) {
+      const command = { shell: false, value: argv[0]!, arguments: [...argv] }
+      return { ...paceOf(checks), type: 'COMMAND', command }
+    }
     const value = all(checks.map(({ command }) => command?.value ?? 'true'))
     return { ...paceOf(checks), type: 'COMMAND', command: { shell: true, value } }
   }

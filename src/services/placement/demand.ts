@@ -1,42 +1,86 @@
-// Whether the master has to be asked for offers. Declined offers come back by themselves after a while, so the master is asked only when an app wants
-// more than before, or another version. Otherwise an app that fits nowhere would have all agents offered again and again.
+// When to revive and when to suppress offers.
+//
+// Declined offers come back by themselves after a while. So offers are revived only when an app
+// wants more than before, or another version: otherwise an app that fits nowhere would have all
+// agents offered again and again.
 
+import type { Timer } from '../../actors/clock.ts'
 import type { App, AppId } from '../model/app.ts'
-import type { Wanted } from '../reconcile/reconciler.ts'
+import { launchCount } from '../model/decision.ts'
+import type { ServiceContext } from '../state/context.ts'
 
-export class Appetite {
-  #asked = new Map<AppId, { readonly app: App; readonly count: number }>()
+/** Pause for each offer of the last revive. Answering an offer takes about a tenth of that. */
+const PAUSE_MS = 1
 
-  #abandoned = 0
+export interface OfferCalls {
+  /** Monotonic milliseconds. */
+  now(): number
+  delay(ms: number, run: () => void): Timer
+  revive(): void
+  suppress(): void
+}
 
-  /**
-   * `more`: ask now. `enough`: wait for the offers that come. `none`: no offer is of any use. `abandoned`: how many agents have volumes or
-   * reservations to release. `isWatching`: offers are needed even with an empty queue, as for apps that run on every agent.
-   */
-  look(
-    queue: ReadonlyMap<AppId, Wanted>,
-    abandoned: number,
-    nowMs: number,
-    isWatching = false,
-  ): 'more' | 'enough' | 'none' {
-    const wanted = new Map<AppId, { readonly app: App; readonly count: number }>()
-    let isMore = abandoned > this.#abandoned
-    this.#abandoned = abandoned
-    for (const [id, { app, start, resume, heldUntilMs = 0 }] of queue) {
-      if (heldUntilMs > nowMs) continue
-      const count = start + resume.length
-      const asked = this.#asked.get(id)
-      isMore ||= asked?.app !== app || count > asked.count
-      wanted.set(id, { app, count })
-    }
-    this.#asked = wanted
-    if (wanted.size + abandoned === 0 && !isWatching) return 'none'
-    return isMore ? 'more' : 'enough'
+export class OfferDemand {
+  readonly #s: ServiceContext
+  readonly #calls: OfferCalls
+  #requested = new Map<AppId, { readonly app: App; readonly count: number }>()
+  #releasing = 0
+  #isSuppressed = false
+  #notBeforeMs = 0
+  #pending: Timer | undefined
+
+  constructor(s: ServiceContext, calls: OfferCalls) {
+    this.#s = s
+    this.#calls = calls
   }
 
-  /** Forgets the earlier requests for offers, because the master has forgotten them too. */
-  forget(): void {
-    this.#asked.clear()
-    this.#abandoned = 0
+  /** Follows the queue. `isWaiting`: offers are needed even if nothing is to be placed. */
+  update(isWaiting = false): void {
+    const s = this.#s
+    const { releasing, volumes } = s.state
+    const requested = new Map<AppId, { readonly app: App; readonly count: number }>()
+    let hasGrown = s.needsOffers || releasing.size > this.#releasing
+    for (const [id, entry] of s.queue) {
+      if ((entry.heldUntilMs ?? 0) > s.now()) continue
+      const [{ app }, count, last] = [entry, launchCount(entry), this.#requested.get(id)]
+      hasGrown ||= last?.app !== app || count > last.count
+      requested.set(id, { app, count })
+    }
+    s.needsOffers = false
+    this.#releasing = releasing.size
+    this.#requested = requested
+    // Offers also show new agents to global apps, and where volumes are.
+    const isIdle =
+      !isWaiting && requested.size + releasing.size + volumes.size + s.globalApps.ids.length === 0
+    if (isIdle && !this.#isSuppressed) this.#calls.suppress()
+    const wasSuppressed = this.#isSuppressed
+    this.#isSuppressed = isIdle
+    if (!isIdle && (hasGrown || wasSuppressed)) this.revive()
+  }
+
+  /** Forgets all earlier calls, because a new master does not know them. */
+  reset(): void {
+    this.#requested.clear()
+    this.#releasing = 0
+    this.#isSuppressed = false
+  }
+
+  /**
+   * Revives offers as soon as there was time to answer those of the last revive. An upgrade wants
+   * more instances many times a second, and each revive brings an offer for every agent.
+   */
+  revive(): void {
+    if (this.#pending) return
+    const waitMs = this.#notBeforeMs - this.#calls.now()
+    if (waitMs <= 0) return this.#reviveNow()
+    this.#pending = this.#calls.delay(waitMs, () => {
+      this.#pending = undefined
+      if (!this.#isSuppressed) this.#reviveNow()
+    })
+  }
+
+  #reviveNow(): void {
+    this.#notBeforeMs = this.#calls.now() + this.#s.agents.size * PAUSE_MS
+    this.#calls.revive()
   }
 }

@@ -1,37 +1,50 @@
 // All that an app needs of an offer, except an even spread: GROUP_BY only counts agents that meet all other needs.
 
 import type { Space } from '../../framework/packing.ts'
+import { whyNotRunnable } from '../../framework/runnable.ts'
+import type { ContainerInfo } from '../../messages/container.ts'
+import type { Offer } from '../../messages/offer.ts'
 import { durationMs } from '../../messages/values.ts'
 import type { Resources } from '../../resources/resources.ts'
 import { DEFAULT_ROLE } from '../../resources/roles.ts'
-import type { App } from '../model/app.ts'
-import type { Instance } from '../model/instance.ts'
-import { taken, unfit } from './constraints.ts'
-import type { Placing } from './placing.ts'
+import { type App, isResident } from '../model/app.ts'
+import { unfit } from '../model/constraints.ts'
 import type { Miss } from '../model/reason.ts'
+import { siteOf } from '../model/site.ts'
+import { containerInfo } from './container.ts'
+import { isBound, type Placing } from './placing.ts'
 import { usableFor } from './reservation.ts'
-import { siteOf } from './site.ts'
-import { take, type Taken } from './take.ts'
-import { newVolumes, volumesOf } from './volumes.ts'
+import { taken } from './spread.ts'
+import { type Taken, take } from './take.ts'
 
-/** The part of an offer that an instance gets, or the first thing that is missing. `uuid` is the UUID for a new instance. */
-export function fit(app: App, space: Space, placing: Placing, uuid: string): Taken | Miss {
-  const { resumed, instances, random, defaults } = placing
+/** The part of an offer that an instance gets, or the first thing that is missing. */
+export function fit(app: App, space: Space, placing: Placing): Taken | Miss {
+  const { replica, instances, defaults, createsOnly } = placing
   const site = siteOf(space)
   const roles = app.acceptedResourceRoles ?? defaults.acceptedResourceRoles
-  const usable = usableFor(app, space.resources, roles, resumed)
-  const constraint = unfit(app, site) ?? (resumed ? undefined : taken(app, site, instances))
-  return (
+  const usable = usableFor(app, space.resources, roles, replica?.instance?.id)
+  const isFixed = isBound(replica)
+  const constraint =
+    unfit(app, site) ??
+    (createsOnly ? undefined : unsupported(app, space.offer)) ??
+    (isFixed ? undefined : taken(app, site, instances))
+  const miss =
     wrongRole(app, space, usable) ??
     (constraint === undefined
       ? undefined
-      : { reason: 'UnfulfilledConstraint', message: constraint }) ??
-    (resumed && strange(resumed, space)) ??
-    maintained(space, placing) ??
-    (resumed
-      ? take(app, usable, [], resumed, random)
-      : unlessScarce(app, space, take(app, usable, newVolumes(app, uuid), undefined, random)))
-  )
+      : ({ reason: 'UnfulfilledConstraint', message: constraint } as const)) ??
+    maintained(space, placing)
+  if (miss) return miss
+  const found = take(app, space, usable, placing)
+  return isFixed ? found : unlessScarce(app, space, found)
+}
+
+const containers = new WeakMap<App, ContainerInfo | undefined>()
+
+/** Why the agent cannot run the app's container; undefined if it may. */
+export function unsupported(app: App, offer: Offer): string | undefined {
+  if (!containers.has(app)) containers.set(app, containerInfo(app, []))
+  return whyNotRunnable(offer, containers.get(app))
 }
 
 function wrongRole(app: App, { offer, resources }: Space, usable: Resources): Miss | undefined {
@@ -39,16 +52,10 @@ function wrongRole(app: App, { offer, resources }: Space, usable: Resources): Mi
   const message =
     role !== app.role
       ? `needs an offer for the role '${app.role}', this one is for '${role}'`
-      : usable.isEmpty && !resources.isEmpty
+      : usable.isEmpty && !resources.isEmpty && !isResident(app)
         ? 'this offer has only resources whose reservation does not suit the app'
         : undefined
   return message === undefined ? undefined : { reason: 'UnfulfilledRole', message }
-}
-
-function strange(resumed: Instance, space: Space): Miss | undefined {
-  if (volumesOf(resumed, space)) return undefined
-  const message = `needs its volumes, which are on ${resumed.host} and not in this offer`
-  return { reason: 'NoCorrespondingReservationFound', message }
 }
 
 function maintained({ offer }: Space, { nowMs, defaults }: Placing): Miss | undefined {

@@ -4,7 +4,7 @@
 // rack would otherwise hold up all the others.
 
 import type { Space } from '../../framework/packing.ts'
-import { type Site, siteOf, valueOf } from './site.ts'
+import { type Site, siteOf, valueOf } from '../model/site.ts'
 
 export interface Grouping {
   readonly field: string

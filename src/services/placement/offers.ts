@@ -1,163 +1,282 @@
-// Places the queued instances on a round of offers.
+// A round of offers: releases what is no longer needed, and places the queued instances.
 
+import { seconds } from '../../base/duration.ts'
 import type { Space } from '../../framework/packing.ts'
-import type { Offer } from '../../messages/offer.ts'
 import type { OfferOperation } from '../../messages/operation.ts'
-import type { Random } from '../../base/random.ts'
-import type { OfferedAgents } from '../state/offered-agents.ts'
-import { place } from './place.ts'
-import { misplaced } from './rebalance.ts'
-import { release } from './reservation.ts'
-import { Spread } from './spread.ts'
-import type { App, AppId } from '../model/app.ts'
-import { type Instance, isCurrent } from '../model/instance.ts'
+import type { App } from '../model/app.ts'
+import { type Launches, launchCount } from '../model/decision.ts'
 import { isHealthy } from '../model/health.ts'
-import { weakestFirst } from '../reconcile/kill-order.ts'
-import type { Launches } from '../reconcile/waits.ts'
-import type { ServiceState } from '../state/state.ts'
-import type { Wanted } from '../reconcile/reconciler.ts'
-import { OfferNotes } from '../state/offer-notes.ts'
-import type { Settings } from '../state/settings.ts'
-
-/** An offer and the operations on it. Without operations the offer is unused. */
-export interface Use {
-  readonly offer: Offer
-  readonly operations: readonly OfferOperation[]
-}
-
-export interface Placed {
-  readonly uses: readonly Use[]
-  /** Instances that are still wanted, by app. Apps for which nothing was placed are left out. */
-  readonly left: ReadonlyMap<AppId, Launches>
-  /** More instances are wanted, and the limit of instances per offer was reached. The rest of the offers is requested at once. */
-  readonly isCut: boolean
-}
+import { instanceOfTask } from '../model/ids.ts'
+import { type Instance, inactiveAtMs, isCurrent } from '../model/instance.ts'
+import { weakestFirst } from '../model/kill-order.ts'
+import { containerPathOf } from '../model/volume.ts'
+import type { QueueEntry, ServiceContext } from '../state/context.ts'
+import { pendingOf } from '../volumes/migration.ts'
+import { fit, unsupported } from './fit.ts'
+import { place } from './place.ts'
+import { isBound, type Placing, type Replica } from './placing.ts'
+import { misplaced } from './rebalance.ts'
+import { releaseUnused } from './reservation.ts'
+import { Spread } from './spread.ts'
+import { createVolume, destroyVolume, freeDisk, volumeIn } from './volumes.ts'
 
 /**
- * With this many agents or fewer, more may be about to register, as after a power failure, and should get their share. So the rest of an offer is not
- * requested: the master offers it again in a second.
+ * With this many agents or fewer, more may be about to register, as after a power failure, and
+ * should get their share. So the rest of an offer is not requested: it comes again in a second.
  */
 const FEW_AGENTS = 5
+/** How long an app waits for a better agent than one on which it has failed. */
+const AVOID_WAIT_MS = seconds(5)
 
-interface Room {
+/** An offer and the operations on it. Without operations the offer is declined. */
+export interface OfferUse {
   readonly space: Space
   readonly operations: OfferOperation[]
   instances: number
+  /** The offer was passed over, but may be needed soon. */
+  isDeferred: boolean
 }
 
-/** An offer, with the number of instances of one app on its agent. The lowest numbers come first, so that the loss of an agent ends few instances. */
-interface Place {
-  readonly room: Room
-  count: number
+export interface OfferRound {
+  readonly uses: readonly OfferUse[]
+  /** The limit of instances per offer has kept instances out, so offers are to be revived at once. */
+  readonly isCut: boolean
 }
 
-export class Placements {
-  readonly notes = new OfferNotes()
-  readonly agents: OfferedAgents
-  readonly #books: ServiceState
-  readonly #settings: Settings
-  readonly #random: Random
+/** Changes the state, which must be stored before the offers are answered. */
+export function useOffers(s: ServiceContext, spaces: readonly Space[]): OfferRound {
+  const nowMs = s.now()
+  s.offerNotes.keepOnly(s.queue)
+  const uses = spaces.map((space): OfferUse => {
+    const released = releaseUnused(s.state, space)
+    if (released.length > 0) s.state.releasing.delete(space.offer.agent_id.value)
+    const operations = [...released, ...destroyRequested(s, space), ...createRequested(s, space)]
+    return { space, operations, instances: 0, isDeferred: false }
+  })
+  const shuffled = s.random.shuffle(uses)
+  let wantsMore = false
+  for (const [id, entry] of s.queue) {
+    if ((entry.heldUntilMs ?? 0) > nowMs) continue
+    const left = placeApp(s, entry, shuffled)
+    wantsMore ||= launchCount(left) > 0
+    if (launchCount(left) === launchCount(entry)) continue
+    // More offers may come before the next reconciliation, and get only what is left.
+    if (launchCount(left) === 0) s.queue.delete(id)
+    else s.queue.set(id, { ...entry, ...left })
+  }
+  const isFull = ({ instances }: OfferUse): boolean => instances >= s.settings.maxInstancesPerOffer
+  return { uses, isCut: wantsMore && s.agents.size > FEW_AGENTS && uses.some(isFull) }
+}
 
-  constructor(books: ServiceState, settings: Settings, random: Random, agents: OfferedAgents) {
-    this.agents = agents
-    this.#books = books
-    this.#settings = settings
-    this.#random = random
+function destroyRequested({ state }: ServiceContext, space: Space): readonly OfferOperation[] {
+  if (space.resources.isCommon) return []
+  return space.resources.kinds().flatMap(({ disk }) => {
+    const volume = state.volumes.get(disk?.persistence?.id ?? '')
+    if (volume?.phase !== 'destroying' || volume.site.agentId !== space.offer.agent_id.value)
+      return []
+    return destroyVolume(space, volume.id, volumeIn(space, volume.id)!)
+  })
+}
+
+/** Creates the volumes that users have asked for on this agent, to restore backups into. */
+function createRequested(s: ServiceContext, space: Space): readonly OfferOperation[] {
+  const operations: OfferOperation[] = []
+  for (const [id, persistent] of s.volumeRequests) {
+    const volume = s.state.volumes.get(id)
+    if (volume?.phase !== 'creating') s.volumeRequests.delete(id)
+    else if (volume.site.agentId === space.offer.agent_id.value) {
+      const disk = freeDisk(persistent, space.resources)
+      if (!disk) continue
+      s.volumeRequests.delete(id)
+      space.resources = space.resources.subtract(disk)
+      const { principal } = s.settings.defaults
+      operations.push(...createVolume(space, id, containerPathOf(id), disk, principal))
+    }
+  }
+  return operations
+}
+
+/** Returns the instances that are still to be launched. */
+function placeApp(s: ServiceContext, entry: QueueEntry, uses: readonly OfferUse[]): Launches {
+  const { state, random } = s
+  const { app } = entry
+  const nowMs = s.now()
+  // An instance that is being replaced because it is unreachable must not block its replacement.
+  const counted = [...state.instancesOf(app.id).values()].filter(
+    it => it.state !== 'TASK_UNREACHABLE' || inactiveAtMs(app, it, nowMs) > nowMs,
+  )
+  const common: Placing = {
+    instances: new Spread(counted, s.agents),
+    enforcesRole: state.tree.groups.get(`/${app.id.split('/')[1]}`)?.enforceRole ?? false,
+    random,
+    nowMs,
+    defaults: s.settings.defaults,
+  }
+  s.offerNotes.round(app.id)
+  const launched = new Set<number>()
+  const put = (use: OfferUse, placing: Placing): boolean => {
+    const placed = place(app, use.space, placing)
+    if ('reason' in placed) {
+      s.offerNotes.unused(app.id, use.space.offer, placed, nowMs)
+      return false
+    }
+    s.offerNotes.used(app.id, nowMs)
+    use.operations.push(...placed.operations)
+    use.instances++
+    for (const volume of placed.volumes) state.volumes.put(volume)
+    state.put(placed.instance)
+    s.dirty.add(app.id)
+    if (placing.replica && placed.instance.goal === 'run') launched.add(placing.replica.number)
+    return true
+  }
+  if (entry.start > 0) {
+    const placed = spreadOver(s, entry, uses, entry.start, () => common, put)
+    return { start: entry.start - placed, replicas: [] }
   }
 
-  /**
-   * Writes the new instances into the books. The books must be stored before the offers are answered. `spaces`: as `agents.offered` returned them.
-   */
-  place(spaces: readonly Space[], queue: ReadonlyMap<AppId, Wanted>, nowMs: number): Placed {
-    this.notes.keepOnly(queue)
-    const rooms = spaces.map((space): Room => {
-      const operations = release(space, id => this.#books.instances.has(id))
-      if (operations.length > 0) this.#books.abandoned.delete(space.offer.agent_id.value)
-      return { space, operations: [...operations], instances: 0 }
-    })
-    const mixed = this.#random.shuffle(rooms)
-    const left = new Map<AppId, Launches>()
-    let isMore = false
-    for (const [id, wanted] of queue) {
-      if ((wanted.heldUntilMs ?? 0) > nowMs) continue
-      const rest = this.#placeApp(wanted, mixed, nowMs)
-      if (rest.start < wanted.start || rest.resume.length < wanted.resume.length) left.set(id, rest)
-      isMore ||= rest.start > 0
-    }
-    const { maxInstancesPerOffer: most } = this.#settings
-    const isCut =
-      isMore && this.agents.size > FEW_AGENTS && rooms.some(({ instances }) => instances >= most)
-    const uses = rooms.map(({ space: { offer }, operations }) => ({ offer, operations }))
-    return { uses, left, isCut }
+  const replicas = replicasOf(s, entry)
+  for (const replica of replicas.filter(isBound)) {
+    const { agentId } = replica.bindings.find(({ volume }) => volume)!.volume!.site
+    const changesPorts = s.failures.avoids(app, agentId, nowMs)
+    const own = uses.filter(({ space }) => space.offer.agent_id.value === agentId)
+    own.some(use => put(use, { ...common, replica, changesPorts }))
   }
+  // While it is unknown which migrated volume has the data, an empty one must not take its place.
+  const isUndecided = state.volumes
+    .claims(app)
+    .some(({ name }) => pendingOf(state, name).length > 0)
+  const unbound = isUndecided ? [] : replicas.filter(replica => !isBound(replica))
+  // As in Compose, volumes exist from the deployment on, also if the container cannot start yet.
+  const createsOnly = unbound.length > 0 && !canRunAnywhere(s, app)
+  const placingOf = (index: number): Placing => ({
+    ...common,
+    replica: unbound[index]!,
+    createsOnly,
+  })
+  spreadOver(s, entry, uses, unbound.length, placingOf, put)
+  return { start: 0, replicas: entry.replicas.filter(number => !launched.has(number)) }
+}
 
-  /** Instances that should move for an even spread, given the agents' free resources. */
-  misplaced(app: App, nowMs: number): readonly Instance[] {
-    const running = [...this.#books.instancesOf(app.id).values()].filter(
-      ({ goal, state }) => goal === 'run' && state === 'TASK_RUNNING',
-    )
-    const order = weakestFirst(app, running, instance => isHealthy(app, instance))
-    const { defaults } = this.#settings
-    return misplaced(app, order, this.agents, { random: this.#random, nowMs, defaults })
-  }
+const canRunAnywhere = ({ agents }: ServiceContext, app: App): boolean =>
+  [...agents].some(({ offer }) => !unsupported(app, offer))
 
-  /** Places the instances of one app, and returns those that are still wanted. */
-  #placeApp({ app, start, resume }: Wanted, rooms: readonly Room[], nowMs: number): Launches {
-    const { defaults, maxInstancesPerOffer } = this.#settings
-    const instances = new Spread(this.#books.instancesOf(app.id).values(), this.agents)
-    const group = this.#books.tree.groups.get(`/${app.id.split('/')[1]}`)
-    const common = {
-      instances,
-      enforcesRole: group?.enforceRole ?? false,
-      random: this.#random,
-      nowMs,
-      defaults,
+/** The queued replicas with their volumes. */
+function replicasOf(s: ServiceContext, { app, replicas }: QueueEntry): readonly Replica[] {
+  const { state } = s
+  const claims = state.volumes.claims(app)
+  const unable = new Set<string>()
+  for (const { offer } of s.agents) if (unsupported(app, offer)) unable.add(offer.agent_id.value)
+  const hasAlternative = unable.size > 0 && canRunAnywhere(s, app)
+  return replicas.map(number => {
+    const volumes = claims.flatMap(({ name }) => state.volumes.replica(name, number) ?? [])
+    // Volumes without data do not tie the app to an agent that cannot run it. They stay, unused.
+    if (hasAlternative && volumes.every(it => it.isBlank && unable.has(it.site.agentId)))
+      for (const volume of volumes.splice(0)) state.volumes.assign(volume, undefined)
+    return {
+      number,
+      bindings: claims.map(claim => ({
+        claim,
+        volume: volumes.find(it => it.name === claim.name),
+      })),
+      instance: volumes
+        .flatMap(({ id }) => state.usersOf(id))
+        .find(({ appId, goal }) => appId === app.id && goal === 'rest'),
     }
-    this.notes.round(app.id)
-    const put = (room: Room, resumed?: Instance): boolean => {
-      const placed = place(app, room.space, resumed ? { ...common, resumed } : common)
-      if ('reason' in placed) {
-        this.notes.unused(app.id, room.space.offer, placed, nowMs)
-        return false
-      }
-      this.notes.used(app.id, nowMs)
-      room.operations.push(...placed.operations)
-      room.instances++
-      this.#books.put(placed.instance)
-      return true
-    }
-    const resting = resume.filter(resumed => {
-      const own = rooms.filter(({ space }) => space.offer.agent_id.value === resumed.agentId)
-      return !own.some(room => put(room, resumed))
-    })
-    let left = start
-    if (left === 0) return { start: 0, resume: resting }
-    const hasRoom = ({ room }: Place): boolean => room.instances < maxInstancesPerOffer
-    let open = this.#placesFor(app, rooms).filter(hasRoom)
-    // An offer that did not fit may fit once other agents have their share.
-    while (left > 0) {
-      open = open.toSorted((a, b) => a.count - b.count)
-      let level: number | undefined
-      for (const one of open) {
-        if (left === 0 || one.count > (level ?? Infinity)) break
-        if (!put(one.room)) continue
-        level = one.count++
-        left--
-      }
-      if (level === undefined) break
-      open = open.filter(hasRoom)
-    }
-    return { start: left, resume: resting }
-  }
+  })
+}
 
-  /** Instances of earlier versions do not count: an upgrade ends them, and the new ones have to be spread well without them. */
-  #placesFor(app: App, rooms: readonly Room[]): Place[] {
-    const counts = new Map<string, number>()
-    for (const instance of this.#books.instancesOf(app.id).values()) {
-      const { agentId, goal } = instance
-      const stays = goal === 'rest' || (goal === 'run' && isCurrent(app, instance))
-      if (stays) counts.set(agentId, (counts.get(agentId) ?? 0) + 1)
+/**
+ * Places up to `count` new instances, each where the app has the fewest, so that the loss of an
+ * agent ends few. Returns how many it has placed.
+ */
+function spreadOver(
+  s: ServiceContext,
+  entry: QueueEntry,
+  uses: readonly OfferUse[],
+  count: number,
+  placingOf: (index: number) => Placing,
+  put: (use: OfferUse, placing: Placing) => boolean,
+): number {
+  if (count === 0) return 0
+  const counts = countsByAgent(s, entry.app)
+  const hasRoom = ({ use }: { readonly use: OfferUse }): boolean =>
+    use.instances < s.settings.maxInstancesPerOffer
+  let open = withoutAvoided(s, entry, uses, placingOf(0))
+    .map(use => ({ use, count: counts.get(use.space.offer.agent_id.value) ?? 0 }))
+    .filter(hasRoom)
+  let placed = 0
+  // An offer that did not fit may fit once other agents have their share.
+  while (placed < count) {
+    open = open.toSorted((a, b) => a.count - b.count)
+    let level: number | undefined
+    for (const one of open) {
+      if (placed === count || one.count > (level ?? Infinity)) break
+      if (!put(one.use, placingOf(placed))) continue
+      level = one.count++
+      placed++
     }
-    return rooms.map(room => ({ room, count: counts.get(room.space.offer.agent_id.value) ?? 0 }))
+    if (level === undefined) break
+    open = open.filter(hasRoom)
   }
+  return placed
+}
+
+/** Instances of earlier versions do not count: the new ones have to be spread well without them. */
+function countsByAgent({ state }: ServiceContext, app: App): ReadonlyMap<string, number> {
+  const counts = new Map<string, number>()
+  for (const instance of state.instancesOf(app.id).values()) {
+    const { agentId, goal } = instance
+    const stays = goal === 'rest' || (goal === 'run' && isCurrent(app, instance))
+    if (stays) counts.set(agentId, (counts.get(agentId) ?? 0) + 1)
+  }
+  return counts
+}
+
+/** Leaves out the agents on which the app keeps failing, as long as another agent has room. */
+function withoutAvoided(
+  s: ServiceContext,
+  { app, unplacedSinceMs }: QueueEntry,
+  uses: readonly OfferUse[],
+  placing: Placing,
+): readonly OfferUse[] {
+  const isAvoided = ({ offer }: Space): boolean =>
+    s.failures.avoids(app, offer.agent_id.value, placing.nowMs)
+  const avoided = uses.filter(({ space }) => isAvoided(space))
+  if (avoided.length === 0) return uses
+  // The other agent's offer may still be on its way, or its last offer may be out of date.
+  const isPatient = placing.nowMs < unplacedSinceMs + AVOID_WAIT_MS
+  const others = isPatient ? [...s.agents] : uses.map(({ space }) => space)
+  if (!others.some(space => !isAvoided(space) && !('reason' in fit(app, space, placing))))
+    return uses
+  for (const use of avoided) use.isDeferred = true
+  return uses.filter(({ space }) => !isAvoided(space))
+}
+
+/** Instances that should move for an even spread, given the agents' free resources. */
+export function instancesToMove(s: ServiceContext, app: App): readonly Instance[] {
+  const running = [...s.state.instancesOf(app.id).values()].filter(
+    ({ goal, state }) => goal === 'run' && state === 'TASK_RUNNING',
+  )
+  const order = weakestFirst(app, running, instance => isHealthy(app, instance))
+  const placing = { random: s.random, nowMs: s.now(), defaults: s.settings.defaults }
+  return misplaced(app, order, s.agents, placing)
+}
+
+/**
+ * Drops the launches of instances that were stopped while they were being stored. Their kills were
+ * sent first, so their tasks would run on.
+ */
+export function stillWanted(
+  operations: readonly OfferOperation[],
+  instances: ReadonlyMap<string, Instance>,
+): readonly OfferOperation[] {
+  const isWanted = (taskId: string): boolean => {
+    const instance = instances.get(instanceOfTask(taskId) ?? '')
+    return instance?.goal === 'run' && instance.taskId === taskId
+  }
+  return operations.filter(
+    it =>
+      it.type !== 'LAUNCH' ||
+      (it.launch.task_infos ?? []).every(({ task_id: { value } }) => isWanted(value)),
+  )
 }

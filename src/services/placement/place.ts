@@ -1,92 +1,168 @@
 // From an offer to a task of an app, or to the reason why there is none. Pure.
 
 import type { Space } from '../../framework/packing.ts'
-import { makeVolumes } from '../../framework/volumes.ts'
 import type { OfferOperation } from '../../messages/operation.ts'
+import type { Resource } from '../../messages/resource.ts'
 import { Resources } from '../../resources/resources.ts'
 import type { App } from '../model/app.ts'
-import type { Instance } from '../model/instance.ts'
-import { fit } from './fit.ts'
 import { newInstanceId, taskId, taskNumber } from '../model/ids.ts'
-import type { Placing } from './placing.ts'
+import { type Instance, resting } from '../model/instance.ts'
 import type { Miss } from '../model/reason.ts'
-import { labelsFor } from './reservation.ts'
+import { siteOf } from '../model/site.ts'
+import { persistenceId, uuidOf, type VolumeRecord } from '../model/volume.ts'
+import { fit } from './fit.ts'
+import { isBound, type Placing, type Replica } from './placing.ts'
+import { ownIn, reservationFor, reserve, reservedAs, unreserve } from './reservation.ts'
 import { shutdownDelayMs } from './shutdown-delay.ts'
-import { siteOf } from './site.ts'
 import type { Taken } from './take.ts'
 import { taskInfo } from './task.ts'
-import { newVolumes, volumesOf } from './volumes.ts'
+import { createVolume, resizeVolume } from './volumes.ts'
 
-/** A placed instance. `operations` are in the order that `Scheduler.accept` needs. */
 export interface Placed {
+  /** In the order that `Scheduler.accept` needs. */
   readonly operations: readonly OfferOperation[]
+  /** It rests if its volumes are only being created or resized. A later offer gets its task. */
   readonly instance: Instance
+  /** The records of volumes that are new, or have changed. */
+  readonly volumes: readonly VolumeRecord[]
 }
 
 /**
- * Puts an instance into what is left of an offer. If it fits, its resources are subtracted from `space`, and a new instance is added to `instances`.
+ * Puts an instance into what is left of an offer. If it fits, its resources are subtracted from
+ * `space`, and a new instance is added to `instances`.
  *
- * GROUP_BY may refuse an offer now and want it later in the same round, when other groups have their share. So a caller with more instances to place
- * tries all spaces again, until none is taken.
+ * GROUP_BY may refuse an offer now and want it later in the same round, when other groups have
+ * their share. So a caller with more instances to place tries all spaces again, until none is taken.
  */
 export function place(app: App, space: Space, placing: Placing): Placed | Miss {
-  const { resumed, instances } = placing
-  const uuid = resumed ? '' : placing.random.uuid()
-  const found = fit(app, space, placing, uuid)
-  if ('reason' in found) return found
-  // An instance with volumes has its place already.
-  const why = resumed
-    ? undefined
-    : instances.uneven(app, space, other => !('reason' in fit(app, other, placing, uuid)))
+  const { replica, instances, random } = placing
+  const taken = fit(app, space, placing)
+  if ('reason' in taken) return taken
+  const hasRoom = (other: Space): boolean => !('reason' in fit(app, other, placing))
+  const why = isBound(replica) ? undefined : instances.uneven(app, space, hasRoom)
   if (why !== undefined) return { reason: 'UnfulfilledConstraint', message: why }
-  return launch(app, space, placing, uuid, found)
-}
 
-function launch(
-  app: App,
-  space: Space,
-  { resumed, instances, nowMs, defaults, enforcesRole = false }: Placing,
-  uuid: string,
-  { task, executor, ports, disks }: Taken,
-): Placed {
-  const id = resumed?.id ?? newInstanceId(app.id, uuid)
-  const nextTask = taskId(id, resumed ? taskNumber(resumed.taskId) + 1 : 1)
-  const site = siteOf(space)
-  const volumes = resumed ? volumesOf(resumed, space)! : Resources.empty
-  const { principal, environmentPrefix: prefix } = defaults
-  const by = { labels: labelsFor(space, id), ...(principal !== undefined && { principal }) }
-  const made = disks.length > 0 ? makeVolumes(app.role, disks, task.add(executor), by) : undefined
-  const listed = made?.reserved ?? ((resources: Resources) => resources.list())
-  const info = taskInfo(app, {
-    taskId: nextTask,
-    host: site.host,
-    agentId: site.agentId,
-    ports,
-    prefix,
-    shutdownDelayMs: shutdownDelayMs(app, defaults),
-    enforcesRole,
-    resources: [...listed(task), ...volumes.list(), ...(made?.volumes ?? [])],
-    ofExecutor: listed(executor),
-  })
-  const used = [task, executor, volumes, ...disks.map(({ disk }) => disk)]
-  space.resources = space.resources.subtract(Resources.sum(used))
+  const uuid = random.uuid()
+  const previous = replica?.instance
+  const id = previous?.id ?? newInstanceId(app.id, uuid)
   const instance: Instance = {
     id,
     appId: app.id,
     version: app.versionInfo.lastConfigChangeAt,
-    taskId: nextTask,
+    taskId: taskId(id, previous ? taskNumber(previous.taskId) + 1 : 1),
     state: 'TASK_STAGING',
     goal: 'run',
-    ...site,
+    ...siteOf(space),
     role: app.role,
-    ports: ports.map(({ number }) => number),
+    ports: taken.ports.map(({ number }) => number),
     ipAddresses: [],
-    localVolumes: resumed?.localVolumes ?? newVolumes(app, uuid),
-    stagedAtMs: nowMs,
+    localVolumes: [],
+    stagedAtMs: placing.nowMs,
     health: [],
     isReady: app.readinessChecks.length === 0,
   }
-  if (!resumed) instances.add(instance)
-  const launched: OfferOperation = { type: 'LAUNCH', launch: { task_infos: [info] } }
-  return { operations: [...(made?.operations ?? []), launched], instance }
+  if (!previous) instances.add(instance)
+  if (replica) return withVolumes({ app, space, placing, taken, instance }, replica, uuid)
+  space.resources = space.resources.subtract(taken.task.add(taken.executor))
+  const placement = { app, space, placing, taken, instance }
+  const operations = [launch(placement, taken.task.list(), taken.executor.list())]
+  return { operations, instance, volumes: [] }
+}
+
+interface Placement {
+  readonly app: App
+  readonly space: Space
+  readonly placing: Placing
+  readonly taken: Taken
+  readonly instance: Instance
+}
+
+/**
+ * A task is launched only on volumes that an offer has shown. So a volume whose creation was lost
+ * is certain to have no data, and can be created elsewhere.
+ */
+function withVolumes(placement: Placement, replica: Replica, uuid: string): Placed {
+  const { app, space, placing, taken } = placement
+  const { id } = placement.instance
+  const { principal } = placing.defaults
+  const needed = taken.task.add(taken.executor)
+  const surplus = ownIn(space.resources, id).subtract(needed)
+  const reservations = [reservationFor(space, 'instance', id, principal)]
+  const reserving = [
+    ...unreserve(surplus),
+    ...reserve(reservedAs(needed.unreserved(), reservations)),
+  ]
+  const preparing: OfferOperation[] = []
+  const records = taken.disks.map((disk): VolumeRecord => {
+    const { claim, volume } = disk.binding
+    preparing.push(...resizeVolume(disk))
+    if (volume) return volume
+    const volumeId = persistenceId(app.id, claim.containerPath, uuid)
+    preparing.push(...createVolume(space, volumeId, claim.containerPath, disk.addition, principal))
+    return {
+      id: volumeId,
+      name: claim.name,
+      replica: replica.number,
+      phase: 'creating',
+      sizeMb: disk.addition.get('disk'),
+      role: app.role,
+      site: siteOf(space),
+      createdAtMs: placing.nowMs,
+      isBlank: true,
+    }
+  })
+  const offered = taken.disks.flatMap(({ existing }) => existing ?? [])
+  const disks = [Resources.of(offered), ...taken.disks.map(({ addition }) => addition)]
+  space.resources = space.resources.subtract(Resources.sum([needed, surplus, ...disks]))
+  const localVolumes = records.map((volume, i) => ({
+    containerPath: taken.disks[i]!.binding.claim.containerPath,
+    uuid: uuidOf(volume.id),
+    persistenceId: volume.id,
+  }))
+  const instance = { ...placement.instance, localVolumes }
+  if (preparing.length > 0) {
+    const waiting = {
+      ...resting(instance, 'TASK_STAGING'),
+      taskId: replica.instance?.taskId ?? taskId(id, 0),
+    }
+    const created = records.filter((_, i) => !taken.disks[i]!.binding.volume)
+    return { operations: [...reserving, ...preparing], instance: waiting, volumes: created }
+  }
+  // A volume may have been created for another path than the one that the app gives it.
+  const mounts = offered.map((resource, i) => ({
+    ...resource,
+    disk: {
+      ...resource.disk,
+      volume: { container_path: localVolumes[i]!.containerPath, mode: 'RW' as const },
+    },
+  }))
+  const resources = [...reservedAs(taken.task, reservations), ...mounts]
+  return {
+    operations: [
+      ...reserving,
+      launch(placement, resources, reservedAs(taken.executor, reservations)),
+    ],
+    instance,
+    volumes: records.flatMap(({ isBlank, ...used }) => (isBlank ? used : [])),
+  }
+}
+
+function launch(
+  { app, placing, taken, instance }: Placement,
+  resources: Resource[],
+  ofExecutor: Resource[],
+): OfferOperation {
+  const { defaults, enforcesRole = false } = placing
+  const info = taskInfo(app, {
+    taskId: instance.taskId,
+    host: instance.host,
+    agentId: instance.agentId,
+    ports: taken.ports,
+    prefix: defaults.environmentPrefix,
+    shutdownDelayMs: shutdownDelayMs(app, defaults),
+    enforcesRole,
+    resources,
+    ofExecutor,
+  })
+  return { type: 'LAUNCH', launch: { task_infos: [info] } }
 }

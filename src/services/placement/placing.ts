@@ -2,27 +2,26 @@
 
 import type { Random } from '../../base/random.ts'
 import type { Instance } from '../model/instance.ts'
+import type { Defaults } from '../state/settings.ts'
 import type { Spread } from './spread.ts'
+import type { Binding } from './volumes.ts'
 
-/** Settings of the whole service, for apps that say nothing else. */
-export interface Defaults {
-  /** `--default_accepted_resource_roles`. Absent: reserved and unreserved resources. */
-  readonly acceptedResourceRoles?: readonly string[]
-  /** `--env_vars_prefix`, for `PORT`, `HOST` and the like. */
-  readonly environmentPrefix?: string
-  /** Principal of the framework, which reservations and volumes name. */
-  readonly principal?: string
-  /** `--draining_seconds`, in milliseconds: for how long before maintenance an agent gets nothing new. Default 0. */
-  readonly drainingMs?: number
-  /** `--shutdown_delay`, in milliseconds. Default 0. */
-  readonly shutdownDelayMs?: number
+/** One of the replicas of an app with volumes. */
+export interface Replica {
+  readonly number: number
+  readonly bindings: readonly Binding[]
+  /** Its resting instance, which has a reservation beside the volumes. */
+  readonly instance?: Instance | undefined
 }
 
 export interface Placing {
   /** The app's instances, for its constraints. */
   readonly instances: Spread
-  /** A resting instance, which gets its next task where its volumes are. Absent: a new one. */
-  readonly resumed?: Instance
+  readonly replica?: Replica
+  /** A resting instance gets other ports than before, since those may be why its tasks fail. */
+  readonly changesPorts?: boolean
+  /** Creates a replica's volumes also on an agent that cannot run its container. */
+  readonly createsOnly?: boolean
   /** Whether the app's group has `enforceRole`. */
   readonly enforcesRole?: boolean
   /** For the ids of new instances, and for their ports. */
@@ -30,3 +29,7 @@ export interface Placing {
   readonly nowMs: number
   readonly defaults: Defaults
 }
+
+/** Whether the replica's place is fixed, because it has volumes already. */
+export const isBound = (replica: Replica | undefined): boolean =>
+  replica?.bindings.some(({ volume }) => volume !== undefined) ?? false

@@ -1,12 +1,11 @@
 // Chooses instances of an app that have to move, so that it is spread evenly again: over the values of its GROUP_BY constraints, or else over agents.
 
 import { Space } from '../../framework/packing.ts'
-import { Resources } from '../../resources/resources.ts'
 import { type App, isResident, runsEverywhere } from '../model/app.ts'
 import type { Instance } from '../model/instance.ts'
 import { fit } from './fit.ts'
 import type { Placing } from './placing.ts'
-import { AGENT, siteOf, valueOf } from './site.ts'
+import { AGENT, siteOf, valueOf } from '../model/site.ts'
 import { Spread } from './spread.ts'
 
 interface Group {
@@ -21,7 +20,7 @@ export function misplaced(
   app: App,
   instances: readonly Instance[],
   spaces: Iterable<Space>,
-  placing: Omit<Placing, 'instances' | 'resumed'>,
+  placing: Omit<Placing, 'instances'>,
 ): readonly Instance[] {
   if (isResident(app) || runsEverywhere(app)) return []
   const fields = app.constraints.filter(([, operator]) => operator === 'GROUP_BY')
@@ -66,7 +65,7 @@ function roomsBy(
   app: App,
   instances: readonly Instance[],
   spaces: readonly Space[],
-  placing: Omit<Placing, 'instances' | 'resumed'>,
+  placing: Omit<Placing, 'instances'>,
 ): ReadonlyMap<string, number> {
   const rooms = new Map<string, number>()
   const spread = new Spread(instances, spaces)
@@ -77,10 +76,9 @@ function roomsBy(
     if (value === undefined) continue
     let room = rooms.get(value) ?? 0
     while (room < instances.length) {
-      const found = fit(app, space, { ...placing, instances: spread }, '')
+      const found = fit(app, space, { ...placing, instances: spread })
       if ('reason' in found) break
-      const used = [found.task, found.executor, ...found.disks.map(({ disk }) => disk)]
-      space.resources = space.resources.subtract(Resources.sum(used))
+      space.resources = space.resources.subtract(found.task.add(found.executor))
       spread.add(site)
       room++
     }

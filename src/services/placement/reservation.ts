@@ -1,68 +1,85 @@
-// Which resources an app may use, given their reservations. All resources of an instance with volumes are reserved for it alone, even without a task.
+// Which resources an app may use, given their reservations. An instance with volumes has all its
+// resources reserved, so that it can always return to its data.
 
 import type { Space } from '../../framework/packing.ts'
-import { giveBack } from '../../framework/volumes.ts'
 import type { OfferOperation } from '../../messages/operation.ts'
-import type { Labels } from '../../messages/values.ts'
+import type { ReservationInfo, Resource } from '../../messages/resource.ts'
 import type { Kind } from '../../resources/kind.ts'
 import type { Resources } from '../../resources/resources.ts'
 import { DEFAULT_ROLE } from '../../resources/roles.ts'
 import { type App, isResident } from '../model/app.ts'
-import type { Instance } from '../model/instance.ts'
+import { labelOf, labelsFor, type Owner } from '../model/reservation-labels.ts'
+import type { ServiceState } from '../state/state.ts'
 
-type Reserved = Pick<Kind, 'reservations'>
+const isVolume = ({ disk }: Kind): boolean => disk?.persistence !== undefined
 
-/** Labels of a reservation for this instance. Another framework of the same role may keep data for instances that this one does not know. */
-export const labelsFor = ({ offer }: Space, instanceId: string): Labels => ({
-  labels: [
-    { key: 'framework', value: offer.framework_id.value },
-    { key: 'instance', value: instanceId },
-  ],
-})
-
-const labelOf = ({ reservations }: Reserved, name: string): string | undefined =>
-  reservations.at(-1)?.labels?.labels?.find(({ key }) => key === name)?.value
-
-/** The resources that are reserved for this instance. */
+/** The resources that are reserved for the tasks of this instance. */
 export const ownIn = (resources: Resources, instanceId: string): Resources =>
-  resources.filter(kind => labelOf(kind, 'instance') === instanceId)
+  resources.filter(kind => labelOf(kind, 'instance') === instanceId && !isVolume(kind))
 
 /**
- * The part of an offer that the app may use: first what is reserved for the instance itself. `roles` are those of `acceptedResourceRoles`, where
- * `*` stands for resources that are not reserved. An instance that is to get volumes takes only unreserved resources, since reservations made by
- * others cannot be released with it.
+ * The part of an offer that the app may use, without volumes. `roles` are those of
+ * `acceptedResourceRoles`, where `*` stands for unreserved resources. An instance with volumes takes
+ * no reservations of others, since it could not release them.
  */
 export function usableFor(
   app: App,
   resources: Resources,
   roles: readonly string[] | undefined,
-  resumed: Instance | undefined,
+  instanceId: string | undefined,
 ): Resources {
-  const isNewOwner = isResident(app) && !resumed
-  const takesReserved = !isNewOwner && (roles?.some(role => role !== DEFAULT_ROLE) ?? true)
-  const takesOthers = isNewOwner || (roles?.includes(DEFAULT_ROLE) ?? true)
+  if (isResident(app)) {
+    const unreserved = resources.unreserved()
+    return instanceId === undefined ? unreserved : ownIn(resources, instanceId).add(unreserved)
+  }
+  const takesReserved = roles?.some(role => role !== DEFAULT_ROLE) ?? true
+  const takesOthers = roles?.includes(DEFAULT_ROLE) ?? true
   if (resources.isCommon && takesOthers) return resources
-  const usable = resources.filter(
+  return resources.filter(
     kind =>
       (kind.isReserved ? takesReserved : takesOthers) &&
-      kind.disk?.persistence === undefined &&
-      labelOf(kind, 'instance') === undefined,
+      !isVolume(kind) &&
+      (labelOf(kind, 'instance') ?? labelOf(kind, 'volume')) === undefined,
   )
-  return resumed ? ownIn(resources, resumed.id).add(usable) : usable
 }
 
-/** Releases the resources in this offer that belong to removed instances: their volumes with all data, and their reservations. */
-export function release(
-  space: Space,
-  isKept: (instanceId: string) => boolean,
-): readonly OfferOperation[] {
-  const { offer, resources } = space
-  if (resources.isCommon) return []
-  const abandoned = resources.filter(kind => {
-    const owner = labelOf(kind, 'instance')
-    const isOurs = labelOf(kind, 'framework') === offer.framework_id.value
-    return owner !== undefined && isOurs && !isKept(owner)
+export function reservationFor(
+  { offer }: Space,
+  owner: Owner,
+  id: string,
+  principal: string | undefined,
+): ReservationInfo {
+  return {
+    type: 'DYNAMIC',
+    role: offer.allocation_info?.role ?? DEFAULT_ROLE,
+    labels: labelsFor(offer.framework_id.value, owner, id),
+    ...(principal !== undefined && { principal }),
+  }
+}
+
+/** The resources as they are when their unreserved part has these reservations. */
+export const reservedAs = (resources: Resources, reservations: ReservationInfo[]): Resource[] => [
+  ...resources.reserved().list(),
+  ...resources
+    .unreserved()
+    .list()
+    .map(resource => ({ ...resource, reservations })),
+]
+
+export const reserve = (resources: Resource[]): OfferOperation[] =>
+  resources.length === 0 ? [] : [{ type: 'RESERVE', reserve: { resources } }]
+
+export const unreserve = (resources: Resources): OfferOperation[] =>
+  resources.isEmpty ? [] : [{ type: 'UNRESERVE', unreserve: { resources: resources.list() } }]
+
+/** Releases our reservations in this offer that no instance needs. Volumes are never among them. */
+export function releaseUnused(state: ServiceState, space: Space): readonly OfferOperation[] {
+  if (space.resources.isCommon) return []
+  const unused = space.resources.filter(kind => {
+    if (isVolume(kind) || !state.isOwnFramework(labelOf(kind, 'framework'))) return false
+    const instance = state.instances.get(labelOf(kind, 'instance') ?? '')
+    return !instance || instance.goal === 'expunge'
   })
-  space.resources = resources.subtract(abandoned)
-  return giveBack({ ...offer, resources: abandoned.list() })
+  space.resources = space.resources.subtract(unused)
+  return unreserve(unused)
 }

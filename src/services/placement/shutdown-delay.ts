@@ -1,7 +1,7 @@
 // How long a killed instance keeps serving, so that its clients can look elsewhere first.
 
 import { type App, numberIn } from '../model/app.ts'
-import type { Defaults } from './placing.ts'
+import type { Defaults } from '../state/settings.ts'
 
 /** In whole seconds. The label overrides `--shutdown_delay`. */
 const LABEL = 'MARATHON_SHUTDOWN_DELAY_SECONDS'

@@ -3,10 +3,10 @@
 
 import type { Space } from '../../framework/packing.ts'
 import { isTerminal } from '../../messages/status.ts'
-import type { App } from '../model/app.ts'
+import { type App, runsEverywhere } from '../model/app.ts'
 import type { Instance } from '../model/instance.ts'
 import { Groups } from './groups.ts'
-import { type Site, siteOf, valueOf } from './site.ts'
+import { AGENT, type Site, siteOf, valueOf } from '../model/site.ts'
 
 /** Made anew for each app in a round of offers. */
 export class Spread {
@@ -72,12 +72,35 @@ export class Spread {
 }
 
 /**
- * Whether constraints count an instance. One that is being killed counts until it has ended. One that keeps volumes counts always, because
- * it comes back to them. One that was given up does not: its agent is lost, and something else has to take its place.
+ * Whether constraints count an instance. One that is being killed counts until it has ended, and
+ * one with volumes always, because it returns to them.
  */
 const takesPlace = ({ goal, state, localVolumes }: Instance): boolean =>
   goal !== 'expunge' && (!isTerminal(state) || localVolumes.length > 0)
 
 function count(counts: Map<string, number>, value: string | undefined): void {
   if (value !== undefined) counts.set(value, (counts.get(value) ?? 0) + 1)
+}
+
+/** Constraints that count instances, GROUP_BY excepted. In a round of offers they only become stricter. */
+export function taken(app: App, site: Site, spread: Spread): string | undefined {
+  if (runsEverywhere(app) && spread.counts(AGENT).has(site.agentId))
+    return 'this agent has its instance already'
+  const { constraints } = app
+  for (const [field, operator, wanted = ''] of constraints) {
+    const most = operator === 'UNIQUE' ? 1 : operator === 'MAX_PER' ? Number(wanted) : Infinity
+    const isFollowing = operator === 'CLUSTER' && wanted === ''
+    if (most === Infinity && !isFollowing) continue
+    const value = valueOf(site, field)!
+    const counts = spread.counts(field)
+    const count = counts.get(value) ?? 0
+    if (count >= most) {
+      return `${field} '${value}' has ${count} of at most ${most} instances (${operator})`
+    }
+    const [first] = isFollowing ? counts.keys() : []
+    if (first !== undefined && first !== value) {
+      return `all instances follow the first one, to ${field} '${first}'; this agent has '${value}'`
+    }
+  }
+  return undefined
 }

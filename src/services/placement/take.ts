@@ -1,24 +1,22 @@
 // The part of an offer that an instance would get, or what the offer lacks.
 
-import type { Random } from '../../base/random.ts'
-import type { NewVolume } from '../../framework/volumes.ts'
+import type { Space } from '../../framework/packing.ts'
 import { fromMilli, toMilli } from '../../resources/milli.ts'
 import { Resources } from '../../resources/resources.ts'
 import { type App, hasOwnExecutor } from '../model/app.ts'
-import type { Instance, LocalVolume } from '../model/instance.ts'
 import { choosePorts, type Port, portsIn } from './ports.ts'
 import type { Miss, Reason } from '../model/reason.ts'
+import type { Placing } from './placing.ts'
 import { ownIn } from './reservation.ts'
-import { disksFor } from './volumes.ts'
+import { type Disk, disksFor } from './volumes.ts'
 
 export interface Taken {
-  /** Resources of the task, without volumes. For a new instance with volumes they are not reserved yet. */
+  /** Resources of the task, without volumes. Those that an instance lacked so far are not reserved yet. */
   readonly task: Resources
   /** Resources of the app's custom executor; otherwise empty. */
   readonly executor: Resources
   readonly ports: readonly Port[]
-  /** Volumes that are still to be made. */
-  readonly disks: readonly NewVolume[]
+  readonly disks: readonly Disk[]
 }
 
 const AMOUNTS: readonly [name: 'cpus' | 'mem' | 'disk' | 'gpus', reason: Reason, unit: string][] = [
@@ -28,28 +26,25 @@ const AMOUNTS: readonly [name: 'cpus' | 'mem' | 'disk' | 'gpus', reason: Reason,
   ['gpus', 'InsufficientGpus', 'gpus'],
 ]
 
-/**
- * `usable`: the resources that the app may use. `volumes`: those that are to be made. `resumed`: an instance that has its volumes, and gets the
- * ports again that are kept for it.
- */
+/** `usable`: the resources that the app may use. */
 export function take(
   app: App,
+  space: Space,
   usable: Resources,
-  volumes: readonly LocalVolume[],
-  resumed: Instance | undefined,
-  random: Random,
+  { replica, changesPorts, random }: Placing,
 ): Taken | Miss {
-  const found = disksFor(app, volumes, usable)
-  const disks = typeof found === 'string' ? [] : found
+  const found = disksFor(replica?.bindings ?? [], space, usable)
+  if ('reason' in found && found.reason !== 'InsufficientDisk') return found
+  const disks = 'reason' in found ? [] : found
   // Sandboxes are on the agent's own disk.
   const free = usable
-    .subtract(Resources.sum(disks.map(({ disk }) => disk)))
+    .subtract(Resources.sum(disks.map(({ addition }) => addition)))
     .filter(({ disk }) => disk === undefined)
 
   const own = { cpus: app.cpus, mem: app.mem, disk: app.disk, gpus: app.gpus }
   const beside: Partial<typeof own> = (hasOwnExecutor(app) && app.executorResources) || {}
   for (const [name, reason, unit] of AMOUNTS) {
-    if (name === 'disk' && typeof found === 'string') return { reason, message: found }
+    if (name === 'disk' && 'reason' in found) return found
     const needed = toMilli(own[name] + (beside[name] ?? 0))
     const offered = free.scalars().get(name) ?? 0
     if (needed > offered) {
@@ -57,7 +52,7 @@ export function take(
       return { reason, message: `needs ${needs} ${unit}, this offer has ${has}` }
     }
   }
-  const kept = resumed && ownIn(free, resumed.id)
+  const kept = replica?.instance && !changesPorts ? ownIn(free, replica.instance.id) : undefined
   const ports = choosePorts(app, free.ports(), random, kept?.ports())
   if (typeof ports === 'string') return { reason: 'InsufficientPorts', message: ports }
   const executor = free.find(beside)!

@@ -1,68 +1,98 @@
-// Persistent volumes of an instance: made with its first task, and found again for later ones.
+// The operations that create, resize and destroy volumes with the resources of an offer. Pure.
 
 import type { Space } from '../../framework/packing.ts'
-import type { NewVolume } from '../../framework/volumes.ts'
+import { giveBack } from '../../framework/volumes.ts'
+import type { OfferOperation } from '../../messages/operation.ts'
 import type { Resource } from '../../messages/resource.ts'
 import { Resources } from '../../resources/resources.ts'
-import type { App, PersistentVolume } from '../model/app.ts'
-import type { Instance, LocalVolume } from '../model/instance.ts'
-import { mismatch } from './constraints.ts'
-import { flat } from '../model/ids.ts'
+import type { PersistentVolume } from '../model/app.ts'
+import { mismatch } from '../model/constraints.ts'
+import type { Miss } from '../model/reason.ts'
+import { type Claim, operationId, type VolumeRecord } from '../model/volume.ts'
+import { reservationFor, reserve, reservedAs } from './reservation.ts'
 
-export const persistentVolumes = (app: App): readonly PersistentVolume[] =>
-  (app.container?.volumes ?? []).filter(volume => 'persistent' in volume)
-
-/** The records of an instance's new volumes. `uuid`: the instance's. */
-export const newVolumes = (app: App, uuid: string): readonly LocalVolume[] =>
-  persistentVolumes(app).map(({ containerPath }) => ({
-    containerPath,
-    uuid,
-    persistenceId: `${flat(app.id)}#${containerPath}#${uuid}`,
-  }))
-
-/** The instance's volumes in an offer; undefined if one is not there. */
-export function volumesOf({ localVolumes: all }: Instance, space: Space): Resources | undefined {
-  const ids = new Set(all.map(({ persistenceId }) => persistenceId))
-  const found = space.resources.filter(({ disk }) => ids.has(disk?.persistence?.id ?? ''))
-  return found.kinds().length === ids.size ? found : undefined
+/** A claim of an app, and the volume that one of its replicas has for it. */
+export interface Binding {
+  readonly claim: Claim
+  readonly volume: VolumeRecord | undefined
 }
 
-/** Finds a place for each of the app's volumes that are to be made. Returns a string that names the volume if one does not fit. */
+/** How an offer meets a claim. */
+export interface Disk {
+  readonly binding: Binding
+  /** The volume in the offer. Absent if it is still to be created. */
+  readonly existing?: Resource
+  /** Unreserved disk for a new volume, or for the growth of the existing one. */
+  readonly addition: Resources
+}
+
+const sizeOf = ({ scalar }: Resource): number => scalar?.value ?? 0
+
+export const volumeIn = ({ resources }: Space, id: string): Resource | undefined =>
+  resources.filter(({ disk }) => disk?.persistence?.id === id).list()[0]
+
+/** Finds each volume in the offer, or the disk for it in `free`. */
 export function disksFor(
-  app: App,
-  volumes: readonly LocalVolume[],
+  bindings: readonly Binding[],
+  space: Space,
   free: Resources,
-): readonly NewVolume[] | string {
+): readonly Disk[] | Miss {
   let left = free
-  const found: NewVolume[] = []
-  for (const { containerPath, persistenceId: id } of volumes) {
-    const volume = persistentVolumes(app).find(other => other.containerPath === containerPath)!
-    const disk = diskFor(volume, left)
-    const { size, type } = volume.persistent
-    if (!disk) {
-      const kind = type === 'root' ? '' : ` on a disk of type '${type}'`
-      return `needs ${size} MB for the volume '${containerPath}'${kind}, which this offer does not have`
-    }
-    left = left.subtract(disk)
-    found.push({ id, path: containerPath, disk })
+  const disks: Disk[] = []
+  for (const binding of bindings) {
+    const disk = diskFor(binding, space, left)
+    if ('reason' in disk) return disk
+    left = left.subtract(disk.addition)
+    disks.push(disk)
   }
-  return found
+  return disks
 }
 
-function diskFor({ persistent }: PersistentVolume, free: Resources): Resources | undefined {
-  const { type, size, maxSize = Infinity, profileName, constraints } = persistent
-  const fitting = free.filter(({ disk, name }) => {
+function diskFor(binding: Binding, space: Space, free: Resources): Disk | Miss {
+  const { claim, volume } = binding
+  const { size, type } = claim.persistent
+  if (!volume) {
+    const addition = freeDisk(claim.persistent, free)
+    if (addition) return { binding, addition }
+    const kind = type === 'root' ? '' : ` on a disk of type '${type}'`
+    const message = `needs ${size} MB for the volume '${claim.containerPath}'${kind}, which this offer does not have`
+    return { reason: 'InsufficientDisk', message }
+  }
+  const isHere = volume.site.agentId === space.offer.agent_id.value
+  const existing = isHere ? volumeIn(space, volume.id) : undefined
+  if (!existing) {
+    const message = `needs the volume ${volume.name}, which is on ${volume.site.host} and not in this offer`
+    return { reason: 'NoCorrespondingReservationFound', message }
+  }
+  const growth = isResizable(existing) ? size - sizeOf(existing) : 0
+  if (growth <= 0) return { binding, existing, addition: Resources.empty }
+  const root = existing.disk?.source?.path?.root
+  const addition = free
+    .filter(({ disk }) => disk?.source?.type !== 'MOUNT' && disk?.source?.path?.root === root)
+    .find({ disk: growth })
+  if (addition) return { binding, existing, addition }
+  const message = `needs ${growth} MB more disk on ${volume.site.host} to enlarge the volume ${volume.name}`
+  return { reason: 'InsufficientDisk', message }
+}
+
+const isResizable = ({ disk }: Resource): boolean => disk?.source?.type !== 'MOUNT'
+
+/** The smallest free disk that suits a new volume, cut to its size. */
+export function freeDisk(
+  { type, size, maxSize = Infinity, profileName, constraints }: PersistentVolume['persistent'],
+  free: Resources,
+): Resources | undefined {
+  const fitting = free.filter(({ disk, name, isReserved }) => {
     const { source } = disk ?? {}
     const path = source?.path?.root ?? source?.mount?.root ?? ''
     return (
       name === 'disk' &&
-      disk?.persistence === undefined &&
+      !isReserved &&
       (source?.type.toLowerCase() ?? 'root') === type &&
       (profileName === undefined || source?.profile === profileName) &&
       constraints.every(constraint => mismatch(constraint, path) === undefined)
     )
   })
-  const sizeOf = ({ scalar }: Resource): number => scalar?.value ?? 0
   const [smallest] = fitting
     .list()
     .filter(
@@ -75,3 +105,47 @@ function diskFor({ persistent }: PersistentVolume, free: Resources): Resources |
     Resources.of([type === 'mount' ? smallest : { ...smallest, scalar: { value: size } }])
   )
 }
+
+export function createVolume(
+  space: Space,
+  id: string,
+  containerPath: string,
+  disk: Resources,
+  principal: string | undefined,
+): readonly OfferOperation[] {
+  const reserved = reservedAs(disk, [reservationFor(space, 'volume', id, principal)])
+  const volumes = reserved.map(resource => ({
+    ...resource,
+    disk: {
+      ...resource.disk,
+      persistence: { id, ...(principal !== undefined && { principal }) },
+      volume: { container_path: containerPath, mode: 'RW' as const },
+    },
+  }))
+  const create = { id: { value: operationId('create', { id }) }, create: { volumes } }
+  return [...reserve(reserved), { type: 'CREATE', ...create }]
+}
+
+/** Empty if the volume has the size of its claim. Shrinking changes the accounting, not the data. */
+export function resizeVolume({ binding, existing, addition }: Disk): readonly OfferOperation[] {
+  if (!existing || !isResizable(existing)) return []
+  const surplus = sizeOf(existing) - binding.claim.persistent.size
+  if (surplus > 0) {
+    const shrink_volume = { volume: existing, subtract: { value: surplus } }
+    return [{ type: 'SHRINK_VOLUME', shrink_volume }]
+  }
+  const [more] = reservedAs(addition, existing.reservations ?? [])
+  if (!more) return []
+  return [
+    ...reserve([more]),
+    { type: 'GROW_VOLUME', grow_volume: { volume: existing, addition: more } },
+  ]
+}
+
+/** Destroys the volume with its data, and releases its disk. */
+export const destroyVolume = (space: Space, id: string, volume: Resource): OfferOperation[] =>
+  giveBack({ ...space.offer, resources: [volume] }).map(operation =>
+    operation.type === 'DESTROY'
+      ? { ...operation, id: { value: operationId('destroy', { id }) } }
+      : operation,
+  )

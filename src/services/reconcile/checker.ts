@@ -5,7 +5,9 @@ import { messageOf } from '../../base/errors.ts'
 import { addressToCheck } from '../placement/checks.ts'
 import { agentChecks, type App, type HealthCheck, type ReadinessCheck } from '../model/app.ts'
 import type { Instance } from '../model/instance.ts'
-import type { Result } from '../model/health.ts'
+import { checked, type Result } from '../model/health.ts'
+import type { CheckResponse, ServiceContext } from '../state/context.ts'
+import { applyCheck } from './updates.ts'
 
 /** A probe of a port. `page` is absent for a plain TCP check. */
 export interface Question {
@@ -15,45 +17,36 @@ export interface Question {
   readonly keepsBody?: boolean
 }
 
-export interface Reply {
-  readonly status: number
-  readonly contentType?: string
-  readonly body?: string
-}
-
 /**
  * Resolves to the HTTP response, or to status 200 if a TCP check has connected. Rejects if nothing answers before `signal` is aborted. The body is
  * wanted only if `keepsBody`.
  */
-export type Ask = (question: Question, signal: AbortSignal) => Promise<Reply>
+export type Ask = (question: Question, signal: AbortSignal) => Promise<CheckResponse>
 
-/** Services of the scheduler that the checker uses. */
+/** The network and the timers of the actor. */
 export interface CheckerHost {
   readonly ask: Ask
-  find(id: string): { readonly instance: Instance; readonly app: App } | undefined
   delay(ms: number, run: () => unknown): Timer
   resume<T>(promise: Promise<T>): Promise<T>
-  /** Reports a result of the health check with this index. */
-  healthy(instance: Instance, index: number, result: Result): void
-  ready(instance: Instance): void
 }
 
 const READY = -1
 
 export class Checker {
+  readonly #s: ServiceContext
   readonly #host: CheckerHost
   /** Instance and index of each active check. */
-  readonly #going = new Set<string>()
-  /** Last responses of readiness checks with `preserveLastResponse`, by instance. They are lost with this process, as in Marathon. */
-  readonly responses = new Map<string, Reply>()
+  readonly #active = new Set<string>()
 
-  constructor(host: CheckerHost) {
+  constructor(s: ServiceContext, host: CheckerHost) {
+    this.#s = s
     this.#host = host
   }
 
   /** Starts the checks of a running instance, unless they are active already. */
-  watch(instance: Instance, app: App): void {
-    if (instance.state !== 'TASK_RUNNING') return
+  watch(instance: Instance): void {
+    const app = this.#s.state.definitionOf(instance)
+    if (!app || instance.state !== 'TASK_RUNNING') return
     const byAgent = agentChecks(app)
     for (const [index, { protocol }] of app.healthChecks.entries())
       if (!byAgent.includes(index) && protocol !== 'COMMAND') this.#begin(instance.id, index)
@@ -62,26 +55,26 @@ export class Checker {
 
   #begin(id: string, index: number): void {
     const key = `${id} ${index}`
-    if (this.#going.has(key)) return
-    this.#going.add(key)
+    if (this.#active.has(key)) return
+    this.#active.add(key)
     void this.#check(id, index).then(againMs => {
-      if (againMs === undefined) this.#going.delete(key)
+      if (againMs === undefined) this.#active.delete(key)
       else this.#again(key, id, index, againMs)
     })
   }
 
   #again(key: string, id: string, index: number, ms: number): void {
     this.#host.delay(ms, () => {
-      this.#going.delete(key)
+      this.#active.delete(key)
       this.#begin(id, index)
     })
   }
 
   /** Resolves to the pause before the next check; undefined when there is none. */
   async #check(id: string, index: number): Promise<number | undefined> {
-    const found = this.#host.find(id)
+    const found = this.#find(id)
     if (!found || found.instance.state !== 'TASK_RUNNING') {
-      this.responses.delete(id)
+      this.#s.responses.delete(id)
       return undefined
     }
     const { app, instance } = found
@@ -91,9 +84,9 @@ export class Checker {
       const result = await this.#result(readiness(app, instance, check), check.timeoutSeconds)
       const isReady = check.httpStatusCodesForReady.includes(result.reply?.status ?? 0)
       if (check.preserveLastResponse && result.reply && !isReady)
-        this.responses.set(id, result.reply)
-      else this.responses.delete(id)
-      if (isReady) this.#host.ready(instance)
+        this.#s.responses.set(id, result.reply)
+      else this.#s.responses.delete(id)
+      if (isReady) this.#apply(instance, (_, now) => ({ ...now, isReady: true }))
       return isReady ? undefined : check.intervalSeconds * 1000
     }
     const check = app.healthChecks[index]
@@ -103,14 +96,31 @@ export class Checker {
     const { reply, cause } = await this.#result(question, check.timeoutSeconds)
     const status = reply?.status
     const isIgnored = check.ignoreHttp1xx === true && status !== undefined && status < 200
-    if (!isIgnored) this.#host.healthy(instance, index, resultOf(status, cause))
+    if (!isIgnored) {
+      const result = resultOf(status, cause)
+      this.#apply(instance, (of, now) => checked(of, now, index, result, this.#s.now()))
+    }
     return check.intervalSeconds * 1000
+  }
+
+  #find(id: string): { readonly instance: Instance; readonly app: App } | undefined {
+    const instance = this.#s.state.instances.get(id)
+    const app = instance && this.#s.state.definitionOf(instance)
+    return app && { instance, app }
+  }
+
+  /** Applies a result, unless the task that was checked has ended meanwhile. */
+  #apply({ id, taskId }: Instance, change: (app: App, instance: Instance) => Instance): void {
+    const found = this.#find(id)
+    if (found?.instance.taskId !== taskId || found.instance.goal === 'rest') return
+    applyCheck(this.#s, found.instance, change(found.app, found.instance))
+    void this.#s.commit()
   }
 
   async #result(
     question: Question | undefined,
     timeoutSeconds: number,
-  ): Promise<{ readonly reply?: Reply; readonly cause?: string }> {
+  ): Promise<{ readonly reply?: CheckResponse; readonly cause?: string }> {
     if (!question) return { cause: 'the instance has no such port' }
     const stop = new AbortController()
     const timer = this.#host.delay(timeoutSeconds * 1000, () => stop.abort())

@@ -1,20 +1,30 @@
-// The heart of the upkeep: what to do next for an app, from nothing but its definition and its instances.
+// What to do next for an app, from nothing but its definition and its instances. Pure.
 
-import type { App } from '../model/app.ts'
-import { type Instance, isCurrent } from '../model/instance.ts'
+import { type App, isResident } from '../model/app.ts'
+import type { Instance } from '../model/instance.ts'
 import { type Capacity, capacity, upgradeCapacity } from './capacity.ts'
-import { Census } from './instance-sets.ts'
-import type { Change, Decision, Facts } from './decision.ts'
+import { InstanceSets } from './instance-sets.ts'
+import {
+  type Change,
+  type Decision,
+  type Facts,
+  type Launches,
+  launchCount,
+} from '../model/decision.ts'
 import { isHealthy, isServing, wasHealthy } from '../model/health.ts'
-import { take, weakestFirst } from './kill-order.ts'
-import { type Launches, waitsFor } from './waits.ts'
+import { take, weakestFirst } from '../model/kill-order.ts'
+import { waitsFor } from './waits.ts'
 
 /** After this time, instances that have found no room are not expected soon. */
 const NO_ROOM_MS = 60_000
+/** A drain waits this long for an offer for a replacement. Then it goes on without one. */
+const DRAIN_NO_ROOM_MS = 30_000
+/** Bounds the work of one decision. Further replicas follow when these are placed. */
+const MAX_QUEUED_REPLICAS = 1_000
 
 const NOTHING: Decision = {
   start: 0,
-  resume: [],
+  replicas: [],
   kill: [],
   expunge: [],
   forget: [],
@@ -34,56 +44,61 @@ export function decide(
   facts: Facts = {},
 ): Decision {
   if (change === 'StartApplication') return NOTHING
-  const census = new Census(app, instances, nowMs, facts)
-  if (change === 'StopApplication') return remove(app, census, facts)
-  killFailing(app, census, nowMs, facts)
-  // A scaling finds old instances if an earlier upgrade was cancelled. It then finishes that upgrade.
-  const isUpgrade = change !== null && (change === 'RestartApplication' || census.old.length > 0)
+  if (change === 'StopApplication') return remove(app, instances, nowMs, facts)
+  const sets = new InstanceSets(app, instances, nowMs, facts, change !== null)
+  killFailing(app, sets, nowMs, facts)
+  killScaledAway(app, sets, facts)
+  // A scaling finds old instances if an earlier upgrade was cancelled, and finishes that upgrade.
+  // Outside of deployments only the instances on a draining agent are old.
+  const isUpgrade = change === 'RestartApplication' || sets.old.length > 0
   const limits = isUpgrade ? upgradeCapacity(app) : capacity(app)
-  if (isUpgrade) replaceOld(app, census, limits)
-  else killSurplus(app, census, limits, facts)
-  const present = census.current.length + (isUpgrade ? 0 : census.old.length)
-  const launches = launch(app.instances - present, limits, census)
-  const waits = waitsFor(app, census, launches, facts, change !== null)
-  if (change === null) return decision(census, launches, waits === '', waits, facts)
-  const isDone = isUpgrade ? isUpgraded(app, census) : isScaled(app, census, facts)
-  return decision(census, launches, isDone, waits, facts)
+  killUnreplaceable(sets, nowMs, facts)
+  if (isUpgrade) replaceOld(app, sets, limits)
+  else killSurplus(app, sets, limits, facts)
+  const launches = launch(app, limits, sets)
+  const waits = waitsFor(app, sets, launches, facts, change !== null)
+  if (change === null) return decision(sets, launches, waits === '', waits, facts)
+  const isDone = isUpgrade ? isUpgraded(app, sets) : isScaled(app, sets, facts)
+  return decision(sets, launches, isDone, waits, facts)
 }
 
 function decision(
-  { kill, expunge, forget, againAtMs }: Census,
-  { start, resume }: Launches,
+  { kill, expunge, forget, againAtMs }: InstanceSets,
+  launches: Launches,
   isDone: boolean,
   waits: string,
   { heldUntilMs }: Facts,
 ): Decision {
-  const isHeld = start + resume.length > 0 && heldUntilMs !== undefined
+  const isHeld = launchCount(launches) > 0 && heldUntilMs !== undefined
   const nextMs = isHeld ? Math.min(heldUntilMs, againAtMs) : againAtMs
-  const decided = { start, resume, kill, expunge, forget, isDone, waitsFor: waits }
+  const decided = { ...launches, kill, expunge, forget, isDone, waitsFor: waits }
   return nextMs === Infinity ? decided : { ...decided, againAtMs: nextMs }
 }
 
-/** Instances that can be reached are killed, and the others when they are back. No volume outlives the app. */
-function remove(app: App, census: Census, facts: Facts): Decision {
-  const all = [...census.current, ...census.old].map(wiped)
+/** Instances that can be reached are killed, and the others when they are back. Volumes stay. */
+function remove(app: App, instances: Iterable<Instance>, nowMs: number, facts: Facts): Decision {
+  const sets = new InstanceSets(
+    app,
+    instances,
+    nowMs,
+    { ...facts, replicaOf: () => undefined },
+    true,
+  )
+  const all = [...sets.current, ...sets.old]
   const isAway = ({ state }: Instance): boolean => state === 'TASK_UNREACHABLE'
-  const unseen = [...all.filter(isAway), ...census.inactive, ...census.unseen.map(wiped)]
-  for (const instance of unseen) census.giveUp(instance)
-  census.current = []
-  census.old = []
-  census.awaited = []
-  census.stop(
+  const unseen = [...all.filter(isAway), ...sets.inactive, ...sets.unseen]
+  for (const instance of unseen) sets.giveUp(instance)
+  sets.current = []
+  sets.old = []
+  sets.awaited = []
+  sets.stop(
     all.filter(instance => !isAway(instance)),
     'removed',
   )
-  census.forget.push(...census.resting)
-  const nobody = { start: 0, resume: [] }
-  const isDone = census.ending === 0
-  return decision(census, nobody, isDone, waitsFor(app, census, nobody, facts, true), facts)
+  const nobody = { start: 0, replicas: [] }
+  const isDone = sets.ending === 0
+  return decision(sets, nobody, isDone, waitsFor(app, sets, nobody, facts, true), facts)
 }
-
-const wiped = (instance: Instance): Instance =>
-  instance.localVolumes.length === 0 ? instance : { ...instance, wipe: true }
 
 /**
  * Kills instances that have failed too many health checks.
@@ -94,76 +109,99 @@ const wiped = (instance: Instance): Instance =>
  *
  * Instances that find no room could be missing for ever. When they have waited for `NO_ROOM_MS`, only instances that have been placed count.
  */
-function killFailing(app: App, census: Census, nowMs: number, facts: Facts): void {
-  const { failing, current, old, ending } = census
+function killFailing(app: App, sets: InstanceSets, nowMs: number, facts: Facts): void {
+  const { failing, current, old, ending } = sets
   if (failing.length === 0) return
-  const served = (instance: Instance): boolean => wasHealthy(census.definition(instance), instance)
+  const served = (instance: Instance): boolean => wasHealthy(sets.definition(instance), instance)
   const serving = current.filter(served).length + old.filter(served).length
   const present = current.length + old.length
-  const noRoomAtMs = (facts.seeksRoomSinceMs ?? Infinity) + NO_ROOM_MS
-  if (nowMs < noRoomAtMs) census.wakeAt(noRoomAtMs)
+  const noRoomAtMs = (facts.unplacedSinceMs ?? Infinity) + NO_ROOM_MS
+  if (nowMs < noRoomAtMs) sets.wakeAt(noRoomAtMs)
   const size = nowMs < noRoomAtMs ? app.instances : Math.min(app.instances, present + ending)
   const missing = Math.max(size, present) - serving
   const share = Math.max(1, Math.floor(size / 4))
   const killed = take(failing, failing.length, share - missing, served)
   const cause = (instance: Instance): string =>
-    instance.health[census.failedCheck(instance)!.index]!.lastFailureCause ?? 'no answer'
-  census.stop(killed, 'unhealthy', instance => `failed its health check: ${cause(instance)}`)
+    instance.health[sets.failedCheck(instance)!.index]!.lastFailureCause ?? 'no answer'
+  sets.stop(killed, 'unhealthy', instance => `failed its health check: ${cause(instance)}`)
 }
 
-function killSurplus(app: App, census: Census, { keep }: Capacity, { rank }: Facts): void {
-  const all = [...census.current, ...census.old]
+/** Which replicas run follows from the number of instances alone, never from their age or health. */
+function killScaledAway(app: App, sets: InstanceSets, { replicaOf }: Facts): void {
+  if (!replicaOf) return
+  const isSurplus = (instance: Instance): boolean => (replicaOf(instance) ?? -1) >= app.instances
+  sets.stop([...sets.current, ...sets.old].filter(isSurplus), 'surplus')
+}
+
+/** Lets a drain go on if no other agent has room for the replacements. */
+function killUnreplaceable(sets: InstanceSets, nowMs: number, { unplacedSinceMs }: Facts): void {
+  const draining = sets.old.filter(({ isDraining }) => isDraining)
+  if (draining.length === 0 || unplacedSinceMs === undefined) return
+  const atMs = unplacedSinceMs + DRAIN_NO_ROOM_MS
+  if (nowMs >= atMs) sets.stop(draining, 'old')
+  else sets.wakeAt(atMs)
+}
+
+function killSurplus(app: App, sets: InstanceSets, { keep }: Capacity, { rank }: Facts): void {
+  const all = sets.current
   const surplus = all.length - app.instances
   if (surplus <= 0) return
-  const serves = (instance: Instance): boolean => isHealthy(census.definition(instance), instance)
+  const serves = (instance: Instance): boolean => isHealthy(sets.definition(instance), instance)
   const weakest = weakestFirst(app, all, serves)
   const spare = all.filter(serves).length - keep
-  census.stop(take(rank?.(app, weakest) ?? weakest, surplus, spare, serves), 'surplus')
+  sets.stop(take(rank?.(app, weakest) ?? weakest, surplus, spare, serves), 'surplus')
 }
 
 /**
  * Kills instances of other versions, as long as enough others remain. Instances that do not run are no loss. An unhealthy old instance counts until a
  * new one takes its place: if the checks are wrong, an upgrade does not end everything at once.
  */
-function replaceOld(app: App, census: Census, { keep }: Capacity): void {
+function replaceOld(app: App, sets: InstanceSets, { keep }: Capacity): void {
+  const isHealthyOld = (instance: Instance): boolean =>
+    isHealthy(sets.definition(instance), instance)
   const serves = (instance: Instance): boolean =>
-    isCurrent(app, instance)
-      ? isServing(app, instance) && census.hasSettled(instance)
-      : isHealthy(census.definition(instance), instance)
+    isServing(sets.definition(instance), instance) && sets.isAvailable(instance)
   const runs = ({ state }: Instance): boolean => state === 'TASK_RUNNING'
-  const running = census.old.filter(runs)
-  const idle = census.old.filter(instance => !runs(instance))
-  const serving = census.current.filter(serves).length
-  const surplus = census.current.length - app.instances
-  const extra = surplus > 0 ? weakestFirst(app, census.current, serves).slice(0, surplus) : []
+  const running = sets.old.filter(runs)
+  const idle = sets.old.filter(instance => !runs(instance))
+  const serving = sets.current.filter(serves).length
+  const surplus = sets.current.length - app.instances
+  const extra = surplus > 0 ? weakestFirst(app, sets.current, serves).slice(0, surplus) : []
   const count = running.length + serving - extra.filter(serves).length - keep
-  const replaced = count > 0 ? weakestFirst(app, running, serves).slice(0, count) : []
-  for (const instance of census.inactive) if (!isCurrent(app, instance)) census.giveUp(instance)
-  census.stop(extra, 'surplus')
-  census.stop([...idle, ...replaced], 'old')
+  const replaced = count > 0 ? weakestFirst(app, running, isHealthyOld).slice(0, count) : []
+  for (const instance of sets.inactive) if (!sets.isCurrent(instance)) sets.giveUp(instance)
+  sets.stop(extra, 'surplus')
+  sets.stop([...idle, ...replaced], 'old')
 }
 
-/** Starts the missing instances, as far as `cap` allows. Instances that have volumes come first. */
-function launch(missing: number, { cap }: Capacity, census: Census): Launches {
-  const count = Math.max(0, Math.min(missing, cap - census.total))
-  const resume = census.resting.slice(0, count)
-  return { start: count - resume.length, resume }
+/** Starts the missing instances, as far as `cap` allows. */
+function launch(app: App, { cap }: Capacity, sets: InstanceSets): Launches {
+  // A drain has a deadline, so an app that allows extra instances gets all replacements at once.
+  const draining = cap > app.instances ? sets.old.filter(it => it.isDraining).length : 0
+  const room = Math.max(cap, app.instances + draining) - sets.total
+  const count = Math.max(0, Math.min(app.instances - sets.current.length, room))
+  if (!isResident(app)) return { start: count, replicas: [] }
+  const replicas: number[] = []
+  const limit = Math.min(count, MAX_QUEUED_REPLICAS)
+  for (let replica = 0; replica < app.instances && replicas.length < limit; replica++)
+    if (!sets.occupied.has(replica)) replicas.push(replica)
+  return { start: 0, replicas }
 }
 
-function isUpgraded(app: App, census: Census): boolean {
-  const { current, old, ending } = census
+function isUpgraded(app: App, sets: InstanceSets): boolean {
+  const { current, old, ending } = sets
   const isComplete = old.length === 0 && ending === 0 && current.length === app.instances
   return (
-    isComplete && current.every(instance => hasPassed(app, instance) && census.hasSettled(instance))
+    isComplete && current.every(instance => hasPassed(app, instance) && sets.isAvailable(instance))
   )
 }
 
 /** A scaling does not wait for the checks of instances that were started before it. */
-function isScaled(app: App, census: Census, { sinceMs = 0 }: Facts): boolean {
-  const all = [...census.current, ...census.old]
-  const isComplete = census.ending === 0 && all.length === app.instances
+function isScaled(app: App, sets: InstanceSets, { sinceMs = 0 }: Facts): boolean {
+  const all = [...sets.current, ...sets.old]
+  const isComplete = sets.ending === 0 && all.length === app.instances
   const isOk = (instance: Instance): boolean =>
-    instance.stagedAtMs < sinceMs || hasPassed(census.definition(instance), instance)
+    instance.stagedAtMs < sinceMs || hasPassed(sets.definition(instance), instance)
   return isComplete && all.every(isOk)
 }
 

@@ -2,13 +2,13 @@
 
 import { withFields } from '../../base/with-fields.ts'
 import { type App, isResident, type Version } from '../model/app.ts'
-import { type Instance, isCurrent } from '../model/instance.ts'
-import type { Facts, Kill } from './decision.ts'
+import { type Instance, inactiveAtMs, isCurrent } from '../model/instance.ts'
+import type { Facts, Kill } from '../model/decision.ts'
 import { type Fatal, failedCheck, fatalChecks } from '../model/health.ts'
 import { failureOf } from './status.ts'
 
 /** A kill is repeated after this time. If the agent has said that the task is being killed, its grace period comes on top. */
-export const KILL_AGAIN_MS = 10_000
+export const KILL_RETRY_MS = 10_000
 const LAUNCH_TIMEOUT_MS = 300_000
 
 interface Standard {
@@ -16,16 +16,19 @@ interface Standard {
   readonly fatal: readonly Fatal[]
 }
 
-export class Census {
+export class InstanceSets {
   /** Instances that count, of the app's present version: launched, running, or unreachable for a short time only. */
   current: Instance[] = []
-  /** Instances of other versions that count. */
+  /** Instances that count, but are to be replaced. */
   old: Instance[] = []
   /** Instances that have been unreachable for so long that they are replaced. */
   readonly inactive: Instance[] = []
   /** Unreachable, and to be killed when they are back. */
   readonly unseen: Instance[] = []
-  readonly resting: Instance[] = []
+  /** Replicas that have a resting instance. */
+  readonly #resting = new Set<number>()
+  /** Replicas that have a task, in whatever state. */
+  readonly occupied = new Set<number>()
   /** Members of `current` and `old` that have failed too many health checks. */
   readonly failing: Instance[] = []
   /** Number of tasks that are being killed. */
@@ -41,18 +44,24 @@ export class Census {
   readonly #nowMs: number
   /** Definitions by which instances are judged, and their fatal checks. */
   readonly #standards = new Map<Version, Standard>()
-  readonly #inactiveAfterMs: number
+  readonly isCurrent: (instance: Instance) => boolean
   readonly #expungeAfterMs: number
 
-  constructor(app: App, instances: Iterable<Instance>, nowMs: number, facts: Facts) {
+  /** `isDeploying`: if false, other versions are left as they are, and count as current. */
+  constructor(
+    app: App,
+    instances: Iterable<Instance>,
+    nowMs: number,
+    facts: Facts,
+    isDeploying: boolean,
+  ) {
+    this.isCurrent = instance => (isDeploying ? isCurrent(app, instance) : !instance.isDraining)
     this.#app = app
     this.#facts = facts
     this.#nowMs = nowMs
     this.#standards.set(app.versionInfo.lastConfigChangeAt, { app, fatal: fatalChecks(app) })
     const strategy = isResident(app) ? 'disabled' : app.unreachableStrategy
-    const isPatient = strategy === 'disabled'
-    this.#inactiveAfterMs = isPatient ? Infinity : strategy.inactiveAfterSeconds * 1000
-    this.#expungeAfterMs = isPatient ? Infinity : strategy.expungeAfterSeconds * 1000
+    this.#expungeAfterMs = strategy === 'disabled' ? Infinity : strategy.expungeAfterSeconds * 1000
     for (const instance of instances) this.#enter(instance)
   }
 
@@ -101,12 +110,11 @@ export class Census {
     this.expunge.push({ ...instance, goal: 'expunge' })
   }
 
-  /** Whether the instance has run for `settleMs`. Always true if the app has health checks. */
-  hasSettled({ startedAtMs }: Instance): boolean {
-    const { settleMs = 0 } = this.#facts
-    if (settleMs === 0 || this.#app.healthChecks.length > 0 || startedAtMs === undefined)
-      return true
-    const atMs = startedAtMs + settleMs
+  /** Whether the instance has run for `minReadyMs`. */
+  isAvailable({ startedAtMs }: Instance): boolean {
+    const { minReadyMs = 0 } = this.#facts
+    if (minReadyMs === 0 || startedAtMs === undefined) return true
+    const atMs = startedAtMs + minReadyMs
     if (this.#nowMs >= atMs) return true
     this.wakeAt(atMs)
     return false
@@ -118,22 +126,30 @@ export class Census {
 
   #enter(instance: Instance): void {
     const { goal, state } = instance
-    if (goal === 'rest') (instance.wipe ? this.forget : this.resting).push(instance)
-    else if (goal !== 'run') this.#seeOff(instance)
-    else if (state === 'TASK_UNREACHABLE') this.#miss(instance)
+    const replica = this.#facts.replicaOf?.(instance)
+    if (replica !== undefined && (goal === 'run' || goal === 'stop')) this.occupied.add(replica)
+    if (goal === 'rest') this.#rest(instance, replica)
+    else if (goal !== 'run') this.#stopping(instance)
+    else if (state === 'TASK_UNREACHABLE') this.#unreachable(instance)
     else if (state === 'TASK_KILLING') this.#end(instance)
     else if (state === 'TASK_RUNNING') this.#count(instance)
-    else this.#await(instance)
+    else this.#launching(instance)
+  }
+
+  #rest(instance: Instance, replica: number | undefined): void {
+    if (replica === Infinity) return
+    if (replica === undefined || this.#resting.has(replica)) this.forget.push(instance)
+    else this.#resting.add(replica)
   }
 
   #count(instance: Instance): void {
-    ;(isCurrent(this.#app, instance) ? this.current : this.old).push(instance)
+    ;(this.isCurrent(instance) ? this.current : this.old).push(instance)
     // The health of an unreachable instance is unknown.
     if (instance.state !== 'TASK_UNREACHABLE' && this.failedCheck(instance))
       this.failing.push(instance)
   }
 
-  #await(instance: Instance): void {
+  #launching(instance: Instance): void {
     const timeoutMs = this.#facts.launchTimeoutMs ?? LAUNCH_TIMEOUT_MS
     const lateAtMs = instance.stagedAtMs + timeoutMs
     if (this.#nowMs < lateAtMs) {
@@ -145,22 +161,22 @@ export class Census {
   }
 
   /** An instance that cannot be reached. */
-  #miss(instance: Instance): void {
+  #unreachable(instance: Instance): void {
     const sinceMs = instance.unreachableSinceMs ?? this.#nowMs
     const expungeAtMs = sinceMs + this.#expungeAfterMs
     if (expungeAtMs <= this.#nowMs) return this.giveUp(instance)
     this.wakeAt(expungeAtMs)
-    const inactiveAtMs = sinceMs + this.#inactiveAfterMs
-    if (inactiveAtMs <= this.#nowMs) {
+    const atMs = inactiveAtMs(this.#app, instance, this.#nowMs)
+    if (atMs <= this.#nowMs) {
       this.inactive.push(instance)
     } else {
-      this.wakeAt(inactiveAtMs)
+      this.wakeAt(atMs)
       this.#count(instance)
     }
   }
 
   /** An instance that is to end. */
-  #seeOff(instance: Instance): void {
+  #stopping(instance: Instance): void {
     const { goal, state, killedAtMs } = instance
     const isAway = state === 'TASK_UNREACHABLE'
     if (isAway && goal === 'expunge') return
@@ -171,7 +187,7 @@ export class Census {
     }
     const graceMs =
       state === 'TASK_KILLING' ? (this.#app.taskKillGracePeriodSeconds ?? 0) * 1000 : 0
-    const dueAtMs = killedAtMs === undefined ? this.#nowMs : killedAtMs + KILL_AGAIN_MS + graceMs
+    const dueAtMs = killedAtMs === undefined ? this.#nowMs : killedAtMs + KILL_RETRY_MS + graceMs
     if (this.#nowMs < dueAtMs) return this.wakeAt(dueAtMs)
     this.#kill(instance, killedAtMs === undefined ? 'asked' : 'again')
   }
@@ -181,10 +197,10 @@ export class Census {
       this.ending++
       return
     }
-    const inactiveAtMs = (instance.unreachableSinceMs ?? this.#nowMs) + this.#inactiveAfterMs
-    if (inactiveAtMs <= this.#nowMs) return
+    const atMs = inactiveAtMs(this.#app, instance, this.#nowMs)
+    if (atMs <= this.#nowMs) return
     this.awaited.push(instance)
-    this.wakeAt(inactiveAtMs)
+    this.wakeAt(atMs)
   }
 
   #kill(instance: Instance, why: Kill['why'], blame?: string): void {
@@ -192,6 +208,6 @@ export class Census {
     const kill: Kill = { instance: withFields(instance, { goal, killedAtMs: this.#nowMs }), why }
     const failure = blame && failureOf(instance, 'TASK_KILLED', blame, this.#nowMs)
     this.kill.push(failure ? { ...kill, failure } : kill)
-    this.wakeAt(this.#nowMs + KILL_AGAIN_MS)
+    this.wakeAt(this.#nowMs + KILL_RETRY_MS)
   }
 }

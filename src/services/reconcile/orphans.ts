@@ -1,9 +1,9 @@
 // The end of instances whose app is gone, because the deployment that removed it was stopped half way.
 
 import type { Instance } from '../model/instance.ts'
-import { KILL_AGAIN_MS } from './instance-sets.ts'
+import { KILL_RETRY_MS } from './instance-sets.ts'
 
-export interface Farewell {
+export interface OrphanDecision {
   /** Instances as they are from now on. */
   readonly put: readonly Instance[]
   /** The part of `put` whose tasks are to be killed. */
@@ -13,7 +13,7 @@ export interface Farewell {
   readonly againAtMs: number
 }
 
-export function farewell(instances: Iterable<Instance>, nowMs: number): Farewell {
+export function stopOrphans(instances: Iterable<Instance>, nowMs: number): OrphanDecision {
   const put: Instance[] = []
   const kill: Instance[] = []
   const forget: Instance[] = []
@@ -25,9 +25,9 @@ export function farewell(instances: Iterable<Instance>, nowMs: number): Farewell
       // The task is killed when its agent comes back.
       if (goal === 'run') put.push({ ...instance, goal: 'expunge' })
     } else {
-      const isDue = goal === 'run' || nowMs >= killedAtMs + KILL_AGAIN_MS
+      const isDue = goal === 'run' || nowMs >= killedAtMs + KILL_RETRY_MS
       if (isDue) kill.push({ ...instance, goal: 'stop', killedAtMs: nowMs })
-      againAtMs = Math.min(againAtMs, (isDue ? nowMs : killedAtMs) + KILL_AGAIN_MS)
+      againAtMs = Math.min(againAtMs, (isDue ? nowMs : killedAtMs) + KILL_RETRY_MS)
     }
   }
   return { put: [...put, ...kill], kill, forget, againAtMs }

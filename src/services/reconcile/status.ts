@@ -1,10 +1,10 @@
 // From a status of a task to the next state of its instance.
 
 import { isTerminal, type TaskState, type TaskStatus } from '../../messages/status.ts'
-import type { Failure, Instance } from '../model/instance.ts'
+import { type Failure, type Instance, resting } from '../model/instance.ts'
 import { afterResult, withHealth } from '../model/health.ts'
 
-export interface Heard {
+export interface StatusEffect {
   /** The next state of the instance: the same object if nothing changed, and absent if it has ended and leaves nothing behind. */
   readonly instance?: Instance
   /** The task of the status is not wanted any more, but runs: kill it. */
@@ -33,12 +33,12 @@ const PROGRESS: readonly TaskState[] = [
 ]
 
 /** `checks`: the health checks that the agent does (`agentChecks` of the instance's version of the app). */
-export function heard(
+export function applyStatus(
   instance: Instance,
   status: TaskStatus,
   nowMs: number,
   checks: readonly number[] = [0],
-): Heard {
+): StatusEffect {
   const state = plainState(status)
   const isOver = isTerminal(state) || state === 'TASK_UNKNOWN'
   const isAway = state === 'TASK_UNREACHABLE'
@@ -46,16 +46,21 @@ export function heard(
     // An earlier task of an instance with volumes.
     return { instance, kill: !isOver && !isAway }
   }
-  if (instance.goal === 'rest') return roused(instance, state, isOver || isAway, nowMs)
+  if (instance.goal === 'rest') return revived(instance, state, isOver || isAway, nowMs)
   if (isOver) return ended(instance, state, status, nowMs)
-  if (isAway) return { instance: lostSight(instance, status, nowMs), kill: false }
+  if (isAway) return { instance: unreachable(instance, status, nowMs), kill: false }
   const next = progressed(instance, state, status, nowMs, checks)
   if (instance.goal !== 'expunge') return { instance: next, kill: false }
   return { instance: { ...next, killedAtMs: nowMs }, kill: true }
 }
 
 /** A task that was thought to be over runs after all. Its volumes are in use, so it has to end before the next one may begin. */
-function roused(instance: Instance, state: TaskState, isQuiet: boolean, nowMs: number): Heard {
+function revived(
+  instance: Instance,
+  state: TaskState,
+  isQuiet: boolean,
+  nowMs: number,
+): StatusEffect {
   if (isQuiet) return { instance, kill: false }
   return { instance: { ...instance, state, goal: 'stop', killedAtMs: nowMs }, kill: true }
 }
@@ -69,7 +74,7 @@ function plainState({ state, reason }: TaskStatus): TaskState {
   return reason === 'REASON_RECONCILIATION' ? 'TASK_UNKNOWN' : 'TASK_DROPPED'
 }
 
-function lostSight(instance: Instance, status: TaskStatus, nowMs: number): Instance {
+function unreachable(instance: Instance, status: TaskStatus, nowMs: number): Instance {
   if (instance.state === 'TASK_UNREACHABLE') return instance
   const { nanoseconds } = status.unreachable_time ?? {}
   const sinceMs = nanoseconds === undefined ? nowMs : Math.min(nowMs, nanoseconds / 1e6)
@@ -94,7 +99,9 @@ function progressed(
       next = { ...next, startedAtMs: nowMs }
     }
   }
-  return examined(located(next, status), status, nowMs, checks)
+  if (status.reason === 'REASON_AGENT_DRAINING' && state === 'TASK_RUNNING' && !next.isDraining)
+    next = { ...next, isDraining: true }
+  return withAgentHealth(located(next, status), status, nowMs, checks)
 }
 
 /** The instance with the addresses that its container has, once they are known. */
@@ -111,7 +118,7 @@ function located(instance: Instance, { container_status: container }: TaskStatus
 }
 
 /** Agents report the first result, and each failure. The answer to a reconciliation repeats the last result. */
-function examined(
+function withAgentHealth(
   instance: Instance,
   { healthy: alive, reason, message }: TaskStatus,
   nowMs: number,
@@ -125,23 +132,24 @@ function examined(
   return withHealth(instance, checks, afterResult(before, result, nowMs))
 }
 
-function ended(instance: Instance, state: TaskState, status: TaskStatus, nowMs: number): Heard {
-  const next = leftOver(instance, state)
-  const heard: Heard = next === undefined ? { kill: false } : { instance: next, kill: false }
-  if (instance.goal !== 'run') return heard
-  if (status.reason === 'REASON_AGENT_DRAINING') return { ...heard, delay: 'reset' }
+function ended(
+  instance: Instance,
+  state: TaskState,
+  status: TaskStatus,
+  nowMs: number,
+): StatusEffect {
+  // An instance with volumes keeps its reservation beside them for its next task.
+  const isKept = instance.localVolumes.length > 0 && instance.goal !== 'expunge'
+  const effect: StatusEffect = {
+    kill: false,
+    ...(isKept && { instance: resting(instance, state) }),
+  }
+  if (instance.goal !== 'run') return effect
+  if (status.reason === 'REASON_AGENT_DRAINING') return { ...effect, delay: 'reset' }
   // A task that is killed by its own executor has failed its health checks.
-  if (state === 'TASK_KILLED' && status.healthy !== false) return heard
+  if (state === 'TASK_KILLED' && status.healthy !== false) return effect
   const failure = failureOf(instance, state, status.message ?? '', nowMs)
-  return DELAYING.has(state) ? { ...heard, failure, delay: 'grow' } : { ...heard, failure }
-}
-
-/** The instance without its task, if it has volumes to keep. */
-function leftOver(instance: Instance, state: TaskState): Instance | undefined {
-  const isKept = instance.localVolumes.length > 0 && !instance.wipe
-  if (!isKept || state === 'TASK_GONE_BY_OPERATOR') return undefined
-  const { unreachableSinceMs: _, killedAtMs: __, startedAtMs: ___, ...kept } = instance
-  return { ...kept, state, goal: 'rest', health: [], ipAddresses: [] }
+  return DELAYING.has(state) ? { ...effect, failure, delay: 'grow' } : { ...effect, failure }
 }
 
 export function failureOf(

@@ -2,51 +2,49 @@
 
 import type { App } from '../model/app.ts'
 import type { Instance } from '../model/instance.ts'
-import type { Census } from './instance-sets.ts'
-import type { Facts } from './decision.ts'
+import type { InstanceSets } from './instance-sets.ts'
+import { type Facts, type Launches, launchCount } from '../model/decision.ts'
 import { isHealthy } from '../model/health.ts'
 
 /** At most so many hosts are named. */
 const HOSTS = 3
 
-export interface Launches {
-  readonly start: number
-  readonly resume: readonly Instance[]
-}
-
 /** Empty if nothing is missing. `isGated`: instances have to be ready, too. */
 export function waitsFor(
   app: App,
-  census: Census,
-  { start, resume }: Launches,
+  sets: InstanceSets,
+  launches: Launches,
   facts: Facts,
   isGated: boolean,
 ): string {
-  const away = [...census.awaited]
+  const away = [...sets.awaited]
   let starting = 0
   let unhealthy = 0
   let unready = 0
-  for (const instance of [...census.current, ...census.old]) {
+  let unproven = 0
+  for (const instance of [...sets.current, ...sets.old]) {
     if (instance.state === 'TASK_UNREACHABLE') away.push(instance)
     else if (instance.state !== 'TASK_RUNNING') starting++
-    else if (!isHealthy(census.definition(instance), instance)) unhealthy++
+    else if (!isHealthy(sets.definition(instance), instance)) unhealthy++
     else if (isGated && !instance.isReady) unready++
+    else if (sets.old.length > 0 && !sets.isAvailable(instance)) unproven++
   }
   const isHeld = facts.heldUntilMs !== undefined
-  const held = isHeld ? 'held back for a while, because others have failed' : 'to be placed'
+  const held = isHeld ? 'in back-off, because earlier instances have failed' : 'to be placed'
   const parts = [
-    [start, held],
-    [resume.length, `to be started again where their volumes are (${hosts(resume)})`],
+    [launchCount(launches), held],
     [starting, 'starting'],
     [unhealthy, 'not healthy'],
     [unready, 'not ready'],
-    [census.ending, 'being killed'],
+    [unproven, 'just started'],
+    [sets.old.filter(({ isDraining }) => isDraining).length, 'on a draining agent'],
+    [sets.ending, 'being killed'],
     [away.length, `unreachable (${hosts(away)})`],
   ] as const
   const waits = parts.flatMap(([count, words]) => (count > 0 ? [`${count} ${words}`] : []))
   if (waits.length === 0) return ''
-  const upgraded = `${census.current.length} of ${app.instances} have the new version: `
-  return (census.old.length > 0 && isGated ? upgraded : '') + waits.join(', ')
+  const upgraded = `${sets.current.length} of ${app.instances} have the new version: `
+  return (sets.old.length > 0 && isGated ? upgraded : '') + waits.join(', ')
 }
 
 function hosts(instances: readonly Instance[]): string {

@@ -1,18 +1,18 @@
-// The service as its HTTP routes see it.
+// Shared by the scheduler's functions: its state, and the ways in which they reach the actor.
 
-import type { LogThreshold } from '../../base/log.ts'
-import type { AppId } from '../model/app.ts'
-import type { Deployment } from '../model/deployment.ts'
-import type { Instance } from '../model/instance.ts'
-import type { Change, Terms } from '../tree/terms.ts'
+import type { Logger, LogThreshold } from '../../base/log.ts'
+import type { Random } from '../../base/random.ts'
+import type { App, AppId, PersistentVolume } from '../model/app.ts'
+import type { Change, Decision, Launches } from '../model/decision.ts'
+import type { Site } from '../model/site.ts'
+import { Backoffs } from './backoffs.ts'
+import { FailureHistory } from './failure-history.ts'
+import { GlobalApps } from './global-apps.ts'
+import { Listeners } from './listeners.ts'
+import { OfferNotes } from './offer-notes.ts'
+import { OfferedAgents } from './offered-agents.ts'
+import type { Settings } from './settings.ts'
 import type { ServiceState } from './state.ts'
-import type { Caretaker } from '../reconcile/reconciler.ts'
-import type { Begun } from '../deployment/deployments.ts'
-import type { Reply } from '../reconcile/checker.ts'
-import type { ServiceEvent } from './events.ts'
-
-export type { ServiceEvent }
-import type { OfferNotes } from './offer-notes.ts'
 
 /** Facts about this process for GET /v2/info. Flags by name, as they were given. */
 export interface About {
@@ -25,47 +25,104 @@ export interface About {
   readonly flags: Readonly<Record<string, unknown>>
 }
 
-/** The log of this process. */
 export interface LogControl {
   readonly level: LogThreshold
   /** The permanent level returns after `seconds`. Without `seconds` the new level is permanent. */
   setLevel(level: LogThreshold, seconds?: number): void
 }
 
-export interface Service {
-  readonly log: LogControl
-  readonly books: ServiceState
-  readonly caretaker: Pick<Caretaker, 'queue' | 'waitsFor' | 'sized'>
-  readonly notes: Pick<OfferNotes, 'of'>
-  readonly about: About
-  /** Last answers to readiness checks, by instance. */
-  readonly responses: ReadonlyMap<string, Reply>
-  readonly nowMs: number
-  /**
-   * Changes the tree, and resolves when that is stored. Rejects with `Invalid` or `Locked`, and then nothing has changed. `ending`: instances to kill
-   * with the change. They are not replaced if the app is scaled down.
-   */
-  change(
-    make: (terms: Terms) => Change,
-    force: boolean,
-    ending?: readonly Instance[],
-  ): Promise<Begun>
-  /** Dry run of a change. Rejects with `Invalid`. */
-  attempt(make: (terms: Terms) => Change): Promise<Change>
-  /** Moves instances of an app from where too many are to where there are few. Rejects as `change` does. */
-  rebalance(id: AppId, force: boolean): Promise<Begun>
-  /** Cancels a deployment. With `force` it stops where it is; otherwise a new deployment rolls it back. Undefined if there is none with this id. */
-  cancel(
-    id: string,
-    force: boolean,
-  ): Promise<{ readonly deployment: Deployment; readonly begun?: Begun | undefined } | undefined>
-  /** Ends these instances; others take their places. With `wipe` their volumes are destroyed as well. */
-  end(instances: readonly Instance[], wipe: boolean): Promise<void>
-  /** Resets the app's back-off, so that the next instance may start at once. */
-  hurry(id: AppId): Promise<void>
-  tell(...events: readonly ServiceEvent[]): void
-  /** Calls back for each event, until the returned function is called. */
-  listen(heard: (event: ServiceEvent) => void): () => void
-  /** Gives the leadership up: this process ends. */
+/** The response to a health or readiness check. */
+export interface CheckResponse {
+  readonly status: number
+  readonly contentType?: string
+  readonly body?: string
+}
+
+/** Instances of an app that are to be placed. */
+export interface QueueEntry extends Launches {
+  readonly app: App
+  readonly sinceMs: number
+  /** Since when the instances wait only for an offer. A back-off or an unhealthy kill resets it. */
+  readonly unplacedSinceMs: number
+  /** End of the back-off: no instance is started before this time. */
+  readonly heldUntilMs?: number
+}
+
+/** What the actor does for the functions. */
+export interface Host {
+  readonly log: Pick<Logger, 'info' | 'warn' | 'error'>
+  readonly logControl: LogControl
+  readonly random: Random
+  /** Wall-clock milliseconds since the epoch. */
+  readonly now: () => number
+  about(): About
+  /** Reconciles the apps in `dirty`. Resolves when all changes so far are stored and acted on. */
+  commit(): Promise<void>
+  /** Upper bound of the number of agents; undefined if it is unknown. */
+  countAgents(): Promise<number | undefined>
+  /** Asks for offers of all agents. Resolves when the first ones arrive, or after a timeout. */
+  refreshOffers(): Promise<void>
+  /** Ends this process, so that another one leads. */
   resign(): void
+}
+
+/** Only `state` is stored. A new leader derives the rest again. */
+export interface ServiceContext extends Host {
+  readonly state: ServiceState
+  readonly settings: Settings
+  /** Apps whose definition, instances or volumes have changed since they were reconciled. */
+  readonly dirty: Set<AppId>
+  /** The last decision for each app, with what it was made for. */
+  readonly decisions: Map<
+    AppId,
+    { readonly app: App; readonly change: Change; readonly decision: Decision }
+  >
+  /** Removed apps whose tasks still run, and when to retry their kills. */
+  readonly orphans: Map<AppId, number>
+  readonly queue: Map<AppId, QueueEntry>
+  readonly backoffs: Backoffs
+  readonly failures: FailureHistory
+  readonly agents: OfferedAgents
+  readonly globalApps: GlobalApps
+  readonly offerNotes: OfferNotes
+  /** Last responses of readiness checks with `preserveLastResponse`, by instance. */
+  readonly responses: Map<string, CheckResponse>
+  /** Volumes that another agent than their own has offered, by id, and since when. */
+  readonly relocations: Map<string, Relocation>
+  /** Volumes that users have asked for and no offer had room for yet, by id. */
+  readonly volumeRequests: Map<string, PersistentVolume['persistent']>
+  readonly events: Listeners
+  reconciledAtMs: number
+  /** Volumes have changed, so declined offers may be of use now. */
+  needsOffers: boolean
+}
+
+export interface Relocation {
+  readonly site: Site
+  readonly sinceMs: number
+}
+
+export function newContext(state: ServiceState, settings: Settings, host: Host): ServiceContext {
+  const agents = new OfferedAgents(settings.declineMs)
+  const instances = Array.from(state.instances.values(), ({ appId }) => appId)
+  return {
+    ...host,
+    state,
+    settings,
+    dirty: new Set([...state.tree.apps.keys(), ...instances]),
+    decisions: new Map(),
+    orphans: new Map(),
+    queue: new Map(),
+    backoffs: new Backoffs(),
+    failures: new FailureHistory(),
+    agents,
+    globalApps: new GlobalApps(state, agents),
+    offerNotes: new OfferNotes(),
+    responses: new Map(),
+    relocations: new Map(),
+    volumeRequests: new Map(),
+    events: new Listeners(() => host.now()),
+    reconciledAtMs: 0,
+    needsOffers: false,
+  }
 }

@@ -2,15 +2,15 @@
 // to keep right.
 
 import { isTerminal } from '../../messages/status.ts'
-import { unfit } from '../placement/constraints.ts'
+import { unfit } from '../model/constraints.ts'
 import type { OfferedAgents } from './offered-agents.ts'
-import { siteOf } from '../placement/site.ts'
+import { siteOf } from '../model/site.ts'
 import { type App, type AppId, runsEverywhere, type Tree } from '../model/app.ts'
-import type { Instance } from '../model/instance.ts'
+import { type Instance, inactiveAtMs } from '../model/instance.ts'
 import type { ServiceState } from './state.ts'
 
-export class Everywhere {
-  readonly #books: ServiceState
+export class GlobalApps {
+  readonly #state: ServiceState
   readonly #offered: OfferedAgents
   /** When an agent for the app was last seen, by app and agent. */
   readonly #agents = new Map<AppId, Map<string, number>>()
@@ -18,14 +18,14 @@ export class Everywhere {
   #tree: Tree | undefined
   #ids: readonly AppId[] = []
 
-  constructor(books: ServiceState, offered: OfferedAgents) {
-    this.#books = books
+  constructor(state: ServiceState, offered: OfferedAgents) {
+    this.#state = state
     this.#offered = offered
   }
 
   /** Ids of the apps that run on every agent. Apps with 0 instances are stopped, and left out. */
   get ids(): readonly AppId[] {
-    const { tree } = this.#books
+    const { tree } = this.#state
     if (tree !== this.#tree) {
       this.#tree = tree
       const all = [...tree.apps.values()]
@@ -41,7 +41,7 @@ export class Everywhere {
     const agents = this.#agents.get(app.id) ?? new Map<string, number>()
     this.#agents.set(app.id, agents)
     for (const [id, atMs] of agents) if (atMs <= nowMs - this.#offered.memoryMs) agents.delete(id)
-    for (const instance of this.#books.instancesOf(app.id).values())
+    for (const instance of this.#state.instancesOf(app.id).values())
       if (isThere(app, instance, nowMs)) agents.set(instance.agentId, nowMs)
     for (const space of this.#offered) {
       const site = siteOf(space)
@@ -63,13 +63,9 @@ export class Everywhere {
 }
 
 /** Whether an instance shows that its agent is present. An instance that has just ended does, too: the agent is offered again soon. */
-function isThere(
-  { unreachableStrategy: strategy }: App,
-  { state, goal, unreachableSinceMs = 0 }: Instance,
-  nowMs: number,
-): boolean {
+function isThere(app: App, instance: Instance, nowMs: number): boolean {
+  const { state, goal } = instance
   if (goal === 'expunge' || (isTerminal(state) && goal !== 'rest')) return false
   if (state !== 'TASK_UNREACHABLE') return true
-  const patienceMs = strategy === 'disabled' ? Infinity : strategy.inactiveAfterSeconds * 1000
-  return goal === 'run' && unreachableSinceMs + patienceMs > nowMs
+  return goal === 'run' && inactiveAtMs(app, instance, nowMs) > nowMs
 }

@@ -2,8 +2,28 @@
 
 import { minutes, seconds } from '../../base/duration.ts'
 import type { Feature } from '../definition/options.ts'
-import type { Defaults } from '../placement/placing.ts'
-import type { Limits } from '../reconcile/advance.ts'
+
+/** Settings of placements, for apps that say nothing else. */
+export interface Defaults {
+  /** `--default_accepted_resource_roles`. Absent: reserved and unreserved resources. */
+  readonly acceptedResourceRoles?: readonly string[]
+  /** `--env_vars_prefix`, for `PORT`, `HOST` and the like. */
+  readonly environmentPrefix?: string
+  /** Principal of the framework, which reservations and volumes name. */
+  readonly principal?: string
+  /** `--draining_seconds`: for how long before maintenance an agent gets nothing new. Default 0. */
+  readonly drainingMs?: number
+  /** `--shutdown_delay`. Default 0. */
+  readonly shutdownDelayMs?: number
+}
+
+/** When a deployment fails. An app's labels override both. */
+export interface Limits {
+  /** `--deployment_max_failures` */
+  readonly maxFailures?: number
+  /** `--deployment_timeout` */
+  readonly timeoutMs?: number
+}
 
 export interface Settings {
   /** Role of the framework, and of apps that name none. */

@@ -4,6 +4,8 @@ import type { Change, Tables } from '../../failover/store.ts'
 import type { App, AppId, Group, Tree, Version } from '../model/app.ts'
 import type { Deployment } from '../model/deployment.ts'
 import type { Failure, Instance } from '../model/instance.ts'
+import type { VolumeRecord } from '../model/volume.ts'
+import { Volumes } from './volumes.ts'
 
 /** How many versions of an app, and of the whole tree, are kept for rollbacks. */
 const DEFAULT_VERSIONS = 50
@@ -26,22 +28,34 @@ export class ServiceState {
   readonly instances = new Map<string, Instance>()
   readonly deployments: Map<string, Deployment>
   readonly failures: Map<AppId, Failure>
+  readonly volumes: Volumes
+  /** Agents with reservations of removed instances, which their next offer releases. */
+  readonly releasing = new Set<string>()
+  readonly #byVolume = new Map<string, Set<string>>()
   readonly #byApp = new Map<AppId, Map<string, Instance>>()
   readonly #versions = new Map<AppId, Map<Version, App>>()
   readonly #trees: Map<Version, TreeRecord>
-  readonly #mostVersions: number
+  readonly #maxVersions: number
   #tree: Tree
   #frameworkId: string | undefined
+  /** Ids that the master has removed. Reservations that were made under them are still ours. */
+  readonly #formerIds: Set<string>
   /** Pending writes, by table and key. If a record changes several times, only the last change is stored. */
   readonly #changes = new Map<string, Change>()
 
-  constructor(tables: Tables, mostVersions = DEFAULT_VERSIONS) {
+  constructor(tables: Tables, maxVersions = DEFAULT_VERSIONS) {
     const records = <T>(table: string): Map<string, T> =>
       new Map((tables.get(table) ?? new Map()) as ReadonlyMap<string, T>)
-    this.#mostVersions = mostVersions
+    this.#maxVersions = maxVersions
     this.deployments = records('deployments')
     this.failures = records('failures')
     this.#frameworkId = records<string>('framework').get('id')
+    this.#formerIds = new Set(records('former-frameworks').keys())
+    this.volumes = new Volumes(
+      records<VolumeRecord>('volumes').values(),
+      records('volume-aliases'),
+      (table, key, value) => this.#note(table, key, value),
+    )
     for (const app of records<App>('versions').values()) this.#keep(app)
     const trees = [...records<TreeRecord>('trees').values()]
     this.#trees = new Map(
@@ -61,9 +75,6 @@ export class ServiceState {
     for (const instance of records<Instance>('instances').values()) this.#index(instance)
   }
 
-  /** Agents that still hold volumes of removed instances. The volumes are released with the agent's next offer. */
-  readonly abandoned = new Set<string>()
-
   get tree(): Tree {
     return this.#tree
   }
@@ -74,8 +85,21 @@ export class ServiceState {
 
   set frameworkId(value: string | undefined) {
     if (value === this.#frameworkId) return
+    if (this.#frameworkId !== undefined) {
+      this.#formerIds.add(this.#frameworkId)
+      this.#note('former-frameworks', this.#frameworkId, true)
+    }
     this.#frameworkId = value
     this.#note('framework', 'id', value)
+  }
+
+  isOwnFramework(id: string | undefined): boolean {
+    return id !== undefined && (id === this.#frameworkId || this.#formerIds.has(id))
+  }
+
+  /** The instances that are attached to a volume. More than one only after the loss of an agent. */
+  usersOf(volumeId: string): readonly Instance[] {
+    return [...(this.#byVolume.get(volumeId) ?? [])].flatMap(id => this.instances.get(id) ?? [])
   }
 
   /** The app's instances, those of older versions too, by id. */
@@ -89,8 +113,9 @@ export class ServiceState {
     this.#note('instances', instance.id, instance)
   }
 
-  remove({ id, appId, agentId, localVolumes }: Instance): void {
-    if (localVolumes.length > 0) this.abandoned.add(agentId)
+  remove({ id, appId, agentId, goal, localVolumes }: Instance): void {
+    if (goal === 'rest' || localVolumes.length > 0) this.releasing.add(agentId)
+    this.#detach(id)
     this.instances.delete(id)
     const others = this.#byApp.get(appId)
     others?.delete(id)
@@ -114,7 +139,7 @@ export class ServiceState {
   }
 
   /** Makes this the tree that is meant to run. */
-  plant(next: Tree): void {
+  setTree(next: Tree): void {
     const before = this.#tree
     this.#tree = next
     for (const [id, app] of next.apps) {
@@ -133,7 +158,7 @@ export class ServiceState {
     this.#trees.set(next.version, record)
     this.#note('trees', next.version, record)
     const [oldest] = this.#trees.keys()
-    if (this.#trees.size <= this.#mostVersions || oldest === undefined) return
+    if (this.#trees.size <= this.#maxVersions || oldest === undefined) return
     const { apps: past } = this.#trees.get(oldest)!
     this.#trees.delete(oldest)
     this.#note('trees', oldest)
@@ -179,6 +204,10 @@ export class ServiceState {
     return { apps, groups: new Map(record.groups.map(group => [group.id, group])), version }
   }
 
+  get hasChanges(): boolean {
+    return this.#changes.size > 0
+  }
+
   /** The changes since the last call, to be stored together. */
   takeChanges(): readonly Change[] {
     const changes = [...this.#changes.values()]
@@ -194,11 +223,22 @@ export class ServiceState {
   }
 
   #index(instance: Instance): void {
-    const { id, appId } = instance
+    const { id, appId, localVolumes } = instance
+    if (this.#byVolume.size > 0) this.#detach(id)
+    for (const { persistenceId: volume } of localVolumes)
+      this.#byVolume.set(volume, (this.#byVolume.get(volume) ?? new Set<string>()).add(id))
     this.instances.set(id, instance)
     const others = this.#byApp.get(appId)
     if (others) others.set(id, instance)
     else this.#byApp.set(appId, new Map([[id, instance]]))
+  }
+
+  #detach(id: string): void {
+    for (const { persistenceId } of this.instances.get(id)?.localVolumes ?? []) {
+      const users = this.#byVolume.get(persistenceId)
+      users?.delete(id)
+      if (users?.size === 0) this.#byVolume.delete(persistenceId)
+    }
   }
 
   #keep(app: App): void {
@@ -210,7 +250,7 @@ export class ServiceState {
   /** Versions that instances still run are kept, however old they are. */
   #forgetOldest(id: AppId): void {
     const versions = this.#versions.get(id)
-    if (!versions || versions.size <= this.#mostVersions) return
+    if (!versions || versions.size <= this.#maxVersions) return
     const used = new Set([...this.instancesOf(id).values()].map(({ version }) => version))
     const oldest = [...versions.values()].find(
       ({ version, versionInfo }) => !used.has(version) && !used.has(versionInfo.lastConfigChangeAt),

@@ -7,7 +7,7 @@ import { notValid } from '../definition/problems.ts'
 import { readApp } from '../definition/read.ts'
 import type { App, AppId, Tree, Version } from '../model/app.ts'
 import { Edit, groupOf, mustBeFree, unknown } from './edit.ts'
-import type { Change, Terms } from './terms.ts'
+import type { Change, EditContext } from './change.ts'
 
 export interface PutOptions {
   /** Whether fields that the request omits keep their values. Default true. */
@@ -17,8 +17,8 @@ export interface PutOptions {
 }
 
 /** POST /v2/apps */
-export function addApp(tree: Tree, json: unknown, terms: Terms): Change {
-  const edit = new Edit(tree, terms)
+export function addApp(tree: Tree, json: unknown, context: EditContext): Change {
+  const edit = new Edit(tree, context)
   const id = givenId(json)
   const { app, warnings } = readApp(json, edit.optionsIn(id === undefined ? '/' : groupOf(id), '/'))
   mustBeFree(tree, app.id)
@@ -32,20 +32,25 @@ export function putApp(
   tree: Tree,
   id: AppId,
   json: unknown,
-  terms: Terms,
+  context: EditContext,
   options: PutOptions = {},
 ): Change {
-  const edit = new Edit(tree, terms)
+  const edit = new Edit(tree, context)
   put(edit, id, json, options, '')
   return edit.done()
 }
 
 /** PUT and PATCH /v2/apps */
-export function putApps(tree: Tree, json: unknown, terms: Terms, options: PutOptions = {}): Change {
+export function putApps(
+  tree: Tree,
+  json: unknown,
+  context: EditContext,
+  options: PutOptions = {},
+): Change {
   if (!Array.isArray(json)) {
     throw notValid([{ path: '/', errors: ['must be a list of apps, each with its id'] }])
   }
-  const edit = new Edit(tree, terms)
+  const edit = new Edit(tree, context)
   for (const [i, one] of json.entries()) {
     const place = `/(${i})`
     edit.at(place, () => {
@@ -66,7 +71,7 @@ function put(
   { partial = true, creates = true }: PutOptions,
   place: string,
 ): void {
-  const { apps, terms } = edit
+  const { apps, context } = edit
   const app = apps.get(id)
   if (!app && !creates) throw unknown('App', id)
   const options = edit.optionsIn(groupOf(id), '/')
@@ -74,14 +79,14 @@ function put(
     ? changeApp(app, json, { ...options, partial })
     : readApp(withId(json, id), options)
   if ('rollbackTo' in changed) {
-    edit.restore(pastApp(id, changed.rollbackTo, terms))
+    edit.restore(pastApp(id, changed.rollbackTo, context))
     return
   }
   edit.put(changed.app, place)
   edit.warn(place, changed.warnings)
 }
 
-function pastApp(id: AppId, version: Version, { past }: Terms): App {
+function pastApp(id: AppId, version: Version, { past }: EditContext): App {
   const found = past?.app(id, version)
   if (found) return found
   throw new Invalid(404, `App '${id}' has no stored version ${version.slice(0, 60)}`)
@@ -102,25 +107,29 @@ function withId(json: unknown, id: AppId): unknown {
 }
 
 /** DELETE /v2/apps/{id} */
-export function removeApp(tree: Tree, id: AppId, terms: Terms): Change {
+export function removeApp(tree: Tree, id: AppId, context: EditContext): Change {
   if (!tree.apps.has(id)) throw unknown('App', id)
-  const edit = new Edit(tree, terms)
+  const edit = new Edit(tree, context)
   edit.removeApp(id)
   return edit.done()
 }
 
 /** POST /v2/apps/{id}/restart: a new version of an app that is otherwise the same. */
-export function restartApp(tree: Tree, id: AppId, terms: Terms): Change {
+export function restartApp(tree: Tree, id: AppId, context: EditContext): Change {
   const app = tree.apps.get(id)
   if (!app) throw unknown('App', id)
-  const edit = new Edit(tree, terms)
+  const edit = new Edit(tree, context)
   edit.renew(app)
   return edit.done()
 }
 
 /** Sets numbers of instances, as a kill with `scale=true` does. Apps that do not exist are passed over. */
-export function scaleApps(tree: Tree, to: ReadonlyMap<AppId, number>, terms: Terms): Change {
-  const edit = new Edit(tree, terms)
+export function scaleApps(
+  tree: Tree,
+  to: ReadonlyMap<AppId, number>,
+  context: EditContext,
+): Change {
+  const edit = new Edit(tree, context)
   for (const [id, instances] of to) {
     const app = tree.apps.get(id)
     if (app) edit.put({ ...app, instances })

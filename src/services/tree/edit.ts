@@ -14,14 +14,14 @@ import {
   ON_EVERY_AGENT,
   runsEverywhere,
   type Tree,
+  type Version,
 } from '../model/app.ts'
 import { dependencyMistake } from './dependencies.ts'
 import { difference } from './difference.ts'
 import { mistakeInNames } from './external-volumes.ts'
-import { mistakesInResident } from './resident.ts'
 import { ServicePorts, sharedPorts } from './service-ports.ts'
 import { mistakeInUpgrade, needsAgents } from './stuck.ts'
-import type { Change, Terms } from './terms.ts'
+import type { Change, EditContext } from './change.ts'
 
 const NOT_COUNTED = `has no effect, because the label ${ON_EVERY_AGENT} gives each agent one instance; only 0 stops them all`
 
@@ -34,7 +34,7 @@ export const emptyTree = (version: string): Tree => ({
 
 export class Edit {
   readonly problems = new Problems()
-  readonly terms: Terms
+  readonly context: EditContext
   readonly #before: Tree
   readonly #apps: Map<AppId, App>
   readonly #groups: Map<string, Group>
@@ -48,9 +48,9 @@ export class Edit {
   /** Whether the change may have created a dependency cycle. */
   #mayCircle = false
 
-  constructor(tree: Tree, terms: Terms) {
+  constructor(tree: Tree, context: EditContext) {
     this.#before = tree
-    this.terms = terms
+    this.context = context
     this.#apps = new Map(tree.apps)
     this.#groups = new Map(tree.groups)
   }
@@ -67,7 +67,7 @@ export class Edit {
   optionsIn(group: string, from: string): ReadOptions {
     const [, name = ''] = group.split('/')
     const isEnforced = this.#groups.get(`/${name}`)?.enforceRole === true && name !== ''
-    return { ...this.terms, group: from, role: isEnforced ? name : this.terms.role }
+    return { ...this.context, group: from, role: isEnforced ? name : this.context.role }
   }
 
   /** Does a part of the change. Its validation errors are collected, with the place of that part in the request. */
@@ -98,19 +98,22 @@ export class Edit {
     const old = this.#apps.get(id)
     this.#ports ??= new ServicePorts(
       this.#before.apps.values(),
-      this.terms.servicePorts ?? { min: 10_000, max: 20_000 },
+      this.context.servicePorts ?? { min: 10_000, max: 20_000 },
     )
     const next = this.#ports.assign(draft, old)
     const differs = old ? difference(old, next) : 'restart'
     if (differs === 'none') return
-    const { now } = this.terms
+    const { now } = this.context
     const isScaled = !old || differs === 'restart' || old.instances !== next.instances
     this.#set({
       ...next,
       version: now,
       versionInfo: {
         lastScalingAt: isScaled ? now : old.versionInfo.lastScalingAt,
-        lastConfigChangeAt: differs === 'restart' ? now : old!.versionInfo.lastConfigChangeAt,
+        lastConfigChangeAt:
+          differs === 'restart'
+            ? (this.#runningVersion(next) ?? now)
+            : old!.versionInfo.lastConfigChangeAt,
       },
     })
   }
@@ -125,15 +128,24 @@ export class Edit {
     if (this.#groups.has(app.id) && this.#isEmpty(app.id)) this.removeGroup(app.id)
     const present = this.#apps.get(app.id)
     if (present?.version === app.version) return
-    const { now } = this.terms
-    const { lastConfigChangeAt } = app.versionInfo
+    const { now } = this.context
+    const own = app.versionInfo.lastConfigChangeAt
+    const lastConfigChangeAt = this.#runningVersion(app, own) ?? own
     this.#set({ ...app, version: now, versionInfo: { lastScalingAt: now, lastConfigChangeAt } })
+  }
+
+  /** The version of instances that already run this content, so that they are not replaced. */
+  #runningVersion(app: Draft, preferred?: Version): Version | undefined {
+    const versions = (this.context.running?.(app.id) ?? [])
+      .filter(running => difference(running, app) !== 'restart')
+      .map(({ versionInfo }) => versionInfo.lastConfigChangeAt)
+    return versions.find(version => version === preferred) ?? versions[0]
   }
 
   /** Gives the app a new version, which makes all its instances outdated. */
   renew(app: App): void {
     this.#places.set(app.id, '')
-    const { now } = this.terms
+    const { now } = this.context
     const versionInfo = { lastScalingAt: now, lastConfigChangeAt: now }
     this.#set({ ...app, version: now, versionInfo })
   }
@@ -168,7 +180,7 @@ export class Edit {
       old?.enforceRole === enforceRole && isDeepStrictEqual(old.dependencies, dependencies)
     if (isSame) return
     this.#mayCircle = true
-    this.#groups.set(id, { id, dependencies, enforceRole, version: this.terms.now })
+    this.#groups.set(id, { id, dependencies, enforceRole, version: this.context.now })
     this.#touch(id)
   }
 
@@ -190,10 +202,10 @@ export class Edit {
     this.#differs = true
     for (const group of id === '/' ? ['/'] : groupsAround(id)) {
       const old = this.#groups.get(group)
-      if (old?.version === this.terms.now) break
+      if (old?.version === this.context.now) break
       if (!old) this.#newGroups.set(group, this.#places.get(id) ?? '')
       const { dependencies = [], enforceRole = false } = old ?? {}
-      this.#groups.set(group, { id: group, dependencies, enforceRole, version: this.terms.now })
+      this.#groups.set(group, { id: group, dependencies, enforceRole, version: this.context.now })
     }
   }
 
@@ -209,13 +221,13 @@ export class Edit {
       this.problems.warn(path, `has the service port ${port}, as ${other}: use another or 0`)
     }
     const tree = this.#differs
-      ? { apps: this.#apps, groups: this.#groups, version: this.terms.now }
+      ? { apps: this.#apps, groups: this.#groups, version: this.context.now }
       : this.#before
     if (this.#mayCircle) {
       const mistake = dependencyMistake(tree)
       if (mistake !== undefined) this.problems.add('/dependencies', mistake)
     }
-    const warnings = this.problems.settle(this.terms.strict)
+    const warnings = this.problems.settle(this.context.strict)
     return { tree, ids: [...this.#places.keys()], warnings, needsAgents: this.#needsAgents }
   }
 
@@ -242,13 +254,10 @@ export class Edit {
     if (old === app || this.#restored.has(app.id)) return
     const surplus = mistakeInInstances(app)
     if (surplus !== undefined) this.problems.add(`${place}/instances`, surplus)
-    for (const mistake of old ? mistakesInResident(old, app) : []) {
-      this.problems.add(place || '/', mistake)
-    }
     const taken = mistakeInNames(app, this.#apps)
     if (taken !== undefined) this.problems.add(`${place}/container/volumes`, taken)
-    this.#needsAgents ||= this.terms.agents === undefined && needsAgents(app)
-    const stuck = mistakeInUpgrade(app, this.terms.agents)
+    this.#needsAgents ||= this.context.agents === undefined && needsAgents(app)
+    const stuck = mistakeInUpgrade(app, this.context.agents)
     const path = `${place}/upgradeStrategy/minimumHealthCapacity`
     if (stuck === undefined) return
     const isUpgrade =

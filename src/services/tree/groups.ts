@@ -10,7 +10,7 @@ import { notValid, Problems } from '../definition/problems.ts'
 import { readApp } from '../definition/read.ts'
 import type { Tree, Version } from '../model/app.ts'
 import { Edit, groupOf, mustBeFree, unknown } from './edit.ts'
-import type { Change, Terms } from './terms.ts'
+import type { Change, EditContext } from './change.ts'
 
 const GroupDefinition = fields({
   id: text,
@@ -24,28 +24,28 @@ const GroupDefinition = fields({
 type Given = v.InferOutput<typeof GroupDefinition>
 
 /** POST /v2/groups and /v2/groups/{id} */
-export function addGroup(tree: Tree, path: string, json: unknown, terms: Terms): Change {
+export function addGroup(tree: Tree, path: string, json: unknown, context: EditContext): Change {
   const { id, given } = readBody(path, json)
   mustBeFree(tree, id)
-  return changeGroup(tree, id, given, json, terms)
+  return changeGroup(tree, id, given, json, context)
 }
 
 /** PUT /v2/groups and /v2/groups/{id}, with `{"version": …}` and `{"scaleBy": …}` too. */
-export function putGroup(tree: Tree, path: string, json: unknown, terms: Terms): Change {
+export function putGroup(tree: Tree, path: string, json: unknown, context: EditContext): Change {
   const { id, given } = readBody(path, json)
-  return changeGroup(tree, id, given, json, terms)
+  return changeGroup(tree, id, given, json, context)
 }
 
 /** PATCH /v2/groups/{id} */
-export function patchGroup(tree: Tree, path: string, json: unknown, terms: Terms): Change {
+export function patchGroup(tree: Tree, path: string, json: unknown, context: EditContext): Change {
   const { id, given } = readBody(path, json)
   if (!tree.groups.has(id)) throw unknown('Group', id)
-  return changeGroup(tree, id, given, json, terms)
+  return changeGroup(tree, id, given, json, context)
 }
 
-export function removeGroup(tree: Tree, id: string, terms: Terms): Change {
+export function removeGroup(tree: Tree, id: string, context: EditContext): Change {
   if (!tree.groups.has(id)) throw unknown('Group', id)
-  const edit = new Edit(tree, terms)
+  const edit = new Edit(tree, context)
   edit.removeGroup(id)
   return edit.done()
 }
@@ -69,8 +69,14 @@ function readBody(path: string, json: unknown): { readonly id: string; readonly 
   return { id, given }
 }
 
-function changeGroup(tree: Tree, id: string, given: Given, json: unknown, terms: Terms): Change {
-  const edit = new Edit(tree, terms)
+function changeGroup(
+  tree: Tree,
+  id: string,
+  given: Given,
+  json: unknown,
+  context: EditContext,
+): Change {
+  const edit = new Edit(tree, context)
   if (given.version !== undefined) rollBack(edit, id, given.version)
   else if (given.scaleBy !== undefined) scale(edit, id, given.scaleBy)
   else apply(edit, id, json, '')
@@ -78,7 +84,7 @@ function changeGroup(tree: Tree, id: string, given: Given, json: unknown, terms:
 }
 
 function rollBack(edit: Edit, id: string, version: Version): void {
-  const past = edit.terms.past?.tree(version)
+  const past = edit.context.past?.tree(version)
   if (!past?.groups.has(id)) {
     throw new Invalid(404, `Group '${id}' has no stored version ${version.slice(0, 60)}`)
   }

@@ -26,9 +26,15 @@ export function affected(before: Tree, after: Tree): Pick<Deployment, 'before' |
 /**
  * Removed apps are stopped first. Then each app comes after those that it depends on, and apps that do not depend on each other come
  * together. Throws `Invalid` for a dependency cycle.
+ *
+ * `unfinished`: apps whose instances have to be brought up to date, whatever `changed` says.
  */
-export function plan(before: Tree, after: Tree): readonly (readonly Action[])[] {
-  const changed = affected(before, after)
+export function plan(
+  before: Tree,
+  after: Tree,
+  changed = affected(before, after),
+  unfinished: ReadonlySet<AppId> = new Set(),
+): readonly (readonly Action[])[] {
   const apps = Object.values(changed.after).filter(app => app !== null)
   const levels = levelsOf(
     after,
@@ -43,7 +49,8 @@ export function plan(before: Tree, after: Tree): readonly (readonly Action[])[] 
     const level = levels(app.id)
     const actions = steps.get(level) ?? []
     steps.set(level, actions)
-    actions.push({ action: actionFor(changed.before[app.id] ?? null, app), app: app.id })
+    const action = actionFor(changed.before[app.id] ?? null, app, unfinished.has(app.id))
+    actions.push({ action, app: app.id })
   }
   const gone = Object.keys(changed.after).filter(id => changed.after[id] === null)
   const fresh = apps.filter(({ id }) => changed.before[id] === null)
@@ -56,7 +63,9 @@ export function plan(before: Tree, after: Tree): readonly (readonly Action[])[] 
 }
 
 /** Instances of an earlier configuration are replaced; all other changes apply at once. */
-function actionFor(before: App | null, { instances, versionInfo }: App): Action['action'] {
-  const isNew = versionInfo.lastConfigChangeAt !== before?.versionInfo.lastConfigChangeAt
-  return before && isNew && instances > 0 ? 'RestartApplication' : 'ScaleApplication'
+function actionFor(before: App | null, app: App, isUnfinished: boolean): Action['action'] {
+  const isNew = app.versionInfo.lastConfigChangeAt !== before?.versionInfo.lastConfigChangeAt
+  return before && (isNew || isUnfinished) && app.instances > 0
+    ? 'RestartApplication'
+    : 'ScaleApplication'
 }

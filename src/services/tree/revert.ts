@@ -4,7 +4,7 @@ import { isDeepStrictEqual } from 'node:util'
 import type { Tree } from '../model/app.ts'
 import type { Deployment } from '../model/deployment.ts'
 import { Edit } from './edit.ts'
-import type { Change, Terms } from './terms.ts'
+import type { Change, EditContext } from './change.ts'
 
 /** The part of a deployment that `revert` needs for groups. Empty if no group loses a setting. */
 export function changedGroups(before: Tree, after: Tree): Pick<Deployment, 'groupsBefore'> {
@@ -24,9 +24,9 @@ export function changedGroups(before: Tree, after: Tree): Pick<Deployment, 'grou
 export function revert(
   tree: Tree,
   { before, groupsBefore = {} }: Pick<Deployment, 'before' | 'groupsBefore'>,
-  terms: Terms,
+  context: EditContext,
 ): Change {
-  const edit = new Edit(tree, terms)
+  const edit = new Edit(tree, context)
   // An app may have taken the id of a group, or a group the id of an app.
   for (const [id, app] of Object.entries(before)) if (!app) edit.removeApp(id)
   for (const app of Object.values(before)) if (app) edit.restore(app)

@@ -2,7 +2,17 @@
 
 import type { Draft } from '../definition/options.ts'
 import { type Constraint, isResident, runsEverywhere } from '../model/app.ts'
-import { fixedHostPorts } from './resident.ts'
+
+/** Host ports that every instance needs. */
+const fixedHostPorts = ({
+  container,
+  requirePorts,
+  portDefinitions = [],
+}: Draft): readonly number[] =>
+  (
+    container?.portMappings?.map(({ hostPort = 0 }) => hostPort) ??
+    (requirePorts ? portDefinitions.map(({ port }) => port) : [])
+  ).filter(port => port !== 0)
 
 const isOnHostname = ([field]: Constraint): boolean => field === 'hostname' || field === '@hostname'
 

@@ -1,57 +1,57 @@
 // /v2/apps and /v2/groups: changes, and what is shown of them.
 
 import t from 'tap'
-import { idsOf, Office, timeAt, WEB } from '../office.ts'
+import { idsOf, ApiBed, timeAt, WEB } from '../api-bed.ts'
 import { GOOD, ILL, NOW } from '../reconcile/samples.ts'
 
 t.test('a new app is answered with itself, and a change with its deployment', async t => {
-  const office = new Office()
-  await office.run({ id: '/other' })
-  const made = await office.ask('POST /v2/apps', WEB)
+  const bed = new ApiBed()
+  await bed.run({ id: '/other' })
+  const made = await bed.ask('POST /v2/apps', WEB)
   t.match(made, {
     status: 201,
     headers: { location: '/v2/apps/web', 'marathon-deployment-id': 'd2' },
     json: { id: '/web', tasks: { length: 0 }, deployments: [{ id: 'd2' }], warnings: undefined },
   })
-  t.equal(await office.status('PUT /v2/apps/web', { instances: 2 }), 409)
-  const changed = await office.ask('PUT /v2/apps/web?force=true', { instances: 2 })
+  t.equal(await bed.status('PUT /v2/apps/web', { instances: 2 }), 409)
+  const changed = await bed.ask('PUT /v2/apps/web?force=true', { instances: 2 })
   t.strictSame([changed.status, changed.json], [200, { version: timeAt(2), deploymentId: 'd4' }])
-  t.equal(await office.status('PUT /v2/apps/new', { cmd: 'a' }), 201)
-  t.equal(await office.status('POST /v2/apps/web/restart'), 409)
-  t.equal(await office.status('POST /v2/apps/web/restart?force=true'), 200)
-  t.equal(await office.status('DELETE /v2/apps/web?force=false'), 409)
-  t.equal(await office.status('DELETE /v2/apps/web'), 200)
+  t.equal(await bed.status('PUT /v2/apps/new', { cmd: 'a' }), 201)
+  t.equal(await bed.status('POST /v2/apps/web/restart'), 409)
+  t.equal(await bed.status('POST /v2/apps/web/restart?force=true'), 200)
+  t.equal(await bed.status('DELETE /v2/apps/web?force=false'), 409)
+  t.equal(await bed.status('DELETE /v2/apps/web'), 200)
 })
 
 t.test('a change keeps the fields that it does not name, unless it is told otherwise', async t => {
   for (const path of ['/v2/apps/web', '/v2/apps']) {
-    const office = new Office()
-    await office.run({ mem: 64 })
+    const bed = new ApiBed()
+    await bed.run({ mem: 64 })
     const change = (line: string, cmd: string) => {
       const app = { id: '/web', cmd, instances: 0 }
-      return office.status(line, path === '/v2/apps' ? [app] : app)
+      return bed.status(line, path === '/v2/apps' ? [app] : app)
     }
     t.equal(await change(`PUT ${path}`, 'a'), 200)
-    t.match(office.app(), { cmd: 'a', mem: 64 })
+    t.match(bed.app(), { cmd: 'a', mem: 64 })
     t.equal(await change(`PATCH ${path}`, 'b'), 200)
-    t.match(office.app(), { cmd: 'b', mem: 64 })
+    t.match(bed.app(), { cmd: 'b', mem: 64 })
     t.equal(await change(`PUT ${path}?partialUpdate=false`, 'c'), 200)
-    t.match(office.app(), { cmd: 'c', mem: 128 })
+    t.match(bed.app(), { cmd: 'c', mem: 128 })
   }
 })
 
 t.test('of a list of apps, PUT makes new ones and PATCH does not', async t => {
-  const office = new Office()
-  t.equal(await office.status('PATCH /v2/apps', [WEB]), 404)
-  t.equal(await office.status('PUT /v2/apps', [WEB]), 200)
-  t.equal(office.app().cmd, 'serve')
+  const bed = new ApiBed()
+  t.equal(await bed.status('PATCH /v2/apps', [WEB]), 404)
+  t.equal(await bed.status('PUT /v2/apps', [WEB]), 200)
+  t.equal(bed.app().cmd, 'serve')
 })
 
 t.test('lists of apps are chosen by command, id, label or group', async t => {
-  const office = new Office()
-  await office.run({ id: '/shop/a/web', labels: { tier: 'front' } })
-  await office.run({ id: '/shop/db', cmd: 'store' })
-  await office.run({ id: '/shopping' })
+  const bed = new ApiBed()
+  await bed.run({ id: '/shop/a/web', labels: { tier: 'front' } })
+  await bed.run({ id: '/shop/db', cmd: 'store' })
+  await bed.run({ id: '/shopping' })
   const lists = {
     '?cmd=sto': ['/shop/db'],
     '?id=ping': ['/shopping'],
@@ -59,35 +59,35 @@ t.test('lists of apps are chosen by command, id, label or group', async t => {
     '/': ['/shop/a/web', '/shop/db', '/shopping'],
   }
   for (const [query, ids] of Object.entries(lists))
-    t.strictSame(idsOf((await office.get(`/v2/apps${query}`)).apps), ids, query)
-  t.strictSame(idsOf((await office.get('/v2/apps/shop/*'))['*']), ['/shop/a/web', '/shop/db'])
-  t.strictSame(idsOf((await office.get('/v2/apps/shop/a/*'))['*']), ['/shop/a/web'])
-  t.strictSame(idsOf(await office.get('/v2/groups/shop/apps')), ['/shop/a/web', '/shop/db'])
+    t.strictSame(idsOf((await bed.get(`/v2/apps${query}`)).apps), ids, query)
+  t.strictSame(idsOf((await bed.get('/v2/apps/shop/*'))['*']), ['/shop/a/web', '/shop/db'])
+  t.strictSame(idsOf((await bed.get('/v2/apps/shop/a/*'))['*']), ['/shop/a/web'])
+  t.strictSame(idsOf(await bed.get('/v2/groups/shop/apps')), ['/shop/a/web', '/shop/db'])
 })
 
 t.test('an app has its versions, the newest first', async t => {
-  const office = new Office()
-  await office.run({ fetch: [{ uri: 'file:///a' }] })
-  await office.ask('PUT /v2/apps/web', { cmd: 'next' })
-  t.strictSame(await office.get('/v2/apps/web/versions'), { versions: [timeAt(1), timeAt(0)] })
+  const bed = new ApiBed()
+  await bed.run({ fetch: [{ uri: 'file:///a' }] })
+  await bed.ask('PUT /v2/apps/web', { cmd: 'next' })
+  t.strictSame(await bed.get('/v2/apps/web/versions'), { versions: [timeAt(1), timeAt(0)] })
   const old = { cmd: 'serve', ports: [10_000], uris: ['file:///a'] }
-  t.match(await office.get(`/v2/apps/web/versions/${timeAt(0)}`), old)
-  t.match(await office.get('/v2/apps/web'), { app: { ...old, cmd: 'next' } })
-  await office.ask('PUT /v2/apps/web', { version: timeAt(0) })
-  t.equal(office.app().cmd, 'serve')
+  t.match(await bed.get(`/v2/apps/web/versions/${timeAt(0)}`), old)
+  t.match(await bed.get('/v2/apps/web'), { app: { ...old, cmd: 'next' } })
+  await bed.ask('PUT /v2/apps/web', { version: timeAt(0) })
+  t.equal(bed.app().cmd, 'serve')
 })
 
 t.test('a list shows of each app the parts that are asked for', async t => {
-  const office = new Office()
-  await office.run({}, {})
+  const bed = new ApiBed()
+  await bed.run({}, {})
   const parts = async (path: string) => {
-    const { app, apps } = await office.get(path)
+    const { app, apps } = await bed.get(path)
     const all = ['tasks', 'lastTaskFailure', 'taskStats', 'readinessCheckResults', 'waitsFor']
     return all.filter(part => part in (app ?? apps[0]))
   }
   t.strictSame(await parts('/v2/apps/web'), ['tasks', 'readinessCheckResults'])
   const failure = { appId: '/web', taskId: 't', host: 'h', message: 'm', version: 'v' }
-  office.books.failed({ ...failure, state: 'TASK_FAILED', agentId: 'a', atMs: NOW })
+  bed.state.failed({ ...failure, state: 'TASK_FAILED', agentId: 'a', atMs: NOW })
   const shown = {
     '/v2/apps': [],
     '/v2/apps?embed=apps.failures': ['tasks', 'lastTaskFailure'],
@@ -96,10 +96,10 @@ t.test('a list shows of each app the parts that are asked for', async t => {
     '/v2/groups?embed=group.apps.tasks': ['tasks'],
   }
   for (const [path, names] of Object.entries(shown)) t.strictSame(await parts(path), names, path)
-  t.match(await office.get('/v2/groups?embed=group.apps.tasks'), {
+  t.match(await bed.get('/v2/groups?embed=group.apps.tasks'), {
     apps: [{ tasks: [{ id: 'web-0._app.1' }] }],
   })
-  const { app } = await office.get('/v2/apps/web?embed=app.taskStats')
+  const { app } = await bed.get('/v2/apps/web?embed=app.taskStats')
   t.ok(app.taskStats)
   t.strictSame(app.lastTaskFailure, {
     ...failure,
@@ -108,10 +108,10 @@ t.test('a list shows of each app the parts that are asked for', async t => {
 })
 
 t.test('tasks are counted by state, health and version', async t => {
-  const office = new Office()
+  const bed = new ApiBed()
   const since = (seconds: number) => ({ startedAtMs: NOW - seconds * 1000 })
   const healthChecks = [{ protocol: 'TCP', maxConsecutiveFailures: 0 }]
-  const { version } = await office.run(
+  const { version } = await bed.run(
     { healthChecks, instances: 9 },
     { ...since(100), health: [GOOD] },
     { ...since(9), health: [GOOD], stagedAtMs: NOW },
@@ -119,10 +119,10 @@ t.test('tasks are counted by state, health and version', async t => {
     { ...since(11) },
   )
   for (const state of ['TASK_STAGING', 'TASK_STARTING', 'TASK_KILLING'] as const) {
-    const { startedAtMs: _, ...waiting } = office.books.instances.get('web-3')!
-    office.books.put({ ...waiting, id: state, state, version: `before ${version}` })
+    const { startedAtMs: _, ...waiting } = bed.state.instances.get('web-3')!
+    bed.state.put({ ...waiting, id: state, state, version: `before ${version}` })
   }
-  const { app } = await office.get('/v2/apps/web?embed=taskStats')
+  const { app } = await bed.get('/v2/apps/web?embed=taskStats')
   t.match(app, { tasksStaged: 2, tasksRunning: 4, tasksHealthy: 2, tasksUnhealthy: 1 })
   const none = { staged: 0, running: 0, healthy: 0, unhealthy: 0 }
   const latest = { staged: 0, running: 4, healthy: 2, unhealthy: 1 }
@@ -138,41 +138,41 @@ t.test('tasks are counted by state, health and version', async t => {
     withOutdatedConfig: { stats: { counts: { ...none, staged: 2 } } },
     totalSummary: { stats: { counts: { ...latest, staged: 2 }, lifeTime } },
   })
-  await office.run({ id: '/plain' }, { health: [GOOD] })
-  const { app: plain } = await office.get('/v2/apps/plain?embed=taskStats')
+  await bed.run({ id: '/plain' }, { health: [GOOD] })
+  const { app: plain } = await bed.get('/v2/apps/plain?embed=taskStats')
   t.match(plain, { tasksRunning: 1, tasksHealthy: 0, tasksUnhealthy: 0 })
   t.strictSame(Object.keys(plain.taskStats), ['withLatestConfig', 'totalSummary'])
 })
 
 t.test('a group is made, changed, shown and removed', async t => {
-  const office = new Office()
+  const bed = new ApiBed()
   const app = (id: string) => ({ ...WEB, id, instances: 0 })
   const group = { apps: [app('web')], groups: [{ id: 'inner', apps: [app('db')] }] }
-  const made = await office.ask('POST /v2/groups/shop/eu', group)
+  const made = await bed.ask('POST /v2/groups/shop/eu', group)
   t.strictSame([made.status, made.json], [201, { version: timeAt(0), deploymentId: 'd1' }])
   const sizes = async (query: string) => {
-    const { apps = [], groups = [] } = await office.get(`/v2/groups/shop/eu/?${query}`)
+    const { apps = [], groups = [] } = await bed.get(`/v2/groups/shop/eu/?${query}`)
     return [apps.length, groups.length]
   }
   t.strictSame(await sizes(''), [1, 1])
   t.strictSame(await sizes('embed=group.apps'), [1, 0])
   t.strictSame(await sizes('embed=group.groups'), [0, 1])
   t.strictSame(await sizes('embed=group.pods'), [0, 0])
-  t.equal(await office.status('PATCH /v2/groups/shop', { enforceRole: false }), 200)
-  t.equal(await office.status('DELETE /v2/groups/shop/eu/inner'), 200)
-  t.strictSame([...office.books.tree.apps.keys()], ['/shop/eu/web'])
-  t.equal((await office.get('/v2/groups/shop/versions')).at(-1), timeAt(0))
-  t.match(await office.get(`/v2/groups/shop/eu/inner/versions/${timeAt(0)}`), {
+  t.equal(await bed.status('PATCH /v2/groups/shop', { enforceRole: false }), 200)
+  t.equal(await bed.status('DELETE /v2/groups/shop/eu/inner'), 200)
+  t.strictSame([...bed.state.tree.apps.keys()], ['/shop/eu/web'])
+  t.equal((await bed.get('/v2/groups/shop/versions')).at(-1), timeAt(0))
+  t.match(await bed.get(`/v2/groups/shop/eu/inner/versions/${timeAt(0)}`), {
     id: '/shop/eu/inner',
     apps: [{ id: '/shop/eu/inner/db' }],
   })
 })
 
 t.test('a dry run shows the steps and the apps, and changes nothing', async t => {
-  const office = new Office()
-  await office.run({ id: '/old' })
-  const { tree } = office.books
-  const { status, json } = await office.ask('PUT /v2/groups?dryRun=true', {
+  const bed = new ApiBed()
+  await bed.run({ id: '/old' })
+  const { tree } = bed.state
+  const { status, json } = await bed.ask('PUT /v2/groups?dryRun=true', {
     apps: [{ ...WEB, odd: 1 }],
   })
   t.equal(status, 200)
@@ -183,7 +183,7 @@ t.test('a dry run shows the steps and the apps, and changes nothing', async t =>
   ])
   t.strictSame(idsOf(json.apps), ['/web'])
   t.match(json.warnings, [{ path: /odd/ }])
-  t.equal(office.books.tree, tree)
+  t.equal(bed.state.tree, tree)
 })
 
 t.test('an upgrade is refused for want of agents only if their number is known', async t => {
@@ -196,10 +196,10 @@ t.test('an upgrade is refused for want of agents only if their number is known',
     [undefined, 200],
   ] as const
   for (const [count, status] of statuses) {
-    const office = new Office()
-    await office.run(unique)
-    office.agentCount = count
+    const bed = new ApiBed()
+    await bed.run(unique)
+    bed.agentCount = count
     const apps = [{ ...WEB, ...unique, cmd: 'next' }]
-    for (const line of lines) t.equal(await office.status(line, { apps }), status, `${count}`)
+    for (const line of lines) t.equal(await bed.status(line, { apps }), status, `${count}`)
   }
 })

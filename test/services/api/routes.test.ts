@@ -2,11 +2,11 @@
 
 import t from 'tap'
 import { refusal } from '../../../src/services/api/answers.ts'
-import { Office, timeAt, WEB } from '../office.ts'
+import { ApiBed, timeAt, WEB } from '../api-bed.ts'
 
 t.test('each path names the methods that it takes', async t => {
-  const office = new Office()
-  await office.run({}, {})
+  const bed = new ApiBed()
+  await bed.run({}, {})
   const allowed = {
     '/v2/apps': 'GET POST PUT PATCH',
     '/v2/apps/web': 'GET PUT PATCH DELETE',
@@ -29,15 +29,15 @@ t.test('each path names the methods that it takes', async t => {
     '/logging': 'GET POST',
   }
   for (const [path, methods] of Object.entries(allowed)) {
-    const { status, headers } = await office.ask(`OPTIONS ${path}`)
+    const { status, headers } = await bed.ask(`OPTIONS ${path}`)
     t.strictSame([status, headers?.['allow']?.split(/, ?/).join(' ')], [405, methods], path)
   }
-  t.equal(await office.status('GET /v2/apps/web/tasks/web-0'), 405)
+  t.equal(await bed.status('GET /v2/apps/web/tasks/web-0'), 405)
 })
 
 t.test('an answer names what does not exist', async t => {
-  const office = new Office()
-  await office.run({}, {})
+  const bed = new ApiBed()
+  await bed.run({}, {})
   const missing = {
     'GET /v2/apps/a/b': "App '/a/b'",
     'DELETE /v2/apps/a': "App '/a'",
@@ -60,14 +60,14 @@ t.test('an answer names what does not exist', async t => {
     'DELETE /v2/queue/a/b/delay': "App '/a/b' in the queue",
   }
   for (const [line, what] of Object.entries(missing)) {
-    const { status, json } = await office.ask(line)
+    const { status, json } = await bed.ask(line)
     t.strictSame([status, json], [404, { message: `${what} does not exist` }], line)
   }
 })
 
 t.test('a definition has to be JSON, and to say so', async t => {
-  const office = new Office()
-  const put = (type: string) => office.ask('PUT /v2/apps', [], { 'content-type': type })
+  const bed = new ApiBed()
+  const put = (type: string) => bed.ask('PUT /v2/apps', [], { 'content-type': type })
   for (const type of ['Application/JSON; charset=utf-8', 'application/vnd.a-b+json'])
     t.equal((await put(type)).status, 200, type)
   const expecting = "Expecting the header 'Content-Type: application/json', but"
@@ -76,7 +76,7 @@ t.test('a definition has to be JSON, and to say so', async t => {
     const given = type ? `'${type}'` : 'none'
     t.strictSame([status, json], [415, { message: `${expecting} ${given} was given.` }])
   }
-  t.match(await office.ask('POST /v2/apps', '{'), {
+  t.match(await bed.ask('POST /v2/apps', '{'), {
     status: 400,
     json: { message: 'Invalid JSON', details: /JSON/ },
   })
@@ -84,75 +84,75 @@ t.test('a definition has to be JSON, and to say so', async t => {
 })
 
 t.test('a body may have 8 MiB', async t => {
-  const office = new Office()
+  const bed = new ApiBed()
   const largest = '[]'.padEnd(8 * 1024 * 1024)
-  t.equal(await office.status('PUT /v2/apps', largest), 200)
-  t.equal(await office.status('PUT /v2/apps', `${largest} `), 413)
+  t.equal(await bed.status('PUT /v2/apps', largest), 200)
+  t.equal(await bed.status('PUT /v2/apps', `${largest} `), 413)
 })
 
 t.test('a parameter is set by true, or by its name alone', async t => {
   const statuses = { strict: 422, 'strict=TRUE': 422, 'strict=false': 201, 'strict=1': 201 }
   for (const [query, status] of Object.entries(statuses))
-    t.equal(await new Office().status(`POST /v2/apps?${query}`, { ...WEB, odd: 1 }), status, query)
+    t.equal(await new ApiBed().status(`POST /v2/apps?${query}`, { ...WEB, odd: 1 }), status, query)
 })
 
 t.test('the process tells of itself and of its leader', async t => {
-  const office = new Office()
+  const bed = new ApiBed()
   const zk = { zk: 'zk://a/b', zk_timeout: 5 }
-  t.strictSame(await office.get('/v2/info'), {
+  t.strictSame(await bed.get('/v2/info'), {
     ...{ name: 'marathon', version: '1', elected: true, leader: '[::1]:8080', frameworkId: null },
     marathon_config: { ...zk, mesos_zk: 1, mesos_leader_ui_url: 'http://master:5050/' },
     zookeeper_config: zk,
     http_config: { http_port: 8080 },
   })
-  t.strictSame(await office.get('/v2/leader'), { leader: '[::1]:8080' })
+  t.strictSame(await bed.get('/v2/leader'), { leader: '[::1]:8080' })
   for (const name of ['backup', 'restore']) {
-    t.match(await office.ask(`DELETE /v2/leader?${name}=file`), {
+    t.match(await bed.ask(`DELETE /v2/leader?${name}=file`), {
       status: 400,
       json: { message: `'${name}' is not possible here` },
     })
   }
-  t.equal(office.resigned, 0)
-  t.strictSame((await office.ask('DELETE /v2/leader')).json, { message: 'Leadership abdicated' })
-  t.equal(office.resigned, 1)
+  t.equal(bed.resigned, 0)
+  t.strictSame((await bed.ask('DELETE /v2/leader')).json, { message: 'Leadership abdicated' })
+  t.equal(bed.resigned, 1)
 })
 
 t.test("the level of the log is read and set by Marathon's names", async t => {
-  const office = new Office()
-  t.strictSame(await office.get('/logging'), { ROOT: 'INFO' })
+  const bed = new ApiBed()
+  t.strictSame(await bed.get('/logging'), { ROOT: 'INFO' })
   const change = { logger: 'root', level: 'trace', durationSeconds: 5 }
-  t.strictSame((await office.ask('POST /logging', change)).json, change)
-  await office.ask('POST /logging', { level: 'off' })
+  t.strictSame((await bed.ask('POST /logging', change)).json, change)
+  await bed.ask('POST /logging', { level: 'off' })
   const wrong = [
     [{}, '/level'],
     [{ level: 'loud' }, '/level'],
     [{ level: 'info', durationSeconds: 0 }, '/durationSeconds'],
   ] as const
   for (const [body, path] of wrong) {
-    const { status, json } = await office.ask('POST /logging', body)
+    const { status, json } = await bed.ask('POST /logging', body)
     t.ok(status >= 400)
     t.match(json.details, [{ path, errors: [String] }])
   }
-  t.strictSame(office.levels, [
+  t.strictSame(bed.levels, [
     ['debug', 5],
     ['silent', undefined],
   ])
 })
 
 t.test('a stream gets the events that it asks for, until its client goes', async t => {
-  const office = new Office()
+  const bed = new ApiBed()
   const accept = 'text/html, text/event-stream'
-  t.match(await office.ask('GET /v2/events', '', { accept: 'text/html' }), { status: 405 })
-  const { status, headers } = await office.ask('GET /v2/events', '', {
+  t.match(await bed.ask('GET /v2/events', '', { accept: 'text/html' }), { status: 405 })
+  const { status, headers } = await bed.ask('GET /v2/events', '', {
     accept,
     'x-forwarded-for': '10.9.9.9 , 10.0.0.1',
   })
   t.equal(status, 200)
   t.strictSame(headers, { 'content-type': 'text/event-stream', 'cache-control': 'no-cache' })
-  await office.ask('GET /v2/events?event_type=event_stream_detached', '', { accept })
-  const [all, some] = office.streams
+  await bed.ask('GET /v2/events?event_type=event_stream_detached', '', { accept })
+  const [all, some] = bed.streams
   all!.close()
-  office.desk.tell({ eventType: 'late' })
+  bed.s.events.emit({ eventType: 'late' })
   const frame = (eventType: string, remoteAddress: string) =>
     `event: ${eventType}\r\ndata: ${JSON.stringify({ eventType, remoteAddress, timestamp: timeAt(0) })}\r\n\r\n`
   t.strictSame(all!.written, [

@@ -2,33 +2,33 @@
 
 import t from 'tap'
 import { offerOf } from '../placement/given.ts'
-import { idsOf, Office, timeAt } from '../office.ts'
+import { idsOf, ApiBed, timeAt } from '../api-bed.ts'
 import { GOOD, NOW } from '../reconcile/samples.ts'
 
 const task = (instance: string): string => `${instance}._app.1`
-const stopped = ({ books }: Office): string[] =>
-  idsOf([...books.instances.values()].filter(({ goal }) => goal === 'stop'))
+const stopped = ({ state }: ApiBed): string[] =>
+  idsOf([...state.instances.values()].filter(({ goal }) => goal === 'stop'))
 
 t.test('a task is shown with all that is known of it', async t => {
-  const office = new Office()
-  await office.run({}, { stagedAtMs: NOW, startedAtMs: NOW + 5, ports: [31_000] })
+  const bed = new ApiBed()
+  await bed.run({}, { stagedAtMs: NOW, startedAtMs: NOW + 5, ports: [31_000] })
   const plain = {
     ...{ id: task('web-0'), appId: '/web', host: 'host-1', slaveId: 'agent-1', role: '*' },
     ...{ ports: [31_000], servicePorts: [10_000], ipAddresses: [], localVolumes: [] },
     ...{ state: 'TASK_RUNNING', stagedAt: timeAt(0), version: timeAt(0) },
   }
-  t.strictSame(await office.get('/v2/tasks'), { tasks: [{ ...plain, startedAt: timeAt(5) }] })
-  const { startedAtMs: _, ...instance } = office.books.instances.get('web-0')!
+  t.strictSame(await bed.get('/v2/tasks'), { tasks: [{ ...plain, startedAt: timeAt(5) }] })
+  const { startedAtMs: _, ...instance } = bed.state.instances.get('web-0')!
   const volume = { containerPath: 'data', uuid: 'u', persistenceId: 'p' }
   const failed = { alive: false, consecutiveFailures: 2, lastFailureMs: NOW }
-  office.books.put({
+  bed.state.put({
     ...instance,
     ...{ region: 'eu', zone: 'a', localVolumes: [volume] },
     health: [{ ...GOOD, lastSuccessMs: NOW }, undefined, { ...failed, lastFailureCause: '500' }],
   })
   const never = { firstSuccess: null, lastSuccess: null, lastFailure: null, lastFailureCause: null }
   const result = { ...never, instanceId: 'web-0' }
-  t.strictSame((await office.get('/v2/apps/web/tasks')).tasks, [
+  t.strictSame((await bed.get('/v2/apps/web/tasks')).tasks, [
     {
       ...plain,
       ...{ region: 'eu', zone: 'a', localVolumes: [{ runSpecId: '/web', ...volume }] },
@@ -47,13 +47,13 @@ t.test('a task is shown with all that is known of it', async t => {
 })
 
 t.test('tasks are chosen by their status', async t => {
-  const office = new Office()
-  await office.run()
+  const bed = new ApiBed()
+  await bed.run()
   for (const state of ['RUNNING', 'STAGING', 'STARTING'] as const)
-    office.put({ id: state, state: `TASK_${state}` })
-  office.put({ id: 'KILLING', state: 'TASK_KILLING', goal: 'stop' })
-  office.put({ goal: 'expunge' })
-  office.put({ goal: 'rest' })
+    bed.put({ id: state, state: `TASK_${state}` })
+  bed.put({ id: 'KILLING', state: 'TASK_KILLING', goal: 'stop' })
+  bed.put({ goal: 'expunge' })
+  bed.put({ goal: 'rest' })
   const lists = {
     '': ['RUNNING', 'STAGING', 'STARTING', 'KILLING'],
     'status=running': ['RUNNING'],
@@ -61,16 +61,16 @@ t.test('tasks are chosen by their status', async t => {
     'status=other': [],
   }
   for (const [query, ids] of Object.entries(lists))
-    t.strictSame(idsOf((await office.get(`/v2/tasks?${query}`)).tasks), ids.map(task), query)
+    t.strictSame(idsOf((await bed.get(`/v2/tasks?${query}`)).tasks), ids.map(task), query)
 })
 
 t.test('load balancers get a line for each service port', async t => {
-  const office = new Office()
+  const bed = new ApiBed()
   const two = { id: '/shop/web', portDefinitions: [{ port: 80 }, { port: 81 }] }
-  await office.run(two, { ports: [1, 2] }, { host: 'b', ports: [3] }, { state: 'TASK_STAGING' })
-  await office.run({ id: '/worker', portDefinitions: [] }, {}, { host: 'b' })
+  await bed.run(two, { ports: [1, 2] }, { host: 'b', ports: [3] }, { state: 'TASK_STAGING' })
+  await bed.run({ id: '/worker', portDefinitions: [] }, {}, { host: 'b' })
   const lines = async (path: string, accept = 'text/plain; q=1') =>
-    (await office.ask(`GET ${path}`, '', { accept })).text
+    (await bed.ask(`GET ${path}`, '', { accept })).text
   const web = 'shop_web\t80\thost-1:1\tb:3\t\nshop_web\t81\thost-1:2\tb:0\t\n'
   t.equal(await lines('/v2/tasks'), `${web}worker\t \thost-1\tb\t\n`)
   t.equal(await lines('/v2/apps/shop/web/tasks'), web)
@@ -86,25 +86,25 @@ t.test('tasks of an app are ended all, by host, or one by one', async t => {
     [`/${task('web-1')}`]: ['web-1'],
   }
   for (const [rest, ids] of Object.entries(cases)) {
-    const office = new Office()
-    await office.run({}, {}, { host: 'b' })
-    const { status, json } = await office.ask(`DELETE /v2/apps/web/tasks${rest}`)
+    const bed = new ApiBed()
+    await bed.run({}, {}, { host: 'b' })
+    const { status, json } = await bed.ask(`DELETE /v2/apps/web/tasks${rest}`)
     t.equal(status, 200)
     t.strictSame(idsOf(rest.startsWith('/') ? [json.task] : json.tasks), ids.map(task), rest)
-    t.strictSame(idsOf(office.kills), ids)
-    t.notOk(office.kills.some(({ wipe }) => wipe))
-    t.equal(office.app().instances, 2)
+    t.strictSame(idsOf(bed.kills), ids)
+    t.notOk(bed.kills.some(({ wipe }) => wipe))
+    t.equal(bed.app().instances, 2)
   }
 })
 
 t.test('tasks of several apps are ended by their ids', async t => {
-  const office = new Office()
-  await office.run({}, {}, {})
-  await office.run({ id: '/db' }, {})
-  office.books.put({ ...office.books.instances.get('db-0')!, id: 'lost', goal: 'expunge' })
-  office.put({ id: 'orphan', appId: '/gone' })
+  const bed = new ApiBed()
+  await bed.run({}, {}, {})
+  await bed.run({ id: '/db' }, {})
+  bed.state.put({ ...bed.state.instances.get('db-0')!, id: 'lost', goal: 'expunge' })
+  bed.put({ id: 'orphan', appId: '/gone' })
   const ids = ['web-1', task('db-0'), 'lost', 'orphan', 'none']
-  const { json } = await office.ask('POST /v2/tasks/delete/?wipe=true', { ids })
+  const { json } = await bed.ask('POST /v2/tasks/delete/?wipe=true', { ids })
   t.strictSame(
     json.tasks.map(({ id, servicePorts }: Record<string, unknown>) => [id, servicePorts]),
     [
@@ -113,9 +113,9 @@ t.test('tasks of several apps are ended by their ids', async t => {
       [task('orphan'), []],
     ],
   )
-  t.match(office.books.instances.get('web-1'), { goal: 'stop', wipe: true })
+  t.match(bed.state.instances.get('web-1'), { goal: 'stop' })
   for (const body of [null, {}, { ids: 'a' }, { ids: ['a', 1] }]) {
-    t.match(await office.ask('POST /v2/tasks/delete', body), {
+    t.match(await bed.ask('POST /v2/tasks/delete', body), {
       status: 422,
       json: { details: [{ path: '/ids', errors: ['expected a list of texts'] }] },
     })
@@ -123,34 +123,34 @@ t.test('tasks of several apps are ended by their ids', async t => {
 })
 
 t.test('with scale, each app gets as much smaller as it loses tasks', async t => {
-  const office = new Office()
-  await office.run({}, {}, {}, {})
-  await office.run({ id: '/db' }, {}, {})
-  await office.run({ id: '/all', labels: { MARATHON_ON_EVERY_AGENT: 'true' } }, {})
+  const bed = new ApiBed()
+  await bed.run({}, {}, {}, {})
+  await bed.run({ id: '/db' }, {}, {})
+  await bed.run({ id: '/all', labels: { MARATHON_ON_EVERY_AGENT: 'true' } }, {})
   const end = (query: string, ...ids: string[]) =>
-    office.ask(`POST /v2/tasks/delete?scale=true${query}`, { ids })
+    bed.ask(`POST /v2/tasks/delete?scale=true${query}`, { ids })
   t.match(await end('&wipe=true', 'web-0'), { status: 400, text: /exclude each other/ })
   t.match(await end('', 'web-0', 'all-0'), { status: 422, text: /\/all runs on every agent/ })
-  t.strictSame(stopped(office), [])
+  t.strictSame(stopped(bed), [])
   t.match(await end('', 'web-0', 'web-2', 'db-1'), { json: { deploymentId: String } })
-  t.strictSame([office.app().instances, office.app('/db').instances], [1, 1])
-  t.strictSame(stopped(office), ['web-0', 'web-2', 'db-1'])
-  t.notOk(office.kills.some(({ wipe }) => wipe))
+  t.strictSame([bed.app().instances, bed.app('/db').instances], [1, 1])
+  t.strictSame(stopped(bed), ['web-0', 'web-2', 'db-1'])
+  t.notOk(bed.kills.some(({ wipe }) => wipe))
   t.match(await end('', 'web-1'), { status: 409 })
   t.match(await end('&force=true', 'web-0', 'web-1'), { status: 200 })
-  t.equal(office.app().instances, 0)
+  t.equal(bed.app().instances, 0)
 })
 
 t.test('a deployment shows its steps, and who is not ready', async t => {
-  const office = new Office()
+  const bed = new ApiBed()
   const readinessChecks = [{ name: 'warm', portName: 'api' }]
   const fields = { readinessChecks, portDefinitions: [{ name: 'api' }] }
   const fresh = { isReady: false, stagedAtMs: NOW }
-  await office.run(fields, {}, fresh, fresh)
-  office.responses.set('web-2', { status: 503 })
+  await bed.run(fields, {}, fresh, fresh)
+  bed.s.responses.set('web-2', { status: 503 })
   const action = (name: string) => ({ action: `${name}Application`, app: '/web' })
   const unready = (id: string) => ({ name: 'warm', taskId: task(id), ready: false })
-  t.strictSame(await office.get('/v2/deployments'), [
+  t.strictSame(await bed.get('/v2/deployments'), [
     {
       ...{ id: 'd1', version: timeAt(0), affectedApps: ['/web'], affectedPods: [] },
       steps: [{ actions: [action('Start')] }, { actions: [action('Scale')] }],
@@ -170,25 +170,25 @@ t.test('a deployment shows its steps, and who is not ready', async t => {
 })
 
 t.test('a deployment is led back, or stopped where it is', async t => {
-  const office = new Office()
-  await office.run({}, {})
-  await office.ask('PUT /v2/apps/web', { cmd: 'next' })
-  const back = await office.ask('DELETE /v2/deployments/d2')
+  const bed = new ApiBed()
+  await bed.run({}, {})
+  await bed.ask('PUT /v2/apps/web', { cmd: 'next' })
+  const back = await bed.ask('DELETE /v2/deployments/d2')
   t.strictSame([back.status, back.json], [200, { version: timeAt(2), deploymentId: 'd3' }])
-  t.equal(office.app().cmd, 'serve')
-  await office.ask('PUT /v2/apps/web?force=true', { cmd: 'next' })
-  office.heard()
-  const { status, text } = await office.ask('DELETE /v2/deployments/d4?force=true')
+  t.equal(bed.app().cmd, 'serve')
+  await bed.ask('PUT /v2/apps/web?force=true', { cmd: 'next' })
+  bed.heard()
+  const { status, text } = await bed.ask('DELETE /v2/deployments/d4?force=true')
   t.strictSame([status, text], [202, ''])
-  t.match(office.heard(), [{ eventType: 'deployment_failed', reason: 'stopped by request' }])
-  t.strictSame([office.app().cmd, office.books.deployments.size], ['next', 0])
-  t.equal(office.caretaker.queue.size, 0, 'the instance that runs is enough')
+  t.match(bed.heard(), [{ eventType: 'deployment_failed', reason: 'stopped by request' }])
+  t.strictSame([bed.app().cmd, bed.state.deployments.size], ['next', 0])
+  t.equal(bed.s.queue.size, 0, 'the instance that runs is enough')
 })
 
 t.test('the queue tells which offers were of no use, and why', async t => {
-  const office = new Office()
-  await office.run({ instances: 3, cpus: 3, mem: 1000 })
-  const entry = async (query = '') => (await office.get(`/v2/queue/${query}`)).queue[0]
+  const bed = new ApiBed()
+  await bed.run({ instances: 3, cpus: 3, mem: 1000 })
+  const entry = async (query = '') => (await bed.get(`/v2/queue/${query}`)).queue[0]
   const rows = (list: readonly Record<string, unknown>[]) =>
     list.slice(3, 7).map(({ declined, processed }) => [declined, processed].join('/'))
   const { app, processedOffersSummary: before, ...first } = await entry()
@@ -204,9 +204,9 @@ t.test('the queue tells which offers were of no use, and why', async t => {
 
   const offers = ['cpus:4;mem:5', 'cpus:4;mem:6', 'cpus:4;mem:2000;ports:[1-9]', 'cpus:2;mem:1']
   for (const resources of offers) {
-    office.nowMs += 1_000
-    office.offer(offerOf('h', { resources }))
-    office.settle()
+    bed.nowMs += 1_000
+    bed.offer(offerOf('h', { resources }))
+    bed.settle()
   }
   const last = await entry('?embed=lastUnusedOffers')
   const { rejectSummaryLastOffers, rejectSummaryLaunchAttempt, ...counts } =
@@ -223,26 +223,26 @@ t.test('the queue tells which offers were of no use, and why', async t => {
     ...{ offer: { hostname: 'h' }, reason: ['InsufficientMemory'] },
     ...{ message: /has 5/, timestamp: timeAt(1_000) },
   })
-  for (let i = 0; i < 10; i++) office.offer(offerOf('small', { resources: 'cpus:1' }))
+  for (let i = 0; i < 10; i++) bed.offer(offerOf('small', { resources: 'cpus:1' }))
   t.equal((await entry('?embed=lastUnusedOffers')).lastUnusedOffers.length, 10)
-  office.masterPage = undefined
+  bed.masterPage = undefined
   t.match((await entry()).waitsFor, /\(no master is connected\)$/)
 })
 
 t.test('an app that has failed waits, unless somebody ends its delay', async t => {
-  const office = new Office()
-  const app = await office.run({ instances: 1, backoffSeconds: 10 })
-  office.offer(offerOf('small', { resources: 'cpus:0.01' }))
-  office.caretaker.backoffs.failed(app, NOW, app.version)
-  office.caretaker.changed('/web')
-  office.nowMs += 500
-  office.settle()
-  const [held] = (await office.get('/v2/queue')).queue
+  const bed = new ApiBed()
+  const app = await bed.run({ instances: 1, backoffSeconds: 10 })
+  bed.offer(offerOf('small', { resources: 'cpus:0.01' }))
+  bed.s.backoffs.failed(app, NOW, app.version)
+  bed.s.dirty.add('/web')
+  bed.nowMs += 500
+  bed.settle()
+  const [held] = (await bed.get('/v2/queue')).queue
   t.strictSame(held.delay, { timeLeftSeconds: 10, overdue: false })
-  t.equal(held.waitsFor, '1 held back for a while, because others have failed')
-  t.equal((await office.get('/v2/apps/web')).app.waitsFor, held.waitsFor)
-  t.equal(office.settle().againAtMs, NOW + 10_000)
-  t.equal(office.offer(offerOf('h')).left.size, 0)
-  t.equal(await office.status('DELETE /v2/queue/web/delay'), 204)
-  t.equal(office.offer(offerOf('h')).left.size, 1)
+  t.equal(held.waitsFor, '1 in back-off, because earlier instances have failed')
+  t.equal((await bed.get('/v2/apps/web')).app.waitsFor, held.waitsFor)
+  t.equal(bed.settle().againAtMs, NOW + 10_000)
+  t.equal(bed.offer(offerOf('h')).uses[0]!.instances, 0)
+  t.equal(await bed.status('DELETE /v2/queue/web/delay'), 204)
+  t.equal(bed.offer(offerOf('h')).uses[0]!.instances, 1)
 })

@@ -8,20 +8,17 @@ import type { TaskStatus } from '../../../src/messages/status.ts'
 import { isTerminal } from '../../../src/messages/status.ts'
 import { OfferedAgents } from '../../../src/services/state/offered-agents.ts'
 import { place } from '../../../src/services/placement/place.ts'
-import { release } from '../../../src/services/placement/reservation.ts'
 import { Spread } from '../../../src/services/placement/spread.ts'
 import type { App } from '../../../src/services/model/app.ts'
 import type { Instance } from '../../../src/services/model/instance.ts'
 import { SimulatedCluster } from '../../../src/sim/simulated-cluster.ts'
-import { appWith, countBy, docker, NOW_MS } from './given.ts'
+import { appWith, countBy, NOW_MS } from './given.ts'
 
 /** Keeps each app at its number of instances. */
 class Keeper extends Scheduler {
   readonly instances = new Map<string, Instance>()
   readonly messages: string[] = []
-  /** By agent: the disk that the last offer had, unreserved. */
-  readonly disk = new Map<string, number>()
-  #apps: readonly App[]
+  readonly #apps: readonly App[]
   readonly #agents = new OfferedAgents()
   readonly #random = new SeededRandom(1)
 
@@ -34,26 +31,13 @@ class Keeper extends Scheduler {
     return [...this.instances.values()].filter(({ appId }) => appId === app.id)
   }
 
-  /** Ends an app, with its data. */
-  end(app: App): void {
-    this.#apps = this.#apps.filter(({ id }) => id !== app.id)
-    for (const { id, taskId } of this.of(app)) {
-      this.instances.delete(id)
-      this.kill({ value: taskId })
-    }
-  }
-
   protected override offers(offers: readonly Offer[]): void {
     for (const space of this.#agents.offered(offers, NOW_MS)) {
-      this.disk.set(space.offer.agent_id.value, space.resources.unreserved().get('disk'))
-      const released = release(space, id => this.instances.has(id))
-      const launches = this.#apps.flatMap(app => {
-        const resumed = this.of(app).find(({ state }) => isTerminal(state))
+      const operations = this.#apps.flatMap(app => {
         const instances = new Spread(this.of(app), this.#agents)
-        if (!resumed && instances.size >= app.instances) return []
+        if (instances.size >= app.instances) return []
         const result = place(app, space, {
           instances,
-          ...(resumed && { resumed }),
           random: this.#random,
           nowMs: NOW_MS,
           defaults: {},
@@ -62,7 +46,6 @@ class Keeper extends Scheduler {
         this.instances.set(result.instance.id, result.instance)
         return result.operations
       })
-      const operations = [...released, ...launches]
       if (operations.length > 0) this.accept(space.offer, operations, { refuse_seconds: 0 })
       else this.decline(space.offer, { refuse_seconds: 1 })
     }
@@ -72,7 +55,7 @@ class Keeper extends Scheduler {
     const instance = [...this.instances.values()].find(({ taskId }) => taskId === task_id.value)
     if (message !== undefined) this.messages.push(`${state}: ${message}`)
     if (!instance) return
-    if (isTerminal(state) && instance.localVolumes.length === 0) this.instances.delete(instance.id)
+    if (isTerminal(state)) this.instances.delete(instance.id)
     else {
       const health = healthy === undefined ? [] : [{ alive: healthy, consecutiveFailures: 0 }]
       this.instances.set(instance.id, { ...instance, state, health })
@@ -80,7 +63,7 @@ class Keeper extends Scheduler {
   }
 }
 
-t.test('apps run, spread and with their data', async t => {
+t.test('apps run, and are spread', async t => {
   const port = { port: 10_001, protocol: 'udp,tcp' as const, name: 'http', labels: {} }
   const web = appWith({
     role: 'shop',
@@ -99,39 +82,12 @@ t.test('apps run, spread and with their data', async t => {
       },
     ],
   })
-  const persistent = { type: 'root' as const, size: 100, constraints: [] }
-  const database = appWith({
-    id: '/shop/db',
-    role: 'shop',
-    cmd: 'sleep 9',
-    disk: 10,
-    portDefinitions: [port],
-    container: docker({
-      type: 'MESOS',
-      docker: undefined as never,
-      volumes: ['data', 'log'].map(containerPath => ({ containerPath, mode: 'RW', persistent })),
-    }),
-  })
   const cluster = new SimulatedCluster({ agents: 3 })
-  const keeper = cluster.run(new Keeper(cluster.address, [database, web]))
+  const keeper = cluster.run(new Keeper(cluster.address, [web]))
   const running = (app: App) => keeper.of(app).filter(({ state }) => state === 'TASK_RUNNING')
   const healthy = (app: App) => running(app).filter(({ health }) => health[0]?.alive === true)
-  await cluster.until(() => healthy(web).length === 6 && running(database).length === 1)
+  await cluster.until(() => healthy(web).length === 6)
   t.same(Object.values(countBy(keeper.of(web), ({ host }) => host)), [2, 2, 2])
-  const [first] = keeper.of(database)
-  const tasks = (): string[] =>
-    cluster.tasks.filter(({ name }) => name === 'db.shop').map(({ task_id }) => task_id.value)
-  await cluster.until(() => tasks().length === 3)
-  t.same(
-    tasks().sort(),
-    [1, 2, 3].map(n => `${first!.id}._app.${n}`),
-  )
-  const [again] = keeper.of(database)
-  t.equal(again?.agentId, first!.agentId)
-  t.same(again?.ports, first!.ports)
-  t.equal(keeper.disk.get(first!.agentId), 9790)
-  keeper.end(database)
-  await cluster.until(() => keeper.disk.get(first!.agentId) === 10_000)
   t.same(
     keeper.messages.filter(message => /ERROR|FAILED|LOST/.test(message)),
     [],

@@ -3,7 +3,7 @@
 import t from 'tap'
 import { parseAttributes } from '../../../src/resources/parse.ts'
 import { OfferedAgents } from '../../../src/services/state/offered-agents.ts'
-import { rank } from '../../../src/services/placement/kill-order.ts'
+import { rank } from '../../../src/services/reconcile/kill-spread.ts'
 import type { Constraint } from '../../../src/services/model/app.ts'
 import type { Instance } from '../../../src/services/model/instance.ts'
 import { appWith, countBy, NOW_MS, offerOf, placed, Round, spaceOf } from './given.ts'

@@ -5,18 +5,20 @@ import { SeededRandom } from '../../../src/base/random.ts'
 import type { Space } from '../../../src/framework/packing.ts'
 import type { Resource } from '../../../src/messages/resource.ts'
 import { Resources } from '../../../src/resources/resources.ts'
-import { mismatch } from '../../../src/services/placement/constraints.ts'
-import { rank } from '../../../src/services/placement/kill-order.ts'
+import { mismatch } from '../../../src/services/model/constraints.ts'
+import { rank } from '../../../src/services/reconcile/kill-spread.ts'
 import { OfferedAgents } from '../../../src/services/state/offered-agents.ts'
 import { choosePorts } from '../../../src/services/placement/ports.ts'
 import { misplaced } from '../../../src/services/placement/rebalance.ts'
-import { siteOf } from '../../../src/services/placement/site.ts'
+import { siteOf } from '../../../src/services/model/site.ts'
 import { Spread } from '../../../src/services/placement/spread.ts'
-import { disksFor, newVolumes } from '../../../src/services/placement/volumes.ts'
+import { resourcesIn } from '../../../src/resources/conversions.ts'
+import { claimsOf } from '../../../src/services/model/volume.ts'
+import { disksFor } from '../../../src/services/placement/volumes.ts'
 import type { App, Constraint, PersistentVolume } from '../../../src/services/model/app.ts'
 import type { Instance } from '../../../src/services/model/instance.ts'
 import { instanceOf, VOLUME } from '../reconcile/samples.ts'
-import { appWith, countBy, NOW_MS, offerOf, placed, Round, spaceOf, taskOf } from './given.ts'
+import { appWith, countBy, NOW_MS, offerOf, placed, Round, spaceOf } from './given.ts'
 
 /** The first letter of a host's name is its rack. */
 const on = (host: string): Instance =>
@@ -70,7 +72,7 @@ t.test('racks are evened out before hosts when an app gets smaller', async t => 
     [BY_HOST, BY_RACK],
   ])
     t.equal(hosts(rank(appWith({ constraints }), instances)), 'a1 b1 a2 b1 a3')
-  t.equal(rank(appWith({ constraints: [['rack', 'UNIQUE']] }), instances), instances)
+  t.equal(rank(appWith({ constraints: [['rack', 'CLUSTER']] }), instances), instances)
 })
 
 t.test('GROUP_BY counts instances that were there, and racks that turn up late', async t => {
@@ -191,12 +193,12 @@ t.test(
       reason: 'UnfulfilledRole',
     })
     const principals = (defaults: object) => {
-      const result = new Round([], [], defaults).place(
-        appWith({ role: 'shop', ...VOLUME }),
-        space(),
-      )
+      const app = appWith({ role: 'shop', ...VOLUME })
+      const bindings = claimsOf(app).map(claim => ({ claim, volume: undefined }))
+      const replica = { number: 0, bindings }
+      const { operations } = placed(new Round([], [], defaults).place(app, space(), { replica }))
       return new Set(
-        taskOf(result).resources!.map(({ reservations }) => reservations?.at(-1)?.principal),
+        operations.flatMap(resourcesIn).map(({ reservations }) => reservations?.at(-1)?.principal),
       )
     }
     t.strictSame([...principals({ principal: 'me' }), ...principals({})], ['me', undefined])
@@ -239,9 +241,10 @@ t.test('each volume gets a disk of its own, which may be just large enough', asy
       }),
     )
     const app = appWith({ container: { type: 'MESOS', volumes } })
-    const found = disksFor(app, newVolumes(app, 'u'), free)
-    if (typeof found === 'string') return 'none'
-    const sources = found.map(({ disk }) => disk.list()[0]!.disk!.source!)
+    const bindings = claimsOf(app).map(claim => ({ claim, volume: undefined }))
+    const found = disksFor(bindings, spaceOf('h1'), free)
+    if ('reason' in found) return 'none'
+    const sources = found.map(({ addition }) => addition.list()[0]!.disk!.source!)
     return sources.map(({ path, mount }) => (path ?? mount)?.root).join()
   }
   t.equal(roots({}, {}), '/small,/large')

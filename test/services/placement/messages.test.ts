@@ -6,7 +6,7 @@ import { containerInfo } from '../../../src/services/placement/container.ts'
 import { environment } from '../../../src/services/placement/environment.ts'
 import { instanceOfTask, taskNumber } from '../../../src/services/model/ids.ts'
 import type { Port } from '../../../src/services/placement/ports.ts'
-import { type Seat, taskInfo } from '../../../src/services/placement/task.ts'
+import { type LaunchInfo, taskInfo } from '../../../src/services/placement/task.ts'
 import type { App, Container, Network, Volume } from '../../../src/services/model/app.ts'
 import { CHECK, COMMAND, instanceOf } from '../reconcile/samples.ts'
 import { appWith, docker } from './given.ts'
@@ -16,7 +16,7 @@ const portOf = (host: number, more: Partial<Port> = {}): Port => ({
   ...{ protocol: 'tcp', labels: {}, networkNames: [], ...more },
 })
 const mapped = (host_port: number) => ({ host_port, container_port: 80, protocol: 'tcp' })
-const SEAT: Seat = {
+const SEAT: LaunchInfo = {
   ...{ taskId: 't', host: 'h', agentId: 'a', ports: [], enforcesRole: true },
   ...{ resources: [], ofExecutor: [], shutdownDelayMs: 0 },
 }
@@ -32,6 +32,7 @@ t.test('a plain task has no field that its app does not ask for', async t => {
   const seat = { ...SEAT, ports: [portOf(1)] }
   t.strictSame(taskInfo(app, seat), {
     ...{ name: 'web.shop', task_id: { value: 't' }, agent_id: { value: 'a' }, resources: [] },
+    kill_policy: { drain_delay: { nanoseconds: 300e9 } },
     command: { shell: true, value: 'serve', environment: { variables: environment(app, seat) } },
     labels: { labels: [] },
     discovery: {
@@ -46,8 +47,10 @@ t.test('a plain task has no field that its app does not ask for', async t => {
 })
 
 t.test('a kill policy has a grace period, a delay, or both', async t => {
+  // No other agent can replace the instance of a global app, so a drain does not wait for that.
+  const labels = { MARATHON_ON_EVERY_AGENT: 'true' }
   const policy = (app: Partial<App>, shutdownDelayMs: number) =>
-    taskInfo(appWith(app), { ...SEAT, shutdownDelayMs }).kill_policy
+    taskInfo(appWith({ ...app, labels }), { ...SEAT, shutdownDelayMs }).kill_policy
   t.strictSame(policy({ taskKillGracePeriodSeconds: 0 }, 0), { grace_period: { nanoseconds: 0 } })
   t.strictSame(policy({}, 2), { shutdown_delay: { nanoseconds: 2e6 } })
 })

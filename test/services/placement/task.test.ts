@@ -4,7 +4,7 @@ import t from 'tap'
 import type { CommandInfo } from '../../../src/messages/command.ts'
 import type { TaskInfo } from '../../../src/messages/task.ts'
 import { addressToCheck } from '../../../src/services/placement/checks.ts'
-import type { Defaults } from '../../../src/services/placement/placing.ts'
+import type { Defaults } from '../../../src/services/state/settings.ts'
 import type { App, HealthCheck, PortMapping } from '../../../src/services/model/app.ts'
 import { appWith, docker, launched, placed, Round, spaceOf, taskOf } from './given.ts'
 

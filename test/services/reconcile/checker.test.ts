@@ -1,9 +1,11 @@
 // Checks that the leader makes itself.
 
 import t from 'tap'
-import { Checker, type Question, type Reply } from '../../../src/services/reconcile/checker.ts'
+import { Checker, type Question } from '../../../src/services/reconcile/checker.ts'
 import type { App, HealthCheck, ReadinessCheck } from '../../../src/services/model/app.ts'
 import type { Instance } from '../../../src/services/model/instance.ts'
+import type { CheckResponse } from '../../../src/services/state/context.ts'
+import { ApiBed } from '../api-bed.ts'
 import { appOf, CHECK, COMMAND, instanceOf } from './samples.ts'
 
 const PLACE = { host: 'host-1', port: 31_000 }
@@ -17,13 +19,12 @@ const turn = (): Promise<void> => new Promise(resolve => setImmediate(resolve))
 
 /** A checker with one instance. Its timers run when the test says so. */
 class Watched {
-  app: App
-  instance: Instance | undefined
-  answer: Reply | Error | 'never' = { status: 200 }
+  readonly s = { ...new ApiBed().s, commit: async () => this.#record() }
+  answer: CheckResponse | Error | 'never' = { status: 200 }
   readonly asked: Question[] = []
   readonly told: unknown[] = []
   readonly #timers = new Map<() => unknown, number>()
-  readonly checker = new Checker({
+  readonly checker = new Checker(this.s, {
     ask: (question, signal) =>
       new Promise((resolve, reject) => {
         this.asked.push(question)
@@ -31,14 +32,11 @@ class Watched {
         if (this.answer instanceof Error) reject(this.answer)
         else if (this.answer !== 'never') resolve(this.answer)
       }),
-    find: () => this.instance && { instance: this.instance, app: this.app },
     delay: (ms, run) => {
       this.#timers.set(run, ms)
       return { cancel: () => this.#timers.delete(run) }
     },
     resume: promise => promise,
-    healthy: (_, index, result) => this.told.push({ index, ...result }),
-    ready: () => this.told.push('ready'),
   })
 
   constructor(app: Partial<App>, instance: Partial<Instance> = {}) {
@@ -47,13 +45,38 @@ class Watched {
     this.instance = instanceOf({ id: 'web', ports: [PLACE.port], ...instance })
   }
 
+  get app(): App {
+    return this.s.state.tree.apps.get('/web')!
+  }
+
+  set app(app: App) {
+    this.s.state.setTree({ ...this.s.state.tree, apps: new Map([[app.id, app]]) })
+  }
+
+  get instance(): Instance | undefined {
+    return this.s.state.instances.get('web')
+  }
+
+  set instance(instance: Instance | undefined) {
+    if (instance) this.s.state.put(instance)
+    else this.s.state.remove(this.instance!)
+  }
+
+  /** Notes the result that has just been applied to the instance. */
+  #record(): void {
+    const { health } = this.instance!
+    const { alive, lastFailureCause: cause } = health.at(-1) ?? {}
+    const index = health.length - 1
+    this.told.push(index < 0 ? 'ready' : { index, alive, ...(!alive && { cause }) })
+  }
+
   get pauses(): number[] {
     return [...this.#timers.values()]
   }
 
   async watch(answer = this.answer): Promise<this> {
     this.answer = answer
-    this.checker.watch(this.instance!, this.app)
+    this.checker.watch(this.instance!)
     await turn()
     return this
   }
@@ -138,7 +161,7 @@ t.test('a new instance is asked until it answers with a status for ready', async
   const watched = await waiting({ protocol: 'HTTPS' }).watch({ status: 201 })
   const page = { scheme: 'https', path: '/ready' }
   t.strictSame(watched.asked, [{ ...PLACE, page, keepsBody: false }])
-  t.strictSame([watched.told, watched.pauses, watched.checker.responses.size], [[], [5_000], 0])
+  t.strictSame([watched.told, watched.pauses, watched.s.responses.size], [[], [5_000], 0])
   await watched.runTimers('never')
   t.strictSame(watched.pauses, [2_000])
   await watched.runTimers()
@@ -161,9 +184,9 @@ t.test('the last answer is kept until there is none, or the instance is ready or
   const loading = { status: 503, body: 'loading' }
   for (const end of [{ status: 200 }, new Error('refused'), undefined]) {
     const watched = await waiting({ preserveLastResponse: true }).watch(loading)
-    t.strictSame([...watched.checker.responses], [['web', loading]])
+    t.strictSame([...watched.s.responses], [['web', loading]])
     if (!end) watched.instance = undefined
     await watched.runTimers(end)
-    t.equal(watched.checker.responses.size, 0)
+    t.equal(watched.s.responses.size, 0)
   }
 })

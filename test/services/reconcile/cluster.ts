@@ -6,9 +6,9 @@ import type { TaskState, TaskStatus } from '../../../src/messages/status.ts'
 import { type App, isResident, isSingle } from '../../../src/services/model/app.ts'
 import type { Instance } from '../../../src/services/model/instance.ts'
 import { decide } from '../../../src/services/reconcile/decide.ts'
-import type { Change, Decision } from '../../../src/services/reconcile/decision.ts'
+import type { Change, Decision } from '../../../src/services/model/decision.ts'
 import { checked, isHealthy } from '../../../src/services/model/health.ts'
-import { heard } from '../../../src/services/reconcile/status.ts'
+import { applyStatus } from '../../../src/services/reconcile/status.ts'
 import { instanceOf, NOW } from './samples.ts'
 
 const AGENTS = 4
@@ -23,6 +23,8 @@ interface Task {
 
 const isLive = ({ state }: Task): boolean =>
   ['TASK_STAGING', 'TASK_STARTING', 'TASK_RUNNING'].includes(state)
+
+const replicaOf = ({ localVolumes: [volume] }: Instance) => volume && Number(volume.uuid)
 
 export class Cluster {
   nowMs = NOW
@@ -55,7 +57,10 @@ export class Cluster {
     this.#hasNews = false
     const { app, before, change, sinceMs } = this
     const facts = before ? { sinceMs, before } : { sinceMs }
-    this.decision = decide(app, this.instances.values(), change, this.nowMs, facts)
+    this.decision = decide(app, this.instances.values(), change, this.nowMs, {
+      ...facts,
+      ...(isResident(app) && { replicaOf }),
+    })
     ok(this.decision.isDone || this.decision.waitsFor !== '', 'nobody is told what is missing')
     this.#judgeKills()
     for (const instance of this.decision.expunge) this.instances.set(instance.id, instance)
@@ -71,19 +76,21 @@ export class Cluster {
   /** Places up to `count` of the instances that shall start. */
   launch(count: number): void {
     const free = [...Array(AGENTS).keys()].filter(agent => !this.lost.has(agent))
-    for (const resting of this.decision.resume.slice(0, count)) {
-      const agent = Number(resting.agentId)
-      if (!free.includes(agent)) continue
-      this.#start({ ...resting, taskId: this.#taskId(resting.id) }, agent)
-    }
-    for (let left = Math.min(count, this.decision.start); left > 0 && free.length > 0; left--) {
+    const startNew = (localVolumes: Instance['localVolumes']): void => {
       const id = `web.instance-${++this.#number}`
-      const agent = free[this.#number % free.length]!
-      const localVolumes = isResident(this.app)
-        ? [{ containerPath: 'data', uuid: id, persistenceId: id }]
-        : []
+      const agent = free[this.#number % free.length]
+      if (agent === undefined) return
       this.#start({ ...instanceOf({ id, localVolumes }), taskId: this.#taskId(id) }, agent)
     }
+    for (const replica of this.decision.replicas.slice(0, count)) {
+      const resting = [...this.instances.values()].find(it => replicaOf(it) === replica)
+      const agent = Number(resting?.agentId)
+      const uuid = `${replica}`
+      if (!resting) startNew([{ containerPath: 'data', uuid, persistenceId: uuid }])
+      else if (free.includes(agent))
+        this.#start({ ...resting, taskId: this.#taskId(resting.id) }, agent)
+    }
+    for (let left = Math.min(count, this.decision.start); left > 0; left--) startNew([])
     this.look()
   }
 
@@ -183,7 +190,7 @@ export class Cluster {
       if (isLive(task) && !this.lost.has(task.agent) && !this.isDeaf) task.state = 'TASK_KILLED'
       return
     }
-    const { instance: next, kill } = heard(instance, status, this.nowMs)
+    const { instance: next, kill } = applyStatus(instance, status, this.nowMs)
     if (next !== instance) this.#hasNews = true
     if (next) this.instances.set(next.id, next)
     else this.instances.delete(instance.id)
@@ -212,6 +219,8 @@ export class Cluster {
   /** No kill may leave fewer healthy instances than promised, nor end a healthy one of the right version that is needed. */
   #judgeKills(): void {
     const killed = this.decision.kill.filter(({ why }) => why === 'surplus' || why === 'old')
+    // Which replicas stay must not depend on their health, or a stale volume could take over.
+    if (killed.some(({ instance }) => (replicaOf(instance) ?? -1) >= this.app.instances)) return
     if (killed.length === 0 || isSingle(this.app)) return
     const { instances: wanted, upgradeStrategy } = this.app
     const version = this.app.versionInfo.lastConfigChangeAt

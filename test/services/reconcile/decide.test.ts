@@ -5,7 +5,7 @@ import type { App } from '../../../src/services/model/app.ts'
 import type { Instance } from '../../../src/services/model/instance.ts'
 import { capacity, upgradeCapacity } from '../../../src/services/reconcile/capacity.ts'
 import { decide } from '../../../src/services/reconcile/decide.ts'
-import type { Decision } from '../../../src/services/reconcile/decision.ts'
+import type { Decision } from '../../../src/services/model/decision.ts'
 import { appOf, CHECKS, GOOD, ILL, instanceOf, NOW, several, V2, VOLUME } from './samples.ts'
 
 const shares = (minimumHealthCapacity: number, maximumOverCapacity: number) => ({
@@ -160,20 +160,20 @@ t.test('a kill is sent when asked for, and again until it is confirmed', async t
   t.strictSame(at(instanceOf({ ...ending, ...away }), 40_000), [])
 })
 
-t.test('an instance with volumes is started again at its place', async t => {
+t.test('an app with volumes runs its lowest replicas, whatever their age and health', async t => {
   const app = appOf({ ...VOLUME, instances: 2 })
-  const resting = instanceOf({ goal: 'rest', state: 'TASK_FAILED', localVolumes })
-  const { start, resume, waitsFor } = decide(app, [resting], null, NOW)
-  t.strictSame([start, resume], [1, [resting]])
-  const where = '1 to be started again where their volumes are (host-1)'
-  t.equal(waitsFor, `1 to be placed, ${where}`)
-  const small = decide({ ...app, instances: 0 }, [resting], 'ScaleApplication', NOW)
-  t.match(small, { start: 0, resume: [], forget: [], isDone: true })
-  const wiped = decide(app, [{ ...resting, wipe: true }], null, NOW)
-  t.match(wiped, { start: 2, resume: [], forget: [{ id: resting.id }] })
+  const replicaOf = ({ id }: Instance) => (id === 'none' ? undefined : Number(id))
+  const decided = (instances: number, ...all: Instance[]) =>
+    decide({ ...app, instances }, all, null, NOW, { replicaOf })
+  const resting = (id: string) => instanceOf({ id, goal: 'rest', state: 'TASK_FAILED' })
+  t.match(decided(2, resting('1'), resting('2')), { start: 0, replicas: [0, 1], forget: [] })
+  const scaled = decided(1, resting('0'), instanceOf({ id: '1' }))
+  t.strictSame([scaled.kill.map(({ instance }) => instance.id), scaled.replicas], [['1'], []])
+  t.strictSame(decided(1, resting('0'), resting('1')).replicas, [0])
+  t.match(decided(0, resting('none')), { forget: [{ id: 'none' }], isDone: true })
 })
 
-t.test('an app goes with its volumes, also those on agents out of reach', async t => {
+t.test('a removed app loses all instances, also those on agents out of reach', async t => {
   const app = appOf({ ...VOLUME, instances: 3 })
   const running = instanceOf({ localVolumes })
   const lost = [
@@ -182,10 +182,10 @@ t.test('an app goes with its volumes, also those on agents out of reach', async 
   ]
   const resting = instanceOf({ goal: 'rest', localVolumes })
   const decision = decide(app, [running, ...lost, resting], 'StopApplication', NOW)
-  t.match(decision.kill, [{ why: 'removed', instance: { id: running.id, wipe: true } }])
+  t.match(decision.kill, [{ why: 'removed', instance: { id: running.id } }])
   t.match(
     decision.expunge,
-    lost.map(({ id }) => ({ id, goal: 'expunge', wipe: true })),
+    lost.map(({ id }) => ({ id, goal: 'expunge' })),
   )
   t.strictSame(decision.forget, [resting])
   t.strictSame([decision.isDone, decision.waitsFor], [false, '1 being killed'])
@@ -196,7 +196,7 @@ t.test('people are told why nothing is started after failures', async t => {
   const facts = { heldUntilMs: NOW + 5000 }
   const { start, waitsFor, againAtMs } = decide(appOf(), [], null, NOW, facts)
   t.strictSame([start, againAtMs], [1, NOW + 5000])
-  t.equal(waitsFor, '1 held back for a while, because others have failed')
+  t.equal(waitsFor, '1 in back-off, because earlier instances have failed')
   const hosts = ['a', 'b', 'c', 'd', 'd'].map(host => instanceOf({ ...away, host }))
   const app = appOf({ instances: 5, unreachableStrategy: 'disabled' })
   t.equal(decide(app, hosts, null, NOW).waitsFor, '5 unreachable (a, b, c and 1 more)')

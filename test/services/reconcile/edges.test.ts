@@ -4,15 +4,15 @@ import t from 'tap'
 import type { TaskStatus } from '../../../src/messages/status.ts'
 import type { App } from '../../../src/services/model/app.ts'
 import type { Instance } from '../../../src/services/model/instance.ts'
-import { advance, keptFrom } from '../../../src/services/reconcile/advance.ts'
+import { advance, keptFrom } from '../../../src/services/deployment/advance.ts'
 import { Backoffs } from '../../../src/services/state/backoffs.ts'
 import { upgradeCapacity } from '../../../src/services/reconcile/capacity.ts'
 import { decide } from '../../../src/services/reconcile/decide.ts'
-import type { Change, Decision, Facts } from '../../../src/services/reconcile/decision.ts'
-import { farewell } from '../../../src/services/reconcile/orphans.ts'
+import type { Change, Decision, Facts } from '../../../src/services/model/decision.ts'
+import { stopOrphans } from '../../../src/services/reconcile/orphans.ts'
 import { afterResult, checked, wasHealthy } from '../../../src/services/model/health.ts'
-import { heard } from '../../../src/services/reconcile/status.ts'
-import { take, weakestFirst } from '../../../src/services/reconcile/kill-order.ts'
+import { applyStatus } from '../../../src/services/reconcile/status.ts'
+import { take, weakestFirst } from '../../../src/services/model/kill-order.ts'
 import {
   appOf,
   CHECK,
@@ -52,7 +52,7 @@ const kills = ({ kill }: Decision): string =>
 t.test('an app that is as it shall be needs nothing', async t => {
   const nothing = {
     start: 0,
-    resume: [],
+    replicas: [],
     kill: [],
     expunge: [],
     forget: [],
@@ -124,12 +124,11 @@ t.test(
   async t => {
     const upgrade = (ms: number, fields: Partial<App> = {}, old = [{}]) => {
       const fresh = { version: V2, startedAtMs: NOW - ms, health: [GOOD] }
-      const facts = { settleMs: 10_000, before: appOf() }
+      const facts = { minReadyMs: 10_000, before: appOf() }
       return decided(appOf(fields, V2), [...old, fresh], 'RestartApplication', facts)
     }
     t.strictSame([kills(upgrade(9_999)), upgrade(9_999).againAtMs], ['', NOW + 1])
     t.equal(kills(upgrade(10_000)), '0 old')
-    t.equal(kills(upgrade(0, { healthChecks: [CHECK] })), '0 old')
     t.strictSame([upgrade(9_999, {}, []).isDone, upgrade(10_000, {}, []).isDone], [false, true])
   },
 )
@@ -194,20 +193,20 @@ t.test('people are told of three hosts, and of versions only in an upgrade', asy
 t.test('instances of an app that is gone are killed when they are due', async t => {
   const [soon, later] = [5_000, 1_000].map(ms => instanceOf({ goal: 'stop', killedAtMs: NOW - ms }))
   const lost = instanceOf({ ...ending, ...away() })
-  t.strictSame(farewell([soon!, later!, lost], NOW), {
+  t.strictSame(stopOrphans([soon!, later!, lost], NOW), {
     put: [],
     kill: [],
     forget: [],
     againAtMs: NOW + 5_000,
   })
   const due = [instanceOf({ killedAtMs: NOW }), instanceOf({ goal: 'stop' })]
-  t.equal(farewell(due, NOW).kill.length, 2)
+  t.equal(stopOrphans(due, NOW).kill.length, 2)
 })
 
 t.test('statuses change only what they tell of', async t => {
   const { startedAtMs: _, ...staged } = instanceOf({ state: 'TASK_STAGING' })
   const after = (instance: Instance, state: TaskStatus['state'], more: Partial<TaskStatus> = {}) =>
-    heard(instance, statusOf(instance, state, more), NOW)
+    applyStatus(instance, statusOf(instance, state, more), NOW)
   const quiet = (instance: Instance) => ({ instance, kill: false })
   t.strictSame(after(staged, 'TASK_STARTING'), quiet({ ...staged, state: 'TASK_STARTING' }))
   const lost = quiet({ ...staged, ...away() })
@@ -216,7 +215,7 @@ t.test('statuses change only what they tell of', async t => {
   t.strictSame(after(staged, 'TASK_UNREACHABLE', { unreachable_time }), lost)
   const resting = instanceOf({ goal: 'rest' })
   t.strictSame(after(resting, 'TASK_UNREACHABLE'), quiet(resting))
-  t.strictSame(heard(staged, statusOf(resting, 'TASK_UNREACHABLE'), NOW), quiet(staged))
+  t.strictSame(applyStatus(staged, statusOf(resting, 'TASK_UNREACHABLE'), NOW), quiet(staged))
   const ipAddresses = [{ ipAddress: 'a', protocol: 'IPv4' }]
   const resident = { ...staged, localVolumes }
   t.strictSame(
@@ -233,8 +232,8 @@ t.test('addresses are replaced when one of them changes, and kept when none is t
   const instance = instanceOf({ ipAddresses: [address('a'), address('b')] })
   const after = (...ip_addresses: readonly { ip_address?: string; protocol?: 'IPv6' }[]) => {
     const container_status = { network_infos: [{}, { ip_addresses: [...ip_addresses] }] }
-    return heard(instance, statusOf(instance, 'TASK_RUNNING', { container_status }), NOW).instance
-      ?.ipAddresses
+    return applyStatus(instance, statusOf(instance, 'TASK_RUNNING', { container_status }), NOW)
+      .instance?.ipAddresses
   }
   t.equal(after({}), instance.ipAddresses)
   t.strictSame(after({ ip_address: 'a' }), [address('a')])

@@ -1,26 +1,26 @@
 // Instances whose app is gone end, also if a kill is lost.
 
 import t from 'tap'
-import { farewell } from '../../../src/services/reconcile/orphans.ts'
+import { stopOrphans } from '../../../src/services/reconcile/orphans.ts'
 import { Services } from '../services.ts'
 import { instanceOf, NOW } from './samples.ts'
 
 t.test('running instances are killed, and again until they have ended', t => {
   const running = instanceOf({ state: 'TASK_RUNNING' })
-  const first = farewell([running], NOW)
+  const first = stopOrphans([running], NOW)
   t.strictSame(first.kill, [{ ...running, goal: 'stop', killedAtMs: NOW }])
   t.equal(first.againAtMs, NOW + 10_000)
-  t.match(farewell(first.put, NOW + 9_999), { put: [], kill: [], againAtMs: NOW + 10_000 })
-  t.match(farewell(first.put, NOW + 10_000), { kill: [{ killedAtMs: NOW + 10_000 }] })
+  t.match(stopOrphans(first.put, NOW + 9_999), { put: [], kill: [], againAtMs: NOW + 10_000 })
+  t.match(stopOrphans(first.put, NOW + 10_000), { kill: [{ killedAtMs: NOW + 10_000 }] })
   const back = instanceOf({ state: 'TASK_RUNNING', goal: 'expunge', killedAtMs: NOW })
-  t.equal(farewell([back], NOW + 10_000).kill.length, 1)
+  t.equal(stopOrphans([back], NOW + 10_000).kill.length, 1)
   t.end()
 })
 
 t.test('others are remembered until their agent is back, or forgotten', t => {
   const away = instanceOf({ state: 'TASK_UNREACHABLE' })
   const resting = instanceOf({ goal: 'rest' })
-  t.strictSame(farewell([away, resting], NOW), {
+  t.strictSame(stopOrphans([away, resting], NOW), {
     put: [{ ...away, goal: 'expunge' }],
     kill: [],
     forget: [resting],

@@ -4,6 +4,7 @@ import type { TaskState, TaskStatus } from '../../../src/messages/status.ts'
 import type { App, HealthCheck } from '../../../src/services/model/app.ts'
 import type { Action, Deployment } from '../../../src/services/model/deployment.ts'
 import type { Health, Instance } from '../../../src/services/model/instance.ts'
+import type { ServiceState } from '../../../src/services/state/state.ts'
 
 export const V1 = '2030-01-01T00:00:00.000Z'
 export const V2 = '2030-01-02T00:00:00.000Z'
@@ -138,4 +139,9 @@ export function deploymentOf(
     after,
     ...fields,
   }
+}
+
+export function plant(state: ServiceState, ...apps: readonly App[]): ServiceState {
+  state.setTree({ ...state.tree, apps: new Map(apps.map(app => [app.id, app])) })
+  return state
 }

@@ -1,7 +1,7 @@
 import t from 'tap'
 import type { TaskState } from '../../../src/messages/status.ts'
 import { checked, failedCheck, fatalChecks, isServing } from '../../../src/services/model/health.ts'
-import { heard } from '../../../src/services/reconcile/status.ts'
+import { applyStatus } from '../../../src/services/reconcile/status.ts'
 import { appOf, CHECK, CHECKS, COMMAND, GOOD, instanceOf, NOW, statusOf } from './samples.ts'
 
 const localVolumes = [{ containerPath: 'data', uuid: '1', persistenceId: '1' }]
@@ -9,13 +9,13 @@ const { startedAtMs: _, ...unstarted } = instanceOf()
 const fresh = { ...unstarted, state: 'TASK_STAGING' as const }
 
 t.test('a task that goes on changes its instance; what is known already does not', async t => {
-  const started = heard(fresh, statusOf(fresh, 'TASK_STARTING'), NOW).instance!
+  const started = applyStatus(fresh, statusOf(fresh, 'TASK_STARTING'), NOW).instance!
   t.equal(started.state, 'TASK_STARTING')
   const status = statusOf(started, 'TASK_RUNNING', { message: 'up' })
-  const running = heard(started, status, NOW).instance!
+  const running = applyStatus(started, status, NOW).instance!
   t.match(running, { state: 'TASK_RUNNING', startedAtMs: NOW, message: 'up' })
   for (const state of ['TASK_RUNNING', 'TASK_STARTING', 'TASK_STAGING'] as const) {
-    t.equal(heard(running, statusOf(running, state), NOW + 1).instance, running)
+    t.equal(applyStatus(running, statusOf(running, state), NOW + 1).instance, running)
   }
 })
 
@@ -32,12 +32,20 @@ t.test('ends count as failures by their state', async t => {
   }
   for (const [state, expected] of Object.entries(ends)) {
     const instance = instanceOf()
-    const said = heard(instance, statusOf(instance, state as TaskState, { message: 'so' }), NOW)
+    const said = applyStatus(
+      instance,
+      statusOf(instance, state as TaskState, { message: 'so' }),
+      NOW,
+    )
     t.equal(said.instance, undefined, state)
     t.strictSame([said.failure !== undefined, said.delay], expected, state)
   }
   const instance = instanceOf()
-  const { failure } = heard(instance, statusOf(instance, 'TASK_FAILED', { message: 'exit 1' }), NOW)
+  const { failure } = applyStatus(
+    instance,
+    statusOf(instance, 'TASK_FAILED', { message: 'exit 1' }),
+    NOW,
+  )
   const { appId, taskId, agentId, host, version } = instance
   const expected = { appId, taskId, agentId, host, version, atMs: NOW }
   t.strictSame(failure, { ...expected, state: 'TASK_FAILED', message: 'exit 1' })
@@ -45,67 +53,73 @@ t.test('ends count as failures by their state', async t => {
 
 t.test('an end that was wanted is no failure', async t => {
   const instance = instanceOf({ goal: 'stop' })
-  t.strictSame(heard(instance, statusOf(instance, 'TASK_FAILED'), NOW), { kill: false })
+  t.strictSame(applyStatus(instance, statusOf(instance, 'TASK_FAILED'), NOW), { kill: false })
 })
 
 t.test('a task killed by its own health check has failed, but delays nothing', async t => {
   const instance = instanceOf()
   const status = statusOf(instance, 'TASK_KILLED', { healthy: false })
-  const { failure, delay } = heard(instance, status, NOW)
+  const { failure, delay } = applyStatus(instance, status, NOW)
   t.strictSame([failure?.state, delay], ['TASK_KILLED', undefined])
 })
 
 t.test('an agent that is drained resets the delay', async t => {
   const instance = instanceOf()
   const status = statusOf(instance, 'TASK_FAILED', { reason: 'REASON_AGENT_DRAINING' })
-  t.strictSame(heard(instance, status, NOW), { kill: false, delay: 'reset' })
+  t.strictSame(applyStatus(instance, status, NOW), { kill: false, delay: 'reset' })
 })
 
 t.test('an unreachable instance keeps the time of its loss, and may come back', async t => {
   const instance = instanceOf()
   const nanoseconds = (NOW - 5000) * 1e6
   const lost = statusOf(instance, 'TASK_UNREACHABLE', { unreachable_time: { nanoseconds } })
-  const away = heard(instance, lost, NOW).instance!
+  const away = applyStatus(instance, lost, NOW).instance!
   t.match(away, { state: 'TASK_UNREACHABLE', unreachableSinceMs: NOW - 5000, goal: 'run' })
-  t.equal(heard(away, statusOf(away, 'TASK_UNREACHABLE'), NOW + 1).instance, away)
-  const back = heard(away, statusOf(away, 'TASK_RUNNING'), NOW).instance!
+  t.equal(applyStatus(away, statusOf(away, 'TASK_UNREACHABLE'), NOW + 1).instance, away)
+  const back = applyStatus(away, statusOf(away, 'TASK_RUNNING'), NOW).instance!
   t.strictSame(back, instance)
 })
 
 t.test('an instance that was given up is killed whenever it is seen', async t => {
   const instance = instanceOf({ goal: 'expunge', state: 'TASK_UNREACHABLE' })
-  const said = heard(instance, statusOf(instance, 'TASK_RUNNING'), NOW)
+  const said = applyStatus(instance, statusOf(instance, 'TASK_RUNNING'), NOW)
   t.match(said, { kill: true, instance: { goal: 'expunge', killedAtMs: NOW } })
-  t.equal(heard(instance, statusOf(instance, 'TASK_GONE'), NOW).instance, undefined)
+  t.equal(applyStatus(instance, statusOf(instance, 'TASK_GONE'), NOW).instance, undefined)
 })
 
-t.test('an instance with volumes outlives its task, unless they are to go', async t => {
+t.test('an instance with volumes outlives its task, unless it was given up', async t => {
   const instance = instanceOf({ localVolumes, goal: 'stop', killedAtMs: NOW })
   const killed = statusOf(instance, 'TASK_KILLED')
-  const resting = heard(instance, killed, NOW).instance!
+  const resting = applyStatus(instance, killed, NOW).instance!
   t.match(resting, { goal: 'rest', state: 'TASK_KILLED', localVolumes })
   t.equal(resting.killedAtMs, undefined)
-  t.equal(heard(resting, killed, NOW).instance, resting)
-  t.equal(heard({ ...instance, wipe: true }, killed, NOW).instance, undefined)
+  t.equal(applyStatus(resting, killed, NOW).instance, resting)
+  t.equal(applyStatus({ ...instance, goal: 'expunge' }, killed, NOW).instance, undefined)
   const gone = statusOf(instance, 'TASK_GONE_BY_OPERATOR')
-  t.equal(heard(instance, gone, NOW).instance, undefined)
+  t.equal(applyStatus(instance, gone, NOW).instance?.goal, 'rest')
   // The task was thought to be over, and was not.
-  const roused = heard(resting, statusOf(resting, 'TASK_RUNNING'), NOW)
+  const roused = applyStatus(resting, statusOf(resting, 'TASK_RUNNING'), NOW)
   t.match(roused, { kill: true, instance: { goal: 'stop', state: 'TASK_RUNNING' } })
 })
 
 t.test('an earlier task of the same instance is ended and changes nothing', async t => {
   const instance = instanceOf({ localVolumes })
   const earlier = { ...instance, taskId: `${instance.id}._app.0` }
-  t.strictSame(heard(instance, statusOf(earlier, 'TASK_RUNNING'), NOW), { instance, kill: true })
-  t.strictSame(heard(instance, statusOf(earlier, 'TASK_FAILED'), NOW), { instance, kill: false })
+  t.strictSame(applyStatus(instance, statusOf(earlier, 'TASK_RUNNING'), NOW), {
+    instance,
+    kill: true,
+  })
+  t.strictSame(applyStatus(instance, statusOf(earlier, 'TASK_FAILED'), NOW), {
+    instance,
+    kill: false,
+  })
 })
 
 t.test('TASK_LOST means different things by its reason', async t => {
   const instance = instanceOf()
   const lost = (
     reason: 'REASON_AGENT_REMOVED' | 'REASON_RECONCILIATION' | 'REASON_INVALID_OFFERS',
-  ) => heard(instance, statusOf(instance, 'TASK_LOST', { reason }), NOW)
+  ) => applyStatus(instance, statusOf(instance, 'TASK_LOST', { reason }), NOW)
   t.equal(lost('REASON_AGENT_REMOVED').instance?.state, 'TASK_UNREACHABLE')
   t.equal(lost('REASON_RECONCILIATION').failure?.state, 'TASK_UNKNOWN')
   t.equal(lost('REASON_INVALID_OFFERS').delay, 'grow')
@@ -115,25 +129,25 @@ t.test('addresses come from the container', async t => {
   const ip_addresses = [{ protocol: 'IPv4' as const, ip_address: '10.0.0.7' }]
   const container_status = { network_infos: [{ ip_addresses }] }
   const status = statusOf(fresh, 'TASK_RUNNING', { container_status })
-  const { instance } = heard(fresh, status, NOW)
+  const { instance } = applyStatus(fresh, status, NOW)
   t.strictSame(instance!.ipAddresses, [{ ipAddress: '10.0.0.7', protocol: 'IPv4' }])
-  t.equal(heard(instance!, status, NOW + 1).instance, instance)
+  t.equal(applyStatus(instance!, status, NOW + 1).instance, instance)
 })
 
 t.test('health results of the agent are entered for the checks that it does', async t => {
   const instance = instanceOf()
   const good = statusOf(instance, 'TASK_RUNNING', { healthy: true })
-  const first = heard(instance, good, NOW, [1]).instance!
+  const first = applyStatus(instance, good, NOW, [1]).instance!
   t.strictSame(first.health, [undefined, { ...GOOD, firstSuccessMs: NOW, lastSuccessMs: NOW }])
-  t.equal(heard(first, good, NOW + 1, [1]).instance, first)
+  t.equal(applyStatus(first, good, NOW + 1, [1]).instance, first)
   const bad = statusOf(instance, 'TASK_RUNNING', { healthy: false, message: 'exit 1' })
-  const once = heard(first, bad, NOW + 2, [1]).instance!
-  const twice = heard(once, bad, NOW + 3, [1]).instance!
+  const once = applyStatus(first, bad, NOW + 2, [1]).instance!
+  const twice = applyStatus(once, bad, NOW + 3, [1]).instance!
   const last = { alive: false, consecutiveFailures: 2, lastFailureCause: 'exit 1' }
   t.match(twice.health[1], { ...last, firstSuccessMs: NOW, lastFailureMs: NOW + 3 })
   const again = { ...bad, reason: 'REASON_RECONCILIATION' as const }
-  t.equal(heard(twice, again, NOW + 4, [1]).instance, twice)
-  t.equal(heard(instance, good, NOW, []).instance, instance)
+  t.equal(applyStatus(twice, again, NOW + 4, [1]).instance, twice)
+  t.equal(applyStatus(instance, good, NOW, []).instance, instance)
 })
 
 t.test('failures count after the grace period, or once the instance has been healthy', async t => {

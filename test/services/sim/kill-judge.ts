@@ -2,7 +2,7 @@
 // looked up in the books before the decision, by rules that share no code with it.
 
 import type { ServiceState } from '../../../src/services/state/state.ts'
-import type { Errands } from '../../../src/services/reconcile/reconciler.ts'
+import type { Effects } from '../../../src/services/reconcile/reconciler.ts'
 import type { App } from '../../../src/services/model/app.ts'
 import type { Instance } from '../../../src/services/model/instance.ts'
 import type { Marathon } from '../../../src/services/marathon.ts'
@@ -13,23 +13,23 @@ const ROUNDING = 1e-9
 
 /** Checks all decisions of this scheduler from now on. */
 export function judgeKills(
-  marathon: Pick<Marathon, 'books' | 'caretaker'>,
+  marathon: Pick<Marathon, 'services' | 'decide'>,
   problem: (text: string) => void,
 ): void {
-  const { books, caretaker } = marathon
-  const settle = caretaker.settle.bind(caretaker)
-  caretaker.settle = nowMs => {
-    const before = new Map(books.instances)
-    const errands = settle(nowMs)
-    for (const text of unfounded(books, before, errands, nowMs)) problem(text)
-    return errands
+  const decide = marathon.decide.bind(marathon)
+  marathon.decide = () => {
+    const { state, now } = marathon.services
+    const before = new Map(state.instances)
+    const effects = decide()
+    for (const text of unfounded(state, before, effects, now())) problem(text)
+    return effects
   }
 }
 
 function unfounded(
   books: ServiceState,
   before: ReadonlyMap<string, Instance>,
-  { kills }: Errands,
+  { kills }: Effects,
   nowMs: number,
 ): readonly string[] {
   const found: string[] = []

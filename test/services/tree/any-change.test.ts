@@ -10,11 +10,11 @@ import { emptyTree } from '../../../src/services/tree/edit.ts'
 import { putGroup, removeGroup } from '../../../src/services/tree/groups.ts'
 import { affected, plan } from '../../../src/services/tree/plan.ts'
 import { changedGroups, revert } from '../../../src/services/tree/revert.ts'
-import type { Change, Terms } from '../../../src/services/tree/terms.ts'
+import type { Change, EditContext } from '../../../src/services/tree/change.ts'
 import fc from '../../properties.ts'
 import { at } from './make.ts'
 
-type Make = (tree: Tree, terms: Terms) => Change
+type Make = (tree: Tree, terms: EditContext) => Change
 
 const id = fc.constantFrom('/a', '/b', '/g', '/g/a', '/g/b', '/g/h', '/g/h/a')
 const definition = fc.record(
@@ -79,7 +79,7 @@ const contents = ({ apps }: Tree): unknown =>
       .map(name => [name, { ...apps.get(name), version: null, versionInfo: null }]),
   )
 
-function check(t: Test, before: Tree, after: Tree, terms: Terms): void {
+function check(t: Test, before: Tree, after: Tree, terms: EditContext): void {
   const { apps, groups } = after
   for (const name of [...apps.keys(), ...groups.keys()]) {
     const around = groupsAround(name)

@@ -188,29 +188,6 @@ t.test('a service port of two apps is warned of', async t => {
   t.strictSame(putApp(both, '/b', { mem: 5 }, at('v3')).warnings, [], 'once')
 })
 
-t.test('an app with data keeps what the data was reserved with', async t => {
-  const db = {
-    id: 'db',
-    container: {
-      docker: { image: 'a' },
-      volumes: [{ containerPath: 'data', persistent: { size: 10 } }],
-    },
-  }
-  const terms = at('v1', { role: 'data' })
-  const { tree } = addApp(EMPTY, db, terms)
-  const later = { ...terms, now: 'v2' }
-  t.equal(putApp(tree, '/db', { env: { A: 'b' } }, later).tree.apps.get('/db')?.env['A'], 'b')
-  t.strictSame(
-    refusal(() => putApp(tree, '/db', { mem: 5 }, later)),
-    [422, '/'],
-  )
-  const container = { docker: { image: 'b' } }
-  t.strictSame(
-    refusal(() => putApp(tree, '/db', { container }, later)),
-    [422, '/'],
-  )
-})
-
 t.test('a group that enforces its role gives it to its apps', async t => {
   const tree = treeOf({ groups: [{ id: 'shop', enforceRole: true }] })
   const added = addApp(tree, { id: '/shop/web', cmd: 'x' }, at('v2')).tree

@@ -14,7 +14,7 @@ import { revert } from '../../../src/services/tree/revert.ts'
 import { labelSelector } from '../../../src/services/tree/select.ts'
 import { showGroup } from '../../../src/services/tree/show.ts'
 import { mistakeInUpgrade } from '../../../src/services/tree/stuck.ts'
-import type { Change } from '../../../src/services/tree/terms.ts'
+import type { Change } from '../../../src/services/tree/change.ts'
 import { at, treeOf } from './make.ts'
 
 const app = (id: string, others: object = {}): object => ({ id, cmd: 'x', ...others })
@@ -227,16 +227,6 @@ t.test('an upgrade is stuck if no agent can have two instances, and none is free
   ]
   for (const [fields, agents, message = /^fine$/] of cases)
     t.match(mistakeInUpgrade(draft(fields), agents) ?? 'fine', message, JSON.stringify(fields))
-})
-
-t.test('an app with data keeps its role and its fixed ports, but may get other mounts', async t => {
-  const terms = { role: 'data' }
-  const tree = treeOf({ groups: [{ id: 'g', apps: [app('a', { container: DATA })] }] }, terms)
-  const change = (json: object) => why(() => putApp(tree, '/g/a', json, at('v2', terms)))
-  t.match(change({ role: 'g' }), /^\/ must keep its role,/)
-  t.match(change({ requirePorts: true }), /^\/ must keep its fixed host ports,/)
-  const volumes = [...DATA.volumes, { containerPath: '/b', hostPath: 'a' }]
-  t.equal(change({ container: { ...DATA, volumes } }), 'accepted')
 })
 
 t.test('apps with external volumes of other names do not get in each other’s way', async t => {

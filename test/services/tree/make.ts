@@ -2,18 +2,18 @@
 
 import { emptyTree } from '../../../src/services/tree/edit.ts'
 import { putGroup } from '../../../src/services/tree/groups.ts'
-import type { Terms } from '../../../src/services/tree/terms.ts'
+import type { EditContext } from '../../../src/services/tree/change.ts'
 import { Invalid } from '../../../src/services/definition/invalid.ts'
 import type { Tree } from '../../../src/services/model/app.ts'
 
-export const at = (now: string, others: Partial<Terms> = {}): Terms => ({
+export const at = (now: string, others: Partial<EditContext> = {}): EditContext => ({
   role: '*',
   now,
   ...others,
 })
 
 /** A tree of version `v1` with what a group's definition says. */
-export const treeOf = (json: object, terms: Partial<Terms> = {}): Tree =>
+export const treeOf = (json: object, terms: Partial<EditContext> = {}): Tree =>
   putGroup(emptyTree('v0'), '/', json, at('v1', terms)).tree
 
 /** The status and the wrong places of a change that is refused. */

@@ -4,7 +4,7 @@ import type { ReadOptions, Warning } from '../definition/options.ts'
 import type { App, AppId, Tree, Version } from '../model/app.ts'
 import type { Range } from './service-ports.ts'
 
-export interface Terms extends Omit<ReadOptions, 'group'> {
+export interface EditContext extends Omit<ReadOptions, 'group'> {
   /** The version that the change makes. It is later than the tree's current version. */
   readonly now: Version
   /** Versions of apps and trees that are still stored, for rollbacks. */
@@ -12,6 +12,8 @@ export interface Terms extends Omit<ReadOptions, 'group'> {
     readonly app: (id: AppId, version: Version) => App | undefined
     readonly tree: (version: Version) => Tree | undefined
   }
+  /** The definitions that the app's instances run, the newest first. */
+  readonly running?: (id: AppId) => readonly App[]
   /** Range from which service ports are assigned; 10000 to 20000 if absent. */
   readonly servicePorts?: Range
   /** Upper bound of the number of agents. If it is given, more upgrades that could never end are refused. */
@@ -24,6 +26,6 @@ export interface Change {
   /** Apps that the change named, whether they differ or not. Removed apps are left out. */
   readonly ids: readonly AppId[]
   readonly warnings: readonly Warning[]
-  /** `Terms.agents` was absent, and could change the result. */
+  /** `EditContext.agents` was absent, and could change the result. */
   readonly needsAgents: boolean
 }

@@ -4,7 +4,7 @@ import type { Space } from '../../framework/packing.ts'
 import type { Attribute } from '../../messages/values.ts'
 import { formatRanges } from '../../resources/format.ts'
 import { normalise } from '../../resources/ranges.ts'
-import type { Instance } from '../model/instance.ts'
+import type { Instance } from './instance.ts'
 
 /** An instance has the same fields. */
 export type Site = Pick<Instance, 'agentId' | 'host' | 'region' | 'zone' | 'attributes'>

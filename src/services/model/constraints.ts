@@ -2,10 +2,9 @@
 
 import { messageOf } from '../../base/errors.ts'
 import type { Pattern } from '../../base/pattern/pattern.ts'
-import { type App, type Constraint, runsEverywhere } from '../model/app.ts'
-import { constraintPattern } from '../model/pattern.ts'
-import { AGENT, type Site, valueOf } from './site.ts'
-import type { Spread } from './spread.ts'
+import { type App, type Constraint } from './app.ts'
+import { constraintPattern } from './pattern.ts'
+import { type Site, valueOf } from './site.ts'
 
 /** Maximum number of match results that are cached for a pattern. */
 const MAX_KNOWN = 10_000
@@ -79,27 +78,4 @@ function compiled(text: string): Pattern | string {
   } catch (error) {
     return messageOf(error)
   }
-}
-
-/** Constraints that count instances, GROUP_BY excepted. In a round of offers they only become stricter. */
-export function taken(app: App, site: Site, spread: Spread): string | undefined {
-  if (runsEverywhere(app) && spread.counts(AGENT).has(site.agentId))
-    return 'this agent has its instance already'
-  const { constraints } = app
-  for (const [field, operator, wanted = ''] of constraints) {
-    const most = operator === 'UNIQUE' ? 1 : operator === 'MAX_PER' ? Number(wanted) : Infinity
-    const isFollowing = operator === 'CLUSTER' && wanted === ''
-    if (most === Infinity && !isFollowing) continue
-    const value = valueOf(site, field)!
-    const counts = spread.counts(field)
-    const count = counts.get(value) ?? 0
-    if (count >= most) {
-      return `${field} '${value}' has ${count} of at most ${most} instances (${operator})`
-    }
-    const [first] = isFollowing ? counts.keys() : []
-    if (first !== undefined && first !== value) {
-      return `all instances follow the first one, to ${field} '${first}'; this agent has '${value}'`
-    }
-  }
-  return undefined
 }

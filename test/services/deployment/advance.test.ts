@@ -1,11 +1,11 @@
 import t from 'tap'
 import type { App } from '../../../src/services/model/app.ts'
 import type { Deployment } from '../../../src/services/model/deployment.ts'
-import { advance, type Duty, type Progress } from '../../../src/services/reconcile/advance.ts'
-import type { Decision } from '../../../src/services/reconcile/decision.ts'
+import { advance, type AppTarget, type Progress } from '../../../src/services/deployment/advance.ts'
+import type { Decision } from '../../../src/services/model/decision.ts'
 import { failureOf } from '../../../src/services/reconcile/status.ts'
-import { counted, locking } from '../../../src/services/reconcile/records.ts'
-import { appOf, deploymentOf, instanceOf, NOW, V1, V2 } from './samples.ts'
+import { counted, locking } from '../../../src/services/deployment/records.ts'
+import { appOf, deploymentOf, instanceOf, NOW, V1, V2 } from '../reconcile/samples.ts'
 
 const db = appOf({ id: '/db' })
 const db2 = appOf({ id: '/db' }, V2)
@@ -31,7 +31,7 @@ const deployment = deploymentOf(
 
 const decisionOf = (isDone: boolean, fields: Partial<Decision> = {}): Decision => ({
   start: 0,
-  resume: [],
+  replicas: [],
   kill: [],
   expunge: [],
   forget: [],
@@ -48,7 +48,7 @@ function go(
   limits = {},
 ): Progress & { duties: string[] } {
   const duties = new Map<string, string>()
-  const look = ({ app, change }: Duty): Decision => {
+  const look = ({ app, change }: AppTarget): Decision => {
     duties.set(app.id, `${app.id} ${app.versionInfo.lastConfigChangeAt === V1 ? 1 : 2} ${change}`)
     return decisionOf(change === null || done.includes(app.id))
   }
@@ -73,7 +73,7 @@ t.test('each app is upgraded in its step, and kept as it is before and after', a
 })
 
 t.test('an upgraded app is judged with its earlier version; a new one has none', async t => {
-  const seen: Duty[] = []
+  const seen: AppTarget[] = []
   const atThird = { ...deployment, currentStep: 2 }
   advance(atThird, duty => (seen.push(duty), decisionOf(false)), NOW)
   const facts = new Map(seen.map(({ app, facts }) => [app.id, facts]))
@@ -82,7 +82,7 @@ t.test('an upgraded app is judged with its earlier version; a new one has none',
 })
 
 t.test('the deployment is looked at again when the first app wants that', async t => {
-  const look = ({ app }: Duty): Decision =>
+  const look = ({ app }: AppTarget): Decision =>
     decisionOf(false, app.id === '/db' ? { againAtMs: NOW + 7000 } : { againAtMs: NOW + 9000 })
   t.equal(advance(deployment, look, NOW).againAtMs, NOW + 7000)
   t.equal(advance(deployment, look, NOW, { timeoutMs: 5000 }).againAtMs, NOW + 5000)

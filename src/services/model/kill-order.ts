@@ -1,7 +1,7 @@
 // The order in which to kill an app's instances: the least useful first.
 
-import type { App } from '../model/app.ts'
-import { type Instance, isCurrent } from '../model/instance.ts'
+import type { App } from './app.ts'
+import { type Instance, isCurrent } from './instance.ts'
 
 /** The most useful state last. */
 const WORTH: readonly Instance['state'][] = [

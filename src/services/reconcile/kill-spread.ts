@@ -1,8 +1,11 @@
 // The order of kills when an app is scaled down.
 
-import type { App } from '../model/app.ts'
+import type { App, Operator } from '../model/app.ts'
 import type { Instance } from '../model/instance.ts'
-import { valueOf } from './site.ts'
+import { valueOf } from '../model/site.ts'
+
+/** An instance that returns from an unreachable agent may violate UNIQUE or MAX_PER. */
+const SPREADING = new Set<Operator>(['GROUP_BY', 'UNIQUE', 'MAX_PER'])
 
 /**
  * Orders instances of an app so that those killed first leave the others evenly spread, as GROUP_BY wants it. Ties keep their order. As for launches,
@@ -10,7 +13,7 @@ import { valueOf } from './site.ts'
  */
 export function rank(app: App, instances: readonly Instance[]): readonly Instance[] {
   return app.constraints
-    .filter(([, operator]) => operator === 'GROUP_BY')
+    .filter(([, operator]) => SPREADING.has(operator))
     .map(([field]) => ({ field, size: new Set(instances.map(it => valueOf(it, field))).size }))
     .toSorted((a, b) => b.size - a.size)
     .reduce((order, { field }) => fullestFirst(order, field), instances)

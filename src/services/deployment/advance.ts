@@ -2,22 +2,15 @@
 
 import { type App, type AppId, MAX_FAILURES, numberIn, TIMEOUT_SECONDS } from '../model/app.ts'
 import type { Action, Deployment } from '../model/deployment.ts'
-import type { Change, Decision, Facts } from './decision.ts'
+import type { Change, Decision, Facts } from '../model/decision.ts'
+import type { Limits } from '../state/settings.ts'
 
 /** The target state of one app at the present step of a deployment. */
-export interface Duty {
+export interface AppTarget {
   /** The definition in force. It is the old one until the deployment reaches the app's step. */
   readonly app: App
   readonly change: Change
   readonly facts: Pick<Facts, 'sinceMs' | 'before'>
-}
-
-/** When a deployment is given up. Without limits it goes on until somebody ends it. */
-export interface Limits {
-  /** `--deployment_max_failures`. An app's label overrides it. */
-  readonly maxFailures?: number
-  /** `--deployment_timeout`. An app's label, which is in seconds, overrides it. */
-  readonly timeoutMs?: number
 }
 
 export interface Progress {
@@ -43,17 +36,17 @@ export interface Progress {
  */
 export function advance(
   deployment: Deployment,
-  decide: (duty: Duty) => Decision,
+  decide: (target: AppTarget) => Decision,
   nowMs: number,
   limits: Limits = {},
 ): Progress {
   const { steps } = deployment
-  const turns = turnsOf(deployment)
+  const turns = stepsByApp(deployment)
   const decisions = new Map<AppId, Decision>()
   const look = (id: AppId, step: number): Decision | undefined => {
-    const duty = dutyFor(deployment, id, turns.get(id), step)
-    if (!duty) return undefined
-    const decision = decide(duty)
+    const target = targetFor(deployment, id, turns.get(id), step)
+    if (!target) return undefined
+    const decision = decide(target)
     decisions.set(id, decision)
     return decision
   }
@@ -67,8 +60,9 @@ export function advance(
   const next = step === deployment.currentStep ? deployment : { ...deployment, currentStep: step }
   const common = { deployment: next, decisions, back: {} }
   if (step === steps.length) return { ...common, state: 'done' }
-  const { reason, atMs } = givenUp(next, decisions, limits, nowMs)
-  if (reason !== undefined) return { ...common, state: 'failed', reason, back: wayBack(next) }
+  const { reason, atMs } = failureOf(next, decisions, limits, nowMs)
+  if (reason !== undefined)
+    return { ...common, state: 'failed', reason, back: rollbackTargets(next) }
   let againAtMs = atMs
   for (const decision of decisions.values()) {
     againAtMs = Math.min(againAtMs, decision.againAtMs ?? Infinity)
@@ -76,14 +70,14 @@ export function advance(
   return { ...common, state: 'running', ...(againAtMs !== Infinity && { againAtMs }) }
 }
 
-/** An app's action, and the index of its step. StartApplication does nothing, so it gets no `Turn`. */
-interface Turn {
+/** An app's action, and the index of its step. StartApplication does nothing, so it gets no `AppStep`. */
+interface AppStep {
   readonly step: number
   readonly action: Action['action']
 }
 
-function turnsOf({ steps }: Deployment): ReadonlyMap<AppId, Turn> {
-  const turns = new Map<AppId, Turn>()
+function stepsByApp({ steps }: Deployment): ReadonlyMap<AppId, AppStep> {
+  const turns = new Map<AppId, AppStep>()
   for (const [step, actions] of steps.entries()) {
     for (const { app, action } of actions) {
       if (action !== 'StartApplication') turns.set(app, { step, action })
@@ -99,27 +93,35 @@ const affected = ({ before, after }: Deployment): Set<AppId> =>
 const keptUntilStep = ({ before, kept = {} }: Deployment, id: AppId): App | null =>
   (Object.hasOwn(kept, id) ? kept[id] : before[id]) ?? null
 
+/** The apps whose steps the deployment has not completed. */
+export const unfinished = ({ steps, currentStep }: Deployment): ReadonlySet<AppId> =>
+  new Set(steps.slice(currentStep).flatMap(actions => actions.map(({ app }) => app)))
+
 /** For a deployment that replaces others: the definitions still in force for the apps whose steps the replaced ones had not reached. */
 export function keptFrom(
   replaced: readonly Deployment[],
   ids: readonly AppId[],
 ): Pick<Deployment, 'kept'> {
   const found = replaced.flatMap(deployment => {
-    const turns = turnsOf(deployment)
-    return ids
-      .filter(id => (turns.get(id)?.step ?? -1) > deployment.currentStep)
-      .map(id => [id, keptUntilStep(deployment, id)] as const)
+    const turns = stepsByApp(deployment)
+    return ids.flatMap(id => {
+      const step = turns.get(id)?.step ?? -1
+      if (step > deployment.currentStep) return [[id, keptUntilStep(deployment, id)] as const]
+      // A new app that was being started has no earlier definition to run meanwhile.
+      const isStarting = step === deployment.currentStep && !deployment.before[id]
+      return isStarting ? [[id, deployment.after[id] ?? null] as const] : []
+    })
   })
   return found.length === 0 ? {} : { kept: Object.fromEntries(found) }
 }
 
 /** Absent for an app that does not exist at this step. */
-function dutyFor(
+function targetFor(
   deployment: Deployment,
   id: AppId,
-  turn: Turn | undefined,
+  turn: AppStep | undefined,
   step: number,
-): Duty | undefined {
+): AppTarget | undefined {
   const { before, after, startedAtMs: sinceMs } = deployment
   const change = turn?.step === step ? turn.action : null
   const old =
@@ -131,7 +133,7 @@ function dutyFor(
 }
 
 /** The reason why the deployment has failed by now; otherwise the time at which it will time out. */
-function givenUp(
+function failureOf(
   deployment: Deployment,
   decisions: ReadonlyMap<AppId, Decision>,
   limits: Limits,
@@ -164,6 +166,6 @@ function givenUp(
   return { atMs }
 }
 
-function wayBack({ before }: Deployment): Readonly<Record<AppId, App>> {
+function rollbackTargets({ before }: Deployment): Readonly<Record<AppId, App>> {
   return Object.fromEntries(Object.entries(before).flatMap(([id, app]) => (app ? [[id, app]] : [])))
 }

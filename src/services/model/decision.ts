@@ -1,8 +1,8 @@
 // Decisions for one app at one time, as data.
 
-import type { App } from '../model/app.ts'
-import type { Action } from '../model/deployment.ts'
-import type { Failure, Instance } from '../model/instance.ts'
+import type { App } from './app.ts'
+import type { Action } from './deployment.ts'
+import type { Failure, Instance } from './instance.ts'
 
 /** How a deployment changes the app; null if the app is only maintained. */
 export type Change = Action['action'] | null
@@ -22,13 +22,12 @@ export interface Facts {
   readonly definitionOf?: (instance: Instance) => App | undefined
   /** Until when the back-off holds new instances (`Backoffs.until`). */
   readonly heldUntilMs?: number
-  /** Since when missing instances have looked for room (`Wanted.seeksRoomSinceMs`). */
-  readonly seeksRoomSinceMs?: number
-  /**
-   * For how long an instance without checks has to run until it counts in an upgrade. Default 0. With a limit of failures, a version that
-   * ends right after its start must not take the place of one that works.
-   */
-  readonly settleMs?: number
+  /** Since when missing instances have waited for an offer (`QueueEntry.unplacedSinceMs`). */
+  readonly unplacedSinceMs?: number
+  /** How long a new instance has to run before it counts in an upgrade. Default 0. */
+  readonly minReadyMs?: number
+  /** For apps with volumes: the replica that an instance runs, if it has volumes of the app. */
+  readonly replicaOf?: (instance: Instance) => number | undefined
   /** `--task_launch_timeout`. */
   readonly launchTimeoutMs?: number
   readonly rank?: Rank
@@ -48,15 +47,21 @@ export interface Kill {
   readonly failure?: Failure
 }
 
-export interface Decision {
-  /** Instances to place now. This number takes the place of the one decided before. */
+/** Instances to place now. They take the place of those decided before. */
+export interface Launches {
+  /** The number of instances, for an app without volumes. */
   readonly start: number
-  /** Resting instances that get a new task, each on its agent. They come in addition to `start`. */
-  readonly resume: readonly Instance[]
+  /** The replicas, for an app with volumes. */
+  readonly replicas: readonly number[]
+}
+
+export const launchCount = ({ start, replicas }: Launches): number => start + replicas.length
+
+export interface Decision extends Launches {
   readonly kill: readonly Kill[]
   /** Unreachable instances that are given up, as they are from now on. */
   readonly expunge: readonly Instance[]
-  /** Resting instances that are wiped, or whose app is removed. Their records are deleted, and their volumes and reservations are released. */
+  /** Resting instances that no replica needs. Their reservations are released; their volumes stay. */
   readonly forget: readonly Instance[]
   readonly isDone: boolean
   /** When to decide again, even if nothing has happened by then. */

@@ -6,7 +6,7 @@ import type { Deployment } from '../model/deployment.ts'
 import type { Failure } from '../model/instance.ts'
 
 /** Terminal states that a definition may be to blame for. A lost agent says nothing about the definition. */
-const BLAMED: ReadonlySet<TaskState> = new Set<TaskState>([
+export const BLAMED: ReadonlySet<TaskState> = new Set<TaskState>([
   'TASK_FAILED',
   'TASK_FINISHED',
   'TASK_ERROR',

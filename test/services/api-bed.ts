@@ -1,22 +1,18 @@
-// The API and the engine without a cluster: the test says what time it is, which offers come and which instances run.
+// The scheduler's functions without a cluster: the test says what time it is, which offers come and which instances run.
 
 import { bodyText, type HttpHandler, type HttpResponse } from '../../src/actors/http.ts'
 import type { BodyStream } from '../../src/actors/http-stream.ts'
 import { SeededRandom } from '../../src/base/random.ts'
 import type { Offer } from '../../src/messages/offer.ts'
 import { installRoutes } from '../../src/services/api/routes.ts'
-import { ServiceState } from '../../src/services/state/state.ts'
-import { Caretaker, type Errands } from '../../src/services/reconcile/reconciler.ts'
-import { Changes } from '../../src/services/deployment/deployments.ts'
-import type { Reply } from '../../src/services/reconcile/checker.ts'
-import { Desk } from '../../src/services/engine/desk.ts'
-import { Listeners } from '../../src/services/engine/listeners.ts'
-import { type Placed, Placements } from '../../src/services/placement/offers.ts'
-import type { ServiceEvent } from '../../src/services/state/context.ts'
-import { DEFAULT_SETTINGS, type Settings } from '../../src/services/state/settings.ts'
-import { OfferedAgents } from '../../src/services/state/offered-agents.ts'
 import type { App } from '../../src/services/model/app.ts'
 import type { Instance } from '../../src/services/model/instance.ts'
+import { type OfferRound, useOffers } from '../../src/services/placement/offers.ts'
+import { type Effects, reconcile } from '../../src/services/reconcile/reconciler.ts'
+import { newContext, type ServiceContext } from '../../src/services/state/context.ts'
+import type { ServiceEvent } from '../../src/services/state/events.ts'
+import { DEFAULT_SETTINGS, type Settings } from '../../src/services/state/settings.ts'
+import { ServiceState } from '../../src/services/state/state.ts'
 import { instanceOf, NOW } from './reconcile/samples.ts'
 
 export const WEB = { id: '/web', cmd: 'serve', cpus: 0.1, mem: 32 }
@@ -31,18 +27,13 @@ export interface Answer {
   readonly json: any
 }
 
-export class Office {
+export class ApiBed {
   nowMs = NOW
   masterPage: string | undefined = 'http://master:5050/'
   agentCount: number | undefined
   resigned = 0
-  readonly books = new ServiceState(new Map())
-  readonly agents = new OfferedAgents()
-  readonly caretaker: Caretaker
-  readonly changes: Changes
-  readonly placements: Placements
-  readonly desk: Desk
-  readonly responses = new Map<string, Reply>()
+  readonly state = new ServiceState(new Map())
+  readonly s: ServiceContext
   /** Arguments of each change of the log's level. */
   readonly levels: unknown[][] = []
   readonly streams: { readonly written: string[]; readonly close: () => void }[] = []
@@ -51,33 +42,34 @@ export class Office {
   readonly #routes = new Map<string, HttpHandler>()
 
   constructor(given: Partial<Settings> = {}) {
-    const settings = { ...DEFAULT_SETTINGS, ...given }
-    const { books, agents, responses } = this
-    const caretaker = new Caretaker(books, settings, agents)
-    const changes = new Changes(books, settings)
-    const placements = new Placements(books, settings, new SeededRandom(1), agents)
-    this.caretaker = caretaker
-    this.changes = changes
-    this.placements = placements
     const flags = { zk: 'zk://a/b', zk_timeout: 5, mesos_zk: 1 }
-    let deployments = 0
-    this.desk = new Desk({
-      ...{ books, caretaker, changes, placements, responses },
-      listeners: new Listeners(() => this.nowMs),
-      log: { level: 'info', setLevel: (...change) => this.levels.push(change) },
-      nowMs: () => this.nowMs,
-      uuid: () => `d${++deployments}`,
-      about: () => ({
-        ...{ name: 'marathon', version: '1', leader: '[::1]:8080', flags },
-        masterPage: this.masterPage,
-      }),
-      settle: async () => void this.settle(),
-      countAgents: async () => this.agentCount,
-      seeAgents: async () => {},
-      resign: () => this.resigned++,
-    })
-    this.desk.listen(event => this.#events.push(event))
-    installRoutes(this.desk, {
+    const ignore = () => {}
+    // Deployments are called d1, d2 and so on.
+    let ids = 0
+    const random = Object.assign(new SeededRandom(1), { uuid: () => `d${++ids}` })
+    this.s = newContext(
+      this.state,
+      { ...DEFAULT_SETTINGS, ...given },
+      {
+        log: { info: ignore, warn: ignore, error: ignore },
+        logControl: { level: 'info', setLevel: (...change) => this.levels.push(change) },
+        random,
+        now: () => this.nowMs,
+        about: () => ({
+          name: 'marathon',
+          version: '1',
+          leader: '[::1]:8080',
+          flags,
+          masterPage: this.masterPage,
+        }),
+        commit: async () => void this.settle(),
+        countAgents: async () => this.agentCount,
+        refreshOffers: async () => {},
+        resign: () => this.resigned++,
+      },
+    )
+    this.s.events.add(event => this.#events.push(event))
+    installRoutes(this.s, {
       route: (path, _, handler) => this.#routes.set(path, handler),
       open: close => {
         const written: string[] = []
@@ -87,20 +79,17 @@ export class Office {
     })
   }
 
-  /** A round of upkeep. */
-  settle(): Errands {
-    const errands = this.caretaker.settle(this.nowMs)
-    this.kills.push(...errands.kills)
-    this.desk.tell(...errands.events)
-    return errands
+  /** A round of reconciliation. */
+  settle(): Effects {
+    const effects = reconcile(this.s)
+    this.kills.push(...effects.kills)
+    this.s.events.emit(...effects.events)
+    return effects
   }
 
   /** A round of offers. */
-  offer(...offers: readonly Offer[]): Placed {
-    const spaces = this.agents.offered(offers, this.nowMs)
-    const placed = this.placements.place(spaces, this.caretaker.queue, this.nowMs)
-    for (const [id, left] of placed.left) this.caretaker.placed(id, left)
-    return placed
+  offer(...offers: readonly Offer[]): OfferRound {
+    return useOffers(this.s, this.s.agents.offered(offers, this.nowMs))
   }
 
   /** The events since the last call. */
@@ -109,7 +98,7 @@ export class Office {
   }
 
   app(id = '/web'): App {
-    return this.books.tree.apps.get(id)!
+    return this.state.tree.apps.get(id)!
   }
 
   /** Adds an app whose instances run, one for each of `instances`. They are named `web-0`, `web-1` and so on. */
@@ -128,8 +117,8 @@ export class Office {
 
   put(fields: Partial<Instance>): void {
     const instance = instanceOf(fields)
-    this.books.put(instance)
-    this.caretaker.changed(instance.appId)
+    this.state.put(instance)
+    this.s.dirty.add(instance.appId)
   }
 
   /** `line`: method and path. A body that is no text is sent as JSON. */

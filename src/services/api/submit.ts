@@ -1,0 +1,58 @@
+// Carries out the requests that change the desired state.
+
+import type { HttpRequest } from '../../actors/http.ts'
+import { editContext, type StartedDeployment, startDeployment } from '../deployment/deployments.ts'
+import type { Tree } from '../model/app.ts'
+import type { ServiceContext } from '../state/context.ts'
+import type { Change, EditContext } from '../tree/change.ts'
+import { isSet } from './answers.ts'
+
+export type Edit = (tree: Tree, context: EditContext) => Change
+
+/** Calls `use` with the edit of the present tree, in the same turn. Rejects with `Invalid`. */
+export async function withChange<T>(
+  s: ServiceContext,
+  request: HttpRequest,
+  edit: Edit,
+  use: (change: Change) => T | Promise<T>,
+): Promise<T> {
+  // With `?strict=true` a definition is refused for what is otherwise only warned of.
+  const context = (): EditContext => ({ ...editContext(s), strict: isSet(request, 'strict') })
+  const change = edit(s.state.tree, context())
+  if (!change.needsAgents) return use(change)
+  // Without any agents there is nothing to be learned from their number.
+  const agents = (await s.countAgents()) || Infinity
+  // The tree may have changed meanwhile.
+  return use(edit(s.state.tree, { ...context(), agents }))
+}
+
+export interface SubmitOptions {
+  readonly force?: boolean
+  /** Further changes of the state, which are stored with the deployment. Gets the former tree. */
+  readonly also?: (before: Tree) => void
+}
+
+/** Resolves when the change is stored. Rejects with `Invalid` or `Locked`, and changes nothing. */
+export function submit(
+  s: ServiceContext,
+  request: HttpRequest,
+  edit: Edit,
+  { force = isSet(request, 'force'), also }: SubmitOptions = {},
+): Promise<StartedDeployment> {
+  return withChange(s, request, edit, change => {
+    const before = s.state.tree
+    const started = startDeployment(s, change, { force })
+    also?.(before)
+    return committed(s, started)
+  })
+}
+
+/** Stores the state, and then emits the deployment's events. */
+export async function committed<T extends Pick<StartedDeployment, 'events'>>(
+  s: ServiceContext,
+  started: T,
+): Promise<T> {
+  await s.commit()
+  for (const event of started.events) s.events.emit(event)
+  return started
+}

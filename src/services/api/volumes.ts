@@ -1,0 +1,133 @@
+// /v2/volumes: persistent volumes, used or not. Marathon has no such route.
+
+import * as v from 'valibot'
+import { type HttpRequest, type HttpResponse, json, methodNotAllowed } from '../../actors/http.ts'
+import { DEFAULT_ROLE } from '../../resources/roles.ts'
+import { fields, text, whole } from '../definition/fields.ts'
+import { Invalid } from '../definition/invalid.ts'
+import { parse } from '../definition/parse.ts'
+import { Problems } from '../definition/problems.ts'
+import type { App } from '../model/app.ts'
+import { isReachable } from '../model/instance.ts'
+import { siteOf } from '../model/site.ts'
+import { persistenceId, type VolumeRecord, volumeNameProblem } from '../model/volume.ts'
+import type { ServiceContext } from '../state/context.ts'
+import {
+  assertUnused,
+  attachVolume,
+  claimants,
+  destroyVolumes,
+  forgetVolume,
+} from '../volumes/lifecycle.ts'
+import { answer, isSet, jsonBodyOf, notFound } from './answers.ts'
+import { timeOf } from './show.ts'
+
+const NewVolume = fields({ name: text, agentId: text, size: whole(1, Number.MAX_SAFE_INTEGER) })
+const Attachment = fields({ name: text, replica: whole() })
+
+/** `rest`: the path after `/v2/volumes`. */
+export async function volumes(
+  s: ServiceContext,
+  request: HttpRequest,
+  rest: string,
+): Promise<HttpResponse> {
+  const { method } = request
+  const id = rest.replaceAll('/', '')
+  if (id === '') {
+    if (method === 'POST') return create(s, request)
+    if (method !== 'GET') return methodNotAllowed(['GET', 'POST'], method)
+    const apps = claimants(s)
+    return json({ volumes: s.state.volumes.all().map(volume => show(s, volume, apps)) })
+  }
+  const volume = s.state.volumes.get(id)
+  if (!volume) return notFound(`Volume '${id}'`)
+  if (method === 'GET') return json({ volume: show(s, volume) })
+  if (method === 'PUT') {
+    const { name = volume.name, replica = 0 } = read(s, Attachment, request)
+    attachVolume(s, volume, name, replica)
+  } else if (method === 'DELETE') {
+    assertUnused(s, volume)
+    destroyVolumes(s, [volume])
+  } else return methodNotAllowed(['GET', 'PUT', 'DELETE'], method)
+  const shown = show(s, s.state.volumes.get(id)!)
+  if (method === 'DELETE' && isSet(request, 'force')) forgetVolume(s, volume)
+  await s.commit()
+  return answer(method === 'PUT' ? 200 : 202, { volume: shown })
+}
+
+/** Reads a body, whose `name` becomes absolute. Throws `Invalid`. */
+function read<S extends typeof NewVolume | typeof Attachment>(
+  s: ServiceContext,
+  schema: S,
+  request: HttpRequest,
+): v.InferOutput<S> {
+  const problems = new Problems()
+  const given = parse(schema as typeof Attachment, jsonBodyOf(request), problems)
+  const { name } = given
+  // Unnamed volumes have names that no definition may give.
+  const isKnown = name !== undefined && (claimants(s).has(name) || s.state.volumes.named(name)[0])
+  const problem = name === undefined || isKnown ? undefined : volumeNameProblem(name)
+  if (problem !== undefined) problems.add('/name', problem)
+  problems.settle(true)
+  const absolute = name === undefined || name.startsWith('/') ? {} : { name: `/${name}` }
+  return { ...given, ...absolute } as v.InferOutput<S>
+}
+
+/** Creates an empty volume that no app uses until it is attached. */
+async function create(s: ServiceContext, request: HttpRequest): Promise<HttpResponse> {
+  const { name, agentId, size } = read(s, NewVolume, request)
+  const { role } = s.settings
+  if (name === undefined || agentId === undefined || size === undefined)
+    throw new Invalid(422, 'A volume needs "name", "agentId" and "size" (in MiB).')
+  if (role === DEFAULT_ROLE)
+    throw new Invalid(422, 'Volumes are reserved for a role: start with --mesos_role.')
+  const offered = () => [...s.agents].find(({ offer }) => offer.agent_id.value === agentId)
+  if (!offered()) await s.refreshOffers()
+  const space = offered()
+  if (!space)
+    throw new Invalid(409, `The agent ${agentId} offers nothing: it is away, full or drained.`)
+  const app = claimants(s).get(name)
+  const claim = app && s.state.volumes.claims(app).find(it => it.name === name)
+  const path = claim?.containerPath ?? name.split(/[/:]/).at(-1)!
+  const volume: VolumeRecord = {
+    id: persistenceId(
+      app?.id ?? name.split(':')[0]!.slice(0, 100),
+      path.slice(0, 100),
+      s.random.uuid(),
+    ),
+    name,
+    phase: 'creating',
+    sizeMb: size,
+    role,
+    site: siteOf(space),
+    createdAtMs: s.now(),
+    isBlank: true,
+  }
+  s.state.volumes.put(volume)
+  s.volumeRequests.set(volume.id, { type: 'root', constraints: [], ...claim?.persistent, size })
+  s.needsOffers = true
+  await s.commit()
+  return answer(201, { volume: show(s, volume) })
+}
+
+function show(
+  s: ServiceContext,
+  { id, name, replica, phase, sizeMb, role, site, createdAtMs }: VolumeRecord,
+  apps: ReadonlyMap<string, App> = claimants(s),
+): Readonly<Record<string, unknown>> {
+  const task = s.state.usersOf(id).find(isReachable)
+  const app = replica === undefined ? undefined : apps.get(name)
+  return {
+    id,
+    name,
+    replica: replica ?? null,
+    size: sizeMb,
+    role,
+    agentId: site.agentId,
+    host: site.host,
+    createdAt: timeOf(createdAtMs),
+    state: phase === 'created' ? (task ? 'in-use' : 'available') : phase,
+    appId: app?.id ?? null,
+    taskId: task?.taskId ?? null,
+  }
+}

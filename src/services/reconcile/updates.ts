@@ -1,0 +1,87 @@
+// Applies what is learned about instances to the state: statuses of tasks, and results of checks.
+
+import { isTerminal, type TaskStatus } from '../../messages/status.ts'
+import { BLAMED, counted } from '../deployment/records.ts'
+import { type App, agentChecks } from '../model/app.ts'
+import { healthySinceMs } from '../model/health.ts'
+import { instanceOfTask } from '../model/ids.ts'
+import { type Failure, type Instance, resting } from '../model/instance.ts'
+import { failedChecks } from '../state/check-events.ts'
+import type { ServiceContext } from '../state/context.ts'
+import { healthChanged, instanceChanged, type ServiceEvent, statusUpdate } from '../state/events.ts'
+import { HEALTHY_RUN_MS } from '../state/failure-history.ts'
+import { applyStatus } from './status.ts'
+
+export interface Update {
+  /** The instance as it is now; absent if it is unknown, or has ended. */
+  readonly instance?: Instance | undefined
+  /** Whether the status is of a task that must not run. */
+  readonly kill: boolean
+  readonly events: readonly ServiceEvent[]
+}
+
+export function applyUpdate(s: ServiceContext, status: TaskStatus): Update {
+  const { task_id, state, message = '' } = status
+  const id = instanceOfTask(task_id.value)
+  const before = id === undefined ? undefined : s.state.instances.get(id)
+  if (!before) {
+    const isOver = isTerminal(state) || state === 'TASK_UNREACHABLE' || state === 'TASK_UNKNOWN'
+    const instanceId = id ?? task_id.value
+    return {
+      kill: !isOver,
+      events: [{ eventType: 'unknown_instance_terminated_event', instanceId }],
+    }
+  }
+  const nowMs = s.now()
+  const app = s.state.definitionOf(before)
+  const checks = app ? agentChecks(app) : []
+  const { instance, kill, failure, delay } = applyStatus(before, status, nowMs, checks)
+  if (instance) s.state.put(instance)
+  else s.state.remove(before)
+  if (failure) recordFailure(s, before, failure)
+  if (app && delay === 'grow') s.backoffs.failed(app, nowMs, before.version)
+  if (delay === 'reset') s.backoffs.reset(before.appId)
+  s.dirty.add(before.appId)
+  const shown = instance ?? { ...before, state }
+  const events = [statusUpdate(shown, message), instanceChanged(shown)]
+  return { instance, kill, events: events.concat(healthEvents(app, before, shown)) }
+}
+
+/** Applies the result of a health or readiness check that the leader did itself. */
+export function applyCheck(s: ServiceContext, before: Instance, after: Instance): void {
+  s.state.put(after)
+  s.dirty.add(after.appId)
+  s.events.emit(...healthEvents(s.state.definitionOf(before), before, after))
+}
+
+/** The master has killed all tasks with the framework. Volumes and reservations have stayed. */
+export function forgetTasks({ state }: ServiceContext): void {
+  state.frameworkId = undefined
+  for (const instance of state.instances.values()) {
+    if (instance.localVolumes.length === 0) state.remove(instance)
+    else state.put(resting(instance, 'TASK_KILLED'))
+  }
+}
+
+/** Counts a failure against the instance's version, its agent, and the deployment of that version. */
+export function recordFailure(s: ServiceContext, instance: Instance, failure: Failure): void {
+  const { state } = s
+  state.failed(failure)
+  for (const deployment of state.deployments.values())
+    state.putDeployment(counted(deployment, failure))
+  const app = state.tree.apps.get(instance.appId)
+  if (app?.versionInfo.lastConfigChangeAt !== instance.version || !BLAMED.has(failure.state)) return
+  const isEarly = failure.atMs < (healthySinceMs(app, instance) ?? Infinity) + HEALTHY_RUN_MS
+  s.failures.failed(instance, isEarly, failure.atMs)
+}
+
+function healthEvents(app: App | undefined, before: Instance, after: Instance): ServiceEvent[] {
+  const { health } = after
+  const wasAlive = before.health.every(result => result?.alive)
+  const isAlive = health.every(result => result?.alive)
+  const isNews = health.length > 0 && (wasAlive !== isAlive || before.health.length === 0)
+  return [
+    ...(app ? failedChecks(app, before, after) : []),
+    ...(isNews ? healthChanged({ ...before, health }, isAlive) : []),
+  ]
+}

@@ -1,0 +1,113 @@
+// What a change of definitions means for volumes. No such change deletes one.
+
+import { parentOf } from '../definition/ids.ts'
+import { Problems } from '../definition/problems.ts'
+import type { App, AppId, Tree } from '../model/app.ts'
+import { type Claim, unnamedVolume } from '../model/volume.ts'
+import type { ServiceState } from '../state/state.ts'
+
+export interface VolumeChange {
+  readonly app: AppId
+  readonly name: string
+  /** `use`: the app gets existing data that it did not have. `keep`: no app claims it any more. */
+  readonly action: 'create' | 'use' | 'resize' | 'keep'
+  readonly size: number
+  readonly sizeBefore?: number
+}
+
+export interface VolumePlan {
+  /** New names by former names, for unnamed volumes to which a definition now gives a name. */
+  readonly renames: ReadonlyMap<string, string>
+  readonly changes: readonly VolumeChange[]
+}
+
+/** `changed`: the apps that differ in `next`. Throws `Invalid` if their claims cannot be met. */
+export function planVolumes(
+  state: ServiceState,
+  next: Tree,
+  changed: readonly AppId[],
+): VolumePlan {
+  const claimsIn = ({ apps }: Tree, id: AppId): readonly Claim[] => {
+    const app = apps.get(id)
+    return app ? state.volumes.claims(app) : []
+  }
+  const renames = new Map<string, string>()
+  const changes: VolumeChange[] = []
+  if (!changed.some(id => claimsIn(next, id).length + claimsIn(state.tree, id).length > 0))
+    return { renames, changes }
+  const owners = new Map<string, AppId[]>()
+  for (const id of next.apps.keys())
+    for (const { name } of claimsIn(next, id)) owners.set(name, [...(owners.get(name) ?? []), id])
+
+  const problems = new Problems()
+  const refuse = (message: string): void => problems.add('/container/volumes', message)
+  for (const app of changed.flatMap(id => next.apps.get(id) ?? [])) {
+    const before = claimsIn(state.tree, app.id)
+    for (const claim of claimsIn(next, app.id)) {
+      const { name, persistent } = claim
+      const users = owners.get(name)!
+      if (users.length > 1)
+        refuse(`must not claim the volume ${name} twice, but ${users.join(' and ')} do`)
+      const candidates = predecessors(state, app, claim).filter(former => !owners.has(former))
+      if (candidates.length > 1) {
+        refuse(
+          `may mean the data of ${candidates.join(' or ')} by ${name}: choose with 'mesos volume attach VOLUME ${name}'`,
+        )
+      }
+      const [source = name] = candidates
+      if (source !== name) renames.set(source, name)
+      const existing = state.volumes
+        .named(source)
+        .find(({ replica, migration }) => replica !== undefined || migration === 'pending')
+      const old = before.find(it => it.name === source)
+      const common = { app: app.id, name, size: persistent.size }
+      if (!existing) {
+        if (!old) changes.push({ ...common, action: 'create' })
+        continue
+      }
+      if (existing.role !== app.role) {
+        problems.add(
+          '/role',
+          `must be "${existing.role}", for which the volume ${name} is reserved: to change the role, restore a backup under another name`,
+        )
+      }
+      if (old && old.persistent.type !== persistent.type) {
+        refuse(
+          `must keep the type "${old.persistent.type}" of the volume ${name}: to change disks, restore a backup under another name`,
+        )
+      }
+      if (!old) changes.push({ ...common, action: 'use', size: existing.sizeMb })
+      const sizeBefore = old?.persistent.size ?? existing.sizeMb
+      if (persistent.type !== 'mount' && sizeBefore !== persistent.size)
+        changes.push({ ...common, action: 'resize', sizeBefore })
+      else if (persistent.size > existing.sizeMb && sizeBefore !== persistent.size)
+        refuse(`must not enlarge the volume ${name}: it is a whole disk of ${existing.sizeMb} MiB`)
+    }
+  }
+  problems.settle()
+  for (const app of changed) {
+    for (const { name } of claimsIn(state.tree, app)) {
+      const [kept] = state.volumes.named(name)
+      if (kept && !owners.has(name) && !renames.has(name))
+        changes.push({ app, name, action: 'keep', size: kept.sizeMb })
+    }
+  }
+  return { renames, changes }
+}
+
+/**
+ * The unnamed volumes whose data a name without volumes takes over: the app's own at that path, or
+ * else migrated ones of other apps in its group, since Compose files could not name volumes then.
+ */
+function predecessors({ volumes }: ServiceState, app: App, claim: Claim): readonly string[] {
+  if (claim.persistent.name === undefined || volumes.named(claim.name).length > 0) return []
+  const own = unnamedVolume(app.id, claim.containerPath)
+  if (volumes.named(own).length > 0) return [own]
+  const suffix = unnamedVolume('', claim.containerPath)
+  const names = volumes
+    .all()
+    .filter(({ migration, name }) => migration !== undefined && name.endsWith(suffix))
+    .map(({ name }) => name)
+    .filter(name => parentOf(name.slice(0, -suffix.length)) === parentOf(app.id))
+  return [...new Set(names)]
+}

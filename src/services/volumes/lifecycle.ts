@@ -1,0 +1,174 @@
+// Changes of volume records. The operations on agents follow from them with the next offers.
+//
+//   creating ──agent confirms──▶ created ──request──▶ destroying ──agent confirms──▶ (no record)
+//       └── not confirmed in time, or the operation failed ──▶ (no record)
+
+import { minutes } from '../../base/duration.ts'
+import { isFinal, type OperationStatus } from '../../messages/operation.ts'
+import { Invalid } from '../definition/invalid.ts'
+import type { App, AppId } from '../model/app.ts'
+import { isReachable } from '../model/instance.ts'
+import { operationId, type VolumeRecord } from '../model/volume.ts'
+import type { ServiceContext } from '../state/context.ts'
+
+/** A volume that its agent has not confirmed by then has no data, and is created again elsewhere. */
+const CREATE_TIMEOUT_MS = minutes(1)
+
+/** The apps that claim volumes, by the volumes' names. */
+export function claimants({ state }: ServiceContext): ReadonlyMap<string, App> {
+  return new Map(
+    [...state.tree.apps.values()].flatMap(app =>
+      state.volumes.claims(app).map(({ name }) => [name, app] as const),
+    ),
+  )
+}
+
+/** Has the apps reconciled that use or claim these volumes. */
+export function volumesChanged(s: ServiceContext, volumes: readonly VolumeRecord[]): void {
+  if (volumes.length === 0) return
+  const apps = claimants(s)
+  for (const { id, name } of volumes) {
+    const app = apps.get(name)
+    if (app) s.dirty.add(app.id)
+    for (const { appId } of s.state.usersOf(id)) s.dirty.add(appId)
+  }
+  s.needsOffers = true
+}
+
+/** Throws `Invalid` if a task uses the volume. */
+export function assertUnused({ state }: ServiceContext, { id, name }: VolumeRecord): void {
+  const user = state.usersOf(id).find(isReachable)
+  if (!user) return
+  throw new Invalid(
+    409,
+    `The volume ${name} is in use by ${user.appId} on ${user.host}. Scale that app to 0 first.`,
+  )
+}
+
+/** Gives up the tasks on a volume whose agent is away. They are killed if it returns. */
+function abandonUsers({ state }: ServiceContext, { id }: VolumeRecord): void {
+  for (const user of state.usersOf(id))
+    if (user.state === 'TASK_UNREACHABLE') state.put({ ...user, goal: 'expunge' })
+}
+
+/** The only way to delete data. Each agent does it when no task uses the volume any more. */
+export function destroyVolumes(s: ServiceContext, volumes: readonly VolumeRecord[]): void {
+  for (const { id } of volumes) {
+    const volume = s.state.volumes.get(id)
+    if (!volume) continue
+    const { replica: _replica, migration: _migration, ...rest } = volume
+    s.log.info({ volume: id, name: volume.name, host: volume.site.host }, 'destroying a volume')
+    abandonUsers(s, volume)
+    s.state.volumes.put({ ...rest, phase: 'destroying' })
+  }
+  volumesChanged(s, volumes)
+}
+
+/** Removes the record. If an agent still has the volume and offers it, it is listed as unused. */
+export function forgetVolume(s: ServiceContext, volume: VolumeRecord): void {
+  const { state } = s
+  volumesChanged(s, [volume])
+  for (const user of state.usersOf(volume.id)) {
+    const localVolumes = user.localVolumes.filter(it => it.persistenceId !== volume.id)
+    state.put({ ...user, localVolumes })
+  }
+  state.volumes.remove(volume.id)
+  s.relocations.delete(volume.id)
+}
+
+/** Makes the volume this replica of this name. The volume that it displaces is kept, unused. */
+export function attachVolume(
+  s: ServiceContext,
+  volume: VolumeRecord,
+  name: string,
+  replica: number,
+): void {
+  const { state } = s
+  if (volume.phase !== 'created')
+    throw new Invalid(409, `The volume ${volume.id} cannot be attached: it is ${volume.phase}.`)
+  const displaced = state.volumes.replica(name, replica)
+  const affected = displaced && displaced !== volume ? [volume, displaced] : [volume]
+  for (const each of affected) assertUnused(s, each)
+  volumesChanged(s, [...affected, { ...volume, name }])
+  for (const each of displaced === volume ? [] : affected) {
+    abandonUsers(s, each)
+    // Their reservations may be on another agent than the replica's volumes from now on.
+    for (const user of state.usersOf(each.id)) if (user.goal === 'rest') state.remove(user)
+  }
+  if (displaced) state.volumes.assign(displaced, undefined)
+  // Attaching also says that the volume has the right data, wherever it is offered from now on.
+  const { isBlank: _isBlank, copies: _copies, ...rest } = volume
+  state.volumes.assign({ ...rest, name }, replica)
+  s.log.info({ volume: volume.id, name, replica }, 'volume attached')
+}
+
+/** Renumbers the app's replicas so that these are the highest, which a scale-down stops. */
+export function moveReplicasLast(s: ServiceContext, app: App, chosen: ReadonlySet<number>): void {
+  const { volumes } = s.state
+  const first = app.instances - chosen.size
+  const lower = [...chosen].filter(replica => replica < first)
+  for (let high = first; lower.length > 0; high++) {
+    if (chosen.has(high)) continue
+    const low = lower.pop()!
+    for (const { name } of volumes.claims(app)) {
+      const [stopped, staying] = [volumes.replica(name, low), volumes.replica(name, high)]
+      if (stopped) volumes.assign(stopped, high)
+      if (staying) volumes.assign(staying, low)
+    }
+  }
+}
+
+/** The volumes that go with an app. Those that were detached from it stay until they are named. */
+export function volumesOfApp({ state }: ServiceContext, app: App): readonly VolumeRecord[] {
+  const names = new Set(state.volumes.claims(app).map(({ name }) => name))
+  return state.volumes
+    .all()
+    .filter(({ name }) => names.has(name) || isUnnamedOf(app.id, name))
+    .filter(({ replica, migration }) => replica !== undefined || migration === 'pending')
+}
+
+export const isUnnamedOf = (app: AppId, name: string): boolean => name.startsWith(`${app}:`)
+
+/** Forgets volumes that were not confirmed in time. Returns when the next one is due. */
+export function expireUnconfirmed(s: ServiceContext, nowMs: number): number {
+  let nextMs = Infinity
+  for (const volume of s.state.volumes.all()) {
+    if (volume.phase !== 'creating') continue
+    const dueMs = volume.createdAtMs + CREATE_TIMEOUT_MS
+    if (nowMs >= dueMs || nowMs < volume.createdAtMs) forgetVolume(s, volume)
+    else nextMs = Math.min(nextMs, dueMs)
+  }
+  return nextMs
+}
+
+/** Applies the result of a CREATE or DESTROY. */
+export function applyOperationStatus(s: ServiceContext, status: OperationStatus): void {
+  const { operation_id: { value: id } = {}, state, message = state } = status
+  if (!isFinal(state)) return
+  const isFinished = state === 'OPERATION_FINISHED'
+  for (const volume of s.state.volumes.all()) {
+    const { phase, name, site } = volume
+    if (phase === 'destroying' && id === operationId('destroy', volume)) {
+      if (isFinished) forgetVolume(s, volume)
+      else s.log.warn({ volume: volume.id, reason: message }, 'a volume was not destroyed')
+    } else if (volume.isBlank && phase !== 'created' && id === operationId('create', volume)) {
+      if (!isFinished) createFailed(s, volume, `${name} on ${site.host}: ${message}`)
+      else if (phase === 'creating') s.state.volumes.put({ ...volume, phase: 'created' })
+    }
+  }
+}
+
+function createFailed(s: ServiceContext, volume: VolumeRecord, reason: string): void {
+  s.log.warn({ volume: volume.id, reason }, 'a volume was not created')
+  const nowMs = s.now()
+  for (const instance of s.state.usersOf(volume.id)) {
+    const { appId, taskId, agentId, host, version } = instance
+    const message = `Cannot create the volume ${reason}`
+    const failure = { appId, taskId, agentId, host, version, message, atMs: nowMs }
+    s.state.failed({ ...failure, state: 'TASK_DROPPED' })
+    s.failures.failed(instance, true, nowMs)
+    const app = s.state.definitionOf(instance)
+    if (app) s.backoffs.failed(app, nowMs, version)
+  }
+  forgetVolume(s, volume)
+}
