@@ -1,6 +1,7 @@
 // An agent tells the master what it can run.
 
 import t from 'tap'
+import { listNetworks } from '../../src/agent/containers/networks/configs.ts'
 import { scene } from './world.ts'
 
 t.test('an agent that restarts with other flags keeps its id, and reports them', async t => {
@@ -39,4 +40,10 @@ t.test('CNI networks are reported again when they change', async t => {
     s.master.reregistrations.map(({ container_support }) => container_support?.slice(2)),
     [['cni:a', 'cni:b'], ['cni:*']],
   )
+})
+
+t.test('networks are listed by the names in their files, without broken files', async t => {
+  const config = (name: string) => JSON.stringify({ cniVersion: '0.4.0', name, type: 'bridge' })
+  const directory = t.testdir({ '1.conf': config('b'), '2.conf': config('a'), '3.conf': '{' })
+  t.strictSame(await listNetworks(directory), ['a', 'b'])
 })

@@ -35,7 +35,9 @@ t.test('each owner has its own count', async t => {
       todo: String.raw`Read its output: mesos task logs 'web'\''s'`,
     },
   ])
-  const batch = ['t1', 't2'].map(name => task(name, 'a', { framework: 'spark' }))
+  const batch = ['t1', 't2'].map(name =>
+    task(name, 'a', { framework: 'spark', framework_id: name }),
+  )
   t.strictSame(blamed(batch), ['spark'], 'another framework is one owner')
 })
 

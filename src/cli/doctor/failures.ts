@@ -85,10 +85,11 @@ function ownerFinding(tasks: readonly ListedTask[]): Finding {
 
 const reasonOf = ({ message, state }: ListedTask): string => whyEnded({ message, reason: state })
 
-const programOf = ({ framework_id, name }: ListedTask): string => `${framework_id} ${name}`
+/** Frameworks count by name, because each run of a command such as `mesos execute` has a new id. */
+const programOf = ({ framework, name }: ListedTask): string => `${framework} ${name}`
 
 const ownerOf = (task: ListedTask): string =>
-  schedulerKind(task.framework) ? programOf(task) : task.framework_id
+  schedulerKind(task.framework) ? programOf(task) : task.framework
 
 function groups(tasks: readonly ListedTask[], keyOf: (task: ListedTask) => string): ListedTask[][] {
   const byKey = new Map<string, ListedTask[]>()

@@ -77,19 +77,20 @@ export function frameworkFinding(
   const { id, name, state, tasks, failover_timeout: timeout } = framework
   const isDisconnected = state === 'disconnected' || state === 'recovered'
   const kind = schedulerKind(name)
+  const killed = `${plural(tasks, 'task')} will be killed ${spanText(seconds(timeout))} after it left`
   if (kind && isDisconnected) {
     const isReplaced = all.some(other => other.name === name && other.state === 'active')
     if (isReplaced && tasks === 0) return undefined
     const risk = kind === 'marathon' ? ' and may lose the data in their volumes' : ''
     return wrong(
       `${name} (${id})`,
-      `the scheduler of ${SCHEDULERS[kind]} is away: it starts nothing, and its ${plural(tasks, 'task')} will be killed ${spanText(seconds(timeout))} after it left`,
+      `the scheduler of ${SCHEDULERS[kind]} is away: it starts nothing${tasks > 0 ? `, and ${killed}` : ''}`,
       `Start mesos-${kind} again, with its work_dir. To retire it, which ends all its ${SCHEDULERS[kind]}${risk}: mesos framework teardown ${id}`,
     )
   }
   if (tasks === 0) return undefined
   if (isDisconnected) {
-    const what = `its scheduler is away, and ${plural(tasks, 'task')} will be killed ${spanText(seconds(timeout))} after it left`
+    const what = `its scheduler is away, and ${killed}`
     return wrong(
       `${name} (${id})`,
       what,
