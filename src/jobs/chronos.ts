@@ -10,12 +10,14 @@ import {
 } from '../framework/framework.ts'
 import type { Timer } from '../actors/clock.ts'
 import { addressOf } from '../actors/pid.ts'
+import { messageOf } from '../base/errors.ts'
+import type { FailureEvent } from '../framework/scheduler.ts'
 import type { Board } from './api/board.ts'
 import { addRoutes } from './api/routes.ts'
 import { type ChronosFlags, periodOf } from './flags.ts'
-import { tasksFor } from './launch/place.ts'
+import { Placement } from './launch/place.ts'
 import { reasonIn, reportOf } from './launch/status.ts'
-import { noticeOf, type Sender } from './notices/notice.ts'
+import { type Failure, lastLines, noticeOf, type Output, type Sender } from './notices/notice.ts'
 import { Books, type News } from './runs/books.ts'
 import { Progress } from './runs/progress.ts'
 import { hasTask, keyOf, type Run, runOfTask, taskIdOf } from './runs/run.ts'
@@ -30,6 +32,12 @@ export interface ChronosOptions {
   readonly flags: ChronosFlags
   /** Where notices to owners go. `webhooks` makes the senders that flags name. */
   readonly senders?: readonly Sender[]
+  /** Reads a failed task's last output from the master at `address`. Undefined: it has none yet. */
+  readonly readOutput?: (
+    address: string,
+    frameworkId: string,
+    taskId: string,
+  ) => Promise<Output | undefined>
   /** `host:port` for `/leader`. Default: the address of this process. */
   readonly address?: string
   /** URL of this scheduler, which the master shows to users and commands. */
@@ -44,12 +52,15 @@ const LONGEST_NAP_MS = 60_000
 const QUESTION_MS = 15_000
 /** Minimum number of ended runs that are kept for each job. */
 const HISTORY = 20
+/** Delays before the attempts to read a failed task's output. The master has to fetch it first. */
+const OUTPUT_DELAYS_MS = [500, 1_000, 4_000]
 
 export class Chronos extends Scheduler {
   override readonly idPrefix = 'chronos'
   readonly #options: ChronosOptions
   readonly #books: Books
   readonly #progress: Progress
+  readonly #placement: Placement
   /** The latest commit. Each commit begins when the previous one is stored. */
   #stored: Promise<void> = Promise.resolve()
   #alarm: Timer | undefined
@@ -67,6 +78,7 @@ export class Chronos extends Scheduler {
     const { flags, store } = options
     this.#options = options
     this.#books = new Books(store.tables)
+    this.#placement = new Placement(this.#books)
     this.#progress = new Progress(this.#books, {
       retryMs: flags.failure_retry,
       disableAfter: flags.disable_after_failures,
@@ -149,7 +161,7 @@ export class Chronos extends Scheduler {
     if (changes.length > 0) this.#commit(changes)
     if (soonestMs < this.#alarmMs) this.#setAlarm(soonestMs)
     await this.resume(this.#stored)
-    for (const item of news) this.#tell(item)
+    if (news.length > 0) this.#tell(news)
     if (hasNewWork || mayHaveWork) this.#wantOffers()
   }
 
@@ -174,17 +186,54 @@ export class Chronos extends Scheduler {
     this.#alarm = this.delay(this.#alarmMs - nowMs, () => this.#tick())
   }
 
-  #tell(news: News): void {
-    const { kind, job, message } = news
-    const fields = { job: job.name, reason: message }
-    if (kind === 'deleted' || kind === 'merged') this.log.info(fields, `job ${kind}`)
-    else this.log.warn(fields, `job ${kind}`)
-    const notice = noticeOf(news, this.#options.flags.cluster_name)
-    for (const send of notice ? (this.#options.senders ?? []) : []) {
-      const failed = this.defer((error: unknown) =>
-        this.log.warn({ ...fields, error }, 'a notice to the owners could not be sent'),
-      )
-      void send(notice!).catch(failed)
+  #tell(news: readonly News[]): void {
+    for (const { kind, job, message } of news) {
+      const level = kind === 'deleted' || kind === 'merged' ? 'info' : 'warn'
+      this.log[level]({ job: job.name, reason: message }, `job ${kind}`)
+    }
+    // Dispatched, because the caller must not wait for the output of a task.
+    if (this.#options.senders?.length) this.dispatch(() => this.#notify(news))
+  }
+
+  async #notify(news: readonly News[]): Promise<void> {
+    const { flags, senders = [] } = this.#options
+    for (const item of news) {
+      const failure = item.run && (await this.#failureOf(item.run))
+      const notice = noticeOf(item, flags.cluster_name, failure)
+      const fields = { job: item.job.name, reason: item.message }
+      for (const send of notice ? senders : []) {
+        const failed = this.defer((error: unknown) =>
+          this.log.warn({ ...fields, error }, 'a notice to the owners could not be sent'),
+        )
+        void send(notice!).catch(failed)
+      }
+    }
+  }
+
+  async #failureOf(run: Run): Promise<Failure> {
+    const { url } = this.#options
+    const taskId = taskIdOf(run)
+    const [dashboard, frameworkId] = [this.masterPage, this.frameworkId?.value]
+    const jobUrl = url && `${url.replace(/\/?$/, '/')}#/${run.job}`
+    const failure = { taskId, host: run.host, jobUrl }
+    if (dashboard === undefined || frameworkId === undefined) return failure
+    const taskUrl = `${dashboard}#/tasks/${[frameworkId, taskId].map(encodeURIComponent).join('/')}`
+    const output = await this.#outputOf(addressOf(this.server), frameworkId, taskId)
+    return { ...failure, taskUrl, output }
+  }
+
+  async #outputOf(master: string, frameworkId: string, id: string): Promise<string | undefined> {
+    const { readOutput } = this.#options
+    if (!readOutput) return undefined
+    try {
+      for (const delayMs of OUTPUT_DELAYS_MS) {
+        await this.sleep(delayMs)
+        const output = await this.resume(readOutput(master, frameworkId, id))
+        if (output) return lastLines(output)
+      }
+      return '(not available: the master has no output of this task)'
+    } catch (error) {
+      return `(not available: ${messageOf(error)})`
     }
   }
 
@@ -199,21 +248,29 @@ export class Chronos extends Scheduler {
 
   /** Tasks are stored before they are launched, so a later scheduler knows of them. */
   protected override async offers(offers: readonly Offer[]): Promise<void> {
-    let ready = this.#progress.ready(this.#nowMs())
+    const nowMs = this.#nowMs()
+    const hasSkipped = this.#progress.skipLate(nowMs)
+    let ready = this.#progress.ready(nowMs)
+    this.#placement.offered(offers, nowMs)
     const filled = offers.map(offer => {
-      const tasks = tasksFor(offer, ready, this.#books.jobs)
+      const { tasks, isWanted } = this.#placement.place(offer, ready, nowMs)
       for (const { task_id } of tasks) this.#place(task_id.value, offer)
       if (tasks.length > 0) ready = ready.filter(run => this.#books.open.get(keyOf(run)) === run)
-      return { offer, tasks }
+      return { offer, tasks, isWanted }
     })
-    if (filled.some(({ tasks }) => tasks.length > 0)) await this.#save()
-    const refuse_seconds = this.#options.flags.decline_offer_duration / 1_000
-    for (const { offer, tasks } of filled) {
+    if (hasSkipped || filled.some(({ tasks }) => tasks.length > 0)) await this.#save()
+    const declineSeconds = this.#options.flags.decline_offer_duration / 1_000
+    for (const { offer, tasks, isWanted } of filled) {
+      const refuse_seconds = isWanted ? Math.min(declineSeconds, 1) : declineSeconds
       const wanted = tasks.filter(({ task_id }) => this.#isLaunched(task_id.value))
       this.launch(offer, wanted, { refuse_seconds })
       for (const { task_id } of tasks) this.#unsent.delete(task_id.value)
     }
     if (!this.#progress.hasReady(this.#nowMs())) this.suppress()
+  }
+
+  protected override failure({ agent_id, executor_id }: FailureEvent): void {
+    if (agent_id && !executor_id) this.#placement.forget(agent_id.value)
   }
 
   #place(taskId: string, { hostname, agent_id }: Offer): void {
@@ -297,6 +354,7 @@ export class Chronos extends Scheduler {
       },
       nowMs: () => this.#nowMs(),
       save: () => this.#save(),
+      whyNoAgent: job => this.#placement.whyNoAgent(job),
       kill: run => this.#killRun(run),
     }
     addRoutes(board, (...route) => this.route(...route))

@@ -1,13 +1,16 @@
 // Commands for jobs, and how schedulers are found, against a server that answers as a master and as mesos-chronos.
 
 import { writeFileSync } from 'node:fs'
+import { createServer } from 'node:http'
 import { join } from 'node:path'
 import t from 'tap'
 import * as change from '../../src/cli/jobs/change.ts'
 import * as jobs from '../../src/cli/jobs/jobs.ts'
 import { listCommand } from '../../src/cli/services/list.ts'
+import { doneWith } from '../../src/jobs/api/answers.ts'
+import { listen } from '../agent/web-servers.ts'
 import { answeringMaster, Refused } from './answering-master.ts'
-import { withoutPauses } from './here.ts'
+import { commandsHere, withoutPauses } from './here.ts'
 
 const TIDY = {
   name: 'tidy',
@@ -122,6 +125,23 @@ t.test('jobs are added in an order that works, killed and deleted', async t => {
     message: /with its history; after will have its schedule/,
   })
   t.equal(await master.run(change.deleteCommand, chronos, 'tidy', '--yes'), 'tidy is deleted.\n')
+})
+
+t.test('adding a job prints the warnings of the scheduler', async t => {
+  const { status, headers } = doneWith(['one, two', 'three'])
+  const server = createServer(({ method }, response) =>
+    method === 'POST' ? response.writeHead(status, headers).end() : response.end('{"jobs":[]}'),
+  )
+  const { outcome, run } = commandsHere(t, `--chronos=127.0.0.1:${await listen(t, server)}`)
+  const path = join(t.testdir({ 'a.json': '{"name":"a"}' }), 'a.json')
+  t.match(await outcome(change.addCommand, path), {
+    out: 'a: added\n',
+    err: 'note: a: one, two\nnote: a: three\n',
+  })
+  const out = await run(change.addCommand, path, '--json')
+  t.strictSame(JSON.parse(String(out)), [
+    { name: 'a', state: 'added', warnings: ['one, two', 'three'] },
+  ])
 })
 
 t.test('the master says where a scheduler is, but gets it no credentials', async t => {

@@ -183,7 +183,7 @@ t.test('offers are asked for once for each new run, and no more when none waits'
 })
 
 t.test('each run gets one place, which is stored before its task is launched', async t => {
-  const runs = [1, 2, 3].map(dueMs => runOf({ dueMs }))
+  const runs = [1, 2, 3].map(dueMs => runOf({ dueMs, cause: 'manual' }))
   const { master, world, commits } = await started(t, { runs, storedId: 'F1' })
   t.equal(master.of('REVIVE').length, 1)
   master.offer(roomFor(1, 'O1', 'S1'), roomFor(5, 'O2', 'S2'), roomFor(5, 'O3', 'S3'))

@@ -60,6 +60,10 @@ export class Desk implements Board {
     return this.atMs
   }
 
+  whyNoAgent(): undefined {
+    return undefined
+  }
+
   save(): Promise<void> {
     this.saved.push(this.books.take())
     this.effects.push('save')

@@ -2,7 +2,7 @@
 
 import t from 'tap'
 import { readJob } from '../../src/jobs/definition/read-job.ts'
-import { noticeOf } from '../../src/jobs/notices/notice.ts'
+import { lastLines, type Notice, noticeOf } from '../../src/jobs/notices/notice.ts'
 import { webhooks } from '../../src/jobs/notices/webhooks.ts'
 import type { News } from '../../src/jobs/runs/books.ts'
 import { TestBed } from './test-bed.ts'
@@ -87,6 +87,44 @@ t.test('owners hear of final failures, and of jobs that are disabled or deleted'
   await bed.post({ name: 'bad', command: 'x', disabled: true })
   await bed.ask('DELETE', '/v1/scheduler/job/bad')
   t.same(subjects.slice(3), ["job 'bad' disabled", "job 'bad' deleted"])
+  await bed.stop()
+})
+
+t.test('a failure notice has the host, the last output and links', async t => {
+  const notices: Notice[] = []
+  const outputs = [undefined, { stdout: 'begun\n', stderr: '\u001b[31m<!here> full\u001b[0m\n' }]
+  const bed = new TestBed({
+    program: () => ({ durationMs: 100, exitCode: 1 }),
+    senders: [async notice => void notices.push(notice)],
+    readOutput: async () => {
+      if (outputs.length === 0) throw new Error('no answer')
+      return outputs.shift()
+    },
+  })
+  await bed.advance(5_000)
+  for (const name of ['first', 'second']) {
+    await bed.post({ name, command: 'x', retries: 0 })
+    await bed.advance(20_000)
+  }
+  const host = bed.starts[0]!.environment['HOST']
+  const output = 'stdout:\nbegun\nstderr:\n<!here> full'
+  const taskUrl = /^http:..[\d.:]+\/#\/tasks\/[\w-]+\/ct%3A\d+%3A0%3Afirst%3A$/
+  t.match(notices, [
+    { failure: { host, output, taskUrl, jobUrl: 'http://jobs/#/first' } },
+    { failure: { host, output: '(not available: no answer)' } },
+  ])
+  for (const part of [`Host: ${host}`, 'Logs: http://', '\n    begun\n'])
+    t.match(notices[0]!.message, part)
+  const bodies: unknown[] = []
+  const none = { mattermost_url: undefined, raven_dsn: undefined }
+  const urls = { slack_url: 'http://slack', http_notification_url: 'http://notices' }
+  const senders = webhooks(
+    { ...none, ...urls, http_notification_credentials: undefined },
+    async (_, { body }) => ({ ok: bodies.push(JSON.parse(body)) > 0, status: 200 }),
+  )
+  for (const send of senders) await send(notices[0]!)
+  t.match(bodies, [{ text: '&lt;!here&gt; full' }, { host, output, taskUrl }])
+  t.equal(lastLines({ stdout: 'x\n'.repeat(50), stderr: '' }), `stdout:${'\nx'.repeat(20)}`)
   await bed.stop()
 })
 

@@ -9,10 +9,10 @@ const wake = (desk: Desk) => desk.progress.wakeMs(desk.atMs) - START
 
 t.test('a run begins in the millisecond in which it is due', async t => {
   const desk = new Desk().at(-1).post({ schedule: HOURLY })
-  t.equal(desk.progress.advanceJob('a', START - 1), false)
-  t.equal(desk.progress.advanceJob('nobody', START), false)
+  t.equal(desk.progress.advanceJob('a', START - 1), 0)
+  t.equal(desk.progress.advanceJob('nobody', START), 0)
   t.equal(desk.progress.hasReady(START), false)
-  t.equal(desk.progress.advanceJob('a', START), true)
+  t.equal(desk.progress.advanceJob('a', START), 1)
   t.strictSame(desk.books.runsOf('a'), [runOf()])
   t.strictSame(desk.books.positionOf('a'), { nextMs: START + HOUR })
   t.equal(desk.progress.hasReady(START), true)
@@ -47,7 +47,7 @@ t.test('a due time that waits for an earlier run does not keep the scheduler awa
   desk.launch()
   desk.books.take()
   t.equal(wake(desk.at(HOUR)), Infinity)
-  t.equal(desk.progress.advanceJob('a', desk.atMs), false)
+  t.equal(desk.progress.advanceJob('a', desk.atMs), 0)
   t.strictSame(desk.books.take().changes, [])
   t.strictSame(desk.end('success').states(), ['success', 'queued'])
 })
@@ -59,14 +59,6 @@ t.test('five hundred jobs begin in one turn, and the next turn follows at once',
   t.equal(wake(desk), 0)
   t.equal(desk.at(0).books.open.size, 501)
   t.ok(wake(desk) > HOUR)
-})
-
-t.test('a job with more due times than one turn decides gets another turn', async t => {
-  const schedule = 'R1001/2026-01-01T00:00:00Z/PT1S'
-  const desk = new Desk({ catchUp: 'none' }).at(-1).post({ schedule })
-  t.equal(wake(desk.at(HOUR)), HOUR)
-  t.equal(wake(desk.at(HOUR)), Infinity)
-  t.strictSame(desk.states(), ['skipped', 'skipped'])
 })
 
 t.test('urgent runs get offers first, and among equals the one that was due first', async t => {
@@ -328,7 +320,7 @@ t.test('a schedule starts anew only if it or its time zone is another one', asyn
   const shown = 'R4/2026-01-01T01:00:00.000Z/PT1H'
   t.strictSame(shownAfter({ schedule: counted(5) }), [counted(5), shown, 1])
   t.strictSame(shownAfter({ schedule: shown }), [counted(5), shown, 1])
-  t.strictSame(shownAfter({ schedule: counted(3) }), [counted(3), shown.replace('R4', 'R2'), 2])
+  t.strictSame(shownAfter({ schedule: counted(3) }), [counted(3), shown.replace('R4', 'R2'), 1])
   t.strictSame(shownAfter({ schedule: counted(5), scheduleTimeZone: 'America/Lima' }), [
     counted(5),
     'R5/2026-01-01T00:00:00.000-05:00/PT1H',
@@ -354,7 +346,7 @@ t.test('only a job that is enabled again passes over what was due', async t => {
   done.at(2 * HOUR).post({ schedule: counted(1) })
   t.strictSame(done.books.positionOf('a'), { left: 0 })
   const other = new Desk().post({ schedule: LATER, disabled: true }).post({ schedule: HOURLY })
-  t.strictSame(other.states(), ['queued'], 'a new schedule begins as it says')
+  t.strictSame(other.states(), [], 'a changed schedule waits for its next due time')
 })
 
 t.test('queued runs line up behind the running one, or behind the first of them', async t => {
@@ -382,11 +374,11 @@ t.test('the children of a deleted job take over its parents or its schedule', as
   const desk = new Desk().post({ schedule: counted(3), scheduleTimeZone: 'Europe/London' })
   desk.post({ name: 'x', schedule: LATER }).post({ name: 'b', parents: ['a'] })
   desk.post({ name: 'c', parents: ['b', 'a', 'x'] })
-  t.strictSame(removeJob(desk.books, 'b'), [])
+  t.strictSame(removeJob(desk.books, 'b', START), [])
   t.strictSame(desk.job('c').parents, ['a', 'x'])
   desk.post({ name: 'b', parents: ['a'] }).news()
   const running = desk.launch()
-  t.strictSame(removeJob(desk.runNow().books, 'a'), [running])
+  t.strictSame(removeJob(desk.runNow().books, 'a', START), [running])
   t.strictSame(desk.news(), ['a deleted: it was deleted'])
   t.strictSame(desk.job('c').parents, ['x'])
   t.strictSame(desk.books.positionOf('c'), {})

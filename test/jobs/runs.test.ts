@@ -23,7 +23,7 @@ function plan(json: Definition, nowMs: number, more: object = {}): Plan {
   const job = jobOf(json)
   const schedule = parseSchedule(json.schedule, undefined, START)
   const position = firstPosition(schedule, START)
-  const idle = { isBusy: false, hasWaiting: false, catchUp: 'once' as const }
+  const idle = { isBusy: false, hasWaiting: false, pending: 0, catchUp: 'once' as const }
   return planDue({ job, schedule, position, nowMs, ...idle, ...more })
 }
 
@@ -34,7 +34,6 @@ t.test('one run for all that were missed costs one of the count', t => {
   t.same(plan({ schedule: hourly(3) }, nowMs), {
     position: { nextMs: START + 6 * HOUR, left: 2 },
     decisions: [{ action: 'run', dueMs: START, untilMs: nowMs }],
-    isUnfinished: false,
   })
   t.end()
 })
@@ -66,13 +65,32 @@ t.test('a run that is a little late is not missed', t => {
   t.end()
 })
 
-t.test('many due times are decided in several turns', t => {
-  const json = { schedule: 'R/2026-01-01T00:00:00Z/PT1S', concurrent: true, catchUp: 'all' }
-  const { position, decisions, isUnfinished } = plan(json, START + HOUR)
-  t.ok(isUnfinished)
-  t.equal(decisions.length, 1_000)
-  t.equal(position.nextMs, START + 1_000_000)
-  t.end()
+t.test('only the latest hundred due times of a backlog get a run', async t => {
+  const nowMs = START + 300 * HOUR
+  for (const [schedule, lastMs, everyMs, position] of [
+    ['R/2026-01-01T00:00:00Z/PT1S', nowMs, 1_000, { nextMs: nowMs + 1_000 }],
+    [hourly(1_000), nowMs, HOUR, { nextMs: nowMs + HOUR, left: 699 }],
+    [hourly(150), START + 149 * HOUR, HOUR, { left: 0 }],
+    ['* * 1 1 *', START + 24 * HOUR - MINUTE, MINUTE, { nextMs: Date.UTC(2027, 0) }],
+  ] as const) {
+    const found = plan({ schedule, concurrent: true, catchUp: 'all' }, nowMs)
+    const [skip, ...runs] = found.decisions
+    t.match(skip, { action: 'skip', untilMs: lastMs - 100 * everyMs, why: /latest 100/ }, schedule)
+    t.strictSame(
+      runs,
+      Array.from({ length: 100 }, (_, n) => ({
+        action: 'run',
+        dueMs: lastMs - (99 - n) * everyMs,
+      })),
+    )
+    t.strictSame(found.position, position)
+  }
+})
+
+t.test('any number of missed due times is skipped in one step', async t => {
+  const json = { schedule: 'R9000000000/1970-01-01T00:00:00Z/PT1S', catchUp: 'none' }
+  const { position } = plan(json, START)
+  t.strictSame(position, { nextMs: START + 1_000, left: 9e9 - START / 1_000 - 1 })
 })
 
 t.test('while an earlier run goes on', t => {

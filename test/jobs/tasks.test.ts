@@ -3,10 +3,12 @@
 import t from 'tap'
 import type { Offer, TaskStatus } from '../../src/framework/framework.ts'
 import { readConstraints } from '../../src/jobs/definition/constraint.ts'
+import type { Job } from '../../src/jobs/definition/job.ts'
 import { suits } from '../../src/jobs/launch/constraints.ts'
-import { tasksFor } from '../../src/jobs/launch/place.ts'
+import { Placement } from '../../src/jobs/launch/place.ts'
 import { reasonIn, reportOf } from '../../src/jobs/launch/status.ts'
 import { taskOf } from '../../src/jobs/launch/task.ts'
+import { Books } from '../../src/jobs/runs/books.ts'
 import type { Run } from '../../src/jobs/runs/run.ts'
 import { jobOf, runOf, START } from './desk.ts'
 
@@ -144,6 +146,45 @@ const offerOf = (...amounts: [string, number][]): Offer => ({
   ...{ id: { value: 'O1' }, framework_id: { value: 'F1' }, agent_id: { value: 'S1' } },
   hostname: 'node-1',
   resources: amounts.map(([name, value]) => ({ name, type: 'SCALAR', scalar: { value } })),
+})
+
+const placementOf = (jobs: ReadonlyMap<string, Job>, runs: readonly Run[] = []) => {
+  const books = new Books(new Map([['jobs', jobs]]))
+  for (const run of runs) books.setRun(run)
+  return new Placement(books)
+}
+const tasksFor = (offer: Offer, ready: readonly Run[], jobs: ReadonlyMap<string, Job>) =>
+  placementOf(jobs).place(offer, ready, START).tasks
+const roomy = (agent: string, more: Partial<Offer> = {}): Offer => ({
+  ...offerOf(['cpus', 1e3], ['mem', 1e6], ['disk', 1e6]),
+  ...{ agent_id: { value: agent }, hostname: agent, ...more },
+})
+
+t.test('an agent gets no job whose container it cannot run, and the reason is shown', async t => {
+  const job = jobOf({ container: { image: 'alpine' } })
+  const placement = placementOf(new Map([['a', job]]))
+  const plain = roomy('S1', { container_support: ['mesos'] })
+  const docker = roomy('S2', { container_support: ['docker'] })
+  t.equal(placement.whyNoAgent(job), undefined)
+  placement.offered([plain, docker], START)
+  t.equal(placement.place(plain, [runOf()], START).tasks.length, 0)
+  t.equal(placement.place(docker, [runOf()], START).tasks.length, 1)
+  t.equal(placement.whyNoAgent(job), undefined)
+  t.match(placement.whyNoAgent({ ...job, constraints: [['hostname', 'EQUALS', 'S1']] }), /Docker/)
+  placement.forget('S2')
+  t.match(placement.whyNoAgent(job), /On S1 it needs Docker/)
+})
+
+t.test('a retry waits ten seconds for an agent where its run has not failed', async t => {
+  const retry = runOf({ attempt: 1, failures: 1 })
+  const failed = runOf({ state: 'failure', agentId: 'S1' })
+  const placement = placementOf(new Map([['a', jobOf()]]), [failed, retry])
+  const count = (agent: string, ms = 0) =>
+    placement.place(roomy(agent), [retry], START + ms).tasks.length
+  placement.offered([roomy('S1'), roomy('full', { resources: [] })], START)
+  t.equal(count('S1'), 1, 'there is no other agent with enough resources')
+  placement.offered([roomy('S2')], START)
+  t.strictSame([count('S1'), count('S2'), count('S1', 9_999), count('S1', 10_000)], [0, 1, 0, 1])
 })
 
 t.test('runs that are too large let others pass, however many they are', async t => {

@@ -5,7 +5,7 @@ import type { Runtime } from '../../src/actors/runtime/runtime.ts'
 import { parseFlags } from '../../src/base/flags.ts'
 import { SeededRandom } from '../../src/base/random.ts'
 import type { Change, Store } from '../../src/failover/store.ts'
-import { Chronos } from '../../src/jobs/chronos.ts'
+import { Chronos, type ChronosOptions } from '../../src/jobs/chronos.ts'
 import { chronosFlags } from '../../src/jobs/flags.ts'
 import type { Job } from '../../src/jobs/definition/job.ts'
 import type { Sender } from '../../src/jobs/notices/notice.ts'
@@ -40,6 +40,7 @@ export interface TestBedOptions {
   /** The effect of a command. Default: it takes a second and succeeds. */
   readonly program?: (start: Start) => VirtualProgram
   readonly senders?: readonly Sender[]
+  readonly readOutput?: ChronosOptions['readOutput']
   /** How long the store takes at most. Default 0. */
   readonly commitMs?: number
 }
@@ -100,12 +101,14 @@ export class TestBed {
       readFile: () => '',
     })
     if (!parsed.ok) throw new Error(parsed.errors.join('\n'))
-    const { senders } = this.#options
+    const { senders, readOutput } = this.#options
     this.scheduler = new Chronos({
       master: MASTER,
       store: this.#open(),
       flags: parsed.values,
+      url: 'http://jobs',
       ...(senders && { senders }),
+      ...(readOutput && { readOutput }),
     })
     this.scheduler.fillIn({ user: 'root', hostname: 'client' })
     this.runtime = this.cluster.world.start(`10.0.3.${++this.#term % 250}:4400`)

@@ -53,6 +53,11 @@ export class Pattern {
     this.#steps = steps
   }
 
+  /** The size of the program, as `maxMemory` counts it. */
+  get bytes(): number {
+    return this.#steps.length * STEP_BYTES
+  }
+
   /** Whether the pattern matches the whole text. */
   matches(text: string): boolean {
     let now = new Set<number>()

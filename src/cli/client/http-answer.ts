@@ -15,6 +15,7 @@ const UNAUTHORIZED = 401
 export interface HttpAnswer {
   readonly status: number
   readonly text: string
+  readonly headers?: { readonly warning?: string | undefined }
 }
 
 export interface Asked {

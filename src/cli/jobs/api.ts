@@ -39,6 +39,10 @@ export async function ask(server: Server, path: string, asked: Asked = {}): Prom
     : refusal(server.address, answer)
 }
 
+/** The texts in the answer's `Warning` header. */
+export const warningsIn = ({ headers }: HttpAnswer): string[] =>
+  [...(headers?.warning ?? '').matchAll(/299 - "([^"]*)"/g)].map(([, text = '']) => text)
+
 export async function read<T>(
   server: Server,
   path: string,

@@ -10,7 +10,7 @@ import { isSure, yesFlag } from '../shell/confirm.ts'
 import type { Command } from '../shell/main.ts'
 import { jsonFlag, show } from '../shell/output.ts'
 import { clean } from '../shell/table.ts'
-import { ask, JOB, jobMeant, jobsAt, read } from './api.ts'
+import { ask, JOB, jobMeant, jobsAt, read, warningsIn } from './api.ts'
 
 const flags = defineFlags({ ...jobsFlags, ...jsonFlag })
 
@@ -76,11 +76,15 @@ export const addCommand: Command<typeof flags> = {
     const jobs = inOrder(paths.flatMap(definitionsIn))
     const server = await chronosOf(given)
     const known = new Set((await jobsAt(server)).map(({ name }) => name))
-    const results: { name: string; state: string; message?: string }[] = []
+    const results: { name: string; state: string; message?: string; warnings?: string[] }[] = []
     for (const { name, parents, json } of jobs) {
       try {
-        await ask(server, routeFor(parents), { call: json })
-        results.push({ name, state: known.has(name) ? 'changed' : 'added' })
+        const warnings = warningsIn(await ask(server, routeFor(parents), { call: json }))
+        const state = known.has(name) ? 'changed' : 'added'
+        results.push({ name, state, ...(warnings.length > 0 && { warnings }) })
+        for (const warning of given.json ? [] : warnings) {
+          process.stderr.write(`${clean(`note: ${name}: ${warning}`)}\n`)
+        }
       } catch (error) {
         if (!(error instanceof UserError) || error.code !== 'invalid_request') throw error
         results.push({ name, state: 'refused', message: error.message })

@@ -26,13 +26,19 @@ export const chronosCommand: Command<typeof flags> = {
     return checkElection({ ...values, zk: zk ?? zooKeeperOf(values) }, by)
   },
   run: async (values, { warnings }) => {
-    const [{ Chronos, CHRONOS_PATHS }, { webhooks }, { mailOptions, mailSender }, { dialMail }] =
-      await Promise.all([
-        import('../../jobs/chronos.ts'),
-        import('../../jobs/notices/webhooks.ts'),
-        import('../../jobs/notices/mail.ts'),
-        import('./mail-line.ts'),
-      ])
+    const [
+      { Chronos, CHRONOS_PATHS },
+      { webhooks },
+      { mailOptions, mailSender },
+      { dialMail },
+      { readTaskOutput },
+    ] = await Promise.all([
+      import('../../jobs/chronos.ts'),
+      import('../../jobs/notices/webhooks.ts'),
+      import('../../jobs/notices/mail.ts'),
+      import('./mail-line.ts'),
+      import('./task-output.ts'),
+    ])
     return serveScheduler(
       'chronos',
       { ...values, zk: values.zk ?? zooKeeperOf(values) },
@@ -48,6 +54,7 @@ export const chronosCommand: Command<typeof flags> = {
             master: values.master,
             flags: values,
             senders: [...webhooks(values, fetch), ...(mail ? [mailSender(mail)] : [])],
+            readOutput: (...task) => readTaskOutput(values.cluster_secret, ...task),
             hostname,
             url: values.webui_url ?? `http://${runtime.address}`,
           })

@@ -8,6 +8,20 @@ export const jsonAnswer = (value: unknown): HttpResponse => json(value, HEADERS)
 
 export const done: HttpResponse = { status: 204, headers: HEADERS }
 
+/** Clients limit the size of headers, some to 8 KiB. */
+const MAX_WARNINGS = 25
+const MAX_WARNING_LENGTH = 200
+
+/** Chronos' clients expect 204, which has no body. So warnings are a header, as in Kubernetes. */
+export function doneWith(warnings: readonly string[]): HttpResponse {
+  if (warnings.length === 0) return done
+  const warning = warnings
+    .slice(0, MAX_WARNINGS)
+    .map(text => `299 - "${text.slice(0, MAX_WARNING_LENGTH).replaceAll(/[^ -~]|["\\]/g, '?')}"`)
+    .join(', ')
+  return { ...done, headers: { ...HEADERS, warning } }
+}
+
 export function textAnswer(body: string, type = 'text/plain'): HttpResponse {
   return { status: 200, headers: { ...HEADERS, 'content-type': `${type}; charset=utf-8` }, body }
 }

@@ -5,7 +5,7 @@ import { BadRequest, Fields } from '../definition/fields.ts'
 import { readJob } from '../definition/read-job.ts'
 import { jobNamed, postJob, removeJob } from '../runs/jobs.ts'
 import { hasTask, type Run, runOfTask } from '../runs/run.ts'
-import { done, jsonAnswer, refusal, textAnswer } from './answers.ts'
+import { done, doneWith, jsonAnswer, refusal, textAnswer } from './answers.ts'
 import type { Board } from './board.ts'
 import { graphCsv, graphDot } from './graph.ts'
 import { histogram, statistic } from './statistics.ts'
@@ -87,11 +87,16 @@ function bodyOf({ body }: HttpRequest): unknown {
 
 async function post(board: Board, request: HttpRequest): Promise<HttpResponse> {
   const nowMs = board.nowMs()
-  const job = readJob(bodyOf(request), board.defaults, nowMs)
-  postJob(board.books, job, nowMs)
+  const warnings: string[] = []
+  const job = readJob(bodyOf(request), board.defaults, nowMs, warning => warnings.push(warning))
+  if (warnings.length > 0 && request.query.get('strict') === 'true') {
+    throw new BadRequest(warnings.join('; '))
+  }
+  warnings.push(...postJob(board.books, job, nowMs))
+  if (warnings.length > 0) board.books.tell({ kind: 'warning', job, message: warnings.join('; ') })
   board.progress.advanceJob(job.name, nowMs)
   await board.save()
-  return done
+  return doneWith(warnings)
 }
 
 function postDependent(board: Board, request: HttpRequest): Answer {
@@ -159,7 +164,7 @@ async function runNow(board: Board, request: HttpRequest, name = ''): Promise<Ht
 }
 
 async function remove(board: Board, _: HttpRequest, name = ''): Promise<HttpResponse> {
-  const running = removeJob(board.books, name)
+  const running = removeJob(board.books, name, board.nowMs())
   await board.save()
   for (const run of running) board.kill(run)
   return done

@@ -1,5 +1,6 @@
 // The scheduler as its routes see it.
 
+import type { Job } from '../definition/job.ts'
 import type { Defaults } from '../definition/read-job.ts'
 import type { Books } from '../runs/books.ts'
 import type { Progress } from '../runs/progress.ts'
@@ -21,6 +22,8 @@ export interface Board {
     readonly dashboard?: string | undefined
   }
   nowMs(): number
+  /** Why none of the agents that make offers can run the job. Undefined if one may. */
+  whyNoAgent(job: Job): string | undefined
   /** Resolves when all changes are stored. Then their effects begin. */
   save(): Promise<void>
   /** Ends the task of a run, now or when the master is back. */

@@ -63,6 +63,8 @@ function reasonOf(board: Board, job: Job, run: Run, zone: string): string {
     return `The next attempt is at ${timeText(notBeforeMs, zone).replace(/\.\d+/, '')}`
   }
   if (!board.isConnected) return 'The scheduler is not connected to the master'
+  const unrunnable = board.whyNoAgent(job)
+  if (unrunnable !== undefined) return unrunnable
   const { cpus, mem, disk, constraints } = job
   const where = constraints.map(constraint => constraint.join(' ')).join(', ')
   const needs = `${cpus} processors, ${mem} MiB of memory and ${disk} MiB of disk`

@@ -9,6 +9,8 @@ export type Operator = (typeof OPERATORS)[number]
 export type Constraint = readonly [attribute: string, operator: Operator, value: string]
 
 const LIMITS = { maxMemory: 1024 * 1024, maxSize: 10_000 }
+/** Each pattern is compiled when its job is posted, and matched against every offer. */
+const MAX_CONSTRAINTS = 100
 const patterns = new WeakMap<Constraint, Pattern>()
 
 /** The pattern of LIKE and UNLIKE. It has to match the whole value of an attribute. */
@@ -19,10 +21,19 @@ export function patternOf(constraint: Constraint): Pattern {
 }
 
 /** Other operators are left out, as Chronos does. */
-export function readConstraints(rows: readonly (readonly string[])[]): Constraint[] {
+export function readConstraints(
+  rows: readonly (readonly string[])[],
+  warn?: (message: string) => void,
+): Constraint[] {
+  if (rows.length > MAX_CONSTRAINTS) {
+    throw new BadRequest(`'constraints' has more than ${MAX_CONSTRAINTS} entries`)
+  }
   return rows.flatMap(([attribute = '', word = '', value]): Constraint[] => {
     const operator = OPERATORS.find(known => known === word.toUpperCase())
-    if (!operator) return []
+    if (!operator) {
+      warn?.(`the constraint '${attribute} ${word}' is ignored: use ${OPERATORS.join(', ')}`)
+      return []
+    }
     if (value === undefined) {
       throw new BadRequest(`the constraint '${attribute} ${word}' has no value`)
     }

@@ -5,10 +5,20 @@ export class BadRequest extends Error {}
 
 type Json = Readonly<Record<string, unknown>>
 
+/** A field that nothing has read. `known`: the fields that were read beside it. */
+export interface UnknownField {
+  readonly path: string
+  readonly name: string
+  readonly value: unknown
+  readonly known: ReadonlySet<string>
+}
+
 export class Fields {
   readonly #json: Json
   /** Goes before the name of a field in messages: `container.`. */
   readonly #path: string
+  readonly #read = new Set<string>()
+  readonly #children: Fields[] = []
 
   constructor(json: unknown, path = '') {
     if (typeof json !== 'object' || json === null || Array.isArray(json)) {
@@ -79,23 +89,38 @@ export class Fields {
 
   /** Each object in a list, read by `read`. */
   each<T>(name: string, read: (fields: Fields) => T): T[] {
-    return this.#list(name).map((value, i) =>
-      read(new Fields(value, `${this.#path}${name}[${i}].`)),
-    )
+    return this.#list(name).map((value, i) => read(this.#child(value, `${name}[${i}]`)))
   }
 
   /** A list of lists, such as `constraints`. */
   rows(name: string): string[][] {
     return this.#list(name).map(row =>
-      Array.isArray(row) ? row.map(String) : this.#refuse(name, 'a list of lists'),
+      Array.isArray(row) && row.every(item => typeof item !== 'object' || item === null)
+        ? row.map(String)
+        : this.#refuse(name, 'a list of lists'),
     )
   }
 
   object(name: string): Fields | undefined {
-    return this.has(name) ? new Fields(this.#value(name), `${this.#path}${name}.`) : undefined
+    return this.has(name) ? this.#child(this.#value(name), name) : undefined
+  }
+
+  /** The fields that have not been read so far, here and in the objects that were read. */
+  unknown(): UnknownField[] {
+    const own = Object.entries(this.#json)
+      .filter(([name, value]) => value !== null && !this.#read.has(name))
+      .map(([name, value]) => ({ path: this.#path + name, name, value, known: this.#read }))
+    return [...own, ...this.#children.flatMap(child => child.unknown())]
+  }
+
+  #child(json: unknown, name: string): Fields {
+    const child = new Fields(json, `${this.#path}${name}.`)
+    this.#children.push(child)
+    return child
   }
 
   #value(name: string): unknown {
+    this.#read.add(name)
     const value = Object.hasOwn(this.#json, name) ? this.#json[name] : undefined
     return value ?? undefined
   }

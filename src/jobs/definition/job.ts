@@ -1,6 +1,6 @@
 // A job as it is stored: the definition of Chronos with all defaults filled in. Old forms are understood in read-job.ts, and nowhere else.
 
-import type { Constraint } from './constraint.ts'
+import { type Constraint, patternOf } from './constraint.ts'
 
 export interface Fetch {
   readonly uri: string
@@ -119,3 +119,11 @@ export interface Job extends Counters {
 
 export const overlapOf = ({ overlap, concurrent }: Job): Overlap =>
   overlap ?? (concurrent ? 'parallel' : 'queue')
+
+/** The size of a definition as JSON with all defaults, plus that of its compiled patterns. */
+export function sizeOf(job: Job | undefined): number {
+  if (!job) return 0
+  return job.constraints
+    .filter(([, operator]) => operator !== 'EQUALS')
+    .reduce((sum, row) => sum + patternOf(row).bytes, Buffer.byteLength(JSON.stringify(job)))
+}

@@ -3,9 +3,16 @@
 import type { Fields } from './fields.ts'
 import type { Container, NetworkInfo, Pair, Volume } from './job.ts'
 
+const FIELDS = 'type network networkName networkInfos forcePullImage parameters volumes'.split(' ')
+
 /** Without an image there is no container, as in Chronos. */
 export function readContainer(fields: Fields | undefined): Container | undefined {
-  if (!fields || fields.text('image') === '') return undefined
+  if (!fields) return undefined
+  if (fields.text('image') === '') {
+    // Marks the other fields as known. Their values do not matter.
+    for (const name of FIELDS) fields.has(name)
+    return undefined
+  }
   return {
     type: fields.choice('type', ['DOCKER', 'MESOS'], 'DOCKER'),
     image: fields.text('image'),

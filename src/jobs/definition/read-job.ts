@@ -1,10 +1,17 @@
 // From the JSON of a job to a checked `Job`. Pure.
 
-import { parsePeriod, parseSchedule, ScheduleError, timeText } from '../schedule/schedule.ts'
+import {
+  parsePeriod,
+  parseSchedule,
+  ScheduleError,
+  splitZone,
+  timeText,
+} from '../schedule/schedule.ts'
 import { BadRequest, Fields } from './fields.ts'
 import { readConstraints } from './constraint.ts'
-import { CATCH_UPS, type Fetch, type Job, OVERLAPS } from './job.ts'
+import { CATCH_UPS, type Fetch, type Job, OVERLAPS, sizeOf } from './job.ts'
 import { readContainer } from './read-container.ts'
+import { refuseMisplacedContainer, unknownFieldWarnings } from './unknown-fields.ts'
 
 /** Values for fields that a definition leaves out. */
 export interface Defaults {
@@ -17,10 +24,39 @@ export interface Defaults {
 
 /** An id of a task has the job's name in it, and 255 characters at most. */
 const MAX_NAME = 200
+/** Defaults can make a definition many times larger than the request that has it. */
+const MAX_JOB_BYTES = 512 * 1024
 
-/** Throws a `BadRequest`. A job with neither schedule nor parents runs once, now. */
-export function readJob(json: unknown, defaults: Defaults, nowMs: number): Job {
+type Warn = (message: string) => void
+
+/**
+ * Throws a `BadRequest`. A job with neither schedule nor parents runs once, now. `warn` is called
+ * for each part of the definition that is ignored.
+ */
+export function readJob(
+  json: unknown,
+  defaults: Defaults,
+  nowMs: number,
+  warn: Warn = () => {},
+): Job {
   const fields = new Fields(json)
+  const job = readFields(fields, defaults, nowMs, warn)
+  if (sizeOf(job) > MAX_JOB_BYTES) {
+    throw new BadRequest(
+      `the job has more than ${MAX_JOB_BYTES / 1024} KiB with its defaults and compiled patterns`,
+    )
+  }
+  if (job.parents && fields.text('schedule') !== '') warn("'schedule' is ignored beside 'parents'")
+  const unknown = fields.unknown()
+  if (!job.container) refuseMisplacedContainer(unknown)
+  if (!job.container && fields.has('container')) {
+    warn("'container' has no 'image', and is ignored: the command runs directly on the agent")
+  }
+  for (const warning of unknownFieldWarnings(unknown)) warn(warning)
+  return job
+}
+
+function readFields(fields: Fields, defaults: Defaults, nowMs: number, warn: Warn): Job {
   const name = fields.text('name')
   // Browsers and curl drop the last segment of a URL's path if it is only dots.
   if (!/^(?!\.+$)[\w.-]+$/.test(name)) {
@@ -61,7 +97,7 @@ export function readJob(json: unknown, defaults: Defaults, nowMs: number): Job {
       name: variable.text('name'),
       value: variable.text('value'),
     })),
-    constraints: readConstraints(fields.rows('constraints')),
+    constraints: readConstraints(fields.rows('constraints'), warn),
     ...(container && { container }),
     executor: fields.text('executor'),
     executorFlags: fields.text('executorFlags'),
@@ -81,13 +117,16 @@ function readParents(fields: Fields, name: string): Pick<Job, 'parents'> {
   return { parents }
 }
 
-function readSchedule(fields: Fields, nowMs: number): Pick<Job, 'schedule'> {
-  const text = fields.has('schedule') ? fields.text('schedule').trim() : 'R1//PT24H'
+/** A zone in brackets is stored as `scheduleTimeZone`: older versions and clients know that. */
+function readSchedule(fields: Fields, nowMs: number): Pick<Job, 'schedule' | 'scheduleTimeZone'> {
+  const given = fields.has('schedule') ? fields.text('schedule').trim() : 'R1//PT24H'
   return asked(() => {
-    const schedule = parseSchedule(text, fields.text('scheduleTimeZone'), nowMs)
+    const { text, zone } = splitZone(given) ?? { text: given, zone: '' }
+    const scheduleTimeZone = fields.text('scheduleTimeZone') || zone
+    const schedule = parseSchedule(text, scheduleTimeZone, nowMs)
     // An empty start is filled in now, because the next process would read it as a later time.
     const start = timeText(nowMs, schedule.zone)
-    return { schedule: text.replace(/^(R\d*)\/\//i, `$1/${start}/`) }
+    return { schedule: text.replace(/^(R\d*)\/\//i, `$1/${start}/`), scheduleTimeZone }
   })
 }
 

@@ -1,32 +1,121 @@
-// Places runs that are ready on an offer. Pure.
+// Places runs that are ready on offers. Synchronous, without a clock.
 
-import { type Offer, pack, type TaskInfo } from '../../framework/framework.ts'
+import { encode } from '../../actors/wire/codec.ts'
+import { type Offer, pack, type TaskInfo, type TaskRequest } from '../../framework/framework.ts'
+import { whyNotRunnable } from '../../framework/runnable.ts'
 import type { Job } from '../definition/job.ts'
+import type { Books } from '../runs/books.ts'
 import type { Run } from '../runs/run.ts'
 import { suits } from './constraints.ts'
+import { containerInfo } from './container.ts'
 import { taskOf } from './task.ts'
 
-/** Most tasks for one offer. This many fit into one message to the master, however large their definitions are. */
+/** Limits of the tasks for one offer, which have to fit into one message to the master. */
 const MAX_TASKS = 200
+const MAX_BYTES = 4 * 1024 * 1024
+/** How long a retry waits for another agent than the one where its run has failed. */
+const OTHER_AGENT_TIMEOUT_MS = 10_000
+/** An agent without an offer for this long, while others made some, is busy or gone. */
+const AGENT_TIMEOUT_MS = 10 * 60_000
 
-/** Runs are tried in the order of `ready`; a run that does not fit does not block later runs. */
-export function tasksFor(
-  offer: Offer,
-  ready: readonly Run[],
-  jobs: ReadonlyMap<string, Job>,
-): readonly TaskInfo[] {
+export interface Placed {
+  readonly tasks: readonly TaskInfo[]
+  /** A run may yet take this offer, so it should come back soon. */
+  readonly isWanted: boolean
+}
+
+interface Agent {
+  readonly offer: Offer
+  readonly free: Pick<Job, 'cpus' | 'mem' | 'disk'>
+  readonly offeredMs: number
+}
+
+export class Placement {
+  readonly #books: Books
+  /** The latest offer of each agent. */
+  readonly #agents = new Map<string, Agent>()
+  /** When a retry first passed over an offer. */
+  readonly #waitsSinceMs = new WeakMap<Run, number>()
+
+  constructor(books: Books) {
+    this.#books = books
+  }
+
+  /** Call this with all offers of an event, before `place`. */
+  offered(offers: readonly Offer[], nowMs: number): void {
+    for (const offer of offers) {
+      this.#agents.set(offer.agent_id.value, { offer, free: freeIn(offer), offeredMs: nowMs })
+    }
+    for (const [id, { offeredMs }] of this.#agents) {
+      if (offeredMs < nowMs - AGENT_TIMEOUT_MS) this.#agents.delete(id)
+    }
+  }
+
+  forget(agentId: string): void {
+    this.#agents.delete(agentId)
+  }
+
+  /** Runs are tried in the order of `ready`; a run that does not fit does not block later runs. */
+  place(offer: Offer, ready: readonly Run[], nowMs: number): Placed {
+    const agent = { offer, free: freeIn(offer) }
+    const requests: TaskRequest[] = []
+    let isWanted = false
+    let bytes = 0
+    for (const run of ready) {
+      const job = this.#books.jobs.get(run.job)
+      if (!job || !canRun(agent, job)) continue
+      if (this.#waitsForOther(run, job, offer, nowMs)) {
+        isWanted = true
+        continue
+      }
+      const request = taskOf(job, run, offer)
+      bytes += encode(request).length
+      if (requests.push(request) === MAX_TASKS || bytes > MAX_BYTES) break
+    }
+    return { tasks: pack(offer, requests).tasks, isWanted }
+  }
+
+  /** Why none of the known agents that meet the job's constraints can run its container. */
+  whyNoAgent(job: Job): string | undefined {
+    const container = containerOf(job)
+    let first: string | undefined
+    for (const { offer } of this.#agents.values()) {
+      if (!suits(offer, job.constraints)) continue
+      const why = whyNotRunnable(offer, container)
+      if (why === undefined) return undefined
+      first ??= `No agent with free resources can run the job. On ${offer.hostname} it ${why}`
+    }
+    return first
+  }
+
+  /** A retry prefers the agent where its run has not failed, or has failed longest ago. */
+  #waitsForOther(run: Run, job: Job, offer: Offer, nowMs: number): boolean {
+    const sinceMs = this.#waitsSinceMs.get(run) ?? nowMs
+    if (run.attempt === 0 || nowMs - sinceMs >= OTHER_AGENT_TIMEOUT_MS) return false
+    const attempts = this.#books.runsOf(run.job).filter(({ dueMs }) => dueMs === run.dueMs)
+    const lastAttempts = new Map(attempts.map(({ agentId, attempt }) => [agentId, attempt]))
+    const here = lastAttempts.get(offer.agent_id.value) ?? -1
+    const hasBetter = [...this.#agents].some(
+      ([id, agent]) => (lastAttempts.get(id) ?? -1) < here && canRun(agent, job),
+    )
+    if (hasBetter) this.#waitsSinceMs.set(run, sinceMs)
+    return hasBetter
+  }
+}
+
+function freeIn({ resources = [] }: Offer): Agent['free'] {
   const free = (name: string): number =>
-    (offer.resources ?? [])
+    resources
       .filter(resource => resource.name === name)
       .reduce((sum, { scalar }) => sum + (scalar?.value ?? 0), 0)
-  const [cpus, mem, disk] = [free('cpus'), free('mem'), free('disk')]
-  const requests = []
-  for (const run of ready) {
-    const job = jobs.get(run.job)
-    // Most jobs are too large for what is left of a busy agent, and this test is faster than `pack`.
-    if (!job || job.cpus > cpus || job.mem > mem || job.disk > disk) continue
-    if (suits(offer, job.constraints)) requests.push(taskOf(job, run, offer))
-    if (requests.length === MAX_TASKS) break
-  }
-  return pack(offer, requests).tasks
+  return { cpus: free('cpus'), mem: free('mem'), disk: free('disk') }
+}
+
+const containerOf = ({ container }: Job): TaskInfo['container'] =>
+  container && containerInfo(container)
+
+function canRun({ offer, free }: Pick<Agent, 'offer' | 'free'>, job: Job): boolean {
+  // Most jobs are too large for what is left of a busy agent, and this test is faster than `pack`.
+  if (job.cpus > free.cpus || job.mem > free.mem || job.disk > free.disk) return false
+  return suits(offer, job.constraints) && whyNotRunnable(offer, containerOf(job)) === undefined
 }

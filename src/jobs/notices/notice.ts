@@ -9,16 +9,67 @@ export interface Notice {
   readonly job: Job
   /** One address for each owner. Empty: only webhooks get the notice. */
   readonly to: readonly string[]
+  /** Only for a failure. `message` has the same as text. */
+  readonly failure?: Failure
+}
+
+/** The last attempt of a job that has failed. */
+export interface Failure {
+  readonly taskId: string
+  readonly host?: string | undefined
+  /** The last lines of stdout and stderr, or why they are not available. */
+  readonly output?: string | undefined
+  /** The task's page in the dashboard, with all its output. */
+  readonly taskUrl?: string | undefined
+  /** The job's page, with its history. */
+  readonly jobUrl?: string | undefined
+}
+
+/** The end of a task's output, as the master keeps it. */
+export interface Output {
+  readonly stdout: string
+  readonly stderr: string
+}
+
+/** Limits for each stream. Chat services cut or split messages of more than 4,000 characters. */
+const MAX_LINES = 20
+const MAX_CHARACTERS = 1_500
+
+/** The last lines of each stream, without colours and control characters. */
+export function lastLines(output: Output): string {
+  const parts = (['stdout', 'stderr'] as const).flatMap(name => {
+    const text = output[name]
+      .replaceAll(/\p{Cc}\[[\d;]*m/gu, '')
+      .replaceAll(/\r\n?/g, '\n')
+      .replaceAll(/[^\P{Cc}\n\t]/gu, '')
+      .trimEnd()
+    const tail = text.slice(-MAX_CHARACTERS).split('\n').slice(-MAX_LINES).join('\n')
+    return tail === '' ? [] : [`${name}:\n${tail}`]
+  })
+  return parts.join('\n') || '(none)'
+}
+
+function failureText({ taskId, host, output, taskUrl, jobUrl }: Failure): string {
+  const fields = Object.entries({ Host: host, Task: taskId, Logs: taskUrl, Job: jobUrl })
+  const lines = fields.flatMap(([name, value]) => (value === undefined ? [] : `${name}: ${value}`))
+  // The indentation makes the output a code block in Markdown.
+  if (output !== undefined) lines.push('', 'Last output:', '', output.replaceAll(/^/gm, '    '))
+  return lines.join('\n')
 }
 
 /** Sends a notice somewhere. Rejects if it did not arrive. */
 export type Sender = (notice: Notice) => Promise<void>
 
 /** Undefined for what is only logged. `cluster`: a name that the subject begins with. */
-export function noticeOf(news: News, cluster?: string): Notice | undefined {
+export function noticeOf(news: News, cluster?: string, failure?: Failure): Notice | undefined {
   const notice = told(news)
-  if (!notice || cluster === undefined) return notice
-  return { ...notice, subject: `[${cluster}] ${notice.subject}` }
+  return (
+    notice && {
+      ...notice,
+      ...(cluster !== undefined && { subject: `[${cluster}] ${notice.subject}` }),
+      ...(failure && { failure, message: `${notice.message}\n\n${failureText(failure)}` }),
+    }
+  )
 }
 
 function told({ kind, job, message }: News): Notice | undefined {
@@ -45,6 +96,7 @@ function told({ kind, job, message }: News): Notice | undefined {
       }
     case 'skipped':
     case 'merged':
+    case 'warning':
       return undefined
   }
 }

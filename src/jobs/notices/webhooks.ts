@@ -39,7 +39,7 @@ export function webhooks(urls: Urls, fetch: Fetch): Sender[] {
       if (!ok) throw new Error(`answered ${status}`)
     }
   return [
-    ...(slack_url ? [to(slack_url, chat)] : []),
+    ...(slack_url ? [to(slack_url, slack)] : []),
     ...(mattermost_url ? [to(mattermost_url, chat)] : []),
     ...(http_notification_url
       ? [to(http_notification_url, plain, credentials ? basic(credentials) : {})]
@@ -63,9 +63,16 @@ function withoutPassword(text: string) {
   return { href: url.href, headers }
 }
 
-const chat = ({ subject, message }: Notice): object => ({ text: `${subject}\n${message}` })
+const chat = ({ subject, message }: Notice): { text: string } => ({
+  text: `${subject}\n${message}`,
+})
 
-const plain = ({ subject, message, to, job }: Notice): object => ({
+/** Slack reads `<…>` as a link or a mention, and a task's output may contain anything. */
+const slack = (notice: Notice): object => ({
+  text: chat(notice).text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;'),
+})
+
+const plain = ({ subject, message, to, job, failure }: Notice): object => ({
   subject,
   message,
   to: to.join(', '),
@@ -76,6 +83,7 @@ const plain = ({ subject, message, to, job }: Notice): object => ({
   errorsSinceLastSuccess: job.errorsSinceLastSuccess,
   lastSuccess: job.lastSuccess,
   lastError: job.lastError,
+  ...failure,
 })
 
 type To = (url: string, body: (notice: Notice) => object, headers?: object) => Sender

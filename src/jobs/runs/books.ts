@@ -1,7 +1,7 @@
 // All that the scheduler knows, in memory and as records for the store. Callers must store a change before they act on it.
 
 import type { Change, Tables } from '../../failover/store.ts'
-import type { Job } from '../definition/job.ts'
+import { type Job, sizeOf } from '../definition/job.ts'
 import { parseSchedule, type Schedule, ScheduleError } from '../schedule/schedule.ts'
 import type { Position } from './due.ts'
 import { type Edge, edgeKey } from './parents.ts'
@@ -9,9 +9,11 @@ import { isOpen, keyOf, type Run } from './run.ts'
 
 /** An event that is reported to users: in the log, and sometimes as a notice to a job's owners. */
 export interface News {
-  readonly kind: 'failed' | 'disabled' | 'deleted' | 'skipped' | 'merged'
+  readonly kind: 'failed' | 'disabled' | 'deleted' | 'skipped' | 'merged' | 'warning'
   readonly job: Job
   readonly message: string
+  /** The last attempt of a job that has failed. */
+  readonly run?: Run
 }
 
 export interface Taken {
@@ -36,6 +38,7 @@ export class Books {
   #news: News[] = []
   #soonestMs = Infinity
   #hasNewWork = false
+  #jobBytes = 0
 
   constructor(tables: Tables) {
     for (const [name, job] of entries<Job>(tables, 'jobs')) this.#remember(name, job)
@@ -51,6 +54,11 @@ export class Books {
 
   get jobs(): ReadonlyMap<string, Job> {
     return this.#jobs
+  }
+
+  /** Total size of all definitions. */
+  get jobBytes(): number {
+    return this.#jobBytes
   }
 
   /** The runs that are not over, of all jobs. */
@@ -90,8 +98,9 @@ export class Books {
   setJob(job: Job): void {
     const old = this.#jobs.get(job.name)
     if (old === job) return
-    for (const parent of old?.parents ?? []) {
-      if (!job.parents?.includes(parent)) this.#removeEdge(parent, job.name)
+    if (old?.parents && old.parents !== job.parents) {
+      const kept = new Set(job.parents)
+      for (const parent of old.parents) if (!kept.has(parent)) this.#removeEdge(parent, job.name)
     }
     if (job.schedule === undefined) this.#removePosition(job.name)
     this.#remember(job.name, job)
@@ -111,6 +120,7 @@ export class Books {
         this.#removeEdge(parent, name)
         continue
       }
+      if (edge === this.#edges.get(edgeKey(parent, name))) continue
       this.#edges.set(edgeKey(parent, name), edge)
       this.#change('edges', edgeKey(parent, name), edge)
     }
@@ -138,6 +148,7 @@ export class Books {
     }
     this.#removePosition(name)
     this.#runs.delete(name)
+    this.#jobBytes -= sizeOf(this.#jobs.get(name))
     this.#jobs.delete(name)
     this.#schedules.delete(name)
     this.#children.delete(name)
@@ -166,6 +177,7 @@ export class Books {
   #remember(name: string, job: Job): void {
     const old = this.#jobs.get(name)
     this.#jobs.set(name, job)
+    this.#jobBytes += sizeOf(job) - sizeOf(old)
     if (job.parents !== old?.parents) {
       for (const parent of old?.parents ?? []) this.#children.get(parent)?.delete(name)
       for (const parent of job.parents ?? []) {

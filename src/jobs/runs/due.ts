@@ -1,7 +1,14 @@
 // Due runs of a job, and what becomes of them: on time, after downtime of the scheduler, and while an earlier run is active. Pure.
 
 import { type CatchUp, type Job, overlapOf } from '../definition/job.ts'
-import { first, next, parsePeriod, type Schedule } from '../schedule/schedule.ts'
+import {
+  countUntil,
+  dueTime,
+  first,
+  next,
+  parsePeriod,
+  type Schedule,
+} from '../schedule/schedule.ts'
 
 /** How far a schedule has come. */
 export interface Position {
@@ -25,8 +32,6 @@ export interface Decision {
 export interface Plan {
   readonly position: Position
   readonly decisions: readonly Decision[]
-  /** More is due: call `planDue` again. */
-  readonly isUnfinished: boolean
 }
 
 export interface Situation {
@@ -37,13 +42,18 @@ export interface Situation {
   readonly isBusy: boolean
   /** A run waits for the end of another one. */
   readonly hasWaiting: boolean
+  /** Number of the job's open runs that have no task yet. */
+  readonly pending: number
   /** Default for jobs without `catchUp`. */
   readonly catchUp: CatchUp
   readonly nowMs: number
 }
 
-/** The most due times that are decided at once, so that a job which was forgotten for years does not block the scheduler. */
-const MAX_STEPS = 1_000
+/**
+ * Of a longer backlog only the latest due times get a run, and a job whose runs may overlap gets no
+ * further run while this many have no task. Kubernetes has the same limit for a CronJob.
+ */
+export const MAX_BACKLOG = 100
 
 export function firstPosition(schedule: Schedule, nowMs: number): Position {
   const left = schedule.kind === 'repeating' ? schedule.count : undefined
@@ -54,30 +64,96 @@ export function positionOf(nextMs: number | undefined, left: number | undefined)
   return { ...(nextMs !== undefined && { nextMs }), ...(left !== undefined && { left }) }
 }
 
+/** The position of a schedule that takes effect now: past due times get no run, but count. */
+export function positionAfter(schedule: Schedule, nowMs: number): Position {
+  if (schedule.kind === 'cron' || schedule.count === undefined) {
+    return positionOf(next(schedule, nowMs), undefined)
+  }
+  const left = Math.max(0, schedule.count - countUntil(schedule, nowMs))
+  return positionOf(left === 0 ? undefined : next(schedule, nowMs), left)
+}
+
 /** Each due time uses up one repetition of the schedule, however many attempts it takes. */
 export function planDue(situation: Situation): Plan {
   const { job, schedule, nowMs } = situation
   const catchUp = job.catchUp ?? situation.catchUp
   const epsilonMs = parsePeriod(job.epsilon)
   const decisions: Decision[] = []
-  let { isBusy, hasWaiting } = situation
+  let { isBusy, hasWaiting, pending } = situation
   let { nextMs, left } = situation.position
-  for (let step = 0; nextMs !== undefined && nextMs <= nowMs; step++) {
-    if (step === MAX_STEPS)
-      return { position: positionOf(nextMs, left), decisions, isUnfinished: true }
-    const isMissed = nextMs < nowMs - epsilonMs
-    const decision = decide({ job, catchUp, isMissed, isBusy, hasWaiting })
-    if (!decision) break
-    // One decision for all that was missed, except where each due time has to be run or counted.
-    const isForAll = isMissed && (catchUp === 'once' || (catchUp === 'none' && left === undefined))
-    const untilMs = isForAll ? (catchUp === 'once' ? nowMs : nowMs - epsilonMs - 1) : nextMs
-    add(decisions, { ...decision, dueMs: nextMs, ...(isForAll && { untilMs }) })
-    isBusy ||= decision.action === 'run'
-    hasWaiting ||= decision.action === 'wait'
-    left = left === undefined ? undefined : left - 1
+  let isBounded = false
+  const skipUntil = (dueMs: number, limitMs: number, why: string): void => {
+    const { untilMs, used } = spanOf(schedule, dueMs, limitMs, left)
+    add(decisions, { action: 'skip', why, dueMs, untilMs })
+    advance(untilMs, used)
+  }
+  const advance = (untilMs: number, used: number): void => {
+    left = left === undefined ? undefined : left - used
     nextMs = left === 0 ? undefined : next(schedule, untilMs)
   }
-  return { position: positionOf(nextMs, left), decisions, isUnfinished: false }
+  while (nextMs !== undefined && nextMs <= nowMs) {
+    const isMissed = nextMs < nowMs - epsilonMs
+    if (isMissed && catchUp === 'none') {
+      skipUntil(nextMs, nowMs - epsilonMs - 1, 'was found too late')
+      continue
+    }
+    const decision = decide({ job, catchUp, isMissed, isBusy, hasWaiting, pending })
+    if (!decision) break
+    const isForAll = isMissed && catchUp === 'once'
+    const excessMs = isForAll || isBounded ? undefined : excessUntil(schedule, nextMs, left, nowMs)
+    isBounded = true
+    if (excessMs !== undefined) {
+      skipUntil(nextMs, excessMs, `is older than the latest ${MAX_BACKLOG} that were missed`)
+      continue
+    }
+    add(decisions, { ...decision, dueMs: nextMs, ...(isForAll && { untilMs: nowMs }) })
+    if (decision.action === 'run') pending++
+    isBusy ||= decision.action === 'run'
+    hasWaiting ||= decision.action === 'wait'
+    advance(isForAll ? nowMs : nextMs, 1)
+  }
+  return { position: positionOf(nextMs, left), decisions }
+}
+
+/** The due times from `dueMs` to `limitMs`: where they end, and how many of `left` they use up. */
+function spanOf(
+  schedule: Schedule,
+  dueMs: number,
+  limitMs: number,
+  left: number | undefined,
+): { untilMs: number; used: number } {
+  if (schedule.kind === 'cron' || left === undefined) return { untilMs: limitMs, used: 0 }
+  const before = countUntil(schedule, dueMs - 1)
+  const used = Math.max(1, Math.min(left, countUntil(schedule, limitMs) - before))
+  return { untilMs: Math.max(dueMs, dueTime(schedule, before + used - 1) ?? dueMs), used }
+}
+
+/** The last due time before the latest `MAX_BACKLOG`. Undefined if the backlog is not that long. */
+function excessUntil(
+  schedule: Schedule,
+  dueMs: number,
+  left: number | undefined,
+  nowMs: number,
+): number | undefined {
+  // Due times are at least a second apart.
+  if (nowMs - dueMs < MAX_BACKLOG * 1_000) return undefined
+  if (schedule.kind === 'repeating') {
+    const before = countUntil(schedule, dueMs - 1)
+    const end = Math.min(countUntil(schedule, nowMs), before + (left ?? Infinity))
+    return end - before > MAX_BACKLOG ? dueTime(schedule, end - MAX_BACKLOG - 1) : undefined
+  }
+  // A cron line can only be searched forwards, so bisect for a time with few due times after it.
+  let [lowMs, highMs] = [dueMs - 1, nowMs]
+  for (let fromMs = lowMs; ; fromMs = Math.floor((lowMs + highMs) / 2)) {
+    const times: number[] = []
+    let ms = next(schedule, fromMs) ?? Infinity
+    for (; ms <= nowMs && times.length < 2 * MAX_BACKLOG; ms = next(schedule, ms) ?? Infinity) {
+      times.push(ms)
+    }
+    if (ms <= nowMs) lowMs = fromMs
+    else if (times.length > MAX_BACKLOG || fromMs < dueMs) return times.at(-MAX_BACKLOG - 1)
+    else highMs = fromMs
+  }
 }
 
 interface Question {
@@ -86,13 +162,14 @@ interface Question {
   readonly isMissed: boolean
   readonly isBusy: boolean
   readonly hasWaiting: boolean
+  readonly pending: number
 }
 
 /** Undefined: the due time stays due until the earlier run is over. */
 function decide(question: Question): Pick<Decision, 'action' | 'why'> | undefined {
-  const { job, catchUp, isMissed, isBusy, hasWaiting } = question
+  const { job, catchUp, isMissed, isBusy, hasWaiting, pending } = question
   const overlap = overlapOf(job)
-  if (isMissed && catchUp === 'none') return { action: 'skip', why: 'was found too late' }
+  if (overlap === 'parallel' && pending >= MAX_BACKLOG) return undefined
   if (!isBusy || overlap === 'parallel') return { action: 'run' }
   if (catchUp === 'all' && (isMissed || overlap === 'queue')) return undefined
   if (overlap === 'skip') return { action: 'skip', why: 'came while an earlier run was not over' }

@@ -1,13 +1,18 @@
 // Changes of jobs by people: add, replace, remove. Synchronous, without a clock.
 
 import { BadRequest } from '../definition/fields.ts'
-import type { Job } from '../definition/job.ts'
-import { next, scheduleText, timeText } from '../schedule/schedule.ts'
+import { type Job, sizeOf } from '../definition/job.ts'
+import { next, type Schedule, scheduleText, timeText } from '../schedule/schedule.ts'
 import type { Books } from './books.ts'
-import { firstPosition, type Position, positionOf } from './due.ts'
+import { firstPosition, type Position, positionAfter, positionOf } from './due.ts'
 import { cancel, lineUp } from './line-up.ts'
 import { adopted, checkParents } from './parents.ts'
 import { hasTask, type Run } from './run.ts'
+
+/** Limit of all definitions together: they are held in memory, and listed in one answer. */
+const MAX_TOTAL_BYTES = 64 * 1024 * 1024
+/** A start that a client has computed as "now" may be this far in the past when it arrives. */
+const CLOCK_SKEW_MS = 60_000
 
 /** Cache of `shownSchedule`: calendar arithmetic is slow, and lists of all jobs are asked for often. */
 const shown = new WeakMap<Position, string>()
@@ -25,11 +30,20 @@ export function shownSchedule(books: Books, { name, schedule: text }: Job): stri
 
 /**
  * Adds a job, or replaces the one of that name. If its schedule is the one that it had or was shown with, it goes on where it was: people
- * post their files again and again, and that must not run anything twice. Throws a `BadRequest`.
+ * post their files again and again, and that must not run anything twice. A changed schedule
+ * continues at its next due time. Returns warnings. Throws a `BadRequest`.
  */
-export function postJob(books: Books, posted: Job, nowMs: number): void {
+export function postJob(books: Books, posted: Job, nowMs: number): string[] {
   checkParents(posted, books.jobs)
   const old = books.jobs.get(posted.name)
+  const growth = sizeOf(posted) - sizeOf(old)
+  // A small change, such as disabling a job, stays possible at the limit.
+  if (books.jobBytes + growth > MAX_TOTAL_BYTES && (!old || growth > 1024)) {
+    throw new BadRequest(
+      `the definitions of all jobs would exceed ${MAX_TOTAL_BYTES / 2 ** 20} MiB: delete jobs that are no longer needed`,
+    )
+  }
+  const before = books.scheduleOf(posted.name)
   const goesOn =
     old?.schedule !== undefined &&
     posted.scheduleTimeZone === old.scheduleTimeZone &&
@@ -39,19 +53,45 @@ export function postJob(books: Books, posted: Job, nowMs: number): void {
   const job = goesOn ? { ...posted, schedule: old.schedule } : posted
   books.setJob(job)
   const schedule = books.scheduleOf(job.name)
-  if (schedule && !goesOn) books.setPosition(job.name, firstPosition(schedule, nowMs))
-  // Runs that were due while the job was disabled are not made up for.
-  if (schedule && goesOn && old.disabled && !job.disabled) {
-    const { nextMs, left } = books.positionOf(job.name)
-    if (nextMs !== undefined && nextMs <= nowMs) {
-      books.setPosition(job.name, positionOf(next(schedule, nowMs), left))
+  const warnings: string[] = []
+  if (schedule && !goesOn && !isSame(before, schedule)) {
+    const isFresh = !old || startsNow(schedule, before, nowMs)
+    const position = (isFresh ? firstPosition : positionAfter)(schedule, nowMs)
+    books.setPosition(job.name, position)
+    if (!isFresh && position.nextMs === undefined) {
+      warnings.push("'schedule' has no due time left, so the job does not run: give a later start")
     }
+  } else if (schedule && old?.disabled && !job.disabled) {
+    books.setPosition(job.name, resumed(schedule, books.positionOf(job.name), nowMs))
   }
-  if (!job.disabled) return lineUp(books, job)
-  cancel(books, job.name, nowMs)
-  if (old?.disabled === false) {
+  if (job.disabled) cancel(books, job.name, nowMs)
+  else lineUp(books, job)
+  if (job.disabled && old?.disabled === false) {
     books.tell({ kind: 'disabled', job, message: 'somebody has changed its definition' })
   }
+  return warnings
+}
+
+/** Due times that have passed while a job was disabled get no run. */
+function resumed(schedule: Schedule, { nextMs, left }: Position, nowMs: number): Position {
+  return positionOf(nextMs !== undefined && nextMs <= nowMs ? next(schedule, nowMs) : nextMs, left)
+}
+
+/** Whether two texts are spellings of one repeating schedule. */
+function isSame(a: Schedule | undefined, b: Schedule): boolean {
+  if (a?.kind !== 'repeating' || b.kind !== 'repeating') return false
+  const isSamePeriod = a.period.toString() === b.period.toString()
+  return isSamePeriod && a.startMs === b.startMs && a.zone === b.zone && a.count === b.count
+}
+
+/** Whether a schedule with a count asks for a run now, as `R1//P` does each time it is posted. */
+function startsNow(schedule: Schedule, before: Schedule | undefined, nowMs: number): boolean {
+  if (schedule.kind !== 'repeating' || schedule.count === undefined) return false
+  const { startMs } = schedule
+  if (startMs >= nowMs) return true
+  // A client may post the schedule as it was shown just before its last due time.
+  const hasHadRun = before !== undefined && next(before, startMs - 1) === startMs
+  return startMs >= nowMs - CLOCK_SKEW_MS && !hasHadRun
 }
 
 /** Whether the posted schedule has an empty start (`R//PT15M`), and the job already repeats for ever with that period. */
@@ -63,12 +103,15 @@ function keepsRhythm(books: Books, { name, schedule: text }: Job, nowMs: number)
 }
 
 /** Returns the runs whose tasks have to be killed. */
-export function removeJob(books: Books, name: string): Run[] {
+export function removeJob(books: Books, name: string, nowMs: number): Run[] {
   const job = jobNamed(books, name)
   const running = books.openOf(name).filter(hasTask)
   for (const child of adopted(job, books.childrenOf(name))) {
     books.setJob(child)
-    if (child.schedule !== undefined) books.setPosition(child.name, books.positionOf(name))
+    if (child.schedule === undefined) continue
+    const [schedule, position] = [books.scheduleOf(name), books.positionOf(name)]
+    const isStale = schedule && job.disabled
+    books.setPosition(child.name, isStale ? resumed(schedule, position, nowMs) : position)
   }
   books.removeJob(name)
   books.tell({ kind: 'deleted', job, message: 'it was deleted' })

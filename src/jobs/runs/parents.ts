@@ -16,6 +16,9 @@ export type Edge = readonly Roots[]
 /** Limit of an edge's length. More successes pile up only if another parent fails again and again. */
 const MAX_SUCCESSES = 100
 
+/** Limit of the roots that a run remembers, which bounds the records of runs and edges. */
+const MAX_ROOTS = 1_000
+
 export const edgeKey = (parent: string, child: string): string => `${parent} ${child}`
 
 /** Throws a `BadRequest` if a job cannot have these parents. */
@@ -30,12 +33,15 @@ export function checkParents(job: Job, jobs: Jobs): void {
     if (name === job.name) throw new BadRequest(`'${job.name}' would be its own ancestor`)
     if (seen.has(name)) continue
     seen.add(name)
-    left.push(...(jobs.get(name)?.parents ?? []))
+    for (const parent of jobs.get(name)?.parents ?? []) left.push(parent)
   }
 }
 
-export const withSuccess = (edge: Edge, roots: Roots): Edge =>
-  [...edge, roots].slice(-MAX_SUCCESSES)
+/** Appends a success. An edge keeps fewer successes if they have many roots. */
+export function withSuccess(edge: Edge, roots: Roots): Edge {
+  const fitting = Math.ceil((10 * MAX_ROOTS) / Math.max(1, Object.keys(roots).length))
+  return [...edge, roots].slice(-Math.min(MAX_SUCCESSES, fitting))
+}
 
 export interface Start {
   readonly roots: Roots
@@ -45,22 +51,22 @@ export interface Start {
 
 /** Whether a child starts, now that a parent has succeeded. `edges` are in the order of its parents; `parent` is an index. */
 export function startOf(edges: readonly Edge[], parent: number): Start | undefined {
-  let roots = edges[parent]?.at(-1)
-  if (!roots) return undefined
+  const latest = edges[parent]?.at(-1)
+  if (!latest || edges.some(edge => edge.length === 0)) return undefined
+  const roots = new Map(Object.entries(latest))
+  const agrees = (other: Roots): boolean =>
+    Object.entries(other).every(([name, dueMs]) => (roots.get(name) ?? dueMs) === dueMs)
   const rest: Edge[] = []
   for (const [index, edge] of edges.entries()) {
-    const agreed: Roots = roots
-    const at =
-      index === parent ? edge.length - 1 : edge.findLastIndex(other => agree(other, agreed))
+    const at = index === parent ? edge.length - 1 : edge.findLastIndex(agrees)
     if (at === -1) return undefined
-    roots = { ...roots, ...edge[at] }
+    for (const [name, dueMs] of Object.entries(edge[at]!)) roots.set(name, dueMs)
     rest.push(edge.slice(at + 1))
   }
-  return { roots, edges: rest }
+  // Sorted, so that both sides of a diamond keep the same roots.
+  const kept = [...roots].sort(([a], [b]) => (a < b ? -1 : 1)).slice(0, MAX_ROOTS)
+  return { roots: Object.fromEntries(kept), edges: rest }
 }
-
-const agree = (a: Roots, b: Roots): boolean =>
-  Object.entries(a).every(([name, dueMs]) => !Object.hasOwn(b, name) || b[name] === dueMs)
 
 /** The children of a job that is removed: they take over its parents, or its schedule if they have no other parent. */
 export function adopted(removed: Job, children: readonly Job[]): Job[] {

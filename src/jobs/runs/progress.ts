@@ -1,8 +1,10 @@
 // The course of runs, as time passes and tasks report: due runs begin, ended ones are followed by others. Synchronous, without a clock.
 
+import { BadRequest } from '../definition/fields.ts'
 import { type CatchUp, type Job, overlapOf } from '../definition/job.ts'
+import { parsePeriod } from '../schedule/schedule.ts'
 import type { Books } from './books.ts'
-import { type Decision, planDue } from './due.ts'
+import { type Decision, MAX_BACKLOG, planDue } from './due.ts'
 import { cancel, lineUp } from './line-up.ts'
 import { type End, outcomeOf, type Rules } from './outcome.ts'
 import { startOf, withSuccess } from './parents.ts'
@@ -15,8 +17,10 @@ export interface ProgressOptions extends Rules {
   readonly historyLimit: number
 }
 
-/** Most jobs that one call of `advance` starts, since all other work waits for that call. */
-const MAX_JOBS = 500
+/** Limit of due times that one call of `advance` decides, since all other work waits for it. */
+const MAX_DECISIONS = 500
+/** Limit of a job's open runs, for those that users or parents ask for. */
+export const MAX_OPEN_RUNS = 5_000
 
 type Beginning = Pick<Run, 'job' | 'dueMs' | 'cause' | 'roots' | 'arguments' | 'untilMs'>
 
@@ -34,9 +38,15 @@ export class Progress {
   /** Begins the runs that are due. If there are too many, the rest wait for the next call, and `wakeMs` says so. */
   advance(nowMs: number): void {
     this.#isUnfinished = false
-    let left = MAX_JOBS
-    for (const { name } of this.#books.jobs.values()) {
-      if (this.advanceJob(name, nowMs)) left--
+    this.skipLate(nowMs)
+    const dueMs = (name: string): number => this.#books.positionOf(name).nextMs ?? Infinity
+    // The longest overdue first, so that jobs with short periods cannot starve the others.
+    const due = [...this.#books.jobs.keys()]
+      .filter(name => dueMs(name) <= nowMs)
+      .sort((a, b) => dueMs(a) - dueMs(b))
+    let left = MAX_DECISIONS
+    for (const name of due) {
+      left -= this.advanceJob(name, nowMs)
       if (left > 0) continue
       this.#isUnfinished = true
       break
@@ -48,11 +58,42 @@ export class Progress {
     }
   }
 
-  /** Returns whether anything was due. */
-  advanceJob(name: string, nowMs: number): boolean {
+  /** Begins the due runs of a job. Returns a measure of the work done: 0 if nothing was due. */
+  advanceJob(name: string, nowMs: number): number {
     const { nextMs = Infinity } = this.#books.positionOf(name)
     const job = nextMs <= nowMs ? this.#books.jobs.get(name) : undefined
-    return job !== undefined && !job.disabled && this.#beginDue(job, nowMs)
+    return job === undefined || job.disabled ? 0 : this.#beginDue(job, nowMs)
+  }
+
+  /**
+   * Applies `catchUp` to scheduled runs that have not started within `epsilon`: `none` skips them,
+   * and `once` keeps only the latest. Retries are exempt. Returns whether a run was skipped.
+   */
+  skipLate(nowMs: number): boolean {
+    const late = new Map<Job, Run[]>()
+    for (const run of this.#books.open.values()) {
+      if (hasTask(run) || run.cause !== 'schedule' || run.failures > 0) continue
+      const job = this.#books.jobs.get(run.job)
+      if (!job || (run.untilMs ?? run.dueMs) >= nowMs - epsilonMsOf(job)) continue
+      if (!late.get(job)?.push(run)) late.set(job, [run])
+    }
+    let hasSkipped = false
+    for (const [job, runs] of late) {
+      const catchUp = job.catchUp ?? this.#options.catchUp
+      if (catchUp === 'all') continue
+      runs.sort((a, b) => a.dueMs - b.dueMs)
+      // A waiting run may yet be merged with a later due time, so it is judged when it is queued.
+      const skipped = catchUp === 'once' ? runs.slice(0, -1) : runs.filter(isQueued)
+      if (skipped.length === 0) continue
+      const why = `could not start within its epsilon, ${job.epsilon}`
+      for (const run of skipped) this.#skip(job, run, why, nowMs)
+      this.promote(job.name)
+      this.#forgetOld(job.name)
+      hasSkipped = true
+    }
+    // The runs that were promoted may be late too.
+    if (hasSkipped) this.skipLate(nowMs)
+    return hasSkipped
   }
 
   /** When `advance` has something to do again. */
@@ -83,8 +124,13 @@ export class Progress {
       .sort((a, b) => isFirst(a) - isFirst(b) || a.dueMs - b.dueMs)
   }
 
-  /** Begins a run outside of the schedule. */
+  /** Begins a run outside of the schedule. Throws a `BadRequest` if too many are open. */
   runNow(job: Job, text: string, nowMs: number): void {
+    if (this.#books.openOf(job.name).length >= MAX_OPEN_RUNS) {
+      throw new BadRequest(
+        `'${job.name}' has ${MAX_OPEN_RUNS} runs that have not ended: try again when some have`,
+      )
+    }
     const dueMs = this.#freeMs(job.name, nowMs)
     this.#begin({
       job: job.name,
@@ -114,7 +160,7 @@ export class Progress {
     if (outcome.job.disabled) cancel(books, job.name, nowMs)
     else lineUp(books, job)
     if (outcome.isFinalFailure) {
-      books.tell({ kind: 'failed', job: outcome.job, message })
+      books.tell({ kind: 'failed', job: outcome.job, message, run: outcome.run })
       if (outcome.job.disabled && !job.disabled) {
         const why = `${outcome.job.errorsSinceLastSuccess} failures in a row`
         books.tell({ kind: 'disabled', job: outcome.job, message: why })
@@ -157,25 +203,27 @@ export class Progress {
     return true
   }
 
-  #beginDue(job: Job, nowMs: number): boolean {
+  #beginDue(job: Job, nowMs: number): number {
     const schedule = this.#books.scheduleOf(job.name)
-    if (!schedule) return false
+    if (!schedule) return 0
     const open = this.#books.openOf(job.name)
-    const { position, decisions, isUnfinished } = planDue({
+    const { position, decisions } = planDue({
       job,
       schedule,
       position: this.#books.positionOf(job.name),
       isBusy: open.length > 0,
       hasWaiting: open.some(({ state }) => state === 'waiting'),
+      pending: open.filter(run => !hasTask(run)).length,
       catchUp: this.#options.catchUp,
       nowMs,
     })
-    this.#isUnfinished ||= isUnfinished
-    if (decisions.length === 0) return false
+    if (decisions.length === 0) return 0
+    const overdueMs = nowMs - decisions[0]!.dueMs
     this.#books.setPosition(job.name, position)
     for (const decision of decisions) this.#apply(job, decision, nowMs)
     this.#forgetOld(job.name)
-    return true
+    // A backlog takes a search in the calendar, even if it ends in few decisions.
+    return Math.max(decisions.length, Math.min(Math.floor(overdueMs / 60_000), MAX_BACKLOG))
   }
 
   #apply(job: Job, { action, dueMs, untilMs, why = '' }: Decision, nowMs: number): void {
@@ -199,7 +247,7 @@ export class Progress {
   #skip(job: Job, run: Beginning, why: string, nowMs: number): void {
     const message = `The run of ${new Date(run.dueMs).toISOString()} was skipped: it ${why}`
     const ended = { state: 'skipped', endedMs: nowMs, message } as const
-    this.#books.setRun({ ...run, ...ended, attempt: 0, failures: 0, drops: 0 })
+    this.#books.setRun({ attempt: 0, failures: 0, drops: 0, ...run, ...ended })
     this.#books.tell({ kind: 'skipped', job, message })
   }
 
@@ -219,6 +267,9 @@ export class Progress {
     if (!job || job.disabled) return
     const open = this.#books.openOf(job.name)
     const overlap = overlapOf(job)
+    if (open.length >= MAX_OPEN_RUNS) {
+      return this.#skip(job, run, `came while ${MAX_OPEN_RUNS} runs had not ended`, run.dueMs)
+    }
     if (open.length === 0 || overlap === 'parallel') return this.#add(run, 'queued')
     // A run that a person asks for is neither merged nor skipped.
     if (run.cause === 'manual') return this.#add(run, 'waiting')
@@ -239,6 +290,7 @@ export class Progress {
       if (!start) continue
       const dueMs = this.#freeMs(child.name, nowMs)
       this.#begin({ job: child.name, dueMs, cause: 'parents', roots: start.roots })
+      this.#forgetOld(child.name)
     }
   }
 
@@ -267,6 +319,17 @@ export class Progress {
     const ended = this.#books.runsOf(name).filter(run => !isOpen(run))
     for (const run of ended.slice(0, -this.#options.historyLimit)) this.#books.removeRun(run)
   }
+}
+
+const isQueued = ({ state }: Run): boolean => state === 'queued'
+
+/** Cache of `epsilonMsOf`: every open run is checked at every offer. */
+const epsilons = new WeakMap<Job, number>()
+
+function epsilonMsOf(job: Job): number {
+  const ms = epsilons.get(job) ?? parsePeriod(job.epsilon)
+  epsilons.set(job, ms)
+  return ms
 }
 
 const isReady = ({ state, notBeforeMs = 0 }: Run, nowMs: number): boolean =>

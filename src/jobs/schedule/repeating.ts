@@ -17,6 +17,8 @@ export interface Repeating {
 }
 
 const DAY_MS = 86_400_000
+/** Calendars end in the year 275760. A day before that, every time zone can still show the time. */
+const MAX_TIME_MS = 8.64e15 - DAY_MS
 /** Days and months have no fixed length. A due time is never further from the estimate than that. */
 const UNEVEN_MS = 4 * DAY_MS
 
@@ -45,6 +47,7 @@ export function parseRepeating(text: string, zone: string | undefined, nowMs: nu
   }
   const { start, startMs, zone: own } = readStart(startText, zone, nowMs)
   if (startMs < 0) throw new ScheduleError(`the start '${startText}' is before 1970`)
+  if (startMs > MAX_TIME_MS) throw new ScheduleError(`the start '${startText}' is too far away`)
   const often = count !== undefined && { count }
   return { kind: 'repeating', ...often, start, startMs, zone: own, period, periodText }
 }
@@ -60,12 +63,37 @@ export function readPeriod(text: string): Temporal.Duration {
   throw new ScheduleError(`'${text}' is not a period: expected ISO 8601, such as P1D or PT15M`)
 }
 
+/**
+ * Moves a time zone in brackets (RFC 9557) out of a schedule's start:
+ * `R/2026-01-01T02:00:00+01:00[Europe/Berlin]/P1D`. Undefined if the text has none.
+ */
+export function splitZone(text: string): { text: string; zone: string } | undefined {
+  const [, head, time = '', name = '', period] =
+    /^(R\d*)\/([^/[]*)\[!?([^\]=]*)\]\/([^/]*)$/i.exec(text) ?? []
+  if (head === undefined) return undefined
+  const zone = zoneNamed(name)
+  if (zone === undefined) throw unknownZone(name)
+  if (!/T.*[Z+-]/i.test(time)) return { text: `${head}/${time}/${period}`, zone }
+  try {
+    // `Z` gives the instant, whatever the zone's offset is. Any other offset has to be the zone's.
+    const { epochMilliseconds } = Temporal.ZonedDateTime.from(`${time}[${zone}]`)
+    return { text: `${head}/${timeText(epochMilliseconds, zone)}/${period}`, zone }
+  } catch {
+    throw new ScheduleError(
+      `'${time}' is not a time in ${zone}: give the offset that the zone has on that day, or none`,
+    )
+  }
+}
+
+export const unknownZone = (name: string): ScheduleError =>
+  new ScheduleError(`'${name}' is not a time zone: expected a name such as Europe/Berlin`)
+
 function readStart(text: string, zone: string | undefined, nowMs: number) {
   if (text === '') {
     const shown = shownAt(nowMs, zone ?? 'UTC')
     return { start: shown.toPlainDateTime(), startMs: shown.epochMilliseconds, zone: zone ?? 'UTC' }
   }
-  const [, reading = '', offset = 'Z'] = /^(.*?)(Z|[+-]\d\d(?::?\d\d)?)?$/i.exec(
+  const [, reading = '', offset = 'Z'] = /^(.*?)(Z|[+-]\d\d(?::?\d\d)?)?$/is.exec(
     // A date alone has hyphens that look like an offset.
     text.includes('T') || text.includes('t') ? text : `${text}T00:00`,
   )!
@@ -83,9 +111,12 @@ function readStart(text: string, zone: string | undefined, nowMs: number) {
 
 /**
  * The due time with this number, from 0. Each is counted from the start, so a job of the 31st runs on the last day of shorter months, and
- * on the 31st again after that. Undefined after the year 275760, where calendars end.
+ * on the 31st again after that. Undefined after `MAX_TIME_MS`.
  */
-function dueTime({ start, startMs, zone, period }: Repeating, n: number): number | undefined {
+export function dueTime(
+  { start, startMs, zone, period }: Repeating,
+  n: number,
+): number | undefined {
   const dates = {
     years: period.years,
     months: period.months,
@@ -97,7 +128,7 @@ function dueTime({ start, startMs, zone, period }: Repeating, n: number): number
     const isTimeOnly = period.years + period.months + period.weeks + period.days === 0
     const dated = isTimeOnly ? startMs : momentOf(start.add(times(dates, n)), zone)
     const ms = dated + timeMs * n
-    return ms <= 8.64e15 ? ms : undefined
+    return ms <= MAX_TIME_MS ? ms : undefined
   } catch (error) {
     if (error instanceof RangeError) return undefined
     throw error
@@ -130,15 +161,19 @@ function lengthOf(period: Temporal.Duration): number {
 /** The first due time after `afterMs`. The count does not matter here: the caller counts the runs, and knows when they are over. */
 export function nextRepeating(schedule: Repeating, afterMs: number): number | undefined {
   if (afterMs < schedule.startMs) return schedule.startMs
+  return schedule.period.blank ? undefined : dueTime(schedule, countUntil(schedule, afterMs))
+}
+
+/** The number of due times up to and including `untilMs`, whatever the schedule's count is. */
+export function countUntil(schedule: Repeating, untilMs: number): number {
+  if (untilMs < schedule.startMs) return 0
   const { period } = schedule
-  if (period.blank) return undefined
+  if (period.blank) return 1
   const lengthMs = lengthOf(period)
   const uneven = lengthMs === timeLength(period) ? 0 : UNEVEN_MS
-  let n = Math.max(1, Math.floor((afterMs - schedule.startMs - uneven) / lengthMs))
-  for (;;) {
-    const ms = dueTime(schedule, n++)
-    if (ms === undefined || ms > afterMs) return ms
-  }
+  let n = Math.max(1, Math.floor((untilMs - schedule.startMs - uneven) / lengthMs))
+  while ((dueTime(schedule, n) ?? Infinity) <= untilMs) n++
+  return n
 }
 
 /** The schedule as Chronos shows it: with the next due time as its start, and how many runs are left. */

@@ -1,17 +1,18 @@
 // When a job is due: a repeating interval of ISO 8601, or a line of cron. Pure: the present time comes in by argument.
 
 import { type Cron, nextCron, parseCron } from './cron.ts'
-import { ScheduleError } from './error.ts'
 import {
   nextRepeating,
   parseRepeating,
   readPeriod,
   type Repeating,
   repeatingText,
+  unknownZone,
 } from './repeating.ts'
 import { zoneNamed } from './zone.ts'
 
 export { ScheduleError } from './error.ts'
+export { countUntil, dueTime, splitZone } from './repeating.ts'
 export { timeText } from './zone.ts'
 export type Schedule = Repeating | Cron
 
@@ -21,11 +22,7 @@ export type Schedule = Repeating | Cron
  */
 export function parseSchedule(text: string, timeZone: string | undefined, nowMs: number): Schedule {
   const zone = timeZone ? zoneNamed(timeZone) : undefined
-  if (timeZone && zone === undefined) {
-    throw new ScheduleError(
-      `'${timeZone}' is not a time zone: expected a name such as Europe/Berlin`,
-    )
-  }
+  if (timeZone && zone === undefined) throw unknownZone(timeZone)
   return text.includes('/') && /^\s*r/i.test(text)
     ? parseRepeating(text, zone, nowMs)
     : parseCron(text, zone ?? 'UTC')

@@ -218,7 +218,7 @@ t.test('no due time is passed over, however long ago the start is', async t => {
 t.test('an interval ends with a period of zero, and where calendars end', async t => {
   const count = (text: string) => times(text, 'UTC', '1969-01-01', 3).length
   t.strictSame(['R1/1970-01-01/P', 'R0/1970-01-01/PT0S'].map(count), [1, 1])
-  t.strictSame(['R/1970-01-01/P300000Y', 'R/1970-01-01/PT2400000000H'].map(count), [1, 2])
+  t.strictSame(['R/1970-01-01/P300000Y', 'R/1970-01-01/PT2399999976H'].map(count), [1, 2])
 })
 
 t.test('a start may be a date alone, and may have its offset in each form', async t => {

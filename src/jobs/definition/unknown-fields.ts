@@ -1,0 +1,56 @@
+// Warnings about fields that a job does not have, and the refusal of a misplaced image. Pure.
+
+import { nearest } from '../../base/nearest.ts'
+import { BadRequest, type UnknownField } from './fields.ts'
+
+/** Longer names get no suggestion, and only this many fields are named. */
+const MAX_NAME = 40
+const MAX_NAMED = 20
+
+const SYNONYMS: ReadonlyMap<string, string> = new Map([
+  ['memory', 'mem'],
+  ['cmd', 'command'],
+  ['args', 'arguments'],
+  ['env', 'environmentVariables'],
+  ['environment', 'environmentVariables'],
+  ['user', 'runAsUser'],
+  ['timezone', 'scheduleTimeZone'],
+])
+
+export function unknownFieldWarnings(unknown: readonly UnknownField[]): string[] {
+  const warnings = unknown.slice(0, MAX_NAMED).map(({ path, name, known }) => {
+    const synonym = path === name ? SYNONYMS.get(name.toLowerCase()) : undefined
+    const guess = synonym ?? (name.length <= MAX_NAME ? nearest(name, known) : undefined)
+    const hint = guess === undefined ? '' : `: do you mean '${guess}'?`
+    return `'${path}' is not a known field, and is ignored${hint}`
+  })
+  const more = unknown.length - MAX_NAMED
+  return more > 0 ? [...warnings, `${more} more unknown fields are ignored`] : warnings
+}
+
+/**
+ * For a job without a container. Throws a `BadRequest` if an unknown field asks for one, since the
+ * command would run directly on the agent's machine.
+ */
+export function refuseMisplacedContainer(unknown: readonly UnknownField[]): void {
+  const found = unknown.find(
+    ({ path, name, value }) =>
+      value !== '' &&
+      value !== false &&
+      (path.startsWith('container.') || isAboutContainer(name) || hasImage(value, 6)),
+  )
+  if (!found) return
+  throw new BadRequest(
+    `'${found.path}' is not a known field, and the job would run without a container: write "container": {"image": "NAME"}, or remove the field`,
+  )
+}
+
+const isAboutContainer = (name: string): boolean =>
+  /image|docker|container|^img$/i.test(name) ||
+  (name.length <= MAX_NAME && nearest(name, ['container', 'image']) !== undefined)
+
+/** Finds images in the forms of other schedulers, such as `"run": {"docker": {"image": …}}`. */
+function hasImage(value: unknown, depth: number): boolean {
+  if (typeof value !== 'object' || value === null || depth < 0) return false
+  return 'image' in value || Object.values(value).some(inner => hasImage(inner, depth - 1))
+}
