@@ -3,6 +3,8 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import t, { type Test } from 'tap'
 import { BACKENDS } from '../../src/agent/containers/images/flags.ts'
+import { commandLine } from '../../src/agent/containers/spec/environment.ts'
+import { exitedWith } from '../../src/agent/machine/processes/wait-status.ts'
 import type { CommandInfo } from '../../src/messages/command.ts'
 import type { Image as ImageName } from '../../src/messages/volume.ts'
 import { type Place, placeWith, skip, until } from './containers.ts'
@@ -301,4 +303,40 @@ t.test('images that nobody uses are removed when asked', { skip: whyNone }, asyn
   await processes.pruneImages([])
   t.equal(layers(), 2, 'what the flag names stays, with what it is made of')
   await t.rejects(processes.pruneImages([{ type: 'APPC' }]), { message: /type DOCKER only/ })
+})
+
+t.test('an image with nothing but one static program', { skip: whyNone }, async t => {
+  const { images, processes, spec, text } = await imagePlace(t)
+  const layer = tarOf([
+    directory('opt'),
+    { name: 'opt/busybox', data: readFileSync('/bin/busybox') },
+  ])
+  saveImage(images, 'static:1', { layers: [layer], config: { Env: ['PATH=/opt'] } })
+  const direct = (...args: [string, ...string[]]) => {
+    const command = { shell: false, value: args[0], arguments: args }
+    return { ...commandLine(command), command }
+  }
+  const script = 'echo 1; echo 2 >/dev/stdout; echo 3; exec busybox sleep 100'
+  for (const [index, user] of [{}, { user: 'nobody' }].entries()) {
+    const task = spec('', {
+      ...image('static:1'),
+      ...direct('busybox', 'sh', '-c', script),
+      ...user,
+    })
+    const { pid, exited } = await processes.launch(task)
+    await until(
+      () => text('stdout') === '1\n2\n3\n'.repeat(index + 1),
+      '/dev/stdout is appended to',
+    )
+    const check = (...args: [string, ...string[]]) =>
+      processes.exec(
+        { containerId: task.containerId, env: task.env, ...direct(...args) },
+        new AbortController().signal,
+      )
+    t.equal(await check('busybox', 'test', '!', '-e', '/bin/sh'), 0, "by the image's PATH")
+    t.equal(await check('/opt/busybox', 'false'), exitedWith(1))
+    t.equal(await check('missing'), exitedWith(127))
+    processes.killTree(pid, 'SIGTERM')
+    await exited
+  }
 })

@@ -1,5 +1,5 @@
-// A container logger decides where the output of containers goes. With sandbox-logger.ts containers write to plain files; with
-// logrotate-logger.ts one process writes for them, and rotates the files.
+// A container logger decides where the output of containers goes. One process writes it to files for them: with
+// logrotate-logger.ts it rotates the files, with piped-logger.ts it does not.
 
 import type { Account } from '../../machine/accounts.ts'
 import type { LaunchSpec } from '../spec/processes.ts'

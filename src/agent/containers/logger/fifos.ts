@@ -2,15 +2,18 @@
 // container would cost more than everything else that the log writer does for it.
 
 import { execFile } from 'node:child_process'
-import { mkdirSync, readdirSync, renameSync, rmSync } from 'node:fs'
+import { existsSync, mkdirSync, readdirSync, renameSync, rmSync } from 'node:fs'
 import { promisify } from 'node:util'
 
 const run = promisify(execFile)
 
 const STOCK = 64
 const LOW = 16
-/** Only the owner may open a FIFO by its name. A container, which has it open already, may reopen it as /dev/stdout. */
-const MODE = '0600'
+/**
+ * The directories keep others from opening a FIFO by its name. A container may reopen its own as
+ * /dev/stdout, also after it has switched to another user.
+ */
+const MODE = '0666'
 
 export class Fifos {
   readonly #directory: string
@@ -21,11 +24,13 @@ export class Fifos {
   /** `directory` belongs to this stock alone. */
   constructor(directory: string) {
     this.#directory = directory
-    mkdirSync(directory, { recursive: true, mode: 0o700 })
+    this.#makeDirectory()
   }
 
   /** Creates a FIFO at each of these paths. */
   async put(paths: readonly string[]): Promise<void> {
+    // A cleaner of old files may have removed FIFOs.
+    while (this.#stock.slice(-paths.length).some(path => !existsSync(path))) this.#stock.pop()
     while (this.#stock.length < paths.length) await this.#make()
     for (const path of paths) renameSync(this.#stock.pop()!, path)
     if (this.#stock.length < LOW) this.#make().catch(() => {})
@@ -42,7 +47,12 @@ export class Fifos {
     return this.#making
   }
 
+  #makeDirectory(): void {
+    mkdirSync(this.#directory, { recursive: true, mode: 0o700 })
+  }
+
   async #fill(): Promise<void> {
+    this.#makeDirectory()
     const paths = Array.from({ length: STOCK }, () => `${this.#directory}/${this.#made++}`)
     await run('mkfifo', ['-m', MODE, '--', ...paths])
     this.#stock.push(...paths)

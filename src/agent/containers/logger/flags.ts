@@ -37,7 +37,7 @@ export const loggerFlags = defineFlags({
   container_logger: flag.choice([SANDBOX_LOGGER, LOGROTATE_LOGGER], {
     group,
     default: SANDBOX_LOGGER,
-    help: 'Who writes the output of containers. sandbox: the containers themselves, to the files stdout and stderr of their sandboxes, which grow without a bound. org_apache_mesos_LogrotateContainerLogger: one process for all containers, which rotates these files.',
+    help: 'Choose how the output of containers is stored. sandbox: in the files stdout and stderr of their sandboxes, which grow without a bound. org_apache_mesos_LogrotateContainerLogger: in the same files, which are rotated.',
   }),
   container_logger_max_stdout_size: size('stdout'),
   container_logger_max_stderr_size: size('stderr'),

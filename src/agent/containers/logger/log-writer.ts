@@ -11,15 +11,7 @@
 // A new log writer opens all FIFOs before it ends the old one, so that a FIFO is never without a reader and loses no content. It
 // starts to read after the old one has ended, so that output stays in order.
 
-import {
-  chownSync,
-  mkdirSync,
-  readdirSync,
-  readFileSync,
-  rmdirSync,
-  rmSync,
-  writeFileSync,
-} from 'node:fs'
+import { mkdirSync, readdirSync, readFileSync, rmdirSync, rmSync, writeFileSync } from 'node:fs'
 import { messageOf } from '../../../base/errors.ts'
 import { lives } from '../../machine/processes/adopted-processes.ts'
 import { readStat } from '../../machine/processes/process-table.ts'
@@ -131,13 +123,14 @@ class LogWriter {
   }
 
   async #open(destination: Destination): Promise<void> {
-    const { id, owner } = destination
+    const { id } = destination
     const at = pipeDir(this.#directory, id)
     const opened = openDestination(destination.directory)
+    // A cleaner of old files may have removed the empty parent.
+    mkdirSync(pipesDir(this.#directory), { recursive: true, mode: OWNERS_DIRECTORY })
     mkdirSync(at, { mode: OWNERS_DIRECTORY })
     const fifos = [`${at}/stdout`, `${at}/stderr`]
     await this.#fifos!.put(fifos)
-    if (owner) for (const fifo of fifos) chownSync(fifo, owner.uid, owner.gid)
     writeFileSync(`${at}/destination`, recordOf(destination, opened.known), { mode: OWNER_ONLY })
     this.#hold(destination, opened)
   }

@@ -3,6 +3,7 @@
 
 import { closeSync, constants, openSync } from 'node:fs'
 import { basename, dirname } from 'node:path'
+import * as v from 'valibot'
 import { messageOf, UserError } from '../../../base/errors.ts'
 import type { Logger } from '../../../base/log.ts'
 import type { Account } from '../../machine/accounts.ts'
@@ -12,7 +13,7 @@ import { closeDoors } from '../../machine/processes/way-out.ts'
 import { makeDirectories } from '../../machine/disk/make-directories.ts'
 import type { LaunchSpec } from '../spec/processes.ts'
 import type { ContainerLogger, Outputs } from './container-logger.ts'
-import { parseLine, pipeDir, Report, type Request } from './protocol.ts'
+import { Destination, logsDir, parseLine, pipeDir, Report, type Request } from './protocol.ts'
 import { type Rotations, rotationsOf } from './rotation.ts'
 
 /** Timeout for answers of the log writer. A log writer that takes longer has no place to write to, or hangs. */
@@ -26,8 +27,8 @@ export interface LogrotateLoggerOptions {
   readonly runtimeDir: string
   readonly token: string
   readonly rotations: Rotations
-  /** Prefix of the environment variables by which a container chooses its own rotation. */
-  readonly prefix: string
+  /** Prefix of the environment variables by which a container chooses its own rotation; absent: it cannot. */
+  readonly prefix?: string
   /** Files through which the log writer leaves the agent's systemd service, as in `AgentGuardOptions`. */
   readonly doors?: readonly string[]
   readonly log: Logger
@@ -51,7 +52,7 @@ export class LogrotateLogger implements ContainerLogger {
 
   private constructor(options: LogrotateLoggerOptions) {
     this.#o = options
-    this.#directory = `${options.runtimeDir}/logs/${options.token}`
+    this.#directory = logsDir(options.runtimeDir, options.token)
   }
 
   /** Resolves when the new log writer has taken over from the old one. */
@@ -59,7 +60,11 @@ export class LogrotateLogger implements ContainerLogger {
     const logger = new LogrotateLogger(options)
     makeDirectories(logger.#directory)
     logger.#start()
-    await logger.#ready
+    await logger.#ready.catch((error: unknown) => {
+      // Otherwise the log writer would be restarted for ever.
+      void logger.close()
+      throw error
+    })
     return logger
   }
 
@@ -68,7 +73,7 @@ export class LogrotateLogger implements ContainerLogger {
     const id = spec.containerId
     const { stdoutPath, command, loggedAs = command } = spec
     const directory = dirname(stdoutPath)
-    const of = rotationsOf(rotations, prefix, loggedAs)
+    const of = prefix === undefined ? rotations : rotationsOf(rotations, prefix, loggedAs)
     await this.#ready
     const { uid, gid } = owner ?? {}
     await this.#ask({
@@ -178,6 +183,13 @@ export class LogrotateLogger implements ContainerLogger {
 
   async #ask(request: Extract<Request, { open: unknown }>): Promise<void> {
     const { id } = request.open
+    // The log writer does not answer a request that it cannot parse.
+    if (!v.is(Destination, request.open)) {
+      throw new UserError(
+        'invalid_value',
+        `The log writer does not accept the container id '${id}'.`,
+      )
+    }
     let timer: NodeJS.Timeout | undefined
     const answered = new Promise<void>((resolve, reject) => {
       this.#opening.set(id, { resolve, reject })

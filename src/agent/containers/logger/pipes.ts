@@ -9,7 +9,7 @@ import { Socket } from 'node:net'
 import type { Destination } from './protocol.ts'
 import { RotatingFile } from './rotating-file.ts'
 
-const { O_DIRECTORY, O_NOFOLLOW, O_NONBLOCK, O_RDONLY } = constants
+const { O_DIRECTORY, O_NOFOLLOW, O_NONBLOCK, O_RDONLY, O_WRONLY } = constants
 
 const STREAMS = ['stdout', 'stderr'] as const
 
@@ -31,6 +31,18 @@ export function openDestination(
     throw new Error(`'${path}' is another directory than before`)
   }
   return { directory, known: { dev, ino } }
+}
+
+/**
+ * Linux reports the end of a FIFO only to a reader that has seen a writer. There was none if the
+ * agent died before it started the container, or if the container ended before the FIFO was opened.
+ */
+function expectEnd(reader: number): void {
+  try {
+    closeSync(openSync(`/proc/self/fd/${reader}`, O_WRONLY | O_NONBLOCK))
+  } catch {
+    // Out of descriptors. The output of a running container is still copied.
+  }
 }
 
 export interface PipesOptions {
@@ -72,6 +84,7 @@ export class Pipes {
       const rotation = destination[name]
       const { owner } = destination
       const file = new RotatingFile({ directory, name, owner, rotation, warn })
+      expectEnd(this.#readers[index]!)
       const reader = new Socket({
         fd: this.#readers[index]!,
         readable: true,

@@ -52,5 +52,6 @@ export function parseLine<T>(schema: v.GenericSchema<unknown, T>, line: string):
   return parsed.success ? parsed.output : undefined
 }
 
+export const logsDir = (runtimeDir: string, token: string): string => `${runtimeDir}/logs/${token}`
 export const pipesDir = (directory: string): string => `${directory}/containers`
 export const pipeDir = (directory: string, id: string): string => `${pipesDir(directory)}/${id}`

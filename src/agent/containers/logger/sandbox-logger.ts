@@ -1,4 +1,4 @@
-// The logger `sandbox`: containers write their output to the files `stdout` and `stderr` of their sandboxes.
+// Gives containers the files `stdout` and `stderr` of their sandboxes directly: the fallback of piped-logger.ts.
 
 import { open } from 'node:fs/promises'
 import { OUTPUT_FLAGS, OUTPUT_MODE } from '../../machine/disk/output-files.ts'

@@ -4,7 +4,7 @@ import type { Logger } from '../../../base/log.ts'
 import type { ContainerLogger } from './container-logger.ts'
 import { type LoggerFlags, rotationsOfFlags, SANDBOX_LOGGER } from './flags.ts'
 import { LogrotateLogger } from './logrotate-logger.ts'
-import { sandboxLogger } from './sandbox-logger.ts'
+import { PipedLogger } from './piped-logger.ts'
 
 export interface LoggerStart {
   readonly flags: LoggerFlags
@@ -18,7 +18,7 @@ export interface LoggerStart {
 
 export async function startLogger(start: LoggerStart): Promise<ContainerLogger> {
   const { flags, ...rest } = start
-  if (flags.container_logger === SANDBOX_LOGGER) return sandboxLogger
+  if (flags.container_logger === SANDBOX_LOGGER) return new PipedLogger(rest)
   return LogrotateLogger.start({
     ...rest,
     rotations: rotationsOfFlags(flags),
