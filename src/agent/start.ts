@@ -196,7 +196,7 @@ async function thisWorld(
     processes: containers,
     renew: () => upkeep.renew(),
     triesLaunches: true,
-    probes: systemProbes(containers),
+    probes: systemProbes(containers, flags.check_task_ports ? { log } : undefined),
     files: new SystemFiles(),
     gc,
     ...(pruneImages && { pruneImages }),

@@ -592,3 +592,43 @@ t.test('an adopted group is ended only if it is broken, with its shutdown delay'
   await b.tell({ type: 'SHUTDOWN' })
   t.strictSame(b.signals().slice(2), ['SIGTERM 3 at 1000'], 'a shutdown has no delay')
 })
+
+t.test('a task whose port is in use is not launched', async t => {
+  const task = plain('a', {
+    resources: [{ name: 'ports', type: 'RANGES', ranges: { range: [{ begin: 1, end: 1 }] } }],
+    ...CHECKED,
+  })
+  const failed = {
+    state: 'TASK_FAILED',
+    reason: 'REASON_CONTAINER_LAUNCH_FAILED',
+    message: 'Failed to launch container: in use',
+  }
+  const withConflict = (conflict: Promise<string | undefined>) => {
+    const made = bench()
+    Object.assign(made.probes, { portConflict: () => conflict })
+    return made
+  }
+
+  const single = withConflict(Promise.resolve('in use'))
+  await single.single()
+  await single.launch(task)
+  t.match(single.said(), failed)
+
+  const group = withConflict(Promise.resolve('in use'))
+  await group.pod()
+  await group.tell({
+    type: 'LAUNCH_GROUP',
+    launch_group: { task_group: { tasks: [plain('b'), task] } },
+  })
+  t.match([group.said(-1, 'a'), group.said(-1, 'b')], [failed, failed])
+
+  const answer = deferred<undefined>()
+  const killed = withConflict(answer.promise)
+  await killed.single()
+  await killed.launch(task)
+  await killed.kill()
+  answer.resolve(undefined)
+  await killed.world.settle()
+  t.strictSame(killed.states(), ['TASK_KILLING', 'TASK_KILLED'])
+  t.strictSame([single.launches, group.launches, killed.launches], [[], [], []])
+})

@@ -7,6 +7,7 @@ import {
   recordSurvival,
   recordToken,
 } from '../../src/agent/containers/guard/container-records.ts'
+import { LINGER_SIGNAL } from '../../src/agent/containers/launchers/linux/init-script.ts'
 import {
   LinuxLauncher,
   type LinuxLauncherOptions,
@@ -168,11 +169,13 @@ t.test('the end of a container is read from its status file and its first proces
   t.equal(await stateOf(last.exited), 'pending', 'the end of the agent is no end of a task')
 })
 
+const isNotForInit = (signal: string): boolean => !signal.startsWith(LINGER_SIGNAL)
+
 t.test('a request to end spares the processes that have to report the end', async t => {
-  const { launch, launcher, machine, members, time } = place(t)
+  const { launch, launcher, machine, members } = place(t)
   const told = (pid: number): string[] => {
     launcher.killTree(pid, 'SIGTERM')
-    return machine.signals()
+    return machine.signals().filter(isNotForInit)
   }
   const direct = await launch('direct')
   members.set('direct', [direct.pid, machine.add('its child', { parent: direct.pid })])
@@ -199,28 +202,23 @@ t.test('a request to end spares the processes that have to report the end', asyn
   t.strictSame(told(await three('beside', { joins: joining('ipc') })), both)
   const behindDoor = await three('behind', { joins: joining('pid') })
   t.strictSame(told(behindDoor), ['SIGTERM third'], 'nsenter waits for the program')
-  t.strictSame(time.due, [], 'nobody is looked for any more')
 })
 
-t.test('a program that has not begun yet is looked for, but not for ever', async t => {
+t.test('a program that has not begun yet is looked for until the container ends', async t => {
   const { launch, launcher, machine, members, looks, time, guard } = place(t)
   const asked = async (id: string) => {
     const started = await launch(id, SURVIVES)
     members.set(id, [started.pid])
-    looks.length = 0
     launcher.killTree(started.pid, 'SIGTERM')
+    looks.length = 0
     return started
   }
-  await asked('never')
-  t.notOk(time.holds, 'the search does not keep the agent alive')
-  await time.pass(10_000)
-  t.strictSame(looks, [0, 10, 30, 70, 150, 310, 630])
-  t.strictSame(machine.signals(), [])
-
   const late = await asked('late')
+  await time.pass(1_000)
+  t.strictSame(machine.signals().filter(isNotForInit), [])
   members.get('late')!.push(machine.add('program', { parent: late.pid }))
-  await time.pass(10_000)
-  t.strictSame(machine.signals(), ['SIGTERM program'])
+  await time.pass(1_000)
+  t.strictSame(machine.signals().filter(isNotForInit), ['SIGTERM program'])
 
   const ended = await asked('ended')
   ended.child.exit(0)
@@ -230,12 +228,12 @@ t.test('a program that has not begun yet is looked for, but not for ever', async
   const killed = await asked('killed')
   launcher.killTree(killed.pid, 'SIGKILL')
   await time.pass(100)
-  t.equal(looks.length, 1, 'a container that is being killed is not asked any more')
+  t.equal(looks.length, 0, 'a container that is being killed is not asked any more')
 
   await asked('of an agent that ends')
   guard.isClosed = true
   await time.pass(10_000)
-  t.strictSame([looks.length, time.due], [1, []])
+  t.strictSame([looks.length, time.due], [0, []])
 })
 
 t.test('a container is killed again and again until its first process has ended', async t => {

@@ -317,18 +317,27 @@ t.test('a request to end goes to each process once, and a kill stops them all fi
   t.strictSame(await signals(), [], 'containers may survive an agent that ends')
 })
 
-t.test('processes that were asked to end are killed when the first one has ended', async t => {
-  const { machine, launcher, launch, signals } = await launching(t)
-  const { pid, child } = await launch('a')
-  const [, reused, ended] = ['stays', 'reused', 'ended'].map(it => machine.add(it, { parent: pid }))
-  launcher.killTree(pid, 'SIGTERM')
-  await signals()
-  machine.set(reused!, { start: '888' })
-  machine.remove(ended!)
-  child.exit(0)
-  t.strictSame(await signals(), ['SIGKILL group of child 1', 'SIGKILL stays'])
-  t.equal(launcher.entrance('a', pid), undefined)
-})
+t.test(
+  'processes that were asked to end keep their grace period when the first one has ended',
+  async t => {
+    const { machine, launcher, launch, signals } = await launching(t)
+    const { pid, child } = await launch('a')
+    const [, reused, ended] = ['stays', 'reused', 'ended'].map(it =>
+      machine.add(it, { parent: pid }),
+    )
+    launcher.killTree(pid, 'SIGTERM')
+    await signals()
+    machine.set(reused!, { start: '888' })
+    machine.remove(ended!)
+    child.exit(0)
+    t.strictSame(await signals(), [])
+    t.ok(launcher.entrance('a', pid), 'the container still runs')
+    launcher.killTree(pid, 'SIGKILL')
+    await machine.time.pass(10)
+    t.ok((await signals()).includes('SIGKILL stays'))
+    t.equal(launcher.entrance('a', pid), undefined)
+  },
+)
 
 t.test('a process that has got the number of a container is left alone', async t => {
   const { machine, launcher, launch, signals } = await launching(t)

@@ -16,6 +16,7 @@ import type { TaskKill } from '../state/agent-state.ts'
 import { DEFAULT_KILL_GRACE_MS } from '../state/settings.ts'
 import { BuiltInExecutor, type BuiltInExecutorOptions } from './built-in-executor.ts'
 import { TaskChecks } from './checks/task-checks.ts'
+import { declaredPorts, isOnHostNetwork } from './checks/task-ports.ts'
 import { containerOfTask } from './container-of.ts'
 import { Killing, type KillLimits } from './killing.ts'
 
@@ -105,7 +106,14 @@ export class CommandExecutor extends BuiltInExecutor<CommandExecutorOptions> {
     const env = this.#environmentOf(task)
     this.#checks = this.#checksOf(task, env)
     const { containerId, framework, sandbox, processes, switching } = this.options
-    const { parentSandbox, parent } = this.options
+    const { parentSandbox, parent, probes } = this.options
+    // The default executor has checked the ports of a group, whose tasks may share them.
+    const ports = parent ? [] : declaredPorts(task)
+    if (probes.portConflict && ports.length > 0) {
+      const conflict = await this.resume(probes.portConflict(ports))
+      if (this.#killing) return this.#update('TASK_KILLED', { message: 'Killed before its launch' })
+      if (conflict !== undefined) return this.#failedLaunch(conflict)
+    }
     const launching = processes.launch({
       containerId,
       ...commandLine(task.command),
@@ -156,10 +164,17 @@ export class CommandExecutor extends BuiltInExecutor<CommandExecutorOptions> {
     before?: AdoptedCommand['said'],
   ): TaskChecks | undefined {
     if (!task.check && !task.health_check) return undefined
-    const { containerId, framework, probes } = this.options
+    const { containerId, framework, probes, parent } = this.options
+    // In a group, another task may be the one that listens.
+    const ownPorts = !parent && isOnHostNetwork(task) ? declaredPorts(task) : []
     return new TaskChecks({
       task,
-      probed: { containerId, framework: framework.id!.value, env },
+      probed: {
+        containerId,
+        framework: framework.id!.value,
+        env,
+        ...(ownPorts.length > 0 && { ownPorts }),
+      },
       probes,
       clock: this.#time,
       resume: promise => this.resume(promise),

@@ -32,6 +32,7 @@ import type { SandboxFiles } from '../machine/disk/sandbox-files.ts'
 import type { TaskKill } from '../state/agent-state.ts'
 import { type NestedContainer, nestedContainer } from '../state/nested.ts'
 import { BuiltInExecutor, type BuiltInExecutorOptions } from './built-in-executor.ts'
+import { declaredPorts, isOnHostNetwork } from './checks/task-ports.ts'
 import { type AdoptedCommand, CommandExecutor } from './command-executor.ts'
 
 export interface DefaultExecutorOptions extends BuiltInExecutorOptions {
@@ -104,7 +105,18 @@ export class DefaultExecutor extends BuiltInExecutor<DefaultExecutorOptions> {
   protected override async launch(tasks: readonly TaskInfo[]): Promise<void> {
     const group: Group = { tasks: new Set(tasks.map(task => task.task_id.value)), isEnding: false }
     const children = tasks.map(task => this.#add(task, group))
+    const { executor, probes } = this.options
+    const ports = isOnHostNetwork(executor) ? tasks.flatMap(declaredPorts) : []
+    const conflict =
+      probes.portConflict && ports.length > 0
+        ? await this.resume(probes.portConflict(ports))
+        : undefined
     for (const child of children) {
+      if (conflict !== undefined) {
+        const message = `Failed to launch container: ${conflict}`
+        this.#ended(child, 'TASK_FAILED', message, 'REASON_CONTAINER_LAUNCH_FAILED')
+        continue
+      }
       try {
         await this.resume(this.#makeSandbox(child.container))
       } catch (error) {

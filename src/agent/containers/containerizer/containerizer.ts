@@ -230,6 +230,11 @@ export class Containerizer implements Processes {
     return this.#entering.join(spec)
   }
 
+  pids(containerId: string): readonly number[] {
+    const container = this.#containers.get(containerId)
+    return (container && this.#o.launcher.pids?.(containerId, container.pid)) ?? []
+  }
+
   input(containerId: string): Input | undefined {
     return this.#containers.has(containerId) ? this.#o.launcher.input(containerId) : undefined
   }

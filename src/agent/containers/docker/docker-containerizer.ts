@@ -27,7 +27,7 @@ import type {
   LaunchSpec,
   Processes,
 } from '../spec/processes.ts'
-import { type DockerCgroups, startOf } from './docker-cgroups.ts'
+import { type DockerCgroups, membersOf, startOf } from './docker-cgroups.ts'
 import { CLIENT_RESOURCES, type DockerCommand } from './docker-command.ts'
 import { DockerExecs } from './docker-exec.ts'
 import type { DockerRecords } from './docker-records.ts'
@@ -306,6 +306,11 @@ export class DockerContainerizer implements Processes {
     const { inner } = this.#o
     if (!inner.join) throw new UserError('not_implemented', 'Nobody can talk to programs here.')
     return container ? this.#execs.join(container, spec) : inner.join(spec)
+  }
+
+  pids(containerId: string): readonly number[] {
+    if (!this.#containers.has(containerId)) return this.#o.inner.pids?.(containerId) ?? []
+    return membersOf(this.#o.cgroups, containerId).map(Number)
   }
 
   input(containerId: string): Input | undefined {

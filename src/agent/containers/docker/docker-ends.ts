@@ -8,11 +8,13 @@ import { memoryBytes } from '../spec/cgroup-values.ts'
 import type { Amounts } from '../spec/container.ts'
 import type { Limitation } from '../spec/usage.ts'
 import type { KillSignal } from '../spec/processes.ts'
+import { pollWhile } from '../../machine/processes/termination.ts'
 import { exitedWith } from '../../machine/processes/wait-status.ts'
 import { killDirectly, startOf } from './docker-cgroups.ts'
 import type { DockerCommand } from './docker-command.ts'
 import { type DockerState, messageIn } from './docker-state.ts'
 import type { DockerQuestions } from './questions.ts'
+import { terminateBehindShell } from './shell-parents.ts'
 
 const FIRST_AGAIN_MS = 200
 const MAX_AGAIN_MS = 5_000
@@ -97,7 +99,15 @@ export class DockerEnds {
   kill(container: DockerContainer, signal: KillSignal): void {
     if (container.kill === 'SIGKILL' || container.kill === signal) return
     container.kill = signal
-    void this.#send(container, signal, FIRST_AGAIN_MS)
+    const { first, firstStart, stopSignal } = container
+    const isRunning = firstStart !== undefined && startOf(first) === firstStart
+    const termination = signal === 'SIGTERM' && isRunning && terminateBehindShell(first, stopSignal)
+    if (!termination) return void this.#send(container, signal, FIRST_AGAIN_MS)
+    const { isClosed } = this.#o
+    void pollWhile(() => !isClosed() && termination.isPending()).then(() => {
+      // The suspended shells do not exit by themselves.
+      if (!isClosed() && !this.#ended.has(container)) this.kill(container, 'SIGKILL')
+    })
   }
 
   /** Repeats the signal until Docker accepts it or a stronger one is sent. */

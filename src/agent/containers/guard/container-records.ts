@@ -19,6 +19,7 @@ import {
   pidPath,
   statusPath,
   survivesPath,
+  terminatingPath,
 } from '../../machine/disk/paths.ts'
 import { endedBySignal } from '../../machine/processes/wait-status.ts'
 import { parseEnd, type RecordedEnd } from './recorded-end.ts'
@@ -104,6 +105,20 @@ export function survivalOf(runtimeDir: string, id: string): string | undefined {
 /** Removes the record that a container outlives its agent. A container that is still starting finds the record gone, and exits. */
 export function forgetSurvival(runtimeDir: string, id: string): void {
   rmSync(survivesPath(runtimeDir, id), { force: true })
+}
+
+/** Records that a surviving container got SIGTERM, so that the next agent waits for all its processes. */
+export function recordTerminating(runtimeDir: string, id: string): void {
+  if (!existsSync(survivesPath(runtimeDir, id))) return
+  try {
+    writeFileSync(terminatingPath(runtimeDir, id), '')
+  } catch {
+    // The next agent then sends SIGTERM again, and waits for the first process only.
+  }
+}
+
+export function isTerminating(runtimeDir: string, id: string): boolean {
+  return existsSync(terminatingPath(runtimeDir, id))
 }
 
 /**

@@ -18,6 +18,8 @@ export interface Launcher {
   forget(containerId: string): void
   /** As `Processes.killTree`. */
   killTree(pid: number, signal: KillSignal): void
+  /** As `Processes.pids`. `pid`: the container's first process. */
+  pids?(containerId: string, pid: number): readonly number[]
   /** Input of a container's terminal; undefined if the container does not run, or has no terminal. */
   input(containerId: string): Input | undefined
   /** How a program gets into a container; undefined if the container does not run, or is not complete yet. */

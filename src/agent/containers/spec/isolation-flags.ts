@@ -116,6 +116,11 @@ export const isolationFlags = defineFlags({
     min: 1,
     help: 'How often sandboxes are measured (disk/du).',
   }),
+  check_task_ports: flag.boolean({
+    group,
+    default: true,
+    help: 'Refuse to launch a task whose port is in use, and fail its HTTP and TCP checks if another process answers them.',
+  }),
   enforce_container_ports: flag.boolean({
     group,
     default: false,

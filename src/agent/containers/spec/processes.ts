@@ -88,7 +88,7 @@ export interface LaunchedProcess {
   /** Id of the first process, which leads a session and a process group. 0: the process has ended, and its id is not known. */
   readonly pid: number
   readonly presence?: Presence
-  /** Resolves with the wait(2) status when the process has ended and the rest of its process group has been killed. Never rejects. */
+  /** Resolves with the wait(2) status when the process has ended and the rest of its process group has exited or been killed. Never rejects. */
   readonly exited: Promise<number>
   /** Why the program never ran; undefined if it did. Known when `exited` has resolved. */
   whyNeverRan?(): string | undefined
@@ -120,8 +120,8 @@ export interface Processes {
   /** Cancels a launch, unless its process is already running. A launch may otherwise take minutes, for instance to pull an image. */
   abandon?(containerId: string): void
   /**
-   * Signals a container's first process, its process group and all its descendants, also those in other groups and sessions. Does nothing
-   * if the first process has ended: any remaining processes are killed anyway soon after that.
+   * Signals a container's first process, its process group and all its descendants, also those in other groups and sessions. After
+   * SIGTERM the container ends when all its processes have exited, or with SIGKILL. Does nothing if the container has ended.
    */
   killTree(pid: number, signal: KillSignal): void
   /**
@@ -146,6 +146,8 @@ export interface Processes {
    * end with the container, and with the agent.
    */
   join?(spec: JoinSpec): Promise<JoinedProcess>
+  /** The processes of a container; empty if it does not run, or they cannot be found. */
+  pids?(containerId: string): readonly number[]
   /** Input of a container's terminal; undefined if the container does not run, or has no terminal. */
   input?(containerId: string): Input | undefined
   /** Command prefix that runs a program in a container's network; undefined if the container is on the machine's network. */

@@ -1,5 +1,6 @@
 // Runs probes. Real in system-probes.ts; in the simulator tests say what the results are.
 
+import type { HostPort } from '../../machine/processes/sockets.ts'
 import type { Probe, ProbeResult } from './probe.ts'
 
 /** The task that a probe is about. */
@@ -9,9 +10,13 @@ export interface Probed {
   readonly framework: string
   /** The environment of the task's program. A command that checks the task has it, too, and its own variables on top. */
   readonly env: Readonly<Record<string, string>>
+  /** Ports of the machine on which only the task's own answers count. */
+  readonly ownPorts?: readonly HostPort[]
 }
 
 export interface Probes {
+  /** Why a task with these ports cannot be launched; undefined if they are free. Never rejects. Absent: ports are not checked. */
+  portConflict?(ports: readonly HostPort[]): Promise<string | undefined>
   /**
    * Resolves to undefined if there is no result: nothing answers, or the command could not be started. Never rejects. `begun` is called
    * when it is this probe's turn. When `stop` is aborted, the probe ends, and its result does not matter any more.

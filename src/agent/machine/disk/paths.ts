@@ -156,9 +156,15 @@ export function statusPath(runtimeDir: string, containerId: string): string {
   return `${containerRuntimeDir(runtimeDir, containerId)}/status`
 }
 
+/** Exists once the processes of a container that outlives agents have been sent SIGTERM. */
+export function terminatingPath(runtimeDir: string, containerId: string): string {
+  return `${containerRuntimeDir(runtimeDir, containerId)}/terminating`
+}
+
 /** All records of a container. The container is found by the last record in this list, which is therefore removed last. */
 export const CONTAINER_RECORDS = [
   survivesPath,
+  terminatingPath,
   terminalPath,
   inputPath,
   devicesPath,

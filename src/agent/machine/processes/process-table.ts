@@ -6,6 +6,7 @@
 // control groups hold such a process.
 
 import { readdirSync, readFileSync } from 'node:fs'
+import { basename } from 'node:path'
 
 /** The variable with a container's mark. Its value is `<token>/<container id>`. */
 export const CONTAINER_MARK = 'MESOS_CONTAINER_MARK'
@@ -65,6 +66,24 @@ export function commandLine(pid: number): string {
     return readFileSync(`/proc/${pid}/cmdline`, 'utf8')
   } catch {
     return ''
+  }
+}
+
+/** The base name of a process' `argv[0]`; for a script, that of its interpreter. */
+export function programName(pid: number): string {
+  return basename(commandLine(pid).split('\0', 1)[0]!)
+}
+
+/** The children of all threads of a process; empty if it has exited. */
+export function childrenOf(pid: number): number[] {
+  try {
+    return readdirSync(`/proc/${pid}/task`).flatMap(thread =>
+      (readFileSync(`/proc/${pid}/task/${thread}/children`, 'latin1').match(/\d+/g) ?? []).map(
+        Number,
+      ),
+    )
+  } catch {
+    return []
   }
 }
 

@@ -36,7 +36,7 @@ export const UNFINISHED_FD = 4
  * The init looks for the lease after it has entered the groups, and a guard removes the lease before it looks into the groups. So,
  * whichever comes first, either the guard finds the init, or the init finds that its agent is gone, and ends.
  */
-function initScript(mounting: string, isDirect: boolean): string {
+function initScript(mounting: string, running: string): string {
   return `
 status=$1 lease=$2 adj=$3 groups=$4
 shift 4
@@ -54,11 +54,28 @@ done
 [ -e "$lease" ] || never 'its agent is gone'
 ${settlingLines()}[ -z "$adj" ] || echo "$adj" >/proc/self/oom_score_adj || never 'its oom_score_adj could not be set'
 ${mounting}exec ${UNFINISHED_FD}<&- ${SECRETS_FD}<&-
-${isDirect ? `exec 2>&3 3>&-\n${BECOME}\n` : WAITING}`
+${running}`
 }
+
+const DIRECT = `exec 2>&3 3>&-\n${BECOME}\n`
 
 const WAITING = `${TELLS_SIGNALS}( exec 2>&3 3>&-; ${BECOME} )
 echo $? >&2
+`
+
+/** Tells an init that its container is being terminated. Processes ignore this signal by default. */
+export const LINGER_SIGNAL = 'SIGURG'
+
+/**
+ * For process 1, whose exit would kill processes that are still in their grace period. An image may
+ * have no sleep(1), so a subshell blocks on a pipe until the agent terminates it.
+ */
+const LINGERING = `lingers=
+trap lingers=1 ${LINGER_SIGNAL.slice(3)}
+${WAITING}exec 2>/dev/null
+trap '' ${LINGER_SIGNAL.slice(3)}
+[ -z "$lingers" ] || ! kill -0 -1 || : | read -r _ <>/proc/self/fd/0
+exit 0
 `
 
 /**
@@ -92,9 +109,10 @@ export function initCommand(options: InitOptions): [string, ...string[]] {
   const { programs, plan, mounts, sandbox, statusPath, leasePath, doors, front, argv } = options
   const { nsenter, setsid, unshare } = programs
   const { namespaces, root, network, oomScoreAdj, joins } = plan
+  const waiting = namespaces.has('pid') ? LINGERING : WAITING
   const init = [
     '-c',
-    initScript(mountScript(mounts, plan, programs), options.isDirect),
+    initScript(mountScript(mounts, plan, programs), options.isDirect ? DIRECT : waiting),
     'sh',
     statusPath,
     leasePath,

@@ -26,20 +26,23 @@ import {
   survivesPath,
 } from '../../../machine/disk/paths.ts'
 import { AdoptedProcesses, lives } from '../../../machine/processes/adopted-processes.ts'
-import { passesOn, readStat } from '../../../machine/processes/process-table.ts'
+import { commandLine, readStat } from '../../../machine/processes/process-table.ts'
 import { BASH, named } from '../../../machine/processes/program-name.ts'
 import { signalTo } from '../../../machine/processes/signal-to.ts'
+import { pollWhile, Termination } from '../../../machine/processes/termination.ts'
 import { endedBySignal, exitedWith } from '../../../machine/processes/wait-status.ts'
 import type { AgentGuard } from '../../guard/agent-guard.ts'
 import {
   forgetSurvival,
   isRecordedFor,
+  isTerminating,
   readEnd,
   readPid,
   recordCgroups,
   recordedContainers,
   type RecordedPid,
   recordSurvival,
+  recordTerminating,
   survivalOf,
   textOf,
 } from '../../guard/container-records.ts'
@@ -65,7 +68,7 @@ import {
 import { type Exit, Spawner, type Started } from '../spawner.ts'
 import type { CgroupTree } from './cgroup-tree.ts'
 import { isComplete } from './complete.ts'
-import { enterCommand, initCommand, isDirect } from './init-script.ts'
+import { enterCommand, initCommand, isDirect, LINGER_SIGNAL } from './init-script.ts'
 import { mountWords, wordsOf } from './mount-order.ts'
 import { lateMount } from './mount-script.ts'
 import type { LinuxPrograms } from './programs.ts'
@@ -73,7 +76,7 @@ import type { LinuxPrograms } from './programs.ts'
 /** How many generations the init can be below the process that the agent started, which may be a script(1) whose shell execs an unshare(1). */
 const MAX_STEPS = 3
 
-/** A kill is retried after this delay if there was no process to signal yet, or some are left. The delay doubles with each retry. */
+/** A kill is retried after this delay if processes are left. The delay doubles with each retry. */
 const AGAIN_MS = 10
 const MAX_AGAIN_MS = 500
 
@@ -100,6 +103,7 @@ interface Container {
   /** The first process becomes the program: there is no init. */
   readonly isDirect?: boolean
   kill: KillSignal | undefined
+  termination?: Termination
 }
 
 export class LinuxLauncher implements Launcher {
@@ -140,7 +144,8 @@ export class LinuxLauncher implements Launcher {
       kill: undefined,
     }
     this.#containers.set(pid, container)
-    const ending = started.exited.then(exit => {
+    const ending = started.exited.then(async exit => {
+      await this.#awaitRemaining(container)
       this.#containers.delete(pid)
       // When the agent shuts down, it kills its containers. The task did not end by itself, so the exit is not reported.
       return guard.isClosed ? NEVER : this.#end(container, exit)
@@ -152,6 +157,10 @@ export class LinuxLauncher implements Launcher {
       this.#o.log.warn({ container_id: id, error: messageOf(error) }, 'a pid could not be recorded')
     }
     return { ...processWithEnd(pid, ending), ...this.#spawner.attached(started, { spec, plan }) }
+  }
+
+  pids(containerId: string): readonly number[] {
+    return this.#o.tree.members(containerId)
   }
 
   input(containerId: string): Input | undefined {
@@ -185,7 +194,10 @@ export class LinuxLauncher implements Launcher {
   #adopt(id: string, record: RecordedPid | undefined): LaunchedProcess {
     const { guard, tree } = this.#o
     const pid = record?.pid ?? tree.members(id)[0] ?? 0
-    this.#containers.set(pid, { id, pid, start: record?.start ?? '', kill: undefined })
+    const container: Container = { id, pid, start: record?.start ?? '', kill: undefined }
+    this.#containers.set(pid, container)
+    // The signal is not repeated: many servers take a second SIGTERM as an order to abort.
+    if (isTerminating(guard.runtimeDir, id)) this.#terminate(container, 'resume')
     const ending = async (): Promise<RecordedEnd> => {
       if (record) await this.#adopted.ended(record.pid, record.start)
       // The agent before this one died before it could record the process: wait until no process is left.
@@ -193,6 +205,7 @@ export class LinuxLauncher implements Launcher {
         for (let [first] = tree.members(id); first !== undefined; [first] = tree.members(id))
           await this.#adopted.ended(first, readStat(first)?.start ?? '')
       }
+      await this.#awaitRemaining(container)
       // This agent is shutting down too: the next agent will report the exit.
       if (guard.isClosed) return NEVER
       this.#containers.delete(pid)
@@ -239,9 +252,9 @@ export class LinuxLauncher implements Launcher {
     // When the agent shuts down, its executors stop and request kills. Containers that survive the agent must not be killed by that.
     if (this.#o.guard.isClosed) return
     if (!container || container.kill === 'SIGKILL' || container.kill === signal) return
+    if (signal === 'SIGTERM') return this.#terminate(container, 'signal')
     container.kill = signal
-    if (signal === 'SIGKILL') this.#destroy(container, AGAIN_MS)
-    else this.#terminate(container, AGAIN_MS)
+    this.#destroy(container, AGAIN_MS)
   }
 
   async release(containerId: string): Promise<void> {
@@ -340,29 +353,59 @@ export class LinuxLauncher implements Launcher {
     return { whyNeverRan: `its namespaces could not be made, or its status not written (${code})` }
   }
 
+  #terminate(container: Container, action: 'signal' | 'resume'): void {
+    container.kill = 'SIGTERM'
+    container.termination = new Termination()
+    container.termination[action](this.#toTerminate(container).programs)
+    recordTerminating(this.#o.guard.runtimeDir, container.id)
+    // Polling goes on while nothing is pending: the init may not have started its program yet.
+    void pollWhile(() => this.#hasPending(container) || this.#isTerminating(container))
+  }
+
+  #isTerminating(container: Container): boolean {
+    const isRunning = !this.#o.guard.isClosed && this.#containers.get(container.pid) === container
+    return isRunning && container.kill === 'SIGTERM'
+  }
+
+  /** Whether a process is in its grace period. When all have exited, those that were started meanwhile get SIGTERM. */
+  #hasPending(container: Container): boolean {
+    const { termination } = container
+    if (!termination || !this.#isTerminating(container)) return false
+    if (termination.isPending()) return true
+    const { programs, all } = this.#toTerminate(container)
+    termination.signal(programs.length > 0 ? programs : all)
+    return termination.isPending()
+  }
+
+  /** After SIGTERM, waits for the processes that outlive the first one. */
+  #awaitRemaining(container: Container): Promise<void> {
+    return pollWhile(() => this.#hasPending(container))
+  }
+
   /**
-   * Sends SIGTERM to the container's processes, except to
+   * Tells the init to outlive its program, and returns the processes that are to get SIGTERM: all except
    *
    * - the init, which has to record how the program ends. (In a pid namespace the init is process 1, and the kernel would not deliver
    *   the signal anyway.)
    * - an nsenter(1) that waits for a program which joined another container: it would end at once, and that program would be killed
    *   before it could end by itself.
    * - programs that joined this container: somebody may be using them to find out why the container does not end.
+   *
+   * `programs` also leaves out the subshell in which the init lingers, which has to be terminated last.
    */
-  #terminate(container: Container, againMs: number): void {
+  #toTerminate(container: Container): { readonly programs: number[]; readonly all: number[] } {
     const { id, pid, isBehindDoor } = container
-    if (container.kill !== 'SIGTERM' || !this.#containers.has(pid)) return
     const members = this.#o.tree.members(id)
     const first = members.includes(pid) ? pid : this.#inside(id, pid)
     const init = container.isDirect ? undefined : first
     const guests = this.#guestsOf(id).flatMap(guest => this.#o.tree.members(guest.id))
     const spared = new Set([init, ...guests])
     const waits = (pid: number): boolean => isBehindDoor === true && readStat(pid)?.parent === init
-    const told = members.filter(each => !spared.has(each) && !waits(each) && !passesOn(each))
-    for (const member of told) signalTo(member, 'SIGTERM')
-    // If there was no process to signal, the init has not started its program yet.
-    if (told.length > 0 || againMs > MAX_AGAIN_MS) return
-    this.#again(() => this.#terminate(container, againMs * 2), againMs)
+    const all = members.filter(each => !spared.has(each) && !waits(each))
+    if (init === undefined) return { programs: all, all }
+    signalTo(init, LINGER_SIGNAL)
+    const ofInit = commandLine(init)
+    return { programs: all.filter(each => commandLine(each) !== ofInit), all }
   }
 
   /**

@@ -16,23 +16,25 @@ import { settlingLines } from '../../../machine/processes/own-process.ts'
 import {
   CONTAINER_MARK,
   markOf,
-  passesOn,
   ProcessTable,
   readStat,
   type Stat,
 } from '../../../machine/processes/process-table.ts'
 import { BASH, named } from '../../../machine/processes/program-name.ts'
 import { signalTo } from '../../../machine/processes/signal-to.ts'
+import { pollWhile, Termination } from '../../../machine/processes/termination.ts'
 import { endedBySignal, exitedWith } from '../../../machine/processes/wait-status.ts'
 import { AgentGuard, type AgentGuardOptions } from '../../guard/agent-guard.ts'
 import {
   forgetSurvival,
+  isTerminating,
   readEnd,
   readPid,
   recordedContainers,
   type RecordedPid,
   recordMarking,
   recordSurvival,
+  recordTerminating,
   survivalOf,
 } from '../../guard/container-records.ts'
 import type { RecordedEnd } from '../../guard/recorded-end.ts'
@@ -65,8 +67,12 @@ interface Container {
   readonly pid: number
   /** Start time of the process: its pid may be given to another process before this agent sees that it has ended. */
   readonly start?: string
-  /** Processes that `killTree` has signalled. They are killed when the container's first process has ended. */
+  /** Processes that `killTree` has signalled. They are killed when the container ends. */
   readonly signalled: Map<number, Stat>
+  /** Present from SIGTERM until SIGKILL. */
+  termination?: Termination | undefined
+  /** An earlier agent has sent SIGTERM. Many servers take a second one as an order to abort. */
+  wasTerminating?: boolean
 }
 
 export class PosixLauncher implements Launcher {
@@ -112,7 +118,8 @@ export class PosixLauncher implements Launcher {
     const { pid, start } = started
     const container: Container = { id, pid, start, signalled: new Map() }
     this.#containers.set(pid, container)
-    const ending = started.exited.then(exit => {
+    const ending = started.exited.then(async exit => {
+      await this.#awaitRemaining(container)
       // When the agent shuts down, it kills its containers. The task did not end by itself, so the exit is not reported.
       return this.#closed ? NEVER : this.#end(container, exit, spec.survives)
     })
@@ -133,6 +140,10 @@ export class PosixLauncher implements Launcher {
     if (recorded) return recorded
     if (code !== null) return { waitStatus: exitedWith(code) }
     return { waitStatus: endedBySignal(constants.signals[signal ?? 'SIGKILL']) }
+  }
+
+  pids(_containerId: string, pid: number): readonly number[] {
+    return this.#membersOf([pid]).map(member => member.pid)
   }
 
   input(containerId: string): Input | undefined {
@@ -164,8 +175,14 @@ export class PosixLauncher implements Launcher {
     const container: Container = { id, pid, start, signalled: new Map() }
     this.#containers.set(pid, container)
     this.#alive.add(id)
+    if (isTerminating(this.#runtimeDir, id)) {
+      container.wasTerminating = true
+      container.termination = new Termination()
+      container.termination.resume(this.pids(id, pid))
+    }
     const ending = async (): Promise<RecordedEnd> => {
       await this.#adopted.ended(pid, start)
+      await this.#awaitRemaining(container)
       // This agent is shutting down too: the next agent will report the exit.
       if (this.#closed) return NEVER
       this.#ended(container)
@@ -198,7 +215,20 @@ export class PosixLauncher implements Launcher {
     await this.#forget(id)
   }
 
-  /** Called when the first process of a container has ended. */
+  /** After SIGTERM, waits for the processes that outlive the first one. */
+  async #awaitRemaining(container: Container): Promise<void> {
+    const isPending = (): boolean => !this.#closed && container.termination?.isPending() === true
+    while (container.termination) {
+      await pollWhile(isPending)
+      if (this.#closed || !container.termination || !groupExists(container.pid)) return
+      // The group may have processes that were started after the signal.
+      this.#enqueue(container.pid, 'SIGTERM')
+      await new Promise(resolve => setImmediate(resolve))
+      if (!isPending()) return
+    }
+  }
+
+  /** Called when a container has ended. */
   #ended(container: Container): void {
     this.#containers.delete(container.pid)
     this.#alive.delete(container.id)
@@ -209,7 +239,13 @@ export class PosixLauncher implements Launcher {
   killTree(pid: number, signal: KillSignal): void {
     // When the agent shuts down, its executors stop and request kills. Containers that survive the agent must not be killed by that.
     if (this.#closed) return
-    if (!this.#containers.has(pid) || this.#kills.get(pid) === 'SIGKILL') return
+    const container = this.#containers.get(pid)
+    if (!container || (signal === 'SIGTERM' && container.wasTerminating)) return
+    this.#enqueue(pid, signal)
+  }
+
+  #enqueue(pid: number, signal: KillSignal): void {
+    if (this.#kills.get(pid) === 'SIGKILL') return
     this.#kills.set(pid, signal)
     // One scan of /proc serves all kills of the same moment, such as those of a framework that ends.
     if (this.#kills.size === 1) setImmediate(() => this.#killAll())
@@ -272,9 +308,7 @@ export class PosixLauncher implements Launcher {
 
   /** Kills what the first process left in its process group, and the processes that an earlier kill had found below it. */
   #endRest({ pid, start, signalled }: Container): void {
-    // While a process group exists, the kernel does not reuse its id as a pid. So if another process has this pid, the group is gone.
-    const other = start === undefined ? undefined : readStat(pid)
-    if (other === undefined || other.start === start) signalTo(-pid, 'SIGKILL')
+    if (!isPidReused({ pid, start })) signalTo(-pid, 'SIGKILL')
     for (const stat of signalled.values()) {
       if (stat.pid !== pid && readStat(stat.pid)?.start === stat.start)
         signalTo(stat.pid, 'SIGKILL')
@@ -310,27 +344,56 @@ export class PosixLauncher implements Launcher {
     const terms = [...kills].filter(([, kind]) => kind === 'SIGTERM').map(([pid]) => pid)
     const deaths = [...kills].filter(([, kind]) => kind === 'SIGKILL').map(([pid]) => pid)
     if (terms.length > 0) {
-      for (const { pid } of this.#membersOf(terms)) if (!passesOn(pid)) signalTo(pid, 'SIGTERM')
+      for (const [root, members] of this.#treesOf(terms)) {
+        const container = this.#containers.get(root)!
+        container.termination ??= new Termination()
+        container.termination.signal(members.map(({ pid }) => pid))
+        recordTerminating(this.#runtimeDir, container.id)
+      }
     }
     if (deaths.length > 0) killForGood(() => this.#membersOf(deaths))
+    for (const pid of deaths) this.#containers.get(pid)!.termination = undefined
   }
 
   #membersOf(roots: readonly number[]): Stat[] {
+    return [...this.#treesOf(roots).values()].flat()
+  }
+
+  #treesOf(roots: readonly number[]): Map<number, Stat[]> {
     const marks = new Map<number, string>()
     for (const root of roots) {
       const container = this.#containers.get(root)
-      if (!container) continue
-      if (container.start !== undefined && readStat(root)?.start !== container.start) continue
+      if (!container || isPidReused(container)) continue
       marks.set(root, markOf(this.#token, container.id))
     }
     const trees = this.#table.trees(marks)
     for (const [root, stats] of trees) this.#remember(root, stats)
-    return [...trees.values()].flat()
+    return trees
   }
 
   #remember(root: number, stats: readonly Stat[]): void {
     const container = this.#containers.get(root)
     for (const stat of stats) container?.signalled.set(stat.pid, stat)
+  }
+}
+
+/** The kernel does not reuse the id of a process group as a pid. So if another process has the pid, the group is gone. */
+function isPidReused({
+  pid,
+  start,
+}: {
+  readonly pid: number
+  readonly start?: string | undefined
+}): boolean {
+  const other = start === undefined ? undefined : readStat(pid)
+  return other !== undefined && other.start !== start
+}
+
+function groupExists(group: number): boolean {
+  try {
+    return process.kill(-group, 0)
+  } catch {
+    return false
   }
 }
 
