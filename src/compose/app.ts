@@ -2,13 +2,15 @@
 
 import type { Given } from '../services/definition/given.ts'
 import type { Draft } from './draft.ts'
+import { isHostData } from './mounts.ts'
 import type { Notes, Place } from './notes.ts'
 import { mappingsOf } from './ports.ts'
 import { lineOf, wordsIn } from './units.ts'
+import { isGlobal, updateLabels, upgradeStrategyOf } from './update.ts'
 
 /** One of the file's volumes. `driver` names a volume plugin, which finds the data from every agent. */
 export type Volume =
-  | { readonly mebibytes: number }
+  | { readonly mebibytes: number; readonly name: string }
   | {
       readonly driver: string
       readonly name: string
@@ -33,10 +35,19 @@ const MEMORY_MIB = 128
 type Container = NonNullable<Given['container']>
 
 export function appOf(draft: Draft, place: Place, terms: Terms): Given {
-  const { image, env, labels, constraints, healthCheck, graceSeconds, backoffSeconds } = draft
-  const instances = draft.instances ?? terms.instances
+  const { image, env, constraints, healthCheck, graceSeconds, backoffSeconds } = draft
+  // The scheduler reports one instance per agent for a global service, but stores only 1 or 0.
+  const instances =
+    draft.instances ?? (isGlobal(draft) ? Math.min(1, terms.instances) : terms.instances)
+  const labels = { ...updateLabels(draft), ...draft.labels }
   const type = image === undefined ? 'MESOS' : terms.containerizer
   const container = containerOf(draft, type, terms)
+  const volumes = container?.volumes ?? []
+  const needs = {
+    hasVolume: volumes.some(({ persistent }) => persistent),
+    isExclusive:
+      isFixed(draft) || draft.mounts.some(isHostData) || volumes.some(({ external }) => external),
+  }
   return {
     id: terms.id,
     instances,
@@ -50,9 +61,7 @@ export function appOf(draft: Draft, place: Place, terms: Terms): Given {
     ...(graceSeconds !== undefined && { taskKillGracePeriodSeconds: Math.ceil(graceSeconds) }),
     ...(backoffSeconds !== undefined && { backoffSeconds }),
     ...(type === 'MESOS' && draft.user !== undefined && { user: draft.user }),
-    ...(!container?.volumes?.some(({ persistent }) => persistent) && {
-      upgradeStrategy: upgradeOf(draft, instances),
-    }),
+    upgradeStrategy: upgradeStrategyOf(draft, instances, needs, terms.notes),
     ...networkOf(draft),
     ...(container && { container }),
     ...draft.own,
@@ -91,29 +100,10 @@ function resourcesOf(
   return { cpus, mem, ...(Object.keys(resourceLimits).length > 0 && { resourceLimits }) }
 }
 
-/** Clamps a share to 0…1. Callers round it so that the scheduler, which rounds as well, arrives at whole instances. */
-const share = (part: number): number => Math.min(1, Math.max(0, part))
-
 /** Whether an instance needs certain ports of its machine, and so has no place beside an old one. */
 const isFixed = ({ image, network, ports }: Draft): boolean =>
   ports.some(({ isOnMachine }) => isOnMachine) ||
   (image !== undefined && network.mode === 'host' && ports.length > 0)
-
-/** Instances are replaced one by one, each new one starting before the old one stops if both have room, unless the file says something else. */
-function upgradeOf(
-  draft: Draft,
-  instances: number,
-): { readonly minimumHealthCapacity: number; readonly maximumOverCapacity: number } {
-  const { parallelism = 1, order = isFixed(draft) ? 'stop-first' : 'start-first' } = draft.upgrade
-  const atOnce = (parallelism || instances) / Math.max(1, instances)
-  if (order === 'start-first') {
-    return { minimumHealthCapacity: 1, maximumOverCapacity: share(Math.ceil(atOnce * 1e6) / 1e6) }
-  }
-  return {
-    minimumHealthCapacity: share(Math.floor((1 - atOnce) * 1e6) / 1e6),
-    maximumOverCapacity: 0,
-  }
-}
 
 function networkOf(draft: Draft): Pick<Given, 'networks' | 'portDefinitions' | 'requirePorts'> {
   const { image, network, ports } = draft
@@ -191,7 +181,11 @@ function volumesOf(
     persistent.add(volume)
     const size = Math.max(1, Math.ceil(found.mebibytes))
     return [
-      { containerPath: volume, mode: 'RW' as const, persistent: { type: 'root' as const, size } },
+      {
+        containerPath: volume,
+        mode: 'RW' as const,
+        persistent: { type: 'root' as const, size, name: found.name },
+      },
       ...inSandbox,
     ]
   })

@@ -33,6 +33,14 @@ export interface Converted {
   readonly group?: { readonly id: string; readonly apps: readonly Given[] }
   /** Parts of the file that are not possible or have no effect in a cluster, in file order. */
   readonly notes: readonly Note[]
+  /** Where each app of `group` is defined, by its index. Errors of the scheduler point there. */
+  readonly origins?: readonly Origin[]
+}
+
+export interface Origin {
+  readonly service: Place
+  /** The first mount of a named volume. */
+  readonly volume: Place | undefined
 }
 
 /** Never throws for a file, whatever is in it. */
@@ -53,11 +61,13 @@ export function readCompose(source: string, surroundings: Surroundings): Convert
     return expanded
   }
   let group: Converted['group']
+  let origins: readonly Origin[] = []
   let isIdSure = true
   try {
     const tree = readTree(source, (text, line) => change(text, { line, path: '' }))
     const file = new File(tree, surroundings, notes, change)
     group = file.group()
+    origins = file.origins
     isIdSure = !file.name || !partial.has(`${file.name.line} ${file.name.text}`)
   } catch (error) {
     if (!(error instanceof NotYaml)) throw error
@@ -65,7 +75,7 @@ export function readCompose(source: string, surroundings: Surroundings): Convert
   }
   return {
     ...(group && isIdSure && { id: group.id }),
-    ...(group && !notes.isRefused && { group }),
+    ...(group && !notes.isRefused && { group, origins }),
     notes: notes.all,
   }
 }
@@ -75,6 +85,7 @@ const DEFAULT_MIB = 1_024
 class File {
   /** The file's `name`, if the group has its id from there. Set by `group`. */
   name: { readonly line: number; readonly text: string } | undefined
+  readonly origins: Origin[] = []
   readonly #root: Field
   readonly #surroundings: Surroundings
   readonly #notes: Notes
@@ -183,8 +194,13 @@ class File {
         notes: this.#notes,
       }
       apps.push(appOf(draft, field, terms))
+      this.origins.push({
+        service: { line: field.line, path: field.path },
+        volume: draft.mounts.find(({ volume }) => volume !== undefined)?.place,
+      })
     }
-    if (apps.length === 0) this.#notes.refuse(services, 'has no service to deploy')
+    if (apps.length === 0)
+      this.#notes.refuse(services, "has no service to deploy; 'mesos down' removes a stack")
     return apps
   }
 
@@ -237,7 +253,7 @@ class File {
     for (const [key, volume] of reader.map(field)) {
       const found = {
         driver: 'local',
-        name: key,
+        name: undefined as string | undefined,
         isExternal: false,
         options: {} as Record<string, string>,
       }
@@ -251,13 +267,18 @@ class File {
           }
         },
         external: at => (found.isExternal = reader.flag(at) ?? false),
-        name: at => (found.name = reader.text(at) ?? key),
+        name: at => (found.name = reader.text(at)),
         labels: at => this.#notes.leaveOut(at, 'has no effect: volumes have no labels'),
       })
       const { driver, name, isExternal, options } = found
-      if (driver !== 'local') this.#volumes.set(key, { driver, name, options })
+      if (driver !== 'local') this.#volumes.set(key, { driver, name: name ?? key, options })
       else {
-        if (isExternal || options['device'] !== undefined) {
+        if (isExternal) {
+          this.#notes.refuse(
+            volume,
+            "cannot be a volume that Docker has on one machine. Replace 'external' by 'name:' for a volume of the cluster that is independent of the project, or name a 'driver'",
+          )
+        } else if (options['device'] !== undefined) {
           this.#notes.refuse(
             volume,
             'is known to one machine only: mount it on all agents, and name its path in the service; or name the driver that finds it from everywhere',
@@ -269,7 +290,9 @@ class File {
             `gets ${DEFAULT_MIB} MiB of an agent's disk for each instance; say 'driver_opts: {size: 10g}' for more`,
           )
         }
-        this.#volumes.set(key, { mebibytes: size ?? DEFAULT_MIB })
+        // As in Compose, an explicit name is not scoped to the project.
+        const scoped = name ? `/${name}` : key
+        this.#volumes.set(key, { mebibytes: size ?? DEFAULT_MIB, name: scoped })
       }
     }
   }

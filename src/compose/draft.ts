@@ -61,6 +61,11 @@ export interface Draft {
   readonly upgrade: {
     parallelism?: number | undefined
     order?: 'start-first' | 'stop-first' | undefined
+    /** Where `update_config` is. */
+    place?: Place
+    rollsBack?: boolean
+    maxFailureRatio?: number | undefined
+    monitorSeconds?: number | undefined
   }
   graceSeconds?: number | undefined
   backoffSeconds?: number | undefined

@@ -6,6 +6,7 @@ import { lineOf } from './units.ts'
 
 export function readHealth(field: Field, reader: Reader): Draft['healthCheck'] {
   let command: string | undefined
+  let argv: string[] | undefined
   let isOff = false
   const times = { interval: 30, timeout: 30, retries: 3 }
   let gracePeriodSeconds: number | undefined
@@ -16,7 +17,7 @@ export function readHealth(field: Field, reader: Reader): Draft['healthCheck'] {
       if (at.node.kind === 'text') command = kind
       else if (kind === 'NONE') isOff = true
       else if (kind === 'CMD-SHELL') command = rest.join(' ')
-      else if (kind === 'CMD') command = lineOf(rest)
+      else if (kind === 'CMD') [command, argv] = [lineOf(rest), rest]
       else
         reader.notes.refuse(
           at,
@@ -44,7 +45,8 @@ export function readHealth(field: Field, reader: Reader): Draft['healthCheck'] {
   }
   return {
     protocol: 'COMMAND',
-    command: { value: command },
+    // Older schedulers ignore `arguments`, and give `value` to a shell.
+    command: { value: command, ...(argv && { arguments: argv }) },
     ...(gracePeriodSeconds !== undefined && { gracePeriodSeconds }),
     intervalSeconds: Math.max(1, times.interval),
     timeoutSeconds: Math.max(1, times.timeout),

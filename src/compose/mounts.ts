@@ -6,6 +6,12 @@ import type { Field, Reader } from './fields.ts'
 /** Modes that need no note: `rw`, `ro`, and modes for the file systems of other platforms, which Compose ignores as well. */
 const NO_MODES = new Set(['cached', 'delegated', 'consistent', 'rw', 'ro'])
 
+const SOCKET_OR_DEVICE = /\.sock(et)?$|^\/(dev(?!\/shm\b)|proc|sys)(\/|$)/
+
+/** Whether the container can write files to a directory of the host. */
+export const isHostData = ({ directory, isReadOnly }: Mount): boolean =>
+  directory !== undefined && !isReadOnly && !SOCKET_OR_DEVICE.test(directory)
+
 export function readMounts(
   field: Field,
   reader: Reader,
@@ -83,13 +89,14 @@ function sourced(
     return []
   }
   if (source.startsWith('/')) {
-    if (!isReadOnly && !source.endsWith('.sock')) {
+    const bind = { ...mount, directory: source }
+    if (isHostData(bind)) {
       reader.notes.leaveOut(
         place,
         `is ${source} of whichever machine an instance runs on; what it writes there does not follow it. Use a named volume, or a directory that all agents share`,
       )
     }
-    return [{ ...mount, directory: source }]
+    return [bind]
   }
   if (/^[.~]/.test(source) || source.includes('/')) {
     reader.notes.refuse(

@@ -3,6 +3,7 @@
 import { ON_EVERY_AGENT } from '../services/model/app.ts'
 import type { Amounts, Draft } from './draft.ts'
 import type { Field, Reader } from './fields.ts'
+import { readUpdate } from './update.ts'
 
 export function readDeploy(field: Field, draft: Draft, reader: Reader): void {
   const { notes } = reader
@@ -77,31 +78,6 @@ function readAmounts(field: Field, amounts: Amounts, draft: Draft, reader: Reade
         at,
         "has another form in a cluster: 'x-marathon: {gpus: 1}' beside 'image'",
       ),
-  })
-}
-
-function readUpdate(field: Field, draft: Draft, reader: Reader): void {
-  const none = (what: string) => (at: Field) => reader.notes.leaveOut(at, what)
-  reader.each(field, {
-    parallelism: at => (draft.upgrade.parallelism = reader.whole(at)),
-    order: at => (draft.upgrade.order = reader.word(at, 'start-first', 'stop-first')),
-    failure_action: at => {
-      if (reader.word(at, 'continue', 'pause', 'rollback') === 'rollback') {
-        reader.notes.leaveOut(
-          at,
-          'is up to the scheduler, for all services: mesos-marathon --deployment_max_failures=3',
-        )
-      }
-    },
-    max_failure_ratio: none(
-      'is up to the scheduler, for all services: mesos-marathon --deployment_max_failures=3',
-    ),
-    delay: none(
-      "has no effect: the next instance is replaced when the last one is healthy. Give the service a 'healthcheck'",
-    ),
-    monitor: none(
-      "has no effect: an instance counts when it is healthy. Give the service a 'healthcheck'",
-    ),
   })
 }
 

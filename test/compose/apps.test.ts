@@ -37,7 +37,13 @@ t.test('simple keys become fields', async t => {
   const cases: readonly (readonly [string, object])[] = [
     ['stop_grace_period: 1500ms', { taskKillGracePeriodSeconds: 2 }],
     ['deploy: {restart_policy: {delay: 1m}}', { backoffSeconds: 60 }],
-    ['deploy: {mode: global}', { labels: { MARATHON_ON_EVERY_AGENT: 'true' } }],
+    [
+      'deploy: {mode: global}',
+      {
+        labels: { MARATHON_ON_EVERY_AGENT: 'true' },
+        upgradeStrategy: { minimumHealthCapacity: 1, maximumOverCapacity: 0 },
+      },
+    ],
     ['labels: [a=b=c, d], deploy: {labels: {e: f}}', { labels: { a: 'b=c', d: '', e: 'f' } }],
     ['user: me', { user: 'me' }],
     ['cpus: 12.25, mem_limit: 1g', { cpus: 12.25, mem: 1024 }],
@@ -238,29 +244,28 @@ t.test('a service joins only networks that agents have', async t => {
 t.test('volumes of the agent, of a driver, and directories', async t => {
   const rest = `volumes:
   plain: ~
-  tiny: {driver_opts: {size: 1k, type: ext4}}
+  tiny: {name: Small_one, driver_opts: {size: 1k, type: ext4}}
   far: {driver: nfs, name: share, driver_opts: {server: a}}
   near: {driver: nfs}`
-  const persistent = (containerPath: string, size: number) => ({
+  const persistent = (containerPath: string, size: number, name = containerPath) => ({
     ...{ containerPath, mode: 'RW' },
-    persistent: { type: 'root', size },
+    persistent: { type: 'root', size, name },
   })
   const external = (name: string, more = {}) => ({
     ...{ provider: 'dvdi', name },
     options: { 'dvdi/driver': 'nfs', ...more },
   })
   const mounts = '["plain:/a", "plain:/b:ro", {source: tiny, target: /c}, "far:/d", "near:/e"]'
-  const { container, upgradeStrategy } = app(`image: x, volumes: ${mounts}`, rest)
+  const { container } = app(`image: x, volumes: ${mounts}`, rest)
   t.strictSame(container?.volumes, [
     persistent('plain', 1024),
     { containerPath: '/a', mode: 'RW', hostPath: 'plain' },
     { containerPath: '/b', mode: 'RO', hostPath: 'plain' },
-    persistent('tiny', 1),
+    persistent('tiny', 1, '/Small_one'),
     { containerPath: '/c', mode: 'RW', hostPath: 'tiny' },
     { containerPath: '/d', mode: 'RW', external: external('share', { server: 'a' }) },
     { containerPath: '/e', mode: 'RW', external: external('near') },
   ])
-  t.equal(upgradeStrategy, undefined, 'an app with data has the strategy of such apps')
   t.strictSame(app('command: run, volumes: [/lost, {source: /a, target: /b, read_only: true}]'), {
     ...COMMAND,
     container: { type: 'MESOS', volumes: [{ containerPath: '/b', mode: 'RO', hostPath: '/a' }] },
@@ -275,6 +280,9 @@ t.test('health checks have the defaults of Docker', async t => {
   }
   t.strictSame(checks('test: a | b, disable: ~'), [check])
   t.strictSame(checks('test: [CMD-SHELL, a |, b]'), [check])
+  t.strictSame(checks('test: [CMD, a, b c]'), [
+    { ...check, command: { value: "a 'b c'", arguments: ['a', 'b c'] } },
+  ])
   t.strictSame(checks('test: a | b, interval: 5s, timeout: 2s, retries: 7, start_period: 1m'), [
     {
       ...check,

@@ -153,7 +153,7 @@ t.test('each kind of value is put together in its own way', async t => {
     [
       'healthcheck: {test: [CMD, a], retries: 9}',
       'healthcheck: {test: [CMD, b]}',
-      'healthcheck: {test: b, retries: 9}',
+      'healthcheck: {test: [CMD, b], retries: 9}',
     ],
     ['labels: [a=1, b=2=3, c]', 'labels: [a=4, b]', 'labels: {a: 4, b: 2=3, c: ""}'],
     ['depends_on: [a]', 'depends_on: {b: ~}', 'depends_on: [a, b]'],
