@@ -63,10 +63,11 @@ const unused = (seconds: number) => ({
 })
 const SERVICES = {
   'v2/info': cluster,
-  'v2/apps?embed=apps.lastTaskFailure': { apps: [web] },
+  'v2/apps?embed=apps.lastTaskFailure&embed=apps.status': { apps: [web] },
   'v2/deployments': [deployment],
   'v2/deployments/D1': { version, deploymentId: 'D2' },
-  'v2/apps/shop/web': { app: web },
+  'v2/apps/shop/web': { version, deploymentId: 'D3' },
+  'v2/apps/shop/web?embed=app.status': { app: web },
   'v2/apps/shop/web/restart?rebalance=true': { version, deploymentId: 'D3' },
   'v2/apps/shop/web/versions': { versions: [version, older] },
   [`v2/apps/shop/web/versions/${older}`]: { ...web, cmd: 'serve --old', instances: 1 },
@@ -124,7 +125,7 @@ t.test('each change of a service is asked for, and then one request', async t =>
   t.strictSame(last(), ['DELETE', 'v2/deployments/D1', {}])
   await page.click('Close')
 
-  answers.set('v2/apps/shop/web', { app: { ...web, deployments: [{ id: 'D1' }] } })
+  answers.set('v2/apps/shop/web?embed=app.status', { app: { ...web, deployments: [{ id: 'D1' }] } })
   await page.pass(2000)
   await page.click('Restart…')
   t.match(page.text, /this change takes its place/)
@@ -135,7 +136,7 @@ t.test('each change of a service is asked for, and then one request', async t =>
 })
 
 t.test('1,000 services are asked for less often, and fill a page', async t => {
-  const path = 'v2/apps?embed=apps.lastTaskFailure'
+  const path = 'v2/apps?embed=apps.lastTaskFailure&embed=apps.status'
   const apps = Array.from({ length: 1000 }, (_, index) => ({ ...web, id: `/app-${index}` }))
   const { page, world } = await open(services, '#/', { ...SERVICES, [path]: { apps } })
   t.match(page.text, /1–50 of 1,000/)
@@ -148,7 +149,10 @@ t.test('1,000 services are asked for less often, and fill a page', async t => {
 t.test('a service that is gone, none at all, and a scheduler that is away', async t => {
   const gone = await open(services, '#/%2Fnone', SERVICES)
   t.match(gone.page.text, /It does not exist All services/)
-  const empty = { ...SERVICES, 'v2/apps?embed=apps.lastTaskFailure': { apps: [] } }
+  const empty = {
+    ...SERVICES,
+    'v2/apps?embed=apps.lastTaskFailure&embed=apps.status': { apps: [] },
+  }
   const { page, world } = await open(services, '#/', empty)
   t.match(page.text, /No services yet\. Start one: curl/)
   world.answer = unreachable

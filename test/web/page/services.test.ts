@@ -19,7 +19,7 @@ import { iso, minutesAgo, SILENCE, visit } from './visit.ts'
 import { schedulerPage } from './window.ts'
 
 const services = await schedulerPage('SERVICES', 'services')
-const LIST = 'v2/apps?embed=apps.lastTaskFailure'
+const LIST = 'v2/apps?embed=apps.lastTaskFailure&embed=apps.status'
 const QUEUE = 'v2/queue?embed=lastUnusedOffers'
 const ago = (minutes: number) => iso(minutesAgo(minutes))
 
@@ -40,7 +40,7 @@ const deployment = (id: string, minutes: number, ...affectedApps: string[]): Dep
 
 const open = (url: string, answers: Record<string, unknown>) => visit(url, { answers }, services)
 const openService = (more: Partial<App> = {}, answers: Record<string, unknown> = {}) =>
-  open('#/%2Fweb', { 'v2/apps/web': { app: app(more) }, ...answers })
+  open('#/%2Fweb', { 'v2/apps/web?embed=app.status': { app: app(more) }, ...answers })
 
 t.test(
   'services are listed by name, with their state and all that their instances have',
@@ -117,7 +117,7 @@ t.test('deployments are listed with the latest first, and a service has its own 
   const opened = await open('#/', {
     [LIST]: { apps: [] },
     'v2/deployments': all,
-    'v2/apps/web': { app: app() },
+    'v2/apps/web?embed=app.status': { app: app() },
   })
   const { page } = opened
   const table = new Table(page, 'Deployments')
@@ -276,7 +276,10 @@ t.test('versions are listed with the latest first, and each older one has a way 
     { Version: '9 min ago', Runs: '1 instance of old', 'Way back': 'Go back…' },
   ])
   t.strictSame(await table.orders(), { Version: '9 min ago, then 5 min ago' })
-  opened.known.answers = { ...answers, 'v2/apps/web': { app: app({ deployments: [{}] }) } }
+  opened.known.answers = {
+    ...answers,
+    'v2/apps/web?embed=app.status': { app: app({ deployments: [{}] }) },
+  }
   await opened.page.pass(1000)
   t.match(await confirm(opened, 'Go back…'), {
     asks: `/web becomes what it was at ${ago(9)}, with as many instances as it had then. The deployment that is under way ends`,
@@ -289,7 +292,7 @@ const everywhere = { labels: { MARATHON_ON_EVERY_AGENT: 'true' } }
 t.test('a service has only the buttons that would change something', async t => {
   const { page, known } = await openService()
   const buttons = async (more: Partial<App>) => {
-    known.answers = { 'v2/apps/web': { app: app(more) } }
+    known.answers = { 'v2/apps/web?embed=app.status': { app: app(more) } }
     await page.pass(1000)
     return said(page, 'actions')[0]
   }
@@ -332,6 +335,31 @@ t.test('scaling and restarting say what happens to the instances', async t => {
   t.match(opened.page.text, /Asking the scheduler… Leave it Scale it$/)
 })
 
+t.test('a failing service shows the version that runs beside the wanted one', async t => {
+  const versions = [
+    { version: ago(9), instances: 2, isCurrent: false, image: 'web:1' },
+    { version: ago(5), instances: 0, isCurrent: true, cmd: 'serve' },
+  ]
+  const failing = { deployments: [{}], status: { state: 'failing', versions } }
+  const list = await open('#/', { [LIST]: { apps: [app(failing)] } })
+  t.match(new Table(list.page, 'Services').rows, [
+    {
+      State: '{bad ✕ Failing}',
+      'Waits for': /Wanted: .*serve.*Still running: 2 instances of .*web:1/,
+    },
+  ])
+  const { page } = await openService(failing)
+  t.match(page.text, /Wanted ?serve ?Still running ?2 instances of web:1 ?, deployed 9 min ago/)
+})
+
+t.test('removing a service keeps its volumes', async t => {
+  const opened = await openService({ status: { state: 'running', versions: [] } })
+  t.match(await confirm(opened, 'Remove…'), {
+    asks: /No data is deleted/,
+    sends: 'DELETE v2/apps/web?wipe=false',
+  })
+})
+
 t.test('a service that waits names the last five reasons, each once, the latest first', async t => {
   const waitsFor = '1 to be placed (no offer suits: too small)'
   const unused = (hostname: string, minutes: number) => ({
@@ -362,7 +390,7 @@ t.test(
   async t => {
     const { page, known } = await openService()
     const after = async (answer: Refused) => {
-      known.answers = { 'v2/apps/web': answer }
+      known.answers = { 'v2/apps/web?embed=app.status': answer }
       await page.pass(1000)
       return outlineOf(page)[0]
     }

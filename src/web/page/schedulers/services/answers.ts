@@ -20,7 +20,22 @@ export interface App {
   readonly tasks?: readonly Task[]
   readonly labels?: Readonly<Record<string, string>>
   readonly portTable?: readonly PortRow[]
+  readonly status?: { readonly state: string; readonly versions: readonly RunningVersion[] }
 }
+
+export interface RunningVersion {
+  readonly version: string
+  readonly instances: number
+  /** Whether its definition is the wanted one. */
+  readonly isCurrent: boolean
+  readonly image?: string
+  readonly cmd?: string
+  readonly args?: readonly string[]
+}
+
+/** The other definitions than the wanted one that still have running instances. */
+export const outdatedVersions = ({ status }: App): readonly RunningVersion[] =>
+  status?.versions.filter(({ isCurrent, instances }) => !isCurrent && instances > 0) ?? []
 
 export interface PortRow {
   /** Name of the environment variable that gives tasks the port. */
@@ -89,8 +104,10 @@ export function programOf({ cmd, args, container }: Pick<App, 'cmd' | 'args' | '
 }
 
 export function stateOf(app: App): { readonly tone: Tone; readonly text: string } {
+  if (app.status?.state === 'failing') return { tone: 'bad', text: 'Failing' }
   if (app.deployments.length > 0) return { tone: 'waiting', text: 'Changing' }
   if (app.waitsFor) return { tone: 'unsure', text: 'Waiting' }
+  if (outdatedVersions(app).length > 0) return { tone: 'unsure', text: 'Outdated' }
   if (app.instances === 0) return { tone: 'ended', text: 'Suspended' }
   return { tone: 'good', text: 'Running' }
 }

@@ -2,13 +2,13 @@
 
 import { useRef } from 'preact/hooks'
 import { type Column, DataTable } from '../../data-table.tsx'
-import { formatCpus, formatMegabytes, formatNumber } from '../../format.ts'
+import { formatCpus, formatMegabytes, formatNumber, plural } from '../../format.ts'
 import { Ago } from '../../now.tsx'
 import { Badge } from '../../state-badge.tsx'
 import { useAnswer } from '../../use-answer.ts'
 import type { ViewProps } from '../frame.tsx'
 import { hrefOf } from '../links.tsx'
-import { type App, programOf, stateOf } from './answers.ts'
+import { type App, outdatedVersions, programOf, stateOf } from './answers.ts'
 import { Deployments } from './deployments.tsx'
 
 const failedMs = ({ lastTaskFailure: last }: App) => (last ? Date.parse(last.timestamp) : undefined)
@@ -63,7 +63,16 @@ const COLUMNS: readonly Column<App>[] = [
   },
   {
     title: 'Waits for',
-    cell: row => <span class="reason">{row.waitsFor}</span>,
+    cell: row => (
+      <span class="reason">
+        {row.waitsFor}
+        {outdatedVersions(row).length > 0 && (
+          <div>
+            Wanted: <code>{programOf(row)}</code>. Still running: <Outdated app={row} />
+          </div>
+        )}
+      </span>
+    ),
     card: 'line',
   },
 ]
@@ -76,6 +85,20 @@ export const Healthy = ({ app }: { readonly app: App }) =>
     <>{formatNumber(app.tasksHealthy)}</>
   )
 
+/** The instances that do not run the wanted definition, by version. */
+export const Outdated = ({ app }: { readonly app: App }) => (
+  <>
+    {outdatedVersions(app).map(({ version, instances, image, ...command }, i) => (
+      <span key={version}>
+        {i > 0 && '; '}
+        {plural(instances, 'instance')} of{' '}
+        <code>{programOf({ ...command, container: image ? { docker: { image } } : null })}</code>,
+        deployed <Ago atMs={Date.parse(version)} />
+      </span>
+    ))}
+  </>
+)
+
 const keyOf = ({ id }: App) => id
 const textOf = (app: App) => `${app.id} ${programOf(app)} ${stateOf(app).text}`
 
@@ -85,7 +108,7 @@ const pauseMs = (services: number): number => 1000 * Math.min(Math.max(1, servic
 export function ServiceList({ world }: ViewProps) {
   const count = useRef(0)
   const { value, problem } = useAnswer<{ readonly apps: readonly App[] }>(
-    'v2/apps?embed=apps.lastTaskFailure',
+    'v2/apps?embed=apps.lastTaskFailure&embed=apps.status',
     pauseMs(count.current),
   )
   count.current = value?.apps.length ?? 0

@@ -75,6 +75,23 @@ export const restarting = (app: App): Question => ({
   deed: () => deed(`${pathOf(app.id)}/restart${forced(app)}`),
 })
 
+export const removing = (app: App): Question => ({
+  title: 'Remove the service?',
+  verb: 'Remove it',
+  says: (
+    <>
+      <p>
+        <strong>{app.id}</strong> is removed, and its instances are killed. No data is deleted: its
+        volumes stay until <code>mesos volume destroy</code> names them.
+      </p>
+      <Replaced app={app} />
+    </>
+  ),
+  done: 'The service is being removed.',
+  isFinal: true,
+  deed: () => deed(`${pathOf(app.id)}?wipe=false`, 'DELETE'),
+})
+
 export const goingBack = (app: App, version: string): Question => ({
   title: 'Go back to this version?',
   verb: 'Go back',
@@ -97,7 +114,7 @@ export const rollingBack = ({ id, affectedApps }: Deployment): Question => ({
   says: (
     <p>
       <strong>{affectedApps.join(', ')}</strong>: a new deployment begins, and leads to what was
-      there before this one. Services that it has added are removed.
+      there before this one. Services that it has added are removed; their volumes are kept.
     </p>
   ),
   done: 'The way back has begun, as a deployment of its own.',

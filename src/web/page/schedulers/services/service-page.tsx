@@ -10,16 +10,24 @@ import { useAnswer } from '../../use-answer.ts'
 import type { World } from '../../world.ts'
 import type { ViewProps } from '../frame.tsx'
 import { TaskLink } from '../links.tsx'
-import { type App, pathOf, programOf, runsEverywhere, stateOf, type Task } from './answers.ts'
+import {
+  type App,
+  outdatedVersions,
+  pathOf,
+  programOf,
+  runsEverywhere,
+  stateOf,
+  type Task,
+} from './answers.ts'
 import { Deployments } from './deployments.tsx'
-import { Healthy } from './list.tsx'
+import { Healthy, Outdated } from './list.tsx'
 import { Ports } from './ports.tsx'
-import { moving, restarting, scaling } from './questions.tsx'
+import { moving, removing, restarting, scaling } from './questions.tsx'
 import { Versions } from './versions.tsx'
 import { WhyWaiting } from './why-waiting.tsx'
 
 export function ServicePage({ world, name }: ViewProps & { readonly name: string }) {
-  const { value, problem } = useAnswer<{ readonly app: App }>(pathOf(name))
+  const { value, problem } = useAnswer<{ readonly app: App }>(`${pathOf(name)}?embed=app.status`)
   if (problem?.status === 404 || !value) {
     return (
       <p class="empty">
@@ -64,16 +72,24 @@ const Actions = ({ world, app }: { readonly world: World; readonly app: App }) =
       <ActButton world={world} title="Spread" ask={() => moving(app)} />
     )}
     {app.instances > 0 && <ActButton world={world} title="Restart" ask={() => restarting(app)} />}
+    {/* A leader of an older version has no `status`, and would delete the volumes too. */}
+    {app.status && <ActButton world={world} title="Remove" ask={() => removing(app)} />}
   </div>
 )
 
 function Facts({ app }: { readonly app: App }) {
   const { lastTaskFailure: failure } = app
+  const isOutdated = outdatedVersions(app).length > 0
   return (
     <dl class="facts boxed">
-      <Fact name="Runs">
+      <Fact name={isOutdated || app.status?.state === 'failing' ? 'Wanted' : 'Runs'}>
         <code>{programOf(app)}</code>
       </Fact>
+      {isOutdated && (
+        <Fact name="Still running">
+          <Outdated app={app} />
+        </Fact>
+      )}
       <Fact name="Running">
         {formatNumber(app.tasksRunning)} of {formatNumber(app.instances)}
       </Fact>
