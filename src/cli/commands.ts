@@ -72,6 +72,10 @@ export const TOPICS: Readonly<Record<string, Entries>> = {
       summary: 'Takes them back to an earlier version.',
       load: async () => (await import('./services/rollback.ts')).rollbackCommand,
     },
+    down: {
+      summary: 'Removes the services of a stack, and keeps its volumes.',
+      load: async () => (await import('./services/remove.ts')).downCommand,
+    },
     'service list': {
       summary: 'The services, and what they wait for.',
       load: async () => (await import('./services/list.ts')).listCommand,
@@ -89,7 +93,7 @@ export const TOPICS: Readonly<Record<string, Entries>> = {
       load: async () => (await import('./services/change.ts')).scaleCommand,
     },
     'service restart': {
-      summary: 'Replaces all instances, new ones before the old.',
+      summary: 'Replaces all instances of a service.',
       load: async () => (await import('./services/change.ts')).restartCommand,
     },
     'service history': {
@@ -99,6 +103,10 @@ export const TOPICS: Readonly<Record<string, Entries>> = {
     'service rollback': {
       summary: 'Takes one service back to an earlier version.',
       load: async () => (await import('./services/change.ts')).rollbackCommand,
+    },
+    'service remove': {
+      summary: 'Removes one service, and keeps its volumes.',
+      load: async () => (await import('./services/remove.ts')).removeCommand,
     },
   },
   Jobs: {

@@ -47,7 +47,8 @@ function within(t: Test, files: Record<string, string>): string {
 }
 
 async function marathon(t: Test, script: Script, file = FILE) {
-  const server = await scripted(t, ['marathon'], {
+  const server = await scripted(t, ['marathon', 'master'], {
+    'GET /leader': { leading: true },
     'PUT /v2/groups/shop': { version: 'v9', deploymentId: 'D1' },
     'GET /v2/deployments': [],
     ...script,
@@ -61,7 +62,9 @@ const gap = (minimumHealthCapacity: number) => ({ upgradeStrategy: { minimumHeal
 const ALL_KINDS: Script = {
   'GET /v2/groups/shop/': {
     apps: [app('grows'), app('tuned', { backoff: 1 }), app('old', { instances: 3 })],
-    groups: [{ apps: [app('safe', gap(1))], groups: [group(app('gap', gap(0.5)), app('plain'))] }],
+    groups: [
+      { apps: [app('safe', gap(1))], groups: [group(app('gap', gap(0)), app('plain', gap(0.5)))] },
+    ],
   },
   'PUT /v2/groups/shop?dryRun=true': planned(
     {
@@ -72,13 +75,13 @@ const ALL_KINDS: Script = {
       plain: 'RestartApplication',
       grows: 'Scale',
       tuned: 'Scale',
-      old: 'Stop',
+      old: 'StopApplication',
     },
     app('new', { labels: { [ON_EVERY_AGENT]: 'false' } }),
     app('daemon', { labels: { [ON_EVERY_AGENT]: 'true' } }),
     app('safe', gap(1)),
-    app('gap', gap(0.5)),
-    app('plain', { cmd: 'a\tb' }),
+    app('gap', gap(0)),
+    app('plain', { cmd: 'a\tb', ...gap(0.5) }),
     app('grows', { instances: 4 }),
     app('tuned', { backoff: 2 }),
   ),
@@ -112,20 +115,16 @@ t.test('a plan has a sentence for each kind of step, and the question counts the
 })
 
 t.test('a deployment is judged by the services that it leaves running', async t => {
-  const { told, real, pauses } = await marathon(t, {
+  const { told, real } = await marathon(t, {
     'GET /v2/groups/shop/': group(app('old')),
     'GET /v2/groups/shop/versions': ['v0'],
     'PUT /v2/groups/shop?dryRun=true': planned(
-      { old: 'Stop', web: 'Scale', db: 'Scale' },
+      { old: 'StopApplication', web: 'Scale', db: 'Scale' },
       app('web'),
       app('db'),
     ),
     'GET /v2/apps': {
-      apps: [
-        app('old'),
-        app('db', { version: 'v9' }),
-        app('web', { version: 'v9', tasksRunning: 0, healthChecks: [] }),
-      ],
+      apps: [app('old'), app('db', { version: 'v9' }), app('web', { version: 'v99' })],
     },
   })
   const step = (name: string, action: string) => ({ id: `/shop/${name}`, action, changes: [] })
@@ -134,7 +133,7 @@ t.test('a deployment is judged by the services that it leaves running', async t 
     deployment_id: 'D1',
     version: 'v9',
     state: 'failed',
-    failures: ['/shop/web has 0 of 1 instances.'],
+    failures: ['/shop/web was changed again meanwhile.'],
   }
   t.strictSame(await told(deployCommand, '--yes', '--json', '--force'), {
     status: 1,
@@ -142,7 +141,6 @@ t.test('a deployment is judged by the services that it leaves running', async t 
     err: '',
   })
   t.match(real(), { length: 1, 0: /^PUT \/v2\/groups\/shop\?force=true \{"id":"\/shop",.*"serve"/ })
-  t.strictSame(pauses(), [2_000])
   t.strictSame(await told(rollbackCommand, '--yes', '--json', '--to=0'), {
     status: 1,
     out: jsonLines({ group: '/shop', version: 'v0', steps }, end),
@@ -153,7 +151,7 @@ t.test('a deployment is judged by the services that it leaves running', async t 
 
 t.test('a service without a number in the file keeps the instances that it has', async t => {
   const { told, changes } = await marathon(t, {
-    'GET /v2/groups/shop/': group(app('web', { instances: 7 })),
+    'GET /v2/groups/shop/': group(app('web', { instances: 7, tasksRunning: 7 })),
     'PUT /v2/groups/shop?dryRun=true': planned({}),
   })
   t.strictSame(
@@ -288,14 +286,14 @@ t.test('a group goes back to the last version that differs, if a person agrees',
     ...PAST,
     'PUT /v2/groups/shop?dryRun=true': planned({}),
   })
-  t.strictSame(await told(rollbackCommand), printed('/shop is as it was then.\n'))
+  t.strictSame(await told(rollbackCommand), printed('/shop is as it was at v4.\n'))
   t.notOk(asked.includes('GET /v2/groups/shop/versions/v3'), 'older versions are not read')
   t.strictSame(changes(), ['PUT /v2/groups/shop?dryRun=true {"version":"v4"}'])
   t.strictSame(
     await told(rollbackCommand, '--to=v1', '--json'),
     printed(jsonLines({ group: '/shop', version: 'v1', steps: [] })),
   )
-  script['PUT /v2/groups/shop?dryRun=true'] = planned({ db: 'Stop' })
+  script['PUT /v2/groups/shop?dryRun=true'] = planned({ db: 'StopApplication' })
   answerWith(t, 'n')
   t.match(await told(rollbackCommand), {
     status: 1,

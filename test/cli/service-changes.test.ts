@@ -36,6 +36,8 @@ async function marathon(t: Test, script: Script = {}) {
     'PUT /v2/apps/shop/web': BEGUN,
     'POST /v2/apps/shop/web/restart': BEGUN,
     'GET /v2/apps/shop/web/versions': { versions: [V2, V1, V0] },
+    [`GET /v2/apps/shop/web/versions/${V1}`]: { ...WEB, version: V1 },
+    'GET /leader': { leading: true },
     ...script,
   })
   return { ...server, pauses: countedPauses(t) }
@@ -81,7 +83,7 @@ t.test('a change is forced or rebalances only if a flag says so', async t => {
     [rollbackCommand, [], `PUT /v2/apps/shop/web {"version":"${V1}"}`],
     [rollbackCommand, ['01-01', '--force'], `PUT /v2/apps/shop/web?force=true {"version":"${V0}"}`],
   ] as const) {
-    t.strictSame(await told(command, 'web', ...argv), printed('Done.\n'))
+    t.match(await told(command, 'web', ...argv), { status: 0, out: /^Done\.\n$/ })
     t.strictSame(changes(), [expected])
   }
 })
@@ -198,7 +200,7 @@ const failure = (timestamp: string, message?: string) => ({
 t.test(
   'each thing that a deployment waits for is told once, also over a change of the leader',
   async t => {
-    const { told, script, pauses } = await marathon(t, {
+    const { told, script } = await marathon(t, {
       'GET /v2/apps': apps(
         failure(V2, 'status 3'),
         { ...OTHER, ...failure(V3, 'not of this step') },
@@ -215,20 +217,15 @@ t.test(
         [foreign],
       )
     const said = [
-      ['/shop/web: 1 to be placed'],
+      ['/shop/web: 1 to be placed', '/shop/web: An instance on h1 ended: status 3'],
       ['No leader'],
-      [
-        '[2/3] /shop/web: 1 failed',
-        '[2/3] /db: 1 to start',
-        '/shop/web: An instance on h1 ended: status 3',
-      ],
+      ['[2/3] /shop/web: 1 failed', '[2/3] /db: 1 to start'],
     ]
     script['GET /v2/deployments'] = steps()
     t.strictSame(
       await told(restartCommand, 'web'),
       printed('Done.\n', `${said.flat().join('\n')}\n`),
     )
-    t.strictSame(pauses(), [300, 300, 300, 300])
     script['GET /v2/deployments'] = steps()
     t.strictSame(
       await told(restartCommand, 'web', '--json'),
@@ -265,40 +262,29 @@ t.test(
 )
 
 t.test('a service that is not what it was to become is a failure', async t => {
-  const { told, script } = await marathon(t)
-  const fewer = '/shop/web has 1 of 2 instances.'
-  const changed = '/shop/web was changed again meanwhile, or went back to what it was.'
-  for (const [now, why] of [
-    [{ tasksRunning: 1 }, fewer],
-    [{ tasksRunning: 1, ...failure(V1, 'long ago') }, fewer],
-    [{ tasksRunning: 1, ...failure(V2, 'status 3') }, `${fewer} An instance on h1 ended: status 3`],
-    [{ version: V3 }, changed],
-    [{ version: V1, ...failure(V3) }, `${changed} An instance on h1 ended: TASK_FAILED`],
-  ] as const) {
-    script['GET /v2/apps'] = apps(now, OTHER)
-    t.strictSame(await told(restartCommand, 'web'), { status: 1, out: '', err: `${why}\n` })
-  }
-  script['GET /v2/apps'] = apps({ tasksRunning: 1 })
+  const { told, script, pauses } = await marathon(t)
+  script['GET /v2/apps'] = apps({ version: V3 }, OTHER)
+  const changed = '/shop/web was changed again meanwhile.\n'
+  t.strictSame(await told(restartCommand, 'web'), { status: 1, out: '', err: changed })
+  const status = { state: 'failing', upToDate: 1, outdated: 0, failures: 3, versions: [] }
+  script['GET /v2/apps'] = apps({ status, ...failure(V2, 'status 3') })
+  const why = 'An instance on h1 ended: status 3'
+  const failures = [`/shop/web is failing: it has 1 of 2 instances of the wanted version. ${why}`]
   const failed = {
     status: 1,
-    out: jsonLines({ deployment_id: 'D1', version: V2, state: 'failed', failures: [fewer] }),
+    out: jsonLines(
+      { deployment_id: 'D1', state: 'running', waits_for: [`/shop/web: ${why}`] },
+      { deployment_id: 'D1', version: V2, state: 'failed', failures },
+    ),
     err: '',
   }
-  t.strictSame(await told(restartCommand, 'web', '--json'), failed)
-  t.strictSame(await told(scaleCommand, 'web', '7', '--json'), failed)
-  t.strictSame(await told(rollbackCommand, 'web', '--json'), failed)
-})
-
-t.test('instances without a health check have to last for a moment', async t => {
-  const { told, script, pauses } = await marathon(t)
-  for (const [now, status, waited] of [
-    [{}, 0, []],
-    [{ healthChecks: undefined, instances: 0 }, 0, []],
-    [{ healthChecks: undefined }, 1, [2_000]],
+  for (const [command, ...argv] of [
+    [restartCommand],
+    [scaleCommand, '7'],
+    [rollbackCommand],
   ] as const) {
-    script['GET /v2/apps'] = inTurn(apps(now), apps(now), apps({ ...now, tasksRunning: 0 }))
-    t.match(await told(restartCommand, 'web'), { status })
-    t.strictSame(pauses(), waited)
+    t.strictSame(await told(command, 'web', ...argv, '--json'), failed)
+    pauses()
   }
 })
 
@@ -333,6 +319,7 @@ t.test('a change is told with its values, if these are short and no secrets', as
     [{ a: 'x' }, { a: `${long}y` }, 'a'],
     [{ a: `${long}y` }, { a: 'x' }, 'a'],
     [{ a: [1], b: [1] }, { a: [2], b: [1] }, 'a'],
+    [{ args: ['a', 'b'] }, { args: ['c'] }, 'args a b → c'],
     [{ a: null }, { a: { b: 1 } }, 'a'],
     [{ a: { b: 1 } }, { a: 'x' }, 'a'],
     [{ a: { b: 1, same: 1 } }, { a: { c: 2, same: 1 } }, 'a.b 1 → -', 'a.c - → 2'],

@@ -1,45 +1,12 @@
 // Commands for services, against the scheduler itself on a cluster in virtual time.
 
-import { writeFileSync } from 'node:fs'
-import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
-import { join } from 'node:path'
-import t, { type Test } from 'tap'
-import { bodyText } from '../../src/actors/http.ts'
+import t from 'tap'
 import * as change from '../../src/cli/services/change.ts'
 import { deployCommand } from '../../src/cli/services/deploy.ts'
 import { historyCommand } from '../../src/cli/services/history.ts'
 import { inspectCommand, listCommand } from '../../src/cli/services/list.ts'
 import { rollbackCommand } from '../../src/cli/services/rollback.ts'
-import { listen } from '../agent/web-servers.ts'
-import { Services, type ServiceOptions } from '../services/services.ts'
-import { commandsHere, withoutPauses } from './here.ts'
-
-/** Time of the cluster that passes with each request. */
-const STEP_MS = 1_000
-
-/** A scheduler that commands can ask, and a file `compose.yaml` for them. */
-async function scheduler(t: Test, options: ServiceOptions = {}) {
-  const bed = new Services({ agents: 2, ...options })
-  await bed.advance(2_000)
-  let last: Promise<unknown> = Promise.resolve()
-  const serve = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
-    const body = (await request.setEncoding('utf8').toArray()).join('')
-    const answer = await bed.ask(request.method!, request.url!, body)
-    await bed.advance(STEP_MS)
-    response.writeHead(answer.status).end(bodyText(answer))
-  }
-  const server = createServer((request, response) => {
-    // The cluster's clock serves one at a time.
-    last = last.then(() => serve(request, response))
-  })
-  const address = `127.0.0.1:${await listen(t, server)}`
-  t.teardown(() => bed.stop())
-  withoutPauses(t)
-  const directory = t.testdir()
-  const path = join(directory, 'compose.yaml')
-  const write = (text: string): void => writeFileSync(path, text)
-  return { bed, path, write, address, ...commandsHere(t, `--marathon=${address}`) }
-}
+import { scheduler } from './services/scheduler.ts'
 
 const compose = (image: string, more = ''): string =>
   `name: shop\nservices:\n  web: {command: "serve ${image}", scale: 2}\n${more}`
@@ -113,16 +80,4 @@ t.test('plans show no values of variables, not even to programs', async t => {
     group: '/shop',
     steps: [{ id: '/shop/web', action: 'replace', changes: ['env.KEY'] }],
   })
-})
-
-t.test('a version that ends at once is a failure, and says why', async t => {
-  const program = (command: string) =>
-    command.includes('broken') ? { durationMs: 10, exitCode: 3 } : {}
-  const { outcome, path, write } = await scheduler(t, {
-    program,
-    settings: { limits: { maxFailures: 2 } },
-  })
-  write(compose('broken'))
-  const ended = await outcome(deployCommand, path, '--yes')
-  t.match(ended, { status: 1, err: /An instance on .* ended: .*status 3/ })
 })

@@ -2,7 +2,8 @@
 
 import { createServer } from 'node:http'
 import t from 'tap'
-import { listCommand, programOf } from '../../src/cli/services/list.ts'
+import { listCommand } from '../../src/cli/services/list.ts'
+import { programOf } from '../../src/cli/services/status.ts'
 import { listen } from '../agent/web-servers.ts'
 import { commandsHere } from './here.ts'
 

@@ -13,6 +13,32 @@ const Failure = v.object({
   host: v.optional(v.string(), ''),
   state: v.optional(v.string(), ''),
   timestamp: v.string(),
+  taskId: v.optional(v.string()),
+})
+
+const Status = v.looseObject({
+  state: v.string(),
+  upToDate: v.number(),
+  outdated: v.number(),
+  failures: v.number(),
+  versions: v.array(
+    v.looseObject({
+      version: v.string(),
+      instances: v.number(),
+      isCurrent: v.boolean(),
+      image: v.optional(v.string()),
+      cmd: v.optional(v.string()),
+      args: v.optional(v.array(v.string())),
+    }),
+  ),
+})
+export type Status = v.InferOutput<typeof Status>
+
+const Mount = v.looseObject({
+  containerPath: v.string(),
+  persistent: v.optional(
+    v.looseObject({ name: v.optional(v.string()), size: v.optional(v.number()) }),
+  ),
 })
 
 export const App = v.looseObject({
@@ -22,7 +48,10 @@ export const App = v.looseObject({
   cmd: v.optional(v.string()),
   args: v.optional(v.array(v.string())),
   container: v.optional(
-    v.looseObject({ docker: v.optional(v.looseObject({ image: v.string() })) }),
+    v.looseObject({
+      docker: v.optional(v.looseObject({ image: v.string() })),
+      volumes: v.optional(v.array(Mount)),
+    }),
   ),
   ports: v.optional(v.array(v.number()), []),
   healthChecks: v.optional(v.array(v.unknown()), []),
@@ -31,6 +60,12 @@ export const App = v.looseObject({
   deployments: v.optional(v.array(v.object({ id: v.string() })), []),
   waitsFor: v.optional(v.string(), ''),
   lastTaskFailure: v.optional(Failure),
+  labels: v.optional(v.record(v.string(), v.string())),
+  upgradeStrategy: v.optional(v.looseObject({ minimumHealthCapacity: v.number() })),
+  versionInfo: v.optional(v.looseObject({ lastConfigChangeAt: v.string() })),
+  tasks: v.optional(v.array(v.looseObject({ version: v.string() }))),
+  /** Absent in the answers of older schedulers. */
+  status: v.optional(Status),
 })
 export type App = v.InferOutput<typeof App>
 
@@ -43,8 +78,27 @@ export const Task = v.looseObject({
 
 const Apps = v.object({ apps: v.array(App) })
 
-export const appsAt = async (server: Server): Promise<readonly App[]> =>
-  (await read(server, '/v2/apps?embed=apps.lastTaskFailure', Apps)).apps
+/** `query`: more parameters, each after an `&`. */
+export const appsAt = async (server: Server, query = ''): Promise<readonly App[]> =>
+  (await read(server, `/v2/apps?embed=apps.lastTaskFailure&embed=apps.status${query}`, Apps)).apps
+
+/** The app's persistent volumes. */
+export const volumeMountsOf = (app: App | undefined): readonly v.InferOutput<typeof Mount>[] =>
+  app?.container?.volumes?.filter(({ persistent }) => persistent) ?? []
+
+const Deployment = v.object({
+  id: v.string(),
+  affectedApps: v.array(v.string()),
+  currentStep: v.number(),
+  totalSteps: v.number(),
+  currentActions: v.array(
+    v.object({ action: v.string(), app: v.string(), waitsFor: v.optional(v.string(), '') }),
+  ),
+})
+export type Deployment = v.InferOutput<typeof Deployment>
+
+export const deploymentsAt = (server: Server): Promise<readonly Deployment[]> =>
+  read(server, '/v2/deployments', v.array(Deployment))
 
 /** A GET request that throws on any error status, including 404. */
 export async function read<T>(
@@ -53,6 +107,18 @@ export async function read<T>(
   schema: v.GenericSchema<unknown, T>,
 ): Promise<T> {
   const answer = await answerOf(server, path)
+  if (answer.status >= 400) throw refused(server, answer)
+  return understood(server, answer, schema, NO_MARATHON)
+}
+
+/** As `read`, but undefined for 404. */
+export async function readIfFound<T>(
+  server: Server,
+  path: string,
+  schema: v.GenericSchema<unknown, T>,
+): Promise<T | undefined> {
+  const answer = await answerOf(server, path)
+  if (answer.status === 404) return undefined
   if (answer.status >= 400) throw refused(server, answer)
   return understood(server, answer, schema, NO_MARATHON)
 }
@@ -84,6 +150,11 @@ const CODES: Readonly<Record<number, ErrorCode>> = {
   422: 'invalid_value',
 }
 
+export const locked = (): UserError =>
+  new UserError('conflict', 'Another deployment changes the same services.', {
+    hint: "'--force' puts this one in its place.",
+  })
+
 /** The error for a refused request, with all reasons in the response. */
 export function refused(
   server: Server,
@@ -97,10 +168,6 @@ export function refused(
       ? [details]
       : details.flatMap(({ path, errors }) => errors.map(error => `${path} ${error}`))
   const code = CODES[answer.status] ?? 'unavailable'
-  if (code === 'conflict' && message.includes('locked')) {
-    return new UserError(code, 'Another deployment changes the same services.', {
-      hint: "'--force' puts this one in its place.",
-    })
-  }
+  if (code === 'conflict' && message.includes('locked')) return locked()
   return new UserError(code, [message, ...lines.map(line => `  ${line}`)].join('\n'))
 }

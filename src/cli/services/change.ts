@@ -1,14 +1,15 @@
 // mesos service scale, restart and rollback.
 
-import { UserError } from '../../base/errors.ts'
 import { defineFlags, flag } from '../../base/flags.ts'
 import { marathonOf, servicesFlags } from '../client/scheduler.ts'
 import type { Command } from '../shell/main.ts'
 import { jsonFlag, show } from '../shell/output.ts'
 import { change } from './api.ts'
-import { versionMeant, versionsOf } from './history.ts'
+import { definitionAt, versionMeant, versionsOf } from './history.ts'
 import { SERVICE, serviceMeant } from './meant.ts'
 import { follow, forced, waitFlags } from './progress.ts'
+import { rollbackTarget } from './rollback-target.ts'
+import type { Past } from './stack.ts'
 
 const flags = defineFlags({ ...servicesFlags, ...waitFlags, ...jsonFlag })
 
@@ -53,7 +54,7 @@ const restartFlags = {
 
 export const restartCommand: Command<typeof restartFlags> = {
   name: 'mesos service restart',
-  summary: 'Replaces all instances of a service, new ones before the old.',
+  summary: 'Replaces all instances of a service, in the order of its upgrade strategy.',
   flags: restartFlags,
   positionals: [SERVICE],
   examples: ['mesos service restart web', 'mesos service restart web --rebalance'],
@@ -75,17 +76,30 @@ export const rollbackCommand: Command<typeof flags> = {
     SERVICE,
     {
       name: 'VERSION',
-      help: 'Any part of a version that no other one has. Default: the one before.',
+      help: 'Any part of a version that no other one has. Default: the last one that did not fail.',
     },
   ],
   examples: ['mesos service rollback web', 'mesos service rollback web 2026-12-21T19'],
   run: async (given, { positional: [said = '', wanted] }) => {
     const server = await marathonOf(given)
-    const { id, version: now } = await serviceMeant(server, said)
-    const earlier = (await versionsOf(server, id)).filter(version => version !== now)
-    const version = wanted === undefined ? earlier[0] : versionMeant(wanted, earlier)
-    if (version === undefined) throw new UserError('not_found', `${id} has no earlier version.`)
-    const asked = { method: 'PUT', call: { version } } as const
-    return follow(server, await change(server, forced(`/v2/apps${id}`, given), asked), [id], given)
+    const app = await serviceMeant(server, said)
+    const { id, deployments } = app
+    const earlier = (await versionsOf(server, id)).filter(version => version !== app.version)
+    async function* pastVersions(): AsyncGenerator<Past> {
+      for (const [i, version] of earlier.entries()) {
+        const apps = new Map([[id, await definitionAt(server, id, version)]])
+        yield { version, until: earlier[i - 1] ?? app.version, apps }
+      }
+    }
+    const choose = `mesos service rollback ${id} VERSION`
+    const version =
+      wanted === undefined
+        ? await rollbackTarget(given, id, new Map([[id, app]]), pastVersions(), choose)
+        : versionMeant(wanted, earlier)
+    const path = forced(`/v2/apps${id}`, { force: given.force || deployments.length > 0 })
+    const begun = await change(server, path, { method: 'PUT', call: { version } })
+    const replaced = deployments.length > 0 ? ', in place of its unfinished deployment' : ''
+    if (!given.json) process.stderr.write(`${id} goes back to ${version}${replaced}.\n`)
+    return follow(server, begun, [id], given)
   },
 }

@@ -126,6 +126,24 @@ export const notesText = (path: string, { notes }: Converted): string =>
     })
     .join('')
 
+/** Rewrites a refusal of the scheduler so that it names lines of the file instead of app indexes. */
+export function located(error: unknown, path: string, { origins = [] }: Converted): unknown {
+  if (!(error instanceof UserError)) return error
+  const message = error.message.replaceAll(
+    /^ {2}\/apps\((\d+)\)\/?(\S*) (.*)$/gm,
+    (line: string, index: string, field: string, reason: string) => {
+      const { service, volume } = origins[Number(index)] ?? {}
+      if (volume && reason.includes('persistent volumes') && reason.includes('--mesos_role')) {
+        return `${path}:${volume.line}: ${volume.path} needs a scheduler with a role to reserve disk for: start mesos-marathon with --mesos_role=NAME`
+      }
+      if (!service) return line
+      return `${path}:${service.line}: ${service.path}${field && `: ${field}`} ${reason}`
+    },
+  )
+  if (message === error.message) return error
+  return new UserError(error.code, message.replace(/^.*/, 'Nothing was changed.'))
+}
+
 /** Empty if Compose would read no second file. */
 export const overrideText = ({ override }: ComposeFile): string =>
   override === undefined ? '' : `${override}: note: is not read; ${SEVERAL}\n`

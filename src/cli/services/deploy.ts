@@ -1,15 +1,21 @@
 // mesos deploy: makes the services of a Compose file run.
 
+import { isDeepStrictEqual } from 'node:util'
 import { UserError } from '../../base/errors.ts'
-import { defineFlags, flag } from '../../base/flags.ts'
+import { defineFlags, type FlagValues, flag } from '../../base/flags.ts'
+import type { Server } from '../client/caller.ts'
+import { answerOf } from '../client/http-answer.ts'
 import { marathonOf, servicesFlags } from '../client/scheduler.ts'
 import { isSure, yesFlag } from '../shell/confirm.ts'
 import type { Command } from '../shell/main.ts'
 import { jsonFlag, show } from '../shell/output.ts'
-import { change } from './api.ts'
-import { composeFile, notesText, overrideText } from './compose-file.ts'
-import { appsOf, planJson, planOf, planText, summary } from './plan.ts'
+import { clean } from '../shell/table.ts'
+import { type App, change, type Deployment, locked } from './api.ts'
+import { type ComposeFile, composeFile, located, notesText, overrideText } from './compose-file.ts'
+import { definitionAt, versionsOf } from './history.ts'
+import { appsOf, keepsDefinitions, type Plan, planJson, planOf, planText, summary } from './plan.ts'
 import { follow, forced, waitFlags } from './progress.ts'
+import { hasFailures, isReady, stateText, statusOf } from './status.ts'
 
 const flags = defineFlags({
   ...servicesFlags,
@@ -63,25 +69,103 @@ export const deployCommand: Command<typeof flags> = {
     const { id } = first.group
     const present = await appsOf(server, id)
     const converted = file.convert(app => present.get(app)?.instances)
-    const { group = first.group } = converted
     process.stderr.write(overrideText(file) + notesText(file.path, converted))
-    const steps = await planOf(server, id, group, present)
-    if (steps.length === 0) {
-      show(given.json, { group: id, steps }, () => `${id} is as ${file.path} says.\n`)
-      return 0
+    const planFor = (body: object): Promise<Plan> =>
+      planOf(server, id, body, present).catch((error: unknown) => {
+        throw located(error, file.path, converted)
+      })
+    let group = converted.group ?? first.group
+    let plan = await planFor(group)
+    const scaled = await onlyScaled(server, file, plan)
+    if (scaled.size > 0) {
+      const apps = group.apps.map(app => ({ ...app, ...scaled.get(app.id!) }))
+      group = { id, apps }
+      plan = await planFor(group)
     }
-    show(given.json, { group: id, steps: planJson(steps) }, () => planText(steps))
+    const ids = group.apps.map(app => app.id!)
+    const isUnchanged = keepsDefinitions(plan)
+    if (plan.steps.length === 0 || (isUnchanged && plan.conflicts.length > 0 && !given.force)) {
+      const apps = ids.flatMap(app => present.get(app) ?? [])
+      return verify(server, id, file.path, apps, given)
+    }
+    const isBlocked = !given.force && !plan.conflicts.every(each => isFailing(each, id, present))
+    if (isBlocked && !given.dry_run) throw locked()
+    show(given.json, { group: id, ...planJson(plan) }, () => planText(plan))
+    if (isBlocked) process.stderr.write("note: replacing that deployment needs '--force'\n")
     if (given.dry_run) return 0
-    if (!(await isSure(given, `${summary(steps)} in ${id} at ${server.address}`))) return 1
-    const begun = await change(server, forced(`/v2/groups${id}`, given), {
-      method: 'PUT',
-      call: group,
-    })
-    return follow(
-      server,
-      begun,
-      steps.filter(({ after }) => after).map(step => step.id),
-      given,
-    )
+    if (!(await isSure(given, `${summary(plan)} in ${id} at ${server.address}`))) return 1
+    const force = given.force || plan.conflicts.length > 0
+    const asked = { method: 'PUT', call: group } as const
+    const begun = await change(server, forced(`/v2/groups${id}`, { force }), asked)
+    return follow(server, begun, ids, given)
   },
+}
+
+/** Whether the deployment changes only this group, and instances of its new version have failed. */
+const isFailing = (
+  { affectedApps }: Deployment,
+  group: string,
+  present: ReadonlyMap<string, App>,
+): boolean =>
+  affectedApps.every(id => id.startsWith(`${group}/`)) &&
+  [...present.values()].some(app => affectedApps.includes(app.id) && hasFailures(app))
+
+/**
+ * The stored strategies of services that were only scaled since this file was deployed. A strategy
+ * is a share of the instances, so the same file gives another one for another number of them.
+ */
+async function onlyScaled(
+  server: Server,
+  file: ComposeFile,
+  { steps }: Plan,
+): Promise<ReadonlyMap<string, object>> {
+  const found = new Map<string, object>()
+  for (const { id, before, changes } of steps) {
+    if (changes.length === 0 || !changes.every(text => text.startsWith('upgradeStrategy'))) continue
+    const upgradeStrategy = before?.upgradeStrategy
+    for (const version of await versionsOf(server, id)) {
+      const past = await definitionAt(server, id, version)
+      if (!isDeepStrictEqual(past.upgradeStrategy, upgradeStrategy)) break
+      const then = file.convert(() => past.instances).group?.apps.find(app => app.id === id)
+      if (isDeepStrictEqual(then?.upgradeStrategy, upgradeStrategy))
+        found.set(id, { upgradeStrategy })
+    }
+  }
+  return found
+}
+
+/** For a file whose definitions the scheduler already has: reports or awaits that they run. */
+async function verify(
+  server: Server,
+  group: string,
+  path: string,
+  apps: readonly App[],
+  given: FlagValues<typeof flags>,
+): Promise<number> {
+  const pending = apps.filter(app => !isReady(app))
+  if (pending.length === 0) {
+    show(given.json, { group, steps: [] }, () => `${group} is as ${path} says.\n`)
+    return 0
+  }
+  const states = pending.map(app => `${app.id}: ${stateText(app)}`)
+  show(given.json, { group, steps: [], pending: states }, () =>
+    [`${path} is unchanged, but not all services of ${group} run as it says:`, ...states]
+      .map(line => clean(line))
+      .join('\n    ')
+      .concat('\n'),
+  )
+  if (given.dry_run) return 0
+  // The cause may have been fixed outside the file, so the next attempt should not be delayed.
+  for (const { id } of pending.filter(hasFailures)) {
+    await answerOf(server, `/v2/queue${id}/delay`, { method: 'DELETE' })
+  }
+  if (!given.wait) return pending.some(app => statusOf(app).state === 'failing') ? 1 : 0
+  const version = apps.reduce((last, app) => (app.version > last ? app.version : last), '')
+  const deploymentId = pending.flatMap(app => app.deployments)[0]?.id
+  return follow(
+    server,
+    { version, deploymentId, warnings: [] },
+    apps.map(({ id }) => id),
+    given,
+  )
 }

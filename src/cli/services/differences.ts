@@ -11,6 +11,7 @@ const NO_CHANGES = new Set([
   'portTable',
   'ports',
   'readinessCheckResults',
+  'status',
   'tasks',
   'tasksHealthy',
   'tasksRunning',
@@ -55,9 +56,11 @@ function changes(
   return [isHidden || old === undefined || now === undefined ? path : `${path} ${old} → ${now}`]
 }
 
-/** Undefined if the value is too long, or is not a string, number or boolean. */
+/** Undefined if the value is too long, or is not a string, number, boolean or list of words. */
 function textOf(value: unknown): string | undefined {
   if (value === undefined) return '-'
+  const isWords = Array.isArray(value) && value.every(word => typeof word === 'string')
+  if (isWords && value.length > 0) return textOf(value.join(' '))
   const isPlain = ['string', 'number', 'boolean'].includes(typeof value)
   const text = isPlain ? `${value as string | number | boolean}` : undefined
   return text !== undefined && text.length <= LONGEST ? text : undefined

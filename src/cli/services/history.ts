@@ -9,7 +9,7 @@ import { marathonOf, servicesFlags } from '../client/scheduler.ts'
 import type { Command } from '../shell/main.ts'
 import { jsonFlag, show } from '../shell/output.ts'
 import { table } from '../shell/table.ts'
-import { read } from './api.ts'
+import { App, read } from './api.ts'
 import { changesBetween } from './differences.ts'
 import { SERVICE, serviceMeant } from './meant.ts'
 
@@ -27,6 +27,9 @@ const flags = defineFlags({
 export const versionsOf = async (server: Server, id: string): Promise<readonly string[]> =>
   (await read(server, `/v2/apps${id}/versions`, v.object({ versions: v.array(v.string()) })))
     .versions
+
+export const definitionAt = (server: Server, id: string, version: string): Promise<App> =>
+  read(server, `/v2/apps${id}/versions/${version}`, App)
 
 export function versionMeant(said: string, versions: readonly string[]): string {
   const found = chosen(said, versions, {

@@ -6,8 +6,9 @@ import { marathonOf, servicesFlags } from '../client/scheduler.ts'
 import type { Command } from '../shell/main.ts'
 import { jsonFlag, objectText, oneLineFlag, show } from '../shell/output.ts'
 import { table } from '../shell/table.ts'
-import { type App, appsAt, read } from './api.ts'
+import { appsAt, read } from './api.ts'
 import { SERVICE, serviceMeant } from './meant.ts'
+import { programsOf, stateText } from './status.ts'
 
 const listFlags = defineFlags({ ...servicesFlags, ...jsonFlag })
 
@@ -21,9 +22,9 @@ export const listCommand: Command<typeof listFlags> = {
     const rows = apps.map(app => [
       app.id,
       `${app.tasksRunning}/${app.instances}`,
-      programOf(app),
+      programsOf(app),
       app.ports.join(',') || '-',
-      stateOf(app),
+      stateText(app),
     ])
     show(given.json, apps, () =>
       rows.length === 0
@@ -32,25 +33,6 @@ export const listCommand: Command<typeof listFlags> = {
     )
     return 0
   },
-}
-
-const MOST_LETTERS = 40
-
-/** The image of a service, or its command. */
-export function programOf({
-  container,
-  cmd,
-  args = [],
-}: Pick<App, 'container' | 'cmd' | 'args'>): string {
-  const text = container?.docker?.image ?? cmd ?? args.join(' ')
-  return text.length > MOST_LETTERS ? `${text.slice(0, MOST_LETTERS - 1)}…` : text || '-'
-}
-
-function stateOf({ deployments, waitsFor, tasksUnhealthy, tasksRunning, instances }: App): string {
-  if (waitsFor !== '') return `${deployments.length > 0 ? 'deploying' : 'waiting'}: ${waitsFor}`
-  if (deployments.length > 0) return 'deploying'
-  if (tasksUnhealthy > 0) return `${tasksUnhealthy} not healthy`
-  return instances === 0 ? 'stopped' : tasksRunning >= instances ? 'running' : 'starting'
 }
 
 const inspectFlags = defineFlags({ ...servicesFlags, ...oneLineFlag })

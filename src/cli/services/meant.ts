@@ -33,3 +33,22 @@ export async function serviceMeant(server: Server, said: string): Promise<App> {
     hint: "List them with 'mesos service list'.",
   })
 }
+
+/** For destructive commands, which take only a whole id or its whole last part. */
+export async function serviceNamed(server: Server, name: string): Promise<App> {
+  const apps = await appsAt(server)
+  const exact = apps.find(({ id }) => id === name)
+  const [found, ...others] = exact
+    ? [exact]
+    : apps.filter(({ id }) => id === `/${name}` || id.slice(id.lastIndexOf('/') + 1) === name)
+  if (!found) {
+    throw new UserError('not_found', `No service has the name '${name}'.`, {
+      hint: "Give a whole name. 'mesos service list' shows them.",
+    })
+  }
+  if (others.length === 0) return found
+  const ids = [found, ...others].map(({ id }) => id).join(', ')
+  throw new UserError('invalid_value', `'${name}' is the name of several services: ${ids}.`, {
+    hint: 'Give the whole id, with its first slash.',
+  })
+}

@@ -1,14 +1,22 @@
 // The plan for a change of a group: fetched by a dry run, and shown before anything happens.
 
 import * as v from 'valibot'
-import { ON_EVERY_AGENT } from '../../services/model/app.ts'
+import { UserError } from '../../base/errors.ts'
+import { isSingle, ON_EVERY_AGENT } from '../../services/model/app.ts'
 import type { Server } from '../client/caller.ts'
-import { answerOf } from '../client/http-answer.ts'
+import { answerOf, understood } from '../client/http-answer.ts'
 import { clean } from '../shell/table.ts'
-import { App, NO_MARATHON, refused } from './api.ts'
-import { understood } from '../client/http-answer.ts'
+import {
+  App,
+  type Deployment,
+  deploymentsAt,
+  NO_MARATHON,
+  readIfFound,
+  refused,
+  volumeMountsOf,
+} from './api.ts'
 import { changesBetween } from './differences.ts'
-import { programOf } from './list.ts'
+import { programOf } from './status.ts'
 
 /** One service in a plan. */
 export interface Step {
@@ -17,6 +25,26 @@ export interface Step {
   readonly before?: App
   readonly after?: App
   readonly changes: readonly string[]
+  /** How many instances are replaced. Older schedulers do not say. */
+  readonly outdated?: number
+}
+
+/** One volume name in a plan. Sizes are in MiB. */
+export interface VolumeStep {
+  readonly name: string
+  readonly action: 'create' | 'use' | 'resize' | 'keep' | 'destroy'
+  readonly size: number
+  readonly sizeBefore?: number | undefined
+  readonly app?: string | null | undefined
+  /** The agent that has the data. */
+  readonly host?: string
+}
+
+export interface Plan {
+  readonly steps: readonly Step[]
+  readonly volumes: readonly VolumeStep[]
+  /** Unfinished deployments of the same services. The change replaces them, if it is forced. */
+  readonly conflicts: readonly Deployment[]
 }
 
 const Group = v.object({
@@ -31,24 +59,43 @@ export async function appsOf(
   version?: string,
 ): Promise<ReadonlyMap<string, App>> {
   // Without the slash, a group that is called `apps` would mean the list of its parent's apps.
-  const path = version === undefined ? '/' : `/versions/${version}`
-  const answer = await answerOf(server, `/v2/groups${group}${path}`)
-  if (answer.status === 404) return new Map()
-  if (answer.status >= 400) throw refused(server, answer)
+  const path =
+    version === undefined
+      ? '/?embed=group.apps.status&embed=group.apps.lastTaskFailure'
+      : `/versions/${version}`
+  const found = await readIfFound(server, `/v2/groups${group}${path}`, Group)
   const apps: App[] = []
-  const add = (found: unknown): void => {
-    const { apps: own, groups } = v.parse(Group, found)
+  const add = (json: unknown): void => {
+    const { apps: own, groups } = v.parse(Group, json)
     apps.push(...own)
     for (const each of groups) add(each)
   }
-  add(understood(server, answer, v.looseObject({}), NO_MARATHON))
+  if (found) add(found)
   return new Map(apps.map(app => [app.id, app]))
 }
 
 const Planned = v.object({
   steps: v.array(v.object({ actions: v.array(v.object({ action: v.string(), app: v.string() })) })),
   apps: v.array(App),
+  outdated: v.optional(v.record(v.string(), v.number())),
+  volumes: v.optional(
+    v.array(
+      v.object({
+        name: v.string(),
+        action: v.picklist(['create', 'use', 'resize', 'keep']),
+        size: v.number(),
+        sizeBefore: v.optional(v.number()),
+        app: v.nullish(v.string()),
+      }),
+    ),
+  ),
 })
+
+export const conflictsOf = async (
+  server: Server,
+  ids: readonly string[],
+): Promise<readonly Deployment[]> =>
+  (await deploymentsAt(server)).filter(each => each.affectedApps.some(id => ids.includes(id)))
 
 /** Effects of a PUT of `body`, in the order in which they would happen. */
 export async function planOf(
@@ -56,85 +103,155 @@ export async function planOf(
   group: string,
   body: object,
   present: ReadonlyMap<string, App>,
-): Promise<readonly Step[]> {
-  const answer = await answerOf(server, `/v2/groups${group}?dryRun=true`, {
-    method: 'PUT',
-    call: body,
-  })
+): Promise<Plan> {
+  const isLocked = [...present.values()].some(({ deployments }) => deployments.length > 0)
+  const path = `/v2/groups${group}?dryRun=true${isLocked ? '&force=true' : ''}`
+  const answer = await answerOf(server, path, { method: 'PUT', call: body })
   if (answer.status >= 400) throw refused(server, answer)
-  const { steps, apps } = understood(server, answer, Planned, NO_MARATHON)
-  const next = new Map(apps.map(app => [app.id, app]))
-  const actions = steps
+  const planned = understood(server, answer, Planned, NO_MARATHON)
+  const next = new Map(planned.apps.map(app => [app.id, app]))
+  const steps = planned.steps
     .flatMap(step => step.actions)
     .filter(({ action }) => action !== 'StartApplication')
-  return actions.map(({ action, app: id }) => {
-    const [before, after] = [present.get(id), next.get(id)]
-    return {
-      id,
-      action: kindOf(action, before, after),
-      ...(before && { before }),
-      ...(after && { after }),
-      changes: before && after ? changesBetween(before, after) : [],
-    }
-  })
+    .map(({ action, app: id }): Step => {
+      const before = present.get(id)
+      const after = action === 'StopApplication' ? undefined : (next.get(id) ?? before)
+      const outdated = planned.outdated && (planned.outdated[id] ?? 0)
+      const [from, to] = [before && stored(before), after && stored(after)]
+      const isReplaced = outdated === undefined ? action === 'RestartApplication' : outdated > 0
+      return {
+        id,
+        action: kindOf(isReplaced, from, to),
+        ...(before && { before }),
+        ...(after && { after }),
+        changes: from && to ? changesBetween(from, to) : [],
+        ...(outdated !== undefined && { outdated }),
+      }
+    })
+  if (!planned.volumes) refuseDataLoss(server, steps)
+  const conflicts = await conflictsOf(
+    server,
+    steps.map(({ id }) => id),
+  )
+  return { steps, volumes: planned.volumes ?? [], conflicts }
 }
 
-function kindOf(action: string, before: App | undefined, after: App | undefined): Step['action'] {
+/** Whether the plan leaves all definitions as they are. It may still replace outdated instances. */
+export const keepsDefinitions = ({ steps }: Plan): boolean =>
+  steps.every(({ before, after, changes }) => before && after && changes.length === 0)
+
+const isGlobal = ({ labels }: App): boolean => labels?.[ON_EVERY_AGENT] === 'true'
+
+/** The definition as it is stored: for a global service, answers count its agents as instances. */
+const stored = (app: App): App =>
+  isGlobal(app) ? { ...app, instances: Math.min(1, app.instances) } : app
+
+function kindOf(isReplaced: boolean, before?: App, after?: App): Step['action'] {
   if (!after) return 'stop'
   if (!before) return 'start'
-  if (action === 'RestartApplication') return 'replace'
+  if (isReplaced) return 'replace'
   return before.instances === after.instances ? 'change' : 'scale'
 }
 
+/** For a scheduler without `/v2/volumes`, which deletes an app's volumes with the app. */
+export function refuseDataLoss({ address }: Server, steps: readonly Step[]): void {
+  const lost = steps.flatMap(({ id, before, after }) =>
+    volumeMountsOf(before)
+      .filter(old => !volumeMountsOf(after).some(now => now.containerPath === old.containerPath))
+      .map(({ containerPath }) => `'${containerPath}' of ${id}`),
+  )
+  if (lost.length === 0) return
+  throw new UserError(
+    'conflict',
+    `Nothing was changed. The scheduler at ${address} is an older version, which would delete the data in the volume ${lost.join(', ')}.`,
+    {
+      hint: "Upgrade mesos-marathon to keep the data. To delete it: 'mesos service remove SERVICE --volumes'.",
+    },
+  )
+}
+
 /** The plan for programs, without definitions: variables may have secrets. */
-export const planJson = (steps: readonly Step[]): readonly object[] =>
-  steps.map(({ id, action, changes }) => ({ id, action, changes }))
+export const planJson = ({ steps, volumes, conflicts }: Plan): object => ({
+  steps: steps.map(({ id, action, changes, outdated }) => ({ id, action, changes, outdated })),
+  ...(volumes.length > 0 && {
+    volumes: volumes.map(({ sizeBefore, ...volume }) => ({ ...volume, size_before: sizeBefore })),
+  }),
+  ...(conflicts.length > 0 && { replaces_deployments: conflicts.map(({ id }) => id) }),
+})
 
 const SIGNS = { start: '+', replace: '~', scale: '~', change: '~', stop: '-' } as const
 
-/** The plan for people: a line for each service, and the changes below it. */
-export function planText(steps: readonly Step[]): string {
-  const lines = steps.flatMap(step => [
-    `${SIGNS[step.action]} ${step.id}: ${sentence(step)}`,
-    ...step.changes.map(change => `    ${change}`),
-  ])
+/** The plan for people: a line for each service with its changes below it, and for each volume. */
+export function planText({ steps, volumes, conflicts }: Plan): string {
+  const lines = [
+    ...steps.flatMap(step => [
+      `${SIGNS[step.action]} ${step.id}: ${sentence(step)}`,
+      ...step.changes.map(change => `    ${change}`),
+    ]),
+    ...volumes.map(volumeLine),
+    ...conflicts.map(
+      ({ id, affectedApps }) =>
+        `! This replaces the unfinished deployment ${id} of ${affectedApps.join(', ')}`,
+    ),
+  ]
   return lines.map(line => `${clean(line)}\n`).join('')
 }
 
-const instances = (count: number): string => `${count} ${count === 1 ? 'instance' : 'instances'}`
+const counted = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`
 
-function sentence({ action, before, after }: Step): string {
-  if (!after) return `stops, with its ${instances(before?.instances ?? 0)}`
+const instances = (count: number): string => counted(count, 'instance')
+
+function sentence({ action, before, after, outdated }: Step): string {
+  const now = before?.instances ?? 0
+  if (!after) return `stops, with its ${instances(now)}`
+  const hasUnused = after.instances < now && !isGlobal(after) && volumeMountsOf(after).length > 0
+  const data = hasUnused ? '; the volumes of the other instances are kept' : ''
   switch (action) {
     case 'start':
-      return isEverywhere(after)
+      return isGlobal(after)
         ? `starts an instance of ${programOf(after)} on every agent`
         : `starts ${instances(after.instances)} of ${programOf(after)}`
-    case 'replace':
-      return hasGap(after)
-        ? 'is replaced, old instances before new ones'
-        : 'is replaced, new instances before old ones'
+    case 'replace': {
+      const isPartial = outdated !== undefined && outdated < Math.min(now, after.instances)
+      const what = isPartial ? `has ${instances(outdated)} replaced` : 'is replaced'
+      const order = stopsFirst(after) ? 'old instances before new' : 'new instances before old'
+      return `${what}, ${order} ones${data}`
+    }
     case 'scale':
-      return `gets ${instances(after.instances)}, and has ${before?.instances ?? 0}`
+      return `gets ${instances(after.instances)}, and has ${now}${data}`
     default:
-      return 'changes while it runs on'
+      return before?.tasksRunning === 0
+        ? 'changes; no instance runs now'
+        : 'changes while it runs on'
   }
 }
 
-const Strategy = v.object({ upgradeStrategy: v.object({ minimumHealthCapacity: v.number() }) })
-
-const Everywhere = v.object({ labels: v.object({ [ON_EVERY_AGENT]: v.literal('true') }) })
-
-const isEverywhere = (app: App): boolean => v.is(Everywhere, app)
-
-/** Whether old instances may be stopped before their replacements run. */
-function hasGap(app: App): boolean {
-  const { success, output } = v.safeParse(Strategy, app)
-  return success && output.upgradeStrategy.minimumHealthCapacity < 1
+/** Whether old instances are stopped before their replacements run, as the scheduler decides it. */
+function stopsFirst(app: App): boolean {
+  const { instances: count, labels = {}, upgradeStrategy } = app
+  if (isGlobal(app) || isSingle({ labels }) || volumeMountsOf(app).length > 0) return true
+  return Math.ceil(count * (upgradeStrategy?.minimumHealthCapacity ?? 1) - 1e-9) < count
 }
 
-/** The steps in one clause, for the confirmation prompt. */
-export function summary(steps: readonly Step[]): string {
+function volumeLine({ name, action, size, sizeBefore, app, host }: VolumeStep): string {
+  const isResized = sizeBefore !== undefined && sizeBefore !== size
+  const resized = `resized from ${sizeBefore} MiB to ${size} MiB`
+  switch (action) {
+    case 'create':
+      return `+ volume ${name}: is created empty for ${app}, ${size} MiB per instance`
+    case 'use':
+      return `~ volume ${name}: is taken over by ${app} with its data${isResized ? `, and ${resized}` : ''}`
+    case 'resize':
+      return `~ volume ${name}: is ${resized}, and keeps its data`
+    case 'keep':
+      return `= volume ${name}: is kept with its data, unused. To delete it: mesos volume destroy ${name}`
+    case 'destroy':
+      return `- volume ${name}: is DELETED with all its data${host ? ` (${size} MiB on ${host})` : ''}`
+  }
+}
+
+/** The plan in one clause, for the confirmation prompt. */
+export function summary({ steps, volumes }: Plan): string {
   const words = {
     start: 'starts',
     replace: 'replaces',
@@ -144,7 +261,9 @@ export function summary(steps: readonly Step[]): string {
   } as const
   const kinds = Object.entries(words).flatMap(([action, word]) => {
     const count = steps.filter(step => step.action === action).length
-    return count === 0 ? [] : [`${word} ${count} ${count === 1 ? 'service' : 'services'}`]
+    return count === 0 ? [] : [`${word} ${counted(count, 'service')}`]
   })
+  const destroyed = volumes.filter(({ action }) => action === 'destroy').length
+  if (destroyed > 0) kinds.push(`deletes all data of ${counted(destroyed, 'volume')}`)
   return kinds.join(', ')
 }

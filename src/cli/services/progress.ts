@@ -1,23 +1,29 @@
-// Waits until a deployment has ended, and tells what it waits for.
+// Waits until a change has an outcome, and reports its progress and that outcome.
 
-import * as v from 'valibot'
 import { UserError } from '../../base/errors.ts'
 import { flag } from '../../base/flags.ts'
 import type { Server } from '../client/caller.ts'
 import { marathonOf } from '../client/scheduler.ts'
 import { show } from '../shell/output.ts'
 import { clean } from '../shell/table.ts'
-import { type App, appsAt, type Begun, read } from './api.ts'
-import { type Asker, following } from './following.ts'
+import { type App, appsAt, type Begun, deploymentsAt } from './api.ts'
+import { following } from './following.ts'
+import { lastOutput } from './last-output.ts'
+import {
+  isRolledBack,
+  type Observation,
+  PROGRESS_TIMEOUT_MS,
+  Rollout,
+  type Verdict,
+} from './rollout.ts'
+import { hasFailedSince, hasFailures, isReady, isUp, stateText, statusOf } from './status.ts'
 
-const PAUSE_MS = 300
-/** Extra wait after a deployment. A broken program usually exits at once, but without a health check it counts as ready as soon as it runs. */
-const SETTLE_MS = 2_000
+const POLL_INTERVAL_MS = 300
 
 export const waitFlags = {
   wait: flag.boolean({ help: 'Wait until all instances are as they should be.', default: true }),
   timeout: flag.duration({
-    help: 'Stop waiting after this time. The deployment goes on.',
+    help: 'Stop waiting after this time. The deployment goes on. Default: after 5 minutes without progress.',
     example: '10mins',
   }),
   force: flag.boolean({
@@ -26,129 +32,195 @@ export const waitFlags = {
   }),
 }
 
-export interface Waiting {
+export type Waiting = Parameters<typeof marathonOf>[0] & {
   readonly wait: boolean
   readonly timeout?: number | undefined
   readonly json: boolean
 }
 
-const Deployments = v.array(
-  v.object({
-    id: v.string(),
-    affectedApps: v.array(v.string()),
-    currentStep: v.number(),
-    totalSteps: v.number(),
-    currentActions: v.array(
-      v.object({ action: v.string(), app: v.string(), waitsFor: v.optional(v.string(), '') }),
-    ),
-  }),
-)
-
 export const forced = (path: string, { force }: { readonly force: boolean }): string =>
   force ? `${path}${path.includes('?') ? '&' : '?'}force=true` : path
 
-/** Resolves to the exit status: 1 if the services did not reach their target state. `ids`: the services that the deployment changes. */
+export interface Poller {
+  /** Undefined if the scheduler does not answer. The next request then looks for a new leader. */
+  ask<T>(question: (server: Server) => Promise<T>): Promise<T | undefined>
+  /** Prints each line only once, because failing instances repeat their states. */
+  report(lines: readonly string[]): void
+  pause(): Promise<void>
+}
+
+export function pollerFor(server: Server, id: string | undefined, given: Waiting): Poller {
+  const ask = following(server, () => marathonOf(given))
+  const printed = new Set<string>()
+  const report = (lines: readonly string[]): void => {
+    const news = [...new Set(lines)].filter(line => !printed.has(line))
+    for (const line of news) printed.add(line)
+    if (!given.json) printErrors(news)
+    else if (news.length > 0) {
+      show(true, { deployment_id: id ?? null, state: 'running', waits_for: news }, () => '')
+    }
+  }
+  return {
+    report,
+    pause: () => new Promise(resolve => setTimeout(resolve, POLL_INTERVAL_MS)),
+    ask: question =>
+      ask(question).catch((error: unknown) => {
+        if (!(error instanceof UserError) || error.code === 'unauthenticated') throw error
+        report([error.message])
+        return undefined
+      }),
+  }
+}
+
+function printErrors(lines: readonly string[]): void {
+  for (const line of lines) process.stderr.write(`${clean(line)}\n`)
+}
+
+/** A change to follow. It has no deployment if only instances are missing. */
+type Followed = Omit<Begun, 'deploymentId'> & { readonly deploymentId: string | undefined }
+
+/** Resolves to the exit status: 0 only if all services `ids` were seen to run their definitions. */
 export async function follow(
   server: Server,
-  begun: Begun,
+  begun: Followed,
   ids: readonly string[],
-  given: Waiting & Parameters<typeof marathonOf>[0],
+  given: Waiting,
 ): Promise<number> {
-  const { wait, timeout: limitMs = Number.POSITIVE_INFINITY, json } = given
   const { deploymentId: id, version } = begun
-  for (const { path, message } of begun.warnings)
-    process.stderr.write(`note: ${clean(`${path} ${message}`)}\n`)
-  if (!wait) {
-    show(
-      json,
-      { deployment_id: id, version, state: 'running' },
-      () => `Deployment ${id} goes on.\n`,
-    )
+  printErrors(begun.warnings.map(({ path, message }) => `note: ${path} ${message}`))
+  if (!given.wait) {
+    const running = { deployment_id: id, version, state: 'running' }
+    show(given.json, running, () => `Deployment ${id} goes on.\n`)
     return 0
   }
-  const ask = following(server, () => marathonOf(given))
-  await ended(ask, begun, Date.now() + limitMs, json)
-  const changed = async () => (await ask(appsAt)).filter(app => ids.includes(app.id))
-  let apps = await changed()
-  if (apps.some(({ instances, healthChecks }) => instances > 0 && healthChecks.length === 0)) {
-    await new Promise(resolve => setTimeout(resolve, SETTLE_MS))
-    apps = await changed()
-  }
-  const failures = apps.flatMap(app => failureOf(app, version) ?? [])
-  const state = failures.length === 0 ? 'done' : 'failed'
-  show(json, { deployment_id: id, version, state, failures }, () =>
-    failures.length === 0 ? 'Done.\n' : '',
-  )
-  if (!json) for (const failure of failures) process.stderr.write(`${clean(failure)}\n`)
-  return failures.length === 0 ? 0 : 1
-}
-
-/** Waits for the end of the deployment, also under a new leader. It prints each line once, because failing instances repeat their states. */
-async function ended(
-  ask: Asker,
-  { deploymentId: id, version }: Begun,
-  endMs: number,
-  json: boolean,
-): Promise<void> {
-  const told = new Set<string>()
+  const poller = pollerFor(server, id, given)
+  const rollout = new Rollout({ version, ids, startedAtMs: Date.now(), timeoutMs: given.timeout })
+  let last: Observation | undefined
   for (;;) {
-    const lines = await ask(server => look(server, id, version)).catch(
-      (error: unknown): readonly string[] => {
-        if (error instanceof UserError && error.code !== 'unauthenticated') return [error.message]
-        throw error
-      },
-    )
-    if (!lines) return
-    const news = lines.filter(line => !told.has(line))
-    for (const line of news) told.add(line)
-    if (json && news.length > 0) {
-      show(true, { deployment_id: id, state: 'running', waits_for: news }, () => '')
-    } else for (const line of news) process.stderr.write(`${clean(line)}\n`)
-    if (Date.now() > endMs) {
-      throw new UserError('timeout', `Deployment ${id} has not ended yet. It goes on.`, {
-        hint: "'mesos service list' shows what services wait for.",
-      })
-    }
-    await new Promise(resolve => setTimeout(resolve, PAUSE_MS))
+    const seen = await poller.ask(leader => observe(leader, id, ids))
+    last = seen ?? last
+    if (seen) poller.report(progressLines(seen, version))
+    const verdict = rollout.observe(seen, Date.now())
+    if (verdict) return conclude(verdict, last, begun, ids, given)
+    await poller.pause()
   }
 }
 
-/** Reasons for which the deployment waits, and for which instances have failed in it; undefined if it has ended. */
-async function look(
+async function observe(
   server: Server,
-  id: string,
-  version: string,
-): Promise<readonly string[] | undefined> {
-  const found = (await read(server, '/v2/deployments', Deployments)).find(each => each.id === id)
-  if (!found) return undefined
-  const { currentStep, totalSteps, currentActions } = found
+  id: string | undefined,
+  ids: readonly string[],
+): Promise<Observation> {
+  const deployment = (await deploymentsAt(server)).find(each => each.id === id)
+  let prefix = ids[0] ?? ''
+  while (!ids.every(each => each.startsWith(prefix))) prefix = prefix.slice(0, -1)
+  // The versions of the tasks tell what is outdated where the scheduler has no `status`.
+  const apps = await appsAt(server, `&embed=apps.tasks&id=${prefix}`)
+  return { deployment, apps: apps.filter(app => ids.includes(app.id)) }
+}
+
+function progressLines({ deployment, apps }: Observation, version: string): readonly string[] {
+  const { currentStep = 1, totalSteps = 1 } = deployment ?? {}
   const step = totalSteps > 1 ? `[${currentStep}/${totalSteps}] ` : ''
-  const waiting = currentActions.filter(({ waitsFor }) => waitsFor !== '')
-  const hasFailed = waiting.some(({ waitsFor }) => waitsFor.includes('failed'))
-  const apps = hasFailed ? await appsAt(server) : []
+  const waiting =
+    deployment?.currentActions ?? apps.map(({ id, waitsFor }) => ({ app: id, waitsFor }))
   return [
-    ...waiting.map(({ app, waitsFor }) => `${step}${app}: ${waitsFor}`),
-    ...apps
-      .filter(app => waiting.some(action => action.app === app.id))
-      .flatMap(app =>
-        lastFailure(app, version) === '' ? [] : [`${app.id}:${lastFailure(app, version)}`],
-      ),
+    ...waiting.flatMap(({ app, waitsFor }) => (waitsFor ? [`${step}${app}: ${waitsFor}`] : [])),
+    ...apps.flatMap(app =>
+      hasFailed(app, version) ? [`${app.id}:${failureText(app, version)}`] : [],
+    ),
   ]
 }
 
-/** A sentence about the app's last failure, with a space before it. Empty if no instance has failed since `version`. */
-function lastFailure({ lastTaskFailure: last }: App, version: string): string {
-  if (!last || last.timestamp < version) return ''
+const hasFailed = (app: App, version: string): boolean =>
+  hasFailedSince(app, hasFailures(app) ? '' : version)
+
+/** A sentence about the last failure, after a space. Empty if it predates the change. */
+function failureText(app: App, version: string): string {
+  const last = app.lastTaskFailure
+  if (!last || !hasFailed(app, version)) return ''
   return ` An instance on ${last.host} ended: ${last.message || last.state}`
 }
 
-/** Why a service did not reach its target state; undefined if it did. */
-function failureOf(app: App, version: string): string | undefined {
-  const { id, instances, tasksRunning } = app
-  const isPast = app.version !== version
-  if (!isPast && tasksRunning >= instances) return undefined
-  const reason = lastFailure(app, version)
-  return isPast
-    ? `${id} was changed again meanwhile, or went back to what it was.${reason}`
-    : `${id} has ${tasksRunning} of ${instances} instances.${reason}`
+/** Why a service does not run the definition of the change; undefined if it does. */
+function problemOf(id: string, app: App | undefined, version: string): string | undefined {
+  if (!app) return `${id} was removed meanwhile.`
+  const reason = failureText(app, version)
+  if (isRolledBack(app, version)) {
+    const now = isUp(app) ? 'which runs' : `which does not run yet (${stateText(app)})`
+    return `${id} was rolled back to its previous definition, ${now}.${reason}`
+  }
+  if (app.version > version) return `${id} was changed again meanwhile.${reason}`
+  if (isReady(app)) return undefined
+  const { state, upToDate, outdated } = statusOf(app)
+  const old = outdated > 0 ? `, and ${outdated} of an older one` : ''
+  const counts = `has ${upToDate} of ${app.instances} instances of the wanted version${old}`
+  const detail = reason || (app.waitsFor && ` It waits for: ${app.waitsFor}`)
+  return `${id} ${state === 'failing' ? 'is failing: it ' : ''}${counts}.${detail}`
+}
+
+async function conclude(
+  verdict: Verdict,
+  seen: Observation | undefined,
+  { deploymentId: id, version }: Followed,
+  ids: readonly string[],
+  given: Waiting,
+): Promise<number> {
+  const result = { deployment_id: id ?? null, version }
+  if (verdict === 'done') {
+    show(given.json, { ...result, state: 'done', failures: [] }, () => 'Done.\n')
+    return 0
+  }
+  const apps = seen?.apps ?? []
+  const failures = (seen ? ids : []).flatMap(
+    each =>
+      problemOf(
+        each,
+        apps.find(app => app.id === each),
+        version,
+      ) ?? [],
+  )
+  const failed = apps.filter(app => hasFailed(app, version))
+  const output = (await Promise.all(failed.map(app => lastOutput(given, app)))).flat()
+  const logs = failed[0] && `'mesos service logs ${failed[0].id}' shows more output`
+  if (!given.json) printErrors([...failures, ...output])
+  const goesOn =
+    seen && !seen.deployment ? 'The scheduler keeps trying' : `Deployment ${id} goes on`
+  if (verdict === 'timeout' || verdict === 'stalled') {
+    const stalled = `There was no progress for ${PROGRESS_TIMEOUT_MS / 60_000} minutes. ${goesOn}.`
+    const late =
+      seen && !seen.deployment
+        ? `Not all instances run yet. ${goesOn}.`
+        : `Deployment ${id} has not ended yet. It goes on.`
+    throw new UserError('timeout', verdict === 'stalled' ? stalled : late, {
+      hint: logs
+        ? `${logs}. ${wayBack(ids)}`
+        : "'mesos service list' shows what services wait for. '--timeout=1hrs' waits longer.",
+    })
+  }
+  const wasRolledBack = apps.some(app => isRolledBack(app, version))
+  show(
+    given.json,
+    {
+      ...result,
+      state: 'failed',
+      failures,
+      ...(wasRolledBack && { rolled_back: true }),
+      ...(output.length > 0 && { output }),
+    },
+    () => '',
+  )
+  if (given.json || verdict === 'replaced') return 1
+  const ending =
+    verdict === 'failing'
+      ? `Failed. ${goesOn}. ${wayBack(ids)}`
+      : `The deployment ${logs ? 'failed, and ' : ''}was rolled back.`
+  printErrors([ending, ...(logs ? [`${logs}.`] : [])])
+  return 1
+}
+
+function wayBack([first = '']: readonly string[]): string {
+  const group = first.slice(1, first.lastIndexOf('/'))
+  const command = group === '' ? `service rollback ${first}` : `rollback ${group}`
+  return `Deploy a fix, or go back with 'mesos ${command}'.`
 }

@@ -1,0 +1,274 @@
+// mesos down and mesos service remove: remove services, and their volumes only on request.
+
+import * as v from 'valibot'
+import { UserError } from '../../base/errors.ts'
+import { defineFlags, type FlagValues, flag } from '../../base/flags.ts'
+import type { Server } from '../client/caller.ts'
+import { answerOf } from '../client/http-answer.ts'
+import { marathonOf, servicesFlags } from '../client/scheduler.ts'
+import { isSure, yesFlag } from '../shell/confirm.ts'
+import type { Command } from '../shell/main.ts'
+import { jsonFlag, show } from '../shell/output.ts'
+import {
+  type App,
+  change,
+  deploymentsAt,
+  read,
+  readIfFound,
+  refused,
+  volumeMountsOf,
+} from './api.ts'
+import { serviceNamed } from './meant.ts'
+import {
+  appsOf,
+  conflictsOf,
+  planJson,
+  planText,
+  refuseDataLoss,
+  type Step,
+  summary,
+  type VolumeStep,
+} from './plan.ts'
+import { follow, pollerFor, waitFlags } from './progress.ts'
+import { PROGRESS_TIMEOUT_MS } from './rollout.ts'
+import { groupHere, groupNamed, pastVersions } from './stack.ts'
+
+const flags = defineFlags({
+  ...servicesFlags,
+  ...yesFlag,
+  ...jsonFlag,
+  volumes: flag.boolean({ help: 'Delete the volumes too, with all their data.', default: false }),
+  dry_run: flag.boolean({
+    help: 'Show what would be removed, and remove nothing.',
+    default: false,
+  }),
+  wait: flag.boolean({ help: 'Wait until all instances have ended.', default: true }),
+  timeout: waitFlags.timeout,
+})
+type Given = FlagValues<typeof flags>
+
+const check = ({ volumes, wait }: Given): string[] =>
+  volumes && !wait ? ['--volumes has to wait until the instances have ended: omit --no-wait.'] : []
+
+export const downCommand: Command<typeof flags> = {
+  name: 'mesos down',
+  summary:
+    "Removes the services of a stack, and keeps its volumes. 'mesos rollback' restores them.",
+  flags,
+  hasHyphens: true,
+  positionals: [
+    {
+      name: 'STACK',
+      help: 'The whole name of the stack. Default: that of the Compose file in this directory.',
+    },
+  ],
+  examples: ['mesos down', 'mesos down shop --volumes'],
+  check,
+  run: async (given, { positional: [name] }) => {
+    const group = name === undefined ? await groupHere('mesos down') : await groupNamed(name)
+    if (group === '/') throw new UserError('invalid_value', `'${name}' is not the name of a stack.`)
+    const server = await marathonOf(given)
+    const present = await appsOf(server, group)
+    const all = await volumesAt(server)
+    // A volume with an absolute name is not below the group: only a definition ties it to the stack.
+    const last = present.size === 0 && (await pastVersions(server, group, present).next()).value
+    const named = [...(last ? last.apps.values() : [])]
+      .flatMap(volumeMountsOf)
+      .map(({ persistent }) => persistent?.name)
+    const volumes = all?.filter(({ appId, name }) =>
+      appId === null ? name.startsWith(`${group}/`) || named.includes(name) : present.has(appId),
+    )
+    if (present.size === 0 && !volumes?.length) {
+      if (name !== undefined && !last) {
+        throw new UserError('not_found', `There is no stack ${group}.`, {
+          hint: "Give its whole name. 'mesos service remove' removes a single service.",
+        })
+      }
+      show(given.json, { group, steps: [] }, () => `${group} has no services and no volumes.\n`)
+      return 0
+    }
+    const removal = { subject: { group }, path: `/v2/groups${group}`, apps: [...present.values()] }
+    return remove(server, { ...removal, volumes }, given)
+  },
+}
+
+export const removeCommand: Command<typeof flags> = {
+  name: 'mesos service remove',
+  summary: 'Removes a service, and keeps its volumes.',
+  flags,
+  hasHyphens: true,
+  positionals: [
+    { name: 'SERVICE', required: true, help: "The service's id, or the whole last part of it." },
+  ],
+  examples: ['mesos service remove web', 'mesos service remove /shop/db --volumes'],
+  check,
+  run: async (given, { positional: [name = ''] }) => {
+    const server = await marathonOf(given)
+    const app = await serviceNamed(server, name)
+    const volumes = (await volumesAt(server))?.filter(({ appId }) => appId === app.id)
+    const removal = { subject: { id: app.id }, path: `/v2/apps${app.id}`, apps: [app] }
+    return remove(server, { ...removal, volumes }, given)
+  },
+}
+
+const Volume = v.object({
+  id: v.string(),
+  name: v.string(),
+  size: v.number(),
+  host: v.string(),
+  state: v.string(),
+  appId: v.nullable(v.string()),
+})
+type Volume = v.InferOutput<typeof Volume>
+
+const Volumes = v.object({ volumes: v.array(Volume) })
+
+/** Undefined for an older scheduler, where a volume is a part of its app. */
+const volumesAt = async (server: Server): Promise<readonly Volume[] | undefined> =>
+  (await readIfFound(server, '/v2/volumes', Volumes))?.volumes
+
+interface Removal {
+  readonly subject: { readonly group: string } | { readonly id: string }
+  /** The resource to delete. */
+  readonly path: string
+  readonly apps: readonly App[]
+  readonly volumes: readonly Volume[] | undefined
+}
+
+function volumeSteps({ apps, volumes }: Removal, isDestroyed: boolean): readonly VolumeStep[] {
+  if (!volumes) {
+    return apps.flatMap(app =>
+      volumeMountsOf(app).map(({ containerPath, persistent }) => ({
+        name: `${app.id}:${containerPath}`,
+        action: 'destroy' as const,
+        size: persistent?.size ?? 0,
+      })),
+    )
+  }
+  if (isDestroyed)
+    return volumes.map(({ name, size, host }) => ({ name, action: 'destroy', size, host }))
+  const byName = new Map(volumes.map(({ name, size }) => [name, size]))
+  return [...byName].map(([name, size]) => ({ name, action: 'keep', size }))
+}
+
+async function remove(server: Server, removal: Removal, given: Given): Promise<number> {
+  const { subject, path, apps, volumes } = removal
+  const ids = apps.map(({ id }) => id)
+  const steps = apps.map((before): Step => ({ id: before.id, action: 'stop', before, changes: [] }))
+  if (!volumes && !given.volumes) refuseDataLoss(server, steps)
+  const conflicts = await conflictsOf(server, ids)
+  const plan = { steps, volumes: volumeSteps(removal, given.volumes), conflicts }
+  const isStack = 'group' in subject
+  const where = isStack ? subject.group : subject.id
+  const isIdle = steps.length === 0 && !given.volumes
+  const kept =
+    isStack && !given.volumes && plan.volumes.length > 0
+      ? ` Its volumes are kept; 'mesos down ${where.slice(1)} --volumes' deletes them.`
+      : ''
+  show(given.json, { ...subject, ...planJson(plan) }, () =>
+    isIdle ? `${planText(plan)}${where} has no services.${kept}\n` : planText(plan),
+  )
+  if (given.dry_run || isIdle) return 0
+  const what = `${summary(plan)}${isStack ? ` in ${where}` : ''} at ${server.address}`
+  if (!(await isSure(given, what))) return 1
+  // The volumes are deleted one by one afterwards, so that only those in the plan can be hit.
+  const begun =
+    ids.length === 0
+      ? undefined
+      : await change(server, `${path}?force=true&wipe=false`, { method: 'DELETE' })
+  if (begun && !given.wait) return follow(server, begun, [], given)
+  const destroyed = given.volumes ? (volumes ?? []) : []
+  await removed(server, begun?.deploymentId, ids, destroyed, given)
+  const isUnobserved = !volumes && plan.volumes.length > 0
+  show(
+    given.json,
+    { deployment_id: begun?.deploymentId ?? null, state: 'done', failures: [] },
+    () =>
+      isUnobserved
+        ? "The instances have ended. This scheduler does not report when their volumes are deleted: see 'mesos volume list'.\n"
+        : `Done.${kept && ` ${where} is removed.${kept}`}\n`,
+  )
+  return 0
+}
+
+/** Waits until the tasks of the apps `ids` have ended, and then deletes the volumes. */
+async function removed(
+  server: Server,
+  deploymentId: string | undefined,
+  ids: readonly string[],
+  volumes: readonly Volume[],
+  given: Given,
+): Promise<void> {
+  const poller = pollerFor(server, deploymentId, given)
+  const endMs = Date.now() + (given.timeout ?? Number.POSITIVE_INFINITY)
+  let progress = { state: '', atMs: Date.now() }
+  for (;;) {
+    const left = await poller.ask(async leader => {
+      const running = await stillRunning(leader, deploymentId, ids)
+      return running.length > 0 ? running : destroy(leader, volumes)
+    })
+    if (left instanceof UserError) throw left
+    if (left?.length === 0) return
+    poller.report(left ?? [])
+    if (left && left.join() !== progress.state) progress = { state: left.join(), atMs: Date.now() }
+    const isStalled =
+      given.timeout === undefined && Date.now() > progress.atMs + PROGRESS_TIMEOUT_MS
+    if (isStalled || Date.now() > endMs) {
+      throw new UserError('timeout', 'The removal has not ended yet. It goes on.', {
+        hint:
+          volumes.length > 0
+            ? "Volumes that were still in use are not deleted. 'mesos volume list' shows what is left."
+            : "'mesos task list' shows what still runs.",
+      })
+    }
+    await poller.pause()
+  }
+}
+
+const Tasks = v.object({
+  tasks: v.array(v.object({ appId: v.string(), host: v.string(), state: v.string() })),
+})
+
+async function stillRunning(
+  server: Server,
+  deploymentId: string | undefined,
+  ids: readonly string[],
+): Promise<readonly string[]> {
+  if (deploymentId === undefined) return []
+  const isDeploying = (await deploymentsAt(server)).some(({ id }) => id === deploymentId)
+  const { tasks } = await read(server, '/v2/tasks', Tasks)
+  const lines = tasks
+    .filter(({ appId }) => ids.includes(appId))
+    .map(({ appId, host, state }) =>
+      state === 'TASK_UNREACHABLE'
+        ? `${appId}: cannot stop on ${host}, which is unreachable`
+        : `${appId}: stopping on ${host}`,
+    )
+  return lines.length === 0 && isDeploying ? ['The instances are being stopped'] : lines
+}
+
+/** Requests the deletion of those volumes that still exist, and returns a line for each. */
+async function destroy(
+  server: Server,
+  volumes: readonly Volume[],
+): Promise<readonly string[] | UserError> {
+  if (volumes.length === 0) return []
+  const { volumes: all } = await read(server, '/v2/volumes', Volumes)
+  const lines: string[] = []
+  for (const { id, name, host, state, appId } of all) {
+    if (!volumes.some(volume => volume.id === id)) continue
+    if (state !== 'destroying') {
+      if (appId !== null) {
+        return new UserError('conflict', `The volume ${name} is kept: ${appId} has it again.`)
+      }
+      const path = `/v2/volumes/${encodeURIComponent(id)}`
+      const answer = await answerOf(server, path, { method: 'DELETE' })
+      if (answer.status >= 400 && answer.status !== 404) {
+        if (answer.status === 409 || answer.status >= 500) throw refused(server, answer)
+        return refused(server, answer)
+      }
+    }
+    lines.push(`volume ${name}: being deleted on ${host}`)
+  }
+  return lines
+}

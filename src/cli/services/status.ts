@@ -1,0 +1,77 @@
+// What a service runs, compared with what it should run. Pure.
+
+import type { App, Status } from './api.ts'
+
+/** The scheduler's status of the app. For an older scheduler it is derived from the counts. */
+export function statusOf(app: App): Status {
+  if (app.status) return app.status
+  const { tasks = [], versionInfo, instances, tasksRunning, tasksUnhealthy, deployments } = app
+  const changedAt = versionInfo?.lastConfigChangeAt ?? ''
+  const outdated = tasks.filter(({ version }) => version < changedAt).length
+  const upToDate = Math.max(0, tasksRunning - tasksUnhealthy - outdated)
+  const isComplete = app.waitsFor === '' && outdated === 0 && upToDate >= instances
+  const idle = isComplete ? (instances === 0 ? 'stopped' : 'running') : 'waiting'
+  const state = deployments.length > 0 ? 'deploying' : idle
+  const failures = !isComplete && hasFailedSince(app, app.version) ? 1 : 0
+  return { state, upToDate, outdated, failures, versions: [] }
+}
+
+export const hasFailedSince = ({ lastTaskFailure }: App, version: string): boolean =>
+  lastTaskFailure !== undefined && lastTaskFailure.timestamp >= version
+
+/** Whether instances of the wanted definition have failed, and none has run well since. */
+export const hasFailures = (app: App): boolean => statusOf(app).failures > 0
+
+/** Whether all instances run the wanted definition and are healthy. */
+export const isUp = (app: App): boolean => ['running', 'stopped'].includes(statusOf(app).state)
+
+/** As `isUp`, and the service is not between two crashes. */
+export const isReady = (app: App): boolean =>
+  isUp(app) && (app.instances === 0 || !hasFailures(app))
+
+const MAX_PROGRAM_LENGTH = 40
+
+/** The image of a service, or its command. */
+export function programOf({
+  container,
+  cmd,
+  args = [],
+}: Pick<App, 'container' | 'cmd' | 'args'>): string {
+  const text = container?.docker?.image ?? cmd ?? args.join(' ')
+  return text.length > MAX_PROGRAM_LENGTH
+    ? `${text.slice(0, MAX_PROGRAM_LENGTH - 1)}…`
+    : text || '-'
+}
+
+/** The running instances of other definitions than the wanted one, the oldest version first. */
+export const outdatedVersions = (app: App): Status['versions'] =>
+  statusOf(app)
+    .versions.filter(({ isCurrent, instances }) => !isCurrent && instances > 0)
+    .toSorted((a, b) => (a.version < b.version ? -1 : 1))
+
+/** The wanted program, after the older ones that still run: `web:1 (2 running) → web:2 (0 running)`. */
+export function programsOf(app: App): string {
+  const wanted = programOf(app)
+  const outdated = outdatedVersions(app)
+  if (outdated.length === 0) return wanted
+  const old = outdated.map(({ version, instances, image, ...command }) => {
+    const program = programOf(image === undefined ? command : { container: { docker: { image } } })
+    return `${program === wanted ? `version ${version}` : program} (${instances} running)`
+  })
+  const current = statusOf(app).versions.reduce(
+    (sum, { isCurrent, instances }) => sum + (isCurrent ? instances : 0),
+    0,
+  )
+  return `${old.join(', ')} → ${wanted} (${current} running)`
+}
+
+export function stateText(app: App): string {
+  const { waitsFor, tasksUnhealthy, lastTaskFailure: last } = app
+  const { state, outdated, failures } = statusOf(app)
+  if (state === 'failing') return `failing: ${last?.message || last?.state || waitsFor}`
+  if (waitsFor !== '') return `${state === 'deploying' ? state : 'waiting'}: ${waitsFor}`
+  if (state === 'running' && failures > 0) return 'running, after a recent failure'
+  if (state !== 'waiting') return state
+  if (tasksUnhealthy > 0) return `${tasksUnhealthy} not healthy`
+  return outdated > 0 ? `${outdated} outdated` : 'starting'
+}

@@ -1,0 +1,92 @@
+// Deployments that fail, and the ways out of them, against the scheduler in virtual time.
+
+import t, { type Test } from 'tap'
+import * as change from '../../../src/cli/services/change.ts'
+import { deployCommand } from '../../../src/cli/services/deploy.ts'
+import { listCommand } from '../../../src/cli/services/list.ts'
+import { rollbackCommand } from '../../../src/cli/services/rollback.ts'
+import { scheduler } from './scheduler.ts'
+
+const CRASH = { durationMs: 1_500, exitCode: 3, stderr: 'no config\n' }
+
+async function shop(t: Test) {
+  const broken = new Set(['bad-1', 'bad-2'])
+  const found = await scheduler(t, { program: command => (broken.has(command) ? CRASH : {}) })
+  const deploy = (command: string, more = '', ...flags: string[]) => {
+    found.write(`name: shop\nservices:\n  web: {command: ${command}, ${more}}\n`)
+    return found.outcome(deployCommand, found.path, '--yes', ...flags)
+  }
+  return { ...found, broken, deploy }
+}
+
+t.test('a first deployment that crashes is a failure, also when it is repeated', async t => {
+  const { deploy, broken } = await shop(t)
+  t.match(await deploy('bad-1'), {
+    status: 1,
+    out: /^\+ [^\n]+\n$/,
+    err: /web is failing: .*status 3\nLast stderr of \/shop\/web:\n {4}no config\nFailed\./,
+  })
+  t.match(await deploy('bad-1'), { status: 1, out: /is unchanged, but[^]*web: failing: / })
+  t.match(await deploy('bad-1', '', '--no-wait'), { status: 1 })
+  broken.clear()
+  t.match(await deploy('bad-1'), { status: 0, out: /Done\.\n$/ }, 'the cause was outside the file')
+})
+
+t.test('a failing deployment is listed, and replaced without --force', async t => {
+  const { deploy, run } = await shop(t)
+  await deploy('good')
+  t.match(await deploy('bad-1'), { status: 1, err: /Failed\. Deployment \S+ goes on\./ })
+  t.match(await run(listCommand), /good \(1 running\) → bad-1 \(\d running\) +- +failing: /)
+  const fixed = { status: 0, out: /! This replaces the unfinished deployment[^]*Done\.\n$/ }
+  t.match(await deploy('better'), fixed)
+})
+
+t.test('a deployment that only takes long is replaced only by --force', async t => {
+  const { deploy } = await shop(t)
+  await deploy('good')
+  const stalled = { code: 'timeout', message: /no progress for 5 minutes\. Deployment \S+ goes on/ }
+  await t.rejects(deploy('large', 'cpus: 9999'), stalled)
+  await t.rejects(deploy('better'), { code: 'conflict' })
+  t.match(await deploy('better', '', '--dry_run'), { status: 0, err: /needs '--force'/ })
+  t.match(await deploy('better', '', '--force'), { status: 0 })
+})
+
+for (const order of ['start-first', 'stop-first']) {
+  for (const [command, ...argv] of [
+    [rollbackCommand, 'shop', '--yes'],
+    [change.rollbackCommand, 'web'],
+  ] as const) {
+    t.test(`${command.name} skips versions that failed, ${order}`, async t => {
+      const { deploy, outcome, run } = await shop(t)
+      const more = `deploy: {update_config: {order: ${order}}}`
+      for (const program of ['good', 'bad-1', 'bad-2']) await deploy(program, more)
+      const ended = await outcome(command as typeof change.rollbackCommand, ...argv)
+      t.match(ended, { status: 0, err: /^note: Skipping version \S+: the instances of / })
+      t.match(await run(listCommand), /1\/1 +good +- +running/)
+    })
+  }
+}
+
+t.test('an automatic rollback is reported, and a rollback after it changes nothing', async t => {
+  const { deploy, run } = await shop(t)
+  await deploy('older')
+  await deploy('good')
+  t.match(await deploy('bad-1', 'deploy: {update_config: {failure_action: rollback}}'), {
+    status: 1,
+    err: /rolled back to its previous definition, which runs[^]*no config\nThe deployment failed/,
+  })
+  t.match(await run(rollbackCommand, 'shop', '--yes'), /^\/shop is as it was at /)
+  t.match(await run(listCommand), /1\/1 +good +- +running/)
+})
+
+t.test('an unchanged file plans nothing, whatever the number of instances is', async t => {
+  const { deploy, run } = await shop(t)
+  const unchanged = { status: 0, out: /^\/shop is as \S+ says\.\n$/ }
+  await deploy('good')
+  await run(change.scaleCommand, 'web', '3')
+  t.match(await deploy('good'), unchanged)
+  const changed = await deploy('good', 'deploy: {update_config: {order: stop-first}}')
+  t.match(changed, { status: 0, out: /changes while it runs on\n +upgradeStrategy/ })
+  await deploy('good', 'deploy: {mode: global}')
+  t.match(await deploy('good', 'deploy: {mode: global}'), unchanged)
+})

@@ -1,0 +1,134 @@
+// What deploy, rollback, down and service remove do with volumes, and what their plans say of it.
+
+import t, { type Test } from 'tap'
+import { deployCommand } from '../../../src/cli/services/deploy.ts'
+import { downCommand, removeCommand } from '../../../src/cli/services/remove.ts'
+import { rollbackCommand } from '../../../src/cli/services/rollback.ts'
+import { countedPauses, refusal, scripted } from '../scripted.ts'
+import { scheduler } from './scheduler.ts'
+
+const NAMED =
+  'name: shop\nservices:\n  pg:\n    command: serve\n    volumes: ["data:/data"]\nvolumes: {data: ~}\n'
+
+/** Simulated agents mount nothing at absolute paths, so this volume stays in the sandbox. */
+function file(service: string, persistent = 'name: data, size: 10', stack = 'shop'): string {
+  const container = `{type: MESOS, volumes: [{containerPath: data, persistent: {${persistent}}}]}`
+  return `name: ${stack}\nservices: {${service}: {command: serve, x-marathon: {upgradeStrategy: {maximumOverCapacity: 0}, container: ${container}}}}`
+}
+
+async function shop(t: Test) {
+  const found = await scheduler(t, { settings: { role: 'data' } })
+  const deploy = (text: string) => {
+    found.write(text)
+    return found.run(deployCommand, found.path, '--yes')
+  }
+  const volumes = async (key: 'id' | 'name' = 'id'): Promise<string[]> => {
+    type Answer = { volumes: { id: string; name: string }[] }
+    return (await found.bed.json<Answer>('GET', '/v2/volumes')).volumes.map(each => each[key])
+  }
+  return { ...found, deploy, volumes }
+}
+
+t.test('a plan says what becomes of a volume, and no plan loses it', async t => {
+  const { deploy, volumes, run } = await shop(t)
+  t.match(await deploy(file('db')), '+ volume /shop/data: is created empty for /shop/db, 10 MiB')
+  const ids = await volumes()
+  t.match(await deploy(file('pg')), '~ volume /shop/data: is taken over by /shop/pg with its data')
+  t.match(
+    await deploy(file('pg', 'name: data, size: 20')),
+    /old instances before new ones[^]*volume \/shop\/data: is resized from 10 MiB to 20 MiB/,
+  )
+  t.match(
+    await deploy('name: shop\nservices: {web: {command: serve}}'),
+    /= volume \/shop\/data: is kept .* mesos volume destroy \/shop\/data\n/,
+  )
+  t.match(await run(rollbackCommand, 'shop', '--yes'), 'is taken over by /shop/pg')
+  t.strictSame(await volumes(), ids)
+})
+
+t.test('down keeps volumes, a rollback undoes it, and --volumes deletes them later', async t => {
+  const { deploy, volumes, run, bed } = await shop(t)
+  await deploy(file('db', undefined, 'shop-2'))
+  await deploy(file('db'))
+  const ids = await volumes()
+  t.match(await run(downCommand, 'shop', '--yes'), /is kept[^]*Done\..*mesos down shop --volumes/)
+  t.match(await bed.json('GET', '/v2/tasks'), { tasks: { length: 1, 0: { appId: '/shop-2/db' } } })
+  t.match(await run(rollbackCommand, 'shop', '--yes'), /taken over by \/shop\/db[^]*Done\./)
+  await run(downCommand, 'shop', '--yes')
+  await t.rejects(run(downCommand, 'shop', '--volumes'), { message: /deletes all data of 1 vol/ })
+  t.match(await run(downCommand, 'shop', '--volumes', '--dry_run'), '/shop/data: is DELETED')
+  t.strictSame(await volumes(), ids)
+  await run(downCommand, 'shop', '--volumes', '--yes')
+  t.strictSame(await volumes('name'), ['/shop-2/data'])
+  t.equal(await run(downCommand, 'shop'), '/shop has no services and no volumes.\n')
+})
+
+t.test('a volume with a name of its own moves to another project', async t => {
+  const { deploy, volumes, run } = await shop(t)
+  const named = 'name: /rows, size: 10'
+  await deploy(file('db', named))
+  const ids = await volumes()
+  await run(downCommand, 'shop', '--yes')
+  t.match(await deploy(file('db', named, 'store')), 'volume /rows: is taken over by /store/db')
+  await run(downCommand, 'shop', '--volumes', '--yes')
+  t.strictSame(await volumes(), ids, 'the old project cannot delete it while it is in use')
+  await run(downCommand, 'store', '--yes')
+  await run(downCommand, 'store', '--volumes', '--yes')
+  t.strictSame(await volumes(), [])
+})
+
+t.test('removal takes whole names only, and deletes volumes only on request', async t => {
+  const { deploy, volumes, run, outcome } = await shop(t)
+  await deploy(file('store'))
+  await deploy(file('store', undefined, 'other'))
+  for (const name of ['sho', '/', '', '.', 'shop/..', 'shop/store']) {
+    await t.rejects(run(downCommand, name, '--yes'), { message: /stack/ }, name)
+  }
+  await t.rejects(run(removeCommand, 'stor', '--yes'), { code: 'not_found' })
+  await t.rejects(run(removeCommand, 'store', '--yes'), { message: /several services/ })
+  t.match(await outcome(removeCommand, 'store', '--volumes', '--no-wait'), [/--no-wait/])
+  t.match(await run(removeCommand, 'shop/store', '--yes'), /is kept[^]*Done\./)
+  t.match(await run(removeCommand, 'store', '--yes', '--volumes'), /is DELETED[^]*Done\./)
+  t.strictSame(await volumes('name'), ['/shop/data'])
+})
+
+t.test('a scheduler without a role is named with the line of the volume', async t => {
+  const { write, path, run } = await scheduler(t)
+  write(NAMED)
+  await t.rejects(run(deployCommand, path, '--yes'), {
+    message: /compose\.yaml:5: services\.pg\.volumes\[0\] needs .* --mesos_role=NAME$/,
+  })
+})
+
+t.test('an older scheduler, which deletes volumes with their app, needs --volumes', async t => {
+  const volumes = [{ containerPath: 'data', persistent: { size: 10 } }]
+  const db = { id: '/shop/db', instances: 1, version: 'v1', container: { volumes } }
+  const { told, changes } = await scripted(t, ['marathon', 'master'], {
+    'GET /v2/groups/shop/': { apps: [db], groups: [] },
+    'GET /v2/groups/shop/versions': ['v0'],
+    'GET /v2/apps': { apps: [db] },
+    'GET /v2/deployments': [],
+    'GET /v2/tasks': { tasks: [] },
+    'GET /v2/volumes': refusal(404, { message: 'No such path' }),
+    'PUT /v2/groups/shop': {
+      steps: [{ actions: [{ action: 'StopApplication', app: db.id }] }],
+      apps: [],
+    },
+    'DELETE /v2/groups/shop': { version: 'v2', deploymentId: 'D' },
+  })
+  countedPauses(t)
+  const path = `${t.testdir({ 'compose.yaml': NAMED })}/compose.yaml`
+  const refused = /^conflict: Nothing was changed\..*would delete the data in the volume 'data' of/
+  t.match(await told(deployCommand, path, '--yes', '--force'), refused)
+  t.match(await told(rollbackCommand, 'shop', '--to=v0', '--yes'), refused)
+  t.match(await told(downCommand, 'shop', '--yes'), refused)
+  t.match(await told(removeCommand, 'db', '--yes'), refused)
+  t.strictSame(
+    changes().filter(line => !line.includes('dryRun')),
+    [],
+  )
+  t.match(await told(downCommand, 'shop', '--yes', '--volumes'), {
+    status: 0,
+    out: /is DELETED[^]*does not report when/,
+  })
+})
