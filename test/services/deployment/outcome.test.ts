@@ -1,0 +1,90 @@
+// What is reported is what runs.
+
+import t, { type Test } from 'tap'
+import type { AppStatus } from '../../../src/services/api/status.ts'
+import { Services } from '../services.ts'
+
+async function started(t: Test) {
+  const bed = new Services({
+    program: command => (command === 'crash' ? { durationMs: 100, exitCode: 1 } : {}),
+  })
+  t.teardown(() => bed.stop())
+  await bed.advance(2_000)
+  const apps = (db: string, web: string, labels = {}) => [
+    { id: 'db', cmd: db, cpus: 0.1, mem: 32, labels },
+    { id: 'web', cmd: web, cpus: 0.1, mem: 32, dependencies: ['db'] },
+  ]
+  const deploy = async (...args: Parameters<typeof apps>) => {
+    await bed.ask('PUT', '/v2/groups/shop?force=true', { apps: apps(...args) })
+    await bed.advance(30_000)
+  }
+  const status = async (id: string) =>
+    (await bed.json<{ app: { status: AppStatus } }>('GET', `/v2/apps/shop/${id}?embed=app.status`))
+      .app.status
+  const running = async () => [await bed.running('/shop/db'), await bed.running('/shop/web')]
+  await deploy('db 1', 'web 1')
+  return { bed, apps, deploy, status, running }
+}
+
+t.test('a version that exits at once is failing, and the old one goes on', async t => {
+  const { deploy, status } = await started(t)
+  t.match(await status('db'), { state: 'running', upToDate: 1, outdated: 0, failures: 0 })
+  await deploy('crash', 'web 2')
+  t.match(await status('db'), {
+    state: 'failing',
+    outdated: 1,
+    versions: [
+      { isCurrent: true, cmd: 'crash' },
+      { instances: 1, isCurrent: false, cmd: 'db 1' },
+    ],
+  })
+  t.match(await status('web'), { state: 'deploying', upToDate: 0, outdated: 1 })
+})
+
+t.test('a forced change finishes all apps of the deployment that it replaces', async t => {
+  for (const path of ['group', 'app']) {
+    const { bed, deploy, status } = await started(t)
+    await deploy('crash', 'web 2')
+    if (path === 'group') await deploy('db 2', 'web 2')
+    else await bed.ask('PUT', '/v2/apps/shop/db?force=true', { cmd: 'db 2' })
+    await bed.advance(30_000)
+    t.strictSame(await bed.json('GET', '/v2/deployments'), [])
+    t.match(await status('web'), { state: 'running', versions: [{ cmd: 'web 2', instances: 1 }] })
+  }
+})
+
+t.test('the old definitions, posted again, replace no instance', async t => {
+  const { bed, apps, deploy, status, running } = await started(t)
+  const before = await running()
+  await deploy('crash', 'web 2')
+  const path = '/v2/groups/shop?dryRun=true&force=true'
+  t.match(await bed.json('PUT', path, { apps: apps('db 1', 'web 1') }), {
+    outdated: { '/shop/web': 0 },
+  })
+  await deploy('db 1', 'web 1')
+  t.strictSame(await running(), before)
+  t.match(await status('db'), { state: 'running', failures: 0 })
+})
+
+t.test('an automatic rollback leads to the last version that was deployed whole', async t => {
+  const { bed, deploy, running } = await started(t)
+  const before = await running()
+  await deploy('crash', 'web 2')
+  await deploy('crash', 'web 3', { MARATHON_DEPLOYMENT_MAX_FAILURES: '0' })
+  t.match(
+    [await bed.app('/shop/db'), await bed.app('/shop/web')],
+    [{ cmd: 'db 1' }, { cmd: 'web 1' }],
+  )
+  t.strictSame([await running(), await bed.json('GET', '/v2/deployments')], [before, []])
+})
+
+t.test('a change that is too large to store is refused', async t => {
+  const { bed } = await started(t)
+  const large = 'x'.repeat(7_000_000)
+  const statuses: number[] = []
+  for (const id of ['a', 'b', 'c', 'd', 'e'])
+    await bed.post({ id: `/large/${id}`, cmd: 'x', instances: 0, labels: { large } })
+  for (const path of ['/v2/groups/large', '/v2/apps/large/a'])
+    statuses.push((await bed.ask('DELETE', path)).status)
+  t.strictSame(statuses, [413, 200])
+})

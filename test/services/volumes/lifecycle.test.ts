@@ -1,0 +1,202 @@
+// Data outlives everything except a request that names it.
+
+import t from 'tap'
+import { Databases, database, pathOf } from './databases.ts'
+
+t.test('an instance returns to its volume and its ports after a crash', async t => {
+  const bed = await Databases.start(t)
+  await bed.deploy(database('db'))
+  const [[first], [volume]] = [await bed.tasks('/shop/db'), await bed.volumes()]
+  t.match(volume, { name: '/shop/dbdata', replica: 0, state: 'in-use', appId: '/shop/db' })
+  t.strictSame(await bed.reserved(), { mem: 64, disk: 100 })
+  bed.processes[0]!.end()
+  await bed.advance(10_000)
+  t.match(await bed.tasks('/shop/db'), [{ id: first!.id.replace(/1$/, '2'), ports: first!.ports }])
+  t.strictSame([bed.mounted, await bed.reserved()], [[volume!.id], { mem: 64, disk: 100 }])
+})
+
+t.test('a rename, a removal and a rollback keep the volume, and plans say so', async t => {
+  const bed = await Databases.start(t)
+  const planned = async (...apps: object[]) =>
+    (await bed.json<{ volumes: unknown }>('PUT', '/v2/groups/shop?dryRun=true', { apps })).volumes
+  const name = '/shop/dbdata'
+  t.match(await planned(database('db')), [{ app: '/shop/db', name, action: 'create', size: 100 }])
+  await bed.deploy(database('db'))
+  const { mounted } = bed
+  const { version } = await bed.app('/shop/db')
+  t.strictSame(await planned(database('store')), [
+    { app: '/shop/store', name, action: 'use', size: 100 },
+  ])
+  await bed.deploy(database('store'))
+  t.strictSame([bed.mounted, await bed.reserved()], [mounted, { mem: 64, disk: 100 }])
+  t.match(await planned(), [{ app: '/shop/store', name, action: 'keep' }])
+  await bed.deploy()
+  t.match(await bed.volumes(), [{ state: 'available', appId: null }])
+  t.strictSame([bed.mounted, await bed.reserved()], [[], { mem: 0, disk: 100 }])
+  await bed.change('PUT', '/v2/groups/shop', { version })
+  t.strictSame(bed.mounted, mounted)
+})
+
+t.test('memory, ports and the size of the volume change, in both directions', async t => {
+  const bed = await Databases.start(t)
+  await bed.deploy(database('db'))
+  const { mounted } = bed
+  const port = { requirePorts: true, portDefinitions: [{ port: 31_500 }] }
+  await bed.deploy(database('db', { mem: 512, ...port }, { size: 2_000 }))
+  t.strictSame([bed.mounted, await bed.reserved()], [mounted, { mem: 512, disk: 2_000 }])
+  t.match(
+    [await bed.tasks('/shop/db'), await bed.volumes()],
+    [[{ ports: [31_500] }], [{ size: 2_000 }]],
+  )
+  await bed.deploy(database('db', { mem: 32 }, { size: 50 }))
+  t.strictSame([bed.mounted, await bed.reserved()], [mounted, { mem: 32, disk: 50 }])
+  await bed.deploy(database('db', {}, { size: 99_000 }))
+  t.match((await bed.app('/shop/db')).waitsFor, /needs 98950 MB more disk on .* to enlarge/)
+})
+
+t.test(
+  'a second volume is created beside the first, and a volume may get another path',
+  async t => {
+    const bed = await Databases.start(t)
+    await bed.deploy(database('db'))
+    const [id] = bed.mounted
+    const volumes = [
+      { containerPath: 'moved', persistent: { name: 'dbdata', size: 100 } },
+      { containerPath: 'wal', persistent: { size: 10 } },
+    ]
+    await bed.deploy(database('db', { container: { type: 'MESOS', volumes } }))
+    t.match(bed.processes[0]!.spec.volumes, [
+      { id, containerPath: 'moved' },
+      { containerPath: 'wal' },
+    ])
+    t.strictSame(
+      (await bed.volumes()).map(it => it.name),
+      ['/shop/dbdata', '/shop/db:wal'],
+    )
+  },
+)
+
+t.test(
+  'after a scale-down the instance never returns on the volume that was scaled away',
+  async t => {
+    const bed = await Databases.start(t)
+    await bed.deploy(database('db'))
+    const { mounted } = bed
+    const [original] = bed.processes
+    await bed.deploy(database('db', { instances: 2 }))
+    const both = bed.mounted.toSorted()
+    original!.end()
+    await bed.advance(10_000)
+    for (const more of [{}, { env: { A: '1' } }]) {
+      await bed.deploy(database('db', more))
+      t.strictSame(bed.mounted, mounted)
+      bed.processes[0]!.end()
+      await bed.advance(10_000)
+      t.strictSame(bed.mounted, mounted)
+    }
+    await bed.deploy(database('db', { instances: 0 }))
+    await bed.deploy(database('db'))
+    t.strictSame(bed.mounted, mounted)
+    await bed.deploy(database('db', { instances: 2 }))
+    t.strictSame(bed.mounted.toSorted(), both)
+  },
+)
+
+t.test('a kill with scale=true stops the chosen replica, and wipe=true empties it', async t => {
+  const bed = await Databases.start(t)
+  await bed.deploy(database('db'))
+  const [[first], [firstVolume]] = [await bed.tasks('/shop/db'), bed.mounted]
+  await bed.deploy(database('db', { instances: 2 }))
+  const other = bed.mounted.filter(id => id !== firstVolume)
+  await bed.change('DELETE', `/v2/apps/shop/db/tasks/${first!.id}?scale=true`)
+  t.strictSame(bed.mounted, other)
+  await bed.change('DELETE', '/v2/apps/shop/db/tasks?wipe=true')
+  const ids = (await bed.volumes()).map(({ id }) => id)
+  t.strictSame(ids, [firstVolume, ...bed.mounted], 'the volume that was scaled away stays unused')
+  t.notSame(bed.mounted, other)
+})
+
+t.test('only requests that say so destroy volumes', async t => {
+  const cases = {
+    '/v2/apps/shop/db': ['/shop/plain:data'],
+    '/v2/apps/shop/db?wipe=false': ['/shop/dbdata', '/shop/plain:data'],
+    '/v2/groups/shop': ['/shop/dbdata'],
+    '/v2/groups/shop?wipe=false': ['/shop/dbdata', '/shop/plain:data'],
+    '/v2/groups/shop?wipe=true': [],
+  }
+  for (const [path, left] of Object.entries(cases)) {
+    const bed = await Databases.start(t)
+    await bed.deploy(database('db'), database('plain', {}, { name: undefined }))
+    await bed.change('DELETE', path)
+    t.strictSame((await bed.volumes()).map(({ name }) => name).toSorted(), left, path)
+    const running = path.includes('groups') ? 0 : 1
+    t.strictSame(await bed.reserved(), { mem: running * 64, disk: left.length * 100 })
+  }
+})
+
+t.test('a volume in use is neither destroyed nor claimed by a second app', async t => {
+  const bed = await Databases.start(t)
+  await bed.deploy(database('db'))
+  const [volume] = await bed.volumes()
+  t.match(await bed.json('DELETE', pathOf(volume!)), { message: /in use by \/shop\/db on/ })
+  t.match(await bed.json('POST', '/v2/apps', database('/shop/other')), {
+    details: [{ errors: [/must not claim the volume \/shop\/dbdata twice/] }],
+  })
+  t.match(await bed.json('PUT', '/v2/apps/shop/db', { role: 'shop' }), {
+    details: [{ path: '/role', errors: [/must be "data"/] }],
+  })
+  await bed.deploy()
+  await bed.change('DELETE', pathOf(volume!))
+  t.strictSame([await bed.volumes(), await bed.reserved()], [[], { mem: 0, disk: 0 }])
+})
+
+t.test('a new volume takes the place of another one, which is kept', async t => {
+  const bed = await Databases.start(t)
+  await bed.deploy(database('db'))
+  const [old] = await bed.volumes()
+  const { slaves } = await bed.cluster.state()
+  const agentId = slaves.find(({ id }) => id !== old!.agentId)!.id
+  await bed.change('POST', '/v2/volumes', { name: '/shop/dbdata', agentId, size: 100 })
+  const [, fresh] = await bed.volumes()
+  t.match(fresh, { state: 'available', replica: null, agentId })
+  t.equal((await bed.ask('PUT', pathOf(fresh!), { replica: 0 })).status, 409)
+  await bed.deploy(database('db', { instances: 0 }))
+  await bed.change('PUT', pathOf(fresh!), { replica: 0 })
+  await bed.deploy(database('db'))
+  t.strictSame([bed.mounted, await bed.reserved()], [[fresh!.id], { mem: 64, disk: 200 }])
+  t.match(await bed.volumes(), [{ id: old!.id, replica: null }, { replica: 0 }])
+  await bed.change('POST', '/v2/volumes', { name: 'huge', agentId, size: 99_000 })
+  await bed.advance(60_000)
+  t.equal((await bed.volumes()).length, 2, 'a volume without room is given up')
+})
+
+t.test('a definition that names its unnamed volume keeps the data, also in a rollback', async t => {
+  const bed = await Databases.start(t)
+  await bed.deploy(database('db', {}, { name: undefined }))
+  const { mounted } = bed
+  const { version } = await bed.app('/shop/db')
+  await bed.deploy(database('db'))
+  t.strictSame(bed.mounted, mounted)
+  bed.kill()
+  bed.start()
+  await bed.advance(1_000)
+  await bed.change('PUT', '/v2/groups/shop', { version })
+  t.strictSame([bed.mounted, (await bed.volumes()).length], [mounted, 1])
+})
+
+t.test('data outlives a framework that the master has removed', async t => {
+  const bed = await Databases.start(t)
+  await bed.deploy(database('db'))
+  const { mounted } = bed
+  const { frameworkId } = await bed.json<{ frameworkId: string }>('GET', '/v2/info')
+  void bed.cluster.request('/teardown', new URLSearchParams({ frameworkId }))
+  for (let i = 0; i < 2; i++) {
+    await bed.advance(10_000)
+    bed.kill()
+    bed.start()
+  }
+  await bed.advance(20_000)
+  t.strictSame(bed.mounted, mounted)
+  await bed.change('DELETE', '/v2/apps/shop/db')
+  t.strictSame(await bed.reserved(), { mem: 0, disk: 0 })
+})
