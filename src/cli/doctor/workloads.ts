@@ -36,12 +36,12 @@ export function appFinding(app: Service, nowMs: number): Finding | undefined {
     wrong(`service ${id}`, `${what} (${count})${why && `: ${why.replace(/\.$/, '')}`}`, todo)
   if (state === 'failing') return problem('it is failing', whyEnded(failure ?? {}), logs)
   if (state === 'waiting') return problem('it is waiting', waitsFor, inspect)
-  if (available === 0 && instances > 0) return problem('it is down', waitsFor, logs)
+  if (available === 0 && instances > 0) return problem('it is down', waitsFor, inspect)
   if (state === 'deploying' && app.deployments.length > 0) {
     return note(`service ${id}`, `it is being deployed (${count})`, inspect)
   }
   const isComplete = state === 'running' && available >= instances
-  return isComplete ? undefined : problem('it is degraded', waitsFor, logs)
+  return isComplete ? undefined : problem('it is degraded', waitsFor, inspect)
 }
 
 function inferState(app: Service, nowMs: number): string {
