@@ -55,7 +55,7 @@ export async function socketsOf(
   const orElse =
     <T>(value: T) =>
     ({ code }: NodeJS.ErrnoException): T => {
-      isDenied ||= code !== 'ENOENT' && code !== 'ESRCH'
+      isDenied ||= code === 'EACCES' || code === 'EPERM' || code === 'EMFILE'
       return value
     }
   const fds = await readdir(`/proc/${pid}/fd`).catch(orElse<string[]>([]))
