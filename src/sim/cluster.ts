@@ -194,8 +194,8 @@ export class Cluster {
     return host
   }
 
-  /** Starts an agent on a machine where none runs. */
-  restartAgent(host: AgentHost): void {
+  /** Starts an agent on a machine where none runs. `cleanup`: `--recover=cleanup` runs first. */
+  restartAgent(host: AgentHost, { cleanup = false } = {}): void {
     const { clock } = this.world
     const runtime = this.world.start(host.address)
     host.runtime = runtime
@@ -207,15 +207,15 @@ export class Cluster {
     const setup = this.#agentSetup(host)
     const recovery = { disk: host.checkpoints, strict: true, policy: 'additive' } as const
     const spawn = () => spawnAgent(runtime, setup, { ...recovery, cleanup: false })
-    spawn()
-      // If recovery fails, the operator cleans up the agent's state and starts the agent again.
-      .catch(async () => {
-        await spawnAgent(runtime, setup, { ...recovery, cleanup: true })
-        await spawn()
-      })
-      .catch(
-        (error: unknown) => void this.failures.push(`an agent did not start: ${messageOf(error)}`),
-      )
+    const spawnNew = async () => {
+      await spawnAgent(runtime, setup, { ...recovery, cleanup: true })
+      await spawn()
+    }
+    // If recovery fails, the operator cleans up the agent's state and starts the agent again.
+    const started = cleanup ? spawnNew() : spawn().catch(spawnNew)
+    started.catch(
+      (error: unknown) => void this.failures.push(`an agent did not start: ${messageOf(error)}`),
+    )
   }
 
   #processesOf(host: AgentHost): VirtualProcesses {

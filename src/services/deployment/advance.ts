@@ -97,7 +97,7 @@ const keptUntilStep = ({ before, kept = {} }: Deployment, id: AppId): App | null
 export const unfinished = ({ steps, currentStep }: Deployment): ReadonlySet<AppId> =>
   new Set(steps.slice(currentStep).flatMap(actions => actions.map(({ app }) => app)))
 
-/** For a deployment that replaces others: the definitions still in force for the apps whose steps the replaced ones had not reached. */
+/** For a deployment that replaces others: the definitions still in force for the apps that the replaced ones had not finished. */
 export function keptFrom(
   replaced: readonly Deployment[],
   ids: readonly AppId[],
@@ -107,9 +107,9 @@ export function keptFrom(
     return ids.flatMap(id => {
       const step = turns.get(id)?.step ?? -1
       if (step > deployment.currentStep) return [[id, keptUntilStep(deployment, id)] as const]
-      // A new app that was being started has no earlier definition to run meanwhile.
-      const isStarting = step === deployment.currentStep && !deployment.before[id]
-      return isStarting ? [[id, deployment.after[id] ?? null] as const] : []
+      // `before` is for a rollback. An app that was being deployed does not return to it meanwhile.
+      const app = step === deployment.currentStep ? deployment.after[id] : undefined
+      return app ? [[id, app] as const] : []
     })
   })
   return found.length === 0 ? {} : { kept: Object.fromEntries(found) }

@@ -19,6 +19,8 @@ export interface VolumeRecord {
   /** The agent that has the volume. */
   readonly site: Site
   readonly createdAtMs: number
+  /** It was to be destroyed before the agent confirmed its creation, so it may never exist. */
+  readonly isUnconfirmed?: true
   /** No task has been launched on the volume, and no backup was restored into it. */
   readonly isBlank?: true
   /**

@@ -59,7 +59,7 @@ function diskFor(binding: Binding, space: Space, free: Resources): Disk | Miss {
     return { reason: 'InsufficientDisk', message }
   }
   const isHere = volume.site.agentId === space.offer.agent_id.value
-  const existing = isHere ? volumeIn(space, volume.id) : undefined
+  const existing = isHere && volume.phase === 'created' ? volumeIn(space, volume.id) : undefined
   if (!existing) {
     const message = `needs the volume ${volume.name}, which is on ${volume.site.host} and not in this offer`
     return { reason: 'NoCorrespondingReservationFound', message }

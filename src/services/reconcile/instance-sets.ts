@@ -187,7 +187,9 @@ export class InstanceSets {
     }
     const graceMs =
       state === 'TASK_KILLING' ? (this.#app.taskKillGracePeriodSeconds ?? 0) * 1000 : 0
-    const dueAtMs = killedAtMs === undefined ? this.#nowMs : killedAtMs + KILL_RETRY_MS + graceMs
+    // A kill in the future means that the clock was set back.
+    const isDue = killedAtMs === undefined || killedAtMs > this.#nowMs
+    const dueAtMs = isDue ? this.#nowMs : killedAtMs + KILL_RETRY_MS + graceMs
     if (this.#nowMs < dueAtMs) return this.wakeAt(dueAtMs)
     this.#kill(instance, killedAtMs === undefined ? 'asked' : 'again')
   }

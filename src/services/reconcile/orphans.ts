@@ -25,7 +25,7 @@ export function stopOrphans(instances: Iterable<Instance>, nowMs: number): Orpha
       // The task is killed when its agent comes back.
       if (goal === 'run') put.push({ ...instance, goal: 'expunge' })
     } else {
-      const isDue = goal === 'run' || nowMs >= killedAtMs + KILL_RETRY_MS
+      const isDue = goal === 'run' || nowMs < killedAtMs || nowMs >= killedAtMs + KILL_RETRY_MS
       if (isDue) kill.push({ ...instance, goal: 'stop', killedAtMs: nowMs })
       againAtMs = Math.min(againAtMs, (isDue ? nowMs : killedAtMs) + KILL_RETRY_MS)
     }

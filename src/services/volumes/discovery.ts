@@ -33,9 +33,9 @@ export function discoverVolumes(s: ServiceContext, space: Space): readonly strin
     const sizeMb = resource.scalar?.value ?? 0
     if (!volume) adopt(s, id, resource, site)
     else if (volume.site.agentId === site.agentId) {
-      const phase = volume.phase === 'creating' ? 'created' : volume.phase
-      if (phase !== volume.phase || sizeMb !== volume.sizeMb || site.host !== volume.site.host)
-        s.state.volumes.put({ ...volume, phase, sizeMb, site })
+      // An offer does not confirm a new volume: the master offers it before the agent has made it.
+      if (sizeMb !== volume.sizeMb || site.host !== volume.site.host)
+        s.state.volumes.put({ ...volume, sizeMb, site })
     } else if (!volume.copies?.includes(site.agentId)) {
       const known = s.relocations.get(id)
       if (known?.site.agentId !== site.agentId) s.relocations.set(id, { site, sinceMs: s.now() })

@@ -59,7 +59,8 @@ export function destroyVolumes(s: ServiceContext, volumes: readonly VolumeRecord
     const { replica: _replica, migration: _migration, ...rest } = volume
     s.log.info({ volume: id, name: volume.name, host: volume.site.host }, 'destroying a volume')
     abandonUsers(s, volume)
-    s.state.volumes.put({ ...rest, phase: 'destroying' })
+    const isUnconfirmed = volume.phase === 'creating'
+    s.state.volumes.put({ ...rest, phase: 'destroying', ...(isUnconfirmed && { isUnconfirmed }) })
   }
   volumesChanged(s, volumes)
 }
@@ -133,7 +134,7 @@ export const isUnnamedOf = (app: AppId, name: string): boolean => name.startsWit
 export function expireUnconfirmed(s: ServiceContext, nowMs: number): number {
   let nextMs = Infinity
   for (const volume of s.state.volumes.all()) {
-    if (volume.phase !== 'creating') continue
+    if (volume.phase !== 'creating' && !volume.isUnconfirmed) continue
     const dueMs = volume.createdAtMs + CREATE_TIMEOUT_MS
     if (nowMs >= dueMs || nowMs < volume.createdAtMs) forgetVolume(s, volume)
     else nextMs = Math.min(nextMs, dueMs)
@@ -153,7 +154,11 @@ export function applyOperationStatus(s: ServiceContext, status: OperationStatus)
       else s.log.warn({ volume: volume.id, reason: message }, 'a volume was not destroyed')
     } else if (volume.isBlank && phase !== 'created' && id === operationId('create', volume)) {
       if (!isFinished) createFailed(s, volume, `${name} on ${site.host}: ${message}`)
-      else if (phase === 'creating') s.state.volumes.put({ ...volume, phase: 'created' })
+      else {
+        const { isUnconfirmed: _isUnconfirmed, ...rest } = volume
+        s.state.volumes.put({ ...rest, phase: phase === 'creating' ? 'created' : phase })
+        volumesChanged(s, [volume])
+      }
     }
   }
 }

@@ -154,6 +154,7 @@ t.test('a kill is sent when asked for, and again until it is confirmed', async t
   t.strictSame(at(instanceOf({ goal: 'stop' }), 0), ['asked'])
   t.strictSame(at(instanceOf(ending), 9999), [])
   t.strictSame(at(instanceOf(ending), 10_000), ['again'])
+  t.strictSame(at(instanceOf(ending), -600_000), ['again'], 'the clock was set back')
   const known = instanceOf({ ...ending, state: 'TASK_KILLING' })
   t.strictSame(at(known, 39_999), [])
   t.strictSame(at(known, 40_000), ['again'])
