@@ -16,9 +16,21 @@ export class VirtualVolumes implements VolumeFiles {
   readonly #data = new Map<string, Data>()
   /** Called with each violation, such as lost data. */
   onProblem: (text: string) => void = () => {}
+  /** Called after the directory of a volume was created or removed. */
+  onChange: (path: string, change: 'created' | 'removed') => void = () => {}
 
   constructor(workDir: string) {
     this.#workDir = workDir
+  }
+
+  /** The directories of all volumes. */
+  get paths(): readonly string[] {
+    return [...this.#data.keys()]
+  }
+
+  /** The tasks that have written to the volume at `path`, in order. */
+  writersOf(path: string): readonly string[] {
+    return this.#data.get(path)?.writers ?? []
   }
 
   make(volume: Resource): Promise<void> {
@@ -28,11 +40,13 @@ export class VirtualVolumes implements VolumeFiles {
       this.onProblem(`the new volume ${path} has data of ${writers.join()}`)
     }
     this.#data.set(path, { role: roleOf(volume)!, writers: [] })
+    this.onChange(path, 'created')
     return Promise.resolve()
   }
 
   remove(volume: Resource): Promise<void> {
-    this.#data.delete(volumePath(this.#workDir, volume))
+    const path = volumePath(this.#workDir, volume)
+    if (this.#data.delete(path)) this.onChange(path, 'removed')
     return Promise.resolve()
   }
 

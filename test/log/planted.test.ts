@@ -3,15 +3,15 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { buildPlanted, buildsOver, changed, hunt } from './sim/build-planted.ts'
+import { buildPlanted, buildsOver, changed, hunt } from '../sim/planted.ts'
 import { PLANTED } from './sim/planted.ts'
 import { seeds } from '../seeds.ts'
 
 t.teardown(buildsOver)
 
 t.test('every planted bug still has its place in the sources', async t => {
-  t.ok(Object.keys(PLANTED).length >= 20)
-  for (const [name, { edits }] of Object.entries(PLANTED)) {
+  t.ok(Object.keys(PLANTED.bugs).length >= 20)
+  for (const [name, { edits }] of Object.entries(PLANTED.bugs)) {
     for (const { file, from, to } of edits) {
       const text = readFileSync(join(process.cwd(), file), 'utf8')
       t.doesNotThrow(() => changed(text, from, to, `${name}: ${file}`))
@@ -25,8 +25,8 @@ const FOUND_SOON = ['fill with NOP', 'one replica counted twice', 'truncated too
 const FOUND_LATE = ['vote before fsync', 'who was removed still counts']
 for (const name of [...FOUND_SOON, ...seeds(0, 2).map(n => FOUND_LATE[n - 1]!)]) {
   t.test(`planted, and found: ${name}`, async t => {
-    const bug = PLANTED[name]!
-    const { seeds, problem } = await hunt(await buildPlanted(process.cwd(), name, bug), bug)
+    const bug = PLANTED.bugs[name]!
+    const { seeds, problem } = await hunt(await buildPlanted(process.cwd(), PLANTED, name), bug)
     t.ok(seeds, problem || 'nothing was found')
   })
 }

@@ -9,6 +9,7 @@ export interface Question {
 
 export interface Answer {
   readonly status: number
+  readonly text: string
   /** Undefined if the body is no JSON. */
   readonly json: unknown
 }
@@ -30,7 +31,7 @@ export async function ask(
       ...(body !== undefined && { body: JSON.stringify(body) }),
     })
     const text = await answer.text()
-    return { status: answer.status, json: parsed(text) }
+    return { status: answer.status, text, json: parsed(text) }
   } catch {
     return undefined
   }

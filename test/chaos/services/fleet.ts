@@ -1,15 +1,19 @@
 // The processes of a cluster with services and jobs: masters, agents, and the schedulers of both, each started again when it ends.
 
-import { mkdirSync, readdirSync, readFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { execFile } from 'node:child_process'
+import { mkdirSync, readdirSync, readFileSync, readlinkSync } from 'node:fs'
+import { basename, join, resolve } from 'node:path'
+import { promisify } from 'node:util'
 import { freePorts } from '../../../bench/ports.ts'
-import { Supervised } from '../agent/supervised.ts'
+import { metaLatestLink } from '../../../src/agent/machine/disk/meta-paths.ts'
+import { Supervised, type SupervisedOptions } from '../agent/supervised.ts'
 import { ask, type Answer } from './ask.ts'
 import { ROLES, type Role, type Strike } from './plan.ts'
+import { reach } from './reach.ts'
 
 export const COUNTS: Readonly<Record<Role, number>> = {
   master: 3,
-  agent: 2,
+  agent: 3,
   marathon: 3,
   chronos: 3,
 }
@@ -29,6 +33,12 @@ const LEADER: Readonly<Record<Exclude<Role, 'agent'>, string>> = {
   chronos: '/leader',
 }
 
+/**
+ * The number of the agent that gets new ids. That ends its tasks, so only services with volumes run
+ * there. All others ask for `pool:stable`.
+ */
+const VOLATILE = 0
+const GONE_TIMEOUT_MS = 120_000
 const LEADER_LIMIT_MS = 1_000
 /** ZooKeeper notices the death of a leader after this time. */
 const SESSION_MS = 4_000
@@ -43,6 +53,7 @@ export interface FleetOptions {
 export class Fleet {
   readonly dir: string
   readonly #all = new Map<Role, Map<string, Supervised>>()
+  readonly #options = new Map<string, SupervisedOptions>()
   readonly #zookeeper: string | undefined
   readonly #problem: (text: string) => void
 
@@ -78,9 +89,10 @@ export class Fleet {
           ...(role === 'master' ? [] : [`--master=${masters}`]),
           ...(role === 'agent' ? [] : electing(role, own, url)),
           ...(role === 'chronos' ? ['--failure_retry=500'] : []),
-          ...(role === 'agent' ? agentArgs(this.runtimeDir(i)) : []),
+          ...(role === 'marathon' ? ['--mesos_role=services'] : []),
+          ...(role === 'agent' ? agentArgs(this.runtimeDir(i), i === VOLATILE) : []),
         ]
-        const server = new Supervised({
+        const options: SupervisedOptions = {
           program: `mesos-${role}`,
           args,
           logFile: join(this.dir, `${name}.log`),
@@ -90,7 +102,9 @@ export class Fleet {
           ended: how => {
             if (role === 'agent') this.#problem(`${name} ended by itself: ${how}`)
           },
-        })
+        }
+        const server = new Supervised(options)
+        this.#options.set(address, options)
         group.set(address, server)
         server.start()
       }
@@ -105,12 +119,47 @@ export class Fleet {
 
   /** Says what was struck; undefined if that process does not run, or stands still. */
   async strike({ how, role, meansLeader, other, downMs }: Strike): Promise<Struck | undefined> {
+    if (how === 'cleanup' || how === 'replace') return this.#giveNewId(how === 'replace')
     const addresses = this.addresses(role)
     const leader = role === 'agent' ? undefined : await this.leader(role)
     const address = (meansLeader ? leader : undefined) ?? addresses[other % addresses.length]!
     const server = this.#all.get(role)!.get(address)!
     const isHit = how === 'kill' ? server.kill(downMs) : server.pause(downMs)
     return isHit ? { address, led: address === leader } : undefined
+  }
+
+  async #giveNewId(marksGone: boolean): Promise<Struck | undefined> {
+    const agents = this.#all.get('agent')!
+    const address = this.addresses('agent')[VOLATILE]!
+    if (!agents.get(address)!.isReady) return undefined
+    const options = this.#options.get(address)!
+    const value = basename(readlinkSync(metaLatestLink(this.workDir(VOLATILE))))
+    await agents.get(address)!.stop()
+    const args = [resolve('dist/mesos-agent.js'), ...options.args, '--recover=cleanup']
+    await promisify(execFile)(process.execPath, args, {
+      env: { PATH: process.env['PATH'], TMPDIR: this.dir },
+    })
+    const server = new Supervised(options)
+    agents.set(address, server)
+    server.start()
+    if (marksGone) await this.#markGone(value, server)
+    return { address, led: false }
+  }
+
+  #markGone(value: string, successor: Supervised): Promise<void> {
+    const body = { type: 'MARK_AGENT_GONE', mark_agent_gone: { agent_id: { value } } }
+    return reach(GONE_TIMEOUT_MS, async () => {
+      // The shutdown of the old id would end a successor that is not yet registered.
+      if (!successor.isReady) return 'the new agent is not registered'
+      const leader = await this.leader('master')
+      const answer =
+        leader === undefined
+          ? undefined
+          : await ask(leader, { method: 'POST', path: '/api/v1', body })
+      // 404: the master has removed the old id by itself.
+      const isDone = answer?.status === 200 || answer?.status === 404
+      return isDone ? undefined : `${value} is not marked gone: ${answer?.text}`
+    })
   }
 
   /** The address of the leading process, if one answers. */
@@ -170,7 +219,8 @@ function electing(role: Role, own: readonly string[], url: string | undefined): 
   return [`--zk=${url}`, `--zk_session_timeout=${timeout}`, '--quorum=2']
 }
 
-const agentArgs = (runtimeDir: string): string[] => [
+const agentArgs = (runtimeDir: string, isVolatile: boolean): string[] => [
+  `--attributes=pool:${isVolatile ? 'volatile' : 'stable'}`,
   `--runtime_dir=${runtimeDir}`,
   '--resources=cpus:16;mem:16384;disk:10000;ports:[31000-32000]',
   '--registration_backoff_factor=200ms',

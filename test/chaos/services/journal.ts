@@ -22,11 +22,11 @@ export class Journal {
 
   constructor(dir: string) {
     this.dir = dir
-    for (const folder of ['services', 'jobs'])
+    for (const folder of ['services', 'jobs', 'data'])
       mkdirSync(join(dir, folder), { recursive: true, mode: 0o777 })
   }
 
-  lives(folder: 'services' | 'jobs'): Life[] {
+  lives(folder: 'services' | 'jobs' | 'data'): Life[] {
     const names = new Set(readdirSync(join(this.dir, folder)))
     return [...names].flatMap(name => {
       if (!name.endsWith('.start')) return []

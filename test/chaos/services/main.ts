@@ -89,7 +89,7 @@ async function chaos(options: Options): Promise<number> {
   say('from the last fault of a round until all was as wanted:')
   say(distributionText(new Map([['rounds', quietMs]])))
   say(
-    `${report.rounds} rounds, ${report.changes} changes, ${report.instances} instances, ${report.jobRuns} runs of jobs; ${problems.length} problems`,
+    `${report.rounds} rounds, ${report.changes} changes, ${report.instances} instances, ${report.resumed} starts on existing data, ${report.jobRuns} runs of jobs; ${problems.length} problems`,
   )
   for (const problem of problems) say(`PROBLEM: ${problem}`)
   if (problems.length > 0) {

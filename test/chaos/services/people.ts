@@ -118,10 +118,12 @@ export class People {
     const mark = `m${++this.#marks}`
     const { act, request } = await this.#requestFor(kind, known, planned, mark)
     const before = known.possible
-    const next = before.map(state =>
-      after(state, act, kind, { mark, earlier: request.earlier?.state }),
-    )
     const { chapter } = known
+    // A forced deployment is rolled back to the last state that was deployed completely.
+    const next =
+      act.kind === 'undo'
+        ? union(chapter.states, [request.earlier?.state])
+        : before.map(state => after(state, act, kind, { mark, earlier: request.earlier?.state }))
     const largest = Math.max(...chapter.states.map(state => state?.instances ?? 0))
     const isLarger = act.kind === 'scale' && instancesFor(kind, act) >= largest
     chapter.states = union(chapter.states, next)

@@ -5,12 +5,19 @@ import type { Random } from '../../../src/base/random.ts'
 export const ROLES = ['master', 'agent', 'marathon', 'chronos'] as const
 export type Role = (typeof ROLES)[number]
 
-/** `kill`: SIGKILL, and a restart. `pause`: SIGSTOP, and then SIGCONT. */
-export const STRIKE_KINDS = ROLES.flatMap(role => [`kill ${role}`, `pause ${role}`] as const)
+/**
+ * `kill`: SIGKILL, and a restart. `pause`: SIGSTOP, and then SIGCONT. `cleanup`: a restart after
+ * `--recover=cleanup`, with a new id. `replace`: the same, and the old id is marked gone.
+ */
+export const STRIKE_KINDS = [
+  ...ROLES.flatMap(role => [`kill ${role}`, `pause ${role}`] as const),
+  'cleanup agent',
+  'replace agent',
+] as const
 export type StrikeKind = (typeof STRIKE_KINDS)[number]
 
 export interface Strike {
-  readonly how: 'kill' | 'pause'
+  readonly how: 'kill' | 'pause' | 'cleanup' | 'replace'
   readonly role: Role
   /** Strikes the leading process of this role, if one leads. */
   readonly meansLeader: boolean
@@ -51,7 +58,8 @@ export interface Round {
 }
 
 const LEADER_SHARE = 0.7
-const LONGEST_MS = 5_000
+/** Changes and faults begin within this time. */
+export const ROUND_MS = 5_000
 const LONGEST_DOWN_MS = 4_000
 const SHORTEST_PAUSE_MS = 200
 /** An instance is placed, launched and running within this time. */
@@ -71,10 +79,10 @@ export function planRound(
     app: random.integer(apps),
     via: random.integer(processes),
     instances: 1 + random.integer(MOST_INSTANCES),
-    atMs: random.integer(LONGEST_MS),
+    atMs: random.integer(ROUND_MS),
   }))
   const strikes = Array.from({ length: 1 + random.integer(MOST_STRIKES) }, () => {
-    const [how, role] = kinds[random.integer(kinds.length)]!.split(' ') as ['kill' | 'pause', Role]
+    const [how, role] = kinds[random.integer(kinds.length)]!.split(' ') as [Strike['how'], Role]
     const share = random.next()
     return {
       how,
@@ -98,5 +106,5 @@ export function planRound(
 /** Up to half of the strikes come while a change that was just made has its first effects. */
 function strikeMs(random: Random, acts: readonly Act[]): number {
   const act = acts[random.integer(2 * MOST_ACTS)]
-  return act ? act.atMs + random.integer(SOON_MS) : random.integer(LONGEST_MS)
+  return act ? act.atMs + random.integer(SOON_MS) : random.integer(ROUND_MS)
 }

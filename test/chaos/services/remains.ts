@@ -1,10 +1,15 @@
 // Finds what is left of services and jobs when all of them are removed, and of a cluster when it is stopped.
 
+import { existsSync, readdirSync } from 'node:fs'
+import { join } from 'node:path'
 import * as leaks from '../agent/leaks.ts'
 import { COUNTS, type Fleet } from './fleet.ts'
 
 interface MasterState {
-  readonly slaves: readonly { readonly used_resources: { readonly cpus: number } }[]
+  readonly slaves: readonly {
+    readonly used_resources: { readonly cpus: number }
+    readonly reserved_resources: object
+  }[]
   readonly frameworks: readonly {
     readonly name: string
     readonly tasks: readonly { readonly id: string }[]
@@ -26,7 +31,9 @@ export async function remainsOf(fleet: Fleet, when: 'running' | 'stopped'): Prom
     return found
   }
   for (let i = 0; i < COUNTS.agent; i++) {
+    const volumes = join(fleet.workDir(i), 'volumes/roles/services')
     found.push(
+      ...(existsSync(volumes) ? readdirSync(volumes) : []).map(id => `volume ${id}`),
       ...leaks.containersIn(fleet.runtimeDir(i)).map(id => `record of container ${id}`),
       ...leaks.checkpointsIn(fleet.workDir(i)).map(path => `checkpoint ${path}`),
     )
@@ -35,6 +42,8 @@ export async function remainsOf(fleet: Fleet, when: 'running' | 'stopped'): Prom
   if (!state?.slaves) return [...found, 'no master shows its state']
   for (const { used_resources: used } of state.slaves)
     if (used.cpus > 0) found.push(`${used.cpus} cpus are used on the master's books`)
+  for (const { reserved_resources: reserved } of state.slaves)
+    if (Object.keys(reserved).length > 0) found.push(`reservation ${JSON.stringify(reserved)}`)
   for (const { name, tasks } of state.frameworks)
     for (const { id } of tasks) found.push(`task ${id} of ${name} on the master's books`)
   return found

@@ -7,13 +7,14 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { SeededRandom } from '../../../src/base/random.ts'
 import { ask } from './ask.ts'
 import { errorsIn } from './complaints.ts'
+import { DataServices } from './data.ts'
 import { COUNTS, Fleet } from './fleet.ts'
 import { Journal } from './journal.ts'
 import { belongsTo, isLiving, wrongIn } from './judge.ts'
 import { reach } from './reach.ts'
 import { remainsOf } from './remains.ts'
 import { People } from './people.ts'
-import { planRound, type Strike, type StrikeKind } from './plan.ts'
+import { planRound, ROUND_MS, type Strike, type StrikeKind } from './plan.ts'
 import { CHILD, JOBS, type RunJudge } from './runs.ts'
 import { startJobs } from './start-jobs.ts'
 import { APPS } from './wanted.ts'
@@ -43,6 +44,8 @@ export interface RunReport {
   readonly rounds: number
   readonly changes: number
   readonly instances: number
+  /** Starts on a volume that an earlier task has written. */
+  readonly resumed: number
   readonly jobRuns: number
   /** Times from a fault of a leader to the answer of the next one, by kind of fault. */
   readonly leaderMs: ReadonlyMap<string, readonly number[]>
@@ -72,6 +75,7 @@ class Run {
   readonly #fleet: Fleet
   readonly #journal: Journal
   #people!: People
+  #data!: DataServices
   #runs!: RunJudge
   #watch!: Watch
   #round = 0
@@ -100,6 +104,7 @@ class Run {
       rounds: this.#round,
       changes: this.#changes,
       instances: this.#instances.size,
+      resumed: this.#data?.judge.resumed ?? 0,
       jobRuns: this.#runs?.done ?? 0,
       leaderMs: this.#leaderMs,
       kept: this.#kept,
@@ -125,11 +130,19 @@ class Run {
     })
     for (const app of APPS.keys())
       this.#people.act({ kind: 'upgrade', app, via: app, instances: 2, atMs: 0 })
+    this.#data = new DataServices({
+      addresses: this.#fleet.addresses('marathon'),
+      journal: this.#journal,
+      random: new SeededRandom([this.#o.seed, 0]),
+      problem: text => this.problem(text),
+    })
+    await this.#startAllReplicas()
     this.#runs = await startJobs(this.#fleet, this.#journal)
     this.#watch = new Watch({
       fleet: this.#fleet,
       journal: this.#journal,
       people: this.#people,
+      data: this.#data,
       runs: this.#runs,
       problem: text => this.problem(text),
     })
@@ -139,11 +152,24 @@ class Run {
       this.#round++
       await this.#playRound()
     }
+    this.#people.turnPage()
+    this.#sinceMs = Date.now()
+    await this.#startAllReplicas()
+    await this.#quiet(Date.now())
     await this.#cleanUp()
+  }
+
+  #startAllReplicas(): Promise<void> {
+    return reach(READY_LIMIT_MS, async () =>
+      (await this.#data.operator.bringBackAll())
+        ? undefined
+        : 'the services with volumes are not taken',
+    )
   }
 
   /** Ends all processes. Returns those that were left. */
   async stop(): Promise<string[]> {
+    await this.#data?.operator.stop()
     await this.#fleet.stop()
     return remainsOf(this.#fleet, 'stopped')
   }
@@ -168,6 +194,7 @@ class Run {
       await until(act.atMs)
       this.#people.act(act)
     })
+    this.#data.operator.begin()
     const texts: string[] = []
     let lastMs = startedMs
     for (const strike of plan.strikes) {
@@ -175,7 +202,8 @@ class Run {
       lastMs = performance.now()
       texts.push(await this.#strike(strike))
     }
-    await Promise.all(acting)
+    await Promise.all([...acting, until(ROUND_MS)])
+    await this.#data.operator.stop()
     await this.#people.settled()
     await reach(READY_LIMIT_MS, async () =>
       this.#fleet.isReady ? undefined : 'not all processes run again',
@@ -198,7 +226,7 @@ class Run {
     const kind = `${how} ${role}`
     if (!struck) return `no ${kind}`
     const number = this.#fleet.addresses(role).indexOf(struck.address)
-    const text = `${kind} ${number} for ${downMs} ms`
+    const text = `${kind} ${number}${how === 'kill' || how === 'pause' ? ` for ${downMs} ms` : ''}`
     if (!struck.led || role === 'agent') return text
     let leader: string | undefined
     await reach(
@@ -254,7 +282,10 @@ class Run {
       this.#people.act({ kind: 'remove', app, via: app, instances: 1, atMs: 0 })
     await this.#people.settled()
     await reach(QUIET_LIMIT_MS, async () => {
-      const left = await remainsOf(this.#fleet, 'running')
+      const left = [
+        ...(await this.#data.destroyAll()),
+        ...(await remainsOf(this.#fleet, 'running')),
+      ]
       return left.length > 0 ? left.join('; ') : undefined
     })
   }

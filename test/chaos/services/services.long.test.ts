@@ -11,5 +11,8 @@ t.test('services and jobs go on as wanted while their schedulers die', async t =
     { encoding: 'utf8', timeout: 800_000 },
   )
   t.equal(status, 0, stdout + stderr)
-  t.match(stdout, /4 rounds, \d+ changes, [1-9]\d* instances, [1-9]\d* runs of jobs; 0 problems/)
+  t.match(
+    stdout,
+    /4 rounds, \d+ changes, [1-9]\d* instances, [1-9]\d* starts on existing data, [1-9]\d* runs of jobs; 0 problems/,
+  )
 })

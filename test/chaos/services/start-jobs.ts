@@ -18,6 +18,7 @@ export async function startJobs(fleet: Fleet, journal: Journal): Promise<RunJudg
     cpus: 0.01,
     mem: 16,
     disk: 0,
+    constraints: [['pool', 'EQUALS', 'stable']],
     retries: 3,
     catchUp: 'all',
   }

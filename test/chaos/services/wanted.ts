@@ -105,6 +105,7 @@ export function definition(
     cpus: 0.01,
     mem: 16,
     disk: 0,
+    constraints: [['pool', 'LIKE', 'stable']],
     labels: labelsOf(kind, note),
     upgradeStrategy: { minimumHealthCapacity, maximumOverCapacity },
     ...(kind.isChecked && {

@@ -1,6 +1,7 @@
 // Looks whether a cluster is as it was asked for: what runs, what schedulers and masters show, and which jobs are done.
 
 import { ask } from './ask.ts'
+import type { DataServices } from './data.ts'
 import type { Fleet } from './fleet.ts'
 import type { Journal, Life } from './journal.ts'
 import { belongsTo, isLiving, whyNotYet } from './judge.ts'
@@ -12,6 +13,7 @@ export interface WatchOptions {
   readonly fleet: Fleet
   readonly journal: Journal
   readonly people: People
+  readonly data: DataServices
   readonly runs: RunJudge
   readonly problem: (text: string) => void
 }
@@ -26,6 +28,8 @@ export class Watch {
   /** Why the cluster is not yet as wanted; undefined if it is, and all that was due until `dueMs` is done. */
   async whyNotQuiet(dueMs: number): Promise<string | undefined> {
     if (!this.#o.fleet.isReady) return 'not all processes run'
+    const whyNotData = await this.#o.data.whyNotQuiet()
+    if (whyNotData !== undefined) return whyNotData
     const lives = this.#o.journal.lives('services')
     for (const kind of APPS) {
       const seen = await this.#o.people.look(kind)
@@ -54,7 +58,7 @@ export class Watch {
         .map(({ id }) => id)
         .toSorted()
         .join()
-    const runs = ids(living)
+    const runs = ids([...living, ...this.#o.data.living.map(id => ({ id }))])
     const shown = (await ask(marathon, { path: '/v2/tasks' }))?.json as { tasks?: Life[] }
     if (ids(shown?.tasks ?? []) !== runs) return 'mesos-marathon shows other instances than run'
     const state = (await this.#o.fleet.masterSays('/state'))?.json as MasterState | undefined

@@ -1,7 +1,6 @@
 // `npm run sim -- log`: explores seeds of the log's simulation, or hunts the planted bugs. The exit status is 1 if
 // something did not hold, or a bug was not found.
 
-import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
 import { whole, withOptions } from '../../options.ts'
 import {
@@ -14,8 +13,8 @@ import {
   sumOf,
   tally,
 } from '../../sim/explorer.ts'
+import { checkPlanted, huntAll, withPlantedValue } from '../../sim/planted.ts'
 import { serveSeeds, WORKER } from '../../sim/seeds.ts'
-import { buildPlanted, buildsOver, hunt } from './build-planted.ts'
 import { FAULT_KINDS, type FaultKind } from './faults.ts'
 import { PLANTED } from './planted.ts'
 import { simulate, type SimulationReport } from './simulate.ts'
@@ -27,10 +26,8 @@ ${explorationHelp('seconds')}
   --planted  builds the log with each of the planted bugs, and looks for the first seed that finds it
 
 Kinds: ${FAULT_KINDS.join(', ')}
-Planted: ${Object.keys(PLANTED).join(', ')}
+Planted: ${Object.keys(PLANTED.bugs).join(', ')}
 `
-
-const ROOT = fileURLToPath(new URL('../../../../', import.meta.url))
 
 const LOG: Simulation<FaultKind, SimulationReport> = {
   name: 'log',
@@ -51,8 +48,7 @@ interface Options extends Exploration<FaultKind> {
 /** Throws an `Error` that says which option is wrong. */
 function readOptions(args: string[]): Options {
   const { values } = parseArgs({
-    // `parseArgs` has no options whose value may be left out.
-    args: args.map(arg => (arg === '--planted' ? '--planted=' : arg)),
+    args: withPlantedValue(args),
     options: {
       ...EXPLORATION_OPTIONS,
       seconds: { type: 'string', default: '0' },
@@ -60,32 +56,16 @@ function readOptions(args: string[]): Options {
     },
   })
   const { planted } = values
-  if (planted !== undefined && !Object.keys(PLANTED).some(name => name.includes(planted))) {
-    throw new Error(`There is no planted bug '${planted}'.`)
-  }
+  checkPlanted(PLANTED, planted)
   return { ...explorationOf(values, whole(values, 'seconds', 0), FAULT_KINDS), planted }
-}
-
-async function huntAll({ planted = '', seed }: Options): Promise<number> {
-  let missed = 0
-  for (const [name, bug] of Object.entries(PLANTED)) {
-    if (!name.includes(planted)) continue
-    const { seeds, problem } = await hunt(await buildPlanted(ROOT, name, bug), bug, seed)
-    if (seeds === undefined) missed++
-    const verdict =
-      seeds === undefined ? `NOT FOUND in ${bug.within} seeds` : `seed ${seed + seeds - 1}`
-    const [text = ''] = problem.split('\n')
-    process.stdout.write(`${name} (${bug.about})\n  ${verdict}: ${text}\n`)
-  }
-  buildsOver()
-  process.stdout.write(missed === 0 ? 'All were found.\n' : `${missed} not found.\n`)
-  return missed === 0 ? 0 : 1
 }
 
 /** `args`: the arguments behind `log`. Resolves to the exit status. */
 export async function logCommand(args: string[]): Promise<number> {
   if (args[0] === WORKER) return serveSeeds(simulate)
   return withOptions(USAGE, args, readOptions, options =>
-    options.planted === undefined ? exploreAll(LOG, options) : huntAll(options),
+    options.planted === undefined
+      ? exploreAll(LOG, options)
+      : huntAll(PLANTED, options.planted, options.seed),
   )
 }

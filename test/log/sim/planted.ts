@@ -1,26 +1,8 @@
 // Bugs that the simulation has to find. If it finds these, it can be believed when it finds none. Each is a change of a
-// few words in the sources. The sources themselves do not know of them: `build-planted.ts` builds a changed copy.
+// few words in the sources. The sources themselves do not know of them: `test/sim/planted.ts` builds a changed copy.
 
+import { edit, type Planted, type PlantedBug } from '../../sim/planted.ts'
 import type { FaultKind } from './faults.ts'
-
-/** `from` must stand in the file exactly once. Otherwise the bug cannot be planted, and the test fails. */
-export interface Edit {
-  readonly file: string
-  readonly from: string
-  readonly to: string
-}
-
-export interface PlantedBug {
-  /** What is wrong, and what that may cost. */
-  readonly about: string
-  readonly edits: readonly Edit[]
-  /** The faults that reveal the bug, so that no time is lost with others. Default: each seed chooses. */
-  readonly kinds?: readonly FaultKind[]
-  /** The bug has to be found within this many seeds, from the first one on. */
-  readonly within: number
-  /** At least one of the reported problems matches this. */
-  readonly finds: RegExp
-}
 
 const ACCEPTOR = 'src/log/replica/acceptor.ts'
 const PROPOSER = 'src/log/consensus/proposer.ts'
@@ -38,8 +20,6 @@ const MEMBERS = 'src/log/members/members.ts'
 const SEGMENT = 'src/log/disk/segment.ts'
 const SEGMENTS = 'src/log/disk/segments.ts'
 
-const edit = (file: string, from: string, to: string): Edit => ({ file, from, to })
-
 /** A replica grants a proposal that it has already granted, so two coordinators are elected under one proposal. */
 const GRANTED_TWICE = edit(
   ACCEPTOR,
@@ -47,7 +27,7 @@ const GRANTED_TWICE = edit(
   'const { promised, status } = this.#metadata\n    if (proposal < promised)',
 )
 
-export const PLANTED: Readonly<Record<string, PlantedBug>> = {
+const BUGS: Readonly<Record<string, PlantedBug<FaultKind>>> = {
   'vote before fsync': {
     about: 'a vote leaves before it is on disk, and is forgotten in a crash',
     edits: [
@@ -442,3 +422,5 @@ export const PLANTED: Readonly<Record<string, PlantedBug>> = {
     finds: /chosen|two values|linearizable/,
   },
 }
+
+export const PLANTED: Planted = { entry: 'test/log/sim/simulate.ts', bugs: BUGS }

@@ -5,7 +5,7 @@
 export type Change<S> = (state: S) => readonly S[]
 
 /** No request is on its way for longer: no fault delays messages or processes by more. */
-const LONGEST_WAY_MS = 400_000
+export const MAX_DELAY_MS = 400_000
 
 interface Doubt<S> {
   readonly change: Change<S>
@@ -16,7 +16,10 @@ export class Belief<S> {
   #possible: readonly S[]
   #doubts: readonly Doubt<S>[] = []
 
-  constructor(state: S) {
+  readonly #maxDelayMs: number
+
+  constructor(state: S, maxDelayMs = MAX_DELAY_MS) {
+    this.#maxDelayMs = maxDelayMs
     this.#possible = [state]
   }
 
@@ -24,10 +27,15 @@ export class Belief<S> {
     return this.#possible
   }
 
-  /** Whether all is known, and nothing is on its way any more. */
-  isSure(nowMs: number): boolean {
+  /** The possible states while a request for this change is on its way. */
+  possibleDuring(change: Change<S>): readonly S[] {
+    return this.#withDoubts([...this.#possible, ...this.#possible.flatMap(change)])
+  }
+
+  /** Whether a request without an answer may still take effect. */
+  hasDoubts(nowMs: number): boolean {
     this.#forget(nowMs)
-    return this.#possible.length === 1 && this.#doubts.length === 0
+    return this.#doubts.length > 0
   }
 
   /** The change is acknowledged. */
@@ -39,7 +47,7 @@ export class Belief<S> {
   /** Nobody has said whether the change was made. */
   doubt(change: Change<S>, nowMs: number): void {
     this.#forget(nowMs)
-    this.#doubts = [...this.#doubts, { change, untilMs: nowMs + LONGEST_WAY_MS }]
+    this.#doubts = [...this.#doubts, { change, untilMs: nowMs + this.#maxDelayMs }]
     this.#possible = this.#withDoubts(this.#possible)
   }
 

@@ -2,17 +2,22 @@
 // and of the schedulers' processes are here, since each of them has a log.
 
 import type { Timer } from '../../../src/actors/clock.ts'
+import type { Address } from '../../../src/actors/pid.ts'
+import { metaLatestLink } from '../../../src/agent/machine/disk/meta-paths.ts'
 import type { Random } from '../../../src/base/random.ts'
-import { type Cluster, MASTER } from '../../../src/sim/cluster.ts'
+import { type AgentHost, type Cluster, MASTER, WORK_DIR } from '../../../src/sim/cluster.ts'
 import type { FaultContext, Strike } from '../../../src/sim/fault.ts'
 import { MACHINE_FAULTS } from '../../../src/sim/machine-faults.ts'
 import type { Rule } from '../../../src/sim/message-rules.ts'
 import { NETWORK_FAULTS } from '../../../src/sim/network-faults.ts'
+import { askLeader } from './masters.ts'
 import type { End, Server } from './server.ts'
 
 interface Context extends FaultContext {
   /** Masters, and the processes of schedulers. */
   readonly servers: readonly Server[]
+  readonly masters: readonly Server[]
+  readonly markedGone: Set<Address>
 }
 
 const ENDS: readonly End[] = ['lost', 'torn', 'kept', 'alone', 'alone']
@@ -29,7 +34,45 @@ function crash(f: Context, server: Server): void {
   f.later(ms, () => server.start())
 }
 
+const agentIdOf = ({ checkpoints }: AgentHost): string | undefined =>
+  checkpoints.links.get(metaLatestLink(WORK_DIR))?.split('/').at(-1)
+
+/** An operator restarts an agent with `--recover=cleanup`, and may mark its old id as gone. */
+function newAgentId(f: Context): void {
+  const { cluster, random, masters, note } = f
+  const agent = f.pick(cluster.agents)
+  const value = agentIdOf(agent)
+  if (cluster.isDown(agent.address) || value === undefined) return
+  const ms = upTo(f, 120_000, 4)
+  note(`agent ${agent.address} (${value}) stops, and gets a new id in ${ms.toFixed(0)} ms`)
+  cluster.crashAgent(agent)
+  f.later(ms, () => cluster.restartAgent(agent, { cleanup: true }))
+  if (random.next() < 0.5) return
+  f.later(ms + upTo(f, 60_000), () => {
+    if (agentIdOf(agent) === value) return
+    f.markedGone.add(agent.address)
+    note(`an operator marks ${value} as gone`)
+    const body = { type: 'MARK_AGENT_GONE', mark_agent_gone: { agent_id: { value } } }
+    void askLeader(masters, '/api/v1', body)
+  })
+}
+
+/** An operator drains an agent, and reactivates it later. `rest` reactivates those that are left. */
+function drain(f: Context): void {
+  const value = agentIdOf(f.pick(f.cluster.agents))
+  if (value === undefined) return
+  const agent_id = { value }
+  const ms = upTo(f, 90_000)
+  const grace = f.pick([{}, {}, { max_grace_period: { seconds: 10 } }])
+  f.note(`an operator drains ${value} for ${ms.toFixed(0)} ms`)
+  const call = (body: object) => void askLeader(f.masters, '/api/v1', body)
+  call({ type: 'DRAIN_AGENT', drain_agent: { agent_id, ...grace } })
+  f.later(ms, () => call({ type: 'REACTIVATE_AGENT', reactivate_agent: { agent_id } }))
+}
+
 const OWN = {
+  'new agent id': newAgentId,
+  drain,
   crash: (f: Context) => crash(f, f.pick(f.servers)),
   'power cut': (f: Context) => {
     for (const server of f.servers) if (f.random.next() < 0.4) crash(f, server)
@@ -98,12 +141,15 @@ export interface FaultsOptions {
   readonly cluster: Cluster
   readonly random: Random
   readonly servers: readonly Server[]
+  readonly masters: readonly Server[]
   readonly kinds: readonly FaultKind[]
   readonly note: (text: string) => void
 }
 
 export class Faults {
   readonly struck = new Map<FaultKind, number>()
+  /** Addresses of the agents whose former id an operator has marked gone. */
+  readonly markedGone = new Set<Address>()
   readonly #o: FaultsOptions
   readonly #context: Context
   readonly #rules = new Set<Rule>()
@@ -112,11 +158,13 @@ export class Faults {
 
   constructor(options: FaultsOptions) {
     this.#o = options
-    const { cluster, random, servers, note } = options
+    const { cluster, random, servers, masters, note } = options
     this.#context = {
       cluster,
       random,
       servers,
+      masters,
+      markedGone: this.markedGone,
       note: text => note(`FAULT ${text}`),
       // Faults of schedulers that are single actors do not strike here.
       frameworks: { addresses: [], crash: () => {} },

@@ -1,13 +1,14 @@
 // Somebody who changes things over HTTP, one after the other, and remembers what was acknowledged.
 
 import type { Random } from '../../../src/base/random.ts'
-import type { World } from '../../../src/sim/world.ts'
-import { Belief, type Change } from './belief.ts'
+import { Belief, type Change, MAX_DELAY_MS } from './belief.ts'
 import { type Answer, isUndone, type SchedulerGroup } from './scheduler-group.ts'
 
 export interface PersonOptions {
-  readonly group: SchedulerGroup
-  readonly world: World
+  readonly group: Pick<SchedulerGroup, 'ask' | 'get'>
+  readonly clock: { now(): number; delay(ms: number, run: () => void): unknown }
+  /** How long a request without an answer may be on its way. Default: as in the simulation. */
+  readonly maxDelayMs?: number
   readonly random: Random
   /** Mean pause between two acts. */
   readonly pauseMs: number
@@ -15,22 +16,28 @@ export interface PersonOptions {
   readonly problem: (text: string) => void
 }
 
-/** Whether a correct request may be refused like that: there is no such thing, or a deployment locks it. */
+/** Whether a correct request may be refused like that: there is no such thing, or something else holds it. */
 const isRefusal = ({ status, text }: Answer): boolean =>
-  status === 404 || status === 409 || (status === 400 && /there is no job|do not exist/.test(text))
+  status === 404 ||
+  status === 409 ||
+  (status === 422 && /must not claim the volume/.test(text)) ||
+  (status === 400 && /there is no job|do not exist/.test(text))
 
-export abstract class Person<S> {
+const isSuccess = ({ status }: Answer): boolean => status >= 200 && status < 300
+
+export abstract class Person<S, Options extends PersonOptions = PersonOptions> {
   readonly belief: Belief<S>
-  protected readonly o: PersonOptions
+  protected readonly o: Options
   #isActive = true
   #end: Promise<void> = Promise.resolve()
 
-  constructor(options: PersonOptions, state: S) {
+  constructor(options: Options, state: S) {
     this.o = options
-    this.belief = new Belief(state)
+    this.belief = new Belief(state, options.maxDelayMs)
   }
 
   begin(): void {
+    this.#isActive = true
     this.#end = this.#live()
   }
 
@@ -50,7 +57,7 @@ export abstract class Person<S> {
   }
 
   protected sleep(ms: number): Promise<void> {
-    return new Promise(resolve => void this.o.world.clock.delay(ms, resolve))
+    return new Promise(resolve => void this.o.clock.delay(ms, resolve))
   }
 
   protected chance(part: number): boolean {
@@ -68,19 +75,30 @@ export abstract class Person<S> {
     body: unknown,
     change: Change<S>,
   ): Promise<Answer | undefined> {
-    const { group, world, note, problem } = this.o
+    const { answer } = await this.send(method, path, body, change)
+    return isSuccess(answer) ? answer : undefined
+  }
+
+  /** `untilMs`: the latest time at which the request may take effect; -Infinity if it never does. */
+  protected async send(
+    method: string,
+    path: string,
+    body: unknown,
+    change: Change<S>,
+  ): Promise<{ readonly answer: Answer; readonly untilMs: number }> {
+    const { group, clock, note, problem, maxDelayMs = MAX_DELAY_MS } = this.o
     const answer = await group.ask(method, path, body)
     const { status, text } = answer
-    const nowMs = world.clock.now()
+    const nowMs = clock.now()
     const given = body === undefined ? '' : ` ${JSON.stringify(body)}`
     note(`PERSON ${method} ${path}${given}: ${status}`)
-    if (status >= 200 && status < 300) {
+    if (isSuccess(answer)) {
       this.belief.confirm(change, nowMs)
-      return answer
+      return { answer, untilMs: nowMs }
     }
-    if (isRefusal(answer) || isUndone(answer)) return undefined
+    if (isRefusal(answer) || isUndone(answer)) return { answer, untilMs: -Infinity }
     if (status >= 400 && status < 500) problem(`${method} ${path}${given}: ${status} ${text}`)
     else this.belief.doubt(change, nowMs)
-    return undefined
+    return { answer, untilMs: nowMs + maxDelayMs }
   }
 }

@@ -2,9 +2,9 @@
 
 import { minutes, seconds } from '../../../src/base/duration.ts'
 import type { RegistrySnapshot } from '../../../src/master/registry/operations.ts'
+import { ALL_NAMES } from './data-people.ts'
 import { SCHEDULES } from './job-people.ts'
 import { askLeader, stateOf } from './masters.ts'
-import { isBroken } from './service-people.ts'
 import type { Simulation } from './simulate.ts'
 
 /** Time to come to rest: for agents to come back, delays after failures, and questions to the master. */
@@ -38,7 +38,13 @@ export async function rest(s: Simulation): Promise<void> {
   for (const person of jobPeople) person.check(jobs, s.runs)
   if (s.holds) await finish(s, apps.apps)
   if (s.holds) await compare(s)
-  if (s.holds) await end(s, apps.apps, jobs)
+  if (s.holds && !(await s.until(() => s.dataPerson.bringBackAll(), REST_MS)))
+    s.problem('the services with volumes cannot be put')
+  if (s.holds) await compare(s)
+  if (!s.holds) return
+  s.runs.check(SCHEDULES, s.cluster.world.clock.now())
+  s.runs.checkChild('queue', 'child')
+  if (s.holds) await end(s, jobs)
 }
 
 async function passes(s: Simulation, ms: number): Promise<void> {
@@ -58,31 +64,32 @@ async function read<T>(
   return found
 }
 
-/** Operators give up agents that others have replaced. Until then services wait for them that are not to be started elsewhere. */
+/** Operators reactivate drained agents, and give up agents that others have replaced. Until then services wait for them that are not to be started elsewhere. */
 async function giveUpAgents(s: Simulation): Promise<void> {
   const text = await askLeader(s.masters, '/registrar(1)/registry')
   if (text === undefined) return
-  for (const { id } of (JSON.parse(text) as RegistrySnapshot).unreachable ?? []) {
+  const { unreachable, deactivated = [] } = JSON.parse(text) as RegistrySnapshot
+  for (const { id } of deactivated) {
+    const body = { type: 'REACTIVATE_AGENT', reactivate_agent: { agent_id: id } }
+    await askLeader(s.masters, '/api/v1', body)
+  }
+  for (const { id } of unreachable) {
     s.note(`an operator gives ${id.value} up`)
     const body = { type: 'MARK_AGENT_GONE', mark_agent_gone: { agent_id: id } }
     await askLeader(s.masters, '/api/v1', body)
   }
 }
 
-/**
- * Puts each app once more as it is. So upgrades that somebody has stopped half way come to their end. An app that cannot work is removed.
- */
+/** Only apps that fail or were stopped half way are put again: all others must finish by themselves. */
 async function finish(s: Simulation, apps: readonly ShownApp[]): Promise<void> {
-  for (const app of apps) {
-    const path = `/v2/apps${app.id}?force=true`
-    const done = async () => {
-      const { status } = isBroken(app)
-        ? await s.marathon.ask('DELETE', path)
-        : await s.marathon.ask('PUT', path, { cmd: app.cmd })
-      return status === 200 || (status === 404 && isBroken(app))
+  for (const person of s.people)
+    for (const { id } of apps.filter(app => person.owns(app.id))) {
+      const isSound = async () => {
+        const found = await s.marathon.get<{ readonly app: ShownApp }>(`/v2/apps${id}`)
+        return found !== undefined && !(await person.repair(found.app))
+      }
+      if (!(await s.until(isSound, REST_MS))) s.problem(`${id} cannot be put`)
     }
-    if (!(await s.until(done, REST_MS))) s.problem(`${app.id} cannot be put`)
-  }
 }
 
 /** Everything that was asked for runs, and nothing else. */
@@ -96,9 +103,12 @@ async function compare(s: Simulation): Promise<void> {
   }
   if (!(await s.until(isAtRest, REST_MS)))
     for (const text of problems) s.problem(`not at rest: ${text}`)
-  if (!s.holds) return
-  s.runs.check(SCHEDULES, s.cluster.world.clock.now())
-  s.runs.checkChild('queue', 'child')
+  const { clock } = s.cluster.world
+  const living = [...s.tasks.living].filter(({ volumes }) => s.holds && volumes.length > 0)
+  for (const id of new Set(living.map(({ app }) => app))) {
+    const taskIds = living.filter(({ app }) => app === id).map(({ taskId }) => taskId)
+    s.disks.judge.serving(taskIds, clock.now())
+  }
 }
 
 async function differences(s: Simulation): Promise<readonly string[]> {
@@ -125,19 +135,27 @@ async function differences(s: Simulation): Promise<readonly string[]> {
   return lines
 }
 
+/** The apps took their volumes with them. */
+async function checkNoVolumes(s: Simulation): Promise<void> {
+  let left: readonly string[] = []
+  const isEmpty = async () => {
+    left = [...(await s.dataPerson.destroyUnattached()), ...s.disks.leftovers()]
+    return left.length === 0
+  }
+  if (!(await s.until(isEmpty, REST_MS))) s.problem(`volumes are left: ${left.join('; ')}`)
+}
+
 /** Removes all, and ends all processes. */
-async function end(
-  s: Simulation,
-  apps: readonly ShownApp[],
-  jobs: readonly ShownJob[],
-): Promise<void> {
+async function end(s: Simulation, jobs: readonly ShownJob[]): Promise<void> {
   const { world, agents } = s.cluster
   const gone = (name: 'marathon' | 'chronos', path: string) => async () => {
     const { status } = await s[name].ask('DELETE', path)
     // The first request may have had no answer.
     return [200, 204, 400, 404].includes(status)
   }
-  for (const { id } of apps)
+  const found = await read<{ readonly apps: readonly ShownApp[] }>(s, 'marathon', '/v2/apps')
+  s.disks.judge.request({ effect: 'delete', volumes: ALL_NAMES })
+  for (const { id } of found?.apps ?? [])
     if (!(await s.until(gone('marathon', `/v2/apps${id}?force=true`), REST_MS)))
       s.problem(`${id} stays`)
   for (const { name } of jobs)
@@ -147,6 +165,7 @@ async function end(
     s.problem(
       `nothing is wanted, and there are ${[...s.tasks.living].map(({ taskId }) => taskId).join()}`,
     )
+  await checkNoVolumes(s)
   for (const { address, processes } of agents)
     if (processes.alive > 0) s.problem(`${processes.alive} processes live on ${address}`)
   for (const server of s.servers) server.isOver = true

@@ -12,7 +12,11 @@ import { PATHS } from '../../../src/services/api/routes.ts'
 import { DEFAULT_SETTINGS } from '../../../src/services/state/settings.ts'
 import { Marathon } from '../../../src/services/marathon.ts'
 import { Cluster } from '../../../src/sim/cluster.ts'
+import { replacedByOperator } from '../../../src/sim/operator-faults.ts'
 import { Transcript } from '../../../src/sim/transcript.ts'
+import { DataPerson } from './data-people.ts'
+import { judgeDeployments } from './deployment-judge.ts'
+import { DiskWatch, ROLE } from './disk-watch.ts'
 import { FAULT_KINDS, type FaultKind, Faults } from './faults.ts'
 import { addSteadyJobs, JobPerson } from './job-people.ts'
 import { judgeKills } from './kill-judge.ts'
@@ -41,6 +45,8 @@ export interface SimulationReport {
   readonly schedulers: number
   readonly problems: readonly string[]
   readonly tasks: number
+  /** Starts on a volume that an earlier task has written. */
+  readonly resumed: number
   readonly writes: number
   readonly struck: ReadonlyMap<FaultKind, number>
   readonly virtualMs: number
@@ -67,6 +73,8 @@ export class Simulation {
   readonly chronos: SchedulerGroup
   readonly tasks: TaskWatch
   readonly runs: RunJudge
+  readonly disks: DiskWatch
+  readonly dataPerson: DataPerson
   readonly people: readonly ServicePerson[]
   readonly jobPeople: readonly JobPerson[]
   readonly faults: Faults
@@ -81,53 +89,66 @@ export class Simulation {
     const random = new SeededRandom([seed, 0x5e7])
     this.random = random
     this.#transcript = new Transcript(options.lines ?? 300)
-    const masterCount = random.next() < 0.5 ? 1 : 3
-    const count = random.next() < 0.3 ? 1 : 3
-    const group = addresses(0, 5050, masterCount) as [Address, ...Address[]]
+    const processes = (single: number) => (random.next() < single ? 1 : 3)
+    const group = addresses(0, 5050, processes(0.6)) as [Address, ...Address[]]
     const shared = {
       random,
       note: (text: string) => this.note(text),
       problem: (text: string) => this.problem(text),
     }
     this.runs = new RunJudge(() => this.tasks, shared.problem)
+    const nowMs = () => this.cluster.world.clock.now()
+    this.disks = new DiskWatch(nowMs, shared.note, shared.problem)
     this.tasks = new TaskWatch({
       ...shared,
-      nowMs: () => this.cluster.world.clock.now(),
+      nowMs,
       began: seen => {
         this.note(`${seen.taskId} begins on ${seen.host.address}`)
         if (seen.job !== undefined) this.runs.began(seen)
+        this.disks.began(seen)
       },
-      ended: ({ taskId, waitStatus, signals }) =>
-        this.note(`${taskId} ends: ${waitStatus} ${signals.join()}`),
+      ended: ({ taskId, waitStatus, signals }) => {
+        this.note(`${taskId} ends: ${waitStatus} ${signals.join()}`)
+        this.disks.judge.ended(taskId, nowMs())
+      },
     })
     this.cluster = new Cluster(seed, {
       ...(options.level && { log: this.#transcript.logger(options.level) }),
       masters: group,
+      // Encoding the messages within a process too is slow, so only some seeds do it.
+      isolate: random.next() < 0.2,
       program: this.tasks.program,
       launchMs: [0, 5, 200][random.integer(3)]!,
       onProblem: shared.problem,
-      onAgentShutdown: ({ address }, reason) =>
-        shared.problem(`agent ${address} was told to end: ${reason}`),
+      onAgentShutdown: (host, reason) => {
+        // The shutdown of an id that is marked gone may reach its successor at the same address.
+        const mayBeMeant = this.faults.markedGone.has(host.address)
+        if (!mayBeMeant || !replacedByOperator(this.cluster, host, reason))
+          shared.problem(`agent ${host.address} was told to end: ${reason}`)
+      },
     })
     const { world } = this.cluster
     this.#transcript.now = () => world.clock.now()
     this.#startMs = world.clock.now()
     this.masters = group.map(address => masterAt({ ...shared, world, address, group }, []))
     const master = group.join()
+    const commandOf = (taskId: string) => this.tasks.all.get(taskId)?.command
+    const mayBeStopped = (id: string) => this.people.some(person => person.mayBeStopped(id))
     this.marathon = new SchedulerGroup({
       ...{ ...shared, world, name: 'marathon', paths: PATHS },
-      addresses: addresses(3, 8080, count),
+      addresses: addresses(3, 8080, processes(0.4)),
       make: (store, _, end) => {
         const marathon = new Marathon({
           store,
           master,
           framework: { name: 'marathon', failover_timeout: 604_800 },
-          settings: DEFAULT_SETTINGS,
+          settings: { ...DEFAULT_SETTINGS, role: ROLE },
           about: { name: 'marathon', version: '1', flags: {} },
           ask: () => Promise.resolve({ status: 200 }),
           resign: end,
         })
         judgeKills(marathon, shared.problem)
+        judgeDeployments(marathon, { ...shared, commandOf, mayBeStopped })
         return marathon
       },
     })
@@ -135,23 +156,27 @@ export class Simulation {
     if (!parsed.ok) throw new Error(parsed.errors.join('\n'))
     this.chronos = new SchedulerGroup({
       ...{ ...shared, world, name: 'chronos', paths: CHRONOS_PATHS },
-      addresses: addresses(4, 4400, count),
+      addresses: addresses(4, 4400, processes(0.6)),
       make: store => new Chronos({ store, master, flags: parsed.values }),
       stored: this.runs.stored,
     })
-    const pauseMs = [seconds(2), seconds(10), seconds(40)][random.integer(3)]!
-    const person = { ...shared, world, pauseMs }
-    const services = { ...person, group: this.marathon }
+    const pauseMs = [seconds(3), seconds(10), seconds(40)][random.integer(3)]!
+    const person = { ...shared, clock: world.clock, pauseMs }
+    const services = { ...person, group: this.marathon, commandOf }
+    const dataPauseMs = [seconds(3), seconds(8)][random.integer(2)]!
+    this.dataPerson = new DataPerson({ ...services, pauseMs: dataPauseMs }, this.disks.judge)
     this.people = [
+      this.dataPerson,
       new ServicePerson(services, ['/web', '/api']),
       new ServicePerson(services, ['/shop/cart', '/shop/pay', '/shop/mail'], '/shop'),
     ]
     this.jobPeople = [new JobPerson({ ...person, group: this.chronos }, ['load', 'report'])]
-    const some = FAULT_KINDS.filter(() => random.next() < 0.3)
+    const some = FAULT_KINDS.filter(kind => random.next() < (kind === 'new agent id' ? 0.6 : 0.3))
     this.faults = new Faults({
       cluster: this.cluster,
       random,
       servers: this.servers,
+      masters: this.masters,
       kinds: options.kinds ?? some,
       note: shared.note,
     })
@@ -189,6 +214,7 @@ export class Simulation {
       schedulers: this.marathon.servers.length,
       problems: this.problems,
       tasks: this.tasks.all.size,
+      resumed: this.disks.judge.resumed,
       writes: this.marathon.store.writes + this.chronos.store.writes,
       struck: this.faults.struck,
       virtualMs: clock.now() - this.#startMs,
@@ -202,11 +228,11 @@ export class Simulation {
     const { clock } = cluster.world
     for (const server of this.servers) server.start()
     const agents = 2 + random.integer(4)
-    for (let i = 0; i < agents; i++) cluster.startAgent()
+    for (let i = 0; i < agents; i++) this.disks.watch(cluster.startAgent())
     void addSteadyJobs(this.chronos, ms => new Promise(go => void clock.delay(ms, go)))
     for (const person of [...this.people, ...this.jobPeople]) person.begin()
     const strikeMs = MEAN_STRIKE_MS[random.integer(MEAN_STRIKE_MS.length)]!
-    const rageMs = minutes(this.#o.minutes ?? 1 + random.next() * 4)
+    const rageMs = minutes(this.#o.minutes ?? 1 + random.next() ** 3 * 4)
     for (const endMs = clock.now() + rageMs; clock.now() < endMs && this.holds; ) {
       if (random.next() < STEP_MS / strikeMs)
         clock.delay(random.next() * STEP_MS, () => this.faults.strike())

@@ -1,6 +1,7 @@
 // Tasks as the machines see them, whatever schedulers, masters and agents say.
 
 import type { Runtime } from '../../../src/actors/runtime/runtime.ts'
+import type { PersistentVolume } from '../../../src/agent/containers/spec/persistent-volumes.ts'
 import type { LaunchSpec } from '../../../src/agent/containers/spec/processes.ts'
 import type { Random } from '../../../src/base/random.ts'
 import type { AgentHost } from '../../../src/sim/cluster.ts'
@@ -16,6 +17,7 @@ export interface Seen {
   readonly dueMs: number
   readonly attempt: number
   readonly command: string
+  readonly volumes: readonly PersistentVolume[]
   readonly host: AgentHost
   /** The agent process that has started it. */
   readonly agent: Runtime
@@ -44,7 +46,7 @@ export class TaskWatch {
   }
 
   /** For `ClusterOptions.program`. */
-  readonly program = (host: AgentHost, { argv, env }: LaunchSpec): VirtualProgram => {
+  readonly program = (host: AgentHost, { argv, env, volumes = [] }: LaunchSpec): VirtualProgram => {
     const { nowMs, problem, began, ended } = this.#o
     const taskId = env['MESOS_TASK_ID'] ?? ''
     const command = argv.at(-1) ?? ''
@@ -61,6 +63,7 @@ export class TaskWatch {
           dueMs: Number(env['CHRONOS_JOB_RUN_TIME'] ?? 0),
           attempt: Number(env['CHRONOS_JOB_RUN_ATTEMPT'] ?? 0),
           command,
+          volumes,
           host,
           agent: host.runtime,
           startedAtMs: nowMs(),
