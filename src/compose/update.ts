@@ -1,6 +1,6 @@
 // `deploy.update_config`: the order in which instances are replaced, and what happens on failure.
 
-import { MAX_FAILURES, ON_EVERY_AGENT } from '../services/model/app.ts'
+import { MAX_FAILURES, MIN_READY_SECONDS, ON_EVERY_AGENT } from '../services/model/app.ts'
 import type { Draft } from './draft.ts'
 import type { Field, Reader } from './fields.ts'
 import type { Notes } from './notes.ts'
@@ -47,7 +47,7 @@ export function updateLabels({ upgrade, instances = 1 }: Draft): Record<string, 
   return {
     ...(rollsBack && { [MAX_FAILURES]: String(tolerated) }),
     ...(monitorSeconds !== undefined && {
-      MARATHON_MIN_READY_SECONDS: String(Math.ceil(monitorSeconds)),
+      [MIN_READY_SECONDS]: String(Math.ceil(monitorSeconds)),
     }),
   }
 }

@@ -126,7 +126,7 @@ export const notesText = (path: string, { notes }: Converted): string =>
     })
     .join('')
 
-/** Rewrites a refusal of the scheduler so that it names lines of the file instead of app indexes. */
+/** Rewrites a refusal of the scheduler to name lines of the file instead of app indexes. */
 export function located(error: unknown, path: string, { origins = [] }: Converted): unknown {
   if (!(error instanceof UserError)) return error
   const message = error.message.replaceAll(

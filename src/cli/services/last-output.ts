@@ -10,7 +10,7 @@ import type { App } from './api.ts'
 const MAX_LINES = 10
 const MAX_BYTES = 4_096
 
-/** Lines to print, each stream below a heading. Never throws a `UserError`: the failure matters more. */
+/** Lines to print, each stream below a heading. If it cannot be read, a line says why. */
 export async function lastOutput(masters: Masters, app: App): Promise<readonly string[]> {
   const task = app.lastTaskFailure?.taskId
   if (task === undefined) return []

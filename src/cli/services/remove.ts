@@ -70,7 +70,7 @@ export const downCommand: Command<typeof flags> = {
     const server = await marathonOf(given)
     const present = await appsOf(server, group)
     const all = await volumesAt(server)
-    // A volume with an absolute name is not below the group: only a definition ties it to the stack.
+    // A volume with an absolute name is tied to the stack only by a definition.
     const last = present.size === 0 && (await pastVersions(server, group, present).next()).value
     const named = [...(last ? last.apps.values() : [])]
       .flatMap(volumeMountsOf)

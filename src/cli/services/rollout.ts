@@ -6,7 +6,7 @@ import { hasFailedSince, hasFailures, isReady, isUp, statusOf } from './status.t
 
 /** How long all instances must stay up. A broken program usually runs for a moment, too. */
 const STABLE_MS = seconds(5)
-/** After this time without a new failure, older ones that the scheduler still counts are ignored. */
+/** After this time without a new failure, older ones are ignored. */
 const RECOVERY_MS = seconds(15)
 const FAILING_TIMEOUT_MS = seconds(20)
 export const PROGRESS_TIMEOUT_MS = minutes(5)

@@ -1,4 +1,4 @@
-// A stack is the group that `mesos deploy` creates for a Compose file: its id and its earlier versions.
+// The id and the earlier versions of a stack: the group that `mesos deploy` creates for a file.
 
 import * as v from 'valibot'
 import { UserError } from '../../base/errors.ts'

@@ -49,7 +49,7 @@ export const outdatedVersions = (app: App): Status['versions'] =>
     .versions.filter(({ isCurrent, instances }) => !isCurrent && instances > 0)
     .toSorted((a, b) => (a.version < b.version ? -1 : 1))
 
-/** The wanted program, after the older ones that still run: `web:1 (2 running) → web:2 (0 running)`. */
+/** The programs that still run, and the wanted one: `web:1 (2 running) → web:2 (0 running)`. */
 export function programsOf(app: App): string {
   const wanted = programOf(app)
   const outdated = outdatedVersions(app)
