@@ -11,8 +11,9 @@ export interface HttpRequest {
   /** IP address of the caller, or of the last proxy before this process. */
   readonly clientIp?: string | undefined
   /**
-   * The body of a request of the type `application/recordio`, in pieces as they arrive; `body` is empty then. For one
-   * reader, who gets an error if the client disconnects before the end. The client has to wait while nobody reads.
+   * The body of a request of the type `application/recordio` or `application/x-tar`, in pieces as
+   * they arrive; `body` is empty then. For one reader, who gets an error if the client disconnects
+   * before the end. The client has to wait while nobody reads.
    */
   readonly pieces?: AsyncIterable<Uint8Array>
   /**

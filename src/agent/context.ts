@@ -20,14 +20,27 @@ import type { ContainerizerName } from './containers/spec/containerizer-names.ts
 import type { Environment } from './containers/spec/environment.ts'
 import type { Isolation } from './containers/spec/isolation.ts'
 import type { Processes } from './containers/spec/processes.ts'
+import type { VolumeUse } from './containers/spec/volume-use.ts'
 import type { Probes } from './executors/checks/probes.ts'
 import type { SandboxGc } from './gc/sandbox-gc.ts'
 import type { FileAttachments, SandboxFiles } from './machine/disk/sandbox-files.ts'
-import type { VolumeFiles } from './machine/disk/volume-files.ts'
+import type { MeasureDisk } from './machine/disk/sandbox-sizes.ts'
+import type { createArchive, extractArchive } from './machine/disk/volume-archive.ts'
+import type { VolumeFiles, VolumeLocation } from './machine/disk/volume-files.ts'
 import type { AgentState } from './state/agent-state.ts'
 import type { AgentMetrics } from './state/metrics.ts'
 import type { AgentSettings } from './state/settings.ts'
 import type { TaskStatusUpdateManager } from './state/task-status-update-manager.ts'
+
+/** Access to the data in persistent volumes. */
+export interface VolumeData {
+  readonly uses: VolumeUse
+  /** Throws a `UserError` if the data is not there. */
+  readonly find: (volume: VolumeLocation) => void
+  readonly measure: MeasureDisk
+  readonly archive: typeof createArchive
+  readonly extract: typeof extractArchive
+}
 
 /** The agent's interfaces to its machine: real in start.ts, virtual in the simulator. */
 export interface AgentWorld {
@@ -37,6 +50,8 @@ export interface AgentWorld {
   readonly files: SandboxFiles
   /** The directories of persistent volumes. Absent: tasks have no files. */
   readonly volumes?: VolumeFiles
+  /** Absent: the agent has no `/volumes` routes. */
+  readonly volumeData?: VolumeData
   /** Removes the sandboxes of ended executors. Absent: they are kept. */
   readonly gc?: SandboxGc
   /**

@@ -94,6 +94,7 @@ export function agentOptions(flags: AgentFlags, own: AgentProcess): AgentSetup {
     containerizers: containerizersOf(flags.containerizers),
     ...(flags.default_container_info && { defaultContainer: flags.default_container_info }),
     files: own.files,
+    ...(own.volumeData && { volumeData: own.volumeData }),
     ...(own.gc && { gc: own.gc }),
     ...(own.pruneImages && { pruneImages: own.pruneImages }),
     ...(own.listNetworks && { listNetworks: own.listNetworks }),

@@ -24,11 +24,14 @@ import { SandboxGc } from './gc/sandbox-gc.ts'
 import { SystemGarbageDisk } from './gc/system-garbage-disk.ts'
 import { AGENTS_ON_MACHINE, type Machine, partOf } from './machine/default-resources.ts'
 import { metaDir, metaTrashDir } from './machine/disk/meta-paths.ts'
+import { measureDisk } from './machine/disk/sandbox-sizes.ts'
 import { SystemDisk } from './machine/disk/system-checkpoint-disk.ts'
 import { SystemVolumes } from './machine/disk/system-volume-files.ts'
 import { SystemFiles } from './machine/disk/system-sandbox-files.ts'
 import { Trash } from './machine/disk/trash.ts'
 import { Upkeep } from './machine/disk/upkeep.ts'
+import { createArchive, extractArchive } from './machine/disk/volume-archive.ts'
+import { findProgram } from './machine/programs.ts'
 import { volumeAccess } from './machine/volume-access.ts'
 import { findGpus, type Gpus } from './machine/gpus.ts'
 import { isLasting } from './machine/own-files.ts'
@@ -94,6 +97,7 @@ export async function startAgent(options: StartAgentOptions): Promise<StartedAge
   )
   const volumes = new SystemVolumes(workDir, log)
   volumes.prepare(setup.resources)
+  await volumes.recover(setup.resources)
   const trash = new Trash({
     directory: metaTrashDir(workDir),
     rm: 'rm',
@@ -198,6 +202,14 @@ async function thisWorld(
     triesLaunches: true,
     probes: systemProbes(containers, flags.check_task_ports ? { log } : undefined),
     files: new SystemFiles(),
+    volumeData: {
+      uses: containerizing.volumes,
+      find: volume => volumeAccess.find(volume),
+      measure: paths =>
+        measureDisk(findProgram('du', '/volumes'), findProgram('nice', '/volumes'))(paths),
+      archive: createArchive,
+      extract: extractArchive,
+    },
     gc,
     ...(pruneImages && { pruneImages }),
     ...(isolation.has('network/cni') && {

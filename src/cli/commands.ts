@@ -239,8 +239,8 @@ export const TOPICS: Readonly<Record<string, Entries>> = {
       load: async () => (await import('./operator/reservations.ts')).unreserveCommand,
     },
     'volume list': {
-      summary: 'Persistent volumes, with their agents.',
-      load: async () => (await import('./operator/volumes.ts')).listCommand,
+      summary: 'Lists persistent volumes, with their agents, usage and services.',
+      load: async () => (await import('./volumes/list.ts')).listCommand,
     },
     'volume create': {
       summary: 'A volume of disk that is reserved for a role.',
@@ -248,7 +248,19 @@ export const TOPICS: Readonly<Record<string, Entries>> = {
     },
     'volume destroy': {
       summary: 'Destroys a volume with its data.',
-      load: async () => (await import('./operator/volumes.ts')).destroyCommand,
+      load: async () => (await import('./volumes/destroy.ts')).destroyCommand,
+    },
+    'volume backup': {
+      summary: 'Writes a volume as a tar archive.',
+      load: async () => (await import('./volumes/backup.ts')).backupCommand,
+    },
+    'volume restore': {
+      summary: 'Fills a volume from a tar archive, also on another agent.',
+      load: async () => (await import('./volumes/restore.ts')).restoreCommand,
+    },
+    'volume attach': {
+      summary: 'Gives a service a kept volume, or gives a volume another name.',
+      load: async () => (await import('./volumes/attach.ts')).attachCommand,
     },
     holdings: {
       summary: 'Reservations and volumes, and whether anybody is left who may use them.',

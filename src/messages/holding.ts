@@ -45,3 +45,9 @@ export const Holdings = message({
   ),
 })
 export type Holdings = v.InferOutput<typeof Holdings>
+
+/** An agent's answer to `GET /volumes`. `used_bytes` is absent if the data is missing. */
+export const VolumeUsage = message({
+  volumes: v.array(message({ id: text, role: text, used_bytes: optional(double) })),
+})
+export type VolumeUsage = v.InferOutput<typeof VolumeUsage>

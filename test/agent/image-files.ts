@@ -35,32 +35,35 @@ export interface Entry {
   readonly link?: string
   readonly data?: Buffer | string
   readonly mode?: number
+  readonly owner?: readonly [uid: number, gid: number]
 }
 
 /** A tar archive, header by header, with whatever it is told. */
 export function tarOf(entries: readonly Entry[]): Buffer {
-  const blocks = entries.flatMap(({ name, type = '0', link = '', data = '', mode = 0o755 }) => {
-    const bytes = Buffer.from(data)
-    const header = Buffer.alloc(512)
-    header.write(name, 0, 100)
-    const octal = (value: number, at: number, length: number): number =>
-      header.write(value.toString(8).padStart(length - 1, '0'), at)
-    octal(mode, 100, 8)
-    octal(0, 108, 8)
-    octal(0, 116, 8)
-    octal(bytes.length, 124, 12)
-    octal(0, 136, 12)
-    header.write(type, 156)
-    header.write(link, 157, 100)
-    header.write('ustar\x0000', 257)
-    header.fill(' ', 148, 156)
-    octal(
-      header.reduce((sum, byte) => sum + byte, 0),
-      148,
-      7,
-    )
-    return [header, bytes, Buffer.alloc((512 - (bytes.length % 512)) % 512)]
-  })
+  const blocks = entries.flatMap(
+    ({ name, type = '0', link = '', data = '', mode = 0o755, owner }) => {
+      const bytes = Buffer.from(data)
+      const header = Buffer.alloc(512)
+      header.write(name, 0, 100)
+      const octal = (value: number, at: number, length: number): number =>
+        header.write(value.toString(8).padStart(length - 1, '0'), at)
+      octal(mode, 100, 8)
+      octal(owner?.[0] ?? 0, 108, 8)
+      octal(owner?.[1] ?? 0, 116, 8)
+      octal(bytes.length, 124, 12)
+      octal(0, 136, 12)
+      header.write(type, 156)
+      header.write(link, 157, 100)
+      header.write('ustar\x0000', 257)
+      header.fill(' ', 148, 156)
+      octal(
+        header.reduce((sum, byte) => sum + byte, 0),
+        148,
+        7,
+      )
+      return [header, bytes, Buffer.alloc((512 - (bytes.length % 512)) % 512)]
+    },
+  )
   return Buffer.concat([...blocks, Buffer.alloc(1024)])
 }
 

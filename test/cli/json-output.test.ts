@@ -8,7 +8,7 @@ import { holdingsCommand } from '../../src/cli/operator/holdings.ts'
 import * as maintenance from '../../src/cli/operator/maintenance.ts'
 import { rolesCommand } from '../../src/cli/operator/roles.ts'
 import { weightCommand } from '../../src/cli/operator/sharing.ts'
-import * as volumes from '../../src/cli/operator/volumes.ts'
+import * as volumes from '../../src/cli/volumes/list.ts'
 import { COMMANDS } from '../../src/cli/commands.ts'
 import { JsonLines } from '../../src/cli/desk/json-lines.ts'
 import { stateCommand } from '../../src/cli/desk/state.ts'
@@ -115,7 +115,7 @@ t.test('all commands take --json but those that pass on bytes, or print a progra
   for (const [name, { load }] of Object.entries(COMMANDS)) {
     if (!('json' in (await load()).flags)) without.push(name)
   }
-  t.strictSame(without, ['task exec', 'task attach', 'cat', 'completion'])
+  t.strictSame(without, ['task exec', 'task attach', 'cat', 'volume backup', 'completion'])
 })
 
 t.test('what was done, for programs', async t => {

@@ -127,64 +127,37 @@ t.test('resources are reserved and given free as they are named', async t => {
   t.match(await master.run(reserveCommand, 'host', 'a b', 'cpus'), [/role/i, /'cpus'/])
 })
 
-t.test(
-  'a volume is made where there is room, and only the one that is meant is destroyed',
-  async t => {
-    const disk = (id: string) =>
-      reserved('disk', 10, {
-        disk: { persistence: { id }, volume: { container_path: id, mode: 'RW' } },
-      })
-    const eng = [reserved('disk', 1024), disk('db-1'), disk('db-2')]
-    const holdings = [
-      held('eng', { volume: 'db-1', amounts: { disk: 10 }, in_use: true, frameworks: FRAMEWORKS }),
-      held('eng', { volume: 'db-2' }),
-      held('eng', { volume: 'db-2', hostname: 'host-8', agent_id: 'M-S2' }),
-      held('eng'),
-    ]
-    const master = await answeringMaster(t, {
-      '/slaves': { slaves: [{ ...SLAVE, reserved_resources_full: { eng } }] },
-      '/holdings': { holdings, giving_back: [] },
+t.test('a volume is made where there is room', async t => {
+  const disk = (id: string) =>
+    reserved('disk', 10, {
+      disk: { persistence: { id }, volume: { container_path: id, mode: 'RW' } },
     })
-    t.equal(
-      await master.run(volumes.listCommand),
-      `VOLUME  AGENT   ROLE  SIZE MB  IN USE  FOR
-db-1    host-7  eng   10       yes     mariadb
-db-2    host-7  eng   5        no      nobody
-db-2    host-8  eng   5        no      nobody
-`,
-    )
-    await master.run(volumes.createCommand, 'host', 'eng', 'new', '1GB')
-    await master.run(volumes.createCommand, 'host', 'eng', 'new', '1GB', '--path=data')
-    await t.rejects(master.run(volumes.createCommand, 'host', 'eng', 'new', '1025MB'), {
-      message: "host-7 has no 1025MB of disk reserved for 'eng'.",
-      hint: 'To reserve it: mesos reserve host-7 eng disk:1025',
-    })
-    t.match(await master.run(volumes.createCommand, 'host', 'eng', 'new', 'much'), [/much/])
-    await t.rejects(master.run(volumes.destroyCommand, 'db-2', '--yes'), { message: /may mean 2/ })
-    await t.rejects(master.run(volumes.destroyCommand, 'db-1'), { message: /nobody can be asked/ })
-    await t.rejects(master.run(volumes.destroyCommand, 'x', '--yes'), { message: /no volume 'x'/ })
-    await master.run(volumes.destroyCommand, 'db-1', '--yes')
-    await master.run(volumes.destroyCommand, 'host-7/db-2', '--yes')
-    const agent_id = { value: 'M-S1' }
-    const create = (container_path: string) => ({
-      type: 'CREATE_VOLUMES',
-      create_volumes: {
-        agent_id,
-        volumes: [
-          {
-            ...plain(reserved('disk', 1024)),
-            disk: { persistence: { id: 'new' }, volume: { container_path, mode: 'RW' } },
-          },
-        ],
-      },
-    })
-    const destroy = (id: string) => ({
-      type: 'DESTROY_VOLUMES',
-      destroy_volumes: { agent_id, volumes: [plain(disk(id))] },
-    })
-    t.strictSame(master.calls, [create('new'), create('data'), destroy('db-1'), destroy('db-2')])
-  },
-)
+  const eng = [reserved('disk', 1024), disk('db-1'), disk('db-2')]
+  const master = await answeringMaster(t, {
+    '/slaves': { slaves: [{ ...SLAVE, reserved_resources_full: { eng } }] },
+  })
+  await master.run(volumes.createCommand, 'host', 'eng', 'new', '1GB')
+  await master.run(volumes.createCommand, 'host', 'eng', 'new', '1GB', '--path=data')
+  await t.rejects(master.run(volumes.createCommand, 'host', 'eng', 'new', '1025MB'), {
+    message: "host-7 has no 1025MB of disk reserved for 'eng'.",
+    hint: 'To reserve it: mesos reserve host-7 eng disk:1025',
+  })
+  t.match(await master.run(volumes.createCommand, 'host', 'eng', 'new', 'much'), [/much/])
+  const agent_id = { value: 'M-S1' }
+  const create = (container_path: string) => ({
+    type: 'CREATE_VOLUMES',
+    create_volumes: {
+      agent_id,
+      volumes: [
+        {
+          ...plain(reserved('disk', 1024)),
+          disk: { persistence: { id: 'new' }, volume: { container_path, mode: 'RW' } },
+        },
+      ],
+    },
+  })
+  t.strictSame(master.calls, [create('new'), create('data')])
+})
 
 t.test('maintenance is planned for the hosts that are meant, and other plans stay', async t => {
   const unavailability = { start: { nanoseconds: 1e18 } }

@@ -24,7 +24,8 @@ import { machineMeant, withoutMachines } from '../../src/cli/operator/machines.t
 import { resolveCommand } from '../../src/cli/operator/resolve.ts'
 import { drainCommand } from '../../src/cli/operator/service.ts'
 import { quotaCommand, weightCommand } from '../../src/cli/operator/sharing.ts'
-import { createCommand, destroyCommand } from '../../src/cli/operator/volumes.ts'
+import { createCommand } from '../../src/cli/operator/volumes.ts'
+import { destroyCommand } from '../../src/cli/volumes/destroy.ts'
 import { whyCommand } from '../../src/cli/operator/why.ts'
 import { serve } from '../agent/web-servers.ts'
 import { Refused } from './answering-master.ts'
@@ -52,6 +53,9 @@ t.test('each command says which arguments it cannot do without', async t => {
     ['unreserve', 'AGENT', 'ROLE'],
     ['volume create', 'AGENT', 'ROLE', 'ID', 'SIZE'],
     ['volume destroy', 'VOLUME'],
+    ['volume backup', 'VOLUME'],
+    ['volume restore', 'VOLUME'],
+    ['volume attach', 'VOLUME'],
     ['give-back', 'ROLE'],
     ['scp', 'DIRECTORY'],
     ['completion', 'SHELL'],
@@ -86,28 +90,36 @@ const disk = {
   reservations: [{ type: 'DYNAMIC', role: 'eng' }],
 }
 
-const master = (t: Test, script: Script = {}) =>
-  scripted(t, ['master'], {
+const master = (t: Test, script: Script = {}) => {
+  const holdings = { holdings: [held('db'), held('db-old')], giving_back: [] }
+  let isDestroyed = false
+  return scripted(t, ['master'], {
+    'GET /operations': () => ((isDestroyed = true), { operations: [] }),
     'GET /leader': { leading: true },
     'GET /master/health': '',
     'GET /slaves': { slaves: [{ ...SLAVE, reserved_resources_full: { eng: [disk] } }] },
-    'GET /holdings': { holdings: [held('db'), held('db-old')], giving_back: [] },
+    'GET /holdings': () => {
+      const answer = isDestroyed ? { ...holdings, holdings: [] } : holdings
+      isDestroyed = false
+      return answer
+    },
     'GET /frameworks': {
       frameworks: [
-        { id: 'F0', name: 'other' },
-        { id: 'F1', name: 'web', tasks: [{}] },
+        { id: 'F0', name: 'other', active: true },
+        { id: 'F1', name: 'web', active: true, tasks: [{}] },
       ],
     },
     'POST /api/v1': '',
     ...script,
   })
+}
 
 t.test('nothing is destroyed if a person says no', async t => {
   const { told, changes, address } = await master(t)
   for (const [command, said, what] of [
     [goneCommand, 'M-S9', `marks agent M-S9 of the master ${address} gone`],
     [teardownCommand, 'web', `ends framework 'web' (F1) and its task at ${address}`],
-    [destroyCommand, 'old', "destroys volume 'db-old' on host"],
+    [destroyCommand, 'db-old', "destroys volume 'db-old' on host"],
   ] as const) {
     answerWith(t, 'n')
     t.match(await told(command, said), { status: 1, out: /^$/, err: `This ${what}` })
@@ -129,7 +141,7 @@ t.test('volumes are made in the name of the caller, and told to people and progr
     printed(jsonLines({ ...about, volume: 'new', size_mb: 2 })),
   )
   t.strictSame(
-    await told(destroyCommand, 'old', '--yes'),
+    await told(destroyCommand, 'db-old', '--yes'),
     printed("Volume 'db-old' on host is destroyed.\n"),
   )
   t.strictSame(

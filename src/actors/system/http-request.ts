@@ -12,8 +12,8 @@ const zlib = () => import('node:zlib')
 const MAX_BODY_BYTES = 16 * 1024 * 1024
 /** How long a client may take to send the body of a request that is no stream. */
 const REQUEST_LIMIT_MS = 120_000
-/** The type of a stream of records (Mesos' docs/recordio.md). It may go on for any time. */
-const STREAM = /^application\/recordio\b/i
+/** Streams of records (Mesos' docs/recordio.md) and tar archives have no limit of size or time. */
+const STREAM = /^application\/(recordio|x-tar)\b/i
 const NO_BYTES = new Uint8Array()
 
 const TOO_SLOW = text(408, 'The request did not come in time.\n')

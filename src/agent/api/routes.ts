@@ -9,6 +9,7 @@ import { executorApi } from './executor-api.ts'
 import { containersResponse, pendingLaunches, statisticsResponse } from './monitor.ts'
 import { type ProcessFacts, providerApi } from './reading-calls.ts'
 import { stateResponse } from './state-json.ts'
+import { addVolumeRoutes } from './volume-routes.ts'
 
 const LONGEST_WAIT_MS = 500
 
@@ -48,6 +49,7 @@ export function addRoutes(a: AgentContext, facts: ProcessFacts, containers: Cont
   actor.route('/containerizer/debug', 'Containers that are being launched', () =>
     json({ pending: pendingLaunches(state) }),
   )
+  if (options.volumeData) addVolumeRoutes(a, options.volumeData)
   const api = new AgentApi(a, facts, containers)
   actor.route(
     '/api/v1',

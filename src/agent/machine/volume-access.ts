@@ -3,11 +3,17 @@
 
 import { chownSync, mkdirSync, statSync, symlinkSync } from 'node:fs'
 import type { Account } from './accounts.ts'
+import { fillVolume, isEmptyVolume } from './disk/fill-volume.ts'
 import { requireData } from './disk/system-volume-files.ts'
+import type { VolumeLocation } from './disk/volume-files.ts'
 
 export interface VolumeAccess {
   /** Throws a `UserError` if the data is not there: the container would write to another disk, or find an empty directory. */
-  find(volume: { readonly id: string; readonly path: string; readonly isWholeDisk: boolean }): void
+  find(volume: VolumeLocation): void
+  /** Whether the volume is empty, and the agent may create files of any owner. */
+  canSeed(volume: VolumeLocation): Promise<boolean>
+  readonly fill: typeof fillVolume
+  isOwnedByRoot(path: string): boolean
   /** Makes an account the owner of a volume's directory. What is in it stays as it is. */
   give(path: string, account: Account): void
   /**
@@ -19,6 +25,9 @@ export interface VolumeAccess {
 
 export const volumeAccess: VolumeAccess = {
   find: ({ id, path, isWholeDisk }) => requireData(id, path, isWholeDisk),
+  canSeed: async volume => process.geteuid?.() === 0 && (await isEmptyVolume(volume)),
+  fill: fillVolume,
+  isOwnedByRoot: path => statSync(path).uid === 0,
   give: (path, { uid, gid }) => chownSync(path, uid, gid),
   link: (sandbox, at, path, owner) => {
     const directories = at.split('/').slice(0, -1)

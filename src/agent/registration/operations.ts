@@ -63,6 +63,8 @@ async function perform(a: AgentContext, message: ApplyOperation): Promise<string
   const used = volumesByPath(usedResources(state), options.workDir)
   const inUse = gone.find(([path]) => used.has(path))
   if (inUse) return `The volume '${inUse[1].disk!.persistence!.id}' is used by a task`
+  const locked = gone.find(([path]) => options.volumeData?.uses.isLocked(path))
+  if (locked) return `The volume '${locked[1].disk!.persistence!.id}' is being filled`
   const operation = recordOf(a, message, { state: 'OPERATION_FINISHED' })
   try {
     // A new volume must not contain the data of a destroyed one.

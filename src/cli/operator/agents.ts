@@ -12,10 +12,12 @@ import { answerOf } from '../client/http-answer.ts'
 import { listed } from '../client/listed.ts'
 import { agentMeant } from '../client/meant.ts'
 import { tellMaster } from '../client/operator-call.ts'
+import { servicesFlags } from '../client/scheduler.ts'
 import { isSure, yesFlag } from '../shell/confirm.ts'
 import type { Command } from '../shell/main.ts'
 import { jsonFlag, objectText, oneLineFlag, show } from '../shell/output.ts'
 import { clean, table } from '../shell/table.ts'
+import { inventoryOf, labelOf, serviceOf, type Volume } from '../volumes/inventory.ts'
 
 const listFlags = defineFlags({
   ...clientFlags,
@@ -96,7 +98,7 @@ export const inspectCommand: Command<typeof inspectFlags> = {
   },
 }
 
-const goneFlags = defineFlags({ ...clientFlags, ...yesFlag, ...jsonFlag })
+const goneFlags = defineFlags({ ...servicesFlags, ...yesFlag, ...jsonFlag })
 
 export const goneCommand: Command<typeof goneFlags> = {
   name: 'mesos agent gone',
@@ -108,8 +110,14 @@ export const goneCommand: Command<typeof goneFlags> = {
   run: async (given, { positional: [said = ''] }) => {
     const leader = await leaderOf(given)
     const { id, hostname } = await agentMeant(leader, said)
+    const notice = await inventoryOf(given).then(
+      ({ volumes }) => volumesNotice(volumes.filter(({ agentId }) => agentId === id)),
+      // An old master does not list volumes.
+      () => "The agent's volumes are unknown.\n",
+    )
+    process.stderr.write(notice)
     const name = hostname === undefined ? id : `'${hostname}' (${id})`
-    const what = `marks agent ${name} of the master ${leader.address} gone for ever, with its tasks, reservations and volumes`
+    const what = `marks agent ${name} of the master ${leader.address} gone for ever: its tasks end, and its reservations and volumes are no longer offered. No data is deleted`
     if (!(await isSure(given, what))) return 1
     const agent_id = { value: id }
     await tellMaster(given, { type: 'MARK_AGENT_GONE', mark_agent_gone: { agent_id } })
@@ -117,4 +125,22 @@ export const goneCommand: Command<typeof goneFlags> = {
     show(given.json, done, () => `Agent ${clean(name)} is gone.\n`)
     return 0
   },
+}
+
+function volumesNotice(volumes: readonly Volume[]): string {
+  if (volumes.length === 0) return ''
+  const lines = volumes.map(volume => {
+    const service = serviceOf(volume)
+    return `  ${labelOf(volume)}${service ? `, of service ${service}` : ''}`
+  })
+  return [
+    'The agent has these persistent volumes:',
+    ...lines,
+    'Their data is not deleted. A service that uses one waits until one of these happens:',
+    '  - an agent starts in the same work directory, and offers the volume again',
+    "  - a backup is restored: 'mesos volume restore VOLUME FILE --agent=HOST'",
+    "  - the volume is given up, and the service starts empty: 'mesos volume destroy VOLUME --force'",
+  ]
+    .map(line => `${clean(line)}\n`)
+    .join('')
 }

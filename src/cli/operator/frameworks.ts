@@ -122,7 +122,7 @@ export const teardownCommand: Command<typeof teardownFlags> = {
     }
     const { length } = (await whole(leader, id)).tasks
     const tasks = length === 0 ? '' : length === 1 ? ' and its task' : ` and its ${length} tasks`
-    const what = `ends framework '${name}' (${id})${tasks} at ${leader.address} for ever`
+    const what = `ends framework '${name}' (${id})${tasks} at ${leader.address} for ever; its reservations and volumes stay`
     if (!(await isSure(given, what))) return 1
     await tellMaster(given, { type: 'TEARDOWN', teardown: { framework_id: { value: id } } })
     const done = { framework_id: id, name, state: 'completed' }

@@ -1,19 +1,18 @@
 // mesos reserve and unreserve.
 
-import * as v from 'valibot'
 import { UserError } from '../../base/errors.ts'
 import { defineFlags } from '../../base/flags.ts'
 import { problemWith } from '../../base/flag.ts'
-import { Resource } from '../../messages/resource.ts'
+import type { Resource } from '../../messages/resource.ts'
 import { stateResources } from '../../resources/format.ts'
 import { parseResourceList } from '../../resources/parse.ts'
 import { Resources } from '../../resources/resources.ts'
 import { validateRole } from '../../resources/roles.ts'
-import { leaderOf, type Server } from '../client/caller.ts'
+import { leaderOf } from '../client/caller.ts'
 import { AGENT, clientFlags } from '../client/client-flags.ts'
-import { readFromMaster } from '../client/http-answer.ts'
 import { agentMeant } from '../client/meant.ts'
 import { tellMaster } from '../client/operator-call.ts'
+import { reservedAt, unreserved } from '../client/reserved-at.ts'
 import { amountsText } from '../shell/amounts.ts'
 import type { Command } from '../shell/main.ts'
 import { jsonFlag, show } from '../shell/output.ts'
@@ -111,33 +110,4 @@ export const unreserveCommand: Command<typeof flags> = {
 function textOf(resources: readonly Resource[]): string {
   const amounts = Object.entries(stateResources(Resources.of(resources)))
   return amountsText(Object.fromEntries(amounts.filter(([, amount]) => amount !== 0)))
-}
-
-/** A resource without its reservations, in both the old and the new format. */
-function unreserved(resource: Resource): Resource {
-  const { role: _, reservation: _2, reservations: _3, ...rest } = resource
-  return rest
-}
-
-const Reserved = v.object({
-  slaves: v.array(
-    v.object({
-      id: v.string(),
-      reserved_resources_full: v.optional(v.record(v.string(), v.array(Resource)), {}),
-    }),
-  ),
-})
-
-/** Resources that an agent has reserved for a role, including volumes. */
-export async function reservedAt(
-  leader: Server,
-  id: string,
-  role: string,
-): Promise<readonly Resource[]> {
-  const path = `/slaves?slave_id=${encodeURIComponent(id)}`
-  const [agent] = (await readFromMaster(leader, path, Reserved)).slaves
-  return (agent?.reserved_resources_full[role] ?? []).map(resource => ({
-    ...unreserved(resource),
-    reservations: resource.reservations ?? [],
-  }))
 }

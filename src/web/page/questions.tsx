@@ -125,7 +125,7 @@ export const markingGone = ({ id, host, tasks, isAway }: AgentMeant): Question =
     <>
       <p>
         <strong>{host}</strong> never comes back under this id, and its reservations and volumes are
-        lost to the cluster.{' '}
+        no longer offered. Their data is not deleted.{' '}
         {tasks === 0
           ? isAway
             ? 'The master knows of no task there.'

@@ -143,7 +143,7 @@ t.test('the questions about an agent count its tasks, and know whether it is awa
   const gone = async (state: AgentState, tasks: number) => {
     const { asks, isFinal, sends } = await asked('Mark gone', state, tasks)
     t.strictSame([isFinal, sends], [true, call('MARK_AGENT_GONE')])
-    return asks!.split('lost to the cluster. ')[1]
+    return asks!.split('Their data is not deleted. ')[1]
   }
   t.equal(await gone('active', 0), `It runs no task. ${ends('')} ${final}`)
   t.equal(

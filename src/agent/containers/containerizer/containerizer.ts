@@ -11,6 +11,7 @@ import type { Logger } from '../../../base/log.ts'
 import type { Image } from '../../../messages/volume.ts'
 import type { Account, Accounts } from '../../machine/accounts.ts'
 import { machinePaths } from '../../machine/disk/machine-paths.ts'
+import { copyDirectory } from '../images/copy-directory.ts'
 import type { ImageProvisioner } from '../images/provisioner.ts'
 import type { Isolator } from '../isolators/isolator.ts'
 import { runAs } from '../isolators/privileges.ts'
@@ -33,7 +34,7 @@ import type {
 } from '../spec/processes.ts'
 import type { Input, WindowSize } from '../spec/program-io.ts'
 import type { ContainerStatistics } from '../spec/usage.ts'
-import type { Sight, VolumeUse } from '../spec/volume-use.ts'
+import type { CopyFromImage, Sight, VolumeUse } from '../spec/volume-use.ts'
 import { persistentMounts } from '../spec/volumes.ts'
 import { type Enterable, Entering, type EnteringOptions } from './entering.ts'
 import { amountsInside, endWith, type Host, isLeftToHost } from './host-container.ts'
@@ -136,6 +137,7 @@ export class Containerizer implements Processes {
       if (stop.aborted) throw notWanted()
       const image = spec.container?.mesos?.image
       const provisioned = image ? await this.#provisioned(config, image) : config
+      if (spec.volumes ?? spec.parent?.volumes) await this.#seedVolumes(spec, provisioned, stop)
       launcher.prepare?.(spec)
       this.#addVolumes(provisioned, plan)
       for (const isolator of isolators) {
@@ -149,6 +151,16 @@ export class Containerizer implements Processes {
       await this.#clear(spec.containerId)
       throw error
     }
+  }
+
+  async #seedVolumes(spec: LaunchSpec, config: ContainerConfig, stop: AbortSignal): Promise<void> {
+    const { account, rootfs, overlay } = config
+    const copy: CopyFromImage | undefined =
+      rootfs === undefined
+        ? undefined
+        : (path, target) => copyDirectory({ rootfs, overlay }, path, target)
+    await this.#o.volumes.seed(spec, account, copy)
+    if (stop.aborted) throw notWanted()
   }
 
   #addVolumes(config: ContainerConfig, plan: LaunchPlan): void {

@@ -1,6 +1,6 @@
 // Runs containers of type DOCKER by the docker command, and passes all others on to the inner containerizer.
 //
-//   launch    pull ─▶ record ─▶ docker create ─▶ docker start --attach ─▶ inspect, until it has started
+//   launch    pull ─▶ seed volumes ─▶ record ─▶ docker create ─▶ docker start --attach ─▶ inspect, until it has started
 //   end       the attached command ends ─▶ inspect: exit status, out of memory ─▶ removed after a while
 //
 // The attached command, `docker start --attach`, writes the container's output to the sandbox. The inner containerizer runs it under the
@@ -27,6 +27,7 @@ import type {
   LaunchSpec,
   Processes,
 } from '../spec/processes.ts'
+import { copyDirectory } from './copy-directory.ts'
 import { type DockerCgroups, membersOf, startOf } from './docker-cgroups.ts'
 import { CLIENT_RESOURCES, type DockerCommand } from './docker-command.ts'
 import { DockerExecs } from './docker-exec.ts'
@@ -93,6 +94,7 @@ export class DockerContainerizer implements Processes {
       await this.#o.pulls.have(image, force_pull_image, abort.signal)
       this.#check(abort.signal)
       this.#o.volumes.begin(spec, undefined, 'mounts')
+      if (spec.volumes) await this.#seedVolumes(spec, image, abort.signal)
       records.add(id)
       await this.#create(spec)
       this.#check(abort.signal)
@@ -121,6 +123,15 @@ export class DockerContainerizer implements Processes {
   #check(signal: AbortSignal): void {
     if (signal.aborted) throw new UserError('unavailable', 'It is not wanted any more.')
     if (this.#isClosed) throw new UserError('unavailable', 'The agent ends.')
+  }
+
+  async #seedVolumes(spec: LaunchSpec, image: string, signal: AbortSignal): Promise<void> {
+    const { docker, removals, settings, volumes } = this.#o
+    const { containerId } = spec
+    const removeLater = (name: string): void => removals.add(name)
+    const source = { docker, token: settings.token, containerId, image, signal, removeLater }
+    await volumes.seed(spec, undefined, (path, target) => copyDirectory(source, path, target))
+    this.#check(signal)
   }
 
   async #create(spec: LaunchSpec): Promise<void> {

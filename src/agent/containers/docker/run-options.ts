@@ -215,7 +215,7 @@ const below = (directory: string, path: string): string =>
   path.startsWith('/') ? path : `${directory}/${path}`
 
 /** One record of comma-separated values for `--mount`. A sandbox's path contains task ids, which may have commas and quotes. */
-function csv(fields: readonly string[]): string {
+export function csv(fields: readonly string[]): string {
   return fields
     .map(field => (/[",]/.test(field) ? `"${field.replaceAll('"', '""')}"` : field))
     .join(',')

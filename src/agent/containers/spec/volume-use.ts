@@ -1,37 +1,127 @@
-// Which containers use which persistent volumes. A volume is owned by the account of the container that uses it. A shared volume is owned
-// by the first container's account, as in Mesos.
+// Tracks which containers use which persistent volumes, and prepares a volume for its first user.
+// As in Mesos, the volume is given to that container's account. As in Docker, an empty volume that
+// is mounted into an image is seeded with the image's files, owner and mode.
 
+import { messageOf, UserError } from '../../../base/errors.ts'
 import type { Account } from '../../machine/accounts.ts'
+import type { VolumeLocation } from '../../machine/disk/volume-files.ts'
 import type { VolumeAccess } from '../../machine/volume-access.ts'
 import { normal } from './mount.ts'
 import type { PersistentVolume } from './persistent-volumes.ts'
 import type { LaunchSpec } from './processes.ts'
-import { refused } from './volumes.ts'
+import { imagePaths, refused } from './volumes.ts'
 
 /** How containers see their volumes: by mounts of their own, or by links in their sandboxes. */
 export type Sight = 'mounts' | 'links'
 
+/** Copies a directory of the container's image, if it has one at `path`, into `target`. */
+export type CopyFromImage = (path: string, target: string) => Promise<void>
+
+/** A volume is seeded only while none of its containers may have mounted it. */
+type Stage = 'waiting' | 'mounted'
+
+const volumesOf = ({ volumes = [], parent }: LaunchSpec): readonly PersistentVolume[] => [
+  ...volumes,
+  ...(parent?.volumes ?? []),
+]
+
 export class VolumeUse {
   readonly #access: VolumeAccess
-  /** Ids of containers, by the path of the volume that they use. */
-  readonly #users = new Map<string, Set<string>>()
+  /** By a volume's path: the ids of the containers that use it. */
+  readonly #users = new Map<string, Map<string, Stage>>()
+  /** Volumes that are being filled, by path. The promises never reject. */
+  readonly #locks = new Map<string, Promise<unknown>>()
+  readonly #generations = new Map<string, number>()
 
   constructor(access: VolumeAccess) {
     this.#access = access
   }
 
   /**
-   * To be called before the sandbox is given to the container's account. Throws a `UserError` if a volume cannot be used; then `end` has to
-   * be called as well.
+   * To be called before the sandbox is given to the container's account, and followed by `seed`.
+   * Throws a `UserError` if a volume cannot be used; then `end` has to be called as well.
    */
   begin(spec: LaunchSpec, account: Account | undefined, sight: Sight): void {
-    const { containerId, cwd, volumes = [], parent } = spec
-    for (const volume of [...volumes, ...(parent?.volumes ?? [])]) {
+    const { containerId, cwd, volumes = [] } = spec
+    for (const volume of volumesOf(spec)) {
+      // A lock with users is a seeding, for which `seed` waits. Otherwise it is a restore.
+      if (!this.isUsed(volume.path)) this.#requireUnlocked(volume)
       this.#access.find(volume)
-      if (account && !this.#users.has(volume.path)) this.#access.give(volume.path, account)
-      this.#add(containerId, volume)
+      const isGiven = account && !this.isUsed(volume.path) && imagePaths(spec, volume).length === 0
+      if (isGiven) this.#access.give(volume.path, account)
+      this.#add(containerId, volume, 'waiting')
     }
     if (sight === 'links') for (const volume of volumes) this.#link(cwd, volume, account)
+  }
+
+  /** Seeds the container's empty volumes. `copy` is undefined if the container has no image. */
+  async seed(spec: LaunchSpec, account: Account | undefined, copy?: CopyFromImage): Promise<void> {
+    for (const volume of volumesOf(spec)) {
+      const { path } = volume
+      while (this.#locks.has(path)) await this.#locks.get(path)
+      const isFirst = ![...(this.#users.get(path)?.values() ?? [])].includes('mounted')
+      const paths = imagePaths(spec, volume)
+      if (copy && isFirst && paths.length > 0) {
+        await this.#locked(path, () => this.#seed(volume, paths, account, copy))
+      }
+      this.#add(spec.containerId, volume, 'mounted')
+    }
+  }
+
+  async #seed(
+    volume: PersistentVolume,
+    paths: readonly string[],
+    account: Account | undefined,
+    copy: CopyFromImage,
+  ): Promise<void> {
+    for (const path of paths) {
+      try {
+        if (volume.isReadOnly || !(await this.#access.canSeed(volume))) break
+        await this.#access.fill(volume, target => copy(path, target))
+      } catch (error) {
+        const why = `the image's ${path} could not be copied to the persistent volume '${volume.id}': ${messageOf(error)}`
+        throw new UserError('internal', why, { cause: error })
+      }
+    }
+    // An owner that the image or a task chose stays. Root needs no ownership to write.
+    if (account && this.#access.isOwnedByRoot(volume.path)) this.#access.give(volume.path, account)
+  }
+
+  /** Fills an empty volume that is neither used nor locked. Launches with it fail meanwhile. */
+  fill(volume: VolumeLocation, write: (directory: string) => Promise<void>): Promise<void> {
+    return this.#locked(volume.path, () => this.#access.fill(volume, write))
+  }
+
+  #locked(path: string, work: () => Promise<void>): Promise<void> {
+    this.#touch(path)
+    const done = work().finally(() => this.#locks.delete(path))
+    this.#locks.set(
+      path,
+      done.catch(() => {}),
+    )
+    return done
+  }
+
+  #requireUnlocked({ id, path }: PersistentVolume): void {
+    if (!this.isLocked(path)) return
+    throw new UserError('conflict', `the persistent volume '${id}' is being filled; retry later`)
+  }
+
+  isLocked(path: string): boolean {
+    return this.#locks.has(path)
+  }
+
+  isUsed(path: string): boolean {
+    return this.#users.has(path)
+  }
+
+  /** Changes whenever somebody begins to use or fill the volume. */
+  generation(path: string): number {
+    return this.#generations.get(path) ?? 0
+  }
+
+  #touch(path: string): void {
+    this.#generations.set(path, this.generation(path) + 1)
   }
 
   #link(sandbox: string, volume: PersistentVolume, account: Account | undefined): void {
@@ -69,6 +159,7 @@ export class VolumeUse {
   /** Notes that a running container uses these volumes, which it is going to mount. */
   use(containerId: string, volumes: readonly PersistentVolume[], owner?: Account): void {
     for (const volume of volumes) {
+      this.#requireUnlocked(volume)
       this.#access.find(volume)
       if (owner && !this.#users.has(volume.path)) this.#access.give(volume.path, owner)
       this.#add(containerId, volume)
@@ -80,9 +171,10 @@ export class VolumeUse {
     for (const volume of volumes) this.#add(containerId, volume)
   }
 
-  #add(containerId: string, { path }: PersistentVolume): void {
-    const users = this.#users.get(path) ?? new Set()
-    this.#users.set(path, users.add(containerId))
+  #add(containerId: string, { path }: PersistentVolume, stage: Stage = 'mounted'): void {
+    const users = this.#users.get(path) ?? new Map<string, Stage>()
+    this.#users.set(path, users.set(containerId, stage))
+    this.#touch(path)
   }
 
   /** Releases the volumes of a container that has ended or never started. */

@@ -5,8 +5,9 @@ import type { ContainerInfo } from '../../../messages/container.ts'
 import type { Volume } from '../../../messages/volume.ts'
 import type { MachinePaths } from '../../machine/disk/machine-paths.ts'
 import type { ContainerConfig } from './container.ts'
-import { inRoot, type Mount, type Place, placeOf } from './mount.ts'
-import { inSandboxWith } from './persistent-volumes.ts'
+import { inRoot, type Mount, normal, type Place, placeOf } from './mount.ts'
+import { inSandboxWith, type PersistentVolume } from './persistent-volumes.ts'
+import type { LaunchSpec } from './processes.ts'
 import { requireFree } from './volume-places.ts'
 
 /** Directories in a default executor's sandbox that lead to the sandboxes of its tasks (state/nested.ts). */
@@ -79,6 +80,24 @@ export function persistentMounts(
     const at = placeIn({ container_path: containerPath }, config, 'directory', machine)
     return { kind: 'bind', source, at, isReadOnly }
   })
+}
+
+/** The paths of a container's image at which the whole persistent volume is mounted. */
+export function imagePaths(
+  { container, cwd, parent, volumes = [] }: LaunchSpec,
+  volume: PersistentVolume,
+): string[] {
+  if (container?.type !== 'DOCKER' && !container?.mesos?.image) return []
+  const mounts = (container.volumes ?? []).filter(each => {
+    if (kindOf(each) !== 'sandbox_path') return false
+    const { type, path = each.host_path ?? '' } = each.source?.sandbox_path ?? {}
+    const from = inSandboxWith(type === 'PARENT' ? (parent?.volumes ?? []) : volumes, cwd, path)
+    return from.source === volume.path && from.below === ''
+  })
+  const own = volumes.includes(volume) ? [volume.containerPath] : []
+  return [...own, ...mounts.map(each => each.container_path)]
+    .filter(path => path.startsWith('/'))
+    .map(normal)
 }
 
 /**

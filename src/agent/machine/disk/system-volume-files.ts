@@ -15,6 +15,7 @@ import { messageOf, UserError } from '../../../base/errors.ts'
 import type { Logger } from '../../../base/log.ts'
 import type { Resource } from '../../../messages/resource.ts'
 import { run } from '../processes/run-program.ts'
+import { recoverDisk, stagingDir, uncommittedDir } from './fill-volume.ts'
 import { makeDirectories } from './make-directories.ts'
 import { mountPoints } from './mount-table.ts'
 import { Trash } from './trash.ts'
@@ -119,6 +120,21 @@ export class SystemVolumes implements VolumeFiles {
     }
     for (const root of roots) if (existsSync(`${volumesDir(root)}/trash`)) this.#trashOf(root)
   }
+
+  /** To be called after `prepare`: cleans up seedings and restores that were interrupted. */
+  async recover(resources: readonly Resource[]): Promise<void> {
+    const disks = new Set(resources.filter(isWholeDisk).map(each => diskRoot(this.#workDir, each)))
+    const others = resources.flatMap(each => diskRoot(this.#workDir, each) ?? [])
+    for (const root of new Set([this.#workDir, ...others])) {
+      const staging = stagingDir(volumesDir(root))
+      try {
+        if (disks.has(root)) await recoverDisk(root)
+        else if (existsSync(staging)) await this.#trashOf(root).take(staging)
+      } catch (error) {
+        this.#log.error({ root, error: messageOf(error) }, 'an incomplete copy was not cleaned up')
+      }
+    }
+  }
 }
 
 function makeRoot(root: string): void {
@@ -136,7 +152,14 @@ function makeRoot(root: string): void {
 
 /** Throws if a volume's data is missing. Without this check a container would write to another disk, or find an empty directory. */
 export function requireData(id: string, path: string, isWhole: boolean): void {
-  if (isWhole) return requireMounted(path)
+  if (isWhole) {
+    requireMounted(path)
+    if (!existsSync(uncommittedDir(path))) return
+    throw new UserError(
+      'conflict',
+      `the persistent volume '${id}' is incomplete: some files are still in ${uncommittedDir(path)}. Restart the agent, which moves them`,
+    )
+  }
   if (statSync(path, { throwIfNoEntry: false })?.isDirectory()) return
   throw new UserError(
     'not_found',

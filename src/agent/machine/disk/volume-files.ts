@@ -2,6 +2,13 @@
 
 import type { Resource } from '../../../messages/resource.ts'
 
+/** Where the data of a volume is. */
+export interface VolumeLocation {
+  readonly id: string
+  readonly path: string
+  readonly isWholeDisk: boolean
+}
+
 /** `make` and `remove` reject if the disk cannot do it; the message says why. */
 export interface VolumeFiles {
   /** Makes the directory of a new volume. What is in it already stays. */

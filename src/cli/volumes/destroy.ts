@@ -1,0 +1,122 @@
+// mesos volume destroy.
+
+import { UserError } from '../../base/errors.ts'
+import { defineFlags, flag } from '../../base/flags.ts'
+import { Holdings } from '../../messages/holding.ts'
+import { OperationList } from '../../messages/operation-list.ts'
+import { agentsAt } from '../client/agents.ts'
+import type { Masters, Server } from '../client/caller.ts'
+import { readFromMaster } from '../client/http-answer.ts'
+import { tellMaster } from '../client/operator-call.ts'
+import { reservedAt } from '../client/reserved-at.ts'
+import { servicesFlags } from '../client/scheduler.ts'
+import { isSure, yesFlag } from '../shell/confirm.ts'
+import type { Command } from '../shell/main.ts'
+import { jsonFlag, show } from '../shell/output.ts'
+import { clean } from '../shell/table.ts'
+import {
+  inventoryOf,
+  labelOf,
+  requireScheduler,
+  requireUnused,
+  serviceOf,
+  type Volume,
+} from './inventory.ts'
+import { matchingVolumes, onlyVolume, VOLUME } from './names.ts'
+import { deleteVolume, getVolume, waitUntil } from './scheduler.ts'
+
+type Outcome = 'destroyed' | 'destroying' | 'forgotten'
+
+const flags = defineFlags({
+  ...servicesFlags,
+  ...yesFlag,
+  ...jsonFlag,
+  force: flag.boolean({
+    help: "Forget a service's volume if its agent does not confirm. The data may stay on that machine.",
+    default: false,
+  }),
+})
+
+export const destroyCommand: Command<typeof flags> = {
+  name: 'mesos volume destroy',
+  summary: 'Destroys a persistent volume with its data, and waits until its agent has confirmed.',
+  flags,
+  positionals: [VOLUME],
+  examples: ['mesos volume destroy /shop/dbdata', 'mesos volume destroy host-7/db-1'],
+  run: async (given, { positional: [text = ''] }) => {
+    const inventory = await inventoryOf(given)
+    const volume = onlyVolume(text, matchingVolumes(text, inventory.volumes, false))
+    const { id, agentId, hostname, role, managed } = volume
+    requireUnused(volume)
+    if (given.force && !managed) {
+      throw new UserError(
+        'invalid_flags',
+        `'--force' is for volumes of services, which '${id}' is not.`,
+      )
+    }
+    const service = serviceOf(volume)
+    const then = service ? `; service ${service} then starts on a new, empty volume` : ''
+    const what = `destroys volume ${labelOf(volume)} with all data in it${then}`
+    if (!(await isSure(given, what))) return 1
+    const state = managed
+      ? await destroyByScheduler(requireScheduler(inventory), volume, given.force)
+      : await destroyByMaster(given, inventory.leader, volume)
+    const forget = managed ? ` If it never returns: mesos volume destroy '${id}' --force` : ''
+    const sentence = {
+      destroyed: 'is destroyed.',
+      destroying: `is not destroyed yet: its agent has not confirmed. The data is deleted when the agent is back.${forget}`,
+      forgotten:
+        'is forgotten, but its agent has not confirmed: the data may still be on that machine.',
+    }[state]
+    show(
+      given.json,
+      { agent_id: agentId, hostname, role, volume: id, state },
+      () => `${clean(`Volume ${labelOf(volume)} ${sentence}`)}\n`,
+    )
+    return state === 'destroying' ? 1 : 0
+  },
+}
+
+async function destroyByScheduler(
+  scheduler: Server,
+  { id, holding }: Volume,
+  force: boolean,
+): Promise<Outcome> {
+  const isGone = async (): Promise<boolean> => (await getVolume(scheduler, id)) === undefined
+  if (holding || !force) {
+    await deleteVolume(scheduler, id)
+    if (holding && (await waitUntil(isGone))) return 'destroyed'
+    if (!force) return 'destroying'
+  }
+  await deleteVolume(scheduler, id, true)
+  return 'forgotten'
+}
+
+async function destroyByMaster(masters: Masters, leader: Server, volume: Volume): Promise<Outcome> {
+  const { id, agentId, role } = volume
+  const reserved = await reservedAt(leader, agentId, role)
+  await tellMaster(masters, {
+    type: 'DESTROY_VOLUMES',
+    destroy_volumes: {
+      agent_id: { value: agentId },
+      volumes: reserved.filter(({ disk }) => disk?.persistence?.id === id),
+    },
+  })
+  const hasEnded = async (): Promise<boolean> => {
+    const { operations } = await readFromMaster(leader, '/operations', OperationList)
+    return !operations.some(
+      each => each.agent_id === agentId && each.type === 'DESTROY' && each.volumes.includes(id),
+    )
+  }
+  if (!(await waitUntil(hasEnded))) return 'destroying'
+  // The master lists the volume again if the operation failed, and drops the operations of an
+  // agent that it has lost.
+  const { holdings } = await readFromMaster(leader, '/holdings', Holdings)
+  const isKept = holdings.some(
+    each => each.agent_id === agentId && each.role === role && each.volume === id,
+  )
+  if (!isKept && (await agentsAt(leader, agentId)).length > 0) return 'destroyed'
+  throw new UserError('conflict', `The agent has not destroyed volume ${labelOf(volume)}.`, {
+    hint: 'It is unreachable, or its log says why.',
+  })
+}

@@ -1,0 +1,98 @@
+// Empty persistent volumes get the files, owner and mode of the image's directory.
+
+import { execFileSync } from 'node:child_process'
+import { mkdirSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import t from 'tap'
+import { BACKENDS } from '../../../../src/agent/containers/images/flags.ts'
+import type { LaunchSpec } from '../../../../src/agent/containers/spec/processes.ts'
+import { VolumeUse } from '../../../../src/agent/containers/spec/volume-use.ts'
+import { volumeAccess } from '../../../../src/agent/machine/volume-access.ts'
+import { deferred } from '../../../../src/base/deferred.ts'
+import { placeWith, skip } from '../../containers.ts'
+import { busyboxLayer, directory, saveImage, tarOf, whyNoBusybox } from '../../image-files.ts'
+
+const whyNone = skip.skip === false ? (whyNoBusybox() ?? false) : skip.skip
+
+const volumeAt = (path: string) => {
+  mkdirSync(path, { recursive: true, mode: 0o750 })
+  const flags = { isReadOnly: false, isShared: false, isWholeDisk: false }
+  return { id: 'v', path, containerPath: 'v', sizeMb: 1, ...flags }
+}
+
+const mountedAt = (container_path: string): Pick<LaunchSpec, 'container'> => ({
+  container: {
+    type: 'MESOS',
+    mesos: { image: { type: 'DOCKER', docker: { name: 'app' } } },
+    volumes: [{ container_path, host_path: 'v', mode: 'RW' }],
+  },
+})
+
+for (const backend of BACKENDS) {
+  t.test(`a volume is seeded from an image (${backend})`, { skip: whyNone }, async t => {
+    const { top, run, text } = await placeWith(t, top => {
+      mkdirSync(`${top}/images`)
+      return [
+        '--isolation=filesystem/linux,docker/runtime',
+        '--image_providers=docker',
+        `--docker_registry=${top}/images`,
+        `--image_provisioner_backend=${backend}`,
+      ]
+    })
+    execFileSync('chmod', ['o+x', top])
+    const data = { ...directory('data'), owner: [999, 998] as const, mode: 0o775 }
+    const layers = [
+      busyboxLayer(),
+      tarOf([data, { name: 'data/gone', data: '' }, { name: 'data/a', data: 'a', mode: 0o4755 }]),
+      tarOf([{ name: 'data/.wh.gone', data: '' }]),
+    ]
+    saveImage(`${top}/images`, 'app:latest', { layers })
+    const volume = volumeAt(`${top}/volumes/roles/db/v`)
+    const launch = (at: string, volumes = [volume]) =>
+      run('', { ...mountedAt(at), volumes, user: 'nobody', command: { value: `ls ${at}` } })
+    t.match(await launch('/data'), { how: 'exited with status 0' }, text('stderr'))
+    t.equal(text('stdout'), 'a\n')
+    t.match(statSync(volume.path), { uid: 999, gid: 998, mode: 0o40775 })
+    t.equal(statSync(`${volume.path}/a`).mode & 0o7777, 0o755, 'no setuid program')
+    rmSync(`${volume.path}/a`)
+    writeFileSync(`${volume.path}/own`, '')
+    await launch('/data')
+    t.same(readdirSync(volume.path), ['own'], 'data is left alone')
+    t.equal(statSync(volume.path).uid, 999, 'and so is the owner')
+    const other = volumeAt(`${top}/volumes/roles/db/other`)
+    await launch('/missing', [other])
+    t.same(readdirSync(other.path), [])
+    t.not(statSync(other.path).uid, 0, "without such a directory it is the task's")
+  })
+}
+
+t.test('one container seeds, others wait, and a restore keeps containers out', async t => {
+  const volume = volumeAt(`${t.testdir()}/volumes/roles/db/v`)
+  const uses = new VolumeUse({
+    ...volumeAccess,
+    canSeed: async () => readdirSync(volume.path).length === 0,
+  })
+  const spec = (containerId: string) =>
+    ({
+      containerId,
+      cwd: '/box',
+      volumes: [volume],
+      ...mountedAt('/data'),
+    }) as unknown as LaunchSpec
+  const gate = deferred()
+  const restoring = uses.fill(volume, () => gate.promise)
+  t.throws(() => uses.begin(spec('0'), undefined, 'mounts'), /is being filled/)
+  gate.resolve()
+  await restoring
+  const generation = uses.generation(volume.path)
+  const seeded = ['1', '2', '3'].map(id => {
+    uses.begin(spec(id), undefined, 'mounts')
+    return uses.seed(spec(id), undefined, async (_, target) => {
+      writeFileSync(`${target}/${id}`, '')
+      if (id === '1') throw new Error('disk full')
+    })
+  })
+  await t.rejects(seeded[0]!, /image's \/data could not be copied .*: disk full/)
+  await Promise.all(seeded.slice(1))
+  t.same(readdirSync(volume.path), ['2'], 'nothing is left of the failed copy')
+  t.not(uses.generation(volume.path), generation, 'a backup would notice')
+})
