@@ -100,7 +100,12 @@ function scene(more: Partial<ContainerizerOptions> = {}, isolators?: readonly Is
       find: async (name: string) => (note('find')(name), ANN),
       give: async () => note('give')(),
     },
-    volumes: { begin: note('volumes of'), end: note('volumes end'), goOn: note('volumes go on') },
+    volumes: {
+      seed: async () => {},
+      begin: note('volumes of'),
+      end: note('volumes end'),
+      goOn: note('volumes go on'),
+    },
     fetch: async () => note('fetch')(),
     run: async () => 0,
     ...more,

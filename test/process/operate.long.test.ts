@@ -44,12 +44,12 @@ t.test('operators see and change a cluster by commands', async t => {
   await well('volume', 'create', 'S0', 'eng', 'db-1', '100MB')
   t.match(await well('volume', 'list'), /db-1 +host-7 +eng +100 /)
   t.match(await well('role', 'list'), /eng +1 +0 .*cpus:1;disk:500/)
-  t.match(await mesos('volume', 'destroy', 'db'), {
+  t.match(await mesos('volume', 'destroy', 'db-1'), {
     status: 1,
     said: /Nothing was done, since nobody can be asked\. This destroys volume 'db-1' on host-7/,
   })
   t.match(await well('volume', 'list'), 'db-1')
-  await well('volume', 'destroy', 'db', '--yes')
+  await well('volume', 'destroy', 'db-1', '--yes')
   t.match(await well('unreserve', 'host-7', 'eng'), /cpus:1;disk:500/)
   t.equal(await well('volume', 'list'), 'There are no persistent volumes.\n')
 
