@@ -121,6 +121,32 @@ t.test('agents that are away give back when they return, also to a later master'
   t.match(await c.json('/holdings'), { holdings: { length: 0 }, giving_back: { length: 0 } })
 })
 
+t.test('a pending give-back destroys no volume that was created after it', async t => {
+  const { c, agent, db, giveBack, total } = await cluster()
+  const offer = db.unused.shift() ?? (await c.offer(db))
+  const launch = { task_infos: [task('t', offer, { resources: reserved('cpus:1') })] }
+  db.operate([offer], { type: 'LAUNCH', launch })
+  await c.settle()
+  agent.update('t', 'TASK_RUNNING')
+  await c.failover()
+  await giveBack('role=db')
+  await c.reregister(agent)
+  await c.world.advance(1_000)
+  t.match(await c.json('/holdings'), { giving_back: { length: 1 } }, 'the task has its CPU')
+  const later = { ...volume, disk: { ...volume.disk, persistence: { id: 'later' } } }
+  for (const [path, field, resources] of [
+    ['/reserve', 'resources', reserved('disk:100')],
+    ['/create-volumes', 'volumes', [later]],
+  ] as const) {
+    const form = new URLSearchParams({ slaveId: agent.id!, [field]: JSON.stringify(resources) })
+    await c.request({ ...request(path, {}, 'POST'), body: Buffer.from(form.toString()) })
+  }
+  agent.update('t', 'TASK_FINISHED')
+  await c.world.advance(60_000)
+  t.match(total(), ['cpus:4', /\[later:data\]/, 'disk:900', 'mem:1024'])
+  t.match(await c.json('/holdings'), { giving_back: { length: 0 } })
+})
+
 t.test('what cannot be given back is refused', async t => {
   const { giveBack } = await cluster()
   for (const [form, why] of [

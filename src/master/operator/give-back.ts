@@ -12,6 +12,9 @@ import { usedOn } from '../operations/use.ts'
 import { type Answer, conflict, invalid } from './answer.ts'
 import { operate } from './reservations.ts'
 
+/** The volumes that an agent had when it returned. A pending give-back destroys no later ones. */
+const volumesAtReturn = new WeakMap<AgentRecord, ReadonlySet<string>>()
+
 interface GivingBack {
   readonly role: string
   readonly agentId?: string | undefined
@@ -46,7 +49,8 @@ export async function giveBack(
   const lines: string[] = []
   for (const id of meant) {
     const agent = state.agents.get(id)
-    if (agent?.connected) lines.push(...giveBackOn(m, agent, role))
+    if (agent?.connected) lines.push(...giveBackOn(m, agent, role, () => true))
+    else if (agent) volumesAtReturn.delete(agent)
   }
   const away = meant.filter(id => !state.agents.get(id)?.connected)
   if (away.length > 0 && keepsData) {
@@ -72,10 +76,16 @@ export async function giveBack(
 export async function settleGivingBack(m: MasterContext, agent: AgentRecord): Promise<void> {
   const roles = m.registryView.sharing.givingBack.get(agent.id)
   if (!roles || !agent.connected || m.state.agents.get(agent.id) !== agent) return
+  const ids =
+    volumesAtReturn.get(agent) ??
+    new Set(agent.total.list().flatMap(({ disk }) => disk?.persistence?.id ?? []))
+  volumesAtReturn.set(agent, ids)
+  const isRequested = ({ disk }: Resource): boolean =>
+    !disk?.persistence || ids.has(disk.persistence.id)
   for (const role of roles) {
-    for (const line of giveBackOn(m, agent, role)) m.log.info({ role }, line)
+    for (const line of giveBackOn(m, agent, role, isRequested)) m.log.info({ role }, line)
   }
-  if (roles.some(role => !heldFor(agent, role).isEmpty)) return
+  if (roles.some(role => heldFor(agent, role).list().some(isRequested))) return
   const cause = { why: 'the agent has returned' }
   await m.registry({ type: 'gave_back', agent_id: { value: agent.id }, cause })
 }
@@ -88,7 +98,12 @@ const heldFor = (agent: AgentRecord | undefined, role: string): Resources =>
   })
 
 /** Returns what was done, and what was not, as sentences. */
-function giveBackOn(m: MasterContext, agent: AgentRecord, role: string): string[] {
+function giveBackOn(
+  m: MasterContext,
+  agent: AgentRecord,
+  role: string,
+  isRequested: (volume: Resource) => boolean,
+): string[] {
   const at = agent.info.hostname
   const lines: string[] = []
   const used = usedOn(m, agent)
@@ -102,7 +117,7 @@ function giveBackOn(m: MasterContext, agent: AgentRecord, role: string): string[
   }
   // A volume is destroyed first; its disk is then reserved like everything else.
   for (const volume of heldFor(agent, role).list()) {
-    if (volume.disk?.persistence) {
+    if (volume.disk?.persistence && isRequested(volume)) {
       done(volume, volumes => ({ type: 'DESTROY', destroy: { volumes } }))
     }
   }
