@@ -1,6 +1,6 @@
 // /v2/volumes: persistent volumes, used or not. Marathon has no such route.
 
-import * as v from 'valibot'
+import type * as v from 'valibot'
 import { type HttpRequest, type HttpResponse, json, methodNotAllowed } from '../../actors/http.ts'
 import { DEFAULT_ROLE } from '../../resources/roles.ts'
 import { fields, text, whole } from '../definition/fields.ts'
@@ -70,7 +70,7 @@ function read<S extends typeof NewVolume | typeof Attachment>(
   if (problem !== undefined) problems.add('/name', problem)
   problems.settle(true)
   const absolute = name === undefined || name.startsWith('/') ? {} : { name: `/${name}` }
-  return { ...given, ...absolute } as v.InferOutput<S>
+  return { ...given, ...absolute }
 }
 
 /** Creates an empty volume that no app uses until it is attached. */

@@ -253,6 +253,17 @@ export function isOnHost({ networks }: Pick<App, 'networks'>): boolean {
   return networks.every(({ mode }) => mode === 'host')
 }
 
+/** Host ports that every instance needs. */
+export const fixedHostPorts = ({
+  container,
+  requirePorts,
+  portDefinitions = [],
+}: Pick<App, 'container' | 'requirePorts' | 'portDefinitions'>): readonly number[] =>
+  (
+    container?.portMappings?.map(({ hostPort = 0 }) => hostPort) ??
+    (requirePorts ? portDefinitions.map(({ port }) => port) : [])
+  ).filter(port => port !== 0)
+
 /**
  * Indexes of the health checks that an agent does: the `healthy` of a task's status is the result of each of them. The leader does all others.
  *

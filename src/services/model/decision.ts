@@ -28,6 +28,8 @@ export interface Facts {
   readonly minReadyMs?: number
   /** For apps with volumes: the replica that an instance runs, if it has volumes of the app. */
   readonly replicaOf?: (instance: Instance) => number | undefined
+  /** For apps with volumes: why the instance's agent has no room for the new version. */
+  readonly whyNotInPlace?: (instance: Instance) => string | undefined
   /** `--task_launch_timeout`. */
   readonly launchTimeoutMs?: number
   readonly rank?: Rank

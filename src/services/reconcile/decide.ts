@@ -19,6 +19,7 @@ import { waitsFor } from './waits.ts'
 const NO_ROOM_MS = 60_000
 /** A drain waits this long for an offer for a replacement. Then it goes on without one. */
 const DRAIN_NO_ROOM_MS = 30_000
+const BLOCKED_POLL_MS = 2_000
 /** Bounds the work of one decision. Further replicas follow when these are placed. */
 const MAX_QUEUED_REPLICAS = 1_000
 
@@ -53,6 +54,7 @@ export function decide(
   const isUpgrade = change === 'RestartApplication' || sets.old.length > 0
   const limits = isUpgrade ? upgradeCapacity(app) : capacity(app)
   killUnreplaceable(sets, nowMs, facts)
+  findBlocked(sets, nowMs, facts)
   if (isUpgrade) replaceOld(app, sets, limits)
   else killSurplus(app, sets, limits, facts)
   const launches = launch(app, limits, sets)
@@ -142,6 +144,16 @@ function killUnreplaceable(sets: InstanceSets, nowMs: number, { unplacedSinceMs 
   else sets.wakeAt(atMs)
 }
 
+function findBlocked(sets: InstanceSets, nowMs: number, { whyNotInPlace }: Facts): void {
+  if (!whyNotInPlace) return
+  for (const instance of sets.old) {
+    const why = instance.state === 'TASK_RUNNING' ? whyNotInPlace(instance) : undefined
+    if (why === undefined) continue
+    sets.blocked.set(instance, why)
+    sets.wakeAt(nowMs + BLOCKED_POLL_MS)
+  }
+}
+
 function killSurplus(app: App, sets: InstanceSets, { keep }: Capacity, { rank }: Facts): void {
   const all = sets.current
   const surplus = all.length - app.instances
@@ -168,7 +180,8 @@ function replaceOld(app: App, sets: InstanceSets, { keep }: Capacity): void {
   const surplus = sets.current.length - app.instances
   const extra = surplus > 0 ? weakestFirst(app, sets.current, serves).slice(0, surplus) : []
   const count = running.length + serving - extra.filter(serves).length - keep
-  const replaced = count > 0 ? weakestFirst(app, running, isHealthyOld).slice(0, count) : []
+  const replaceable = running.filter(instance => !sets.blocked.has(instance))
+  const replaced = count > 0 ? weakestFirst(app, replaceable, isHealthyOld).slice(0, count) : []
   for (const instance of sets.inactive) if (!sets.isCurrent(instance)) sets.giveUp(instance)
   sets.stop(extra, 'surplus')
   sets.stop([...idle, ...replaced], 'old')

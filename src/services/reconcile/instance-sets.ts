@@ -35,6 +35,8 @@ export class InstanceSets {
   ending = 0
   /** Instances that are to end, but on agents that may be back at any time. */
   awaited: Instance[] = []
+  /** Old instances that go on, because their agents have no room for the new version, and why. */
+  readonly blocked = new Map<Instance, string>()
   readonly kill: Kill[] = []
   readonly expunge: Instance[] = []
   readonly forget: Instance[] = []

@@ -10,11 +10,13 @@ import {
   MAX_FAILURES,
   MIN_READY_SECONDS,
   numberIn,
+  runsEverywhere,
 } from '../model/app.ts'
 import { type Decision, type Facts, launchCount } from '../model/decision.ts'
 import type { Deployment } from '../model/deployment.ts'
 import { healthySinceMs } from '../model/health.ts'
 import { type Instance, isCurrent } from '../model/instance.ts'
+import { whyNotInPlace } from '../placement/in-place.ts'
 import type { ServiceContext } from '../state/context.ts'
 import {
   appTerminated,
@@ -26,6 +28,7 @@ import {
 import { HEALTHY_RUN_MS } from '../state/failure-history.ts'
 import { expireUnconfirmed } from '../volumes/lifecycle.ts'
 import { assignMigrated } from '../volumes/migration.ts'
+import { renumberByAgent } from '../volumes/replicas.ts'
 import { decide } from './decide.ts'
 import { rank } from './kill-spread.ts'
 import { stopOrphans } from './orphans.ts'
@@ -140,11 +143,20 @@ function reconcileApp(
   return decision
 }
 
-function volumeFacts({ state }: ServiceContext, app: App): Pick<Facts, 'replicaOf'> {
+function volumeFacts(s: ServiceContext, app: App): Pick<Facts, 'replicaOf' | 'whyNotInPlace'> {
   if (!isResident(app)) return {}
+  const { state } = s
   assignMigrated(state, app)
+  if (runsEverywhere(app) && app.instances > 0) renumberByAgent(s, app)
   const claims = state.volumes.claims(app)
-  return { replicaOf: instance => state.volumes.replicaOf(claims, instance) }
+  const replicaOf = (instance: Instance) => state.volumes.replicaOf(claims, instance)
+  return {
+    replicaOf,
+    whyNotInPlace: instance => {
+      const replica = replicaOf(instance)
+      return replica === undefined ? undefined : whyNotInPlace(s, app, instance, replica)
+    },
+  }
 }
 
 /** Ends the app's streak of failures, and its back-off. Returns when that may next be due. */

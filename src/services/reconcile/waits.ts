@@ -31,6 +31,7 @@ export function waitsFor(
   }
   const isHeld = facts.heldUntilMs !== undefined
   const held = isHeld ? 'in back-off, because earlier instances have failed' : 'to be placed'
+  const [[blocked, why] = []] = sets.blocked
   const parts = [
     [launchCount(launches), held],
     [starting, 'starting'],
@@ -38,6 +39,7 @@ export function waitsFor(
     [unready, 'not ready'],
     [unproven, 'just started'],
     [sets.old.filter(({ isDraining }) => isDraining).length, 'on a draining agent'],
+    [sets.blocked.size, `kept on the old version (on ${blocked?.host} the new one ${why})`],
     [sets.ending, 'being killed'],
     [away.length, `unreachable (${hosts(away)})`],
   ] as const

@@ -55,7 +55,7 @@ export interface Host {
   readonly random: Random
   /** Wall-clock milliseconds since the epoch. */
   readonly now: () => number
-  about(): About
+  readonly about: () => About
   /** Reconciles the apps in `dirty`. Resolves when all changes so far are stored and acted on. */
   commit(): Promise<void>
   /** Upper bound of the number of agents; undefined if it is unknown. */
@@ -87,7 +87,7 @@ export interface ServiceContext extends Host {
   readonly offerNotes: OfferNotes
   /** Last responses of readiness checks with `preserveLastResponse`, by instance. */
   readonly responses: Map<string, CheckResponse>
-  /** Volumes that another agent than their own has offered, by id, and since when. */
+  /** Volumes that another agent than their own has offered, by volume and agent. */
   readonly relocations: Map<string, Relocation>
   /** Volumes that users have asked for and no offer had room for yet, by id. */
   readonly volumeRequests: Map<string, PersistentVolume['persistent']>
@@ -98,8 +98,10 @@ export interface ServiceContext extends Host {
 }
 
 export interface Relocation {
+  readonly volumeId: string
   readonly site: Site
-  readonly sinceMs: number
+  readonly firstOfferMs: number
+  readonly lastOfferMs: number
 }
 
 export function newContext(state: ServiceState, settings: Settings, host: Host): ServiceContext {

@@ -57,6 +57,11 @@ export class GlobalApps {
     return sized
   }
 
+  /** Whether the last call of `sized` has counted this agent. */
+  counts(id: AppId, agentId: string): boolean {
+    return this.#agents.get(id)?.has(agentId) ?? false
+  }
+
   lost(agentId: string): void {
     for (const agents of this.#agents.values()) agents.delete(agentId)
   }

@@ -38,6 +38,11 @@ export class OfferedAgents {
     })
   }
 
+  /** What was left of the agent's last offer for this role. */
+  of(agentId: string, role: string): Space | undefined {
+    return this.#seen.get(`${agentId} ${role}`)?.space
+  }
+
   /** Forgets a lost agent, so that no placement waits for its resources. */
   lost(agentId: string): void {
     for (const [key, { space }] of this.#seen) {

@@ -71,7 +71,8 @@ export class Volumes {
   }
 
   /** Gives the volume a replica number, or takes it away. */
-  assign({ replica: _, ...volume }: VolumeRecord, replica: number | undefined): void {
+  assign(record: VolumeRecord, replica: number | undefined): void {
+    const { replica: _former, ...volume } = record
     this.put({
       ...volume,
       ...(replica !== undefined && { replica }),

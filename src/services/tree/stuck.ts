@@ -1,18 +1,7 @@
 // Upgrades that could never end, because new instances have no place beside the old ones.
 
 import type { Draft } from '../definition/options.ts'
-import { type Constraint, isResident, runsEverywhere } from '../model/app.ts'
-
-/** Host ports that every instance needs. */
-const fixedHostPorts = ({
-  container,
-  requirePorts,
-  portDefinitions = [],
-}: Draft): readonly number[] =>
-  (
-    container?.portMappings?.map(({ hostPort = 0 }) => hostPort) ??
-    (requirePorts ? portDefinitions.map(({ port }) => port) : [])
-  ).filter(port => port !== 0)
+import { type Constraint, fixedHostPorts, isResident, runsEverywhere } from '../model/app.ts'
 
 const isOnHostname = ([field]: Constraint): boolean => field === 'hostname' || field === '@hostname'
 

@@ -4,7 +4,7 @@
 // disk is in a new machine. Or it is a copy, and stale. It has moved only if its own agent is away,
 // which the master tells in its answer to a reconciliation.
 
-import { minutes } from '../../base/duration.ts'
+import { minutes, seconds } from '../../base/duration.ts'
 import type { Space } from '../../framework/packing.ts'
 import type { Resource } from '../../messages/resource.ts'
 import type { TaskStatus } from '../../messages/status.ts'
@@ -17,6 +17,8 @@ import { volumesChanged } from './lifecycle.ts'
 
 /** The master may take this long to notice that an agent is dead. */
 const COPY_AFTER_MS = minutes(5)
+/** An agent that has not offered the volume again for this long may be away itself. */
+const OFFER_VALID_MS = seconds(30)
 
 /** No task has this id, so the master's answer about it depends on the agent alone. */
 export const PROBE_TASK = 'agent-probe'
@@ -37,8 +39,9 @@ export function discoverVolumes(s: ServiceContext, space: Space): readonly strin
       if (sizeMb !== volume.sizeMb || site.host !== volume.site.host)
         s.state.volumes.put({ ...volume, sizeMb, site })
     } else if (!volume.copies?.includes(site.agentId)) {
-      const known = s.relocations.get(id)
-      if (known?.site.agentId !== site.agentId) s.relocations.set(id, { site, sinceMs: s.now() })
+      const key = `${id} ${site.agentId}`
+      const { firstOfferMs = s.now() } = s.relocations.get(key) ?? {}
+      s.relocations.set(key, { volumeId: id, site, firstOfferMs, lastOfferMs: s.now() })
       probes.push(volume.site.agentId)
     }
   }
@@ -63,14 +66,19 @@ function adopt(s: ServiceContext, id: string, resource: Resource, site: Site): v
 
 /** Applies the master's answer about `PROBE_TASK`. TASK_GONE means that the agent is connected. */
 export function applyProbe(s: ServiceContext, { agent_id, state }: TaskStatus): void {
-  for (const [id, { site, sinceMs }] of s.relocations) {
+  for (const [key, { volumeId: id, site, firstOfferMs, lastOfferMs }] of s.relocations) {
     const volume = s.state.volumes.get(id)
-    if (!volume || volume.site.agentId !== agent_id?.value) continue
+    const isOutdated = s.now() - lastOfferMs > OFFER_VALID_MS
+    if (!volume || volume.site.agentId === site.agentId || isOutdated) {
+      s.relocations.delete(key)
+      continue
+    }
+    if (volume.site.agentId !== agent_id?.value) continue
     if (state !== 'TASK_GONE') relocate(s, volume, site)
-    else if (s.now() - sinceMs >= COPY_AFTER_MS) {
+    else if (s.now() - firstOfferMs >= COPY_AFTER_MS) {
       s.log.warn({ volume: id, host: site.host }, 'an agent has a copy of a volume; it is not used')
       s.state.volumes.put({ ...volume, copies: [...(volume.copies ?? []), site.agentId] })
-      s.relocations.delete(id)
+      s.relocations.delete(key)
     }
   }
 }
@@ -78,7 +86,6 @@ export function applyProbe(s: ServiceContext, { agent_id, state }: TaskStatus): 
 function relocate(s: ServiceContext, volume: VolumeRecord, site: Site): void {
   const { id, copies = [], site: former } = volume
   s.log.info({ volume: id, from: former.agentId, to: site.agentId }, 'a volume has a new agent')
-  s.relocations.delete(id)
   // If the former agent returns after all, its data is older than what is written from now on.
   s.state.volumes.put({ ...volume, site, copies: [...copies, former.agentId] })
   for (const user of s.state.usersOf(id)) {

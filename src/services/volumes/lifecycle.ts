@@ -74,7 +74,6 @@ export function forgetVolume(s: ServiceContext, volume: VolumeRecord): void {
     state.put({ ...user, localVolumes })
   }
   state.volumes.remove(volume.id)
-  s.relocations.delete(volume.id)
 }
 
 /** Makes the volume this replica of this name. The volume that it displaces is kept, unused. */
@@ -101,22 +100,6 @@ export function attachVolume(
   const { isBlank: _isBlank, copies: _copies, ...rest } = volume
   state.volumes.assign({ ...rest, name }, replica)
   s.log.info({ volume: volume.id, name, replica }, 'volume attached')
-}
-
-/** Renumbers the app's replicas so that these are the highest, which a scale-down stops. */
-export function moveReplicasLast(s: ServiceContext, app: App, chosen: ReadonlySet<number>): void {
-  const { volumes } = s.state
-  const first = app.instances - chosen.size
-  const lower = [...chosen].filter(replica => replica < first)
-  for (let high = first; lower.length > 0; high++) {
-    if (chosen.has(high)) continue
-    const low = lower.pop()!
-    for (const { name } of volumes.claims(app)) {
-      const [stopped, staying] = [volumes.replica(name, low), volumes.replica(name, high)]
-      if (stopped) volumes.assign(stopped, high)
-      if (staying) volumes.assign(staying, low)
-    }
-  }
 }
 
 /** The volumes that go with an app. Those that were detached from it stay until they are named. */

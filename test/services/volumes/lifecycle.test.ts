@@ -50,8 +50,38 @@ t.test('memory, ports and the size of the volume change, in both directions', as
   )
   await bed.deploy(database('db', { mem: 32 }, { size: 50 }))
   t.strictSame([bed.mounted, await bed.reserved()], [mounted, { mem: 32, disk: 50 }])
-  await bed.deploy(database('db', {}, { size: 99_000 }))
-  t.match((await bed.app('/shop/db')).waitsFor, /needs 98950 MB more disk on .* to enlarge/)
+})
+
+t.test('a version that does not fit beside the volume does not stop the old one', async t => {
+  const bed = await Databases.start(t)
+  await bed.deploy(database('db'))
+  const running = await bed.running('/shop/db')
+  const cases = [
+    [database('db', {}, { size: 99_000 }), /needs 98900 more disk, and 9900 are free/],
+    [database('db', { mem: 8_192 }), /needs 8128 more mem/],
+    [database('db', { requirePorts: true, portDefinitions: [{ port: 5432 }] }), /the port 5432/],
+  ] as const
+  for (const [app, why] of cases) {
+    await bed.deploy(app)
+    t.match((await bed.app('/shop/db')).waitsFor, why)
+    t.strictSame(await bed.running('/shop/db'), running)
+  }
+})
+
+t.test('a global app uses the volume of each agent that is there', async t => {
+  const bed = await Databases.start(t, { agents: 3 })
+  const labels = { MARATHON_ON_EVERY_AGENT: 'true' }
+  await bed.deploy(database('db', { labels }))
+  const [lost, ...others] = (await bed.volumes()).toSorted((a, b) => a.replica! - b.replica!)
+  await bed.deploy()
+  bed.cluster.crashMachine(bed.hostOf(lost!))
+  await bed.advance(200_000)
+  await bed.deploy(database('renamed', { labels }))
+  t.strictSame(bed.mounted.toSorted(), others.map(({ id }) => id).toSorted())
+  t.notOk((await bed.app('/shop/renamed')).waitsFor)
+  bed.cluster.restartAgent(bed.hostOf(lost!))
+  await bed.advance(20_000)
+  t.strictSame([bed.mounted.length, (await bed.volumes()).length], [3, 3])
 })
 
 t.test(
