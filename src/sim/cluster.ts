@@ -83,7 +83,7 @@ export interface ClusterOptions {
 interface Amounts {
   readonly cpus: number
   readonly mem: number
-  readonly disk: number
+  readonly disk?: number
 }
 
 interface TaskView {

@@ -24,13 +24,19 @@ export function capacity(app: App): Capacity {
 }
 
 /**
- * Capacity during an upgrade. If as many instances have to serve as may run, no instance could be replaced, so one more may run. Instead, one less
- * has to serve if no other agent can take an instance, because its volumes are on its agent, or because each agent has one.
+ * Capacity during an upgrade. If as many instances have to serve as may run, none could be replaced,
+ * so one more may run. Instead, one less has to serve if there must not be an extra instance.
  */
 export function upgradeCapacity(app: App): Capacity {
   const { keep, cap } = capacity(app)
   if (keep < cap) return { keep, cap }
-  return isResident(app) || runsEverywhere(app)
+  return isResident(app) || runsEverywhere(app) || stopsFirstForData(app)
     ? { keep: Math.max(0, keep - 1), cap }
     : { keep, cap: cap + 1 }
 }
+
+/** Rounding must not put a second writer beside one that was meant to stop first. */
+const stopsFirstForData = ({ upgradeStrategy, container }: App): boolean =>
+  upgradeStrategy.maximumOverCapacity === 0 &&
+  upgradeStrategy.minimumHealthCapacity < 1 &&
+  (container?.volumes ?? []).some(volume => 'mode' in volume && volume.mode === 'RW')

@@ -164,14 +164,18 @@ function resetAfterHealthyRun(s: ServiceContext, app: App): number {
   const streak = s.failures.streak(app)
   if (!streak) return Infinity
   let dueMs = Infinity
+  const proven: Instance[] = []
   for (const instance of s.state.instancesOf(app.id).values()) {
-    if (!isCurrent(app, instance) || instance.stagedAtMs < streak.lastAtMs) continue
+    if (!isCurrent(app, instance) || instance.goal !== 'run') continue
     const atMs = (healthySinceMs(app, instance) ?? Infinity) + HEALTHY_RUN_MS
     if (atMs > s.reconciledAtMs) dueMs = Math.min(dueMs, atMs)
-    else {
-      s.failures.recovered(instance)
-      s.backoffs.reset(app.id)
-    }
+    else proven.push(instance)
+  }
+  const replacements = proven.filter(({ stagedAtMs }) => stagedAtMs >= streak.lastAtMs)
+  // The failing instance may also have been scaled away.
+  if (replacements.length > 0 || proven.length >= app.instances) {
+    s.failures.recovered(app.id, replacements)
+    s.backoffs.reset(app.id)
   }
   return dueMs
 }

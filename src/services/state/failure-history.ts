@@ -42,12 +42,12 @@ export class FailureHistory {
     if (isEarly) history.agents.set(agentId, next(history.agents.get(agentId)))
   }
 
-  /** An instance that was launched after the last failure has had a healthy run. */
-  recovered({ appId, agentId }: Instance): void {
-    const history = this.#apps.get(appId)
+  /** The app works again. `replacements` were launched after the last failure, and clear their agents. */
+  recovered(id: AppId, replacements: readonly Instance[]): void {
+    const history = this.#apps.get(id)
     if (!history) return
     history.streak = undefined
-    history.agents.delete(agentId)
+    for (const { agentId } of replacements) history.agents.delete(agentId)
   }
 
   forget(id: AppId): void {

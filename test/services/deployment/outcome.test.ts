@@ -78,6 +78,21 @@ t.test('an automatic rollback leads to the last version that was deployed whole'
   t.strictSame([await running(), await bed.json('GET', '/v2/deployments')], [before, []])
 })
 
+t.test('an app stops failing when the instance that crashes is scaled away', async t => {
+  let starts = 0
+  const bed = new Services({ program: () => (++starts > 1 ? { durationMs: 10, exitCode: 1 } : {}) })
+  t.teardown(() => bed.stop())
+  await bed.advance(2_000)
+  for (const [instances, state] of [
+    [2, 'failing'],
+    [1, 'running'],
+  ] as const) {
+    await bed.ask('PUT', '/v2/apps/web?force=true', { cmd: 'serve', instances })
+    await bed.advance(20_000)
+    t.match(await bed.json('GET', '/v2/apps/web?embed=app.status'), { app: { status: { state } } })
+  }
+})
+
 t.test('a change that is too large to store is refused', async t => {
   const { bed } = await started(t)
   const large = 'x'.repeat(7_000_000)

@@ -206,3 +206,20 @@ t.test('people are told why nothing is started after failures', async t => {
 t.test('starting an application does nothing by itself', async t => {
   t.match(decide(appOf(), [], 'StartApplication', NOW), { start: 0, isDone: true })
 })
+
+t.test('the only writer of a directory stops first, whatever its share rounds to', async t => {
+  const upgradeStrategy = { minimumHealthCapacity: 0.66, maximumOverCapacity: 0 }
+  const upgrade = (mode: 'RW' | 'RO') => {
+    const volumes = [{ containerPath: '/data', hostPath: '/srv', mode }]
+    const app = appOf({ upgradeStrategy, container: { type: 'MESOS', volumes } }, V2)
+    const { start, kill } = decide(app, [instanceOf()], 'RestartApplication', NOW)
+    return [start, kill.length]
+  }
+  t.strictSame(
+    [upgrade('RW'), upgrade('RO')],
+    [
+      [0, 1],
+      [1, 0],
+    ],
+  )
+})

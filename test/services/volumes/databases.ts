@@ -64,7 +64,7 @@ export class Databases extends Services {
   async reserved(): Promise<{ mem: number; disk: number }> {
     const { slaves } = await this.cluster.state()
     const sum = (name: 'mem' | 'disk') =>
-      slaves.reduce((all, it) => all + it.resources[name] - it.unreserved_resources[name], 0)
+      slaves.reduce((all, it) => all + it.resources[name]! - it.unreserved_resources[name]!, 0)
     return { mem: sum('mem'), disk: sum('disk') }
   }
 
