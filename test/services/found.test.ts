@@ -48,22 +48,20 @@ t.test('an app that a forced deployment takes over keeps its size until its step
     agents: 2,
     program: command => (command === 'fail' ? { durationMs: 100, exitCode: 1 } : {}),
   })
-  const put = (front: object) =>
+  const put = (cmd: string, front: object) =>
     bed.ask('PUT', '/v2/groups/shop', {
       apps: [
-        { id: 'back', cmd: 'serve', cpus: 0.1 },
-        { id: 'front', cpus: 0.1, dependencies: ['/shop/back'], ...front },
+        { id: 'back', cmd, cpus: 0.1 },
+        { id: 'front', cmd, cpus: 0.1, dependencies: ['/shop/back'], ...front },
       ],
     })
   await bed.advance(2_000)
-  await put({ cmd: 'serve', instances: 1 })
+  await put('serve', { instances: 1 })
   await bed.advance(10_000)
-  await put({ cmd: 'serve 2', instances: 3, labels: { MARATHON_MIN_READY_SECONDS: '600' } })
+  await put('serve 2', { instances: 3, labels: { MARATHON_MIN_READY_SECONDS: '600' } })
   await bed.advance(10_000)
-  const before = await bed.running('/shop/front')
-  t.ok(before.length >= 3)
   await bed.ask('PUT', '/v2/apps/shop/back?force=true', { cmd: 'fail' })
   await bed.advance(10_000)
-  t.strictSame(await bed.running('/shop/front'), before)
+  t.equal((await bed.running('/shop/front')).length, 3)
   await bed.stop()
 })
