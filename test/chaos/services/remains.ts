@@ -16,6 +16,10 @@ interface MasterState {
   }[]
 }
 
+/** An agent keeps its guard and its log writer for as long as it runs. */
+const isAgentHelper = (found: Parameters<typeof leaks.isGuard>[0]): boolean =>
+  leaks.isGuard(found) || found.words.some(word => word.endsWith('/container-log-writer.js'))
+
 /** `when`: whether the processes of the cluster still run. */
 export async function remainsOf(fleet: Fleet, when: 'running' | 'stopped'): Promise<string[]> {
   // Agents of this fleet have the posix launcher, which makes no control groups.
@@ -24,7 +28,7 @@ export async function remainsOf(fleet: Fleet, when: 'running' | 'stopped'): Prom
   const processes = leaks
     .processesOf(traces)
     .filter(it => !own.has(it.pid) && it.pid !== process.pid)
-    .filter(it => when === 'stopped' || !leaks.isGuard(it))
+    .filter(it => when === 'stopped' || !isAgentHelper(it))
   const found = processes.map(({ pid }) => `process ${pid}: ${leaks.commandOf(pid)}`)
   if (when === 'stopped') {
     for (const { pid } of processes) process.kill(pid, 'SIGKILL')
