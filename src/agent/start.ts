@@ -1,6 +1,7 @@
 // Starts an agent on this machine, as its flags say. This file imports all of the agent: commands load it late, so that `--help`
 // answers at once.
 
+import { parseAddress } from '../actors/pid.ts'
 import type { Runtime } from '../actors/runtime/runtime.ts'
 import { UserError } from '../base/errors.ts'
 import type { Logger } from '../base/log.ts'
@@ -200,7 +201,10 @@ async function thisWorld(
     processes: containers,
     renew: () => upkeep.renew(),
     triesLaunches: true,
-    probes: systemProbes(containers, flags.check_task_ports ? { log } : undefined),
+    probes: systemProbes(
+      containers,
+      flags.check_task_ports ? { agentIp: parseAddress(runtime.address)!.host, log } : undefined,
+    ),
     files: new SystemFiles(),
     volumeData: {
       uses: containerizing.volumes,

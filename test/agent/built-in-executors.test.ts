@@ -632,3 +632,14 @@ t.test('a task whose port is in use is not launched', async t => {
   t.strictSame(killed.states(), ['TASK_KILLING', 'TASK_KILLED'])
   t.strictSame([single.launches, group.launches, killed.launches], [[], [], []])
 })
+
+t.test('the status of a task says that another process answers its health check', async t => {
+  const b = bench()
+  b.probes.answers = () => ({ type: 'FOREIGN', message: 'nginx listens' })
+  const pace = { delay_seconds: 1, grace_period_seconds: 0, consecutive_failures: 2 }
+  await b.single()
+  await b.launch(plain('a', { health_check: { type: 'TCP', tcp: { port: 1 }, ...pace } }))
+  await b.runs()
+  await b.world.advance(1_000)
+  t.match(b.said(), { healthy: false, message: 'nginx listens' })
+})

@@ -144,7 +144,9 @@ t.test('the agent asks for FIFOs, opens them, and says when the container has th
   t.equal(fstatSync(stderr).ino, statSync(`${directory}/containers/a/stderr`).ino)
   t.strictSame(await requests(), [])
   outputs.close()
-  t.strictSame([await requests(), opened(directory)], [[{ start: 'a' }], []])
+  t.strictSame([await requests(), opened(directory).length], [[{ start: 'a' }], 2])
+  // The agent holds the two read ends until the container's output has ended.
+  say({ ended: 'a' })
 
   const half = t.rejects(logger.open(specOf('b'), undefined), { code: 'ENOENT' })
   t.strictSame(await requests(), [{ open: { id: 'b', directory: '/box', ...ROTATIONS } }])

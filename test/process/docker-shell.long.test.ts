@@ -18,6 +18,8 @@ const SCRIPTS = [
   `sh -c 'sh -c "$SERVER"; echo next'; echo next`,
   'sh -c "$SERVER" | cat',
   'sh -c "$SERVER" & sleep 1000; echo next',
+  // A wrapper that is no shell, and dies of the signal.
+  'echo | busybox xargs sh -c "$SERVER"; echo next',
 ]
 const direct = (...args: [string, ...string[]]) => ({
   shell: false,
@@ -93,8 +95,12 @@ t.test('signals pass a shell, and checks need none', { skip: whyNoDocker() ?? fa
     await until(() => outputs().every(text => text === 'up\n'), 'the servers run', 30_000)
     const isHealthy = (id: string): boolean =>
       scheduler.statuses.get(id)!.some(({ healthy }) => healthy)
-    await until(() => isHealthy('t4'), 'a check in exec form succeeds', 30_000)
-    await until(() => isHealthy('t5'), "a container's own listener is recognised", 30_000)
+    await until(() => isHealthy(`t${SCRIPTS.length}`), 'a check in exec form succeeds', 30_000)
+    await until(
+      () => isHealthy(`t${SCRIPTS.length + 1}`),
+      "a container's own listener is recognised",
+      30_000,
+    )
 
     for (const i of tasks.keys()) scheduler.kill({ value: `t${i}` })
     await until(() => scheduler.count('TASK_KILLED') === tasks.length, 'all have ended', 60_000)

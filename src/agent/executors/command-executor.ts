@@ -61,6 +61,7 @@ export class CommandExecutor extends BuiltInExecutor<CommandExecutorOptions> {
   #completion: Timer | undefined
   /** The uuid of the task's last update. When that is acknowledged there is nothing left to do. */
   #lastUuid: string | undefined
+  #unhealthyCause: string | undefined
   #checks: TaskChecks | undefined
   /** The ended process, and the networks that it was in. The task's last status names both. */
   #ended: { readonly pid: number; readonly networks: Presence['networks'] } | undefined
@@ -178,8 +179,12 @@ export class CommandExecutor extends BuiltInExecutor<CommandExecutorOptions> {
       probes,
       clock: this.#time,
       resume: promise => this.resume(promise),
-      onHealth: kills => {
-        this.#update('TASK_RUNNING', { reason: 'REASON_TASK_HEALTH_CHECK_STATUS_UPDATED' })
+      onHealth: (kills, cause) => {
+        this.#update('TASK_RUNNING', {
+          reason: 'REASON_TASK_HEALTH_CHECK_STATUS_UPDATED',
+          ...(cause && { message: cause }),
+        })
+        if (kills) this.#unhealthyCause = cause
         // No shutdown delay: service discovery sends no clients to an unhealthy task.
         if (kills) this.#kill(WITHOUT_DELAY)
       },
@@ -257,7 +262,10 @@ export class CommandExecutor extends BuiltInExecutor<CommandExecutorOptions> {
       return this.#update('TASK_FAILED', { message: why, reason, limitation: limited })
     }
     // A command that exits with 0 on the signal was killed nevertheless.
-    if (this.#killing) return this.#update('TASK_KILLED', { message })
+    if (this.#killing) {
+      const cause = this.#unhealthyCause ? `; its health check failed: ${this.#unhealthyCause}` : ''
+      return this.#update('TASK_KILLED', { message: message + cause })
+    }
     this.#update(succeeded(waitStatus) ? 'TASK_FINISHED' : 'TASK_FAILED', { message })
   }
 

@@ -1,6 +1,6 @@
 // A container that opens /dev/stdout or /dev/stderr erases nothing.
 
-import { mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import t from 'tap'
 import { LOGROTATE_LOGGER } from '../../../src/agent/containers/logger/flags.ts'
 import { until } from '../containers.ts'
@@ -50,4 +50,20 @@ t.test('launches do not depend on the files of the log writer', async t => {
   mkdirSync(`${logs}/containers/blocked`)
   await (await launch('blocked', 'echo direct; test -f /dev/stdout && echo file')).exited
   t.equal(read('blocked'), 'direct\nfile\n', 'without FIFOs the container gets the files')
+})
+
+t.test('containers survive a killed log writer, and lose no output', async t => {
+  const { launch, read, runtimeDir, token, sandboxOf } = await startMachine(t, [])
+  const scripts = { plain: '', reopened: 'exec >/dev/stdout 2>/dev/stderr;' }
+  const wait = 'echo up; until [ -e go ]; do sleep 0.02; done; printf %200000s x'
+  const ids = Object.keys(scripts)
+  const launched = await Promise.all(
+    Object.entries(scripts).map(([id, script]) => launch(id, script + wait)),
+  )
+  await until(() => ids.every(id => read(id) === 'up\n'), 'they run')
+  const writer = Number.parseInt(readFileSync(`${runtimeDir}/logs/${token}/writer`, 'utf8'), 10)
+  process.kill(writer, 'SIGKILL')
+  for (const id of ids) writeFileSync(`${sandboxOf(id)}/go`, '')
+  t.strictSame(await Promise.all(launched.map(({ exited }) => exited)), [0, 0])
+  await until(() => ids.every(id => read(id).length === 200_003), 'all output is written')
 })

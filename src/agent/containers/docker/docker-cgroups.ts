@@ -79,7 +79,7 @@ export function signalMarked(
   return isAny
 }
 
-export function membersOf(cgroups: DockerCgroups, containerId: string): string[] {
+function membersOf(cgroups: DockerCgroups, containerId: string): string[] {
   try {
     const pids = cgroups.of(containerId, 'memory').read('cgroup.procs').split('\n')
     return pids.filter(pid => /^\d+$/.test(pid))

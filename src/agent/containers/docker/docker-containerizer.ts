@@ -28,7 +28,8 @@ import type {
   Processes,
 } from '../spec/processes.ts'
 import { copyDirectory } from './copy-directory.ts'
-import { type DockerCgroups, membersOf, startOf } from './docker-cgroups.ts'
+import { treeOf } from '../../machine/processes/process-table.ts'
+import { type DockerCgroups, startOf } from './docker-cgroups.ts'
 import { CLIENT_RESOURCES, type DockerCommand } from './docker-command.ts'
 import { DockerExecs } from './docker-exec.ts'
 import type { DockerRecords } from './docker-records.ts'
@@ -320,8 +321,9 @@ export class DockerContainerizer implements Processes {
   }
 
   pids(containerId: string): readonly number[] {
-    if (!this.#containers.has(containerId)) return this.#o.inner.pids?.(containerId) ?? []
-    return membersOf(this.#o.cgroups, containerId).map(Number)
+    const container = this.#containers.get(containerId)
+    if (!container) return this.#o.inner.pids?.(containerId) ?? []
+    return startOf(container.first) === container.firstStart ? treeOf(container.first) : []
   }
 
   input(containerId: string): Input | undefined {

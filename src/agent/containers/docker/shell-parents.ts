@@ -7,7 +7,8 @@
 
 import { existsSync, readFileSync } from 'node:fs'
 import { constants } from 'node:os'
-import { childrenOf, programName } from '../../machine/processes/process-table.ts'
+import { lives } from '../../machine/processes/adopted-processes.ts'
+import { childrenOf, programName, readStat } from '../../machine/processes/process-table.ts'
 import { signalTo } from '../../machine/processes/signal-to.ts'
 import { Termination } from '../../machine/processes/termination.ts'
 
@@ -18,7 +19,10 @@ const SHELLS = /^(a|ba|da|k|mk|z)?sh$/
  * Undefined if Docker has to send the signal: process 1 is no shell, or traps the signal, or the
  * agent may not signal it.
  */
-export function terminateBehindShell(first: number, stopSignal: string): Termination | undefined {
+export function terminateBehindShell(
+  first: number,
+  stopSignal: string,
+): Pick<Termination, 'isPending'> | undefined {
   const signal = signalNamed(stopSignal)
   if (signal === undefined || !isPlainShell(first, signal)) return undefined
   const isProcessOne = /^NSpid:(\s+\d+)+\s+1$/m.test(statusOf(first))
@@ -33,9 +37,18 @@ export function terminateBehindShell(first: number, stopSignal: string): Termina
     signalTo(pid, 'SIGSTOP')
     return childrenOf(pid).flatMap(programsBehind)
   }
+  const start = readStat(first)?.start ?? ''
   const termination = new Termination()
   termination.signal(programsBehind(first), signal)
-  return termination
+  return {
+    isPending: () => {
+      // A wrapper that died of the signal has left its children to process 1.
+      if (!termination.isPending() && lives(first, start)) {
+        termination.signal(programsBehind(first), signal)
+      }
+      return termination.isPending()
+    },
+  }
 }
 
 /** Reads a STOPSIGNAL: `SIGQUIT`, `QUIT` or `3`. Undefined for real-time signals. */

@@ -47,6 +47,11 @@ export class LogrotateLogger implements ContainerLogger {
   #isClosed = false
   /** Containers that the log writer writes for. */
   readonly #containers = new Set<string>()
+  /**
+   * Read ends of the FIFOs, by container. While the log writer is replaced, they keep unread output,
+   * and spare SIGPIPE to a program that has reopened its output for writing only.
+   */
+  readonly #readers = new Map<string, number[]>()
   readonly #opening = new Map<string, Waiting>()
   readonly #ending = new Map<string, () => void>()
 
@@ -90,6 +95,7 @@ export class LogrotateLogger implements ContainerLogger {
       for (const path of [stdoutPath, spec.stderrPath]) {
         files.push(openSync(`${at}/${basename(path)}`, constants.O_RDWR | constants.O_NOFOLLOW))
       }
+      this.#hold(id)
       return { stdout: files[0]!, stderr: files[1]!, close }
     } catch (error) {
       close()
@@ -107,11 +113,33 @@ export class LogrotateLogger implements ContainerLogger {
     clearTimeout(timer)
     this.#ending.delete(containerId)
     this.#containers.delete(containerId)
+    this.#release(containerId)
+  }
+
+  #hold(id: string): void {
+    const { O_NOFOLLOW, O_NONBLOCK, O_RDONLY } = constants
+    const readers: number[] = []
+    try {
+      for (const name of ['stdout', 'stderr']) {
+        const path = `${pipeDir(this.#directory, id)}/${name}`
+        readers.push(openSync(path, O_RDONLY | O_NONBLOCK | O_NOFOLLOW))
+      }
+    } catch {
+      // The container has ended, or descriptors are short. Its output is copied all the same.
+    }
+    this.#release(id)
+    this.#readers.set(id, readers)
+  }
+
+  #release(id: string): void {
+    for (const reader of this.#readers.get(id) ?? []) closeSync(reader)
+    this.#readers.delete(id)
   }
 
   /** A log writer with nothing left to write ends at once. Otherwise it goes on without the agent. */
   async close(): Promise<void> {
     this.#isClosed = true
+    for (const id of this.#readers.keys()) this.#release(id)
     const writer = this.#writer
     if (!writer || writer.exitCode !== null) return
     let timer: NodeJS.Timeout | undefined
@@ -170,6 +198,8 @@ export class LogrotateLogger implements ContainerLogger {
     if ('ready' in report) {
       this.#containers.clear()
       for (const id of report.ready) this.#containers.add(id)
+      for (const id of this.#readers.keys()) if (!this.#containers.has(id)) this.#release(id)
+      if (!this.#isClosed) for (const id of report.ready) this.#hold(id)
       ready()
     } else if ('opened' in report) this.#opening.get(report.opened)?.resolve()
     else if ('failed' in report) {
@@ -177,6 +207,7 @@ export class LogrotateLogger implements ContainerLogger {
       this.#opening.get(report.failed)?.reject(new UserError('internal', why))
     } else if ('ended' in report) {
       this.#containers.delete(report.ended)
+      this.#release(report.ended)
       this.#ending.get(report.ended)?.()
     } else this.#o.log.warn({ container_id: report.of }, report.warning)
   }

@@ -13,6 +13,7 @@ import { logsDir } from './protocol.ts'
 import type { Rotation } from './rotation.ts'
 import { sandboxLogger } from './sandbox-logger.ts'
 
+const RETRY_MS = 5_000
 const UNLIMITED: Rotation = { maxBytes: Number.MAX_SAFE_INTEGER, keep: 0 }
 
 export type PipedLoggerOptions = Omit<LogrotateLoggerOptions, 'rotations' | 'prefix'>
@@ -26,7 +27,13 @@ export class PipedLogger implements ContainerLogger {
   constructor(options: PipedLoggerOptions) {
     this.#o = options
     // Containers of an earlier agent may be writing.
-    if (existsSync(logsDir(options.runtimeDir, options.token))) void this.#start()
+    if (existsSync(logsDir(options.runtimeDir, options.token))) this.#resume()
+  }
+
+  /** Retries, because containers block when their FIFOs are full. */
+  #resume(): void {
+    if (this.#isClosed) return
+    this.#start().catch(() => setTimeout(() => this.#resume(), RETRY_MS).unref())
   }
 
   async open(spec: LaunchSpec, owner: Account | undefined): Promise<Outputs> {

@@ -1,8 +1,13 @@
 // Detects other processes on a task's ports: before the launch, and when a check is answered.
 
-import { readlink } from 'node:fs/promises'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { programName } from '../../machine/processes/process-table.ts'
+import {
+  allStats,
+  programName,
+  readMark,
+  readStat,
+  type Stat,
+} from '../../machine/processes/process-table.ts'
 import { boundSockets, type HostPort, socketsOf } from '../../machine/processes/sockets.ts'
 
 /** The processes of a task that has just ended may need a moment to release their ports. */
@@ -11,55 +16,72 @@ const RETRY_DELAYS_MS = [100, 300, 600]
 /** A task that runs one of these programs has a daemon start its server, outside of the task. */
 const DELEGATING = /^(docker|docker-compose|podman|nerdctl|ctr|systemctl|systemd-run)$/
 
-/** Why a task with these ports cannot be launched; undefined if they are free. */
-export async function portConflict(ports: readonly HostPort[]): Promise<string | undefined> {
+/**
+ * Why a task with these ports cannot be launched; undefined if they are free. Listeners on other
+ * addresses than the agent's and the loopback address do not count: the task may not need those.
+ */
+export async function portConflict(
+  ports: readonly HostPort[],
+  agentIp: string,
+): Promise<string | undefined> {
   for (let retry = 0; ; retry++) {
-    const [taken] = await boundSockets(ports)
+    const [taken] = await boundSockets(ports, [agentIp, '127.0.0.1', '::1'])
     if (!taken) return undefined
     const delayMs = RETRY_DELAYS_MS[retry]
     if (delayMs === undefined) {
       const { number, protocol } = taken
-      return `port ${number}/${protocol} is in use by another process on the agent. Stop that process (see 'ss -lnp sport = :${number}'), or leave the port out of the agent's --resources`
+      return `port ${number}/${protocol} is in use by another process on the agent. Stop that process (see 'ss -lnp sport = :${number}'), leave the port out of the agent's --resources, or start the agent with --no-check_task_ports`
     }
     await sleep(delayMs)
   }
 }
 
-/** A listening socket, as an open file of a process. */
-interface Listener {
-  readonly path: string
-  readonly inode: string
-}
-
-/** Verifies that one task is what listens on its ports. */
+/** Finds other processes that answer on the ports of one task. */
 export class ListenerCheck {
+  readonly #containerId: string
   readonly #pids: () => readonly number[]
-  /** By port. While the task keeps that socket open, one readlink(2) is all that a check costs. */
-  readonly #verified = new Map<number, Listener>()
+  /** By address and port: the sockets that were not foreign. Their owners are searched only once. */
+  readonly #accepted = new Map<string, string>()
 
-  constructor(pids: () => readonly number[]) {
+  constructor(containerId: string, pids: () => readonly number[]) {
+    this.#containerId = containerId
     this.#pids = pids
   }
 
-  /** Whether only processes outside of the task listen on a TCP port. False if that is not certain. */
-  async isForeign(port: number): Promise<boolean> {
-    const known = this.#verified.get(port)
-    if (known && (await readlink(known.path).catch(() => '')) === `socket:[${known.inode}]`) {
-      return false
+  /** The process that listens there instead of the task; undefined unless that is certain. */
+  async foreignOwner(host: string, port: number): Promise<number | undefined> {
+    const sockets = await boundSockets([{ number: port, protocol: 'tcp' }], [host])
+    const inodes = sockets.map(({ inode }) => inode)
+    const key = `${host}:${port}`
+    if (inodes.length === 0 || this.#accepted.get(key) === inodes.join()) return undefined
+    const owner = await this.#search(inodes)
+    if (owner === undefined) this.#accepted.set(key, inodes.join())
+    return owner
+  }
+
+  async #search(inodes: readonly string[]): Promise<number | undefined> {
+    const holds = async (pid: number): Promise<boolean | undefined> =>
+      (await socketsOf(pid))?.some(({ inode }) => inodes.includes(inode))
+    const members = this.#pids().flatMap(pid => readStat(pid) ?? [])
+    if (members.length === 0) return undefined
+    for (const { pid } of members) {
+      if (DELEGATING.test(programName(pid)) || (await holds(pid)) !== false) return undefined
     }
-    const listeners = (): Promise<string[]> =>
-      boundSockets([{ number: port, protocol: 'tcp' }]).then(all => all.map(({ inode }) => inode))
-    const inodes = await listeners()
-    const pids = inodes.length > 0 ? this.#pids() : []
-    for (const pid of pids) {
-      const sockets = await socketsOf(pid)
-      if (!sockets || DELEGATING.test(programName(pid))) return false
-      const own = sockets.find(({ inode }) => inodes.includes(inode))
-      if (!own) continue
-      this.#verified.set(port, own)
-      return false
+    // The members may be incomplete: a daemon can leave the task's session and control group, and
+    // overwrite its environment. So every owner needs evidence that the task did not start it.
+    const taskStart = Math.min(...members.map(({ start }) => Number(start)))
+    let owner: number | undefined
+    for (const stat of allStats()) {
+      if (!(await holds(stat.pid))) continue
+      if (!this.#isForeign(stat, taskStart)) return undefined
+      owner ??= stat.pid
     }
-    // The task may have closed its socket meanwhile, as `nc -l` does after each connection.
-    return pids.length > 0 && (await listeners()).some(inode => inodes.includes(inode))
+    return owner
+  }
+
+  #isForeign({ pid, start }: Stat, taskStart: number): boolean {
+    if (Number(start) < taskStart) return true
+    const mark = readMark(pid)
+    return !!mark && !mark.includes(this.#containerId)
   }
 }

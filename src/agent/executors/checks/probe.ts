@@ -15,11 +15,12 @@ export type Probe =
     }
   | { readonly type: 'TCP'; readonly host: string; readonly port: number }
 
-/** `exitCode`: -1 if a signal ended the command. `succeeded`: whether a connection could be made. */
+/** `exitCode`: -1 if a signal ended the command. `succeeded`: whether a connection could be made. FOREIGN: another process than the task answered. */
 export type ProbeResult =
   | { readonly type: 'COMMAND'; readonly exitCode: number }
   | { readonly type: 'HTTP'; readonly statusCode: number }
   | { readonly type: 'TCP'; readonly succeeded: boolean }
+  | { readonly type: 'FOREIGN'; readonly message: string }
 
 /** How often a probe is made, and how long it may take, in milliseconds. Without a timeout `timeoutMs` is Infinity. */
 export interface Pace {
@@ -88,6 +89,7 @@ const GOOD_STATUS = { from: 200, to: 399 }
 export function isHealthy(result: ProbeResult | undefined, { http }: HealthCheck): boolean {
   switch (result?.type) {
     case undefined:
+    case 'FOREIGN':
       return false
     case 'COMMAND':
       return result.exitCode === 0
@@ -113,6 +115,7 @@ export function checkStatus(
     case 'HTTP':
       return { type, http: result?.type === type ? { status_code: result.statusCode } : {} }
     case 'TCP':
+      if (result?.type === 'FOREIGN') return { type, tcp: { succeeded: false } }
       return { type, tcp: result?.type === type ? { succeeded: result.succeeded } : {} }
     default:
       return {}

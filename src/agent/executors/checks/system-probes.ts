@@ -7,6 +7,7 @@ import { connects, statusOf } from '../../../actors/system/ask-port.ts'
 import type { Logger } from '../../../base/log.ts'
 import { commandEnvironment, commandLine } from '../../containers/spec/environment.ts'
 import type { Processes } from '../../containers/spec/processes.ts'
+import { programName } from '../../machine/processes/process-table.ts'
 import { exitCodeOf } from '../../machine/processes/wait-status.ts'
 import { connectWithin } from './connect-within.ts'
 import { ListenerCheck, portConflict } from './port-conflicts.ts'
@@ -14,6 +15,11 @@ import type { Probe, ProbeResult } from './probe.ts'
 import { BoundedProbes, type Probed, type Probes } from './probes.ts'
 
 type Asked = Pick<Processes, 'exec' | 'networkEntrance' | 'pids'>
+
+interface PortChecks {
+  readonly agentIp: string
+  readonly log: Logger
+}
 
 /** How many probes are made at a time, in total and per framework. A command costs a process. */
 const MAX_PROBES = 32
@@ -23,20 +29,23 @@ const MAX_PROBES_OF_ONE = 16
  * Probes for all tasks of an agent. `processes` runs commands in their containers. With `ports`,
  * other processes on the ports of tasks are detected (`--check_task_ports`).
  */
-export function systemProbes(processes: Asked, ports?: { readonly log: Logger }): Probes {
+export function systemProbes(processes: Asked, ports?: PortChecks): Probes {
   const probes = new SystemProbes(processes, ports)
   const bounded = new BoundedProbes(probes, MAX_PROBES, MAX_PROBES_OF_ONE)
-  return { ask: (...args) => bounded.ask(...args), ...(ports && { portConflict }) }
+  return {
+    ask: (...args) => bounded.ask(...args),
+    ...(ports && { portConflict: wanted => portConflict(wanted, ports.agentIp) }),
+  }
 }
 
 const OF_SIGNAL = -1
 
 class SystemProbes implements Probes {
   readonly #processes: Asked
-  readonly #ports: { readonly log: Logger } | undefined
+  readonly #ports: PortChecks | undefined
   readonly #listeners = new WeakMap<Probed, ListenerCheck>()
 
-  constructor(processes: Asked, ports: { readonly log: Logger } | undefined) {
+  constructor(processes: Asked, ports: PortChecks | undefined) {
     this.#ports = ports
     this.#processes = processes
   }
@@ -54,13 +63,13 @@ class SystemProbes implements Probes {
           return await this.#command(probe, task, stop)
         case 'HTTP': {
           const statusCode = await this.#status(probe, task, stop)
-          return (await this.#isForeign(probe.port, task))
-            ? undefined
-            : { type: 'HTTP', statusCode }
+          return (await this.#foreignAnswer(probe, task)) ?? { type: 'HTTP', statusCode }
         }
         case 'TCP': {
-          const isOpen = await this.#connects(probe, task, stop)
-          return { type: 'TCP', succeeded: isOpen && !(await this.#isForeign(probe.port, task)) }
+          const succeeded = await this.#connects(probe, task, stop)
+          return (
+            (succeeded && (await this.#foreignAnswer(probe, task))) || { type: 'TCP', succeeded }
+          )
         }
       }
     } catch {
@@ -68,21 +77,22 @@ class SystemProbes implements Probes {
     }
   }
 
-  /** Whether the answer came from a process that took the task's port after the launch. */
-  async #isForeign(port: number, task: Probed): Promise<boolean> {
+  /** The result if the answer came from a process that took the task's port after the launch. */
+  async #foreignAnswer(
+    { host, port }: Extract<Probe, { type: 'HTTP' | 'TCP' }>,
+    task: Probed,
+  ): Promise<ProbeResult | undefined> {
     const { containerId, ownPorts = [] } = task
-    if (!this.#ports || !ownPorts.some(({ number }) => number === port)) return false
+    if (!this.#ports || !ownPorts.some(({ number }) => number === port)) return undefined
     const check =
       this.#listeners.get(task) ??
-      new ListenerCheck(() => this.#processes.pids?.(containerId) ?? [])
+      new ListenerCheck(containerId, () => this.#processes.pids?.(containerId) ?? [])
     this.#listeners.set(task, check)
-    if (!(await check.isForeign(port))) return false
-    const fields = { container_id: containerId, port }
-    this.#ports.log.warn(
-      fields,
-      'a check failed: a process outside of the task listens on its port',
-    )
-    return true
+    const pid = await check.foreignOwner(host, port)
+    if (pid === undefined) return undefined
+    const message = `a process outside of the task (${programName(pid)}, pid ${pid}) listens on port ${port}. Stop that process, or start the agent with --no-check_task_ports`
+    this.#ports.log.warn({ container_id: containerId }, `a check failed: ${message}`)
+    return { type: 'FOREIGN', message }
   }
 
   async #command(

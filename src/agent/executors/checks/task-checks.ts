@@ -30,8 +30,8 @@ export interface TaskChecksOptions {
   readonly clock: Pick<Clock, 'now' | 'delay'>
   /** `resume` of the actor that has the task. */
   readonly resume: <T>(promise: Promise<T>) => Promise<T>
-  /** Called when the task's health is to be reported. `kills`: the task is to be killed as unhealthy. */
-  readonly onHealth: (kills: boolean) => void
+  /** Called when the task's health is to be reported. `kills`: the task is to be killed as unhealthy. `cause`: why the check failed, if that is known. */
+  readonly onHealth: (kills: boolean, cause?: string) => void
   /** Called when the check has another result than before. */
   readonly onCheck: () => void
   /** The last results that an earlier agent reported. */
@@ -79,7 +79,8 @@ export class TaskChecks {
         const good = isHealthy(result, health)
         const { state, report } = afterResult(this.#health, good, sinceMs < graceMsOf(health), rule)
         this.#health = state
-        if (report) this.#o.onHealth(report.kills)
+        if (report)
+          this.#o.onHealth(report.kills, result?.type === 'FOREIGN' ? result.message : undefined)
       })
     }
     const probe = check && checkProbe(check)

@@ -87,6 +87,11 @@ export function childrenOf(pid: number): number[] {
   }
 }
 
+/** A process and all its descendants. */
+export function treeOf(pid: number): number[] {
+  return [pid, ...childrenOf(pid).flatMap(treeOf)]
+}
+
 export class ProcessTable {
   /**
    * Processes without a mark: their start times, by pid. A process has its mark from the beginning or never gets one, so the next scan need
@@ -155,7 +160,7 @@ export function isAnyLeftBehind(token: string, lives: (containerId: string) => b
 const VARIABLE = `\0${CONTAINER_MARK}=`
 
 /** The mark of a process; empty if it has none; undefined if that cannot be known at the moment. */
-function readMark(pid: number): string | undefined {
+export function readMark(pid: number): string | undefined {
   let environment: string
   try {
     environment = readFileSync(`/proc/${pid}/environ`, 'latin1')
@@ -169,7 +174,7 @@ function readMark(pid: number): string | undefined {
   return at === -1 ? '' : text.slice(at + VARIABLE.length).split('\0', 1)[0]!
 }
 
-function allStats(): Stat[] {
+export function allStats(): Stat[] {
   const stats: Stat[] = []
   for (const name of readdirSync('/proc')) {
     if (!/^\d+$/.test(name)) continue

@@ -1,6 +1,8 @@
 // The sockets that processes listen on, as /proc shows them.
 
 import { readdir, readFile, readlink } from 'node:fs/promises'
+import { BlockList, isIP } from 'node:net'
+import { endianness } from 'node:os'
 
 export interface SocketTable {
   /** Ports that somebody listens on, by the socket's inode; in this process' network namespace. */
@@ -20,31 +22,45 @@ export interface HostPort {
 }
 
 export const systemSockets: SocketTable = {
-  listening: () => listening('tcp'),
+  listening: async () => listeningIn(await tablesOf('tcp')),
   of: async pid => ((await socketsOf(pid)) ?? []).map(({ inode }) => inode),
 }
 
-async function listening(protocol: HostPort['protocol']): Promise<Map<string, number>> {
-  const read = async (name: string): Promise<Map<string, number>> => {
-    const table = await readFile(`/proc/net/${name}`, 'latin1').catch(() => '')
-    return listeningIn(table, protocol === 'tcp' ? LISTENS : UNCONNECTED)
-  }
-  const [v4, v6] = await Promise.all([read(protocol), read(`${protocol}6`)])
-  return new Map([...v4, ...v6])
+async function tablesOf(protocol: HostPort['protocol']): Promise<string> {
+  const read = (name: string): Promise<string> =>
+    readFile(`/proc/net/${name}`, 'latin1').catch(() => '')
+  return (await Promise.all([read(protocol), read(`${protocol}6`)])).join('\n')
 }
 
-/** The sockets that listen on these ports, on any address. */
+/** The sockets that listen on these ports, at one of `addresses` or at a wildcard address. */
 export async function boundSockets(
   ports: readonly HostPort[],
+  addresses: readonly string[],
 ): Promise<(HostPort & { readonly inode: string })[]> {
+  // A BlockList also matches IPv4-mapped addresses, which Java binds.
+  const wanted = new BlockList()
+  for (const address of ['0.0.0.0', '::', ...addresses].filter(each => isIP(each))) {
+    wanted.addAddress(address, familyOf(address))
+  }
   const found = []
   for (const protocol of new Set(ports.map(port => port.protocol))) {
-    for (const [inode, number] of await listening(protocol)) {
-      const isWanted = ports.some(port => port.protocol === protocol && port.number === number)
-      if (isWanted) found.push({ number, protocol, inode })
+    const state = protocol === 'tcp' ? LISTENS : UNCONNECTED
+    for (const { inode, number, hex } of rowsOf(await tablesOf(protocol), state)) {
+      if (!ports.some(port => port.protocol === protocol && port.number === number)) continue
+      const address = addressOf(hex)
+      if (wanted.check(address, familyOf(address))) found.push({ number, protocol, inode })
     }
   }
   return found
+}
+
+const familyOf = (address: string): 'ipv4' | 'ipv6' => (address.includes(':') ? 'ipv6' : 'ipv4')
+
+/** /proc/net prints an address as 32-bit words in the machine's byte order. */
+function addressOf(hex: string): string {
+  const bytes = Buffer.from(hex, 'hex')
+  if (endianness() === 'LE') bytes.swap32()
+  return bytes.length === 4 ? bytes.join('.') : bytes.toString('hex').replace(/.{4}(?=.)/g, '$&:')
 }
 
 /** The open sockets of a process, with their paths in /proc; undefined if the agent may not see them. */
@@ -68,15 +84,22 @@ export async function socketsOf(
   })
 }
 
-/** Reads /proc/net/tcp, udp or their IPv6 forms, where local address, state and inode are the second, fourth and tenth word of a line. */
-export function listeningIn(table: string, wanted = LISTENS): Map<string, number> {
-  const found = new Map<string, number>()
-  for (const line of table.split('\n').slice(1)) {
-    const words = line.trim().split(/\s+/)
-    const [, local = '', , state] = words
-    const inode = words[9]
-    if (state !== wanted || inode === undefined || inode === '0') continue
-    found.set(inode, Number.parseInt(local.slice(local.lastIndexOf(':') + 1), 16))
-  }
-  return found
+/** The listening ports in /proc/net/tcp or tcp6, by the socket's inode. */
+export function listeningIn(table: string): Map<string, number> {
+  return new Map(rowsOf(table, LISTENS).map(({ inode, number }) => [inode, number]))
+}
+
+/** Local address, state and inode are the second, fourth and tenth word of a line. */
+function rowsOf(table: string, wanted: string): { inode: string; hex: string; number: number }[] {
+  return table
+    .split('\n')
+    .slice(1)
+    .flatMap(line => {
+      const words = line.trim().split(/\s+/)
+      const [, local = '', , state] = words
+      const inode = words[9]
+      if (state !== wanted || inode === undefined || inode === '0') return []
+      const [hex = '', port = ''] = local.split(':')
+      return [{ inode, hex, number: Number.parseInt(port, 16) }]
+    })
 }

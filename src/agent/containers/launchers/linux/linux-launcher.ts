@@ -159,8 +159,8 @@ export class LinuxLauncher implements Launcher {
     return { ...processWithEnd(pid, ending), ...this.#spawner.attached(started, { spec, plan }) }
   }
 
-  pids(containerId: string): readonly number[] {
-    return this.#o.tree.members(containerId)
+  pids(containerId: string, pid: number): readonly number[] {
+    return [pid, ...this.#o.tree.members(containerId)]
   }
 
   input(containerId: string): Input | undefined {
