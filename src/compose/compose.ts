@@ -276,7 +276,7 @@ class File {
         if (isExternal) {
           this.#notes.refuse(
             volume,
-            "cannot be a volume that Docker has on one machine. Replace 'external' by 'name:' for a volume of the cluster that is independent of the project, or name a 'driver'",
+            "cannot be a volume that Docker has on one machine. Replace 'external' by 'name:' for a volume of the cluster that is independent of the project (unlike an external one, 'mesos down --volumes' deletes it with its service), or name a 'driver'",
           )
         } else if (options['device'] !== undefined) {
           this.#notes.refuse(

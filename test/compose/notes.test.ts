@@ -254,7 +254,7 @@ t.test('volumes, networks and other keys at the top of the file', async t => {
     [
       '',
       'volumes: {a: {external: true, driver_opts: {size: 1g}}}',
-      '!volumes.a cannot be a volume',
+      "!volumes.a cannot be a volume that Docker has on one machine. Replace 'external' by 'name:' for a volume of the cluster that is independent of the project (unlike an external one, 'mesos down --volumes' deletes it",
     ],
     ['', 'volumes: {a: {driver_opts: {device: /x, size: 1g}}}', '!volumes.a is known to one'],
     ['networks: [default]', ''],

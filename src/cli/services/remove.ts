@@ -70,15 +70,18 @@ export const downCommand: Command<typeof flags> = {
     const server = await marathonOf(given)
     const present = await appsOf(server, group)
     const all = await volumesAt(server)
-    // A volume with an absolute name is tied to the stack only by a definition.
     const last = present.size === 0 && (await pastVersions(server, group, present).next()).value
     const named = [...(last ? last.apps.values() : [])]
       .flatMap(volumeMountsOf)
       .map(({ persistent }) => persistent?.name)
     const volumes = all?.filter(({ appId, name }) =>
-      appId === null ? name.startsWith(`${group}/`) || named.includes(name) : present.has(appId),
+      appId === null ? name.startsWith(`${group}/`) : present.has(appId),
     )
-    if (present.size === 0 && !volumes?.length) {
+    // Another stack may have used a volume with an absolute name since this one did.
+    const spared = (all ?? []).filter(
+      each => each.appId === null && named.includes(each.name) && !volumes?.includes(each),
+    )
+    if (present.size === 0 && !volumes?.length && spared.length === 0) {
       if (name !== undefined && !last) {
         throw new UserError('not_found', `There is no stack ${group}.`, {
           hint: "Give its whole name. 'mesos service remove' removes a single service.",
@@ -88,7 +91,7 @@ export const downCommand: Command<typeof flags> = {
       return 0
     }
     const removal = { subject: { group }, path: `/v2/groups${group}`, apps: [...present.values()] }
-    return remove(server, { ...removal, volumes }, given)
+    return remove(server, { ...removal, volumes, spared }, given)
   },
 }
 
@@ -133,9 +136,14 @@ interface Removal {
   readonly path: string
   readonly apps: readonly App[]
   readonly volumes: readonly Volume[] | undefined
+  /** Volumes that the plan lists as kept, even with `--volumes`. */
+  readonly spared?: readonly Volume[]
 }
 
-function volumeSteps({ apps, volumes }: Removal, isDestroyed: boolean): readonly VolumeStep[] {
+function volumeSteps(
+  { apps, volumes, spared = [] }: Removal,
+  isDestroyed: boolean,
+): readonly VolumeStep[] {
   if (!volumes) {
     return apps.flatMap(app =>
       volumeMountsOf(app).map(({ containerPath, persistent }) => ({
@@ -145,10 +153,14 @@ function volumeSteps({ apps, volumes }: Removal, isDestroyed: boolean): readonly
       })),
     )
   }
-  if (isDestroyed)
-    return volumes.map(({ name, size, host }) => ({ name, action: 'destroy', size, host }))
-  const byName = new Map(volumes.map(({ name, size }) => [name, size]))
-  return [...byName].map(([name, size]) => ({ name, action: 'keep', size }))
+  const [destroyed, kept] = isDestroyed ? [volumes, spared] : [[], [...volumes, ...spared]]
+  const byName = new Map(kept.map(({ name, size }) => [name, size]))
+  return [
+    ...destroyed.map(
+      ({ name, size, host }): VolumeStep => ({ name, action: 'destroy', size, host }),
+    ),
+    ...[...byName].map(([name, size]): VolumeStep => ({ name, action: 'keep', size })),
+  ]
 }
 
 async function remove(server: Server, removal: Removal, given: Given): Promise<number> {
@@ -160,10 +172,11 @@ async function remove(server: Server, removal: Removal, given: Given): Promise<n
   const plan = { steps, volumes: volumeSteps(removal, given.volumes), conflicts }
   const isStack = 'group' in subject
   const where = isStack ? subject.group : subject.id
-  const isIdle = steps.length === 0 && !given.volumes
+  const destroyed = given.volumes ? (volumes ?? []) : []
+  const isIdle = steps.length === 0 && destroyed.length === 0
   const kept =
-    isStack && !given.volumes && plan.volumes.length > 0
-      ? ` Its volumes are kept; 'mesos down ${where.slice(1)} --volumes' deletes them.`
+    isStack && !given.volumes && volumes?.some(({ name }) => name.startsWith(`${where}/`))
+      ? ` Its volumes are kept; 'mesos down ${where.slice(1)} --volumes' deletes those below ${where}.`
       : ''
   show(given.json, { ...subject, ...planJson(plan) }, () =>
     isIdle ? `${planText(plan)}${where} has no services.${kept}\n` : planText(plan),
@@ -177,7 +190,6 @@ async function remove(server: Server, removal: Removal, given: Given): Promise<n
       ? undefined
       : await change(server, `${path}?force=true&wipe=false`, { method: 'DELETE' })
   if (begun && !given.wait) return follow(server, begun, [], given)
-  const destroyed = given.volumes ? (volumes ?? []) : []
   await removed(server, begun?.deploymentId, ids, destroyed, given)
   const isUnobserved = !volumes && plan.volumes.length > 0
   show(

@@ -73,7 +73,11 @@ t.test('a volume with a name of its own moves to another project', async t => {
   await run(downCommand, 'shop', '--volumes', '--yes')
   t.strictSame(await volumes(), ids, 'the old project cannot delete it while it is in use')
   await run(downCommand, 'store', '--yes')
-  await run(downCommand, 'store', '--volumes', '--yes')
+  const kept = /volume \/rows: is kept .* mesos volume destroy \/rows\n\/shop has no services\.\n$/
+  t.match(await run(downCommand, 'shop', '--volumes', '--yes'), kept)
+  t.strictSame(await volumes(), ids, 'nor afterwards')
+  await deploy(file('db', named, 'store'))
+  t.match(await run(downCommand, 'store', '--volumes', '--yes'), '/rows: is DELETED')
   t.strictSame(await volumes(), [])
 })
 
