@@ -165,7 +165,7 @@ async function thisWorld(
     gpus,
     path: machine.path ?? FALLBACK_PATH,
     fetch: fetcher.fetch,
-    volumes: new VolumeUse(volumeAccess),
+    volumes: new VolumeUse(volumeAccess(workDir)),
     web,
     metrics: runtime.metrics,
     clock,
@@ -208,7 +208,7 @@ async function thisWorld(
     files: new SystemFiles(),
     volumeData: {
       uses: containerizing.volumes,
-      find: volume => volumeAccess.find(volume),
+      find: volume => volumeAccess(workDir).find(volume),
       measure: paths =>
         measureDisk(findProgram('du', '/volumes'), findProgram('nice', '/volumes'))(paths),
       archive: createArchive,

@@ -208,7 +208,7 @@ t.test('an agent for Docker needs the command, and an answer', async t => {
       runtimeDir: `${top}/run`,
       token: 'token',
       machineBytes: 2 ** 33,
-      volumes: new VolumeUse(volumeAccess),
+      volumes: new VolumeUse(volumeAccess('/work-dir')),
       path: `/usr/bin:/bin:${top}`,
       clock: new VirtualClock(),
       log,

@@ -124,7 +124,7 @@ function place(t: Test, more: Partial<DockerContainerizerOptions> = {}) {
         of: () => ({ read: () => members.join('\n') }),
       } as never,
       isolators: [],
-      volumes: new VolumeUse(volumeAccess),
+      volumes: new VolumeUse(volumeAccess('/work-dir')),
       settings: {
         token: 'token',
         sandboxDirectory: '/mnt/mesos/sandbox',

@@ -46,7 +46,7 @@ async function place(t: Test, ...argv: string[]) {
     runtimeDir: `${top}/run`,
     token: 'token',
     machineBytes: 2 ** 33,
-    volumes: new VolumeUse(volumeAccess),
+    volumes: new VolumeUse(volumeAccess('/work-dir')),
     path: '/usr/bin:/bin',
     log: silentLogger,
     clock: systemClock,

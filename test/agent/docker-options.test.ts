@@ -482,7 +482,7 @@ t.test(
         removeEnvironment: () => {},
       },
       cgroups: { remove: () => {} },
-      volumes: new VolumeUse(volumeAccess),
+      volumes: new VolumeUse(volumeAccess('/work-dir')),
       settings: SETTINGS,
     } as unknown as DockerContainerizerOptions
     const command: CommandInfo = {

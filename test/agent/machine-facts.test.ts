@@ -231,7 +231,7 @@ t.test('a volume is found in a sandbox by a link', t => {
   const top = t.testdir({ box: { there: {} }, data: { file: 'x' } })
   const box = `${top}/box`
   for (const at of ['data', 'there/data', 'a/b/data']) {
-    volumeAccess.link(box, at, `${top}/data`, undefined)
+    volumeAccess(top).link(box, at, `${top}/data`, undefined)
     t.equal(readlinkSync(`${box}/${at}`), `${top}/data`)
     t.equal(readFileSync(`${box}/${at}/file`, 'utf8'), 'x')
   }
@@ -240,7 +240,7 @@ t.test('a volume is found in a sandbox by a link', t => {
   const find =
     (path: string, isWholeDisk = false) =>
     () =>
-      volumeAccess.find({ id: 'v', path, isWholeDisk })
+      volumeAccess(top).find({ id: 'v', path, isWholeDisk })
   t.doesNotThrow(find(`${top}/data`))
   t.doesNotThrow(find('/proc', true))
   for (const path of ['plain', 'none']) t.throws(find(`${top}/${path}`), { code: 'not_found' })

@@ -396,8 +396,8 @@ t.test('a whole disk goes to another role only when it is empty', async t => {
 t.test('the directories above the link to a volume belong to its user', asRoot, async t => {
   const top = t.testdir({ box: { there: {} }, data: {} })
   const owner = { uid: 11, gid: 12, groups: [] }
-  volumeAccess.link(`${top}/box`, 'there/new/data', `${top}/data`, owner)
-  volumeAccess.give(`${top}/data`, { ...owner, uid: 13 })
+  volumeAccess(top).link(`${top}/box`, 'there/new/data', `${top}/data`, owner)
+  volumeAccess(top).give(`${top}/data`, { ...owner, uid: 13 })
   const owners = ['box/there', 'box/there/new', 'data'].map(it => statSync(`${top}/${it}`).uid)
   t.strictSame(owners, [0, 11, 13])
 })

@@ -34,7 +34,7 @@ t.test(
       const path = at('volumes/roles/db/a#b,c')
       mkdirSync(path, { recursive: true, mode: 0o750 })
       const seed = (from: string): Promise<void> =>
-        fillVolume({ id: 'v', path, isWholeDisk: false }, target =>
+        fillVolume(cluster.dir, { id: 'v', path, isWholeDisk: false }, target =>
           copyDirectory(
             { ...source, removeLater: name => t.fail(`${name} is left`) },
             from,
@@ -88,6 +88,9 @@ t.test('a volume is backed up and restored, all or nothing', async t => {
 
   const request = { method: 'POST', headers: { 'content-type': 'application/x-tar' }, body: 'x' }
   t.equal((await fetch(`http://127.0.0.1:${port}/volumes/restore?id=to`, request)).status, 401)
+  const backup = `http://127.0.0.1:${port}/volumes/backup?id=from`
+  t.equal((await fetch(backup, { method: 'POST' })).status, 401)
+  t.equal((await fetch(backup)).status, 405)
   t.match(await mesos('volume', 'restore', 'from', at('b.tar')), { code: 1, output: /has data/ })
   writeFileSync(at('cut.tar'), archive.subarray(0, 2 ** 20))
   t.match(await mesos('volume', 'restore', 'to', at('cut.tar')), { code: 1, output: /EOF/ })

@@ -40,10 +40,12 @@ export function addVolumeRoutes(a: AgentContext, data: VolumeData): void {
       return json(await actor.resume(measuring))
     }),
   )
+  // A backup reads all files as root. As a POST it needs the credentials of a request that writes.
   actor.route(
     '/volumes/backup',
-    'Streams a persistent volume as tar: ?id=&role=, and live=true for one that is in use',
-    only('GET', async request => backup(a, data, request)),
+    'Streams a persistent volume as tar: POST to ?id=&role=, with live=true if it is in use',
+    only('POST', async request => backup(a, data, request)),
+    'readwrite',
   )
   actor.route(
     '/volumes/restore',

@@ -3,7 +3,7 @@
 
 import { chownSync, mkdirSync, statSync, symlinkSync } from 'node:fs'
 import type { Account } from './accounts.ts'
-import { fillVolume, isEmptyVolume } from './disk/fill-volume.ts'
+import { fillVolume, isEmptyVolume, type WriteFiles } from './disk/fill-volume.ts'
 import { requireData } from './disk/system-volume-files.ts'
 import type { VolumeLocation } from './disk/volume-files.ts'
 
@@ -12,8 +12,8 @@ export interface VolumeAccess {
   find(volume: VolumeLocation): void
   /** Whether the volume is empty, and the agent may create files of any owner. */
   canSeed(volume: VolumeLocation): Promise<boolean>
-  readonly fill: typeof fillVolume
-  isOwnedByRoot(path: string): boolean
+  fill(volume: VolumeLocation, write: WriteFiles): Promise<void>
+  ownerUid(path: string): number
   /** Makes an account the owner of a volume's directory. What is in it stays as it is. */
   give(path: string, account: Account): void
   /**
@@ -23,11 +23,11 @@ export interface VolumeAccess {
   link(sandbox: string, at: string, path: string, owner: Account | undefined): void
 }
 
-export const volumeAccess: VolumeAccess = {
-  find: ({ id, path, isWholeDisk }) => requireData(id, path, isWholeDisk),
+export const volumeAccess = (workDir: string): VolumeAccess => ({
+  find: volume => requireData(workDir, volume),
   canSeed: async volume => process.geteuid?.() === 0 && (await isEmptyVolume(volume)),
-  fill: fillVolume,
-  isOwnedByRoot: path => statSync(path).uid === 0,
+  fill: (volume, write) => fillVolume(workDir, volume, write),
+  ownerUid: path => statSync(path).uid,
   give: (path, { uid, gid }) => chownSync(path, uid, gid),
   link: (sandbox, at, path, owner) => {
     const directories = at.split('/').slice(0, -1)
@@ -40,4 +40,4 @@ export const volumeAccess: VolumeAccess = {
     }
     symlinkSync(path, `${sandbox}/${at}`)
   },
-}
+})

@@ -12,7 +12,7 @@ import type { Caller, Server } from '../client/caller.ts'
 import { noAnswer, readFrom, refusal } from '../client/http-answer.ts'
 import type { Volume } from './inventory.ts'
 
-/** A transfer has no timeout; TCP keep-alive detects an agent that has vanished. */
+/** A transfer may take any time; TCP keep-alive detects an agent that has vanished. */
 const KEEP_ALIVE_MS = seconds(30)
 
 type Named = Pick<Volume, 'id' | 'role'>
@@ -77,7 +77,7 @@ async function stream(
     ...(authorization !== undefined && { authorization }),
     ...(body && { 'content-type': 'application/x-tar' }),
   }
-  const sent = request(url, { method: body ? 'POST' : 'GET', headers, agent: false })
+  const sent = request(url, { method: 'POST', headers, agent: false })
   sent.setSocketKeepAlive(true, KEEP_ALIVE_MS)
   const response = await new Promise<IncomingMessage>((resolve, reject) => {
     const fail = (error: unknown): void =>

@@ -120,11 +120,11 @@ t.test('destroy reports only what the agent has confirmed', async t => {
 t.test('a backup gets its name only when it is complete', async t => {
   const { told, script } = await cluster(t)
   const dir = t.testdir()
-  script['GET /volumes/backup?id=a%231&role=r&live=false'] = 'archive'
+  script['POST /volumes/backup?id=a%231&role=r&live=false'] = 'archive'
   t.match(await told(backupCommand, 'data', `${dir}/b.tar`), { status: 0 })
   t.match(await told(backupCommand, 'busy', `${dir}/b.tar`), /is in use/)
   t.match(await told(backupCommand, 'away', `${dir}/b.tar`), /is away/)
-  script['GET /volumes/backup'] = (_: unknown, { socket }: IncomingMessage) => {
+  script['POST /volumes/backup'] = (_: unknown, { socket }: IncomingMessage) => {
     socket.end('HTTP/1.1 200 OK\r\ntransfer-encoding: chunked\r\n\r\n4\r\nhalf\r\n')
     return new Promise(() => {})
   }

@@ -99,7 +99,7 @@ export async function startContainerizer(start: ContainerizerStart): Promise<Con
     isolators,
     logger,
     accounts: new SystemAccounts(() => clock.now()),
-    volumes: start.volumes ?? new VolumeUse(volumeAccess),
+    volumes: start.volumes ?? new VolumeUse(volumeAccess(workDir ?? runtimeDir)),
     ...(setpriv !== undefined && { setpriv }),
     run: runProgram,
     ...(provisioner && { provisioner }),

@@ -1,6 +1,6 @@
 // Tracks which containers use which persistent volumes, and prepares a volume for its first user.
 // As in Mesos, the volume is given to that container's account. As in Docker, an empty volume that
-// is mounted into an image is seeded with the image's files, owner and mode.
+// is mounted into an image is seeded with the image's files, owner and mode before.
 
 import { messageOf, UserError } from '../../../base/errors.ts'
 import type { Account } from '../../machine/accounts.ts'
@@ -83,8 +83,10 @@ export class VolumeUse {
         throw new UserError('internal', why, { cause: error })
       }
     }
-    // An owner that the image or a task chose stays. Root needs no ownership to write.
-    if (account && this.#access.isOwnedByRoot(volume.path)) this.#access.give(volume.path, account)
+    // With an account, the container runs as that, whatever the image's USER is. Root needs no
+    // ownership, and PostgreSQL's entry point, for one, relies on the owner that it has set.
+    if (!account || account.uid === 0 || account.uid === this.#access.ownerUid(volume.path)) return
+    this.#access.give(volume.path, account)
   }
 
   /** Fills an empty volume that is neither used nor locked. Launches with it fail meanwhile. */

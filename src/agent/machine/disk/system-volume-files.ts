@@ -15,12 +15,20 @@ import { messageOf, UserError } from '../../../base/errors.ts'
 import type { Logger } from '../../../base/log.ts'
 import type { Resource } from '../../../messages/resource.ts'
 import { run } from '../processes/run-program.ts'
-import { recoverDisk, stagingDir, uncommittedDir } from './fill-volume.ts'
+import { finishDiskFill, stagingDir } from './fill-volume.ts'
 import { makeDirectories } from './make-directories.ts'
 import { mountPoints } from './mount-table.ts'
 import { Trash } from './trash.ts'
-import type { VolumeFiles } from './volume-files.ts'
-import { diskRoot, isWholeDisk, ownerPath, roleOf, volumePath, volumesDir } from './volume-paths.ts'
+import type { VolumeFiles, VolumeLocation } from './volume-files.ts'
+import {
+  diskRoot,
+  fillRecordPath,
+  isWholeDisk,
+  ownerPath,
+  roleOf,
+  volumePath,
+  volumesDir,
+} from './volume-paths.ts'
 
 /** Tasks of other accounts see nothing of a volume that is not theirs. A shared one may have users of several accounts. */
 const VOLUME_MODE = 0o750
@@ -57,6 +65,7 @@ export class SystemVolumes implements VolumeFiles {
       requireMounted(path)
       // find(1) goes down through directories that it holds open, and enters no other mounts.
       await run('find', path, '-xdev', '-mindepth', '1', '-delete')
+      await finishDiskFill(this.#workDir, path)
       return rmSync(ownerPath(this.#workDir, path), { force: true })
     }
     // Moving the data to the trash frees the path at once, however much data there is.
@@ -78,11 +87,11 @@ export class SystemVolumes implements VolumeFiles {
   }
 
   find(volume: Resource): void {
-    requireData(
-      volume.disk!.persistence!.id,
-      volumePath(this.#workDir, volume),
-      isWholeDisk(volume),
-    )
+    requireData(this.#workDir, {
+      id: volume.disk!.persistence!.id,
+      path: volumePath(this.#workDir, volume),
+      isWholeDisk: isWholeDisk(volume),
+    })
   }
 
   /** Resolves when all pending deletions are done. */
@@ -128,7 +137,7 @@ export class SystemVolumes implements VolumeFiles {
     for (const root of new Set([this.#workDir, ...others])) {
       const staging = stagingDir(volumesDir(root))
       try {
-        if (disks.has(root)) await recoverDisk(root)
+        if (disks.has(root)) await finishDiskFill(this.#workDir, root)
         else if (existsSync(staging)) await this.#trashOf(root).take(staging)
       } catch (error) {
         this.#log.error({ root, error: messageOf(error) }, 'an incomplete copy was not cleaned up')
@@ -151,13 +160,14 @@ function makeRoot(root: string): void {
 }
 
 /** Throws if a volume's data is missing. Without this check a container would write to another disk, or find an empty directory. */
-export function requireData(id: string, path: string, isWhole: boolean): void {
-  if (isWhole) {
+export function requireData(workDir: string, volume: VolumeLocation): void {
+  const { id, path } = volume
+  if (volume.isWholeDisk) {
     requireMounted(path)
-    if (!existsSync(uncommittedDir(path))) return
+    if (!existsSync(fillRecordPath(workDir, path, 'moving'))) return
     throw new UserError(
       'conflict',
-      `the persistent volume '${id}' is incomplete: some files are still in ${uncommittedDir(path)}. Restart the agent, which moves them`,
+      `the persistent volume '${id}' is incomplete: some files are still in ${path}/.mesos-staging-*. Restart the agent, which moves them`,
     )
   }
   if (statSync(path, { throwIfNoEntry: false })?.isDirectory()) return

@@ -1,13 +1,18 @@
 // Streams a directory to and from a tar archive, by GNU tar.
 
 import type { ChildProcessWithoutNullStreams } from 'node:child_process'
+import { formatDuration, minutes } from '../../../base/duration.ts'
 import { messageOf, UserError } from '../../../base/errors.ts'
+import { run } from '../processes/run-program.ts'
 import { spawnPiped } from '../processes/spawn-piped.ts'
 import { findProgram } from '../programs.ts'
 
 const METADATA = ['--numeric-owner', '--acls', '--xattrs', '--xattrs-include=user.*']
+const BLOCK_BYTES = 512
 /** The most that the end-of-archive marker takes: two blocks, padded to a record of 20 blocks. */
-const MAX_TRAILER_BYTES = 22 * 512
+const MAX_TRAILER_BYTES = 22 * BLOCK_BYTES
+/** A restore locks its volume, so a client that sends nothing must not keep it waiting. */
+const STALL_TIMEOUT_MS = minutes(1)
 const MAX_MESSAGE_LENGTH = 500
 /** tar's exit status if a file changed while it was read. */
 const FILES_CHANGED = 1
@@ -77,11 +82,12 @@ export async function* createArchive(
 /**
  * Extracts into an empty directory that nobody else can write to. tar then stays inside it: it
  * refuses names with `..`, and creates links that could lead outside only at the end. Rejects
- * if the archive is incomplete; tar has exited in both cases.
+ * if the archive is incomplete or damaged; tar has exited in both cases.
  */
 export async function extractArchive(
   directory: string,
   archive: AsyncIterable<Uint8Array>,
+  stallTimeoutMs: number = STALL_TIMEOUT_MS,
 ): Promise<void> {
   const args = ['--extract', '--preserve-permissions', '--delay-directory-restore', ...METADATA]
   // tar accepts an archive that is cut between two files. `--block-number` reports the marker.
@@ -94,13 +100,18 @@ export async function extractArchive(
   child.stdout.setEncoding('utf8').on('data', (text: string) => {
     report = (report + text).slice(-MAX_MESSAGE_LENGTH)
   })
+  let [totalBytes, dataBytes] = [0, 0]
   try {
     // Iterated by hand: leaving a `for await` would close the connection before the answer.
     const chunks = archive[Symbol.asyncIterator]()
-    for (let next = await chunks.next(); !next.done; next = await chunks.next()) {
+    const read = (): Promise<IteratorResult<Uint8Array>> => within(stallTimeoutMs, chunks.next())
+    for (let next = await read(); !next.done; next = await read()) {
       const { value } = next
+      const last = value.findLastIndex(byte => byte !== 0)
+      if (last >= 0) dataBytes = totalBytes + last + 1
+      totalBytes += value.length
       const error = await new Promise(resolve => child.stdin.write(value, resolve))
-      if (error && (await ended).code !== 0) break
+      if (error && ((await ended).code !== 0 || dataBytes === 0)) break
     }
     child.stdin.end()
   } catch (error) {
@@ -110,7 +121,31 @@ export async function extractArchive(
   }
   const { code, errors } = await ended
   if (code !== 0) throw new UserError('invalid_value', `The archive was not extracted: ${errors}`)
-  if (!report.includes('** Block of NULs **')) {
-    throw new UserError('invalid_value', 'The archive is truncated: it has no end marker.')
+  const fault = whyBadEnd(report, totalBytes, dataBytes)
+  if (fault !== undefined) throw new UserError('invalid_value', `The archive ${fault}.`)
+  // Accounts of the machine may reach a volume, and must gain no privileges by it.
+  await run('find', directory, '(', '-type', 'b', '-o', '-type', 'c', ')', '-delete')
+  await run('find', directory, '-type', 'f', '-perm', '/6000', '-exec', 'chmod', 'ug-s', '{}', '+')
+}
+
+/**
+ * tar stops without an error at the first zero block where a header is due. An intact archive has
+ * two there, and only zeros after them. `dataBytes` is the length without trailing zeros.
+ */
+function whyBadEnd(report: string, totalBytes: number, dataBytes: number): string | undefined {
+  const block = /^block (\d+): \*\* Block of NULs \*\*$/m.exec(report)?.[1]
+  const markerAt = Number(block) * BLOCK_BYTES
+  if (block === undefined || totalBytes < markerAt + 2 * BLOCK_BYTES) {
+    return 'is truncated: it has no end marker'
   }
+  if (dataBytes > markerAt) return `is damaged: data follows the zero block at byte ${markerAt}`
+  return markerAt === 0 ? 'has no entries: it begins with zeros' : undefined
+}
+
+function within<T>(timeoutMs: number, next: Promise<T>): Promise<T> {
+  return new Promise((resolve, reject) => {
+    const fail = (): void => reject(new Error(`no data came for ${formatDuration(timeoutMs)}`))
+    const timer = setTimeout(fail, timeoutMs)
+    void next.then(resolve, reject).finally(() => clearTimeout(timer))
+  })
 }

@@ -39,7 +39,16 @@ export function volumePath(workDir: string, volume: Resource): string {
  * role must not find the data then.
  */
 export const ownerPath = (workDir: string, root: string): string =>
-  `${volumesDir(workDir)}/disks/${root.slice(1).replaceAll('/', ' ')}`
+  `${volumesDir(workDir)}/disks/${diskName(root)}`
+
+/** This file exists while a whole disk is in that phase of a fill (see fill-volume.ts). */
+export const fillRecordPath = (
+  workDir: string,
+  root: string,
+  phase: 'writing' | 'moving',
+): string => `${volumesDir(workDir)}/fills/${diskName(root)}.${phase}`
+
+const diskName = (root: string): string => root.slice(1).replaceAll('/', ' ')
 
 export const roleOf = (volume: Resource): string | undefined => reservationsOf(volume).at(-1)?.role
 

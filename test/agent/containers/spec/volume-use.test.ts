@@ -47,8 +47,8 @@ for (const backend of BACKENDS) {
     ]
     saveImage(`${top}/images`, 'app:latest', { layers })
     const volume = volumeAt(`${top}/volumes/roles/db/v`)
-    const launch = (at: string, volumes = [volume]) =>
-      run('', { ...mountedAt(at), volumes, user: 'nobody', command: { value: `ls ${at}` } })
+    const launch = (at: string, volumes = [volume], as: { user?: string } = {}) =>
+      run('', { ...mountedAt(at), volumes, ...as, command: { value: `ls ${at}` } })
     t.match(await launch('/data'), { how: 'exited with status 0' }, text('stderr'))
     t.equal(text('stdout'), 'a\n')
     t.match(statSync(volume.path), { uid: 999, gid: 998, mode: 0o40775 })
@@ -58,8 +58,16 @@ for (const backend of BACKENDS) {
     await launch('/data')
     t.same(readdirSync(volume.path), ['own'], 'data is left alone')
     t.equal(statSync(volume.path).uid, 999, 'and so is the owner')
+    for (const user of ['nobody', 'daemon']) {
+      await launch('/data', [volume], { user })
+      const uid = Number(execFileSync('id', ['-u', user]).toString())
+      t.equal(statSync(volume.path).uid, uid, `a task of ${user} gets the volume`)
+    }
+    const { uid } = statSync(volume.path)
+    await launch('/data', [volume], { user: 'root' })
+    t.equal(statSync(volume.path).uid, uid, 'root takes nothing away')
     const other = volumeAt(`${top}/volumes/roles/db/other`)
-    await launch('/missing', [other])
+    await launch('/missing', [other], { user: 'nobody' })
     t.same(readdirSync(other.path), [])
     t.not(statSync(other.path).uid, 0, "without such a directory it is the task's")
   })
@@ -68,7 +76,7 @@ for (const backend of BACKENDS) {
 t.test('one container seeds, others wait, and a restore keeps containers out', async t => {
   const volume = volumeAt(`${t.testdir()}/volumes/roles/db/v`)
   const uses = new VolumeUse({
-    ...volumeAccess,
+    ...volumeAccess(t.testdirName),
     canSeed: async () => readdirSync(volume.path).length === 0,
   })
   const spec = (containerId: string) =>
