@@ -65,3 +65,19 @@ t.test('an app that a forced deployment takes over keeps its size until its step
   t.equal((await bed.running('/shop/front')).length, 3)
   await bed.stop()
 })
+
+t.test('a volume is found soon if its agent gets a new id during a failover', async t => {
+  const bed = new Services({ agents: 1, settings: { role: 'data' } })
+  const { cluster } = bed
+  await bed.advance(2_000)
+  await bed.post(DATABASE)
+  await bed.advance(5_000)
+  cluster.crashMaster()
+  cluster.crashAgent(cluster.agents[0]!)
+  await cluster.startMaster()
+  cluster.restartAgent(cluster.agents[0]!, { cleanup: true })
+  await bed.advance(120_000)
+  t.equal(cluster.agents[0]!.processes.alive, 1)
+  t.equal(cluster.agents[0]!.volumes.paths.length, 1)
+  await bed.stop()
+})

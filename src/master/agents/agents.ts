@@ -8,6 +8,7 @@ import type { AgentInfo } from '../../messages/agent.ts'
 import { stateFor } from '../../messages/status.ts'
 import { Resources } from '../../resources/resources.ts'
 import type { MasterContext } from '../books/context.ts'
+import { giveUpReplaced } from './recovered.ts'
 import { refuseAgent, validateAgent } from './refusals.ts'
 import { drainOf, followService, isOnDownMachine, machineOf } from './service.ts'
 import type { AgentRecord, FrameworkRecord } from '../books/state.ts'
@@ -46,6 +47,7 @@ export async function registerAgent(
     m.metrics.count('slave_registrations')
     m.log.info({ agent_id: id, pid: from, hostname: info.hostname }, 'agent registered')
     await endOnDownMachine(m, agent)
+    await giveUpReplaced(m, info)
   } finally {
     state.registering.delete(from)
     state.asking.delete(from)

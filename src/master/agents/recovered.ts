@@ -51,6 +51,21 @@ async function giveUpRecovered(m: MasterContext): Promise<void> {
   await Promise.all(late.map(([id, info]) => giveUp(m, id, info)))
 }
 
+/**
+ * Stops waiting for the expected agents whose host name and port a new agent has. The registry has no
+ * IP addresses, so they are only marked unreachable, and may still come back.
+ */
+export async function giveUpReplaced(
+  m: MasterContext,
+  { hostname, port }: AgentInfo,
+): Promise<void> {
+  const replaced = [...m.state.recoveredAgents].filter(
+    ([id, info]) =>
+      info.hostname === hostname && info.port === port && !m.state.registering.has(id),
+  )
+  await Promise.all(replaced.map(([id, info]) => giveUp(m, id, info)))
+}
+
 async function giveUp(m: MasterContext, id: string, info: AgentInfo): Promise<void> {
   const { recoveredAgents, registering } = m.state
   m.log.warn(
