@@ -8,10 +8,10 @@
 import { transform } from 'esbuild'
 
 /** Stands in front of what esbuild must not see as what it is. */
-const VEIL = 'MARK_'
-const PRIVATE = 'MARK_PRIVATE_'
+const VEIL = 'VEIL9_'
+const PRIVATE = 'VEIL9_PRIVATE_'
 /** Stands in a function. All names that an `eval` there could reach stay. */
-const KEEP = 'function MARK_SCOPE(){eval()}'
+const KEEP = 'function VEIL9_SCOPE(){eval()}'
 const DECLARATION = String.raw`(?=(?:async|function|class|var)\b)`
 
 /** A name that stands alone. @param {string} name */
@@ -83,7 +83,7 @@ const MARKS = new RegExp(
     `\\bexport ${DECLARATION}`,
     `([\\w$]+) as ${VEIL}\\1(?![\\w$])`,
     `(${PRIVATE})`,
-    'function MARK_SCOPE\\(\\)\\{',
+    'function VEIL9_SCOPE\\(\\)\\{',
     'eval\\(\\)\\}',
     VEIL,
   ].join('|'),
