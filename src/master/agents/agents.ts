@@ -8,7 +8,7 @@ import type { AgentInfo } from '../../messages/agent.ts'
 import { stateFor } from '../../messages/status.ts'
 import { Resources } from '../../resources/resources.ts'
 import type { MasterContext } from '../books/context.ts'
-import { giveUpReplaced } from './recovered.ts'
+import { giveUpReplaced, tellFailure } from './recovered.ts'
 import { refuseAgent, validateAgent } from './refusals.ts'
 import { drainOf, followService, isOnDownMachine, machineOf } from './service.ts'
 import type { AgentRecord, FrameworkRecord } from '../books/state.ts'
@@ -392,10 +392,4 @@ export function removeAgent(m: MasterContext, agent: AgentRecord, loss: Loss): v
   m.log.warn({ agent_id: agent.id, pid: agent.pid }, loss.message)
   m.changed()
   m.publish({ type: 'AGENT_REMOVED', agent })
-}
-
-export function tellFailure(m: MasterContext, agentId: string): void {
-  for (const framework of m.state.frameworks.values()) {
-    m.tellFramework(framework, { type: 'FAILURE', failure: { agent_id: { value: agentId } } })
-  }
 }

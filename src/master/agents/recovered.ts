@@ -4,7 +4,6 @@ import { UserError } from '../../base/errors.ts'
 import type { AgentInfo } from '../../messages/agent.ts'
 import type { MasterContext } from '../books/context.ts'
 import { EXPECTED_AGENTS_MS } from '../constants.ts'
-import { tellFailure } from './agents.ts'
 
 /** Quota is applied in full once at most this fraction of the expected agents is missing. */
 const FEW_MISSING = 0.2
@@ -88,5 +87,11 @@ async function giveUp(m: MasterContext, id: string, info: AgentInfo): Promise<vo
     m.changed()
   } finally {
     registering.delete(id)
+  }
+}
+
+export function tellFailure(m: MasterContext, agentId: string): void {
+  for (const framework of m.state.frameworks.values()) {
+    m.tellFramework(framework, { type: 'FAILURE', failure: { agent_id: { value: agentId } } })
   }
 }
