@@ -13,7 +13,7 @@ import * as volumes from '../../src/cli/operator/volumes.ts'
 import { resolveCommand } from '../../src/cli/operator/resolve.ts'
 import { whyCommand } from '../../src/cli/operator/why.ts'
 import { encodeRecord } from '../../src/base/record-io.ts'
-import { answeringMaster } from './answering-master.ts'
+import { answeringMaster, Refused } from './answering-master.ts'
 
 const SLAVE = { id: 'M-S1', hostname: 'host-7', pid: 'slave(1)@10.0.0.7:5051', active: true }
 const FRAMEWORKS = [{ id: 'F1', name: 'mariadb' }]
@@ -336,6 +336,10 @@ M-S2      host-8    False   unreachable  2      3.3/4      32/64    100/100
   t.strictSame(master.calls, [
     { type: 'MARK_AGENT_GONE', mark_agent_gone: { agent_id: { value: 'M-S2' } } },
   ])
+  master.calls.length = 0
+  answers['/api/v1'] = () => (master.calls.length === 1 ? new Refused(400) : '')
+  t.match(await master.run(agents.goneCommand, 'host-8', '--yes'), 'is gone')
+  t.match(master.calls[1], { type: /^AGENT_GONE$/ }, 'an old master gets the name that it knows')
 })
 
 t.test('reasons are told with how much they keep away, and until when', async t => {

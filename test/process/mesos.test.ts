@@ -50,6 +50,19 @@ t.test('mesos actors shows the actors of a master, of an agent, and one of them'
   t.match(nobody.said, /There is no actor 'nobody' at 127[^]*List them with/)
 })
 
+t.test('the built master accepts MARK_AGENT_GONE, also by its name in 9aa2847f', async t => {
+  const real = realCluster(t)
+  await real.startMaster()
+  for (const type of ['MARK_AGENT_GONE', 'AGENT_GONE']) {
+    const answer = await fetch(`http://${real.address}/api/v1`, {
+      method: 'POST',
+      headers: { 'content-type': 'application/json' },
+      body: JSON.stringify({ type, mark_agent_gone: { agent_id: { value: 'nobody' } } }),
+    })
+    t.match([answer.status, await answer.text()], [404, /nobody/], type)
+  }
+})
+
 t.test('mesos actors says what is wrong with an address', async t => {
   const real = realCluster(t)
   const wrong = await outcome(real, ['actors', '--master=zk://x'])

@@ -12,7 +12,10 @@ export async function tellMaster(
   hintFor?: (refusal: string) => string | undefined,
 ): Promise<void> {
   const leader = await leaderOf(masters)
-  const answer = await answerOf(leader, '/api/v1', { call })
+  let answer = await answerOf(leader, '/api/v1', { call })
+  // The built master of release 9aa2847f knows this call only as AGENT_GONE.
+  if (call.type === 'MARK_AGENT_GONE' && answer.status === 400)
+    answer = await answerOf(leader, '/api/v1', { call: { ...call, type: 'AGENT_GONE' } })
   const { status, text } = answer
   const { address } = leader
   if (status === 200 || status === 202) return

@@ -11,6 +11,7 @@ import {
   answerForm,
   encodedAnswer,
   type Form,
+  formOf,
   readCall,
 } from '../../messages/v1/exchange.ts'
 import { durationMs } from '../../messages/values.ts'
@@ -84,7 +85,7 @@ export class OperatorApi {
   }
 
   handle(request: HttpRequest): HttpResponse | Promise<HttpResponse> {
-    const read = readCall(request, masterCall, 'master::Call')
+    const read = readCall(withCurrentNames(request), masterCall, 'master::Call')
     if ('refusal' in read) return read.refusal
     const form = answerForm(request)
     return typeof form === 'string' ? this.#answer(read.value, form, request) : form
@@ -188,6 +189,14 @@ export class OperatorApi {
     }
     return part.get()
   }
+}
+
+/** The built command and dashboard of release 9aa2847f send MARK_AGENT_GONE as AGENT_GONE. */
+function withCurrentNames({ headers, body }: HttpRequest): Pick<HttpRequest, 'headers' | 'body'> {
+  if (formOf(headers['content-type'] ?? '') !== 'json') return { headers, body }
+  const json = Buffer.from(body).toString('latin1')
+  const renamed = json.replace(/"type"\s*:\s*"AGENT_GONE"/, '"type":"MARK_AGENT_GONE"')
+  return { headers, body: Buffer.from(renamed, 'latin1') }
 }
 
 const operationsOf = ({ state }: MasterContext): Operation[] =>
