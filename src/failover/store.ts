@@ -14,7 +14,6 @@ import { Actor } from '../actors/actor.ts'
 import type { Pid } from '../actors/pid.ts'
 import { call, protocol, type Ref, serve } from '../actors/protocol.ts'
 import { decode, encode } from '../actors/wire/codec.ts'
-import { formatBytes } from '../base/bytes.ts'
 import { problemIn } from '../base/checked.ts'
 import { UserError } from '../base/errors.ts'
 import { LogService } from '../log/log.ts'
@@ -169,7 +168,7 @@ export class StoreActor extends Actor {
     if (tooLarge !== -1) {
       const { table, key } = changes[tooLarge]!
       return {
-        refusal: `The record '${key.slice(0, 200)}' of '${table}' cannot be stored: it has ${formatBytes(sizes[tooLarge]!)}, and the limit is ${formatBytes(MAX_RECORD_BYTES)}`,
+        refusal: `The record '${key.slice(0, 200)}' of '${table}' cannot be stored: it has ${sizes[tooLarge]} bytes, and the limit is ${MAX_RECORD_BYTES} bytes (about ${Math.round(MAX_RECORD_BYTES / 2 ** 20)} MiB)`,
       }
     }
     this.#apply(changes)

@@ -90,7 +90,10 @@ t.test('changes that are too large are refused, and the process goes on', async 
   for (const host of HOSTS) trio.start(host)
   await trio.world.until(() => trio.leader !== undefined, 'a leader')
   const refused = await trio.ask(trio.leader!, 'huge')
-  t.match(refused, { status: 413, body: /^66060342B cannot be stored at once: 63MB at most$/ })
+  t.match(refused, {
+    status: 413,
+    body: /^The record 'huge' of 'texts' .* 66060305 bytes, and the limit is 66059264 bytes \(about 63 MiB\)$/,
+  })
   t.equal((await trio.ask(trio.leader!)).status, 200)
   await trio.world.stop()
 })
