@@ -580,7 +580,11 @@ t.test('people talk to a program in a container', async t => {
   let how: unknown
   shell.once('exit', (_, signal) => (how = signal))
   p.members.push(shell.pid!)
-  await until(() => readFileSync(`/proc/${shell.pid}/comm`, 'utf8') === 'sleep\n', 'it runs')
+  // During exec, the kernel shows the new name before the new environment.
+  await until(
+    () => readFileSync(`/proc/${shell.pid}/environ`, 'utf8').includes(mark[0]!),
+    'it runs',
+  )
   p.processes.killTree(process.pid, 'SIGTERM')
   await until(() => how !== undefined, 'the program has ended')
   t.equal(how, 'SIGTERM')

@@ -319,7 +319,7 @@ t.test('a log writer outlives its agent until the last container has ended', asy
 })
 
 t.test('a log writer waits for its agent, and for a request that it has begun', async t => {
-  const { directory, box, destination, ask, report, pipe, stdin, exits, handlers } = writerSide(t)
+  const { directory, box, destination, ask, report, stdin, exits, handlers } = writerSide(t)
   await runLogWriter(directory)
   await report()
   ask({ open: destination('a', { directory: `${box}/none` }) })
@@ -328,8 +328,7 @@ t.test('a log writer waits for its agent, and for a request that it has begun', 
   ask({ open: destination('b') })
   stdin.end()
   t.strictSame(await report(), { opened: 'b' })
-  t.strictSame(exits, [])
-  for (const name of ['stdout', 'stderr']) closeSync(pipe('b', name))
+  // Without its agent, nobody will start this container.
   t.strictSame(await report(), { ended: 'b' })
   t.strictSame(exits.splice(0), [0])
   for (const signal of ['SIGHUP', 'SIGINT', 'SIGPIPE']) handlers.get(signal)!()

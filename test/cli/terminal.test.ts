@@ -16,6 +16,8 @@ const filesOf = (
 ): Answers => ({
   '/files/read': (query: URLSearchParams) => {
     const path = query.get('path')!
+    // These tasks have no rotated files.
+    if (/\.\d+$/.test(path)) return undefined
     asked(`${query.get('agent_id')} ${path}`)
     const bytes = Buffer.from(files[path.replace(/^.*\/latest\//, '')] ?? '')
     const offset = Number(query.get('offset'))

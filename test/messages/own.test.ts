@@ -51,6 +51,7 @@ const FIELDS: Readonly<Record<string, string>> = {
   Holding:
     'agent_id hostname role principal? static amounts? volume? made? maker?(framework_id? name? exists?) frameworks?(id name) in_use',
   Holdings: 'holdings giving_back(agent_id hostname? roles)',
+  VolumeUsage: 'volumes(id role used_bytes?)',
   ListedOperation:
     'uuid type state message? agent_id hostname framework_id? framework? role amounts? volumes waits_for',
   OperationList: 'operations',
