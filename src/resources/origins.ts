@@ -31,11 +31,13 @@ export function originsAfter(
   who: ReturnType<typeof originNow>,
   resources: Resources,
 ): readonly Origin[] {
-  const left = before.origins.filter(origin => has(resources, origin))
+  const existing = keysOf(resources)
+  const left = before.origins.filter(origin => existing.has(keyOfOrigin(origin)))
   // Other operations make no new origin: they resize a volume, or turn it back into reserved disk.
   if (operation.type !== 'RESERVE' && operation.type !== 'CREATE') return left
   const conversion = convert(operation)
   if ('error' in conversion) return left
+  const earlier = keysOf(before.resources)
   const made = new Map<string, Origin>()
   for (const { disk, reservations } of conversion.to.kinds()) {
     const volume = disk?.persistence?.id
@@ -45,7 +47,7 @@ export function originsAfter(
       ...(volume !== undefined && { volume }),
     }
     // Checks the resources, not the origins: a reservation or volume from before origins were recorded has no origin, and must not get one now.
-    if (!has(before.resources, origin)) made.set(canonical([reservations, volume]), origin)
+    if (!earlier.has(keyOfOrigin(origin))) made.set(keyOfOrigin(origin), origin)
   }
   return [...left, ...made.values()]
 }
@@ -62,11 +64,34 @@ export function originOf(
   )
 }
 
-/** Whether a reservation or a volume exists. A reservation also exists while only a volume or a refined reservation is built on it. */
-function has(resources: Resources, { reservations = [], volume }: Origin): boolean {
-  return resources.kinds().some(({ disk, reservations: stack }) => {
-    if (volume !== undefined && volume !== disk?.persistence?.id) return false
-    if (volume !== undefined && reservations.length !== stack.length) return false
-    return reservations.every((each, at) => canonical(each) === canonical(stack[at]))
-  })
+const keyOf = (reservations: Kind['reservations'], volume?: string): string =>
+  canonical([reservations, volume ?? null])
+
+// An agent's origins and kinds are looked at with each operation, and hardly change in between.
+const originKeys = new WeakMap<Origin, string>()
+const kindKeys = new WeakMap<Kind, readonly string[]>()
+
+function keyOfOrigin(origin: Origin): string {
+  if (!originKeys.has(origin))
+    originKeys.set(origin, keyOf(origin.reservations ?? [], origin.volume))
+  return originKeys.get(origin)!
+}
+
+/** The reservations and volumes that exist. A reservation does also while only a volume or a refined reservation is built on it. */
+function keysOf(resources: Resources): ReadonlySet<string> {
+  return new Set(
+    resources.kinds().flatMap(kind => {
+      const { reservations, disk } = kind
+      if (!kindKeys.has(kind)) {
+        const stacks = Array.from({ length: reservations.length + 1 }, (_, i) =>
+          reservations.slice(0, i),
+        )
+        kindKeys.set(kind, [
+          ...stacks.map(stack => keyOf(stack)),
+          keyOf(reservations, disk?.persistence?.id),
+        ])
+      }
+      return kindKeys.get(kind)!
+    }),
+  )
 }

@@ -50,7 +50,10 @@ export async function volumes(
     destroyVolumes(s, [volume])
   } else return methodNotAllowed(['GET', 'PUT', 'DELETE'], method)
   const shown = show(s, s.state.volumes.get(id)!)
-  if (method === 'DELETE' && isSet(request, 'force')) forgetVolume(s, volume)
+  // A volume that its agent offers is about to be destroyed, for which its record is needed.
+  const space = s.agents.of(volume.site.agentId, volume.role)
+  const isOffered = space?.offer.resources?.some(({ disk }) => disk?.persistence?.id === id)
+  if (method === 'DELETE' && isSet(request, 'force') && !isOffered) forgetVolume(s, volume)
   await s.commit()
   return answer(method === 'PUT' ? 200 : 202, { volume: shown })
 }

@@ -19,13 +19,19 @@ export function readVolumes(
   problems: Problems,
 ): readonly Volume[] {
   const names = new Set<string>()
+  const paths = new Set<string>()
   return (container?.volumes ?? []).map((volume, i) => {
     const say: Say = (path, message) => problems.add(`/container/volumes(${i})${path}`, message)
     const { containerPath = '', mode = 'RW' } = volume
     if (containerPath === '') say('/containerPath', 'must say where the container sees the volume')
     const kinds = KINDS.filter(kind => volume[kind] !== undefined)
     if (kinds.length !== 1) say('', `must have one of ${KINDS.join(', ')}, not ${kinds.length}`)
-    if (volume.persistent) return persistentVolume(volume, volume.persistent, say)
+    if (volume.persistent) {
+      if (paths.has(containerPath))
+        say('/containerPath', `must be unique, but "${containerPath}" is there twice`)
+      paths.add(containerPath)
+      return persistentVolume(volume, volume.persistent, say)
+    }
     if (volume.external) {
       if (!features?.has('external_volumes')) {
         say('/external', 'needs --enable_features=external_volumes')

@@ -110,15 +110,35 @@ export function planDeployment(
   }
   // Success must mean that all apps run their definitions, also those of replaced deployments.
   const rivals = locking(state.deployments.values(), Object.keys(after))
-  if (force) for (const rival of rivals) for (const id of unfinished(rival)) include(id)
+  // Removals stay apart: they must not wait for other apps, nor be rolled back with them.
+  const merged = force && !isRemoval({ after }) ? rivals.filter(rival => !isRemoval(rival)) : []
+  for (const rival of merged) for (const id of unfinished(rival)) include(id)
   const steps = plan(state.tree, tree, { before, after }, incomplete)
   // A rollback leads to the last definitions that were deployed completely.
-  for (const rival of force ? rivals : []) {
+  for (const rival of merged) {
     if (rival.rollbackOf !== undefined) continue
     for (const id of unfinished(rival))
       if (state.tree.apps.has(id) || !tree.apps.has(id)) before[id] = rival.before[id] ?? null
   }
   return { before, after, steps, rivals, volumes }
+}
+
+const isRemoval = ({ after }: Pick<Deployment, 'after'>): boolean =>
+  Object.values(after).every(app => app === null)
+
+/** Lets a deployment go on without some of its apps. False if it has no others to finish. */
+function dropApps(s: ServiceContext, deployment: Deployment, ids: ReadonlySet<AppId>): boolean {
+  if ([...unfinished(deployment)].every(id => ids.has(id))) return false
+  const without = <T>(byApp: Readonly<Record<AppId, T>> = {}): Record<AppId, T> =>
+    Object.fromEntries(Object.entries(byApp).filter(([id]) => !ids.has(id)))
+  s.state.putDeployment({
+    ...deployment,
+    steps: deployment.steps.map(actions => actions.filter(({ app }) => !ids.has(app))),
+    before: without(deployment.before),
+    after: without(deployment.after),
+    failures: without(deployment.failures),
+  })
+  return true
 }
 
 /** Makes the change's tree the desired state. Throws `Invalid` or `Locked`, and changes nothing. */
@@ -133,7 +153,11 @@ export function startDeployment(
   const { rivals, volumes, ...planned } = planDeployment(s, change, force)
   const apps = Object.keys(planned.after)
   const started = { version: tree.version, deploymentId: id, warnings, apps }
-  if (tree === state.tree && apps.length === 0) return { ...started, events: [] }
+  if (tree === state.tree && apps.length === 0) {
+    // A client that waits for the deployment must not take an unfinished one for done.
+    const [running] = locking(state.deployments.values(), change.ids)
+    return { ...started, deploymentId: running?.id ?? id, events: [] }
+  }
   if (rivals.length > 0 && !force) throw new Locked(rivals)
   if (state.deployments.size - rivals.length >= settings.maxRunningDeployments)
     throw new Invalid(
@@ -153,7 +177,12 @@ export function startDeployment(
     ...(reverts?.failure !== undefined && { rollbackOf: reverts.failure }),
   }
   assertStorable(deployment, tree)
-  const events = rivals.flatMap(rival => stopDeployment(s, rival, `replaced by deployment ${id}`))
+  const taken = new Set(apps)
+  const events = rivals.flatMap(rival =>
+    rival.id !== reverts?.deployment.id && dropApps(s, rival, taken)
+      ? []
+      : stopDeployment(s, rival, `replaced by deployment ${id}`),
+  )
   for (const [former, name] of volumes.renames) state.volumes.rename(former, name)
   state.setTree(tree)
   for (const app of apps) s.dirty.add(app)

@@ -48,6 +48,8 @@ export interface Instance {
   readonly ports: readonly number[]
   readonly ipAddresses: readonly { readonly ipAddress: string; readonly protocol: string }[]
   readonly localVolumes: readonly LocalVolume[]
+  /** The label of its reservation, if it has taken that over with its volumes. Default: `id`. */
+  readonly reservation?: string
   /** Only in stores without volume records: the instance's volumes are to be destroyed. */
   readonly wipe?: true
   readonly stagedAtMs: number
@@ -72,6 +74,8 @@ export const isCurrent = (
   { versionInfo }: Pick<App, 'versionInfo'>,
   { version, moves, isDraining }: Pick<Instance, 'version' | 'moves' | 'isDraining'>,
 ): boolean => version === versionInfo.lastConfigChangeAt && !moves && !isDraining
+
+export const reservationOf = ({ id, reservation = id }: Instance): string => reservation
 
 /** Whether the instance has a task on an agent that answers. */
 export const isReachable = ({ goal, state }: Instance): boolean =>

@@ -32,6 +32,10 @@ export interface VolumeRecord {
   readonly copies?: readonly string[]
 }
 
+/** Whether the volume holds the data of a replica, also if it is not yet known of which. */
+export const isAssigned = ({ replica, migration }: VolumeRecord): boolean =>
+  replica !== undefined || migration === 'pending'
+
 /** A persistent volume of an app's definition, with its absolute name. */
 export interface Claim extends PersistentVolume {
   readonly name: string

@@ -9,6 +9,7 @@ import type { Resources } from '../../resources/resources.ts'
 import { DEFAULT_ROLE } from '../../resources/roles.ts'
 import { type App, isResident } from '../model/app.ts'
 import { unfit } from '../model/constraints.ts'
+import { reservationOf } from '../model/instance.ts'
 import type { Miss } from '../model/reason.ts'
 import { siteOf } from '../model/site.ts'
 import { containerInfo } from './container.ts'
@@ -22,7 +23,12 @@ export function fit(app: App, space: Space, placing: Placing): Taken | Miss {
   const { replica, instances, defaults, createsOnly } = placing
   const site = siteOf(space)
   const roles = app.acceptedResourceRoles ?? defaults.acceptedResourceRoles
-  const usable = usableFor(app, space.resources, roles, replica?.instance?.id)
+  const usable = usableFor(
+    app,
+    space.resources,
+    roles,
+    replica?.instance && reservationOf(replica.instance),
+  )
   const isFixed = isBound(replica)
   const constraint =
     unfit(app, site) ??

@@ -13,6 +13,7 @@ import { containerPathOf } from '../model/volume.ts'
 import type { QueueEntry, ServiceContext } from '../state/context.ts'
 import { pendingOf } from '../volumes/migration.ts'
 import { fit, unsupported } from './fit.ts'
+import { whyNotInPlace } from './in-place.ts'
 import { place } from './place.ts'
 import { isBound, type Placing, type Replica } from './placing.ts'
 import { misplaced } from './rebalance.ts'
@@ -114,8 +115,8 @@ function placeApp(s: ServiceContext, entry: QueueEntry, uses: readonly OfferUse[
   }
   s.offerNotes.round(app.id)
   const launched = new Set<number>()
-  const put = (use: OfferUse, placing: Placing): boolean => {
-    const placed = place(app, use.space, placing)
+  const put = (use: OfferUse, placing: Placing, definition = app): boolean => {
+    const placed = place(definition, use.space, placing)
     if ('reason' in placed) {
       s.offerNotes.unused(app.id, use.space.offer, placed, nowMs)
       return false
@@ -133,18 +134,39 @@ function placeApp(s: ServiceContext, entry: QueueEntry, uses: readonly OfferUse[
     const placed = spreadOver(s, entry, uses, entry.start, () => common, put)
     return { start: entry.start - placed, replicas: [] }
   }
+  placeReplicas(s, entry, uses, common, put)
+  return { start: 0, replicas: entry.replicas.filter(number => !launched.has(number)) }
+}
 
+/** Tries a placement on an offer, by default with the app's wanted definition. */
+type Put = (use: OfferUse, placing: Placing, definition?: App) => boolean
+
+/** Replicas with volumes go to their agents, and the others are spread. */
+function placeReplicas(
+  s: ServiceContext,
+  entry: QueueEntry,
+  uses: readonly OfferUse[],
+  common: Placing,
+  put: Put,
+): void {
+  const { state } = s
+  const { app } = entry
+  const names = new Set(state.volumes.claims(app).map(({ name }) => name))
   const replicas = replicasOf(s, entry)
   for (const replica of replicas.filter(isBound)) {
     const { agentId } = replica.bindings.find(({ volume }) => volume)!.volume!.site
-    const changesPorts = s.failures.avoids(app, agentId, nowMs)
+    const changesPorts = s.failures.avoids(app, agentId, common.nowMs)
     const own = uses.filter(({ space }) => space.offer.agent_id.value === agentId)
-    own.some(use => put(use, { ...common, replica, changesPorts }))
+    if (own.length === 0 || own.some(use => put(use, { ...common, replica, changesPorts })))
+      continue
+    const old = blockedDefinition(s, app, replica)
+    if (!old) continue
+    const [oldReplica] = replicasOf(s, { app: old, replicas: [replica.number] })
+    if (oldReplica!.bindings.every(({ volume }) => volume))
+      own.some(use => put(use, { ...common, replica: oldReplica!, changesPorts }, old))
   }
   // While it is unknown which migrated volume has the data, an empty one must not take its place.
-  const isUndecided = state.volumes
-    .claims(app)
-    .some(({ name }) => pendingOf(state, name).length > 0)
+  const isUndecided = [...names].some(name => pendingOf(state, name).length > 0)
   const unbound = isUndecided ? [] : replicas.filter(replica => !isBound(replica))
   // As in Compose, volumes exist from the deployment on, also if the container cannot start yet.
   const createsOnly = unbound.length > 0 && !canRunAnywhere(s, app)
@@ -153,15 +175,35 @@ function placeApp(s: ServiceContext, entry: QueueEntry, uses: readonly OfferUse[
     replica: unbound[index]!,
     createsOnly,
   })
-  spreadOver(s, entry, uses, unbound.length, placingOf, put)
-  return { start: 0, replicas: entry.replicas.filter(number => !launched.has(number)) }
+  // An agent that may turn out to have a volume of the app gets no empty one meanwhile.
+  const claimed = [...s.relocations.values()].filter(({ volumeId }) =>
+    names.has(state.volumes.get(volumeId)?.name ?? ''),
+  )
+  const open = uses.filter(({ space }) =>
+    claimed.every(({ site }) => site.agentId !== space.offer.agent_id.value),
+  )
+  spreadOver(s, entry, open, unbound.length, placingOf, put)
+}
+
+/** The definition of an old instance that has crashed while the new version had no room beside it. */
+function blockedDefinition(
+  s: ServiceContext,
+  app: App,
+  { instance, number }: Replica,
+): App | undefined {
+  if (!instance || instance.state === 'TASK_KILLED' || isCurrent(app, instance)) return undefined
+  const isBlocked = whyNotInPlace(s, app, instance, number) !== undefined
+  return isBlocked ? s.state.definitionOf(instance) : undefined
 }
 
 const canRunAnywhere = ({ agents }: ServiceContext, app: App): boolean =>
   [...agents].some(({ offer }) => !unsupported(app, offer))
 
 /** The queued replicas with their volumes. */
-function replicasOf(s: ServiceContext, { app, replicas }: QueueEntry): readonly Replica[] {
+function replicasOf(
+  s: ServiceContext,
+  { app, replicas }: Pick<QueueEntry, 'app' | 'replicas'>,
+): readonly Replica[] {
   const { state } = s
   const claims = state.volumes.claims(app)
   const unable = new Set<string>()
@@ -195,7 +237,7 @@ function spreadOver(
   uses: readonly OfferUse[],
   count: number,
   placingOf: (index: number) => Placing,
-  put: (use: OfferUse, placing: Placing) => boolean,
+  put: Put,
 ): number {
   if (count === 0) return 0
   const counts = countsByAgent(s, entry.app)

@@ -6,7 +6,7 @@ import type { Resource } from '../../messages/resource.ts'
 import { Resources } from '../../resources/resources.ts'
 import type { App } from '../model/app.ts'
 import { newInstanceId, taskId, taskNumber } from '../model/ids.ts'
-import { type Instance, resting } from '../model/instance.ts'
+import { type Instance, reservationOf, resting } from '../model/instance.ts'
 import type { Miss } from '../model/reason.ts'
 import { siteOf } from '../model/site.ts'
 import { persistenceId, uuidOf, type VolumeRecord } from '../model/volume.ts'
@@ -57,6 +57,7 @@ export function place(app: App, space: Space, placing: Placing): Placed | Miss {
     ports: taken.ports.map(({ number }) => number),
     ipAddresses: [],
     localVolumes: [],
+    ...(previous?.reservation !== undefined && { reservation: previous.reservation }),
     stagedAtMs: placing.nowMs,
     health: [],
     isReady: app.readinessChecks.length === 0,
@@ -78,16 +79,17 @@ interface Placement {
 }
 
 /**
- * A task is launched only on volumes that an offer has shown. So a volume whose creation was lost
+ * A task is launched only on volumes that their agent has confirmed. So a volume whose creation was lost
  * is certain to have no data, and can be created elsewhere.
  */
 function withVolumes(placement: Placement, replica: Replica, uuid: string): Placed {
   const { app, space, placing, taken } = placement
   const { id } = placement.instance
+  const label = reservationOf(placement.instance)
   const { principal } = placing.defaults
   const needed = taken.task.add(taken.executor)
-  const surplus = ownIn(space.resources, id).subtract(needed)
-  const reservations = [reservationFor(space, 'instance', id, principal)]
+  const surplus = ownIn(space.resources, label).subtract(needed)
+  const reservations = [reservationFor(space, 'instance', label, principal)]
   const reserving = [
     ...unreserve(surplus),
     ...reserve(reservedAs(needed.unreserved(), reservations)),

@@ -13,9 +13,9 @@ import type { ServiceState } from '../state/state.ts'
 
 const isVolume = ({ disk }: Kind): boolean => disk?.persistence !== undefined
 
-/** The resources that are reserved for the tasks of this instance. */
-export const ownIn = (resources: Resources, instanceId: string): Resources =>
-  resources.filter(kind => labelOf(kind, 'instance') === instanceId && !isVolume(kind))
+/** The resources that are reserved for the tasks of an instance (`reservationOf`). */
+export const ownIn = (resources: Resources, reservation: string): Resources =>
+  resources.filter(kind => labelOf(kind, 'instance') === reservation && !isVolume(kind))
 
 /**
  * The part of an offer that the app may use, without volumes. `roles` are those of
@@ -26,11 +26,11 @@ export function usableFor(
   app: App,
   resources: Resources,
   roles: readonly string[] | undefined,
-  instanceId: string | undefined,
+  reservation: string | undefined,
 ): Resources {
   if (isResident(app)) {
     const unreserved = resources.unreserved()
-    return instanceId === undefined ? unreserved : ownIn(resources, instanceId).add(unreserved)
+    return reservation === undefined ? unreserved : ownIn(resources, reservation).add(unreserved)
   }
   const takesReserved = roles?.some(role => role !== DEFAULT_ROLE) ?? true
   const takesOthers = roles?.includes(DEFAULT_ROLE) ?? true
@@ -77,7 +77,7 @@ export function releaseUnused(state: ServiceState, space: Space): readonly Offer
   if (space.resources.isCommon) return []
   const unused = space.resources.filter(kind => {
     if (isVolume(kind) || !state.isOwnFramework(labelOf(kind, 'framework'))) return false
-    const instance = state.instances.get(labelOf(kind, 'instance') ?? '')
+    const instance = state.holderOf(labelOf(kind, 'instance') ?? '')
     return !instance || instance.goal === 'expunge'
   })
   space.resources = space.resources.subtract(unused)

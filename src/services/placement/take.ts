@@ -4,6 +4,7 @@ import type { Space } from '../../framework/packing.ts'
 import { fromMilli, toMilli } from '../../resources/milli.ts'
 import { Resources } from '../../resources/resources.ts'
 import { type App, hasOwnExecutor } from '../model/app.ts'
+import { reservationOf } from '../model/instance.ts'
 import { choosePorts, type Port, portsIn } from './ports.ts'
 import type { Miss, Reason } from '../model/reason.ts'
 import type { Placing } from './placing.ts'
@@ -52,7 +53,8 @@ export function take(
       return { reason, message: `needs ${needs} ${unit}, this offer has ${has}` }
     }
   }
-  const kept = replica?.instance && !changesPorts ? ownIn(free, replica.instance.id) : undefined
+  const kept =
+    replica?.instance && !changesPorts ? ownIn(free, reservationOf(replica.instance)) : undefined
   const ports = choosePorts(app, free.ports(), random, kept?.ports())
   if (typeof ports === 'string') return { reason: 'InsufficientPorts', message: ports }
   const executor = free.find(beside)!

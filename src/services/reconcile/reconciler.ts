@@ -26,7 +26,7 @@ import {
   unhealthyKill,
 } from '../state/events.ts'
 import { HEALTHY_RUN_MS } from '../state/failure-history.ts'
-import { expireUnconfirmed } from '../volumes/lifecycle.ts'
+import { expireUnconfirmed, retireInstance } from '../volumes/lifecycle.ts'
 import { assignMigrated } from '../volumes/migration.ts'
 import { renumberByAgent } from '../volumes/replicas.ts'
 import { decide } from './decide.ts'
@@ -137,7 +137,7 @@ function reconcileApp(
     if (why === 'unhealthy') effects.events.push(unhealthyKill(instance, failure?.message ?? ''))
   }
   for (const instance of decision.expunge) state.put(instance)
-  for (const instance of decision.forget) state.remove(instance)
+  for (const instance of decision.forget) retireInstance(s, instance)
   if (decision.kill.length + decision.expunge.length + decision.forget.length > 0)
     s.dirty.add(app.id)
   return decision
@@ -255,7 +255,7 @@ function reconcileRemoved(s: ServiceContext, id: AppId, effects: Effects): void 
     s.reconciledAtMs,
   )
   if (againAtMs !== Infinity) s.orphans.set(id, againAtMs)
-  for (const instance of forget) state.remove(instance)
+  for (const instance of forget) retireInstance(s, instance)
   for (const instance of put) {
     state.put(instance)
     effects.events.push(instanceChanged(instance))

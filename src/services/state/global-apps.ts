@@ -70,6 +70,7 @@ export class GlobalApps {
 /** Whether an instance shows that its agent is present. An instance that has just ended does, too: the agent is offered again soon. */
 function isThere(app: App, instance: Instance, nowMs: number): boolean {
   const { state, goal } = instance
+  if (state === 'TASK_GONE_BY_OPERATOR') return false
   if (goal === 'expunge' || (isTerminal(state) && goal !== 'rest')) return false
   if (state !== 'TASK_UNREACHABLE') return true
   return goal === 'run' && inactiveAtMs(app, instance, nowMs) > nowMs

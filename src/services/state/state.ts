@@ -32,6 +32,8 @@ export class ServiceState {
   /** Agents with reservations of removed instances, which their next offer releases. */
   readonly releasing = new Set<string>()
   readonly #byVolume = new Map<string, Set<string>>()
+  /** Ids of the instances that have taken a reservation over, by its label. */
+  readonly #byReservation = new Map<string, string>()
   readonly #byApp = new Map<AppId, Map<string, Instance>>()
   readonly #versions = new Map<AppId, Map<Version, App>>()
   readonly #trees: Map<Version, TreeRecord>
@@ -102,6 +104,11 @@ export class ServiceState {
     return [...(this.#byVolume.get(volumeId) ?? [])].flatMap(id => this.instances.get(id) ?? [])
   }
 
+  /** The instance that has the reservation with this label. */
+  holderOf(reservation: string): Instance | undefined {
+    return this.instances.get(this.#byReservation.get(reservation) ?? reservation)
+  }
+
   /** The app's instances, those of older versions too, by id. */
   instancesOf(id: AppId): ReadonlyMap<string, Instance> {
     return this.#byApp.get(id) ?? new Map()
@@ -113,7 +120,8 @@ export class ServiceState {
     this.#note('instances', instance.id, instance)
   }
 
-  remove({ id, appId, agentId, goal, localVolumes }: Instance): void {
+  remove({ id, appId, agentId, goal, localVolumes, reservation }: Instance): void {
+    if (reservation !== undefined) this.#byReservation.delete(reservation)
     if (goal === 'rest' || localVolumes.length > 0) this.releasing.add(agentId)
     this.#detach(id)
     this.instances.delete(id)
@@ -223,7 +231,8 @@ export class ServiceState {
   }
 
   #index(instance: Instance): void {
-    const { id, appId, localVolumes } = instance
+    const { id, appId, localVolumes, reservation } = instance
+    if (reservation !== undefined) this.#byReservation.set(reservation, id)
     if (this.#byVolume.size > 0) this.#detach(id)
     for (const { persistenceId: volume } of localVolumes)
       this.#byVolume.set(volume, (this.#byVolume.get(volume) ?? new Set<string>()).add(id))

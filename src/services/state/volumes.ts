@@ -1,6 +1,6 @@
 // The stored volumes, by id and by name.
 
-import type { App } from '../model/app.ts'
+import type { App, Tree } from '../model/app.ts'
 import type { Instance } from '../model/instance.ts'
 import { type Claim, claimsOf, type VolumeRecord } from '../model/volume.ts'
 
@@ -14,6 +14,7 @@ export class Volumes {
   /** Present names by former names, so that a rollback to an unnamed volume finds its data. */
   readonly #aliases: Map<string, string>
   readonly #write: Write
+  #claimants: { readonly tree: Tree; readonly apps: ReadonlyMap<string, App> } | undefined
 
   constructor(records: Iterable<VolumeRecord>, aliases: Map<string, string>, write: Write) {
     this.#aliases = aliases
@@ -48,6 +49,17 @@ export class Volumes {
       ...claim,
       name: this.#aliases.get(claim.name) ?? claim.name,
     }))
+  }
+
+  /** The apps that claim volumes, by the volumes' names. */
+  claimants(tree: Tree): ReadonlyMap<string, App> {
+    if (this.#claimants?.tree !== tree) {
+      const claims = [...tree.apps.values()].flatMap(app =>
+        this.claims(app).map(({ name }) => [name, app] as const),
+      )
+      this.#claimants = { tree, apps: new Map(claims) }
+    }
+    return this.#claimants.apps
   }
 
   /**
@@ -85,17 +97,20 @@ export class Volumes {
     this.#unindex(id)
     this.#byId.delete(id)
     this.#write('volumes', id)
-    for (const [former, name] of this.#aliases) {
-      if (this.#byName.has(name)) continue
-      this.#aliases.delete(former)
-      this.#write('volume-aliases', former)
-    }
+    for (const [former, name] of this.#aliases) if (!this.#byName.has(name)) this.#alias(former)
   }
 
   /** Renames all volumes of a name. Definitions with the former name go on to find them. */
   rename(former: string, name: string): void {
     for (const volume of this.named(former)) this.put({ ...volume, name })
-    this.#aliases.set(former, name)
+    for (const [older, target] of this.#aliases) if (target === former) this.#alias(older, name)
+    this.#alias(former, name)
+  }
+
+  #alias(former: string, name?: string): void {
+    if (name === undefined) this.#aliases.delete(former)
+    else this.#aliases.set(former, name)
+    this.#claimants = undefined
     this.#write('volume-aliases', former, name)
   }
 

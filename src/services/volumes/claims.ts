@@ -3,7 +3,7 @@
 import { parentOf } from '../definition/ids.ts'
 import { Problems } from '../definition/problems.ts'
 import type { App, AppId, Tree } from '../model/app.ts'
-import { type Claim, unnamedVolume } from '../model/volume.ts'
+import { type Claim, isAssigned, unnamedVolume } from '../model/volume.ts'
 import type { ServiceState } from '../state/state.ts'
 
 export interface VolumeChange {
@@ -39,6 +39,7 @@ export function planVolumes(
   for (const id of next.apps.keys())
     for (const { name } of claimsIn(next, id)) owners.set(name, [...(owners.get(name) ?? []), id])
 
+  const removed = changed.filter(id => !next.apps.has(id))
   const problems = new Problems()
   const refuse = (message: string): void => problems.add('/container/volumes', message)
   for (const app of changed.flatMap(id => next.apps.get(id) ?? [])) {
@@ -48,7 +49,9 @@ export function planVolumes(
       const users = owners.get(name)!
       if (users.length > 1)
         refuse(`must not claim the volume ${name} twice, but ${users.join(' and ')} do`)
-      const candidates = predecessors(state, app, claim).filter(former => !owners.has(former))
+      const candidates = predecessors(state, app, claim, removed).filter(
+        former => !owners.has(former),
+      )
       if (candidates.length > 1) {
         refuse(
           `may mean the data of ${candidates.join(' or ')} by ${name}: choose with 'mesos volume attach VOLUME ${name}'`,
@@ -56,9 +59,7 @@ export function planVolumes(
       }
       const [source = name] = candidates
       if (source !== name) renames.set(source, name)
-      const existing = state.volumes
-        .named(source)
-        .find(({ replica, migration }) => replica !== undefined || migration === 'pending')
+      const existing = state.volumes.named(source).find(isAssigned)
       const old = before.find(it => it.name === source)
       const common = { app: app.id, name, size: persistent.size }
       if (!existing) {
@@ -96,18 +97,29 @@ export function planVolumes(
 }
 
 /**
- * The unnamed volumes whose data a name without volumes takes over: the app's own at that path, or
- * else migrated ones of other apps in its group, since Compose files could not name volumes then.
+ * The unnamed volumes whose data a new name takes over: the app's own at that path. Compose files
+ * once had their names as paths of unnamed volumes, so a service that is renamed in the same change
+ * hands over a migrated volume whose path is the name.
  */
-function predecessors({ volumes }: ServiceState, app: App, claim: Claim): readonly string[] {
-  if (claim.persistent.name === undefined || volumes.named(claim.name).length > 0) return []
-  const own = unnamedVolume(app.id, claim.containerPath)
-  if (volumes.named(own).length > 0) return [own]
-  const suffix = unnamedVolume('', claim.containerPath)
-  const names = volumes
-    .all()
-    .filter(({ migration, name }) => migration !== undefined && name.endsWith(suffix))
-    .map(({ name }) => name)
-    .filter(name => parentOf(name.slice(0, -suffix.length)) === parentOf(app.id))
-  return [...new Set(names)]
+function predecessors(
+  { volumes, tree }: ServiceState,
+  app: App,
+  { name, containerPath, persistent }: Claim,
+  removed: readonly AppId[],
+): readonly string[] {
+  const hasData = (of: string): boolean => volumes.named(of).some(isAssigned)
+  if (persistent.name === undefined || hasData(name)) return []
+  const unnamedIn = (id: AppId): string | undefined => {
+    const before = tree.apps.get(id)
+    return (before ? volumes.claims(before) : []).find(
+      it => it.containerPath === containerPath && it.persistent.name === undefined,
+    )?.name
+  }
+  const own = unnamedIn(app.id) ?? unnamedVolume(app.id, containerPath)
+  if (hasData(own)) return [own]
+  if (persistent.name !== containerPath) return []
+  return removed
+    .filter(id => parentOf(id) === parentOf(app.id))
+    .flatMap(id => unnamedIn(id) ?? [])
+    .filter(former => volumes.named(former).some(({ migration }) => migration !== undefined))
 }

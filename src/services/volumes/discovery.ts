@@ -86,6 +86,7 @@ export function applyProbe(s: ServiceContext, { agent_id, state }: TaskStatus): 
 function relocate(s: ServiceContext, volume: VolumeRecord, site: Site): void {
   const { id, copies = [], site: former } = volume
   s.log.info({ volume: id, from: former.agentId, to: site.agentId }, 'a volume has a new agent')
+  s.relocations.delete(`${id} ${site.agentId}`)
   // If the former agent returns after all, its data is older than what is written from now on.
   s.state.volumes.put({ ...volume, site, copies: [...copies, former.agentId] })
   for (const user of s.state.usersOf(id)) {

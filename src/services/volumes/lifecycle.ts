@@ -7,21 +7,17 @@ import { minutes } from '../../base/duration.ts'
 import { isFinal, type OperationStatus } from '../../messages/operation.ts'
 import { Invalid } from '../definition/invalid.ts'
 import type { App, AppId } from '../model/app.ts'
-import { isReachable } from '../model/instance.ts'
-import { operationId, type VolumeRecord } from '../model/volume.ts'
+import { newInstanceId, taskId } from '../model/ids.ts'
+import { type Instance, isReachable, reservationOf } from '../model/instance.ts'
+import { isAssigned, operationId, type VolumeRecord } from '../model/volume.ts'
 import type { ServiceContext } from '../state/context.ts'
 
 /** A volume that its agent has not confirmed by then has no data, and is created again elsewhere. */
 const CREATE_TIMEOUT_MS = minutes(1)
 
 /** The apps that claim volumes, by the volumes' names. */
-export function claimants({ state }: ServiceContext): ReadonlyMap<string, App> {
-  return new Map(
-    [...state.tree.apps.values()].flatMap(app =>
-      state.volumes.claims(app).map(({ name }) => [name, app] as const),
-    ),
-  )
-}
+export const claimants = ({ state }: ServiceContext): ReadonlyMap<string, App> =>
+  state.volumes.claimants(state.tree)
 
 /** Has the apps reconciled that use or claim these volumes. */
 export function volumesChanged(s: ServiceContext, volumes: readonly VolumeRecord[]): void {
@@ -102,13 +98,32 @@ export function attachVolume(
   s.log.info({ volume: volume.id, name, replica }, 'volume attached')
 }
 
+/**
+ * Removes a resting instance. If another app has claimed its volumes, as after a rename, that app
+ * gets its reservation: once released, the room beside the data could go to anybody.
+ */
+export function retireInstance(s: ServiceContext, instance: Instance): void {
+  const { state } = s
+  state.remove(instance)
+  for (const { persistenceId } of instance.localVolumes) {
+    const volume = state.volumes.get(persistenceId)
+    const heir = volume?.replica === undefined ? undefined : claimants(s).get(volume.name)
+    if (!heir || heir.id === instance.appId || state.usersOf(persistenceId).length > 0) continue
+    const id = newInstanceId(heir.id, s.random.uuid())
+    const reservation = reservationOf(instance)
+    state.put({ ...instance, id, appId: heir.id, taskId: taskId(id, 0), reservation })
+    s.dirty.add(heir.id)
+    return
+  }
+}
+
 /** The volumes that go with an app. Those that were detached from it stay until they are named. */
 export function volumesOfApp({ state }: ServiceContext, app: App): readonly VolumeRecord[] {
   const names = new Set(state.volumes.claims(app).map(({ name }) => name))
   return state.volumes
     .all()
     .filter(({ name }) => names.has(name) || isUnnamedOf(app.id, name))
-    .filter(({ replica, migration }) => replica !== undefined || migration === 'pending')
+    .filter(isAssigned)
 }
 
 export const isUnnamedOf = (app: AppId, name: string): boolean => name.startsWith(`${app}:`)
@@ -150,9 +165,9 @@ function createFailed(s: ServiceContext, volume: VolumeRecord, reason: string): 
   s.log.warn({ volume: volume.id, reason }, 'a volume was not created')
   const nowMs = s.now()
   for (const instance of s.state.usersOf(volume.id)) {
-    const { appId, taskId, agentId, host, version } = instance
+    const { appId, agentId, host, version } = instance
     const message = `Cannot create the volume ${reason}`
-    const failure = { appId, taskId, agentId, host, version, message, atMs: nowMs }
+    const failure = { appId, taskId: instance.taskId, agentId, host, version, message, atMs: nowMs }
     s.state.failed({ ...failure, state: 'TASK_DROPPED' })
     s.failures.failed(instance, true, nowMs)
     const app = s.state.definitionOf(instance)

@@ -1,9 +1,10 @@
 // Volume records for stores in which volumes belonged to instances. Every new leader looks for such
 // volumes, since a process of that version may have led in between.
 
-import type { App } from '../model/app.ts'
+import { type App, isResident, runsEverywhere } from '../model/app.ts'
 import { claimsOf, unnamedVolume, uuidOf, type VolumeRecord } from '../model/volume.ts'
 import type { ServiceState } from '../state/state.ts'
+import { keepRunningReplicas } from './replicas.ts'
 
 export function migrateVolumes(state: ServiceState): void {
   const { volumes } = state
@@ -30,6 +31,11 @@ export function migrateVolumes(state: ServiceState): void {
     for (const record of records) volumes.put(record)
     if (goal === 'run' && !isWiped) assignLowest(state, records)
   }
+  // That version does not know replicas. Whichever it has left running have the latest data.
+  const deploying = new Set([...state.deployments.values()].flatMap(it => Object.keys(it.after)))
+  for (const app of state.tree.apps.values())
+    if (isResident(app) && !runsEverywhere(app) && !deploying.has(app.id))
+      keepRunningReplicas(state, app)
 }
 
 /**

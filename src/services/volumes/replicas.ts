@@ -2,13 +2,14 @@
 
 import type { App } from '../model/app.ts'
 import type { ServiceContext } from '../state/context.ts'
+import type { ServiceState } from '../state/state.ts'
 
 /** Makes these the app's highest replicas, which a scale-down stops. */
 export function moveReplicasLast(s: ServiceContext, app: App, chosen: ReadonlySet<number>): void {
   const first = app.instances - chosen.size
   const lower = [...chosen].filter(replica => replica < first)
   for (let high = first; lower.length > 0; high++)
-    if (!chosen.has(high)) swap(s, app, lower.pop()!, high)
+    if (!chosen.has(high)) swap(s.state, app, lower.pop()!, high)
 }
 
 /** A global app runs the replicas of the agents that are there, and new ones on agents without any. */
@@ -25,16 +26,31 @@ export function renumberByAgent(s: ServiceContext, app: App): void {
     ;(runs ? present : absent).add(replica)
   }
   let spare = [...present, ...absent].reduce((max, it) => Math.max(max, it + 1), app.instances)
-  for (const replica of absent) if (replica < app.instances) swap(s, app, replica, spare++)
+  for (const replica of absent) if (replica < app.instances) swap(s.state, app, replica, spare++)
   let low = 0
   for (const replica of present) {
     if (replica < app.instances) continue
     while (present.has(low)) low++
-    swap(s, app, replica, low++)
+    swap(s.state, app, replica, low++)
   }
 }
 
-function swap({ state: { volumes } }: ServiceContext, app: App, a: number, b: number): void {
+/** Moves running replicas that count as scaled away to lower numbers that have no task. */
+export function keepRunningReplicas(state: ServiceState, app: App): void {
+  const claims = state.volumes.claims(app)
+  const running = new Set(
+    [...state.instancesOf(app.id).values()]
+      .filter(({ goal }) => goal === 'run')
+      .flatMap(instance => state.volumes.replicaOf(claims, instance) ?? []),
+  )
+  let low = 0
+  for (const replica of running) {
+    while (running.has(low)) low++
+    if (replica >= app.instances && low < app.instances) swap(state, app, replica, low++)
+  }
+}
+
+function swap({ volumes }: ServiceState, app: App, a: number, b: number): void {
   for (const { name } of volumes.claims(app)) {
     const [first, second] = [volumes.replica(name, a), volumes.replica(name, b)]
     if (first) volumes.assign(first, b)

@@ -66,6 +66,18 @@ t.test('the old definitions, posted again, replace no instance', async t => {
   t.match(await status('db'), { state: 'running', failures: 0 })
 })
 
+t.test(
+  'an unchanged definition is answered with the deployment that still works on it',
+  async t => {
+    const { bed, deploy } = await started(t)
+    await deploy('crash', 'web 1')
+    const [running] = await bed.json<{ id: string }[]>('GET', '/v2/deployments')
+    t.match(await bed.json('PUT', '/v2/apps/shop/db', { cmd: 'crash' }), {
+      deploymentId: running!.id,
+    })
+  },
+)
+
 t.test('an automatic rollback leads to the last version that was deployed whole', async t => {
   const { bed, deploy, running } = await started(t)
   const before = await running()

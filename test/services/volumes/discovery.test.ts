@@ -68,3 +68,19 @@ t.test('a service starts empty only when the volume of a lost machine is destroy
   await bed.advance(20_000)
   t.match((await bed.volumes())[1], { id: volume!.id, replica: null }, 'it is listed if it returns')
 })
+
+t.test('a global app is upgraded although one of its agents is gone', async t => {
+  const bed = await Databases.start(t, { agents: 3 })
+  const labels = { MARATHON_ON_EVERY_AGENT: 'true' }
+  await bed.deploy(database('db', { labels }))
+  const [volume] = await bed.volumes()
+  bed.cluster.crashMachine(bed.hostOf(volume!))
+  gone(bed, volume!.agentId)
+  await bed.advance(10_000)
+  await bed.deploy(database('db', { labels, cmd: 'next' }))
+  await bed.advance(30_000)
+  t.strictSame(
+    bed.processes.map(({ spec }) => spec.argv.at(-1)),
+    ['next', 'next'],
+  )
+})

@@ -66,6 +66,9 @@ t.test('a version that does not fit beside the volume does not stop the old one'
     t.match((await bed.app('/shop/db')).waitsFor, why)
     t.strictSame(await bed.running('/shop/db'), running)
   }
+  bed.processes[0]!.end()
+  await bed.advance(10_000)
+  t.equal(bed.processes.length, 1, 'the old version returns after a crash')
 })
 
 t.test('a global app uses the volume of each agent that is there', async t => {
@@ -79,6 +82,7 @@ t.test('a global app uses the volume of each agent that is there', async t => {
   await bed.deploy(database('renamed', { labels }))
   t.strictSame(bed.mounted.toSorted(), others.map(({ id }) => id).toSorted())
   t.notOk((await bed.app('/shop/renamed')).waitsFor)
+  bed.hostOf(lost!).checkpoints.links.clear()
   bed.cluster.restartAgent(bed.hostOf(lost!))
   await bed.advance(20_000)
   t.strictSame([bed.mounted.length, (await bed.volumes()).length], [3, 3])
@@ -228,5 +232,59 @@ t.test('data outlives a framework that the master has removed', async t => {
   await bed.advance(20_000)
   t.strictSame(bed.mounted, mounted)
   await bed.change('DELETE', '/v2/apps/shop/db')
+  t.strictSame(await bed.reserved(), { mem: 0, disk: 0 })
+})
+
+t.test('a renamed service keeps the room beside its data, whoever waits for it', async t => {
+  const bed = await Databases.start(t, { agents: 1 })
+  await bed.deploy(database('db', { mem: 4_000 }))
+  await bed.post({ id: '/other', cmd: 'serve', mem: 4_000 })
+  const { mounted } = bed
+  for (const id of ['store', 'db']) {
+    await bed.deploy(database(id, { mem: 4_000 }))
+    t.strictSame([bed.mounted, await bed.running('/other')], [mounted, []])
+  }
+  await bed.deploy()
+  t.equal((await bed.running('/other')).length, 1)
+})
+
+t.test('an unnamed volume keeps its data when it gets a name at the second attempt', async t => {
+  const bed = await Databases.start(t)
+  await bed.deploy(database('db', {}, { name: undefined }))
+  const { mounted } = bed
+  const { agentId } = (await bed.volumes())[0]!
+  await bed.change('POST', '/v2/volumes', { name: '/shop/dbdata', agentId, size: 1 })
+  for (const name of ['typo', undefined, 'dbdata', undefined]) {
+    await bed.deploy(database('db', {}, { name }))
+    t.strictSame(bed.mounted, mounted, name)
+  }
+})
+
+t.test('two volumes cannot have the same path', async t => {
+  const bed = await Databases.start(t)
+  const volumes = ['a', 'b'].map(name => ({ containerPath: 'data', persistent: { name, size: 1 } }))
+  const app = database('/db', { container: { type: 'MESOS', volumes } })
+  t.match(await bed.json('POST', '/v2/apps', app), { details: [{ errors: [/must be unique/] }] })
+})
+
+t.test('an automatic rollback does not bring back an app that was deleted meanwhile', async t => {
+  const bed = await Databases.start(t)
+  const labels = { MARATHON_DEPLOYMENT_TIMEOUT_SECONDS: '60' }
+  await bed.deploy(database('db'), { id: 'web', cmd: 'serve' })
+  await bed.deploy(database('db', { cmd: 'next' }), { id: 'web', cmd: 'serve', cpus: 99, labels })
+  await bed.change('DELETE', '/v2/apps/shop/db')
+  t.match(await bed.json('GET', '/v2/deployments'), [{ affectedApps: ['/shop/web'] }])
+  await bed.advance(60_000)
+  t.match(await bed.json('GET', '/v2/apps'), {
+    apps: { length: 1, 0: { id: '/shop/web', cpus: 1 } },
+  })
+  t.strictSame(await bed.volumes(), [])
+})
+
+t.test('force does not keep a volume from being destroyed on an agent that is there', async t => {
+  const bed = await Databases.start(t)
+  await bed.deploy(database('db'))
+  await bed.deploy()
+  await bed.change('DELETE', `${pathOf((await bed.volumes())[0]!)}?force=true`)
   t.strictSame(await bed.reserved(), { mem: 0, disk: 0 })
 })

@@ -72,3 +72,26 @@ t.test('if all stopped instances are needed, they start', async t => {
   await bed.change('PUT', '/v2/apps/stopped', { instances: 2 })
   t.strictSame([(await bed.running('/stopped')).length, (await bed.volumes()).length], [2, 7])
 })
+
+t.test('an unrelated app does not get a migrated volume by its path', async t => {
+  const bed = await upgraded(t)
+  await bed.change('DELETE', '/v2/apps/scaled?wipe=false')
+  await bed.change('POST', '/v2/apps', database('/cache', {}, { name: 'data' }))
+  t.equal((await bed.volumes()).length, 8)
+})
+
+t.test('the replica that an older leader has left running stays', async t => {
+  const bed = await Databases.start(t)
+  await bed.deploy(database('db', { instances: 2 }))
+  const second = (await bed.volumes()).find(({ replica }) => replica === 1)!
+  bed.kill()
+  // That leader scales down by age and health, here by stopping replica 0.
+  const apps = bed.tables.get('apps')!
+  apps.set('/shop/db', { ...(apps.get('/shop/db') as object), instances: 1 })
+  for (const instance of bed.tables.get('instances')!.values() as Iterable<Instance>)
+    if (instance.localVolumes[0]!.persistenceId !== second.id)
+      Object.assign(instance, { goal: 'stop' })
+  bed.start()
+  await bed.advance(30_000)
+  t.strictSame(bed.mounted, [second.id])
+})
