@@ -8,9 +8,11 @@ import { Invalid } from '../definition/invalid.ts'
 import { parse } from '../definition/parse.ts'
 import { Problems } from '../definition/problems.ts'
 import type { App } from '../model/app.ts'
+import { unfit } from '../model/constraints.ts'
 import { isReachable } from '../model/instance.ts'
 import { siteOf } from '../model/site.ts'
 import { persistenceId, type VolumeRecord, volumeNameProblem } from '../model/volume.ts'
+import { unsupported } from '../placement/fit.ts'
 import type { ServiceContext } from '../state/context.ts'
 import {
   assertUnused,
@@ -90,6 +92,12 @@ async function create(s: ServiceContext, request: HttpRequest): Promise<HttpResp
   if (!space)
     throw new Invalid(409, `The agent ${agentId} offers nothing: it is away, full or drained.`)
   const app = claimants(s).get(name)
+  const why = app && (unfit(app, siteOf(space)) ?? unsupported(app, space.offer))
+  if (why !== undefined)
+    throw new Invalid(
+      409,
+      `${app?.id} could not use a volume on ${space.offer.hostname}: it ${why}.`,
+    )
   const claim = app && s.state.volumes.claims(app).find(it => it.name === name)
   const path = claim?.containerPath ?? name.split(/[/:]/).at(-1)!
   const volume: VolumeRecord = {
@@ -118,7 +126,8 @@ function show(
   { id, name, replica, phase, sizeMb, role, site, createdAtMs }: VolumeRecord,
   apps: ReadonlyMap<string, App> = claimants(s),
 ): Readonly<Record<string, unknown>> {
-  const task = s.state.usersOf(id).find(isReachable)
+  const users = s.state.usersOf(id)
+  const task = users.find(isReachable)
   const app = replica === undefined ? undefined : apps.get(name)
   return {
     id,
@@ -132,5 +141,6 @@ function show(
     state: phase === 'created' ? (task ? 'in-use' : 'available') : phase,
     appId: app?.id ?? null,
     taskId: task?.taskId ?? null,
+    unreachableTaskId: users.find(({ state }) => state === 'TASK_UNREACHABLE')?.taskId ?? null,
   }
 }

@@ -5,6 +5,9 @@ import { REASONS } from '../model/reason.ts'
 import type { QueueEntry, ServiceContext } from '../state/context.ts'
 import { pendingOf } from '../volumes/migration.ts'
 
+/** An agent that is in service offers a free volume well within this time. */
+const ADVICE_AFTER_MS = 10_000
+
 /** Empty if the app waits for nothing. */
 export function whyWaiting(s: ServiceContext, id: AppId): string {
   const waits = s.decisions.get(id)?.decision.waitsFor ?? ''
@@ -18,13 +21,14 @@ export function whyWaiting(s: ServiceContext, id: AppId): string {
   const isAboutVolume = !best || best.miss.reason === 'NoCorrespondingReservationFound'
   const why =
     (isAboutVolume && whyVolumeMissing(s, entry)) ||
-    (best && `no offer suits: ${best.miss.message}`)
+    (best &&
+      `no offer suits: ${best.miss.message}${entry.replicas.length > 0 ? `, on ${best.offer.hostname}` : ''}`)
   return why ? `${waits} (${why})` : waits
 }
 
 function whyVolumeMissing(
-  { state }: ServiceContext,
-  { app, replicas: [replica] }: QueueEntry,
+  { state, now }: ServiceContext,
+  { app, unplacedSinceMs, replicas: [replica] }: QueueEntry,
 ): string | undefined {
   if (replica === undefined) return undefined
   const names = state.volumes.claims(app).map(({ name }) => name)
@@ -45,5 +49,7 @@ function whyVolumeMissing(
   if (phase === 'creating') return `the volume ${name} is being created on ${site.host}`
   const user = state.usersOf(first.id).find(({ goal }) => goal !== 'rest')
   if (user) return `the volume ${name} on ${site.host} is still used by a task of ${user.appId}`
-  return `waits for ${site.host} to offer the volume ${name}; if that machine is lost, use 'mesos volume restore'`
+  const waits = `waits for ${site.host} to offer the volume ${name}`
+  if (now() < unplacedSinceMs + ADVICE_AFTER_MS) return waits
+  return `${waits}: if the agent is drained, use 'mesos reactivate'; if the machine is lost, 'mesos volume restore'`
 }

@@ -11,6 +11,8 @@ export interface AppTarget {
   readonly app: App
   readonly change: Change
   readonly facts: Pick<Facts, 'sinceMs' | 'before'>
+  /** The last definition that was deployed completely, while the app is being upgraded. */
+  readonly previous?: App | undefined
 }
 
 export interface Progress {
@@ -129,7 +131,9 @@ function targetFor(
   const isOld = change === 'StopApplication' || (turn !== undefined && step < turn.step)
   const app = isOld ? old : (after[id] ?? undefined)
   if (!app) return undefined
-  return { app, change, facts: old && old !== app ? { sinceMs, before: old } : { sinceMs } }
+  const facts = old && old !== app ? { sinceMs, before: old } : { sinceMs }
+  const previous = change === 'RestartApplication' ? before[id] : undefined
+  return { app, change, facts, ...(previous && { previous }) }
 }
 
 /** The reason why the deployment has failed by now; otherwise the time at which it will time out. */

@@ -70,6 +70,8 @@ export function editContext({ state, settings, now }: ServiceContext): EditConte
       app: (id, version) => state.version(id, version),
       tree: version => state.pastTree(version),
     },
+    sites: (id, version) =>
+      [...state.instancesOf(id).values()].filter(it => it.goal === 'run' && it.version === version),
     running: id => {
       const running = [...state.instancesOf(id).values()].filter(({ goal }) => goal === 'run')
       const byVersion = new Map(running.map(instance => [instance.version, instance]))

@@ -16,7 +16,7 @@ interface Matcher {
 const matchers = new WeakMap<Constraint, Matcher>()
 
 /** Constraints that look at the agent alone. They do not change while instances come and go. */
-export function unfit({ constraints }: App, site: Site): string | undefined {
+export function unfit({ constraints }: Pick<App, 'constraints'>, site: Site): string | undefined {
   for (const constraint of constraints) {
     const [field, operator, wanted = ''] = constraint
     const value = valueOf(site, field)
@@ -30,6 +30,19 @@ export function unfit({ constraints }: App, site: Site): string | undefined {
     }
   }
   return undefined
+}
+
+/** Whether instances at these sites violate a constraint other than GROUP_BY, which is a goal. */
+export function isViolated(app: Pick<App, 'constraints'>, sites: readonly Site[]): boolean {
+  if (sites.some(site => unfit(app, site) !== undefined)) return true
+  return app.constraints.some(([field, operator, wanted]) => {
+    const counts = new Map<string | undefined, number>()
+    for (const value of sites.map(site => valueOf(site, field)))
+      counts.set(value, (counts.get(value) ?? 0) + 1)
+    if (operator === 'CLUSTER') return counts.size > 1
+    const max = operator === 'UNIQUE' ? 1 : operator === 'MAX_PER' ? Number(wanted) : Infinity
+    return [...counts.values()].some(count => count > max)
+  })
 }
 
 /** Why a value does not meet IS, LIKE or UNLIKE. Undefined for all other operators. */

@@ -28,8 +28,10 @@ export interface Facts {
   readonly minReadyMs?: number
   /** For apps with volumes: the replica that an instance runs, if it has volumes of the app. */
   readonly replicaOf?: (instance: Instance) => number | undefined
-  /** For apps with volumes: why the instance's agent has no room for the new version. */
-  readonly whyNotInPlace?: (instance: Instance) => string | undefined
+  /** Why there would be no room for the new version if this old instance were stopped. */
+  readonly whyNoRoom?: (instance: Instance, old: readonly Instance[]) => string | undefined
+  /** The new version keeps failing, so `Decision.restore` may replace old instances that are lost. */
+  readonly isFailing?: boolean
   /** `--task_launch_timeout`. */
   readonly launchTimeoutMs?: number
   readonly rank?: Rank
@@ -60,6 +62,8 @@ export interface Launches {
 export const launchCount = ({ start, replicas }: Launches): number => start + replicas.length
 
 export interface Decision extends Launches {
+  /** Instances of the version before the deployment to place now. */
+  readonly restore?: number
   readonly kill: readonly Kill[]
   /** Unreachable instances that are given up, as they are from now on. */
   readonly expunge: readonly Instance[]

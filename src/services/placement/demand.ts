@@ -24,7 +24,6 @@ export class OfferDemand {
   readonly #s: ServiceContext
   readonly #calls: OfferCalls
   #requested = new Map<AppId, { readonly app: App; readonly count: number }>()
-  #releasing = 0
   #isSuppressed = false
   #notBeforeMs = 0
   #pending: Timer | undefined
@@ -37,9 +36,8 @@ export class OfferDemand {
   /** Follows the queue. `isWaiting`: offers are needed even if nothing is to be placed. */
   update(isWaiting = false): void {
     const s = this.#s
-    const { releasing, volumes } = s.state
     const requested = new Map<AppId, { readonly app: App; readonly count: number }>()
-    let hasGrown = s.needsOffers || releasing.size > this.#releasing
+    let hasGrown = s.needsOffers
     for (const [id, entry] of s.queue) {
       if ((entry.heldUntilMs ?? 0) > s.now()) continue
       const [{ app }, count, last] = [entry, launchCount(entry), this.#requested.get(id)]
@@ -47,11 +45,11 @@ export class OfferDemand {
       requested.set(id, { app, count })
     }
     s.needsOffers = false
-    this.#releasing = releasing.size
     this.#requested = requested
     // Offers also show new agents to global apps, and where volumes are.
     const isIdle =
-      !isWaiting && requested.size + releasing.size + volumes.size + s.globalApps.ids.length === 0
+      !isWaiting &&
+      requested.size + s.releasing.size + s.state.volumes.size + s.globalApps.ids.length === 0
     if (isIdle && !this.#isSuppressed) this.#calls.suppress()
     const wasSuppressed = this.#isSuppressed
     this.#isSuppressed = isIdle
@@ -61,7 +59,6 @@ export class OfferDemand {
   /** Forgets all earlier calls, because a new master does not know them. */
   reset(): void {
     this.#requested.clear()
-    this.#releasing = 0
     this.#isSuppressed = false
   }
 

@@ -1,41 +1,74 @@
-// Whether an agent has room for the next version of an instance that cannot leave it. The old task
-// has to end first, so without this check a definition that does not fit would stop a database.
+// Whether there is room for the next version of an app whose old instances have to stop first.
+// Without this check, a definition that fits nowhere would take the service down.
 
 import { containsRanges } from '../../resources/ranges.ts'
 import { type App, fixedHostPorts } from '../model/app.ts'
 import { unfit } from '../model/constraints.ts'
-import type { Instance } from '../model/instance.ts'
+import { type Instance, isCurrent } from '../model/instance.ts'
 import type { ServiceContext } from '../state/context.ts'
-import { unsupported } from './fit.ts'
+import { scaledAway } from '../volumes/replicas.ts'
+import { fit, unsupported } from './fit.ts'
+import { Spread } from './spread.ts'
 
-/** Judges by the agent's last offer. Undefined if the version may fit, or if there was no offer. */
+/**
+ * Why the new version cannot take the place of these old instances on their agent, judged by its
+ * last offer. Undefined if it may, or if there was no offer. `replica`: for an app with volumes.
+ */
 export function whyNotInPlace(
-  { state, agents }: ServiceContext,
+  s: ServiceContext,
   app: App,
-  instance: Instance,
-  replica: number,
+  old: readonly [Instance, ...Instance[]],
+  replica?: number,
 ): string | undefined {
-  const space = agents.of(instance.agentId, app.role)
-  const old = state.definitionOf(instance)
-  if (!space || !old) return undefined
-  const free = space.resources.unreserved()
+  const { state, agents } = s
+  const [first] = old
+  const space = agents.of(first.agentId, app.role)
+  // Replicas that were scaled away give their reservations up for one that is to run.
+  const freed = replica === undefined ? old : [...old, ...scaledAway(state, app, first.agentId)]
+  const definitions = freed.flatMap(instance => state.definitionOf(instance) ?? [])
+  if (!space || definitions.length < freed.length) return unfit(app, first)
+  const free = replica === undefined ? space.resources : space.resources.unreserved()
   const growth = state.volumes.claims(app).reduce((sum, { name, persistent: { size } }) => {
-    const volume = state.volumes.replica(name, replica)
+    const volume = state.volumes.replica(name, replica ?? 0)
     return sum + Math.max(0, size - (volume?.sizeMb ?? 0))
   }, 0)
-  const more = {
-    cpus: app.cpus - old.cpus,
-    mem: app.mem - old.mem,
-    disk: app.disk - old.disk + growth,
-  }
-  for (const [name, amount] of Object.entries(more)) {
-    const needed = Number(amount.toFixed(3))
-    if (needed > free.get(name))
-      return `needs ${needed} more ${name}, and ${free.get(name)} are free`
+  for (const name of ['cpus', 'mem', 'disk'] as const) {
+    const wanted = app[name] + (name === 'disk' ? growth : 0)
+    const more = Number(definitions.reduce((left, it) => left - it[name], wanted).toFixed(3))
+    if (more > free.get(name)) return `needs ${more} more ${name}, and ${free.get(name)} are free`
   }
   const port = fixedHostPorts(app).find(
-    it => !instance.ports.includes(it) && !containsRanges(free.ports(), [{ begin: it, end: it }]),
+    it => !containsRanges(free.ports(), [{ begin: it, end: it }]) && !isVacated(s, first, it),
   )
   if (port !== undefined) return `needs the port ${port}, which the agent does not offer`
-  return unfit(app, instance) ?? unsupported(app, space.offer)
+  return unfit(app, first) ?? unsupported(app, space.offer)
+}
+
+/** Whether an outdated instance has the port, also one of another app that swaps ports with this. */
+function isVacated({ state }: ServiceContext, { agentId }: Instance, port: number): boolean {
+  return [...state.instances.values()].some(instance => {
+    if (instance.agentId !== agentId || !instance.ports.includes(port)) return false
+    const app = state.tree.apps.get(instance.appId)
+    return !app || !isCurrent(app, instance)
+  })
+}
+
+/** For an app without volumes: why no agent has room, even when these old instances have stopped. */
+export function whyNowhere(
+  s: ServiceContext,
+  app: App,
+  old: readonly Instance[],
+): string | undefined {
+  const byAgent = new Map<string, [Instance, ...Instance[]]>()
+  for (const instance of old)
+    byAgent.set(instance.agentId, [instance, ...(byAgent.get(instance.agentId) ?? [])])
+  let why: string | undefined
+  for (const instances of byAgent.values()) {
+    why = whyNotInPlace(s, app, instances)
+    if (why === undefined) return undefined
+  }
+  const { random, settings, agents } = s
+  const instances = new Spread([], agents)
+  const placing = { instances, random, nowMs: s.now(), defaults: settings.defaults }
+  return [...agents].some(space => !('reason' in fit(app, space, placing))) ? undefined : why
 }

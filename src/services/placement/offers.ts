@@ -11,7 +11,9 @@ import { type Instance, inactiveAtMs, isCurrent } from '../model/instance.ts'
 import { weakestFirst } from '../model/kill-order.ts'
 import { containerPathOf } from '../model/volume.ts'
 import type { QueueEntry, ServiceContext } from '../state/context.ts'
+import { releaseInstance } from '../volumes/lifecycle.ts'
 import { pendingOf } from '../volumes/migration.ts'
+import { scaledAway } from '../volumes/replicas.ts'
 import { fit, unsupported } from './fit.ts'
 import { whyNotInPlace } from './in-place.ts'
 import { place } from './place.ts'
@@ -50,13 +52,16 @@ export function useOffers(s: ServiceContext, spaces: readonly Space[]): OfferRou
   s.offerNotes.keepOnly(s.queue)
   const uses = spaces.map((space): OfferUse => {
     const released = releaseUnused(s.state, space)
-    if (released.length > 0) s.state.releasing.delete(space.offer.agent_id.value)
+    if (released.length > 0) s.releasing.delete(space.offer.agent_id.value)
     const operations = [...released, ...destroyRequested(s, space), ...createRequested(s, space)]
     return { space, operations, instances: 0, isDeferred: false }
   })
   const shuffled = s.random.shuffle(uses)
   let wantsMore = false
-  for (const [id, entry] of s.queue) {
+  // Apps with volumes come first, since they have no choice of agents.
+  for (const [id, entry] of [...s.queue].toSorted(
+    ([, a], [, b]) => Math.sign(a.start) - Math.sign(b.start),
+  )) {
     if ((entry.heldUntilMs ?? 0) > nowMs) continue
     const left = placeApp(s, entry, shuffled)
     wantsMore ||= launchCount(left) > 0
@@ -159,7 +164,11 @@ function placeReplicas(
     const own = uses.filter(({ space }) => space.offer.agent_id.value === agentId)
     if (own.length === 0 || own.some(use => put(use, { ...common, replica, changesPorts })))
       continue
-    const old = blockedDefinition(s, app, replica)
+    const miss = fit(app, own[0]!.space, { ...common, replica })
+    const isShort = 'reason' in miss && miss.reason.startsWith('Insufficient')
+    const spare = isShort ? scaledAway(state, app, agentId) : []
+    for (const instance of spare) releaseInstance(s, instance)
+    const old = spare.length === 0 ? blockedDefinition(s, app, replica) : undefined
     if (!old) continue
     const [oldReplica] = replicasOf(s, { app: old, replicas: [replica.number] })
     if (oldReplica!.bindings.every(({ volume }) => volume))
@@ -185,14 +194,14 @@ function placeReplicas(
   spreadOver(s, entry, open, unbound.length, placingOf, put)
 }
 
-/** The definition of an old instance that has crashed while the new version had no room beside it. */
+/** The definition that the replica ran last, if there is no room for the new one beside its volumes. */
 function blockedDefinition(
   s: ServiceContext,
   app: App,
   { instance, number }: Replica,
 ): App | undefined {
-  if (!instance || instance.state === 'TASK_KILLED' || isCurrent(app, instance)) return undefined
-  const isBlocked = whyNotInPlace(s, app, instance, number) !== undefined
+  if (!instance || isCurrent(app, instance)) return undefined
+  const isBlocked = whyNotInPlace(s, app, [instance], number) !== undefined
   return isBlocked ? s.state.definitionOf(instance) : undefined
 }
 

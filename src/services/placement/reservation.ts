@@ -5,13 +5,16 @@ import type { Space } from '../../framework/packing.ts'
 import type { OfferOperation } from '../../messages/operation.ts'
 import type { ReservationInfo, Resource } from '../../messages/resource.ts'
 import type { Kind } from '../../resources/kind.ts'
-import type { Resources } from '../../resources/resources.ts'
+import { Resources } from '../../resources/resources.ts'
 import { DEFAULT_ROLE } from '../../resources/roles.ts'
 import { type App, isResident } from '../model/app.ts'
 import { labelOf, labelsFor, type Owner } from '../model/reservation-labels.ts'
 import type { ServiceState } from '../state/state.ts'
 
 const isVolume = ({ disk }: Kind): boolean => disk?.persistence !== undefined
+
+export const isKeptForReplica = (kind: Kind): boolean =>
+  labelOf(kind, 'instance') !== undefined && !isVolume(kind)
 
 /** The resources that are reserved for the tasks of an instance (`reservationOf`). */
 export const ownIn = (resources: Resources, reservation: string): Resources =>
@@ -80,6 +83,8 @@ export function releaseUnused(state: ServiceState, space: Space): readonly Offer
     const instance = state.holderOf(labelOf(kind, 'instance') ?? '')
     return !instance || instance.goal === 'expunge'
   })
-  space.resources = space.resources.subtract(unused)
+  // Later operations on this offer may use what is released. Ours are never refined reservations.
+  const released = unused.list().map(({ reservations: _reservations, ...resource }) => resource)
+  space.resources = space.resources.subtract(unused).add(Resources.of(released))
   return unreserve(unused)
 }

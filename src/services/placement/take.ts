@@ -8,7 +8,7 @@ import { reservationOf } from '../model/instance.ts'
 import { choosePorts, type Port, portsIn } from './ports.ts'
 import type { Miss, Reason } from '../model/reason.ts'
 import type { Placing } from './placing.ts'
-import { ownIn } from './reservation.ts'
+import { isKeptForReplica, ownIn } from './reservation.ts'
 import { type Disk, disksFor } from './volumes.ts'
 
 export interface Taken {
@@ -50,12 +50,14 @@ export function take(
     const offered = free.scalars().get(name) ?? 0
     if (needed > offered) {
       const [needs, has] = [fromMilli(needed), fromMilli(offered)]
-      return { reason, message: `needs ${needs} ${unit}, this offer has ${has}` }
+      const kept = space.resources.subtract(usable).filter(isKeptForReplica).get(name)
+      const more = kept > 0 ? `, and ${kept} reserved for stopped instances with volumes` : ''
+      return { reason, message: `needs ${needs} ${unit}, this offer has ${has}${more}` }
     }
   }
-  const kept =
+  const reserved =
     replica?.instance && !changesPorts ? ownIn(free, reservationOf(replica.instance)) : undefined
-  const ports = choosePorts(app, free.ports(), random, kept?.ports())
+  const ports = choosePorts(app, free.ports(), random, reserved?.ports())
   if (typeof ports === 'string') return { reason: 'InsufficientPorts', message: ports }
   const executor = free.find(beside)!
   const task = free.subtract(executor).find(own)!.add(portsIn(free, ports))

@@ -1,7 +1,7 @@
 // What to do next for an app, from nothing but its definition and its instances. Pure.
 
 import { type App, isResident } from '../model/app.ts'
-import type { Instance } from '../model/instance.ts'
+import { type Instance, isReachable } from '../model/instance.ts'
 import { type Capacity, capacity, upgradeCapacity } from './capacity.ts'
 import { InstanceSets } from './instance-sets.ts'
 import {
@@ -54,10 +54,10 @@ export function decide(
   const isUpgrade = change === 'RestartApplication' || sets.old.length > 0
   const limits = isUpgrade ? upgradeCapacity(app) : capacity(app)
   killUnreplaceable(sets, nowMs, facts)
-  findBlocked(sets, nowMs, facts)
-  if (isUpgrade) replaceOld(app, sets, limits)
+  if (isUpgrade) replaceOld(app, sets, limits, nowMs, facts)
   else killSurplus(app, sets, limits, facts)
-  const launches = launch(app, limits, sets)
+  const restore = facts.isFailing ? missingCapacity(app, limits, sets) : 0
+  const launches = { ...launch(app, limits, sets, restore), ...(restore > 0 && { restore }) }
   const waits = waitsFor(app, sets, launches, facts, change !== null)
   if (change === null) return decision(sets, launches, waits === '', waits, facts)
   const isDone = isUpgrade ? isUpgraded(app, sets) : isScaled(app, sets, facts)
@@ -123,9 +123,10 @@ function killFailing(app: App, sets: InstanceSets, nowMs: number, facts: Facts):
   const missing = Math.max(size, present) - serving
   const share = Math.max(1, Math.floor(size / 4))
   const killed = take(failing, failing.length, share - missing, served)
-  const cause = (instance: Instance): string =>
-    instance.health[sets.failedCheck(instance)!.index]!.lastFailureCause ?? 'no answer'
-  sets.stop(killed, 'unhealthy', instance => `failed its health check: ${cause(instance)}`)
+  sets.stop(killed, 'unhealthy', instance => {
+    const cause = instance.health[sets.failedCheck(instance)!.index]!.lastFailureCause
+    return `failed its health check${cause === undefined ? '' : `: ${cause}`}`
+  })
 }
 
 /** Which replicas run follows from the number of instances alone, never from their age or health. */
@@ -144,16 +145,6 @@ function killUnreplaceable(sets: InstanceSets, nowMs: number, { unplacedSinceMs 
   else sets.wakeAt(atMs)
 }
 
-function findBlocked(sets: InstanceSets, nowMs: number, { whyNotInPlace }: Facts): void {
-  if (!whyNotInPlace) return
-  for (const instance of sets.old) {
-    const why = instance.state === 'TASK_RUNNING' ? whyNotInPlace(instance) : undefined
-    if (why === undefined) continue
-    sets.blocked.set(instance, why)
-    sets.wakeAt(nowMs + BLOCKED_POLL_MS)
-  }
-}
-
 function killSurplus(app: App, sets: InstanceSets, { keep }: Capacity, { rank }: Facts): void {
   const all = sets.current
   const surplus = all.length - app.instances
@@ -168,30 +159,52 @@ function killSurplus(app: App, sets: InstanceSets, { keep }: Capacity, { rank }:
  * Kills instances of other versions, as long as enough others remain. Instances that do not run are no loss. An unhealthy old instance counts until a
  * new one takes its place: if the checks are wrong, an upgrade does not end everything at once.
  */
-function replaceOld(app: App, sets: InstanceSets, { keep }: Capacity): void {
-  const isHealthyOld = (instance: Instance): boolean =>
-    isHealthy(sets.definition(instance), instance)
+function replaceOld(
+  app: App,
+  sets: InstanceSets,
+  { keep }: Capacity,
+  nowMs: number,
+  { whyNoRoom, isFailing }: Facts,
+): void {
+  const staysHealthy = (instance: Instance): boolean =>
+    !instance.isDraining && isHealthy(sets.definition(instance), instance)
   const serves = (instance: Instance): boolean =>
     isServing(sets.definition(instance), instance) && sets.isAvailable(instance)
   const runs = ({ state }: Instance): boolean => state === 'TASK_RUNNING'
   const running = sets.old.filter(runs)
-  const idle = sets.old.filter(instance => !runs(instance))
+  // While the new version fails, old instances that are starting are those that were restored.
+  const idle = sets.old.filter(it => (isFailing ? it.state === 'TASK_UNREACHABLE' : !runs(it)))
   const serving = sets.current.filter(serves).length
   const surplus = sets.current.length - app.instances
   const extra = surplus > 0 ? weakestFirst(app, sets.current, serves).slice(0, surplus) : []
   const count = running.length + serving - extra.filter(serves).length - keep
+  // An instance of the new version shows that there is room, unless each has its own agent.
+  if (whyNoRoom && (isResident(app) || (count > 0 && sets.current.length === 0))) {
+    for (const instance of isResident(app) ? sets.old.filter(isReachable) : running) {
+      const why = instance.isDraining ? undefined : whyNoRoom(instance, running)
+      if (why !== undefined) sets.blocked.set(instance, why)
+    }
+    if (sets.blocked.size > 0) sets.wakeAt(nowMs + BLOCKED_POLL_MS)
+  }
   const replaceable = running.filter(instance => !sets.blocked.has(instance))
-  const replaced = count > 0 ? weakestFirst(app, replaceable, isHealthyOld).slice(0, count) : []
+  const replaced = count > 0 ? weakestFirst(app, replaceable, staysHealthy).slice(0, count) : []
   for (const instance of sets.inactive) if (!sets.isCurrent(instance)) sets.giveUp(instance)
   sets.stop(extra, 'surplus')
-  sets.stop([...idle, ...replaced], 'old')
+  sets.stop([...idle.filter(instance => !sets.blocked.has(instance)), ...replaced], 'old')
+}
+
+/** How many instances are missing of those that have to serve, as far as there may be more. */
+function missingCapacity(app: App, { keep, cap }: Capacity, sets: InstanceSets): number {
+  const staying = sets.old.filter(({ isDraining }) => !isDraining).length
+  const serving = sets.current.filter(it => isServing(app, it) && sets.isAvailable(it)).length
+  return Math.max(0, Math.min(keep - staying - serving, cap - sets.total))
 }
 
 /** Starts the missing instances, as far as `cap` allows. */
-function launch(app: App, { cap }: Capacity, sets: InstanceSets): Launches {
+function launch(app: App, { cap }: Capacity, sets: InstanceSets, restore: number): Launches {
   // A drain has a deadline, so an app that allows extra instances gets all replacements at once.
   const draining = cap > app.instances ? sets.old.filter(it => it.isDraining).length : 0
-  const room = Math.max(cap, app.instances + draining) - sets.total
+  const room = Math.max(cap, app.instances + draining) - sets.total - restore
   const count = Math.max(0, Math.min(app.instances - sets.current.length, room))
   if (!isResident(app)) return { start: count, replicas: [] }
   const replicas: number[] = []

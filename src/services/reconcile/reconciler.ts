@@ -16,7 +16,7 @@ import { type Decision, type Facts, launchCount } from '../model/decision.ts'
 import type { Deployment } from '../model/deployment.ts'
 import { healthySinceMs } from '../model/health.ts'
 import { type Instance, isCurrent } from '../model/instance.ts'
-import { whyNotInPlace } from '../placement/in-place.ts'
+import { whyNotInPlace, whyNowhere } from '../placement/in-place.ts'
 import type { ServiceContext } from '../state/context.ts'
 import {
   appTerminated,
@@ -25,7 +25,7 @@ import {
   type ServiceEvent,
   unhealthyKill,
 } from '../state/events.ts'
-import { HEALTHY_RUN_MS } from '../state/failure-history.ts'
+import { FAILING, HEALTHY_RUN_MS } from '../state/failure-history.ts'
 import { expireUnconfirmed, retireInstance } from '../volumes/lifecycle.ts'
 import { assignMigrated } from '../volumes/migration.ts'
 import { renumberByAgent } from '../volumes/replicas.ts'
@@ -99,12 +99,13 @@ function dropApp(s: ServiceContext, id: AppId): void {
   s.decisions.delete(id)
   s.orphans.delete(id)
   s.queue.delete(id)
+  s.queue.delete(fallbackKey(id))
 }
 
 /** Returns the last decision if nothing has changed since. Otherwise makes and applies a new one. */
 function reconcileApp(
   s: ServiceContext,
-  { app: definition, change, facts }: AppTarget,
+  { app: definition, change, facts, previous }: AppTarget,
   isDirty: boolean,
   effects: Effects,
 ): Decision {
@@ -115,9 +116,11 @@ function reconcileApp(
 
   const recoversAtMs = resetAfterHealthyRun(s, app)
   const heldUntilMs = s.backoffs.until(app, nowMs)
+  const fallback = fallbackOf(s, app, previous)
   const decided = decide(app, state.instancesOf(app.id).values(), change, nowMs, {
     ...facts,
-    ...volumeFacts(s, app),
+    ...placementFacts(s, app),
+    isFailing: fallback !== undefined,
     definitionOf: instance => state.definitionOf(instance),
     launchTimeoutMs: s.settings.launchTimeoutMs,
     rank,
@@ -125,11 +128,15 @@ function reconcileApp(
     minReadyMs: minReadyMs(s, app),
     ...(heldUntilMs !== undefined && { heldUntilMs }),
   })
-  const isSooner = recoversAtMs < (decided.againAtMs ?? Infinity)
-  const decision = isSooner ? { ...decided, againAtMs: recoversAtMs } : decided
+  const fallbackHeldMs = fallback && decided.restore ? s.backoffs.until(fallback, nowMs) : undefined
+  const dueMs = Math.min(recoversAtMs, fallbackHeldMs ?? Infinity)
+  const decision =
+    dueMs < (decided.againAtMs ?? Infinity) ? { ...decided, againAtMs: dueMs } : decided
   s.orphans.delete(app.id)
   s.decisions.set(app.id, { app, change, decision })
-  enqueue(s, app, decision, heldUntilMs)
+  enqueue(s, app.id, app, decision, heldUntilMs)
+  const restoring = { start: decision.restore ?? 0, replicas: [], kill: [] }
+  enqueue(s, fallbackKey(app.id), fallback ?? app, restoring, fallbackHeldMs)
   for (const { instance, why, failure } of decision.kill) {
     if (failure) recordFailure(s, instance, failure)
     state.put(instance)
@@ -143,8 +150,24 @@ function reconcileApp(
   return decision
 }
 
-function volumeFacts(s: ServiceContext, app: App): Pick<Facts, 'replicaOf' | 'whyNotInPlace'> {
-  if (!isResident(app)) return {}
+/** The queue's key for instances of an app's previous version. */
+const fallbackKey = (id: AppId): string => `${id} previous`
+
+/** The definition that stands in for lost instances while the wanted one keeps failing. */
+function fallbackOf(s: ServiceContext, app: App, previous: App | undefined): App | undefined {
+  if (!previous || (s.failures.streak(app)?.count ?? 0) < FAILING) return undefined
+  const isOlder = previous.versionInfo.lastConfigChangeAt !== app.versionInfo.lastConfigChangeAt
+  // The new version may have changed the data in volumes, and a global app has no spare agents.
+  const isFixed = [app, previous].some(it => isResident(it) || runsEverywhere(it))
+  return isOlder && !isFixed ? previous : undefined
+}
+
+function placementFacts(s: ServiceContext, app: App): Pick<Facts, 'replicaOf' | 'whyNoRoom'> {
+  if (!isResident(app)) {
+    // The answer is the same for all old instances.
+    let answer: { readonly why: string | undefined } | undefined
+    return { whyNoRoom: (_, old) => (answer ??= { why: whyNowhere(s, app, old) }).why }
+  }
   const { state } = s
   assignMigrated(state, app)
   if (runsEverywhere(app) && app.instances > 0) renumberByAgent(s, app)
@@ -152,9 +175,9 @@ function volumeFacts(s: ServiceContext, app: App): Pick<Facts, 'replicaOf' | 'wh
   const replicaOf = (instance: Instance) => state.volumes.replicaOf(claims, instance)
   return {
     replicaOf,
-    whyNotInPlace: instance => {
+    whyNoRoom: instance => {
       const replica = replicaOf(instance)
-      return replica === undefined ? undefined : whyNotInPlace(s, app, instance, replica)
+      return replica === undefined ? undefined : whyNotInPlace(s, app, [instance], replica)
     },
   }
 }
@@ -199,15 +222,16 @@ function minReadyMs(s: ServiceContext, app: App): number {
 
 function enqueue(
   { queue, reconciledAtMs: nowMs }: ServiceContext,
+  key: string,
   app: App,
-  decision: Decision,
+  decision: Pick<Decision, 'start' | 'replicas' | 'kill'>,
   heldUntilMs: number | undefined,
 ): void {
-  if (launchCount(decision) === 0) return void queue.delete(app.id)
+  if (launchCount(decision) === 0) return void queue.delete(key)
   const { start, replicas, kill } = decision
-  const before = queue.get(app.id)
+  const before = queue.get(key)
   const continues = before && !kill.some(({ why }) => why === 'unhealthy')
-  queue.set(app.id, {
+  queue.set(key, {
     app,
     start,
     replicas,

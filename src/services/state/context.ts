@@ -91,6 +91,8 @@ export interface ServiceContext extends Host {
   readonly relocations: Map<string, Relocation>
   /** Volumes that users have asked for and no offer had room for yet, by id. */
   readonly volumeRequests: Map<string, PersistentVolume['persistent']>
+  /** Agents with reservations of removed instances, which their next offer releases. */
+  readonly releasing: Set<string>
   readonly events: Listeners
   reconciledAtMs: number
   /** Volumes have changed, so declined offers may be of use now. */
@@ -123,6 +125,7 @@ export function newContext(state: ServiceState, settings: Settings, host: Host):
     responses: new Map(),
     relocations: new Map(),
     volumeRequests: new Map(),
+    releasing: new Set(),
     events: new Listeners(() => host.now()),
     reconciledAtMs: 0,
     needsOffers: false,

@@ -41,12 +41,16 @@ export class GlobalApps {
     const agents = this.#agents.get(app.id) ?? new Map<string, number>()
     this.#agents.set(app.id, agents)
     for (const [id, atMs] of agents) if (atMs <= nowMs - this.#offered.memoryMs) agents.delete(id)
-    for (const instance of this.#state.instancesOf(app.id).values())
-      if (isThere(app, instance, nowMs)) agents.set(instance.agentId, nowMs)
+    for (const instance of this.#state.instancesOf(app.id).values()) {
+      if (unfit(app, instance) !== undefined) agents.delete(instance.agentId)
+      else if (isThere(app, instance, nowMs)) agents.set(instance.agentId, nowMs)
+    }
     for (const space of this.#offered) {
       const site = siteOf(space)
       const isForApp = (space.offer.allocation_info?.role ?? app.role) === app.role
-      if (isForApp && unfit(app, site) === undefined) agents.set(site.agentId, nowMs)
+      if (!isForApp) continue
+      if (unfit(app, site) === undefined) agents.set(site.agentId, nowMs)
+      else agents.delete(site.agentId)
     }
     // An app that was just added waits for the first offers, and is not done before.
     const instances = Math.max(1, agents.size)

@@ -29,8 +29,6 @@ export class ServiceState {
   readonly deployments: Map<string, Deployment>
   readonly failures: Map<AppId, Failure>
   readonly volumes: Volumes
-  /** Agents with reservations of removed instances, which their next offer releases. */
-  readonly releasing = new Set<string>()
   readonly #byVolume = new Map<string, Set<string>>()
   /** Ids of the instances that have taken a reservation over, by its label. */
   readonly #byReservation = new Map<string, string>()
@@ -120,9 +118,8 @@ export class ServiceState {
     this.#note('instances', instance.id, instance)
   }
 
-  remove({ id, appId, agentId, goal, localVolumes, reservation }: Instance): void {
+  remove({ id, appId, reservation }: Instance): void {
     if (reservation !== undefined) this.#byReservation.delete(reservation)
-    if (goal === 'rest' || localVolumes.length > 0) this.releasing.add(agentId)
     this.#detach(id)
     this.instances.delete(id)
     const others = this.#byApp.get(appId)

@@ -2,6 +2,7 @@
 
 import type { ReadOptions, Warning } from '../definition/options.ts'
 import type { App, AppId, Tree, Version } from '../model/app.ts'
+import type { Site } from '../model/site.ts'
 import type { Range } from './service-ports.ts'
 
 export interface EditContext extends Omit<ReadOptions, 'group'> {
@@ -14,6 +15,8 @@ export interface EditContext extends Omit<ReadOptions, 'group'> {
   }
   /** The definitions that the app's instances run, the newest first. */
   readonly running?: (id: AppId) => readonly App[]
+  /** Where the app's instances of this version run. */
+  readonly sites?: (id: AppId, version: Version) => readonly Site[]
   /** Range from which service ports are assigned; 10000 to 20000 if absent. */
   readonly servicePorts?: Range
   /** Upper bound of the number of agents. If it is given, more upgrades that could never end are refused. */

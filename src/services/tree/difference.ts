@@ -11,7 +11,7 @@ export const IN_PLACE = {
   instances: 'counts instances, and is no part of any',
   labels: 'are read through the API; tasks get them when they start, and few apps read them there',
   dependencies: 'order deployments',
-  constraints: 'choose agents for new instances; running ones are never moved',
+  constraints: 'choose agents for new instances, as long as the running ones meet them',
   acceptedResourceRoles: 'choose offers for new instances',
   healthChecks: 'are done by the leader, those on agents excepted',
   readinessChecks: 'are done by the leader while it deploys',

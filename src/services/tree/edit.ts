@@ -16,8 +16,9 @@ import {
   type Tree,
   type Version,
 } from '../model/app.ts'
+import { isViolated } from '../model/constraints.ts'
 import { dependencyMistake } from './dependencies.ts'
-import { difference } from './difference.ts'
+import { type Difference, difference } from './difference.ts'
 import { mistakeInNames } from './external-volumes.ts'
 import { ServicePorts, sharedPorts } from './service-ports.ts'
 import { mistakeInUpgrade, needsAgents } from './stuck.ts'
@@ -101,7 +102,7 @@ export class Edit {
       this.context.servicePorts ?? { min: 10_000, max: 20_000 },
     )
     const next = this.#ports.assign(draft, old)
-    const differs = old ? difference(old, next) : 'restart'
+    const differs = old ? this.#difference(old, next) : 'restart'
     if (differs === 'none') return
     const { now } = this.context
     const isScaled = !old || differs === 'restart' || old.instances !== next.instances
@@ -134,10 +135,18 @@ export class Edit {
     this.#set({ ...app, version: now, versionInfo: { lastScalingAt: now, lastConfigChangeAt } })
   }
 
+  /** Constraints change in place only if the running instances meet the new ones. */
+  #difference(old: App, next: Draft): Difference {
+    const found = difference(old, next)
+    if (found !== 'place' || isDeepStrictEqual(old.constraints, next.constraints)) return found
+    const sites = this.context.sites?.(old.id, old.versionInfo.lastConfigChangeAt) ?? []
+    return isViolated(next, sites) ? 'restart' : 'place'
+  }
+
   /** The version of instances that already run this content, so that they are not replaced. */
   #runningVersion(app: Draft, preferred?: Version): Version | undefined {
     const versions = (this.context.running?.(app.id) ?? [])
-      .filter(running => difference(running, app) !== 'restart')
+      .filter(running => this.#difference(running, app) !== 'restart')
       .map(({ versionInfo }) => versionInfo.lastConfigChangeAt)
     return versions.find(version => version === preferred) ?? versions[0]
   }

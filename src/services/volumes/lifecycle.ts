@@ -89,7 +89,7 @@ export function attachVolume(
   for (const each of displaced === volume ? [] : affected) {
     abandonUsers(s, each)
     // Their reservations may be on another agent than the replica's volumes from now on.
-    for (const user of state.usersOf(each.id)) if (user.goal === 'rest') state.remove(user)
+    for (const user of state.usersOf(each.id)) if (user.goal === 'rest') releaseInstance(s, user)
   }
   if (displaced) state.volumes.assign(displaced, undefined)
   // Attaching also says that the volume has the right data, wherever it is offered from now on.
@@ -104,17 +104,25 @@ export function attachVolume(
  */
 export function retireInstance(s: ServiceContext, instance: Instance): void {
   const { state } = s
-  state.remove(instance)
   for (const { persistenceId } of instance.localVolumes) {
     const volume = state.volumes.get(persistenceId)
     const heir = volume?.replica === undefined ? undefined : claimants(s).get(volume.name)
-    if (!heir || heir.id === instance.appId || state.usersOf(persistenceId).length > 0) continue
+    if (!heir || heir.id === instance.appId || state.usersOf(persistenceId).length > 1) continue
     const id = newInstanceId(heir.id, s.random.uuid())
     const reservation = reservationOf(instance)
+    state.remove(instance)
     state.put({ ...instance, id, appId: heir.id, taskId: taskId(id, 0), reservation })
     s.dirty.add(heir.id)
     return
   }
+  releaseInstance(s, instance)
+}
+
+/** Removes a resting instance. The agent's next offer releases its reservation. */
+export function releaseInstance(s: ServiceContext, instance: Instance): void {
+  s.state.remove(instance)
+  s.releasing.add(instance.agentId)
+  s.needsOffers = true
 }
 
 /** The volumes that go with an app. Those that were detached from it stay until they are named. */

@@ -1,8 +1,19 @@
 // An app runs its lowest replicas. Where something else decides which ones run, they are renumbered.
 
 import type { App } from '../model/app.ts'
+import type { Instance } from '../model/instance.ts'
 import type { ServiceContext } from '../state/context.ts'
 import type { ServiceState } from '../state/state.ts'
+
+/** The resting instances of replicas that were scaled away. They keep their reservations. */
+export function scaledAway(state: ServiceState, app: App, agentId: string): readonly Instance[] {
+  const claims = state.volumes.claims(app)
+  return [...state.instancesOf(app.id).values()].filter(instance => {
+    if (instance.goal !== 'rest' || instance.agentId !== agentId) return false
+    const replica = state.volumes.replicaOf(claims, instance) ?? Infinity
+    return replica >= app.instances && replica !== Infinity
+  })
+}
 
 /** Makes these the app's highest replicas, which a scale-down stops. */
 export function moveReplicasLast(s: ServiceContext, app: App, chosen: ReadonlySet<number>): void {

@@ -105,6 +105,47 @@ t.test('an app stops failing when the instance that crashes is scaled away', asy
   }
 })
 
+t.test('an old instance that is lost during a failing update returns in its version', async t => {
+  const { bed, deploy, status } = await started(t)
+  await deploy('crash', 'web 1')
+  const { processes } = bed.cluster.agents[0]!
+  processes.living.find(({ spec }) => spec.argv.at(-1) === 'db 1')!.end()
+  await bed.advance(20_000)
+  t.match(await status('db'), { state: 'failing', versions: [{}, { cmd: 'db 1', instances: 1 }] })
+  await deploy('db 2', 'web 1')
+  t.match(await status('db'), { state: 'running', outdated: 0 })
+})
+
+t.test('a version that fits nowhere does not stop the old one, whatever the strategy', async t => {
+  const { bed, running } = await started(t)
+  const upgradeStrategy = { minimumHealthCapacity: 0, maximumOverCapacity: 0 }
+  const before = await running()
+  const cases = [
+    [{ mem: 9_000 }, /needs 8968 more mem/],
+    [{ mem: 32, constraints: [['zone', 'IS', 'typo']] }, /needs an agent with 'zone'/],
+  ] as const
+  for (const [change, why] of cases) {
+    await bed.ask('PUT', '/v2/apps/shop/db?force=true', { upgradeStrategy, ...change })
+    await bed.advance(20_000)
+    t.match((await bed.app('/shop/db')).waitsFor, why)
+    t.strictSame(await running(), before)
+  }
+})
+
+t.test('new constraints replace the instances only if those violate them', async t => {
+  const { bed } = await started(t)
+  bed.cluster.startAgent()
+  const pinned = async (...hosts: string[]) => {
+    const constraints = [['hostname', 'LIKE', hosts.join('|')]]
+    await bed.ask('PUT', '/v2/apps/shop/db', { constraints })
+    await bed.advance(20_000)
+    return bed.tasks('/shop/db')
+  }
+  const before = await bed.tasks('/shop/db')
+  t.strictSame(await pinned('10.0.1.1', '10.0.1.2'), before)
+  t.match(await pinned('10.0.1.2'), { length: 1, 0: { host: '10.0.1.2' } })
+})
+
 t.test('a change that is too large to store is refused', async t => {
   const { bed } = await started(t)
   const large = 'x'.repeat(7_000_000)

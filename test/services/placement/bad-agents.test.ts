@@ -38,6 +38,10 @@ t.test('a volume without data does not tie an app to an agent that cannot run it
     { host: 'plain', replica: null },
     { host: 'docker', replica: 0 },
   ])
+  t.match(await bed.ask('POST /v2/volumes', { name: '/web:data', agentId: 'S-plain', size: 1 }), {
+    status: 409,
+    text: /could not use a volume on plain: it needs Docker/,
+  })
 })
 
 t.test('an app avoids the agent on which it fails, unless no other one has room', async t => {

@@ -53,9 +53,10 @@ t.test('offers are revived when an app wants more than before, or another versio
 
 t.test('offers are needed to release reservations, and while somebody waits for them', async t => {
   const { s, demand, update } = demanding()
-  s.state.releasing.add('a')
+  s.releasing.add('a')
+  s.needsOffers = true
   t.strictSame([update(), update()], ['revive', ''])
-  s.state.releasing.clear()
+  s.releasing.clear()
   t.strictSame([update(), update(true), update()], ['suppress', 'revive', 'suppress'])
   demand.reset()
   t.equal(update(), 'suppress', 'a new master is told again')

@@ -136,17 +136,6 @@ t.test('a removed app keeps the versions to which a tree leads back', async t =>
   t.strictSame(kept(), [])
 })
 
-t.test('an agent is noted if an instance leaves volumes there', async t => {
-  const state = new ServiceState(new Map())
-  const localVolumes = [{ containerPath: 'data', uuid: 'u', persistenceId: 'p' }]
-  const [plain, resident] = [instanceOf(), instanceOf({ agentId: 'disk', localVolumes })]
-  for (const instance of [plain, resident]) state.put(instance)
-  state.remove(plain)
-  t.strictSame([...state.instancesOf('/web').values()], [resident])
-  state.remove(resident)
-  t.strictSame([[...state.releasing], state.instances.size], [['disk'], 0])
-})
-
 t.test('an app that comes again has none of the versions of the one before', async t => {
   const state = new ServiceState(new Map())
   plant(state, 'v1', appOf({}, 'v1'))

@@ -68,7 +68,11 @@ t.test('a version that does not fit beside the volume does not stop the old one'
   }
   bed.processes[0]!.end()
   await bed.advance(10_000)
-  t.equal(bed.processes.length, 1, 'the old version returns after a crash')
+  t.strictSame(
+    await bed.running('/shop/db'),
+    [running[0]!.replace(/1$/, '2')],
+    'it returns after a crash',
+  )
 })
 
 t.test('a global app uses the volume of each agent that is there', async t => {
@@ -256,7 +260,7 @@ t.test('an unnamed volume keeps its data when it gets a name at the second attem
   await bed.change('POST', '/v2/volumes', { name: '/shop/dbdata', agentId, size: 1 })
   for (const name of ['typo', undefined, 'dbdata', undefined]) {
     await bed.deploy(database('db', {}, { name }))
-    t.strictSame(bed.mounted, mounted, name)
+    t.strictSame(bed.mounted, mounted, name ?? 'unnamed')
   }
 })
 
@@ -287,4 +291,15 @@ t.test('force does not keep a volume from being destroyed on an agent that is th
   await bed.deploy()
   await bed.change('DELETE', `${pathOf((await bed.volumes())[0]!)}?force=true`)
   t.strictSame(await bed.reserved(), { mem: 0, disk: 0 })
+})
+
+t.test('a replica that was scaled away gives its memory up for one that is to run', async t => {
+  const bed = await Databases.start(t, { agents: 1 })
+  await bed.deploy(database('db', { mem: 2_000, instances: 2 }))
+  await bed.deploy(database('db', { mem: 2_000 }))
+  await bed.post({ id: '/other', cmd: 'serve', mem: 1_500 })
+  await bed.advance(5_000)
+  t.match((await bed.app('/other')).waitsFor, /has 96, and 2000 reserved for stopped instances/)
+  await bed.deploy(database('db', { mem: 3_000 }))
+  t.strictSame([bed.mounted.length, await bed.reserved()], [1, { mem: 3_000, disk: 200 }])
 })
