@@ -1,5 +1,6 @@
 // mesos volume destroy.
 
+import { seconds } from '../../base/duration.ts'
 import { UserError } from '../../base/errors.ts'
 import { defineFlags, flag } from '../../base/flags.ts'
 import { Holdings } from '../../messages/holding.ts'
@@ -26,6 +27,9 @@ import { matchingVolumes, onlyVolume, VOLUME } from './names.ts'
 import { deleteVolume, getVolume, waitUntil } from './scheduler.ts'
 
 type Outcome = 'destroyed' | 'destroying' | 'forgotten'
+
+/** How long `--force` waits for the agent. The master still lists one that has just died. */
+const FORCE_TIMEOUT_MS = seconds(10)
 
 const flags = defineFlags({
   ...servicesFlags,
@@ -85,11 +89,12 @@ async function destroyByScheduler(
   const isGone = async (): Promise<boolean> => (await getVolume(scheduler, id)) === undefined
   if (holding || !force) {
     await deleteVolume(scheduler, id)
-    if (holding && (await waitUntil(isGone))) return 'destroyed'
+    if (holding && (await waitUntil(isGone, force ? FORCE_TIMEOUT_MS : undefined)))
+      return 'destroyed'
     if (!force) return 'destroying'
   }
   await deleteVolume(scheduler, id, true)
-  return 'forgotten'
+  return (await isGone()) ? 'forgotten' : 'destroying'
 }
 
 async function destroyByMaster(masters: Masters, leader: Server, volume: Volume): Promise<Outcome> {

@@ -74,8 +74,11 @@ export async function deleteVolume(server: Server, id: string, force = false): P
 }
 
 /** Polls until `isDone`. False after a timeout. */
-export async function waitUntil(isDone: () => Promise<boolean>): Promise<boolean> {
-  const deadline = Date.now() + WAIT_TIMEOUT_MS
+export async function waitUntil(
+  isDone: () => Promise<boolean>,
+  timeoutMs: number = WAIT_TIMEOUT_MS,
+): Promise<boolean> {
+  const deadline = Date.now() + timeoutMs
   while (!(await isDone())) {
     if (Date.now() > deadline) return false
     await new Promise(resolve => setTimeout(resolve, POLL_INTERVAL_MS))

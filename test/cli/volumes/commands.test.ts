@@ -112,6 +112,12 @@ t.test('destroy reports only what the agent has confirmed', async t => {
     changes(),
     ['a%231', 'away', 'away?force=true'].map(id => `DELETE /v2/volumes/${id}`),
   )
+  script['GET /v2/volumes/away'] = { volume: managed('away', '/shop/away', 0) }
+  t.match(await told(destroyCommand, 'away', '--yes', '--force'), {
+    status: 1,
+    out: /not destroyed/,
+  })
+  t.same(changes(), ['DELETE /v2/volumes/away?force=true'])
   script['POST /api/v1'] = ''
   t.match(await told(destroyCommand, 'one/plain', '--yes'), /agent has not destroyed/)
   t.match(changes(), [/DESTROY_VOLUMES/])
