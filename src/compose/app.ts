@@ -31,6 +31,8 @@ export interface Terms {
 /** Processors of a service that says nothing of resources. As in Compose it may use more. */
 const CPUS = 0.1
 const MEMORY_MIB = 128
+/** Compose's default for `stop_grace_period`. The agent's own default is shorter. */
+const STOP_GRACE_SECONDS = 10
 
 type Container = NonNullable<Given['container']>
 
@@ -58,7 +60,7 @@ export function appOf(draft: Draft, place: Place, terms: Terms): Given {
     ...(constraints.length > 0 && { constraints }),
     ...(terms.dependencies.length > 0 && { dependencies: [...terms.dependencies] }),
     ...(healthCheck && { healthChecks: [healthCheck] }),
-    ...(graceSeconds !== undefined && { taskKillGracePeriodSeconds: Math.ceil(graceSeconds) }),
+    taskKillGracePeriodSeconds: Math.ceil(graceSeconds ?? STOP_GRACE_SECONDS),
     ...(backoffSeconds !== undefined && { backoffSeconds }),
     ...(type === 'MESOS' && draft.user !== undefined && { user: draft.user }),
     upgradeStrategy: upgradeStrategyOf(draft, instances, needs, terms.notes),

@@ -9,7 +9,7 @@ const app = (keys: string, rest = '', more: Partial<Surroundings> = {}) =>
 const MESOS = { containerizer: 'mesos' } as const
 
 const COMMON = {
-  ...{ id: '/shop/web', instances: 1, cpus: 0.1, mem: 128 },
+  ...{ id: '/shop/web', instances: 1, cpus: 0.1, mem: 128, taskKillGracePeriodSeconds: 10 },
   upgradeStrategy: { minimumHealthCapacity: 1, maximumOverCapacity: 1 },
 }
 const IMAGE = {
@@ -35,6 +35,7 @@ t.test('a service gets no field that it does not ask for', async t => {
 
 t.test('simple keys become fields', async t => {
   const cases: readonly (readonly [string, object])[] = [
+    ['stop_grace_period: 0s', { taskKillGracePeriodSeconds: 0 }],
     ['stop_grace_period: 1500ms', { taskKillGracePeriodSeconds: 2 }],
     ['deploy: {restart_policy: {delay: 1m}}', { backoffSeconds: 60 }],
     [
