@@ -147,6 +147,7 @@ t.test('what a status says of a run', t => {
   t.match(reasonIn({ ...late, reason: 'REASON_MAX_COMPLETION_TIME_REACHED' }), /maxCompletionTime/)
   const drained = { task_id, state: 'TASK_KILLED', reason: 'REASON_AGENT_DRAINING' } as const
   t.equal(reportOf(drained, running), 'lost')
+  t.equal(reasonIn({ ...drained, message: 'x' }), 'It was killed because its agent was drained: x')
   t.end()
 })
 

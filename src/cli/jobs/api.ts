@@ -25,6 +25,8 @@ const Job = v.looseObject({
   disabled: v.boolean(),
   nextRun: v.optional(v.string()),
   reason: v.optional(v.string()),
+  missedRuns: v.optional(v.number()),
+  lastRunKilled: v.optional(v.boolean()),
 })
 export type Job = v.InferOutput<typeof Job>
 
@@ -52,7 +54,7 @@ export async function read<T>(
 }
 
 export const jobsAt = async (server: Server): Promise<readonly Job[]> =>
-  (await read(server, '/jobs/summary', v.object({ jobs: v.array(Job) }))).jobs
+  (await read(server, '/jobs/summary?embed=runs', v.object({ jobs: v.array(Job) }))).jobs
 
 /** For shell completion. */
 export async function jobNames(given: Parameters<typeof chronosOf>[0]): Promise<string[]> {

@@ -56,7 +56,7 @@ export const listCommand: Command<typeof listFlags> = {
     const rows = jobs.map(job => [
       job.name,
       job.state,
-      job.status,
+      job.lastRunKilled ? 'killed' : job.status,
       nextOf(job),
       job.schedule || '-',
       ...(job.reason === undefined ? [] : [job.reason]),

@@ -9,7 +9,15 @@ import { done, doneWith, jsonAnswer, refusal, textAnswer } from './answers.ts'
 import type { Board } from './board.ts'
 import { graphCsv, graphDot } from './graph.ts'
 import { histogram, statistic } from './statistics.ts'
-import { comingRuns, durationsOf, historyOf, jobView, runView, summaryOf } from './views.ts'
+import {
+  comingRuns,
+  durationsOf,
+  historyOf,
+  jobView,
+  runsSummaryOf,
+  runView,
+  summaryOf,
+} from './views.ts'
 
 type Answer = HttpResponse | Promise<HttpResponse>
 type Handler = (board: Board, request: HttpRequest, ...parts: string[]) => Answer
@@ -123,8 +131,13 @@ function search(board: Board, { query }: HttpRequest): HttpResponse {
   return jsonAnswer(found.slice(offset, offset + limit).map(job => jobView(board, job)))
 }
 
-function summary(board: Board): HttpResponse {
-  return jsonAnswer({ jobs: all(board).map(job => summaryOf(board, job)) })
+function summary(board: Board, { query }: HttpRequest): HttpResponse {
+  const hasRuns = query.getAll('embed').includes('runs')
+  const jobs = all(board).map(job => ({
+    ...summaryOf(board, job),
+    ...(hasRuns && runsSummaryOf(board, job)),
+  }))
+  return jsonAnswer({ jobs })
 }
 
 function show(board: Board, _: HttpRequest, name = ''): HttpResponse {

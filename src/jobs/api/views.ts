@@ -2,8 +2,10 @@
 
 import type { Job } from '../definition/job.ts'
 import { showJob } from '../definition/show-job.ts'
+import { MAX_BACKLOG } from '../runs/due.ts'
 import { shownSchedule } from '../runs/jobs.ts'
-import { hasTask, type Run, taskIdOf } from '../runs/run.ts'
+import { DISABLED } from '../runs/line-up.ts'
+import { hasTask, isOpen, type Run, taskIdOf } from '../runs/run.ts'
 import { next, timeText } from '../schedule/schedule.ts'
 import type { Board } from './board.ts'
 
@@ -41,6 +43,40 @@ export function summaryOf(board: Board, job: Job): object {
     ...(nextMs !== undefined && !job.disabled && { nextRun: timeText(nextMs, zone) }),
     ...(waiting && { reason: reasonOf(board, job, waiting, zone) }),
   }
+}
+
+/** What `embed=runs` adds to a summary. */
+export function runsSummaryOf(board: Board, job: Job): object {
+  const [last] = board.books
+    .runsOf(job.name)
+    .filter(run => run.agentId !== undefined && !isOpen(run))
+    .toSorted((a, b) => (b.endedMs ?? 0) - (a.endedMs ?? 0))
+  const isKilled = last && (last.state === 'killed' || last.isUnwanted === true)
+  const isLatest = (last?.endedMs ?? 0) > Date.parse(job.lastSuccess || '1970')
+  return { missedRuns: missedRuns(board, job), lastRunKilled: Boolean(isKilled && isLatest) }
+}
+
+/** How many runs in a row were skipped or still wait, since the last one that got a task. */
+function missedRuns(board: Board, { name, disabled }: Job): number {
+  if (disabled) return 0
+  const schedule = board.books.scheduleOf(name)
+  const dueTimes = (fromMs: number | undefined, untilMs: number): number => {
+    let count = 0
+    for (let ms = fromMs; ms !== undefined && ms <= untilMs && count < MAX_BACKLOG; count++) {
+      ms = schedule && next(schedule, ms)
+    }
+    return count
+  }
+  const runs = board.books.runsOf(name)
+  const missed = runs
+    .slice(runs.findLastIndex(({ agentId }) => agentId !== undefined) + 1)
+    .filter(run => run.cause !== 'manual' && run.attempt === 0 && run.message !== DISABLED)
+    .map(({ state, dueMs, untilMs = dueMs }) =>
+      state === 'waiting' ? dueTimes(dueMs, untilMs) : 1,
+    )
+  // With `catchUp: all`, due times get no run while an earlier one is open.
+  const overdue = dueTimes(board.books.positionOf(name).nextMs, board.nowMs())
+  return missed.reduce((sum, count) => sum + count, overdue)
 }
 
 /** The times of the next runs, in the job's time zone. */

@@ -8,7 +8,10 @@ import type { Run } from '../runs/run.ts'
 export type Report = 'staging' | 'running' | End
 
 /** The reason for a task's end, for people. */
-export function reasonIn({ reason, message = '' }: TaskStatus): string {
+export function reasonIn({ state, reason, message = '' }: TaskStatus): string {
+  if (reason === 'REASON_AGENT_DRAINING' && state !== 'TASK_DROPPED') {
+    return `It was killed because its agent was drained${message && `: ${message}`}`
+  }
   return reason === 'REASON_MAX_COMPLETION_TIME_REACHED'
     ? 'It took longer than its maxCompletionTime'
     : message

@@ -16,9 +16,11 @@ export function lineUp(books: Books, job: Job): void {
     if (run.state === 'queued' && run !== first) books.setRun({ ...run, state: 'waiting' })
 }
 
+export const DISABLED = 'The job was disabled'
+
 /** Ends the runs of a disabled job that have no task. */
 export function cancel(books: Books, name: string, nowMs: number): void {
   for (const run of books.openOf(name).filter(open => !hasTask(open))) {
-    books.setRun({ ...run, state: 'skipped', endedMs: nowMs, message: 'The job was disabled' })
+    books.setRun({ ...run, state: 'skipped', endedMs: nowMs, message: DISABLED })
   }
 }
