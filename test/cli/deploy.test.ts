@@ -247,7 +247,7 @@ t.test('flags count before the environment, and that before files of variables',
   )
 })
 
-const web = (version: string) => app('web', { version })
+const web = (version: string) => app('web', { version, cmd: version })
 const PAST: Script = {
   'GET /v2/groups/shop/': group(web('v5'), app('db')),
   'GET /v2/groups/shop/versions': ['v6', 'v4', 'v3', 'v2', 'v1'],

@@ -1,7 +1,12 @@
 // What mesos doctor makes of a scheduler's services and volumes.
 
 import t from 'tap'
-import { appFinding, type Service, volumeFinding } from '../../src/cli/doctor/workloads.ts'
+import {
+  appFinding,
+  jobFinding,
+  type Service,
+  volumeFinding,
+} from '../../src/cli/doctor/workloads.ts'
 
 const NOW_MS = 1e9
 const WEB: Service = {
@@ -42,4 +47,44 @@ t.test('an unused volume is information', async t => {
   for (const more of [{ appId: null }, { replica: null }]) {
     t.match(volumeFinding({ ...volume, ...more }), { level: 'note', todo: /^Nothing needs/ })
   }
+})
+
+t.test('a service whose replacements crash too is a problem until it is stable', async t => {
+  /** Each crash is given as seconds ago: when the task started, and when it ended. */
+  const found = (crashes: [number, number][], more: Partial<Service> = {}) => {
+    const runs = crashes.map(([started, ended]) => ({
+      ...{ name: 'web', state: 'TASK_FAILED' },
+      ...{ started: NOW_MS / 1000 - started, ended: NOW_MS / 1000 - ended },
+    }))
+    return appFinding({ ...WEB, ...status('running'), ...failure(1), ...more }, NOW_MS, runs)
+  }
+  const twice = (ago: number): [number, number][] => [
+    [ago + 51, ago + 26],
+    [ago + 25, ago],
+  ]
+  t.match(found(twice(20)), { level: 'wrong', what: /crashes repeatedly.*2 recent crashes/ })
+  t.equal(found(twice(70)), undefined, 'stable since')
+  t.equal(
+    found([
+      [50, 20],
+      [50, 19],
+    ]),
+    undefined,
+    'all instances crashed once',
+  )
+  const lastConfigChangeAt = new Date(NOW_MS - 15_000).toISOString()
+  t.equal(found(twice(20), { versionInfo: { lastConfigChangeAt } }), undefined, 'fixed since')
+})
+
+t.test('a job that misses runs in a row is a problem', async t => {
+  const job = {
+    name: 'a',
+    status: 'fresh',
+    state: 'idle',
+    schedule: '',
+    parents: [],
+    disabled: false,
+  }
+  t.equal(jobFinding({ ...job, missedRuns: 2 }), undefined)
+  t.match(jobFinding({ ...job, missedRuns: 3 }), { level: 'wrong', what: /last 3 runs did not/ })
 })

@@ -36,7 +36,7 @@ async function marathon(t: Test, script: Script = {}) {
     'PUT /v2/apps/shop/web': BEGUN,
     'POST /v2/apps/shop/web/restart': BEGUN,
     'GET /v2/apps/shop/web/versions': { versions: [V2, V1, V0] },
-    [`GET /v2/apps/shop/web/versions/${V1}`]: { ...WEB, version: V1 },
+    [`GET /v2/apps/shop/web/versions/${V1}`]: { ...WEB, version: V1, cmd: 'earlier' },
     'GET /leader': { leading: true },
     ...script,
   })
@@ -311,20 +311,19 @@ ${V0}       new
   t.match(await told(historyCommand, 'web', '--lines=0'), [/--lines/])
 })
 
-t.test('a change is told with its values, if these are short and no secrets', async t => {
+t.test('a change is told with its values, unless they may be secrets', async t => {
   const long = 'x'.repeat(40)
   for (const [before, after, ...expected] of [
     [{ a: 1, b: true }, { b: false, c: 'x' }, 'a 1 → -', 'b true → false', 'c - → x'],
     [{ a: '' }, { a: long }, `a  → ${long}`],
-    [{ a: 'x' }, { a: `${long}y` }, 'a'],
-    [{ a: `${long}y` }, { a: 'x' }, 'a'],
-    [{ a: [1], b: [1] }, { a: [2], b: [1] }, 'a'],
+    [{ a: `${long}${long}` }, { a: 'y' }, `a ${'x'.repeat(60)}… → y`],
+    [{ a: [1], b: [1] }, { a: [2], b: [1] }, 'a [1] → [2]'],
     [{ args: ['a', 'b'] }, { args: ['c'] }, 'args a b → c'],
-    [{ a: null }, { a: { b: 1 } }, 'a'],
-    [{ a: { b: 1 } }, { a: 'x' }, 'a'],
+    [{ a: null }, { a: { b: 1 } }, 'a null → {"b":1}'],
+    [{ a: { b: 1 } }, { a: 'x' }, 'a {"b":1} → x'],
     [{ a: { b: 1, same: 1 } }, { a: { c: 2, same: 1 } }, 'a.b 1 → -', 'a.c - → 2'],
     [{ a: { b: { c: 1 } } }, { a: { b: { c: 2 } } }, 'a.b.c 1 → 2'],
-    [{ a: { b: { c: { d: 1 } } } }, { a: { b: { c: { d: 2 } } } }, 'a.b.c'],
+    [{ a: { b: { c: { d: 1 } } } }, { a: { b: { c: { d: 2 } } } }, 'a.b.c.d 1 → 2'],
     [
       { env: { K: 'a' }, secrets: { s: { source: 'a' } } },
       { env: { K: 'b' }, secrets: { s: { source: 'b' } } },

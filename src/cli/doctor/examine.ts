@@ -40,16 +40,15 @@ export async function examine(given: Targets): Promise<Examined> {
   const authorization = authorizationOf(given)
   const masters = await askMasters(await startingPoints(given.master), authorization)
   const leader = masters.find(({ said }) => said?.leading)
-  const cluster = leader && (await askLeader({ address: leader.address, authorization }))
+  const master = leader && { address: leader.address, authorization }
+  const cluster = master && (await askLeader(master))
   const agents = leader && cluster ? await askAgents(cluster.pids, givenOut(leader)) : []
   const own = { own: VERSION, hasAgents: (cluster?.pids.size ?? 0) > 0 }
   const findings = [
     ...masterFindings(masters, own),
-    ...masters.flatMap(master =>
-      isHere(master.address) ? ownDiskFindings(master.address, master) : [],
-    ),
+    ...masters.flatMap(seen => (isHere(seen.address) ? ownDiskFindings(seen.address, seen) : [])),
     ...(cluster?.findings ?? []),
-    ...(await schedulerFindings(given, cluster?.frameworks ?? [])),
+    ...(await schedulerFindings(given, cluster?.frameworks ?? [], cluster?.frameworks && master)),
     ...agents.flatMap(aboutAgent),
     ...clockFindings([
       ...masters,

@@ -7,6 +7,8 @@ import { type Masters, type Server, serverAt } from '../client/caller.ts'
 import { answerOf, readFrom, understood } from '../client/http-answer.ts'
 import { schedulerAddress } from '../client/scheduler-address.ts'
 import { jobsAt } from '../jobs/api.ts'
+import { runsOf } from '../services/runs.ts'
+import { recentFailureAgeMs } from '../services/status.ts'
 import { type Finding, wrong } from './finding.ts'
 import { SCHEDULERS, type SchedulerKind, schedulerKind } from './members.ts'
 import { appFinding, jobFinding, Service, Volume, volumeFinding } from './workloads.ts'
@@ -21,18 +23,19 @@ const UNEXPECTED = 'not what mesos-marathon does'
 export async function schedulerFindings(
   given: Targets,
   frameworks: readonly ListedFramework[],
+  master?: Server,
 ): Promise<readonly Finding[]> {
   const asked = (['marathon', 'chronos'] as const).flatMap(kind => {
     const address = given[kind]
     if (address !== undefined) {
-      return [serverAt(schedulerAddress(address)!, given).then(server => ask(kind, server))]
+      return [serverAt(schedulerAddress(address)!, given).then(server => ask(kind, server, master))]
     }
     return frameworks
       .filter(({ name, state }) => state === 'active' && schedulerKind(name) === kind)
       .map(async ({ name, webui_url: url }) => {
         const advertised = schedulerAddress(url)
         // Any framework can register under this name, so it gets no credentials.
-        if (advertised !== undefined) return ask(kind, { address: advertised })
+        if (advertised !== undefined) return ask(kind, { address: advertised }, master)
         const what = `its ${SCHEDULERS[kind]} could not be checked: it advertises no HTTP address`
         return [wrong(name, what, `Give its address with '--${kind}=HOST:PORT'.`)]
       })
@@ -40,9 +43,13 @@ export async function schedulerFindings(
   return (await Promise.all(asked)).flat()
 }
 
-async function ask(kind: SchedulerKind, server: Server): Promise<readonly Finding[]> {
+async function ask(
+  kind: SchedulerKind,
+  server: Server,
+  master?: Server,
+): Promise<readonly Finding[]> {
   try {
-    if (kind === 'marathon') return await askServices(server)
+    if (kind === 'marathon') return await askServices(server, master)
     return (await jobsAt(server)).flatMap(job => jobFinding(job) ?? [])
   } catch (error) {
     if (!(error instanceof UserError)) throw error
@@ -55,7 +62,7 @@ async function ask(kind: SchedulerKind, server: Server): Promise<readonly Findin
   }
 }
 
-async function askServices(server: Server): Promise<readonly Finding[]> {
+async function askServices(server: Server, master?: Server): Promise<readonly Finding[]> {
   const path = '/v2/apps?embed=apps.status&embed=apps.counts&embed=apps.lastTaskFailure'
   const [{ apps }, answer] = await Promise.all([
     readFrom(server, path, v.object({ apps: v.array(Service) }), { what: UNEXPECTED }),
@@ -66,8 +73,11 @@ async function askServices(server: Server): Promise<readonly Finding[]> {
     answer.status === NOT_FOUND
       ? { volumes: [] }
       : understood(server, answer, v.object({ volumes: v.array(Volume) }), UNEXPECTED)
-  return [
-    ...apps.flatMap(app => appFinding(app, Date.now()) ?? []),
-    ...volumes.flatMap(volume => volumeFinding(volume) ?? []),
-  ]
+  const findings: Finding[] = []
+  for (const app of apps) {
+    const isSuspect = master && recentFailureAgeMs(app, Date.now()) !== undefined
+    const finding = appFinding(app, Date.now(), isSuspect ? await runsOf(master, app.id) : [])
+    if (finding) findings.push(finding)
+  }
+  return [...findings, ...volumes.flatMap(volume => volumeFinding(volume) ?? [])]
 }

@@ -2,13 +2,19 @@
 
 import * as v from 'valibot'
 import { seconds } from '../../base/duration.ts'
+import { RECENT_SECONDS } from '../../messages/list.ts'
 import type { Job } from '../jobs/api.ts'
 import { quote } from '../servers/work-dir.ts'
+import { hasFailed, type Run } from '../services/runs.ts'
 import { whyEnded } from '../shell/task-end.ts'
 import { type Finding, note, plural, wrong } from './finding.ts'
 
 /** With a scheduler that reports no `status`, a service is failing for this long after a failure. */
 const FAILING_WINDOW_MS = seconds(30)
+/** Time that a crashed instance may take to be replaced. */
+const RESTART_SECONDS = 10
+/** A job that has missed this many runs in a row has a problem. */
+const MIN_MISSED_RUNS = 3
 
 export const Service = v.object({
   id: v.string(),
@@ -19,11 +25,17 @@ export const Service = v.object({
   deployments: v.optional(v.array(v.unknown()), []),
   waitsFor: v.optional(v.string(), ''),
   lastTaskFailure: v.optional(v.object({ message: v.optional(v.string()), timestamp: v.string() })),
+  versionInfo: v.optional(v.object({ lastConfigChangeAt: v.string() })),
   status: v.optional(v.object({ state: v.string() })),
 })
 export type Service = v.InferOutput<typeof Service>
 
-export function appFinding(app: Service, nowMs: number): Finding | undefined {
+/** `runs`: the service's tasks that the master remembers. */
+export function appFinding(
+  app: Service,
+  nowMs: number,
+  runs: readonly Run[] = [],
+): Finding | undefined {
   const { id, instances, waitsFor, lastTaskFailure: failure } = app
   const state = app.status?.state ?? inferState(app, nowMs)
   if (state === 'stopped') return undefined
@@ -35,6 +47,11 @@ export function appFinding(app: Service, nowMs: number): Finding | undefined {
   const problem = (what: string, why: string, todo: string): Finding =>
     wrong(`service ${id}`, `${what} (${count})${why && `: ${why.replace(/\.$/, '')}`}`, todo)
   if (state === 'failing') return problem('it is failing', whyEnded(failure ?? {}), logs)
+  const crashes = repeatedCrashes(app, runs, nowMs / 1000)
+  if (crashes > 0) {
+    const why = `${crashes} recent crashes, the last for: ${whyEnded(failure ?? {})}`
+    return problem('it crashes repeatedly', why, logs)
+  }
   if (state === 'waiting') return problem('it is waiting', waitsFor, inspect)
   if (available === 0 && instances > 0) return problem('it is down', waitsFor, inspect)
   if (state === 'deploying' && app.deployments.length > 0) {
@@ -42,6 +59,26 @@ export function appFinding(app: Service, nowMs: number): Finding | undefined {
   }
   const isComplete = state === 'running' && available >= instances
   return isComplete ? undefined : problem('it is degraded', waitsFor, inspect)
+}
+
+/**
+ * The number of recent crashes of the present definition, if a replacement has crashed too.
+ * 0 once the service has been stable for twice as long as those replacements ran.
+ */
+function repeatedCrashes(app: Service, runs: readonly Run[], nowSeconds: number): number {
+  const changed = Date.parse(app.versionInfo?.lastConfigChangeAt ?? '1970') / 1000
+  const crashes = runs
+    .filter(hasFailed)
+    .map(({ ended = 0, started = ended }) => ({ started, ended }))
+    .filter(({ started, ended }) => started >= changed && nowSeconds - ended < RECENT_SECONDS)
+  const ends = crashes.map(({ ended }) => ended)
+  const first = Math.min(...ends)
+  const lifetimes = crashes.flatMap(({ started, ended }) =>
+    started > first ? ended - started : [],
+  )
+  if (lifetimes.length === 0) return 0
+  const isStable = nowSeconds - Math.max(...ends) > 2 * Math.max(...lifetimes) + RESTART_SECONDS
+  return isStable ? 0 : crashes.length
 }
 
 function inferState(app: Service, nowMs: number): string {
@@ -69,7 +106,12 @@ export function volumeFinding(volume: v.InferOutput<typeof Volume>): Finding | u
   )
 }
 
-export function jobFinding({ name, status, reason }: Job): Finding | undefined {
+export function jobFinding({ name, status, reason, missedRuns = 0 }: Job): Finding | undefined {
+  if (missedRuns >= MIN_MISSED_RUNS) {
+    const why = reason === undefined ? '' : `: ${reason.replace(/\.$/, '')}`
+    const todo = `Look for a run that hangs, or why none starts: mesos job history ${quote(name)}`
+    return wrong(`job ${name}`, `its last ${missedRuns} runs did not start${why}`, todo)
+  }
   if (status === 'failure') {
     const todo = `Read its output: mesos job logs ${quote(name)}`
     return wrong(`job ${name}`, 'its last run failed', todo)

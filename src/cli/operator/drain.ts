@@ -10,6 +10,7 @@ import { hasEnded } from '../client/meant.ts'
 import { show } from '../shell/output.ts'
 import { clean } from '../shell/table.ts'
 import { localTime } from '../shell/when.ts'
+import type { Displaced } from './displaced.ts'
 
 const PAUSE_MS = 500
 const NAMED = 5
@@ -27,9 +28,11 @@ export async function drained(
   masters: Masters,
   id: string,
   { timeout: limitMs, mark_gone, json }: Waiting,
+  displaced: Displaced,
 ): Promise<void> {
   const end = limitMs === undefined ? Number.POSITIVE_INFINITY : Date.now() + limitMs
   let toldState = ''
+  let toldServices: readonly string[] = []
   for (let told = ''; ; await new Promise(resolve => setTimeout(resolve, PAUSE_MS))) {
     const seen = await look(masters, id).catch((error: unknown): Seen => {
       // The master does not answer, for example during an election. Keep asking.
@@ -48,10 +51,23 @@ export async function drained(
     }
     const isNewState = state !== toldState
     const isNew = details !== '' && details !== told
-    if (json && (isNewState || isNew)) show(true, { agent_id: id, state, details }, () => '')
+    const isDrained = state === 'DRAINED' || state === 'GONE'
+    const services = await displaced(isDrained)
+    const news = services.filter(line => isDrained || !toldServices.includes(line))
+    toldServices = services
+    if (json && (isNewState || isNew || news.length > 0)) {
+      show(
+        true,
+        { agent_id: id, state, details, ...(services.length > 0 && { services }) },
+        () => '',
+      )
+    }
     if (!json && isNewState) process.stderr.write(`${clean(state)}\n`)
     if (!json && isNew) process.stderr.write(`  ${details}\n`)
-    if (state === 'DRAINED' || state === 'GONE') return
+    for (const line of json ? [] : news) {
+      process.stderr.write(`${isDrained ? 'warning: ' : '  '}${clean(line)}\n`)
+    }
+    if (isDrained) return
     toldState = state
     told = details
     if (Date.now() > end) {

@@ -8,10 +8,12 @@ import type { Command } from '../shell/main.ts'
 import { jsonFlag, show } from '../shell/output.ts'
 import { agentMeant } from '../client/meant.ts'
 import { tellMaster } from '../client/operator-call.ts'
+import { servicesFlags } from '../client/scheduler.ts'
+import { displacedFrom } from './displaced.ts'
 import { drained } from './drain.ts'
 
 const drainFlags = defineFlags({
-  ...clientFlags,
+  ...servicesFlags,
   ...jsonFlag,
   max_grace_period: flag.duration({
     help: 'Limit the time for each task to be replaced and to end. Without this flag the kill policy of each task decides.',
@@ -59,11 +61,12 @@ export const drainCommand = command('drain', {
     const { id } = await agentMeant(await leaderOf(given), positional[0]!)
     const max_grace_period = grace === undefined ? {} : { max_grace_period: nanoseconds(grace) }
     const agent_id = { value: id }
+    const displaced = wait && (await displacedFrom(given, id))
     await ask(given, {
       type: 'DRAIN_AGENT',
       drain_agent: { agent_id, ...max_grace_period, mark_gone },
     })
-    if (wait) await drained(given, id, given)
+    if (displaced) await drained(given, id, given, displaced)
     else show(given.json, { agent_id: id, state: 'DRAINING' }, () => '')
     return 0
   },

@@ -5,10 +5,11 @@ import { marathonOf, servicesFlags } from '../client/scheduler.ts'
 import type { Command } from '../shell/main.ts'
 import { jsonFlag, show } from '../shell/output.ts'
 import { change } from './api.ts'
+import { definitionOf } from './differences.ts'
 import { definitionAt, versionMeant, versionsOf } from './history.ts'
 import { SERVICE, serviceMeant } from './meant.ts'
 import { follow, forced, waitFlags } from './progress.ts'
-import { rollbackTarget } from './rollback-target.ts'
+import { rollbackTarget, type Target } from './rollback-target.ts'
 import type { Past } from './stack.ts'
 
 const flags = defineFlags({ ...servicesFlags, ...waitFlags, ...jsonFlag })
@@ -76,7 +77,7 @@ export const rollbackCommand: Command<typeof flags> = {
     SERVICE,
     {
       name: 'VERSION',
-      help: 'Any part of a version that no other one has. Default: the last one that did not fail.',
+      help: 'Any part of a version that no other one has. Default: the last release that did not fail.',
     },
   ],
   examples: ['mesos service rollback web', 'mesos service rollback web 2026-12-21T19'],
@@ -92,12 +93,19 @@ export const rollbackCommand: Command<typeof flags> = {
       }
     }
     const choose = `mesos service rollback ${id} VERSION`
-    const version =
+    const { version, instances }: Target =
       wanted === undefined
         ? await rollbackTarget(given, id, new Map([[id, app]]), pastVersions(), choose)
-        : versionMeant(wanted, earlier)
-    const path = forced(`/v2/apps${id}`, { force: given.force || deployments.length > 0 })
-    const begun = await change(server, path, { method: 'PUT', call: { version } })
+        : { version: versionMeant(wanted, earlier) }
+    const count = instances?.get(id)
+    const call =
+      count === undefined
+        ? { version }
+        : { ...definitionOf(await definitionAt(server, id, version)), instances: count }
+    const path = forced(`/v2/apps${id}${count === undefined ? '' : '?partialUpdate=false'}`, {
+      force: given.force || deployments.length > 0,
+    })
+    const begun = await change(server, path, { method: 'PUT', call })
     const replaced = deployments.length > 0 ? ', in place of its unfinished deployment' : ''
     if (!given.json) process.stderr.write(`${id} goes back to ${version}${replaced}.\n`)
     return follow(server, begun, [id], given)

@@ -24,44 +24,54 @@ const NO_CHANGES = new Set([
 ])
 /** Values of variables may be secrets, and so are not shown. */
 const HIDDEN = new Set(['env', 'secrets'])
-const DEEPEST = 3
-const LONGEST = 40
+const MAX_VALUE_LENGTH = 60
+/** Characters that an excerpt shows before the first difference. */
+const CONTEXT_LENGTH = 20
 
 const isObject = (value: unknown): value is Json =>
   typeof value === 'object' && value !== null && !Array.isArray(value)
+
+/** The fields of an app that a request may set. */
+export const definitionOf = (app: Json): Json =>
+  Object.fromEntries(Object.entries(app).filter(([name]) => !NO_CHANGES.has(name)))
 
 /** One text per change: `instances 2 → 3`, `container.docker.image web:1 → web:2`, `env.MODE`. */
 export function changesBetween(before: Json, after: Json): string[] {
   const names = [...new Set([...Object.keys(before), ...Object.keys(after)])]
   return names
     .filter(name => !NO_CHANGES.has(name))
-    .flatMap(name => changes(name, before[name], after[name], 1, HIDDEN.has(name)))
+    .flatMap(name => changes(name, before[name], after[name], HIDDEN.has(name)))
 }
 
-function changes(
-  path: string,
-  before: unknown,
-  after: unknown,
-  depth: number,
-  isHidden: boolean,
-): string[] {
+function changes(path: string, before: unknown, after: unknown, isHidden: boolean): string[] {
   if (isDeepStrictEqual(before, after)) return []
-  if (isObject(before) && isObject(after) && depth < DEEPEST) {
+  if (isObject(before) && isObject(after)) {
     const names = [...new Set([...Object.keys(before), ...Object.keys(after)])]
-    return names.flatMap(name =>
-      changes(`${path}.${name}`, before[name], after[name], depth + 1, isHidden),
-    )
+    return names.flatMap(name => changes(`${path}.${name}`, before[name], after[name], isHidden))
+  }
+  if (isHidden) return [path]
+  if (isObjectList(before) && isObjectList(after) && before.length === after.length) {
+    return before.flatMap((item, i) => changes(`${path}[${i}]`, item, after[i], false))
   }
   const [old, now] = [textOf(before), textOf(after)]
-  return [isHidden || old === undefined || now === undefined ? path : `${path} ${old} → ${now}`]
+  let common = 0
+  while (common < old.length && old[common] === now[common]) common++
+  const isLong = Math.max(old.length, now.length) > MAX_VALUE_LENGTH
+  const start = isLong ? Math.max(0, common - CONTEXT_LENGTH) : 0
+  return [`${path} ${excerpt(old, start)} → ${excerpt(now, start)}`]
 }
 
-/** Undefined if the value is too long, or is not a string, number, boolean or list of words. */
-function textOf(value: unknown): string | undefined {
+const isObjectList = (value: unknown): value is Json[] =>
+  Array.isArray(value) && value.every(isObject)
+
+function textOf(value: unknown): string {
   if (value === undefined) return '-'
   const isWords = Array.isArray(value) && value.every(word => typeof word === 'string')
-  if (isWords && value.length > 0) return textOf(value.join(' '))
-  const isPlain = ['string', 'number', 'boolean'].includes(typeof value)
-  const text = isPlain ? `${value as string | number | boolean}` : undefined
-  return text !== undefined && text.length <= LONGEST ? text : undefined
+  if (isWords) return textOf(value.length > 0 ? value.join(' ') : undefined)
+  return typeof value === 'string' ? value.replaceAll('\n', '\\n') : JSON.stringify(value)
+}
+
+function excerpt(text: string, start: number): string {
+  const end = start + MAX_VALUE_LENGTH
+  return `${start > 0 ? '…' : ''}${text.slice(start, end)}${end < text.length ? '…' : ''}`
 }

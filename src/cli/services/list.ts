@@ -24,7 +24,7 @@ export const listCommand: Command<typeof listFlags> = {
       `${app.tasksRunning}/${app.instances}`,
       programsOf(app),
       app.ports.join(',') || '-',
-      stateText(app),
+      stateText(app, Date.now()),
     ])
     show(given.json, apps, () =>
       rows.length === 0

@@ -11,11 +11,12 @@ import {
   type Deployment,
   deploymentsAt,
   NO_MARATHON,
+  read,
   readIfFound,
   refused,
   volumeMountsOf,
 } from './api.ts'
-import { changesBetween } from './differences.ts'
+import { changesBetween, definitionOf } from './differences.ts'
 import { programOf } from './status.ts'
 
 /** One service in a plan. */
@@ -51,6 +52,26 @@ const Group = v.object({
   apps: v.array(App),
   groups: v.lazy((): v.GenericSchema<unknown, readonly unknown[]> => v.array(v.unknown())),
 })
+
+/** A request body that restores a version of a group, with other numbers of instances. */
+export async function groupBodyAt(
+  server: Server,
+  group: string,
+  version: string,
+  instances: ReadonlyMap<string, number>,
+): Promise<object> {
+  const bodyOf = (json: unknown): object => {
+    const { id, dependencies, enforceRole } = json as Readonly<Record<string, unknown>>
+    const { apps, groups } = v.parse(Group, json)
+    const scaled = apps.map(app => ({
+      ...definitionOf(app),
+      instances: instances.get(app.id) ?? app.instances,
+    }))
+    const role = enforceRole === true && { enforceRole }
+    return { id, dependencies, ...role, apps: scaled, groups: groups.map(bodyOf) }
+  }
+  return bodyOf(await read(server, `/v2/groups${group}/versions/${version}`, v.unknown()))
+}
 
 /** The apps of a group and of its subgroups, by id; none if there is no such group. */
 export async function appsOf(
@@ -140,10 +161,10 @@ export async function planOf(
 export const keepsDefinitions = ({ steps }: Plan): boolean =>
   steps.every(({ before, after, changes }) => before && after && changes.length === 0)
 
-const isGlobal = ({ labels }: App): boolean => labels?.[ON_EVERY_AGENT] === 'true'
+export const isGlobal = ({ labels }: App): boolean => labels?.[ON_EVERY_AGENT] === 'true'
 
 /** The definition as it is stored: for a global service, answers count its agents as instances. */
-const stored = (app: App): App =>
+export const stored = (app: App): App =>
   isGlobal(app) ? { ...app, instances: Math.min(1, app.instances) } : app
 
 function kindOf(isReplaced: boolean, before?: App, after?: App): Step['action'] {

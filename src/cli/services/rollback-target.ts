@@ -1,28 +1,17 @@
-// Chooses the version that a rollback returns to: the newest earlier one that did not fail.
+// Chooses the version that a rollback returns to: the newest earlier release that did not fail.
 
-import * as v from 'valibot'
 import { UserError } from '../../base/errors.ts'
-import { flat, serviceName } from '../../services/model/ids.ts'
 import { leaderOf, type Masters } from '../client/caller.ts'
-import { listed } from '../client/listed.ts'
 import { clean } from '../shell/table.ts'
 import type { App } from './api.ts'
+import { changesBetween } from './differences.ts'
+import { stored } from './plan.ts'
+import { hasFailed, type Run, runsOf } from './runs.ts'
 import type { Past } from './stack.ts'
 import { outdatedVersions } from './status.ts'
 
 /** A task that ran for so long counts as a success of its version, unless it was unhealthy. */
 const MIN_RUN_SECONDS = 10
-const FAILED = new Set(['TASK_FAILED', 'TASK_FINISHED', 'TASK_ERROR'])
-
-/** Times are in seconds since the epoch. */
-const Run = v.object({
-  name: v.string(),
-  state: v.string(),
-  started: v.optional(v.number()),
-  ended: v.optional(v.number()),
-  healthy: v.optional(v.boolean()),
-})
-export type Run = v.InferOutput<typeof Run>
 
 /**
  * Why the definition `past`, which was in force until `until`, is no place to return to; undefined
@@ -39,7 +28,6 @@ export function whyFailed(
     const atMs = (started ?? ended) * 1000
     return atMs >= Date.parse(past.version) && atMs < Date.parse(until)
   })
-  const hasFailed = ({ state, healthy }: Run): boolean => FAILED.has(state) || healthy === false
   const hasWorked = ({ started, ended = Number.POSITIVE_INFINITY, healthy }: Run): boolean =>
     started !== undefined && healthy !== false && ended - started >= MIN_RUN_SECONDS
   if (own.some(hasFailed) && !own.some(hasWorked)) return `the instances of ${past.id} failed`
@@ -48,22 +36,53 @@ export function whyFailed(
   return isUnfinished ? `the update of ${past.id} did not finish` : undefined
 }
 
-/** Prints a note for each version that it skips. `choose`: how the user names a version. */
+type Apps = ReadonlyMap<string, App>
+
+/** Whether two versions differ at most by restarts and numbers of instances. */
+const isSameRelease = (a: Apps, b: Apps): boolean =>
+  a.size === b.size &&
+  [...a.values()].every(app => {
+    const other = b.get(app.id)
+    return other && changesBetween(app, { ...other, instances: app.instances }).length === 0
+  })
+
+/**
+ * The present numbers of instances of the apps that only scaling has resized since the last version
+ * of `history`, which begins with the present one.
+ */
+function scaledSince(history: readonly Apps[]): Map<string, number> {
+  const scaled = new Map<string, number>()
+  for (const id of history[0]!.keys()) {
+    const counts = history.map(apps => (apps.has(id) ? stored(apps.get(id)!).instances : undefined))
+    const isOnlyScaled = counts
+      .slice(1)
+      .every((count, i) => count === counts[i] || isSameRelease(history[i]!, history[i + 1]!))
+    if (isOnlyScaled && counts[0] !== counts.at(-1)) scaled.set(id, counts[0]!)
+  }
+  return scaled
+}
+
+export interface Target {
+  readonly version: string
+  /** Numbers of instances, by app, that replace those of the version. */
+  readonly instances?: ReadonlyMap<string, number>
+}
+
+/** Prints a note for each failed version that it skips. `choose`: how the user names a version. */
 export async function rollbackTarget(
   masters: Masters,
   subject: string,
   present: ReadonlyMap<string, App>,
   versions: AsyncIterable<Past>,
   choose: string,
-): Promise<string> {
+): Promise<Target> {
   const note = (text: string): void => void process.stderr.write(`note: ${clean(text)}\n`)
   const cache = new Map<string, readonly Run[]>()
   let isKnown = true
-  const runsOf = async (id: string): Promise<readonly Run[]> => {
+  const cachedRuns = async (id: string): Promise<readonly Run[]> => {
     if (!isKnown || cache.has(id)) return cache.get(id) ?? []
     try {
-      const rows = await listed(await leaderOf(masters), 'tasks', `${flat(id)}.`, Run)
-      cache.set(id, rows?.filter(({ name }) => name === serviceName(id)) ?? [])
+      cache.set(id, await runsOf(await leaderOf(masters), id))
     } catch (error) {
       if (!(error instanceof UserError)) throw error
       isKnown = false
@@ -72,16 +91,29 @@ export async function rollbackTarget(
     return cache.get(id) ?? []
   }
   let skipped = 0
+  let fallback: Target | undefined
+  const history = [present]
   for await (const { version, until, apps } of versions) {
+    history.push(apps)
     let why: string | undefined
     for (const app of apps.values()) {
-      why ??= whyFailed(app, until, present.get(app.id), await runsOf(app.id))
+      why ??= whyFailed(app, until, present.get(app.id), await cachedRuns(app.id))
     }
-    if (why === undefined) return version
-    note(`Skipping version ${version}: ${why}.`)
-    skipped++
+    // Behind a failed release, the present one means that the failure is already rolled back.
+    if (skipped === 0 && isSameRelease(present, apps)) {
+      if (why === undefined) fallback ??= { version }
+    } else if (why === undefined) {
+      return { version, instances: scaledSince(history) }
+    } else {
+      note(`Skipping version ${version}: ${why}.`)
+      skipped++
+    }
   }
-  if (skipped === 0) throw new UserError('not_found', `${subject} has no earlier version.`)
+  if (fallback) {
+    note(`${subject} has no other working release: only a restart or scaling is undone.`)
+    return fallback
+  }
+  if (history.length === 1) throw new UserError('not_found', `${subject} has no earlier version.`)
   throw new UserError('not_found', `${subject} has no earlier version that worked.`, {
     hint: `To return to one anyway: ${choose}`,
   })

@@ -9,9 +9,17 @@ import { jsonFlag, show } from '../shell/output.ts'
 import { cleanLines, table } from '../shell/table.ts'
 import { change } from './api.ts'
 import { versionMeant } from './history.ts'
-import { appsOf, keepsDefinitions, planJson, planOf, planText, summary } from './plan.ts'
+import {
+  appsOf,
+  groupBodyAt,
+  keepsDefinitions,
+  planJson,
+  planOf,
+  planText,
+  summary,
+} from './plan.ts'
 import { follow, forced, waitFlags } from './progress.ts'
-import { rollbackTarget } from './rollback-target.ts'
+import { rollbackTarget, type Target } from './rollback-target.ts'
 import {
   groupHere,
   groupNamed,
@@ -28,7 +36,7 @@ const flags = defineFlags({
   ...waitFlags,
   ...jsonFlag,
   to: flag.string({
-    help: 'Any part of a version that no other one has. Default: the last one that did not fail.',
+    help: 'Any part of a version that no other one has. Default: the last release that did not fail.',
     example: '2026-12-21T19:30',
   }),
   list: flag.boolean({ help: 'List the versions, and change nothing.', default: false }),
@@ -76,11 +84,14 @@ export const rollbackCommand: Command<typeof flags> = {
       return 0
     }
     const choose = `mesos rollback ${group.slice(1)} --to=VERSION`
-    const version =
+    const { version, instances }: Target =
       given.to === undefined
         ? await rollbackTarget(given, group, present, pastVersions(server, group, present), choose)
-        : versionMeant(given.to, await groupVersions(server, group))
-    const plan = await planOf(server, group, { version }, present)
+        : { version: versionMeant(given.to, await groupVersions(server, group)) }
+    const call = instances?.size
+      ? await groupBodyAt(server, group, version, instances)
+      : { version }
+    const plan = await planOf(server, group, call, present)
     const isIdle = keepsDefinitions(plan) && plan.steps.every(({ action }) => action === 'change')
     if (isIdle && plan.conflicts.length === 0) {
       const pending = [...present.values()].filter(app => !isReady(app))
@@ -100,7 +111,7 @@ export const rollbackCommand: Command<typeof flags> = {
       () => `Back to ${version}:\n${planText(plan)}`,
     )
     if (!(await isSure(given, `${summary(plan)} in ${group} at ${server.address}`))) return 1
-    const asked = { method: 'PUT', call: { version } } as const
+    const asked = { method: 'PUT', call } as const
     const force = given.force || plan.conflicts.length > 0
     const begun = await change(server, forced(`/v2/groups${group}`, { force }), asked)
     const ids = plan.steps.filter(({ after }) => after).map(({ id }) => id)

@@ -1,5 +1,6 @@
 // What a service runs, compared with what it should run. Pure.
 
+import { RECENT_SECONDS } from '../../messages/list.ts'
 import type { App, Status } from './api.ts'
 
 /** The scheduler's status of the app. For an older scheduler it is derived from the counts. */
@@ -18,6 +19,23 @@ export function statusOf(app: App): Status {
 
 export const hasFailedSince = ({ lastTaskFailure }: App, version: string): boolean =>
   lastTaskFailure !== undefined && lastTaskFailure.timestamp >= version
+
+/** The time since the last failure of an instance, if that is recent and no update has followed. */
+export function recentFailureAgeMs(
+  {
+    lastTaskFailure,
+    versionInfo,
+  }: {
+    readonly lastTaskFailure?: { readonly timestamp: string } | undefined
+    readonly versionInfo?: { readonly lastConfigChangeAt: string } | undefined
+  },
+  nowMs: number,
+): number | undefined {
+  const { timestamp = '' } = lastTaskFailure ?? {}
+  const ageMs = Math.max(0, nowMs - Date.parse(timestamp))
+  const isCurrent = timestamp >= (versionInfo?.lastConfigChangeAt ?? '')
+  return isCurrent && ageMs < RECENT_SECONDS * 1000 ? ageMs : undefined
+}
 
 /** Whether instances of the wanted definition have failed, and none has run well since. */
 export const hasFailures = (app: App): boolean => statusOf(app).failures > 0
@@ -65,12 +83,14 @@ export function programsOf(app: App): string {
   return `${old.join(', ')} → ${wanted} (${current} running)`
 }
 
-export function stateText(app: App): string {
+/** With `nowMs`, it also mentions a failure from which the service has recovered. */
+export function stateText(app: App, nowMs?: number): string {
   const { waitsFor, tasksUnhealthy, lastTaskFailure: last } = app
   const { state, outdated, failures } = statusOf(app)
   if (state === 'failing') return `failing: ${last?.message || last?.state || waitsFor}`
   if (waitsFor !== '') return `${state === 'deploying' ? state : 'waiting'}: ${waitsFor}`
-  if (state === 'running' && failures > 0) return 'running, after a recent failure'
+  const hasFailed = nowMs !== undefined && recentFailureAgeMs(app, nowMs) !== undefined
+  if (state === 'running' && (failures > 0 || hasFailed)) return 'running, after a recent failure'
   if (state !== 'waiting') return state
   if (tasksUnhealthy > 0) return `${tasksUnhealthy} not healthy`
   return outdated > 0 ? `${outdated} outdated` : 'starting'

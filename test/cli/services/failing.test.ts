@@ -3,6 +3,7 @@
 import t, { type Test } from 'tap'
 import * as change from '../../../src/cli/services/change.ts'
 import { deployCommand } from '../../../src/cli/services/deploy.ts'
+import { definitionOf } from '../../../src/cli/services/differences.ts'
 import { listCommand } from '../../../src/cli/services/list.ts'
 import { rollbackCommand } from '../../../src/cli/services/rollback.ts'
 import { scheduler } from './scheduler.ts'
@@ -90,3 +91,37 @@ t.test('an unchanged file plans nothing, whatever the number of instances is', a
   await deploy('good', 'deploy: {mode: global}')
   t.match(await deploy('good', 'deploy: {mode: global}'), unchanged)
 })
+
+for (const [command, ...argv] of [
+  [rollbackCommand, 'shop', '--yes'],
+  [change.rollbackCommand, 'web'],
+] as const) {
+  const rollback = command as typeof change.rollbackCommand
+  t.test(`${command.name} undoes the release, not a restart or scaling`, async t => {
+    const { bed, deploy, outcome, run } = await shop(t)
+    const more = 'ports: ["8080:80"], healthcheck: {test: "true"}, environment: {A: b}'
+    const definition = async () => {
+      const { app } = await bed.json<{ app: Record<string, unknown> }>('GET', '/v2/apps/shop/web')
+      return definitionOf(app)
+    }
+    await deploy('first', more)
+    const first = await definition()
+    await deploy('second', 'user: other, labels: [a=b]')
+    await run(change.restartCommand, 'web')
+    await run(change.scaleCommand, 'web', '3')
+    t.match(await outcome(rollback, ...argv), { status: 0 })
+    t.strictSame(await definition(), { ...first, instances: 3 })
+    await deploy('third', 'scale: 2')
+    await run(change.restartCommand, 'web')
+    await run(rollback, ...argv)
+    t.match(await run(listCommand), /3\/3 +first /, 'the release had changed the number')
+  })
+
+  t.test(`${command.name} undoes scaling if there is no other release`, async t => {
+    const { deploy, outcome, run } = await shop(t)
+    await deploy('first')
+    await run(change.scaleCommand, 'web', '3')
+    t.match(await outcome(rollback, ...argv), { status: 0, err: /no other working release/ })
+    t.match(await run(listCommand), /1\/1 +first /)
+  })
+}

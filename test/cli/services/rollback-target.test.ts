@@ -3,7 +3,8 @@
 import t from 'tap'
 import * as v from 'valibot'
 import { App } from '../../../src/cli/services/api.ts'
-import { type Run, whyFailed } from '../../../src/cli/services/rollback-target.ts'
+import { whyFailed } from '../../../src/cli/services/rollback-target.ts'
+import type { Run } from '../../../src/cli/services/runs.ts'
 
 const at = (second: number): string => new Date(second * 1000).toISOString()
 const web = (second: number, more: object = {}): App =>

@@ -1,0 +1,26 @@
+// The tasks of a service that the master remembers, including those that have ended.
+
+import * as v from 'valibot'
+import { flat, serviceName } from '../../services/model/ids.ts'
+import type { Server } from '../client/caller.ts'
+import { listed } from '../client/listed.ts'
+
+const FAILED = new Set(['TASK_FAILED', 'TASK_FINISHED', 'TASK_ERROR'])
+
+/** Times are in seconds since the epoch. */
+const Run = v.object({
+  name: v.string(),
+  state: v.string(),
+  started: v.optional(v.number()),
+  ended: v.optional(v.number()),
+  healthy: v.optional(v.boolean()),
+})
+export type Run = v.InferOutput<typeof Run>
+
+export const hasFailed = ({ state, healthy }: Run): boolean =>
+  FAILED.has(state) || healthy === false
+
+export async function runsOf(master: Server, id: string): Promise<readonly Run[]> {
+  const rows = await listed(master, 'tasks', `${flat(id)}.`, Run)
+  return rows?.filter(({ name }) => name === serviceName(id)) ?? []
+}
