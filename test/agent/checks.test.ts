@@ -10,6 +10,7 @@ import {
   checkStatus,
   failuresOf,
   graceMsOf,
+  failureCause,
   healthProbe,
   isHealthy,
   paceOf,
@@ -47,6 +48,17 @@ t.test('what results mean, one after the other', t => {
     report: { healthy: true, kills: false },
   })
   t.end()
+})
+
+t.test('a failed health check says why', async t => {
+  t.match(
+    [
+      undefined,
+      { type: 'COMMAND', exitCode: 3 } as const,
+      { type: 'HTTP', statusCode: 503 } as const,
+    ].map(failureCause),
+    [/timed out/, /exited with status 3$/, /status 503$/],
+  )
 })
 
 t.test('probes, paces and results', t => {

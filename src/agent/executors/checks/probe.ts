@@ -22,6 +22,24 @@ export type ProbeResult =
   | { readonly type: 'TCP'; readonly succeeded: boolean }
   | { readonly type: 'FOREIGN'; readonly message: string }
 
+/** Why a health check with this result has failed, for people. */
+export function failureCause(result: ProbeResult | undefined): string {
+  switch (result?.type) {
+    case undefined:
+      return 'the check timed out, or could not be made'
+    case 'COMMAND':
+      return result.exitCode < 0
+        ? 'a signal ended the command'
+        : `the command exited with status ${result.exitCode}`
+    case 'HTTP':
+      return `the response had status ${result.statusCode}`
+    case 'TCP':
+      return 'no connection was possible'
+    case 'FOREIGN':
+      return result.message
+  }
+}
+
 /** How often a probe is made, and how long it may take, in milliseconds. Without a timeout `timeoutMs` is Infinity. */
 export interface Pace {
   readonly delayMs: number

@@ -12,6 +12,7 @@ import { afterResult, type HealthState, UNKNOWN_HEALTH } from './health.ts'
 import {
   checkProbe,
   checkStatus,
+  failureCause,
   failuresOf,
   graceMsOf,
   healthProbe,
@@ -79,8 +80,7 @@ export class TaskChecks {
         const good = isHealthy(result, health)
         const { state, report } = afterResult(this.#health, good, sinceMs < graceMsOf(health), rule)
         this.#health = state
-        if (report)
-          this.#o.onHealth(report.kills, result?.type === 'FOREIGN' ? result.message : undefined)
+        if (report) this.#o.onHealth(report.kills, good ? undefined : failureCause(result))
       })
     }
     const probe = check && checkProbe(check)
