@@ -65,7 +65,10 @@ export const destroyCommand: Command<typeof flags> = {
     const state = managed
       ? await destroyByScheduler(requireScheduler(inventory), volume, given.force)
       : await destroyByMaster(given, inventory.leader, volume)
-    const forget = managed ? ` If it never returns: mesos volume destroy '${id}' --force` : ''
+    const when = given.force ? ', retry once the master has lost it' : ''
+    const forget = managed
+      ? ` If it never returns${when}: mesos volume destroy '${id}' --force`
+      : ''
     const sentence = {
       destroyed: 'is destroyed.',
       destroying: `is not destroyed yet: its agent has not confirmed. The data is deleted when the agent is back.${forget}`,

@@ -115,7 +115,7 @@ t.test('destroy reports only what the agent has confirmed', async t => {
   script['GET /v2/volumes/away'] = { volume: managed('away', '/shop/away', 0) }
   t.match(await told(destroyCommand, 'away', '--yes', '--force'), {
     status: 1,
-    out: /not destroyed/,
+    out: /not destroyed.*retry once/,
   })
   t.same(changes(), ['DELETE /v2/volumes/away?force=true'])
   script['POST /api/v1'] = ''
