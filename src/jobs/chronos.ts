@@ -64,6 +64,8 @@ export class Chronos extends Scheduler {
   /** The latest commit. Each commit begins when the previous one is stored. */
   #stored: Promise<void> = Promise.resolve()
   #alarm: Timer | undefined
+  /** By job name: resolves when the job's latest notice is handed to the senders. */
+  readonly #lastNotices = new Map<string, Promise<void>>()
   #alarmMs = Infinity
   #question: Timer | undefined
   /** Tasks of which nothing was heard since the last subscription. */
@@ -192,21 +194,30 @@ export class Chronos extends Scheduler {
       this.log[level]({ job: job.name, reason: message }, `job ${kind}`)
     }
     // Dispatched, because the caller must not wait for the output of a task.
-    if (this.#options.senders?.length) this.dispatch(() => this.#notify(news))
+    if (!this.#options.senders?.length) return
+    for (const item of news) this.dispatch(() => this.#notifyInOrder(item))
   }
 
-  async #notify(news: readonly News[]): Promise<void> {
+  /** A notice must not overtake an earlier one of its job that waits for a task's output. */
+  async #notifyInOrder(item: News): Promise<void> {
+    const { name } = item.job
+    const sent = this.#notify(item, this.#lastNotices.get(name))
+    this.#lastNotices.set(name, sent)
+    await this.resume(sent)
+    if (this.#lastNotices.get(name) === sent) this.#lastNotices.delete(name)
+  }
+
+  async #notify(item: News, earlier: Promise<void> | undefined): Promise<void> {
     const { flags, senders = [] } = this.#options
-    for (const item of news) {
-      const failure = item.run && (await this.#failureOf(item.run))
-      const notice = noticeOf(item, flags.cluster_name, failure)
-      const fields = { job: item.job.name, reason: item.message }
-      for (const send of notice ? senders : []) {
-        const failed = this.defer((error: unknown) =>
-          this.log.warn({ ...fields, error }, 'a notice to the owners could not be sent'),
-        )
-        void send(notice!).catch(failed)
-      }
+    const failure = item.run && (await this.#failureOf(item.run))
+    if (earlier) await this.resume(earlier)
+    const notice = noticeOf(item, flags.cluster_name, failure)
+    const fields = { job: item.job.name, reason: item.message }
+    for (const send of notice ? senders : []) {
+      const failed = this.defer((error: unknown) =>
+        this.log.warn({ ...fields, error }, 'a notice to the owners could not be sent'),
+      )
+      void send(notice!).catch(failed)
     }
   }
 

@@ -90,6 +90,26 @@ t.test('owners hear of final failures, and of jobs that are disabled or deleted'
   await bed.stop()
 })
 
+t.test('a notice that waits for output delays later notices of its job only', async t => {
+  const subjects: string[] = []
+  const bed = new TestBed({
+    program: () => ({ durationMs: 100, exitCode: 1 }),
+    senders: [async ({ subject }) => void subjects.push(subject)],
+    readOutput: async () => undefined,
+  })
+  await bed.advance(5_000)
+  await bed.post({ name: 'other', command: 'x', disabled: true })
+  await bed.post({ name: 'bad', command: 'x', retries: 0 })
+  await bed.advance(3_000)
+  for (const name of ['bad', 'other']) await bed.ask('DELETE', `/v1/scheduler/job/${name}`)
+  await bed.advance(20_000)
+  t.same(
+    subjects.filter(subject => !subject.endsWith('disabled')),
+    ["job 'other' deleted", "job 'bad' failed", "job 'bad' deleted"],
+  )
+  await bed.stop()
+})
+
 t.test('a failure notice has the host, the last output and links', async t => {
   const notices: Notice[] = []
   const outputs = [undefined, { stdout: 'begun\n', stderr: '\u001b[31m<!here> full\u001b[0m\n' }]
