@@ -119,7 +119,7 @@ const amounts = { resources: none, used_resources: none, offered_resources: none
 t.test('agents that offer nothing, and how long they do not', async t => {
   const agent = { id: 'S0', hostname: 'h', port: 5051, tasks: 0, attributes: {}, ...amounts }
   const start = "Start its machine, or there 'systemctl start mesos-agent'."
-  const gone = `${start} If it never comes back, give up its tasks and the data in its volumes: mesos agent gone S0`
+  const gone = `${start} If it never comes back, give up its tasks (no data is deleted, and services wait for their volumes): mesos agent gone S0`
   const again = 'If it is to work again: mesos reactivate h:5051'
   for (const [state, level, what, todo] of [
     ['active'],

@@ -224,7 +224,7 @@ t.test('mesos drain says what the agent waits for, each thing once', async t => 
   one
   two
 The agent is away; it is drained when it is back.
-  If it never comes back, give up its tasks and the data in its volumes: mesos agent gone M-S1
+  If it never comes back, give up its tasks (no data is deleted, and services wait for their volumes): mesos agent gone M-S1
 DRAINED
 `,
   })
@@ -239,7 +239,7 @@ DRAINED
   asked = -1
   await t.rejects(master.outcome(drainCommand, 'host', '--mark_gone'), {
     message: 'Agent M-S1 is unreachable. It is drained and marked gone when it is back.',
-    hint: 'If it never comes back, give up its tasks and the data in its volumes: mesos agent gone M-S1',
+    hint: 'If it never comes back, give up its tasks (no data is deleted, and services wait for their volumes): mesos agent gone M-S1',
   })
   asked = -1
   looks.splice(1)

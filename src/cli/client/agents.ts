@@ -37,4 +37,4 @@ export async function wholeAgent(master: Server, id: string): Promise<object> {
 
 /** Advice for an agent that is away. It names the id, since a host name may get a new agent. */
 export const goneAdvice = (id: string): string =>
-  `If it never comes back, give up its tasks and the data in its volumes: mesos agent gone ${id}`
+  `If it never comes back, give up its tasks (no data is deleted, and services wait for their volumes): mesos agent gone ${id}`

@@ -8,7 +8,7 @@ import { changesBetween } from './differences.ts'
 import { stored } from './plan.ts'
 import { hasFailed, type Run, runsOf } from './runs.ts'
 import type { Past } from './stack.ts'
-import { outdatedVersions } from './status.ts'
+import { outdatedVersions, statusOf } from './status.ts'
 
 /** A task that ran for so long counts as a success of its version, unless it was unhealthy. */
 const MIN_RUN_SECONDS = 10
@@ -23,10 +23,12 @@ export function whyFailed(
   present: App | undefined,
   runs: readonly Run[],
 ): string | undefined {
-  if (past.version === present?.version) return undefined
+  const isPresent = past.version === present?.version
+  if (isPresent && statusOf(present).state !== 'failing') return undefined
+  const untilMs = isPresent ? Infinity : Date.parse(until)
   const own = runs.filter(({ started, ended = 0 }) => {
     const atMs = (started ?? ended) * 1000
-    return atMs >= Date.parse(past.version) && atMs < Date.parse(until)
+    return atMs >= Date.parse(past.version) && atMs < untilMs
   })
   const hasWorked = ({ started, ended = Number.POSITIVE_INFINITY, healthy }: Run): boolean =>
     started !== undefined && healthy !== false && ended - started >= MIN_RUN_SECONDS

@@ -114,7 +114,12 @@ export const rollbackCommand: Command<typeof flags> = {
     const asked = { method: 'PUT', call } as const
     const force = given.force || plan.conflicts.length > 0
     const begun = await change(server, forced(`/v2/groups${group}`, { force }), asked)
-    const ids = plan.steps.filter(({ after }) => after).map(({ id }) => id)
-    return follow(server, begun, ids, given)
+    // Services that the rollback leaves as they are have to run, too.
+    const ids = new Set(present.keys())
+    for (const { id, after } of plan.steps) {
+      if (after) ids.add(id)
+      else ids.delete(id)
+    }
+    return follow(server, begun, [...ids], given)
   },
 }

@@ -7,9 +7,11 @@ import type { Command } from '../shell/main.ts'
 import { jsonFlag, show } from '../shell/output.ts'
 import { clean } from '../shell/table.ts'
 import {
+  forceFlag,
   fullName,
   inventoryOf,
   labelOf,
+  requireReplaceable,
   requireScheduler,
   requireUnused,
   type Volume,
@@ -20,6 +22,7 @@ import { attachVolume } from './scheduler.ts'
 const flags = defineFlags({
   ...servicesFlags,
   ...jsonFlag,
+  ...forceFlag,
   replica: flag.integer({
     help: 'Attach it to this replica of the service.',
     defaultText: 'its present replica, or 0',
@@ -54,7 +57,8 @@ export const attachCommand: Command<typeof flags> = {
     const { name, replica: named } = newName === undefined ? managed : resolveSlot(newName, volumes)
     const slot = { name, replica: given.replica ?? named ?? managed.replica ?? 0 }
     const former = matchingVolumes(fullName(slot), volumes, false).find(each => each !== volume)
-    for (const each of former ? [volume, former] : [volume]) requireUnused(each)
+    requireUnused(volume)
+    if (former) requireReplaceable(former, given.force)
     await attachVolume(scheduler, id, slot)
     show(
       given.json,

@@ -2,6 +2,7 @@
 // knows. Only the scheduler knows names, and volumes on agents that are unreachable or gone.
 
 import { messageOf, UserError } from '../../base/errors.ts'
+import { flag } from '../../base/flags.ts'
 import { type Holding, Holdings } from '../../messages/holding.ts'
 import { leaderOf, type Masters, type Server } from '../client/caller.ts'
 import { readFromMaster } from '../client/http-answer.ts'
@@ -92,6 +93,26 @@ export function requireUnused(volume: Volume, otherwise = ''): void {
   throw new UserError('conflict', `Volume ${labelOf(volume)} is in use.`, {
     hint: `${stop}.${otherwise && ` ${otherwise}`}`,
   })
+}
+
+export const forceFlag = {
+  force: flag.boolean({
+    help: 'Replace the present volume even if a task on an unreachable agent may still write to it.',
+    default: false,
+  }),
+}
+
+/** Throws a `UserError` unless another volume can take the place of this one. */
+export function requireReplaceable(volume: Volume, force: boolean): void {
+  requireUnused(volume)
+  if (force || !volume.managed?.unreachableTaskId) return
+  throw new UserError(
+    'conflict',
+    `Volume ${labelOf(volume)} may still be in use: its agent is unreachable, and the task may run on and accept writes.`,
+    {
+      hint: `Make sure that the machine is off, then add '--force'. Later writes there would not be in the new volume.`,
+    },
+  )
 }
 
 /** `/shop/db@0`, or only the name of a volume that no replica has. */

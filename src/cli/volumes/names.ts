@@ -55,7 +55,7 @@ export function onlyVolume(text: string, matches: readonly Volume[]): Volume {
   if (others.length === 0) return one
   const lines = matches.map(each => `  ${labelOf(each)}`).join('\n')
   throw new UserError('invalid_value', `'${text}' may mean ${matches.length} volumes:\n${lines}`, {
-    hint: 'Give its whole name, NAME@REPLICA, its id, HOST/ID or AGENT_ID/ID.',
+    hint: 'Name one of them: by /GROUP/NAME@REPLICA, by its id, or by HOST/ID or AGENT_ID/ID.',
   })
 }
 

@@ -15,10 +15,12 @@ import { clean } from '../shell/table.ts'
 import { agentServer, upload, usageAt } from './agent.ts'
 import { keptText } from './attach.ts'
 import {
+  forceFlag,
   fullName,
   type Inventory,
   inventoryOf,
   labelOf,
+  requireReplaceable,
   requireScheduler,
   requireUnused,
   type Volume,
@@ -32,6 +34,7 @@ const DEFAULT_SIZE_MB = 1_024
 const flags = defineFlags({
   ...servicesFlags,
   ...jsonFlag,
+  ...forceFlag,
   agent: flag.string({
     help: 'Restore on this agent: its id, host name or address.',
     example: 'host-8',
@@ -129,7 +132,7 @@ async function replace(
       : `There is no volume '${fullName(slot)}' yet.`
     throw new UserError('invalid_flags', why, { hint: "Choose an agent with '--agent=HOST'." })
   }
-  if (former) requireUnused(former)
+  if (former) requireReplaceable(former, given.force)
   const agent = await requireAgent(leader, agentId, given)
   const archive = await openArchive(file)
   const size = await sizeFor(given, leader, model, file)

@@ -18,6 +18,8 @@ const ServiceVolume = v.object({
   host: v.string(),
   state: v.string(),
   appId: v.nullable(v.string()),
+  /** A task on an unreachable agent, which may still write to the volume. */
+  unreachableTaskId: v.nullish(v.string()),
 })
 export type ServiceVolume = v.InferOutput<typeof ServiceVolume>
 

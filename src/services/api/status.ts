@@ -6,6 +6,7 @@ import { isHealthy } from '../model/health.ts'
 import type { Instance } from '../model/instance.ts'
 import type { ServiceContext } from '../state/context.ts'
 import { FAILING } from '../state/failure-history.ts'
+import { isStalled } from './why-waiting.ts'
 
 export interface AppStatus {
   readonly state: 'running' | 'deploying' | 'waiting' | 'failing' | 'stopped'
@@ -40,6 +41,7 @@ export function statusOf(
   const failures = app.instances === 0 ? 0 : (s.failures.streak(app)?.count ?? 0)
   const stateOf = (): AppStatus['state'] => {
     if (failures >= FAILING) return 'failing'
+    if (isStalled(s, app.id)) return 'waiting'
     if (locking(s.state.deployments.values(), [app.id]).length > 0) return 'deploying'
     if (upToDate < app.instances || outdated > 0) return 'waiting'
     return app.instances === 0 ? 'stopped' : 'running'

@@ -2,6 +2,7 @@
 
 import type * as v from 'valibot'
 import { type HttpRequest, type HttpResponse, json, methodNotAllowed } from '../../actors/http.ts'
+import type { Space } from '../../framework/packing.ts'
 import { DEFAULT_ROLE } from '../../resources/roles.ts'
 import { fields, text, whole } from '../definition/fields.ts'
 import { Invalid } from '../definition/invalid.ts'
@@ -23,6 +24,8 @@ import {
 } from '../volumes/lifecycle.ts'
 import { answer, isSet, jsonBodyOf, notFound } from './answers.ts'
 import { timeOf } from './show.ts'
+
+const OFFER_ATTEMPTS = 2
 
 const NewVolume = fields({ name: text, agentId: text, size: whole(1, Number.MAX_SAFE_INTEGER) })
 const Attachment = fields({ name: text, replica: whole() })
@@ -52,12 +55,27 @@ export async function volumes(
     destroyVolumes(s, [volume])
   } else return methodNotAllowed(['GET', 'PUT', 'DELETE'], method)
   const shown = show(s, s.state.volumes.get(id)!)
-  // A volume that its agent offers is about to be destroyed, for which its record is needed.
-  const space = s.agents.of(volume.site.agentId, volume.role)
-  const isOffered = space?.offer.resources?.some(({ disk }) => disk?.persistence?.id === id)
-  if (method === 'DELETE' && isSet(request, 'force') && !isOffered) forgetVolume(s, volume)
+  if (method === 'DELETE' && isSet(request, 'force')) {
+    const space = await freshOffer(s, volume.site.agentId, volume.role)
+    // A volume that its agent offers is being destroyed, for which its record is needed.
+    const isOffered = space?.offer.resources?.some(({ disk }) => disk?.persistence?.id === id)
+    if (!isOffered && s.state.volumes.get(id)) forgetVolume(s, volume)
+  }
   await s.commit()
   return answer(method === 'PUT' ? 200 : 202, { volume: shown })
+}
+
+/** Earlier offers do not tell whether an agent is still in service. */
+async function freshOffer(
+  s: ServiceContext,
+  agentId: string,
+  role: string,
+): Promise<Space | undefined> {
+  const sinceMs = s.now()
+  // Another framework may hold the agent's resources for a moment.
+  for (let attempt = 0; attempt < OFFER_ATTEMPTS && !s.agents.of(agentId, role, sinceMs); attempt++)
+    await s.refreshOffers()
+  return s.agents.of(agentId, role, sinceMs)
 }
 
 /** Reads a body, whose `name` becomes absolute. Throws `Invalid`. */
@@ -86,9 +104,7 @@ async function create(s: ServiceContext, request: HttpRequest): Promise<HttpResp
     throw new Invalid(422, 'A volume needs "name", "agentId" and "size" (in MiB).')
   if (role === DEFAULT_ROLE)
     throw new Invalid(422, 'Volumes are reserved for a role: start with --mesos_role.')
-  const offered = () => [...s.agents].find(({ offer }) => offer.agent_id.value === agentId)
-  if (!offered()) await s.refreshOffers()
-  const space = offered()
+  const space = await freshOffer(s, agentId, role)
   if (!space)
     throw new Invalid(409, `The agent ${agentId} offers nothing: it is away, full or drained.`)
   const app = claimants(s).get(name)

@@ -5,8 +5,14 @@ import { REASONS } from '../model/reason.ts'
 import type { QueueEntry, ServiceContext } from '../state/context.ts'
 import { pendingOf } from '../volumes/migration.ts'
 
-/** An agent that is in service offers a free volume well within this time. */
-const ADVICE_AFTER_MS = 10_000
+/** Agents that are in service offer their free resources and volumes well within this time. */
+const STALLED_AFTER_MS = 10_000
+
+/** Whether the app gets no further without room that no agent offers. */
+export function isStalled({ decisions, queue, now }: ServiceContext, id: AppId): boolean {
+  const unplacedSinceMs = queue.get(id)?.unplacedSinceMs ?? Infinity
+  return decisions.get(id)?.decision.isBlocked ?? now() >= unplacedSinceMs + STALLED_AFTER_MS
+}
 
 /** Empty if the app waits for nothing. */
 export function whyWaiting(s: ServiceContext, id: AppId): string {
@@ -23,13 +29,17 @@ export function whyWaiting(s: ServiceContext, id: AppId): string {
     (isAboutVolume && whyVolumeMissing(s, entry)) ||
     (best &&
       `no offer suits: ${best.miss.message}${entry.replicas.length > 0 ? `, on ${best.offer.hostname}` : ''}`)
-  return why ? `${waits} (${why})` : waits
+  if (why) return `${waits} (${why})`
+  return isStalled(s, id)
+    ? `${waits} (no agent offers anything: all are full, drained or away)`
+    : waits
 }
 
 function whyVolumeMissing(
-  { state, now }: ServiceContext,
-  { app, unplacedSinceMs, replicas: [replica] }: QueueEntry,
+  s: ServiceContext,
+  { app, replicas: [replica] }: QueueEntry,
 ): string | undefined {
+  const { state } = s
   if (replica === undefined) return undefined
   const names = state.volumes.claims(app).map(({ name }) => name)
   const volumes = names.flatMap(name => state.volumes.replica(name, replica) ?? [])
@@ -50,6 +60,6 @@ function whyVolumeMissing(
   const user = state.usersOf(first.id).find(({ goal }) => goal !== 'rest')
   if (user) return `the volume ${name} on ${site.host} is still used by a task of ${user.appId}`
   const waits = `waits for ${site.host} to offer the volume ${name}`
-  if (now() < unplacedSinceMs + ADVICE_AFTER_MS) return waits
+  if (!isStalled(s, app.id)) return waits
   return `${waits}: if the agent is drained, use 'mesos reactivate'; if the machine is lost, 'mesos volume restore'`
 }

@@ -70,6 +70,8 @@ export interface Decision extends Launches {
   /** Resting instances that no replica needs. Their reservations are released; their volumes stay. */
   readonly forget: readonly Instance[]
   readonly isDone: boolean
+  /** An upgrade cannot go on, because there is no room for the new version. */
+  readonly isBlocked?: boolean
   /** When to decide again, even if nothing has happened by then. */
   readonly againAtMs?: number
   /** For people: what is missing until the app is as it shall be. Empty if nothing is. */

@@ -65,7 +65,7 @@ export function decide(
 }
 
 function decision(
-  { kill, expunge, forget, againAtMs }: InstanceSets,
+  { kill, expunge, forget, blocked, againAtMs }: InstanceSets,
   launches: Launches,
   isDone: boolean,
   waits: string,
@@ -73,7 +73,15 @@ function decision(
 ): Decision {
   const isHeld = launchCount(launches) > 0 && heldUntilMs !== undefined
   const nextMs = isHeld ? Math.min(heldUntilMs, againAtMs) : againAtMs
-  const decided = { ...launches, kill, expunge, forget, isDone, waitsFor: waits }
+  const decided = {
+    ...launches,
+    kill,
+    expunge,
+    forget,
+    isDone,
+    waitsFor: waits,
+    ...(blocked.size > 0 && { isBlocked: true }),
+  }
   return nextMs === Infinity ? decided : { ...decided, againAtMs: nextMs }
 }
 
@@ -166,8 +174,8 @@ function replaceOld(
   nowMs: number,
   { whyNoRoom, isFailing }: Facts,
 ): void {
-  const staysHealthy = (instance: Instance): boolean =>
-    !instance.isDraining && isHealthy(sets.definition(instance), instance)
+  const isHealthyOld = (instance: Instance): boolean =>
+    isHealthy(sets.definition(instance), instance)
   const serves = (instance: Instance): boolean =>
     isServing(sets.definition(instance), instance) && sets.isAvailable(instance)
   const runs = ({ state }: Instance): boolean => state === 'TASK_RUNNING'
@@ -187,7 +195,10 @@ function replaceOld(
     if (sets.blocked.size > 0) sets.wakeAt(nowMs + BLOCKED_POLL_MS)
   }
   const replaceable = running.filter(instance => !sets.blocked.has(instance))
-  const replaced = count > 0 ? weakestFirst(app, replaceable, staysHealthy).slice(0, count) : []
+  // Of the healthy ones, those go first that a drain is about to end anyway.
+  const rank = (it: Instance): number => (!isHealthyOld(it) ? 0 : it.isDraining ? 1 : 2)
+  const order = count > 0 ? weakestFirst(app, replaceable, isHealthyOld) : []
+  const replaced = order.toSorted((a, b) => rank(a) - rank(b)).slice(0, Math.max(0, count))
   for (const instance of sets.inactive) if (!sets.isCurrent(instance)) sets.giveUp(instance)
   sets.stop(extra, 'surplus')
   sets.stop([...idle.filter(instance => !sets.blocked.has(instance)), ...replaced], 'old')

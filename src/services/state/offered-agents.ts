@@ -38,9 +38,10 @@ export class OfferedAgents {
     })
   }
 
-  /** What was left of the agent's last offer for this role. */
-  of(agentId: string, role: string): Space | undefined {
-    return this.#seen.get(`${agentId} ${role}`)?.space
+  /** What was left of the agent's last offer for this role, unless that came before `sinceMs`. */
+  of(agentId: string, role: string, sinceMs = -Infinity): Space | undefined {
+    const seen = this.#seen.get(`${agentId} ${role}`)
+    return seen && seen.atMs >= sinceMs ? seen.space : undefined
   }
 
   /** Forgets a lost agent, so that no placement waits for its resources. */

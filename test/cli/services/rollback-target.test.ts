@@ -39,3 +39,8 @@ t.test('a version is unfinished if instances of an older one still run', async t
   t.equal(why([], running(50)), 'the update of /web did not finish')
   t.equal(why([], running(100)), undefined)
 })
+
+t.test('the present version is no target while it is failing', async t => {
+  const status = { state: 'failing', upToDate: 0, outdated: 0, failures: 3, versions: [] }
+  t.equal(why([run('FAILED', 301, 302)], web(100, { status })), 'the instances of /web failed')
+})

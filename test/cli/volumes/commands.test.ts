@@ -191,3 +191,14 @@ t.test('agent gone names the volumes, and says that their data stays', async t =
     err: /'\/shop\/data@0' \(a#1\) on one, of service \/shop\/db[^]*'plain' on one\nTheir data is not deleted/,
   })
 })
+
+t.test('a volume whose unreachable task may still write is replaced only by force', async t => {
+  const { told, changes, script } = await cluster(t)
+  const away = managed('away', '/shop/data', 0, { agentId: 'S9', unreachableTaskId: 'db.1' })
+  script['GET /v2/volumes'] = { volumes: [away, managed('kept', '/shop/data', null)] }
+  script['PUT /v2/volumes/kept'] = ''
+  t.match(await told(restoreCommand, 'data', 'db.tar', '--agent=one'), /may still be in use/)
+  t.match(await told(attachCommand, 'kept'), /may still be in use/)
+  t.same(changes(), [])
+  t.match(await told(attachCommand, 'kept', '--force'), { status: 0 })
+})

@@ -117,7 +117,7 @@ t.test('an old instance that is lost during a failing update returns in its vers
 })
 
 t.test('a version that fits nowhere does not stop the old one, whatever the strategy', async t => {
-  const { bed, running } = await started(t)
+  const { bed, running, status } = await started(t)
   const upgradeStrategy = { minimumHealthCapacity: 0, maximumOverCapacity: 0 }
   const before = await running()
   const cases = [
@@ -128,6 +128,7 @@ t.test('a version that fits nowhere does not stop the old one, whatever the stra
     await bed.ask('PUT', '/v2/apps/shop/db?force=true', { upgradeStrategy, ...change })
     await bed.advance(20_000)
     t.match((await bed.app('/shop/db')).waitsFor, why)
+    t.equal((await status('db')).state, 'waiting')
     t.strictSame(await running(), before)
   }
 })
