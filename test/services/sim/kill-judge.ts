@@ -54,13 +54,13 @@ function unfounded(
     // These instances end whether or not others serve.
     const isExempt = (instance: Instance): boolean =>
       isScaledAway(state, app, instance) || (instance.isDraining === true && withoutRoom.has(id))
-    const text = tooFew(
-      state,
-      before,
-      app,
-      kills.filter(instance => !isExempt(instance)),
-    )
-    if (text !== undefined) found.push(text)
+    const judged = kills.filter(instance => instance.appId === id && !isExempt(instance))
+    // Until its step of a deployment comes, an app is drained by the limits that it had before.
+    const earlier = judged.every(({ isDraining }) => isDraining)
+      ? [...state.deployments.values()].flatMap(deployment => deployment.before[id] ?? [])
+      : []
+    const texts = [app, ...earlier].map(it => tooFew(state, before, it, judged))
+    if (!texts.includes(undefined)) found.push(texts[0]!)
   }
   return found
 }
