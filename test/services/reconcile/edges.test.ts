@@ -152,7 +152,9 @@ t.test('of ill instances that have served a quarter may be missing', async t => 
   t.equal(count(4, 4, several(1)), 1, 'a replacement is missing until it is healthy')
   t.equal(count(4, 4, several(1), appOf({ instances: 8, healthChecks: [CHECK] }, V2)), 1)
   const never = { alive: false, consecutiveFailures: 4 }
-  t.match(decided(app, [{ health: [never] }]).kill, [{ failure: { message: /^failed its health check$/ } }])
+  t.match(decided(app, [{ health: [never] }]).kill, [
+    { failure: { message: /^failed its health check$/ } },
+  ])
   t.equal(
     kills(decided({ ...app, ...PATIENT, instances: 1 }, [{ ...away(), health: [never] }])),
     '',
