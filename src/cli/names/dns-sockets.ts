@@ -17,11 +17,11 @@ export interface DnsServer {
 }
 
 /** DNS queries are short. Longer messages are dropped, since they would only cost time. */
-const MOST_QUESTION_BYTES = 4_096
+const MAX_QUESTION_BYTES = 4_096
 const IDLE_MS = seconds(10)
-const MOST_CONNECTIONS = 1_000
+const MAX_CONNECTIONS = 1_000
 /** A client that does not read its answers is disconnected when this many bytes are queued. */
-const MOST_UNREAD_BYTES = 2 ** 20
+const MAX_UNREAD_BYTES = 2 ** 20
 /** A connection is not read while this many of its queries wait for their answers. */
 const MAX_PENDING_QUERIES = 100
 
@@ -31,10 +31,10 @@ export async function listenForQuestions(
   ask: Inlets['asked'],
 ): Promise<DnsServer> {
   const udp = new UdpServer((message, reply) => {
-    if (message.length <= MOST_QUESTION_BYTES) ask(message, 'udp', reply)
+    if (message.length <= MAX_QUESTION_BYTES) ask(message, 'udp', reply)
   })
   const tcp = createServer({ allowHalfOpen: true }, socket => serve(socket, ask))
-  tcp.maxConnections = MOST_CONNECTIONS
+  tcp.maxConnections = MAX_CONNECTIONS
   const close = (): void => {
     udp.close()
     tcp.close()
@@ -75,7 +75,7 @@ function serve(socket: Socket, ask: Inlets['asked']): void {
   const advance = (): void => {
     while (unread.length >= 2 && pending < MAX_PENDING_QUERIES && !socket.destroyed) {
       const end = 2 + unread.readUInt16BE()
-      if (end > MOST_QUESTION_BYTES) return void socket.destroy()
+      if (end > MAX_QUESTION_BYTES) return void socket.destroy()
       if (unread.length < end) break
       const message = unread.subarray(2, end)
       unread = unread.subarray(end)
@@ -89,7 +89,7 @@ function serve(socket: Socket, ask: Inlets['asked']): void {
   }
   const reply = (answer: Uint8Array): void => {
     pending--
-    if (socket.writableLength > MOST_UNREAD_BYTES) socket.destroy()
+    if (socket.writableLength > MAX_UNREAD_BYTES) socket.destroy()
     else if (socket.writable) socket.write(framed(answer))
     queueMicrotask(advance)
   }
