@@ -25,10 +25,11 @@ export function readHealth(field: Field, reader: Reader): Draft['healthCheck'] {
         )
     },
     disable: at => (isOff = reader.flag(at) ?? false),
-    interval: at => (times.interval = reader.seconds(at) ?? times.interval),
-    timeout: at => (times.timeout = reader.seconds(at) ?? times.timeout),
+    // Docker takes its default for 0.
+    interval: at => (times.interval = reader.seconds(at) || times.interval),
+    timeout: at => (times.timeout = reader.seconds(at) || times.timeout),
     start_period: at => (gracePeriodSeconds = reader.seconds(at)),
-    retries: at => (times.retries = reader.whole(at) ?? times.retries),
+    retries: at => (times.retries = reader.whole(at) || times.retries),
     start_interval: at =>
       reader.notes.leaveOut(
         at,

@@ -163,3 +163,14 @@ t.test('the master says where a scheduler is, but gets it no credentials', async
     message: 'There are several: 127.0.0.1:1, 127.0.0.1:2.',
   })
 })
+
+t.test('adding a disabled job again says that it is enabled', async t => {
+  const master = await answeringMaster(t, {
+    '/v1/scheduler/jobs/summary': { jobs: [{ ...TIDY, disabled: true }] },
+  })
+  const file = join(t.testdir({ 'tidy.json': '{"name":"tidy"}' }), 'tidy.json')
+  const out = await master.run(change.addCommand, `--chronos=${master.address}`, '--json', file)
+  t.match(JSON.parse(String(out)), [
+    { state: 'changed', warnings: [/was disabled and is enabled now/] },
+  ])
+})

@@ -284,6 +284,7 @@ t.test('health checks have the defaults of Docker', async t => {
   t.strictSame(checks('test: [CMD, a, b c]'), [
     { ...check, command: { value: "a 'b c'", arguments: ['a', 'b c'] } },
   ])
+  t.strictSame(checks('test: a, interval: 0s, timeout: 0s, retries: 0'), checks('test: a'))
   t.strictSame(checks('test: a | b, interval: 5s, timeout: 2s, retries: 7, start_period: 1m'), [
     {
       ...check,
@@ -291,7 +292,7 @@ t.test('health checks have the defaults of Docker', async t => {
       ...{ maxConsecutiveFailures: 7, gracePeriodSeconds: 60 },
     },
   ])
-  t.strictSame(checks('test: a | b, interval: 5ms, timeout: 0'), [
+  t.strictSame(checks('test: a | b, interval: 5ms, timeout: 1ms'), [
     { ...check, intervalSeconds: 1, timeoutSeconds: 1 },
   ])
   t.equal(checks('test: a, disable: true'), undefined)

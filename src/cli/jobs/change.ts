@@ -17,6 +17,7 @@ const flags = defineFlags({ ...jobsFlags, ...jsonFlag })
 interface Definition {
   readonly name: string
   readonly parents: readonly string[]
+  readonly isDisabled: boolean
   readonly json: object
 }
 
@@ -32,14 +33,16 @@ function definitionsIn(path: string): Definition[] {
     throw new UserError('invalid_value', `'${path}' cannot be read: ${messageOf(error)}`)
   }
   return (Array.isArray(found) ? (found as unknown[]) : [found]).map(json => {
-    const { name, parents } = (json ?? {}) as {
+    const { name, parents, disabled } = (json ?? {}) as {
       readonly name?: unknown
       readonly parents?: unknown
+      readonly disabled?: unknown
     }
     if (typeof json !== 'object' || json === null || typeof name !== 'string') {
       throw new UserError('invalid_value', `'${path}' has something that is no job with a name.`)
     }
-    return { name, json, parents: Array.isArray(parents) ? parents.map(String) : [] }
+    const isDisabled = disabled === true
+    return { name, json, isDisabled, parents: Array.isArray(parents) ? parents.map(String) : [] }
   })
 }
 
@@ -75,11 +78,14 @@ export const addCommand: Command<typeof flags> = {
   run: async (given, { positional: paths }) => {
     const jobs = inOrder(paths.flatMap(definitionsIn))
     const server = await chronosOf(given)
-    const known = new Set((await jobsAt(server)).map(({ name }) => name))
+    const known = new Map((await jobsAt(server)).map(job => [job.name, job]))
     const results: { name: string; state: string; message?: string; warnings?: string[] }[] = []
-    for (const { name, parents, json } of jobs) {
+    for (const { name, parents, isDisabled, json } of jobs) {
       try {
         const warnings = warningsIn(await ask(server, routeFor(parents), { call: json }))
+        const before = known.get(name)
+        if (before?.disabled && !before.schedule.startsWith('R0/') && !isDisabled)
+          warnings.push(`was disabled and is enabled now. To undo: mesos job disable ${name}`)
         const state = known.has(name) ? 'changed' : 'added'
         results.push({ name, state, ...(warnings.length > 0 && { warnings }) })
         for (const warning of given.json ? [] : warnings) {

@@ -290,13 +290,13 @@ export const isForAgents = ({ protocol }: HealthCheck): boolean =>
   protocol === 'COMMAND' || protocol.startsWith('MESOS_')
 
 /**
- * How often in a row a check may fail: after one more failure the instance is ended. Undefined: no limit. Agent checks (COMMAND, MESOS_*) kill one
- * failure earlier than the other checks, and for them 0 does not mean "no limit".
+ * How often in a row a check may fail before one more failure ends the instance; undefined if there
+ * is no limit. As in Marathon, checks by the agent end it one failure earlier than the others.
  */
 export function mostFailures(check: HealthCheck): number | undefined {
   const { maxConsecutiveFailures: most } = check
-  if (isForAgents(check)) return Math.max(0, most - 1)
-  return most === 0 ? undefined : most
+  if (most === 0) return undefined
+  return isForAgents(check) ? most - 1 : most
 }
 
 /** Labels by which an app limits its deployments, as whole numbers. They override the flags of the same names. */

@@ -15,7 +15,7 @@ import { releaseInstance } from '../volumes/lifecycle.ts'
 import { pendingOf } from '../volumes/migration.ts'
 import { scaledAway } from '../volumes/replicas.ts'
 import { fit, unsupported } from './fit.ts'
-import { whyNotInPlace } from './in-place.ts'
+import { blockedDefinition, definitionBeforeTurn } from './last-definition.ts'
 import { place } from './place.ts'
 import { isBound, type Placing, type Replica } from './placing.ts'
 import { misplaced } from './rebalance.ts'
@@ -162,17 +162,19 @@ function placeReplicas(
     const { agentId } = replica.bindings.find(({ volume }) => volume)!.volume!.site
     const changesPorts = s.failures.avoids(app, agentId, common.nowMs)
     const own = uses.filter(({ space }) => space.offer.agent_id.value === agentId)
-    if (own.length === 0 || own.some(use => put(use, { ...common, replica, changesPorts })))
-      continue
+    const resume = (old: App | undefined): boolean => {
+      const [oldReplica] = old ? replicasOf(s, { app: old, replicas: [replica.number] }) : []
+      if (!oldReplica?.bindings.every(({ volume }) => volume)) return false
+      own.some(use => put(use, { ...common, replica: oldReplica, changesPorts }, old))
+      return true
+    }
+    if (own.length === 0 || resume(definitionBeforeTurn(s, app, replica))) continue
+    if (own.some(use => put(use, { ...common, replica, changesPorts }))) continue
     const miss = fit(app, own[0]!.space, { ...common, replica })
     const isShort = 'reason' in miss && miss.reason.startsWith('Insufficient')
     const spare = isShort ? scaledAway(state, app, agentId) : []
     for (const instance of spare) releaseInstance(s, instance)
-    const old = spare.length === 0 ? blockedDefinition(s, app, replica) : undefined
-    if (!old) continue
-    const [oldReplica] = replicasOf(s, { app: old, replicas: [replica.number] })
-    if (oldReplica!.bindings.every(({ volume }) => volume))
-      own.some(use => put(use, { ...common, replica: oldReplica!, changesPorts }, old))
+    if (spare.length === 0) resume(blockedDefinition(s, app, replica))
   }
   // While it is unknown which migrated volume has the data, an empty one must not take its place.
   const isUndecided = [...names].some(name => pendingOf(state, name).length > 0)
@@ -192,17 +194,6 @@ function placeReplicas(
     claimed.every(({ site }) => site.agentId !== space.offer.agent_id.value),
   )
   spreadOver(s, entry, open, unbound.length, placingOf, put)
-}
-
-/** The definition that the replica ran last, if there is no room for the new one beside its volumes. */
-function blockedDefinition(
-  s: ServiceContext,
-  app: App,
-  { instance, number }: Replica,
-): App | undefined {
-  if (!instance || isCurrent(app, instance)) return undefined
-  const isBlocked = whyNotInPlace(s, app, [instance], number) !== undefined
-  return isBlocked ? s.state.definitionOf(instance) : undefined
 }
 
 const canRunAnywhere = ({ agents }: ServiceContext, app: App): boolean =>

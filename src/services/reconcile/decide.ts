@@ -2,7 +2,7 @@
 
 import { type App, isResident } from '../model/app.ts'
 import { type Instance, isReachable } from '../model/instance.ts'
-import { type Capacity, capacity, upgradeCapacity } from './capacity.ts'
+import { type Capacity, capacity, upgradeCapacity } from '../model/capacity.ts'
 import { InstanceSets } from './instance-sets.ts'
 import {
   type Change,
@@ -172,7 +172,7 @@ function replaceOld(
   sets: InstanceSets,
   { keep }: Capacity,
   nowMs: number,
-  { whyNoRoom, isFailing }: Facts,
+  { whyNoRoom, isFailing, sinceMs = Infinity }: Facts,
 ): void {
   const isHealthyOld = (instance: Instance): boolean =>
     isHealthy(sets.definition(instance), instance)
@@ -180,8 +180,10 @@ function replaceOld(
     isServing(sets.definition(instance), instance) && sets.isAvailable(instance)
   const runs = ({ state }: Instance): boolean => state === 'TASK_RUNNING'
   const running = sets.old.filter(runs)
-  // While the new version fails, old instances that are starting are those that were restored.
-  const idle = sets.old.filter(it => (isFailing ? it.state === 'TASK_UNREACHABLE' : !runs(it)))
+  // An old instance that was started to stand in for the new version may finish its start.
+  const isRestored = (it: Instance): boolean =>
+    isFailing === true || (isResident(app) && it.stagedAtMs > sinceMs)
+  const idle = sets.old.filter(it => (isRestored(it) ? it.state === 'TASK_UNREACHABLE' : !runs(it)))
   const serving = sets.current.filter(serves).length
   const surplus = sets.current.length - app.instances
   const extra = surplus > 0 ? weakestFirst(app, sets.current, serves).slice(0, surplus) : []

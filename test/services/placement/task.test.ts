@@ -334,10 +334,13 @@ t.test('the agent does one health check, so that no busy leader kills what is we
   })
   t.match(
     healthOf({
-      healthChecks: [check(), check({ protocol: 'MESOS_TCP', ipProtocol: 'IPv6', ...zero })],
+      healthChecks: [check(), check({ protocol: 'MESOS_TCP', ipProtocol: 'IPv6' })],
     }),
     { type: 'TCP', tcp: { protocol: 'IPv6' }, delay_seconds: 15, consecutive_failures: 1000 },
   )
+  t.match(healthOf({ healthChecks: [check({ protocol: 'MESOS_TCP', ...zero })] }), {
+    consecutive_failures: 0xffff_ffff,
+  })
   const commands = ['a', 'b'].map(value =>
     check({ protocol: 'COMMAND', command: { value }, intervalSeconds: value === 'a' ? 9 : 5 }),
   )

@@ -3,7 +3,7 @@
 import t from 'tap'
 import type { App } from '../../../src/services/model/app.ts'
 import type { Instance } from '../../../src/services/model/instance.ts'
-import { capacity, upgradeCapacity } from '../../../src/services/reconcile/capacity.ts'
+import { capacity, upgradeCapacity } from '../../../src/services/model/capacity.ts'
 import { decide } from '../../../src/services/reconcile/decide.ts'
 import type { Decision } from '../../../src/services/model/decision.ts'
 import { appOf, CHECKS, GOOD, ILL, instanceOf, NOW, several, V2, VOLUME } from './samples.ts'

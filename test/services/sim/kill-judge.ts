@@ -55,14 +55,19 @@ function unfounded(
     const isExempt = (instance: Instance): boolean =>
       isScaledAway(state, app, instance) || (instance.isDraining === true && withoutRoom.has(id))
     const judged = kills.filter(instance => instance.appId === id && !isExempt(instance))
-    // Until its step of a deployment comes, an app is drained by the limits that it had before.
-    const earlier = judged.every(({ isDraining }) => isDraining)
-      ? [...state.deployments.values()].flatMap(deployment => deployment.before[id] ?? [])
-      : []
-    const texts = [app, ...earlier].map(it => tooFew(state, before, it, judged))
-    if (!texts.includes(undefined)) found.push(texts[0]!)
+    const text = tooFew(state, before, inForce(state, app), judged)
+    if (text !== undefined) found.push(text)
   }
   return found
+}
+
+/** Until its step of a deployment comes, an app keeps the limits of its earlier definition. */
+function inForce({ deployments }: ServiceState, app: App): App {
+  for (const { steps, currentStep, kept, before } of deployments.values()) {
+    const later = steps.slice(currentStep + 1).flat()
+    if (later.some(it => it.app === app.id)) return kept?.[app.id] ?? before[app.id] ?? app
+  }
+  return app
 }
 
 const isLate = ({ state, stagedAtMs }: Instance, nowMs: number): boolean =>

@@ -1,5 +1,6 @@
 // People who change apps. Each has some of them alone, so it is known what has to run in the end.
 
+import { isDeepStrictEqual } from 'node:util'
 import type { Change } from './belief.ts'
 import { Person, type PersonOptions } from './people.ts'
 
@@ -189,7 +190,10 @@ export class ServicePerson extends Person<Apps, ServiceOptions> {
     this.#last = undefined
     if (!answer) return false
     const { deploymentId: id } = JSON.parse(answer.text || '{}') as { deploymentId?: string }
-    if (id !== undefined) this.#last = { id, back: isForced ? earlier : () => before }
+    if (id === undefined) return true
+    // A request for what a running deployment leads to is answered with that deployment.
+    const isRepeat = isDeepStrictEqual(before, this.belief.possible) && !path.includes('/restart')
+    this.#last = { id, back: isForced || isRepeat ? earlier : () => before }
     return true
   }
 

@@ -303,3 +303,20 @@ t.test('a replica that was scaled away gives its memory up for one that is to ru
   await bed.deploy(database('db', { mem: 3_000 }))
   t.strictSame([bed.mounted.length, await bed.reserved()], [1, { mem: 3_000, disk: 200 }])
 })
+
+t.test('a replica that crashes before its turn in a failing update keeps its version', async t => {
+  const bed = await Databases.start(t, {
+    program: command => (command === 'crash' ? { durationMs: 100, exitCode: 1 } : {}),
+  })
+  const upgradeStrategy = { minimumHealthCapacity: 1, maximumOverCapacity: 0 }
+  const deploy = (cmd: string) => bed.deploy(database('db', { cmd, instances: 3, upgradeStrategy }))
+  const running = (cmd: string) => bed.processes.filter(({ spec }) => spec.argv.at(-1) === cmd)
+  await deploy('serve')
+  await deploy('crash')
+  running('serve')[0]!.end()
+  await bed.advance(60_000)
+  t.equal(running('serve').length, 2)
+  await deploy('fixed')
+  await bed.advance(30_000)
+  t.equal(running('fixed').length, 3)
+})

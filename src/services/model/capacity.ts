@@ -1,6 +1,6 @@
 // How many instances an app may have at the same time, and how many have to serve meanwhile.
 
-import { type App, isResident, isSingle, runsEverywhere } from '../model/app.ts'
+import { type App, isResident, isSingle, runsEverywhere } from './app.ts'
 
 export interface Capacity {
   /** Number of instances that keep serving: no kill may change that. */

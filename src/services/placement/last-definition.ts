@@ -1,0 +1,48 @@
+// When a replica with volumes restarts in the definition that it ran last, not in the wanted one.
+
+import type { App } from '../model/app.ts'
+import { upgradeCapacity } from '../model/capacity.ts'
+import { wasHealthy } from '../model/health.ts'
+import { type Instance, isCurrent } from '../model/instance.ts'
+import type { ServiceContext } from '../state/context.ts'
+import { whyNotInPlace } from './in-place.ts'
+import type { Replica } from './placing.ts'
+
+/** The last definition, if there is no room for the new one beside the replica's volumes. */
+export function blockedDefinition(
+  s: ServiceContext,
+  app: App,
+  { instance, number }: Replica,
+): App | undefined {
+  if (!instance || isCurrent(app, instance)) return undefined
+  const isBlocked = whyNotInPlace(s, app, [instance], number) !== undefined
+  return isBlocked ? s.state.definitionOf(instance) : undefined
+}
+
+/**
+ * The last definition, if the upgrade already tries an unproven one on as many replicas as may be
+ * unavailable. A broken version must not reach the data of further replicas because they crash.
+ */
+export function definitionBeforeTurn(
+  { state, failures }: ServiceContext,
+  app: App,
+  { instance }: Replica,
+): App | undefined {
+  const last = instance && !isCurrent(app, instance) ? state.definitionOf(instance) : undefined
+  if (!instance || !last) return undefined
+  const all = [...state.instancesOf(app.id).values()]
+  // Without this evidence, the last definition may be the broken one that a rollback leaves.
+  const works = all.some(
+    it => it.version === instance.version && it.goal === 'run' && wasHealthy(last, it),
+  )
+  const streak = failures.streak(app)
+  const isUnproven = (it: Instance): boolean => {
+    if (it.goal === 'rest') return streak !== undefined
+    // Without health checks, an instance that is about to crash again looks healthy.
+    const isRetry = app.healthChecks.length === 0 && it.stagedAtMs >= (streak?.lastAtMs ?? Infinity)
+    return isRetry || !wasHealthy(app, it)
+  }
+  const unproven = all.filter(it => isCurrent(app, it) && isUnproven(it)).length
+  const allowed = Math.max(1, app.instances - upgradeCapacity(app).keep)
+  return works && unproven >= allowed ? last : undefined
+}
