@@ -39,7 +39,8 @@ export function fit(app: App, space: Space, placing: Placing): Taken | Miss {
     (constraint === undefined
       ? undefined
       : ({ reason: 'UnfulfilledConstraint', message: constraint } as const)) ??
-    maintained(space, placing)
+    // A replica has no other agent, so it runs until the machine is taken down.
+    (isFixed ? undefined : maintained(space, placing))
   if (miss) return miss
   const found = take(app, space, usable, placing)
   return isFixed ? found : unlessScarce(app, space, found)
@@ -64,7 +65,10 @@ function wrongRole(app: App, { offer, resources }: Space, usable: Resources): Mi
   return message === undefined ? undefined : { reason: 'UnfulfilledRole', message }
 }
 
-function maintained({ offer }: Space, { nowMs, defaults }: Placing): Miss | undefined {
+export function maintained(
+  { offer }: Space,
+  { nowMs, defaults }: Pick<Placing, 'nowMs' | 'defaults'>,
+): Miss | undefined {
   const { start, duration } = offer.unavailability ?? {}
   if (!start) return undefined
   const startMs = start.nanoseconds / 1e6

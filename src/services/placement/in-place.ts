@@ -7,7 +7,7 @@ import { unfit } from '../model/constraints.ts'
 import { type Instance, isCurrent } from '../model/instance.ts'
 import type { ServiceContext } from '../state/context.ts'
 import { scaledAway } from '../volumes/replicas.ts'
-import { fit, unsupported } from './fit.ts'
+import { fit, maintained, unsupported } from './fit.ts'
 import { Spread } from './spread.ts'
 
 /**
@@ -41,7 +41,9 @@ export function whyNotInPlace(
     it => !containsRanges(free.ports(), [{ begin: it, end: it }]) && !isVacated(s, first, it),
   )
   if (port !== undefined) return `needs the port ${port}, which the agent does not offer`
-  return unfit(app, first) ?? unsupported(app, space.offer)
+  const time = { nowMs: s.now(), defaults: s.settings.defaults }
+  const maintenance = replica === undefined ? maintained(space, time) : undefined
+  return unfit(app, first) ?? unsupported(app, space.offer) ?? maintenance?.message
 }
 
 /** Whether an outdated instance has the port, also one of another app that swaps ports with this. */

@@ -111,10 +111,7 @@ export class Edit {
       version: now,
       versionInfo: {
         lastScalingAt: isScaled ? now : old.versionInfo.lastScalingAt,
-        lastConfigChangeAt:
-          differs === 'restart'
-            ? (this.#runningVersion(next) ?? now)
-            : old!.versionInfo.lastConfigChangeAt,
+        lastConfigChangeAt: this.#configVersion(old, next, differs),
       },
     })
   }
@@ -133,6 +130,15 @@ export class Edit {
     const own = app.versionInfo.lastConfigChangeAt
     const lastConfigChangeAt = this.#runningVersion(app, own) ?? own
     this.#set({ ...app, version: now, versionInfo: { lastScalingAt: now, lastConfigChangeAt } })
+  }
+
+  /** The version that instances need to be up to date with `next`. */
+  #configVersion(old: App | undefined, next: Draft, differs: Difference): Version {
+    if (!old || differs === 'restart') return this.#runningVersion(next) ?? this.context.now
+    const own = old.versionInfo.lastConfigChangeAt
+    // Instances that violated the former constraints may meet these.
+    const isRelaxed = !isDeepStrictEqual(old.constraints, next.constraints)
+    return (isRelaxed ? this.#runningVersion(next, own) : undefined) ?? own
   }
 
   /** Constraints change in place only if the running instances meet the new ones. */

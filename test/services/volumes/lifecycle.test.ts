@@ -320,3 +320,38 @@ t.test('a replica that crashes before its turn in a failing update keeps its ver
   await bed.advance(30_000)
   t.equal(running('fixed').length, 3)
 })
+
+t.test('reverting constraints that never took effect restarts nothing', async t => {
+  const bed = await Databases.start(t)
+  await bed.deploy(database('db'))
+  const running = await bed.running('/shop/db')
+  await bed.deploy(database('db', { constraints: [['hostname', 'IS', 'elsewhere']] }))
+  await bed.deploy(database('db'))
+  t.strictSame(await bed.running('/shop/db'), running)
+  t.strictSame(await bed.json('GET', '/v2/deployments'), [])
+})
+
+t.test('a maintenance window does not turn an update into an outage', async t => {
+  const bed = await Databases.start(t, { agents: 1 })
+  const upgradeStrategy = { minimumHealthCapacity: 0, maximumOverCapacity: 0 }
+  const deploy = (cmd: string) =>
+    bed.deploy(database('db', { cmd }), { id: 'web', cmd, cpus: 0.1, mem: 32, upgradeStrategy })
+  await deploy('old')
+  const { host } = (await bed.volumes())[0]!
+  const window = {
+    machine_ids: [{ hostname: host, ip: host }],
+    unavailability: { start: { nanoseconds: 0 } },
+  }
+  const answer = bed.cluster.request('/maintenance/schedule', { windows: [window] })
+  await bed.advance(10_000)
+  t.equal((await answer).status, 200)
+  // The scheduler learns of the window by its next offer.
+  await bed.change('POST', '/v2/apps', { id: '/other', cmd: 'other', cpus: 0.1, mem: 32 })
+  await deploy('new')
+  const commands = bed.processes.map(({ spec }) => [spec.argv.at(-1), spec.volumes?.length ?? 0])
+  t.strictSame(commands.toSorted(), [
+    ['new', 1],
+    ['old', 0],
+  ])
+  t.match((await bed.app('/shop/web')).waitsFor, /maintenance/)
+})
