@@ -13,7 +13,7 @@ const task = (name: string, host: string, more: Partial<ListedTask> = {}): Liste
   ...more,
 })
 const running = (name: string, host: string, started = NOW - 90): ListedTask =>
-  task(name, host, { state: 'TASK_RUNNING', started })
+  task(name, host, { state: 'TASK_RUNNING', started, ended: NOW })
 const findings = (failed: ListedTask[], others: ListedTask[] = [], activeAgents = 2) =>
   failureFindings({ failed, others, activeAgents, nowSeconds: NOW })
 const blamed = (...all: Parameters<typeof findings>) => findings(...all).map(({ where }) => where)
@@ -45,12 +45,18 @@ t.test('an agent is blamed for tasks that work elsewhere', async t => {
   t.match(findings(TWICE, [running('web', 'b')]), [
     { where: 'a:5051', what: /^2 tasks that work on other agents failed on this agent/ },
   ])
-  t.strictSame(blamed(TWICE, [task('web', 'b', { state: 'TASK_FINISHED', started: NOW })]), [
+  t.strictSame(blamed(TWICE, [task('web', 'b', { state: 'TASK_FINISHED', started: NOW - 50 })]), [
     'a:5051',
   ])
   for (const [failed, others, why] of [
     [TWICE.slice(1), [running('web', 'b')], 'one failure is no pattern'],
     [TWICE, [running('web', 'b', NOW - 1)], 'it has only just started'],
+    [TWICE, [running('web', 'b', NOW - 20)], 'it may be the next version'],
+    [
+      TWICE,
+      [running('web', 'b'), { ...running('web', 'a'), state: 'TASK_KILLED' }],
+      'it has worked here since',
+    ],
     [TWICE, [running('web', 'b', 0)], 'it may be the version before'],
     [TWICE, [{ ...running('web', 'b'), healthy: false }], 'it is unhealthy'],
     [TWICE, [running('web', 'b'), running('web', 'a')], 'it works here too'],
@@ -58,6 +64,17 @@ t.test('an agent is blamed for tasks that work elsewhere', async t => {
   ] as const) {
     t.strictSame(blamed([...failed], [...others]), ['web'], why)
   }
+})
+
+t.test('only tasks of the same definition are compared', async t => {
+  const blamedIf = (since: number, started: number) =>
+    failureFindings({
+      ...{ failed: TWICE, others: [running('web', 'b', started)], activeAgents: 2 },
+      ...{ nowSeconds: NOW, inForceSince: new Map([['web', since]]) },
+    }).map(({ where }) => where)
+  t.strictSame(blamedIf(NOW - 95, NOW - 90), ['web'], 'rolled back since')
+  t.strictSame(blamedIf(NOW - 110, NOW - 120), ['web'], 'the previous definition works')
+  t.strictSame(blamedIf(NOW - 500, NOW - 400), ['a:5051'])
 })
 
 t.test('an agent is blamed if several owners fail only there, and nothing works', async t => {

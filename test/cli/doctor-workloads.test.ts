@@ -16,6 +16,10 @@ const WEB: Service = {
 const failure = (agoMs: number) => ({
   lastTaskFailure: { message: 'exited', timestamp: new Date(NOW_MS - agoMs).toISOString() },
 })
+const VOLUME = {
+  ...{ id: 'db#1', name: '/db', agentId: 'S0', host: 'a' },
+  ...{ state: 'available', appId: '/db', replica: 0 },
+}
 const status = (state: string) => ({ status: { state } })
 
 t.test('services, with a status and without', async t => {
@@ -41,11 +45,23 @@ t.test('services, with a status and without', async t => {
 })
 
 t.test('an unused volume is information', async t => {
-  const volume = { name: '/db', state: 'available', appId: '/db', replica: 0 }
+  const volume = VOLUME
   t.equal(volumeFinding(volume), undefined)
   t.equal(volumeFinding({ ...volume, appId: null, state: 'destroying' }), undefined)
   for (const more of [{ appId: null }, { replica: null }]) {
-    t.match(volumeFinding({ ...volume, ...more }), { level: 'note', todo: /^Nothing needs/ })
+    t.match(volumeFinding({ ...volume, ...more }), {
+      level: 'note',
+      where: 'volume /db on a',
+      todo: /^Nothing needs.*destroy 'db#1'$/,
+    })
+  }
+})
+
+t.test('a volume that its agent cannot destroy is a problem', async t => {
+  const volume = { ...VOLUME, state: 'destroying' }
+  t.equal(volumeFinding(volume, [{ id: 'S0', state: 'active' }]), undefined)
+  for (const agents of [[], [{ id: 'S0', state: 'gone' }]] as const) {
+    t.match(volumeFinding(volume, agents), { level: 'wrong', todo: /destroy 'db#1' --force$/ })
   }
 })
 
@@ -74,6 +90,11 @@ t.test('a service whose replacements crash too is a problem until it is stable',
   )
   const lastConfigChangeAt = new Date(NOW_MS - 15_000).toISOString()
   t.equal(found(twice(20), { versionInfo: { lastConfigChangeAt } }), undefined, 'fixed since')
+  const waiting = { ...status('waiting'), waitsFor: 'its volume' }
+  t.match(found(twice(20), waiting), { what: /^it is waiting .*: its volume; 2 recent crashes/ })
+  const versionInfo = { lastConfigChangeAt: '1970', lastScalingAt: lastConfigChangeAt }
+  t.equal(found(twice(20), { versionInfo }), undefined, 'rolled back since')
+  t.match(found(twice(20), { ...waiting, versionInfo }), { what: /: its volume$/ })
 })
 
 t.test('a job that misses runs in a row is a problem', async t => {

@@ -75,6 +75,10 @@ t.test('versions, disks and rights', async t => {
     whats(rightsFindings(where, { address: where, flags }))
   t.match(rights({ launcher: 'posix' }), [/no control groups/])
   t.match(rights({ launcher: 'linux', isolation: 'posix/mem' }), [/more memory/])
+  const flags = { isolation: 'posix/cpu,posix/mem,disk/du' }
+  t.match(rightsFindings(where, { address: where, flags }), [
+    { todo: /^Add .* --isolation=disk\/du,cgroups\/cpu,cgroups\/mem$/ },
+  ])
   t.same(rights({ launcher: 'linux', isolation: 'cgroups/cpu,cgroups/mem' }), [])
 })
 

@@ -131,8 +131,11 @@ t.test('schedulers are asked about their services and jobs', async t => {
   const doctor = (...argv: string[]) => master.outcome(doctorCommand, ...argv)
   register(`http://${address}`)
   t.match(await doctor(), { status: 0, out: /^All is well/ })
-  workloads['/v2/volumes'] = { volumes: [{ name: '/old', state: 'available', appId: null }] }
-  t.match(await doctor(), { status: 0, out: /^note: volume \/old: .*\nAll is well/ })
+  const volume = { id: 'old#1', name: '/old', agentId: 'lost', host: 'host-9', appId: null }
+  workloads['/v2/volumes'] = { volumes: [{ ...volume, state: 'destroying' }] }
+  t.match(await doctor(), { status: 1, out: /^volume \/old on host-9: .*'old#1' --force\n/ })
+  workloads['/v2/volumes'] = { volumes: [{ ...volume, state: 'available' }] }
+  t.match(await doctor(), { status: 0, out: /^note: volume \/old on host-9: .*\nAll is well/ })
   workloads['/v2/apps'] = { apps: [{ id: '/web', instances: 1, status: { state: 'failing' } }] }
   workloads['/v1/scheduler/jobs/summary'] = { jobs: [{ ...job, status: 'failure' }] }
   const both = /^service \/web: it is failing .*\njob dump: its last run failed/

@@ -14,13 +14,13 @@ import { leaderAddress } from '../client/leader.ts'
 import { listed } from '../client/listed.ts'
 import { locate } from '../client/locate.ts'
 import { clockFindings } from './clocks.ts'
-import { failureFindings } from './failures.ts'
+import { failureFindings, type RecentTasks } from './failures.ts'
 import { type Finding, note, wrong } from './finding.ts'
 import { isHere, ownDiskFindings, serviceFindings } from './local.ts'
 import { get, look, type Seen, valueOf } from './look.ts'
 import { givenOut, masterFindings, type SeenMaster } from './masters.ts'
 import { agentFinding, frameworkFinding, overviewFindings } from './members.ts'
-import { schedulerFindings, type Targets } from './schedulers.ts'
+import { askSchedulers, type ClusterView, type Targets } from './schedulers.ts'
 import { diskFindings, isLoopback, rightsFindings, versionFindings } from './servers.ts'
 
 export interface Examined {
@@ -44,11 +44,14 @@ export async function examine(given: Targets): Promise<Examined> {
   const cluster = master && (await askLeader(master))
   const agents = leader && cluster ? await askAgents(cluster.pids, givenOut(leader)) : []
   const own = { own: VERSION, hasAgents: (cluster?.pids.size ?? 0) > 0 }
+  const schedulers = await askSchedulers(given, cluster?.view)
+  const inForceSince = new Map(schedulers.flatMap(report => report.inForceSince ?? []))
   const findings = [
     ...masterFindings(masters, own),
     ...masters.flatMap(seen => (isHere(seen.address) ? ownDiskFindings(seen.address, seen) : [])),
     ...(cluster?.findings ?? []),
-    ...(await schedulerFindings(given, cluster?.frameworks ?? [], cluster?.frameworks && master)),
+    ...(cluster?.recent ? failureFindings({ ...cluster.recent, inForceSince }) : []),
+    ...schedulers.flatMap(report => report.findings),
     ...agents.flatMap(aboutAgent),
     ...clockFindings([
       ...masters,
@@ -98,7 +101,8 @@ interface Cluster {
   readonly findings: readonly Finding[]
   /** Addresses of the active agents, keyed by `hostname:port`. */
   readonly pids: ReadonlyMap<string, string>
-  readonly frameworks?: readonly ListedFramework[] | undefined
+  readonly view?: ClusterView | undefined
+  readonly recent?: RecentTasks | undefined
 }
 
 const Agents = v.object({
@@ -127,7 +131,6 @@ async function askLeader(leader: Server): Promise<Cluster> {
       ...overviewFindings(overview, leader.address),
       ...(agents ?? []).flatMap(agent => agentFinding(agent, now, agents) ?? []),
       ...(frameworks ?? []).flatMap(framework => frameworkFinding(framework, frameworks) ?? []),
-      ...(await askFailures(leader, overview)),
       ...down.map(({ hostname, ip }) => {
         const host = hostname ?? ip ?? ''
         return note(
@@ -141,7 +144,8 @@ async function askLeader(leader: Server): Promise<Cluster> {
       const parsed = parsePid(pid)
       return active && parsed ? [[`${hostname}:${port}`, addressOf(parsed)] as const] : []
     })
-    return { findings, pids: new Map(pids), frameworks }
+    const view = frameworks && { master: leader, frameworks, agents }
+    return { findings, pids: new Map(pids), view, recent: await recentTasks(leader, overview) }
   } catch (error) {
     if (!(error instanceof UserError)) throw error
     if (error.code === 'unauthenticated' && leader.authorization !== undefined) {
@@ -158,9 +162,9 @@ async function askLeader(leader: Server): Promise<Cluster> {
   }
 }
 
-async function askFailures(leader: Server, overview: Overview): Promise<readonly Finding[]> {
+async function recentTasks(leader: Server, overview: Overview): Promise<RecentTasks | undefined> {
   const { count } = overview.failed
-  if (count === 0) return []
+  if (count === 0) return undefined
   const tasks = async (query: string, limit: number) =>
     (await readFromMaster(leader, `/list/tasks?${query}&limit=${limit}`, TaskPage)).rows
   const [failed, others] = await Promise.all([
@@ -168,10 +172,10 @@ async function askFailures(leader: Server, overview: Overview): Promise<readonly
       'state=failed,error,lost,dropped,gone,gone_by_operator&sort=-ended',
       Math.min(count, MAX_TASKS),
     ),
-    tasks('state=running,finished&sort=-started', MAX_TASKS),
+    tasks('state=running,finished,killed&sort=-started', MAX_TASKS),
   ])
   const activeAgents = overview.agents['active'] ?? 0
-  return failureFindings({ failed, others, activeAgents, nowSeconds: Date.now() / 1000 })
+  return { failed, others, activeAgents, nowSeconds: Date.now() / 1000 }
 }
 
 interface SeenAgent {

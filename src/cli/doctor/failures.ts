@@ -13,22 +13,27 @@ import { schedulerKind } from './members.ts'
 
 /** A task that has run for this long works. A crashing task is running, too, for a moment. */
 const MIN_RUNNING_SECONDS = 10
-/** Tasks that started longer than this before a failure may be of another version. */
+/** Tasks that started longer than this before or after the failures may be of another version. */
 const SAME_ROLLOUT_SECONDS = 60
 const RECENTLY = `within ${spanText(RECENT_SECONDS * 1000)}`
 
 export interface RecentTasks {
   /** Tasks that failed or were lost, the latest first. */
   readonly failed: readonly ListedTask[]
-  /** Tasks that are running or have finished. */
+  /** Tasks that are running, have finished or were killed. */
   readonly others: readonly ListedTask[]
   readonly activeAgents: number
   readonly nowSeconds: number
+  /** By the name of a service's tasks: since when its definition is in force, in seconds. */
+  readonly inForceSince?: ReadonlyMap<string, number>
 }
 
 export function failureFindings(recent: RecentTasks): readonly Finding[] {
-  // A lost task says nothing about launches on its agent.
-  const crashed = recent.failed.filter(({ state }) => state === 'TASK_FAILED')
+  // A lost task says nothing about launches on its agent. A replaced definition may have been
+  // broken, whatever its successor does.
+  const crashed = recent.failed.filter(
+    task => task.state === 'TASK_FAILED' && startOf(task) >= (definedAt(task, recent) ?? 0),
+  )
   const blamed = groups(crashed, task => task.slave_id).flatMap(
     tasks => blameAgent(tasks, crashed, recent) ?? [],
   )
@@ -41,19 +46,26 @@ export function failureFindings(recent: RecentTasks): readonly Finding[] {
 function blameAgent(
   here: readonly ListedTask[],
   crashed: readonly ListedTask[],
-  { others, activeAgents, nowSeconds }: RecentTasks,
+  recent: RecentTasks,
 ): { readonly tasks: readonly ListedTask[]; readonly finding: Finding } | undefined {
+  const { others, activeAgents, nowSeconds } = recent
   const isHere = ({ slave_id }: ListedTask): boolean => slave_id === here[0]!.slave_id
   const sinceSeconds = (here.at(-1)!.ended ?? nowSeconds) - SAME_ROLLOUT_SECONDS
+  const untilSeconds = (here[0]!.ended ?? nowSeconds) + SAME_ROLLOUT_SECONDS
   const working = others.filter(
-    ({ state, healthy, started = 0 }) =>
-      started >= sinceSeconds &&
-      healthy !== false &&
-      (state === 'TASK_FINISHED' || nowSeconds - started >= MIN_RUNNING_SECONDS),
+    ({ state, healthy, ended = nowSeconds, started = ended }) =>
+      healthy !== false && (state === 'TASK_FINISHED' || ended - started >= MIN_RUNNING_SECONDS),
   )
+  const isComparable = (task: ListedTask): boolean => {
+    const from = definedAt(task, recent)
+    const started = startOf(task)
+    return from ? started >= from : started >= sinceSeconds && started <= untilSeconds
+  }
   const failElsewhere = new Set(crashed.filter(task => !isHere(task)).map(programOf))
-  const workHere = new Set(working.filter(isHere).map(programOf))
-  const work = new Set(working.map(programOf))
+  const workHere = new Set(
+    working.filter(task => isHere(task) && startOf(task) >= sinceSeconds).map(programOf),
+  )
+  const work = new Set(working.filter(task => !isHere(task) && isComparable(task)).map(programOf))
   const onlyHere = here.filter(task => !failElsewhere.has(programOf(task)))
   const workElsewhere = onlyHere.filter(
     task => work.has(programOf(task)) && !workHere.has(programOf(task)),
@@ -82,6 +94,11 @@ function ownerFinding(tasks: readonly ListedTask[]): Finding {
       : 'Its framework should start it again elsewhere.'
   return note(where, what, todo)
 }
+
+const startOf = ({ started, ended }: ListedTask): number => started ?? ended ?? 0
+
+const definedAt = (task: ListedTask, { inForceSince }: RecentTasks): number | undefined =>
+  schedulerKind(task.framework) === 'marathon' ? inForceSince?.get(task.name) : undefined
 
 const reasonOf = ({ message, state }: ListedTask): string => whyEnded({ message, reason: state })
 

@@ -2,7 +2,8 @@
 
 import * as v from 'valibot'
 import { UserError } from '../../base/errors.ts'
-import type { ListedFramework } from '../../messages/list.ts'
+import type { ListedAgent, ListedFramework } from '../../messages/list.ts'
+import { serviceName } from '../../services/model/ids.ts'
 import { type Masters, type Server, serverAt } from '../client/caller.ts'
 import { answerOf, readFrom, understood } from '../client/http-answer.ts'
 import { schedulerAddress } from '../client/scheduler-address.ts'
@@ -11,46 +12,67 @@ import { runsOf } from '../services/runs.ts'
 import { recentFailureAgeMs } from '../services/status.ts'
 import { type Finding, wrong } from './finding.ts'
 import { SCHEDULERS, type SchedulerKind, schedulerKind } from './members.ts'
-import { appFinding, jobFinding, Service, Volume, volumeFinding } from './workloads.ts'
+import {
+  appFinding,
+  inForceSinceSeconds,
+  jobFinding,
+  Service,
+  Volume,
+  volumeFinding,
+} from './workloads.ts'
 
 /** The flags `--marathon` and `--chronos`, beside those of the masters. */
 export type Targets = Masters & { readonly [K in SchedulerKind]?: string | undefined }
+
+/** What the leading master knows. */
+export interface ClusterView {
+  readonly master: Server
+  readonly frameworks: readonly ListedFramework[]
+  readonly agents: readonly ListedAgent[] | undefined
+}
+
+export interface SchedulerReport {
+  readonly findings: readonly Finding[]
+  /** For each service: the name of its tasks, and since when its definition is in force. */
+  readonly inForceSince?: readonly (readonly [string, number])[]
+}
 
 const NOT_FOUND = 404
 const UNEXPECTED = 'not what mesos-marathon does'
 
 /** Asks the scheduler that a flag names, or else all that are connected to the master. */
-export async function schedulerFindings(
+export async function askSchedulers(
   given: Targets,
-  frameworks: readonly ListedFramework[],
-  master?: Server,
-): Promise<readonly Finding[]> {
+  cluster?: ClusterView,
+): Promise<readonly SchedulerReport[]> {
   const asked = (['marathon', 'chronos'] as const).flatMap(kind => {
     const address = given[kind]
     if (address !== undefined) {
-      return [serverAt(schedulerAddress(address)!, given).then(server => ask(kind, server, master))]
+      return [
+        serverAt(schedulerAddress(address)!, given).then(server => ask(kind, server, cluster)),
+      ]
     }
-    return frameworks
+    return (cluster?.frameworks ?? [])
       .filter(({ name, state }) => state === 'active' && schedulerKind(name) === kind)
       .map(async ({ name, webui_url: url }) => {
         const advertised = schedulerAddress(url)
         // Any framework can register under this name, so it gets no credentials.
-        if (advertised !== undefined) return ask(kind, { address: advertised }, master)
+        if (advertised !== undefined) return ask(kind, { address: advertised }, cluster)
         const what = `its ${SCHEDULERS[kind]} could not be checked: it advertises no HTTP address`
-        return [wrong(name, what, `Give its address with '--${kind}=HOST:PORT'.`)]
+        return { findings: [wrong(name, what, `Give its address with '--${kind}=HOST:PORT'.`)] }
       })
   })
-  return (await Promise.all(asked)).flat()
+  return Promise.all(asked)
 }
 
 async function ask(
   kind: SchedulerKind,
   server: Server,
-  master?: Server,
-): Promise<readonly Finding[]> {
+  cluster?: ClusterView,
+): Promise<SchedulerReport> {
   try {
-    if (kind === 'marathon') return await askServices(server, master)
-    return (await jobsAt(server)).flatMap(job => jobFinding(job) ?? [])
+    if (kind === 'marathon') return await askServices(server, cluster)
+    return { findings: (await jobsAt(server)).flatMap(job => jobFinding(job) ?? []) }
   } catch (error) {
     if (!(error instanceof UserError)) throw error
     const what = `its ${SCHEDULERS[kind]} could not be checked: ${error.message.replace(/\.$/, '')}`
@@ -58,11 +80,12 @@ async function ask(
       error.code === 'unauthenticated'
         ? `Give valid credentials, and '--${kind}=${server.address}': they are sent only to an address that you name.`
         : `Check its log, and that its port can be reached; '--${kind}=HOST:PORT' names another address.`
-    return [wrong(`mesos-${kind}`, what, todo)]
+    return { findings: [wrong(`mesos-${kind}`, what, todo)] }
   }
 }
 
-async function askServices(server: Server, master?: Server): Promise<readonly Finding[]> {
+async function askServices(server: Server, cluster?: ClusterView): Promise<SchedulerReport> {
+  const { master, agents } = cluster ?? {}
   const path = '/v2/apps?embed=apps.status&embed=apps.counts&embed=apps.lastTaskFailure'
   const [{ apps }, answer] = await Promise.all([
     readFrom(server, path, v.object({ apps: v.array(Service) }), { what: UNEXPECTED }),
@@ -79,5 +102,8 @@ async function askServices(server: Server, master?: Server): Promise<readonly Fi
     const finding = appFinding(app, Date.now(), isSuspect ? await runsOf(master, app.id) : [])
     if (finding) findings.push(finding)
   }
-  return [...findings, ...volumes.flatMap(volume => volumeFinding(volume) ?? [])]
+  return {
+    findings: [...findings, ...volumes.flatMap(volume => volumeFinding(volume, agents) ?? [])],
+    inForceSince: apps.map(app => [serviceName(app.id), inForceSinceSeconds(app)]),
+  }
 }

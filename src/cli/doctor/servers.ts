@@ -59,5 +59,10 @@ export function rightsFindings(where: string, { flags }: Seen): readonly Finding
   }
   if (isolation === undefined || /cgroups\/(mem|all)/.test(isolation)) return []
   const what = 'tasks may use more memory than they asked for'
-  return [note(where, what, 'Start the agent with --isolation=cgroups/cpu,cgroups/mem.')]
+  const present = isolation.split(',').filter(Boolean)
+  const missing = ['cgroups/cpu', 'cgroups/mem'].filter(name => !present.includes(name))
+  // The cgroups isolators replace the posix ones, which only measure.
+  const all = [...present.filter(name => !/^posix\/(cpu|mem)$/.test(name)), ...missing]
+  const todo = `Add ${missing.join(' and ')} to its present isolators, and restart it: --isolation=${all.join(',')}`
+  return [note(where, what, todo)]
 }

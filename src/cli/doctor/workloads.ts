@@ -2,7 +2,7 @@
 
 import * as v from 'valibot'
 import { seconds } from '../../base/duration.ts'
-import { RECENT_SECONDS } from '../../messages/list.ts'
+import { type ListedAgent, RECENT_SECONDS } from '../../messages/list.ts'
 import type { Job } from '../jobs/api.ts'
 import { quote } from '../servers/work-dir.ts'
 import { hasFailed, type Run } from '../services/runs.ts'
@@ -25,10 +25,21 @@ export const Service = v.object({
   deployments: v.optional(v.array(v.unknown()), []),
   waitsFor: v.optional(v.string(), ''),
   lastTaskFailure: v.optional(v.object({ message: v.optional(v.string()), timestamp: v.string() })),
-  versionInfo: v.optional(v.object({ lastConfigChangeAt: v.string() })),
+  versionInfo: v.optional(
+    v.object({ lastConfigChangeAt: v.string(), lastScalingAt: v.optional(v.string()) }),
+  ),
   status: v.optional(v.object({ state: v.string() })),
 })
 export type Service = v.InferOutput<typeof Service>
+
+/**
+ * The time from which all new tasks have the wanted definition. A rollback restores the old
+ * `lastConfigChangeAt`, and shows only in `lastScalingAt`.
+ */
+export function inForceSinceSeconds({ versionInfo }: Service): number {
+  const { lastConfigChangeAt = '1970', lastScalingAt = '1970' } = versionInfo ?? {}
+  return Math.max(Date.parse(lastConfigChangeAt), Date.parse(lastScalingAt)) / 1000
+}
 
 /** `runs`: the service's tasks that the master remembers. */
 export function appFinding(
@@ -46,11 +57,14 @@ export function appFinding(
   const inspect = `Show the details: mesos service inspect ${quote(id)}`
   const problem = (what: string, why: string, todo: string): Finding =>
     wrong(`service ${id}`, `${what} (${count})${why && `: ${why.replace(/\.$/, '')}`}`, todo)
-  if (state === 'failing') return problem('it is failing', whyEnded(failure ?? {}), logs)
+  const waitsAnd = (past: string): string =>
+    [waitsFor.replace(/\.$/, ''), past].filter(Boolean).join('; ')
+  if (state === 'failing') return problem('it is failing', waitsAnd(whyEnded(failure ?? {})), logs)
   const crashes = repeatedCrashes(app, runs, nowMs / 1000)
   if (crashes > 0) {
-    const why = `${crashes} recent crashes, the last for: ${whyEnded(failure ?? {})}`
-    return problem('it crashes repeatedly', why, logs)
+    const why = waitsAnd(`${crashes} recent crashes, the last for: ${whyEnded(failure ?? {})}`)
+    const isWaiting = state === 'waiting' && waitsFor !== ''
+    return problem(isWaiting ? 'it is waiting' : 'it crashes repeatedly', why, logs)
   }
   if (state === 'waiting') return problem('it is waiting', waitsFor, inspect)
   if (available === 0 && instances > 0) return problem('it is down', waitsFor, inspect)
@@ -66,7 +80,7 @@ export function appFinding(
  * 0 once the service has been stable for twice as long as those replacements ran.
  */
 function repeatedCrashes(app: Service, runs: readonly Run[], nowSeconds: number): number {
-  const changed = Date.parse(app.versionInfo?.lastConfigChangeAt ?? '1970') / 1000
+  const changed = inForceSinceSeconds(app)
   const crashes = runs
     .filter(hasFailed)
     .map(({ ended = 0, started = ended }) => ({ started, ended }))
@@ -84,25 +98,44 @@ function repeatedCrashes(app: Service, runs: readonly Run[], nowSeconds: number)
 function inferState(app: Service, nowMs: number): string {
   if (app.instances === 0) return 'stopped'
   const failedAtMs = Date.parse(app.lastTaskFailure?.timestamp ?? '')
-  if (nowMs - failedAtMs < FAILING_WINDOW_MS) return 'failing'
+  const isCurrent = failedAtMs / 1000 >= inForceSinceSeconds(app)
+  if (isCurrent && nowMs - failedAtMs < FAILING_WINDOW_MS) return 'failing'
   if (app.waitsFor !== '') return 'waiting'
   return app.deployments.length > 0 ? 'deploying' : 'running'
 }
 
 export const Volume = v.object({
+  id: v.string(),
   name: v.string(),
+  agentId: v.string(),
+  host: v.string(),
   state: v.string(),
   replica: v.nullish(v.number()),
   appId: v.nullish(v.string()),
 })
 
-export function volumeFinding(volume: v.InferOutput<typeof Volume>): Finding | undefined {
-  const { name, state, replica, appId } = volume
+/** `agents`: undefined if the master could not be asked. */
+export function volumeFinding(
+  { id, name, agentId, host, state, replica, appId }: v.InferOutput<typeof Volume>,
+  agents?: readonly Pick<ListedAgent, 'id' | 'state'>[],
+): Finding | undefined {
+  const where = `volume ${name} on ${host}`
+  // Several volumes can have one name, so only the id is unambiguous.
+  const destroy = `mesos volume destroy ${quote(id)}`
+  if (state === 'destroying' && agents) {
+    const agentState = agents.find(agent => agent.id === agentId)?.state ?? 'gone'
+    if (agentState === 'active') return undefined
+    return wrong(
+      where,
+      `it cannot be destroyed while its agent is ${agentState}`,
+      `Put the agent back in service. If it never returns, forget the volume (the data may stay on that machine): ${destroy} --force`,
+    )
+  }
   if (state !== 'available' || (appId && typeof replica === 'number')) return undefined
   return note(
-    `volume ${name}`,
+    where,
     'no service uses it, and its data is kept',
-    "Nothing needs to be done; 'mesos volume list' shows it.",
+    `Nothing needs to be done. To delete its data: ${destroy}`,
   )
 }
 
