@@ -64,7 +64,7 @@ export const restartCommand: Command<typeof restartFlags> = {
     const { id } = await serviceMeant(server, said)
     const path = `/v2/apps${id}/restart${given.rebalance ? '?rebalance=true' : ''}`
     const begun = await change(server, forced(path, given), { call: {} })
-    return follow(server, begun, [id], given)
+    return follow(server, { ...begun, isRestart: true }, [id], given)
   },
 }
 

@@ -13,7 +13,16 @@ import { clean } from '../shell/table.ts'
 import { type App, change, type Deployment, locked } from './api.ts'
 import { type ComposeFile, composeFile, located, notesText, overrideText } from './compose-file.ts'
 import { definitionAt, versionsOf } from './history.ts'
-import { appsOf, keepsDefinitions, type Plan, planJson, planOf, planText, summary } from './plan.ts'
+import {
+  appsOf,
+  isGlobal,
+  keepsDefinitions,
+  type Plan,
+  planJson,
+  planOf,
+  planText,
+  summary,
+} from './plan.ts'
 import { follow, forced, waitFlags } from './progress.ts'
 import { hasFailures, isReady, stateText, statusOf } from './status.ts'
 
@@ -144,7 +153,12 @@ async function verify(
 ): Promise<number> {
   const pending = apps.filter(app => !isReady(app))
   if (pending.length === 0) {
-    show(given.json, { group, steps: [] }, () => `${group} is as ${path} says.\n`)
+    const stopped = apps.filter(app => app.instances === 0 && !isGlobal(app)).map(({ id }) => id)
+    const lines = stopped.map(
+      id => `${id} is scaled to 0. To start it: mesos service scale ${id} 1\n`,
+    )
+    const result = { group, steps: [], ...(stopped.length > 0 && { stopped }) }
+    show(given.json, result, () => `${group} is as ${path} says.\n${lines.join('')}`)
     return 0
   }
   const states = pending.map(app => `${app.id}: ${stateText(app)}`)

@@ -33,6 +33,9 @@ export interface Step {
 /** One volume name in a plan. Sizes are in MiB. */
 export interface VolumeStep {
   readonly name: string
+  /** Only in a step for a single volume, as is `replica`, which is null for an unused one. */
+  readonly id?: string
+  readonly replica?: number | null
   readonly action: 'create' | 'use' | 'resize' | 'keep' | 'destroy'
   readonly size: number
   readonly sizeBefore?: number | undefined
@@ -254,7 +257,9 @@ function stopsFirst(app: App): boolean {
   return Math.ceil(count * (upgradeStrategy?.minimumHealthCapacity ?? 1) - 1e-9) < count
 }
 
-function volumeLine({ name, action, size, sizeBefore, app, host }: VolumeStep): string {
+function volumeLine(step: VolumeStep): string {
+  const { name, id, replica, action, size, sizeBefore, app, host } = step
+  const use = replica === null ? 'unused' : `replica ${replica}`
   const isResized = sizeBefore !== undefined && sizeBefore !== size
   const resized = `resized from ${sizeBefore} MiB to ${size} MiB`
   switch (action) {
@@ -267,7 +272,7 @@ function volumeLine({ name, action, size, sizeBefore, app, host }: VolumeStep): 
     case 'keep':
       return `= volume ${name}: is kept with its data, unused. To delete it: mesos volume destroy ${name}`
     case 'destroy':
-      return `- volume ${name}: is DELETED with all its data${host ? ` (${size} MiB on ${host})` : ''}`
+      return `- volume ${name}: is DELETED with all its data${host ? ` (${size} MiB on ${host}, ${use}, id ${id})` : ''}`
   }
 }
 

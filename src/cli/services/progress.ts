@@ -6,6 +6,7 @@ import type { Server } from '../client/caller.ts'
 import { marathonOf } from '../client/scheduler.ts'
 import { show } from '../shell/output.ts'
 import { clean } from '../shell/table.ts'
+import { adviceFor, isChangedBy } from './advice.ts'
 import { type App, appsAt, type Begun, deploymentsAt } from './api.ts'
 import { following } from './following.ts'
 import { lastOutput } from './last-output.ts'
@@ -77,7 +78,10 @@ function printErrors(lines: readonly string[]): void {
 }
 
 /** A change to follow. It has no deployment if only instances are missing. */
-type Followed = Omit<Begun, 'deploymentId'> & { readonly deploymentId: string | undefined }
+type Followed = Omit<Begun, 'deploymentId'> & {
+  readonly deploymentId: string | undefined
+  readonly isRestart?: boolean
+}
 
 /** Resolves to the exit status: 0 only if all services `ids` were seen to run their definitions. */
 export async function follow(
@@ -132,10 +136,13 @@ function progressLines({ deployment, apps }: Observation, version: string): read
   ]
 }
 
-const hasFailed = (app: App, version: string): boolean =>
-  hasFailedSince(app, hasFailures(app) ? '' : version)
+/** A failure that the service has recovered from counts only if it explains a rollback. */
+function hasFailed(app: App, version: string): boolean {
+  if (hasFailures(app)) return app.lastTaskFailure !== undefined
+  return (!app.status || app.version > version) && hasFailedSince(app, version)
+}
 
-/** A sentence about the last failure, after a space. Empty if it predates the change. */
+/** A sentence about the last failure, after a space. Empty if it no longer matters. */
 function failureText(app: App, version: string): string {
   const last = app.lastTaskFailure
   if (!last || !hasFailed(app, version)) return ''
@@ -155,14 +162,14 @@ function problemOf(id: string, app: App | undefined, version: string): string | 
   const { state, upToDate, outdated } = statusOf(app)
   const old = outdated > 0 ? `, and ${outdated} of an older one` : ''
   const counts = `has ${upToDate} of ${app.instances} instances of the wanted version${old}`
-  const detail = reason || (app.waitsFor && ` It waits for: ${app.waitsFor}`)
-  return `${id} ${state === 'failing' ? 'is failing: it ' : ''}${counts}.${detail}`
+  const waits = app.waitsFor && ` It waits for: ${app.waitsFor}${reason && '.'}`
+  return `${id} ${state === 'failing' ? 'is failing: it ' : ''}${counts}.${waits}${reason}`
 }
 
 async function conclude(
   verdict: Verdict,
   seen: Observation | undefined,
-  { deploymentId: id, version }: Followed,
+  { deploymentId: id, version, isRestart = false }: Followed,
   ids: readonly string[],
   given: Waiting,
 ): Promise<number> {
@@ -183,6 +190,7 @@ async function conclude(
   const failed = apps.filter(app => hasFailed(app, version))
   const output = (await Promise.all(failed.map(app => lastOutput(given, app)))).flat()
   const logs = failed[0] && `'mesos service logs ${failed[0].id}' shows more output`
+  const advice = adviceFor(apps, app => id !== undefined && !isRestart && isChangedBy(app, version))
   if (!given.json) printErrors([...failures, ...output])
   const goesOn =
     seen && !seen.deployment ? 'The scheduler keeps trying' : `Deployment ${id} goes on`
@@ -193,9 +201,12 @@ async function conclude(
         ? `Not all instances run yet. ${goesOn}.`
         : `Deployment ${id} has not ended yet. It goes on.`
     throw new UserError('timeout', verdict === 'stalled' ? stalled : late, {
-      hint: logs
-        ? `${logs}. ${wayBack(ids)}`
-        : "'mesos service list' shows what services wait for. '--timeout=1hrs' waits longer.",
+      hint: [
+        ...advice,
+        logs
+          ? `${logs}.`
+          : "'mesos service list' shows what services wait for. '--timeout=1hrs' waits longer.",
+      ].join(' '),
     })
   }
   const wasRolledBack = apps.some(app => isRolledBack(app, version))
@@ -213,14 +224,8 @@ async function conclude(
   if (given.json || verdict === 'replaced') return 1
   const ending =
     verdict === 'failing'
-      ? `Failed. ${goesOn}. ${wayBack(ids)}`
+      ? [`Failed. ${goesOn}.`, ...advice].join(' ')
       : `The deployment ${logs ? 'failed, and ' : ''}was rolled back.`
   printErrors([ending, ...(logs ? [`${logs}.`] : [])])
   return 1
-}
-
-function wayBack([first = '']: readonly string[]): string {
-  const group = first.slice(1, first.lastIndexOf('/'))
-  const command = group === '' ? `service rollback ${first}` : `rollback ${group}`
-  return `Deploy a fix, or go back with 'mesos ${command}'.`
 }

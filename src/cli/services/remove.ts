@@ -3,8 +3,9 @@
 import * as v from 'valibot'
 import { UserError } from '../../base/errors.ts'
 import { defineFlags, type FlagValues, flag } from '../../base/flags.ts'
-import type { Server } from '../client/caller.ts'
-import { answerOf } from '../client/http-answer.ts'
+import { Holdings } from '../../messages/holding.ts'
+import { leaderOf, type Masters, type Server } from '../client/caller.ts'
+import { answerOf, readFromMaster } from '../client/http-answer.ts'
 import { marathonOf, servicesFlags } from '../client/scheduler.ts'
 import { isSure, yesFlag } from '../shell/confirm.ts'
 import type { Command } from '../shell/main.ts'
@@ -117,7 +118,9 @@ export const removeCommand: Command<typeof flags> = {
 const Volume = v.object({
   id: v.string(),
   name: v.string(),
+  replica: v.nullable(v.number()),
   size: v.number(),
+  agentId: v.string(),
   host: v.string(),
   state: v.string(),
   appId: v.nullable(v.string()),
@@ -157,7 +160,14 @@ function volumeSteps(
   const byName = new Map(kept.map(({ name, size }) => [name, size]))
   return [
     ...destroyed.map(
-      ({ name, size, host }): VolumeStep => ({ name, action: 'destroy', size, host }),
+      ({ name, id, replica, size, host }): VolumeStep => ({
+        name,
+        id,
+        replica,
+        action: 'destroy',
+        size,
+        host,
+      }),
     ),
     ...[...byName].map(([name, size]): VolumeStep => ({ name, action: 'keep', size })),
   ]
@@ -214,10 +224,21 @@ async function removed(
   const poller = pollerFor(server, deploymentId, given)
   const endMs = Date.now() + (given.timeout ?? Number.POSITIVE_INFINITY)
   let progress = { state: '', atMs: Date.now() }
+  const findAway = awayFinder(given)
   for (;;) {
     const left = await poller.ask(async leader => {
-      const running = await stillRunning(leader, deploymentId, ids)
-      return running.length > 0 ? running : destroy(leader, volumes)
+      const { lines, isUnreachable } = await stillRunning(leader, deploymentId, ids)
+      if (lines.length > 0 && !isUnreachable) return lines
+      const existing = await destroy(leader, volumes)
+      if (existing instanceof UserError) return existing
+      const away = await findAway(existing)
+      if (away.length > 0 && away.length === existing.length) return notDeleted(away, lines)
+      const deleting = existing.filter(volume => !away.includes(volume))
+      return [
+        ...lines,
+        ...deleting.map(({ name, host }) => `volume ${name}: being deleted on ${host}`),
+        ...away.map(awayLine),
+      ]
     })
     if (left instanceof UserError) throw left
     if (left?.length === 0) return
@@ -237,6 +258,38 @@ async function removed(
   }
 }
 
+const Agents = v.object({ slaves: v.array(v.object({ id: v.string(), active: v.boolean() })) })
+
+/** Finds the volumes that no active agent has. If no master answers, it finds none. */
+function awayFinder(masters: Masters): (volumes: readonly Volume[]) => Promise<readonly Volume[]> {
+  let leader: Promise<Server> | undefined
+  return async volumes => {
+    if (volumes.length === 0) return []
+    try {
+      const master = await (leader ??= leaderOf(masters))
+      const { slaves } = await readFromMaster(master, '/slaves', Agents)
+      const { holdings } = await readFromMaster(master, '/holdings', Holdings)
+      const active = new Set(slaves.filter(agent => agent.active).map(({ id }) => id))
+      // An agent may have returned with its volumes under a new id.
+      const held = new Set(holdings.filter(it => active.has(it.agent_id)).map(it => it.volume))
+      return volumes.filter(({ id, agentId }) => !active.has(agentId) && !held.has(id))
+    } catch (error) {
+      if (error instanceof UserError) return []
+      throw error
+    }
+  }
+}
+
+const awayLine = ({ name, id, host, agentId }: Volume): string =>
+  `volume ${name} (${id}): not deleted, because its agent ${agentId} on ${host} is gone, unreachable or inactive`
+
+function notDeleted(away: readonly Volume[], tasks: readonly string[]): UserError {
+  const commands = away.map(({ id }) => `mesos volume destroy '${id}' --force`)
+  return new UserError('unavailable', [...tasks, ...away.map(awayLine)].join('\n'), {
+    hint: `The data is deleted when the agent is back. If it never returns: ${commands.join('; ')}`,
+  })
+}
+
 const Tasks = v.object({
   tasks: v.array(v.object({ appId: v.string(), host: v.string(), state: v.string() })),
 })
@@ -245,30 +298,31 @@ async function stillRunning(
   server: Server,
   deploymentId: string | undefined,
   ids: readonly string[],
-): Promise<readonly string[]> {
-  if (deploymentId === undefined) return []
+): Promise<{ readonly lines: readonly string[]; readonly isUnreachable: boolean }> {
+  if (deploymentId === undefined) return { lines: [], isUnreachable: false }
   const isDeploying = (await deploymentsAt(server)).some(({ id }) => id === deploymentId)
   const { tasks } = await read(server, '/v2/tasks', Tasks)
-  const lines = tasks
-    .filter(({ appId }) => ids.includes(appId))
-    .map(({ appId, host, state }) =>
-      state === 'TASK_UNREACHABLE'
-        ? `${appId}: cannot stop on ${host}, which is unreachable`
-        : `${appId}: stopping on ${host}`,
-    )
-  return lines.length === 0 && isDeploying ? ['The instances are being stopped'] : lines
+  const left = tasks.filter(({ appId }) => ids.includes(appId))
+  const lines = left.map(({ appId, host, state }) =>
+    state === 'TASK_UNREACHABLE'
+      ? `${appId}: cannot stop on ${host}, which is unreachable`
+      : `${appId}: stopping on ${host}`,
+  )
+  return {
+    lines: lines.length === 0 && isDeploying ? ['The instances are being stopped'] : lines,
+    isUnreachable: left.length > 0 && left.every(({ state }) => state === 'TASK_UNREACHABLE'),
+  }
 }
 
-/** Requests the deletion of those volumes that still exist, and returns a line for each. */
+/** Requests the deletion of those volumes that still exist, and returns them. */
 async function destroy(
   server: Server,
   volumes: readonly Volume[],
-): Promise<readonly string[] | UserError> {
+): Promise<readonly Volume[] | UserError> {
   if (volumes.length === 0) return []
   const { volumes: all } = await read(server, '/v2/volumes', Volumes)
-  const lines: string[] = []
-  for (const { id, name, host, state, appId } of all) {
-    if (!volumes.some(volume => volume.id === id)) continue
+  const existing = all.filter(({ id }) => volumes.some(volume => volume.id === id))
+  for (const { id, name, state, appId } of existing) {
     if (state !== 'destroying') {
       if (appId !== null) {
         return new UserError('conflict', `The volume ${name} is kept: ${appId} has it again.`)
@@ -280,7 +334,6 @@ async function destroy(
         return refused(server, answer)
       }
     }
-    lines.push(`volume ${name}: being deleted on ${host}`)
   }
-  return lines
+  return existing
 }

@@ -72,12 +72,18 @@ export const attachCommand: Command<typeof flags> = {
 /** Tells what became of the volume that was replaced. */
 export function keptText(former: Volume | undefined): string {
   if (!former) return ''
-  const { id, hostname, managed } = former
-  return [
-    `The former volume on ${hostname} is kept, unused.`,
-    `  To go back to it:  mesos volume attach '${id}' --replica=${managed?.replica}`,
-    `  To delete it:      mesos volume destroy '${id}'`,
-  ]
-    .map(line => `${clean(line)}\n`)
-    .join('')
+  const { id, agentId, hostname, holding, managed } = former
+  const attach = `mesos volume attach '${id}' --replica=${managed?.replica}`
+  const lines = holding
+    ? [
+        `The former volume on ${hostname} is kept, unused.`,
+        `  To go back to it:  ${attach}`,
+        `  To delete it:      mesos volume destroy '${id}'`,
+      ]
+    : [
+        `The former volume is not available: its agent ${agentId} on ${hostname} is gone or unreachable.`,
+        `  To go back to it if the agent returns:  ${attach}`,
+        `  To forget it if it never returns:       mesos volume destroy '${id}' --force`,
+      ]
+  return lines.map(line => `${clean(line)}\n`).join('')
 }

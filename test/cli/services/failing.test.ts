@@ -36,7 +36,10 @@ t.test('a first deployment that crashes is a failure, also when it is repeated',
 t.test('a failing deployment is listed, and replaced without --force', async t => {
   const { deploy, run } = await shop(t)
   await deploy('good')
-  t.match(await deploy('bad-1'), { status: 1, err: /Failed\. Deployment \S+ goes on\./ })
+  t.match(await deploy('bad-1'), {
+    status: 1,
+    err: /Failed\. Deployment \S+ goes on\. .*'mesos rollback shop'/,
+  })
   t.match(await run(listCommand), /good \(1 running\) → bad-1 \(\d running\) +- +failing: /)
   const fixed = { status: 0, out: /! This replaces the unfinished deployment[^]*Done\.\n$/ }
   t.match(await deploy('better'), fixed)
@@ -46,7 +49,7 @@ t.test('a deployment that only takes long is replaced only by --force', async t 
   const { deploy } = await shop(t)
   await deploy('good')
   const stalled = { code: 'timeout', message: /no progress for 5 minutes\. Deployment \S+ goes on/ }
-  await t.rejects(deploy('large', 'cpus: 9999'), stalled)
+  await t.rejects(deploy('large', 'cpus: 9999'), { ...stalled, hint: /mesos rollback shop/ })
   await t.rejects(deploy('better'), { code: 'conflict' })
   t.match(await deploy('better', '', '--dry_run'), { status: 0, err: /needs '--force'/ })
   t.match(await deploy('better', '', '--force'), { status: 0 })
@@ -86,6 +89,9 @@ t.test('an unchanged file plans nothing, whatever the number of instances is', a
   await deploy('good')
   await run(change.scaleCommand, 'web', '3')
   t.match(await deploy('good'), unchanged)
+  await run(change.scaleCommand, 'web', '0')
+  t.match(await deploy('good'), { out: /is scaled to 0\. .*service scale \/shop\/web 1\n$/ })
+  await run(change.scaleCommand, 'web', '3')
   const changed = await deploy('good', 'deploy: {update_config: {order: stop-first}}')
   t.match(changed, { status: 0, out: /changes while it runs on\n +upgradeStrategy/ })
   await deploy('good', 'deploy: {mode: global}')

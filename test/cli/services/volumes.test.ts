@@ -5,6 +5,7 @@ import { deployCommand } from '../../../src/cli/services/deploy.ts'
 import { downCommand, removeCommand } from '../../../src/cli/services/remove.ts'
 import { rollbackCommand } from '../../../src/cli/services/rollback.ts'
 import { countedPauses, refusal, scripted } from '../scripted.ts'
+import type { ServiceOptions } from '../../services/services.ts'
 import { scheduler } from './scheduler.ts'
 
 const NAMED =
@@ -16,8 +17,8 @@ function file(service: string, persistent = 'name: data, size: 10', stack = 'sho
   return `name: ${stack}\nservices: {${service}: {command: serve, x-marathon: {upgradeStrategy: {maximumOverCapacity: 0}, container: ${container}}}}`
 }
 
-async function shop(t: Test) {
-  const found = await scheduler(t, { settings: { role: 'data' } })
+async function shop(t: Test, options: ServiceOptions = {}) {
+  const found = await scheduler(t, { settings: { role: 'data' }, ...options })
   const deploy = (text: string) => {
     found.write(text)
     return found.run(deployCommand, found.path, '--yes')
@@ -94,6 +95,36 @@ t.test('removal takes whole names only, and deletes volumes only on request', as
   t.match(await run(removeCommand, 'shop/store', '--yes'), /is kept[^]*Done\./)
   t.match(await run(removeCommand, 'store', '--yes', '--volumes'), /is DELETED[^]*Done\./)
   t.strictSame(await volumes('name'), ['/shop/data'])
+})
+
+t.test('a service that waits for its volume is not blamed for an earlier failure', async t => {
+  let starts = 0
+  const program = () => (starts++ === 0 ? { durationMs: 60_000, exitCode: 137 } : {})
+  const { deploy, run, bed, path } = await shop(t, { program })
+  await deploy(file('db'))
+  await bed.advance(120_000)
+  t.match(await bed.app('/shop/db'), { lastTaskFailure: { message: /137/ } })
+  const agent_id = { value: (await bed.tasks('/shop/db'))[0]!.slaveId }
+  void bed.cluster.request('/api/v1', { type: 'DRAIN_AGENT', drain_agent: { agent_id } })
+  await bed.advance(60_000)
+  await t.rejects(run(deployCommand, path, '--yes', '--timeout=4secs'), {
+    code: 'timeout',
+    hint: /^(?!.*(rollback|logs)).*mesos reactivate.*mesos volume restore/,
+  })
+})
+
+t.test('down does not wait for a volume whose agent is gone', async t => {
+  const { deploy, run, bed } = await shop(t)
+  await deploy(file('db'))
+  t.match(await run(downCommand, 'shop', '--volumes', '--dry_run'), /, replica 0, id \S+\)/)
+  const agent_id = { value: (await bed.tasks('/shop/db'))[0]!.slaveId }
+  void bed.cluster.request('/api/v1', { type: 'MARK_AGENT_GONE', mark_agent_gone: { agent_id } })
+  await bed.advance(10_000)
+  await t.rejects(run(downCommand, 'shop', '--volumes', '--yes'), {
+    code: 'unavailable',
+    message: /not deleted, because its agent .* is gone/,
+    hint: /mesos volume destroy '.+' --force/,
+  })
 })
 
 t.test('a scheduler without a role is named with the line of the volume', async t => {

@@ -200,5 +200,8 @@ t.test('a volume whose unreachable task may still write is replaced only by forc
   t.match(await told(restoreCommand, 'data', 'db.tar', '--agent=one'), /may still be in use/)
   t.match(await told(attachCommand, 'kept'), /may still be in use/)
   t.same(changes(), [])
-  t.match(await told(attachCommand, 'kept', '--force'), { status: 0 })
+  t.match(await told(attachCommand, 'kept', '--force'), {
+    status: 0,
+    out: /agent S9 on one is gone or unreachable[^]*destroy 'away' --force/,
+  })
 })

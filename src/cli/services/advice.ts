@@ -1,0 +1,33 @@
+// What to do about services that do not run after a change. Pure.
+
+import { type App, volumeMountsOf } from './api.ts'
+import { hasFailures, isReady, statusOf } from './status.ts'
+
+const waitsForVolume = (app: App): boolean =>
+  volumeMountsOf(app).length > 0 &&
+  /to offer the volume|needs the volume|unreachable \(/.test(app.waitsFor)
+
+const fitsNowhere = ({ waitsFor }: App): boolean =>
+  /no offer suits|kept on the old version/.test(waitsFor)
+
+/** Whether the change `version`, or an unfinished earlier one, gave the app another definition. */
+export const isChangedBy = (app: App, version: string): boolean =>
+  statusOf(app).outdated > 0 || (app.versionInfo?.lastConfigChangeAt ?? app.version) >= version
+
+/** Sentences. A rollback is advised only if a changed definition fails or fits nowhere. */
+export function adviceFor(apps: readonly App[], isChanged: (app: App) => boolean): string[] {
+  const pending = apps.filter(app => !isReady(app))
+  const advice = pending
+    .filter(waitsForVolume)
+    .map(
+      ({ id }) =>
+        `${id} needs the agent that has its volume: bring it back ('mesos reactivate AGENT' after a drain), or use 'mesos volume restore' if the machine is lost.`,
+    )
+  const broken = pending.find(
+    app => isChanged(app) && !waitsForVolume(app) && (hasFailures(app) || fitsNowhere(app)),
+  )
+  if (!broken) return advice
+  const group = broken.id.slice(1, broken.id.lastIndexOf('/'))
+  const command = group === '' ? `service rollback ${broken.id}` : `rollback ${group}`
+  return [...advice, `Deploy a fix, or go back with 'mesos ${command}'.`]
+}
