@@ -30,6 +30,8 @@ import { taskCommand } from './api/task-command.ts'
 import { Terminals } from './api/terminals.ts'
 import { UsageWatch } from './api/usage-watch.ts'
 import type { AgentContext, AgentOptions } from './context.ts'
+import { metaAgentsDir } from './machine/disk/meta-paths.ts'
+import { trialDir } from './machine/disk/paths.ts'
 import type { FileAttachments } from './machine/disk/sandbox-files.ts'
 import { makeAgentDirectory } from './registration/agent-directory.ts'
 import { watchMachine } from './registration/machine-watch.ts'
@@ -192,7 +194,11 @@ export class Agent extends Actor {
     watchMachine(a)
     if (options.listNetworks) await watchNetworks(a, options.listNetworks)
     usage.begin()
-    void gc?.begin(path => state.usesSandbox(path))
+    // The agent may get its id, and its directories, while the collector searches the disk.
+    const isOwn = (path: string, id = state.agentId): boolean =>
+      id !== undefined &&
+      [`${metaAgentsDir(options.workDir)}/${id}`, trialDir(options.workDir, id)].includes(path)
+    void gc?.begin(path => isOwn(path) || state.usesSandbox(path))
     const changed = (leader: Pid) => appointMaster(a, leader)
     this.#detector = detectorOf({ context: this.context, masters, changed })
     state.master.trouble = () => this.#detector?.trouble

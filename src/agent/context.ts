@@ -65,6 +65,8 @@ export interface AgentWorld {
   readonly renew?: () => void
   /** Whether the agent launches trial containers to find out if launches work (tasks/fitness.ts). */
   readonly triesLaunches?: boolean
+  /** Whether this process is exiting, so that all launches are refused. */
+  readonly isExiting?: () => boolean
   /** Functions that add the gauges of other parts of the process to the agent's metrics. */
   readonly measures?: readonly ((metrics: Pick<Metrics, 'gauge'>) => void)[]
 }

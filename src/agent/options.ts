@@ -100,6 +100,7 @@ export function agentOptions(flags: AgentFlags, own: AgentProcess): AgentSetup {
     ...(own.listNetworks && { listNetworks: own.listNetworks }),
     ...(own.renew && { renew: own.renew }),
     ...(own.triesLaunches && { triesLaunches: true }),
+    ...(own.isExiting && { isExiting: own.isExiting }),
     ...(own.measures && { measures: own.measures }),
     ...(own.onShutdown && { onShutdown: own.onShutdown }),
   }

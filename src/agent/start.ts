@@ -197,10 +197,12 @@ async function thisWorld(
     clock,
     log,
   })
+  let isExiting = false
   const world: AgentWorld = {
     processes: containers,
     renew: () => upkeep.renew(),
     triesLaunches: true,
+    isExiting: () => isExiting,
     probes: systemProbes(
       containers,
       flags.check_task_ports ? { agentIp: parseAddress(runtime.address)!.host, log } : undefined,
@@ -222,6 +224,7 @@ async function thisWorld(
     measures: [metrics => gc.measure(metrics), metrics => fetcher.measure(metrics)],
   }
   const close = (): Promise<void> => {
+    isExiting = true
     upkeep.end()
     return containers.close()
   }

@@ -109,3 +109,12 @@ t.test('the trial container has a directory and an environment as tasks have', a
   })
   t.ok(s.files.paths.includes(cwd))
 })
+
+t.test('launches that are refused while the agent exits are not blamed on the machine', async t => {
+  const s = await scene({ options: { ...options, isExiting: () => true } })
+  s.processes.failure = new Error('The agent ends.')
+  s.master.run(AWARE, command('late', 'true'))
+  await s.reaches('late', 'TASK_FAILED')
+  await s.world.advance(20_000)
+  t.equal(s.master.unfit, undefined)
+})

@@ -4,6 +4,7 @@ import { existsSync, mkdirSync, readdirSync, symlinkSync, utimesSync } from 'nod
 import t from 'tap'
 import { SandboxGc } from '../../src/agent/gc/sandbox-gc.ts'
 import { SystemGarbageDisk } from '../../src/agent/gc/system-garbage-disk.ts'
+import { deferred } from '../../src/base/deferred.ts'
 import { collectingLogger } from '../../src/base/log.ts'
 import { World } from '../../src/sim/world.ts'
 import { scene } from './world.ts'
@@ -58,6 +59,16 @@ t.test('an agent begins its collector, and ends it with itself', async t => {
   gc.ended('/later')
   await world.advance(9_000)
   t.strictSame(removed, ['/found'])
+})
+
+t.test('an agent that registers during the search keeps its own checkpoints', async t => {
+  const search = deferred<{ path: string; ageMs: number }[]>()
+  const { gc, world, removed } = collector(() => search.promise)
+  const s = await scene({ options: { gc } })
+  const paths = [s.master.agentId, 'earlier'].map(id => `/work/meta/slaves/${id}`)
+  search.resolve(paths.map(path => ({ path, ageMs: 0 })))
+  await world.advance(9_000)
+  t.strictSame(removed, ['/work/meta/slaves/earlier'])
 })
 
 t.test('only the links to the latest run go with that run', async t => {

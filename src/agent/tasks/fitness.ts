@@ -35,6 +35,7 @@ async function look(a: AgentContext): Promise<void> {
   const { fitness } = state
   if (state.ending !== undefined) return
   const why = await tryLaunch(a)
+  if (a.options.isExiting?.()) return
   fitness.triedAtMs = actor.clock.now()
   if (why === undefined) {
     fitness.next = undefined
