@@ -124,7 +124,10 @@ t.test('jobs are added in an order that works, killed and deleted', async t => {
   await t.rejects(master.run(change.deleteCommand, chronos, 'tidy'), {
     message: /with its history; after will have its schedule/,
   })
-  t.equal(await master.run(change.deleteCommand, chronos, 'tidy', '--yes'), 'tidy is deleted.\n')
+  t.equal(
+    await master.run(change.deleteCommand, chronos, 'tidy', '--yes'),
+    'tidy is deleted, and its schedule went to after.\n',
+  )
 })
 
 t.test('adding a job prints the warnings of the scheduler', async t => {

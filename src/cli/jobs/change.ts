@@ -170,7 +170,11 @@ export const deleteCommand: Command<typeof deleteFlags> = {
     const rest = names === '' ? '' : `; ${names} will have its ${legacy}`
     if (!(await isSure(given, `deletes the job ${name} with its history${rest}`))) return 1
     await ask(server, `/job/${encodeURIComponent(name)}`, { method: 'DELETE' })
-    show(given.json, { name, state: 'deleted' }, () => `${name} is deleted.\n`)
+    show(
+      given.json,
+      { name, state: 'deleted' },
+      () => `${name} is deleted${names === '' ? '' : `, and its ${legacy} went to ${names}`}.\n`,
+    )
     return 0
   },
 }

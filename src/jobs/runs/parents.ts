@@ -76,6 +76,8 @@ export function adopted(removed: Job, children: readonly Job[]): Job[] {
     const all = [...new Set([...others, ...(removed.parents ?? [])])]
     if (all.length > 0) return { ...rest, parents: all }
     const { schedule, scheduleTimeZone } = removed
-    return { ...rest, scheduleTimeZone, ...(schedule !== undefined && { schedule }) }
+    // A schedule that was switched off must not begin to start the child.
+    const disabled = child.disabled || removed.disabled
+    return { ...rest, disabled, scheduleTimeZone, ...(schedule !== undefined && { schedule }) }
   })
 }

@@ -3,7 +3,7 @@
 import { seconds } from '../../base/duration.ts'
 import type { Space } from '../../framework/packing.ts'
 import type { OfferOperation } from '../../messages/operation.ts'
-import type { App } from '../model/app.ts'
+import { type App, isSingle } from '../model/app.ts'
 import { type Launches, launchCount } from '../model/decision.ts'
 import { isHealthy } from '../model/health.ts'
 import { instanceOfTask } from '../model/ids.ts'
@@ -136,11 +136,30 @@ function placeApp(s: ServiceContext, entry: QueueEntry, uses: readonly OfferUse[
     return true
   }
   if (entry.start > 0) {
-    const placed = spreadOver(s, entry, uses, entry.start, () => common, put)
+    const open = withoutReturned(s, app, uses)
+    const placed = spreadOver(s, entry, open, entry.start, () => common, put)
     return { start: entry.start - placed, replicas: [] }
   }
   placeReplicas(s, entry, uses, common, put)
   return { start: 0, replicas: entry.replicas.filter(number => !launched.has(number)) }
+}
+
+/**
+ * An agent that returns may still run an instance that was given up. An app that allows no extra
+ * instance starts none beside it, since both could write to the same directory.
+ */
+function withoutReturned(
+  { state }: ServiceContext,
+  app: App,
+  uses: readonly OfferUse[],
+): readonly OfferUse[] {
+  if (app.upgradeStrategy.maximumOverCapacity > 0 && !isSingle(app)) return uses
+  const busy = new Set<string>()
+  for (const it of state.instancesOf(app.id).values())
+    if (it.goal === 'expunge' || it.state === 'TASK_UNREACHABLE') busy.add(it.agentId)
+  const isBusy = ({ space }: OfferUse): boolean => busy.has(space.offer.agent_id.value)
+  for (const use of uses.filter(isBusy)) use.isDeferred = true
+  return uses.filter(use => !isBusy(use))
 }
 
 /** Tries a placement on an offer, by default with the app's wanted definition. */

@@ -157,3 +157,28 @@ t.test('a change that is too large to store is refused', async t => {
     statuses.push((await bed.ask('DELETE', path)).status)
   t.strictSame(statuses, [413, 200])
 })
+
+t.test(
+  'a single writer does not start beside its predecessor on an agent that returns',
+  async t => {
+    const bed = new Services({ program: () => ({ ignoresSigterm: true }) })
+    t.teardown(() => bed.stop())
+    await bed.advance(2_000)
+    const upgradeStrategy = { minimumHealthCapacity: 0, maximumOverCapacity: 0 }
+    const app = { id: '/db', cmd: 'db', cpus: 0.1, mem: 32, taskKillGracePeriodSeconds: 6 }
+    await bed.post({ ...app, upgradeStrategy })
+    await bed.advance(5_000)
+    const { address, processes } = bed.cluster.agents[0]!
+    bed.cluster.world.pause(address)
+    await bed.advance(120_000)
+    t.strictSame(await bed.running('/db'), [])
+    bed.cluster.world.unpause(address)
+    let most = 0
+    for (let step = 0; step < 300; step++) {
+      await bed.advance(100)
+      most = Math.max(most, processes.living.length)
+    }
+    t.equal(most, 1)
+    t.equal((await bed.running('/db')).length, 1)
+  },
+)

@@ -348,10 +348,9 @@ t.test('a maintenance window does not turn an update into an outage', async t =>
   // The scheduler learns of the window by its next offer.
   await bed.change('POST', '/v2/apps', { id: '/other', cmd: 'other', cpus: 0.1, mem: 32 })
   await deploy('new')
-  const commands = bed.processes.map(({ spec }) => [spec.argv.at(-1), spec.volumes?.length ?? 0])
-  t.strictSame(commands.toSorted(), [
-    ['new', 1],
-    ['old', 0],
-  ])
+  const commands = bed.processes.map(
+    ({ spec }) => `${spec.argv.at(-1)} ${spec.volumes?.length ?? 0}`,
+  )
+  t.strictSame(commands.toSorted(), ['new 1', 'old 0'])
   t.match((await bed.app('/shop/web')).waitsFor, /maintenance/)
 })
