@@ -57,6 +57,10 @@ t.test('an unused volume is information', async t => {
   }
 })
 
+t.test('the data of an unused volume on a lost machine is not called kept', async t => {
+  t.match(volumeFinding({ ...VOLUME, appId: null }, []), { todo: /destroy 'db#1' --force$/ })
+})
+
 t.test('a volume that its agent cannot destroy is a problem', async t => {
   const volume = { ...VOLUME, state: 'destroying' }
   t.equal(volumeFinding(volume, [{ id: 'S0', state: 'active' }]), undefined)

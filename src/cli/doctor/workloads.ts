@@ -122,8 +122,8 @@ export function volumeFinding(
   const where = `volume ${name} on ${host}`
   // Several volumes can have one name, so only the id is unambiguous.
   const destroy = `mesos volume destroy ${quote(id)}`
+  const agentState = agents && (agents.find(agent => agent.id === agentId)?.state ?? 'gone')
   if (state === 'destroying' && agents) {
-    const agentState = agents.find(agent => agent.id === agentId)?.state ?? 'gone'
     if (agentState === 'active') return undefined
     return wrong(
       where,
@@ -132,6 +132,13 @@ export function volumeFinding(
     )
   }
   if (state !== 'available' || (appId && typeof replica === 'number')) return undefined
+  if (agentState === 'gone' || agentState === 'unreachable') {
+    return note(
+      where,
+      `no service uses it, and its data is not available: its agent is ${agentState}`,
+      `If that machine never returns, forget the volume: ${destroy} --force`,
+    )
+  }
   return note(
     where,
     'no service uses it, and its data is kept',

@@ -21,7 +21,7 @@ export function adviceFor(apps: readonly App[], isChanged: (app: App) => boolean
     .filter(waitsForVolume)
     .map(
       ({ id }) =>
-        `${id} needs the agent that has its volume: bring it back ('mesos reactivate AGENT' after a drain), or use 'mesos volume restore' if the machine is lost.`,
+        `${id} needs the agent that has its volume: bring it back ('mesos reactivate AGENT' after a drain, 'mesos maintenance stop HOST' after maintenance), or use 'mesos volume restore' if the machine is lost.`,
     )
   const broken = pending.find(
     app => isChanged(app) && !waitsForVolume(app) && (hasFailures(app) || fitsNowhere(app)),
@@ -29,5 +29,6 @@ export function adviceFor(apps: readonly App[], isChanged: (app: App) => boolean
   if (!broken) return advice
   const group = broken.id.slice(1, broken.id.lastIndexOf('/'))
   const command = group === '' ? `service rollback ${broken.id}` : `rollback ${group}`
-  return [...advice, `Deploy a fix, or go back with 'mesos ${command}'.`]
+  const force = statusOf(broken).state === 'failing' ? '' : " with '--force'"
+  return [...advice, `Deploy a fix${force}, or go back with 'mesos ${command}'.`]
 }

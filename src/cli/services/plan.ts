@@ -225,7 +225,7 @@ const counted = (count: number, noun: string): string => `${count} ${noun}${coun
 
 const instances = (count: number): string => counted(count, 'instance')
 
-function sentence({ action, before, after, outdated }: Step): string {
+function sentence({ action, before, after, outdated, changes }: Step): string {
   const now = before?.instances ?? 0
   if (!after) return `stops, with its ${instances(now)}`
   const hasUnused = after.instances < now && !isGlobal(after) && volumeMountsOf(after).length > 0
@@ -244,6 +244,7 @@ function sentence({ action, before, after, outdated }: Step): string {
     case 'scale':
       return `gets ${instances(after.instances)}, and has ${now}${data}`
     default:
+      if (changes.length === 0) return 'keeps its definition'
       return before?.tasksRunning === 0
         ? 'changes; no instance runs now'
         : 'changes while it runs on'

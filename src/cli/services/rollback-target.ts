@@ -92,6 +92,7 @@ export async function rollbackTarget(
     }
     return cache.get(id) ?? []
   }
+  const definedUntil = new Map<string, string>()
   let skipped = 0
   let fallback: Target | undefined
   const history = [present]
@@ -99,7 +100,15 @@ export async function rollbackTarget(
     history.push(apps)
     let why: string | undefined
     for (const app of apps.values()) {
-      why ??= whyFailed(app, until, present.get(app.id), await cachedRuns(app.id))
+      const since = app.versionInfo?.lastConfigChangeAt ?? app.version
+      const key = `${app.id} ${since}`
+      if (!definedUntil.has(key)) definedUntil.set(key, until)
+      // A version without instances has no runs, so those of the same definition count.
+      const isStopped = app.instances === 0 && app.version !== present.get(app.id)?.version
+      const [past, end] = isStopped
+        ? [{ ...app, version: since }, definedUntil.get(key)!]
+        : [app, until]
+      why ??= whyFailed(past, end, present.get(app.id), await cachedRuns(app.id))
     }
     // Behind a failed release, the present one means that the failure is already rolled back.
     if (skipped === 0 && isSameRelease(present, apps)) {

@@ -61,5 +61,5 @@ function whyVolumeMissing(
   if (user) return `the volume ${name} on ${site.host} is still used by a task of ${user.appId}`
   const waits = `waits for ${site.host} to offer the volume ${name}`
   if (!isStalled(s, app.id)) return waits
-  return `${waits}: if the agent is drained, use 'mesos reactivate'; if the machine is lost, 'mesos volume restore'`
+  return `${waits}: after a drain use 'mesos reactivate', after maintenance 'mesos maintenance stop'; if the machine is lost, 'mesos volume restore'`
 }

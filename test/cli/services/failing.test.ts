@@ -49,7 +49,10 @@ t.test('a deployment that only takes long is replaced only by --force', async t 
   const { deploy } = await shop(t)
   await deploy('good')
   const stalled = { code: 'timeout', message: /no progress for 5 minutes\. Deployment \S+ goes on/ }
-  await t.rejects(deploy('large', 'cpus: 9999'), { ...stalled, hint: /mesos rollback shop/ })
+  await t.rejects(deploy('large', 'cpus: 9999'), {
+    ...stalled,
+    hint: /with '--force'.*mesos rollback shop/,
+  })
   await t.rejects(deploy('better'), { code: 'conflict' })
   t.match(await deploy('better', '', '--dry_run'), { status: 0, err: /needs '--force'/ })
   t.match(await deploy('better', '', '--force'), { status: 0 })
@@ -131,3 +134,15 @@ for (const [command, ...argv] of [
     t.match(await run(listCommand), /1\/1 +first /)
   })
 }
+
+t.test('a rollback skips a failed definition also where it had no instances', async t => {
+  const { deploy, outcome, run } = await shop(t)
+  await deploy('good')
+  await run(change.scaleCommand, 'web', '0')
+  await deploy('bad-1')
+  await outcome(change.scaleCommand, 'web', '1')
+  for (const round of [1, 2]) {
+    await outcome(rollbackCommand, 'shop', '--yes').catch(() => undefined)
+    t.notMatch(await run(listCommand), /bad-1/, `rollback ${round}`)
+  }
+})

@@ -58,10 +58,7 @@ const BUGS: Readonly<Record<string, PlantedBug<FaultKind>>> = {
   },
   'force abandons other apps': {
     about: 'a forced deployment succeeds while apps of the one that it replaced are outdated',
-    edits: [
-      edit(DEPLOYMENTS, 'if (force) for (const rival of rivals)', 'for (const rival of [])'),
-      edit(DEPLOYMENTS, 'of force ? rivals : []', 'of []'),
-    ],
+    edits: [edit(DEPLOYMENTS, 'const merged = force &&', 'const merged = false &&')],
     kinds: [],
     within: 100,
     finds: /a deployment has succeeded|not at rest/,
