@@ -1,11 +1,12 @@
 // More nights of docs/nights.md, played with real processes: those that begin with an alert of service/monitoring.
 
 import { execFileSync } from 'node:child_process'
-import { mkdirSync, rmSync } from 'node:fs'
+import { existsSync, mkdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { end, execute, LIMITS, scene, testFramework } from './night-scene.ts'
 import { play } from './night.ts'
+import { until } from './real-cluster.ts'
 
 t.setTimeout(600_000)
 
@@ -33,6 +34,9 @@ t.test('An agent can launch nothing', mayMount, async t => {
   const disk = join(cluster.dir, 'agent-7')
   mkdirSync(disk)
   const agent = await start()
+  // The agent makes its directories after it has registered.
+  const links = ['slaves/latest', 'meta/slaves/latest'].map(link => join(disk, link))
+  await until(() => links.every(link => existsSync(link)), 'the agent has its directories')
   type(`mount --bind ${disk} ${disk} && mount -o remount,bind,ro ${disk}`)
   try {
     await execute(cluster, 'web', 'sleep 1000').exited

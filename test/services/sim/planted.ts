@@ -58,7 +58,10 @@ const BUGS: Readonly<Record<string, PlantedBug<FaultKind>>> = {
   },
   'force abandons other apps': {
     about: 'a forced deployment succeeds while apps of the one that it replaced are outdated',
-    edits: [edit(DEPLOYMENTS, 'const merged = force &&', 'const merged = false &&')],
+    edits: [
+      edit(DEPLOYMENTS, 'const merged = force &&', 'const merged = false &&'),
+      edit(DEPLOYMENTS, '&& dropApps(s, rival, taken)', '&& false'),
+    ],
     kinds: [],
     within: 100,
     finds: /a deployment has succeeded|not at rest/,
