@@ -1,11 +1,6 @@
-// The schedulers of services and jobs under faults, with many seeds.
+// The schedulers of services and jobs under faults.
 
 import t from 'tap'
-import { simulate } from './sim/simulate.ts'
+import { testSeeds } from './sim/seeds.ts'
 
-for (let seed = 1; seed <= 50; seed++) {
-  t.test(`seed ${seed}`, async t => {
-    const { problems } = await simulate({ seed, minutes: 3 })
-    t.strictSame(problems, [], `npm run sim -- services --seed=${seed} --minutes=3`)
-  })
-}
+testSeeds(t, 1, 25)

@@ -6,6 +6,7 @@ import type { RunJudge, Steady } from './run-judge.ts'
 import type { SchedulerGroup } from './scheduler-group.ts'
 
 export interface WantedJob {
+  readonly isChild?: boolean
   readonly command: string
   readonly disabled: boolean
 }
@@ -103,7 +104,9 @@ export class JobPerson extends Person<Jobs> {
       ...(isChild ? { parents: [first] } : { schedule: `R//PT${minutes}M` }),
     }
     const path = `${BASE}/${isChild ? 'dependency' : 'iso8601'}`
-    await this.change('POST', path, body, jobs => [{ ...jobs, [name]: { command, disabled } }])
+    await this.change('POST', path, body, jobs => [
+      { ...jobs, [name]: { command, disabled, isChild } },
+    ])
   }
 
   async #run(name: string): Promise<void> {
@@ -113,18 +116,28 @@ export class JobPerson extends Person<Jobs> {
   }
 
   async #remove(name: string): Promise<void> {
-    const gone: Change<Jobs> = jobs => [
-      Object.fromEntries(Object.entries(jobs).filter(([other]) => other !== name)),
-    ]
+    const gone: Change<Jobs> = ({ [name]: removed, ...others }) => {
+      if (!removed || name !== this.#names[0]) return [others]
+      // Its children take over its schedule, also a disabled one.
+      const heir = (job: WantedJob): WantedJob =>
+        job.isChild ? { ...job, isChild: false, disabled: job.disabled || removed.disabled } : job
+      return [Object.fromEntries(Object.entries(others).map(([other, job]) => [other, heir(job)]))]
+    }
     await this.change('DELETE', `${BASE}/job/${name}`, undefined, gone)
   }
 
   /** Compares what is there with what was acknowledged. */
-  check(shown: readonly (WantedJob & { readonly name: string })[], judge: RunJudge): void {
+  check(
+    shown: readonly (WantedJob & { readonly name: string; readonly parents?: readonly string[] })[],
+    judge: RunJudge,
+  ): void {
     const { problem } = this.o
     const own = shown.filter(({ name }) => this.#names.includes(name))
     const jobs = Object.fromEntries(
-      own.map(({ name, command, disabled }) => [name, { command, disabled }]),
+      own.map(({ name, command, disabled, parents = [] }) => [
+        name,
+        { command, disabled, isChild: parents.length > 0 },
+      ]),
     )
     if (!this.belief.allows(jobs))
       problem(
