@@ -158,7 +158,9 @@ export class Cluster {
     const all = leaks.processesOf(traces)
     const own = new Set([this.#agent.pid, ...[...this.#masters.values()].map(master => master.pid)])
     const guards = all.filter(leaks.isGuard)
-    const others = all.filter(it => !own.has(it.pid) && !guards.includes(it))
+    // A running agent has one log writer. A second one is left over.
+    const writer = all.find(leaks.isLogWriter)
+    const others = all.filter(it => !own.has(it.pid) && !guards.includes(it) && it !== writer)
     const master = await this.#masterState()
     return [
       ...others.map(({ pid }) => `process ${pid}: ${leaks.commandOf(pid)}`),

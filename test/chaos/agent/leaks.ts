@@ -37,6 +37,9 @@ export function processesOf({ dir, cgroupsRoot }: Traces): FoundProcess[] {
 
 export const isGuard = ({ words }: FoundProcess): boolean => words[3] === 'mesos-guard'
 
+export const isLogWriter = ({ words }: FoundProcess): boolean =>
+  words.some(word => word.endsWith('/container-log-writer.js'))
+
 /** The control groups of containers, in all hierarchies. */
 export function groupsOf({ cgroupsRoot }: Traces): string[] {
   const hierarchies = [

@@ -18,7 +18,7 @@ interface MasterState {
 
 /** An agent keeps its guard and its log writer for as long as it runs. */
 const isAgentHelper = (found: Parameters<typeof leaks.isGuard>[0]): boolean =>
-  leaks.isGuard(found) || found.words.some(word => word.endsWith('/container-log-writer.js'))
+  leaks.isGuard(found) || leaks.isLogWriter(found)
 
 /** `when`: whether the processes of the cluster still run. */
 export async function remainsOf(fleet: Fleet, when: 'running' | 'stopped'): Promise<string[]> {
