@@ -17,7 +17,7 @@ const FRAMEWORKS = 'allocator.frameworks_added'
 
 /** In ms. */
 const MESOS = { allOffers: 760, interval: 1_000, guarantees: 22_800, frameworks: 38_000 }
-const MOST_WHY_MS = 50
+const MAX_WHY_MS = 50
 
 const AGENTS = 10_000
 const FEW_AGENTS = 3_000
@@ -140,7 +140,7 @@ function openLarge(): Contest<typeof ALL | typeof ONE | typeof WHY> {
       expect(reasons >= AGENTS, 'there is a reason for each agent')
       return { [ALL]: all, [ONE]: one / ends.length, [WHY]: why }
     },
-    yardstick: () => ({ [ALL]: MESOS.allOffers, [ONE]: MESOS.interval, [WHY]: MOST_WHY_MS }),
+    yardstick: () => ({ [ALL]: MESOS.allOffers, [ONE]: MESOS.interval, [WHY]: MAX_WHY_MS }),
   }
 }
 

@@ -28,7 +28,7 @@ const ROOM = 1.5
 const VISITS = 200
 const PING_PAUSE_MS = 20
 const APP_PAUSE_MS = 1_000
-const LOOK_MS = 100
+const POLL_MS = 100
 /** `--shutdown_delay`: for how long an instance serves on after a kill. */
 const DELAY_S = 2
 /** By how much an upgrade may have fewer instances that serve, and more that run. */
@@ -111,7 +111,7 @@ async function open(scope: Scope): Promise<Contest<keyof typeof figures>> {
     const fromMs = performance.now()
     await ask(marathon, method, path, body)
     while ((await ask<unknown[]>(marathon, 'GET', '/v2/deployments')).length > 0)
-      await sleep(LOOK_MS)
+      await sleep(POLL_MS)
     const seconds = (performance.now() - fromMs) / 1_000
     const cpu = (processorTime(marathon.child) - cpuMs) / 1_000
     rows.push(`  ${seconds.toFixed(1).padStart(6)} s  ${what}; ${cpu.toFixed(1)} s`)
@@ -121,7 +121,7 @@ async function open(scope: Scope): Promise<Contest<keyof typeof figures>> {
   return {
     async ours() {
       const start = await deploy(`${INSTANCES} instances`, 'PUT', '/v2/apps/web', DEFINITION)
-      while ((await visitors.call('found', { names: service })) < INSTANCES) await sleep(LOOK_MS)
+      while ((await visitors.call('found', { names: service })) < INSTANCES) await sleep(POLL_MS)
       const pages = [
         { url: `http://${marathon.address}/ping`, pauseMs: PING_PAUSE_MS },
         { url: `http://${marathon.address}/v2/apps/web`, pauseMs: APP_PAUSE_MS },
@@ -195,7 +195,7 @@ async function launchBare(outer: Scope, master: string): Promise<number> {
   const launcher = scope.program<LauncherProgram>('launcher')
   const fromMs = performance.now()
   await launcher.call('start', { master, count: INSTANCES, cpus: CPUS, memMb: MEM_MB, each: EACH })
-  while ((await launcher.call('serving')) < INSTANCES) await sleep(LOOK_MS)
+  while ((await launcher.call('serving')) < INSTANCES) await sleep(POLL_MS)
   const seconds = (performance.now() - fromMs) / 1_000
   await launcher.call('end')
   await scope.close()

@@ -25,7 +25,7 @@ export interface AgentsCount {
   readonly messages: number
 }
 
-const REGISTER_AGAIN_MS = 500
+const REGISTER_RETRY_MS = 500
 /** The framework of the tasks that outlive their master. */
 const FRAMEWORK = { id: { value: 'survivor' }, user: 'root', name: 'survivor', roles: ['*'] }
 
@@ -86,7 +86,7 @@ class InstantAgent extends Actor {
       agent_capabilities: AGENT_CAPABILITIES.map(type => ({ type })),
       checkpointed_resources: [],
     })
-    this.delay(REGISTER_AGAIN_MS, () => this.#register())
+    this.delay(REGISTER_RETRY_MS, () => this.#register())
   }
 
   /** Tells another master of a task that runs. */

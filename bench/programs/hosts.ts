@@ -24,9 +24,9 @@ import { answerAt } from '../answering-port.ts'
 import { serveCommands } from '../program.ts'
 import { UNUSED_ORDERS } from '../unused-orders.ts'
 
-const REGISTER_AGAIN_MS = 5_000
+const REGISTER_RETRY_MS = 5_000
 /** An update without an acknowledgement is repeated after this time. Its scheduler may have been away. */
-const SAY_AGAIN_MS = 10_000
+const SAY_RETRY_MS = 10_000
 /** Below the ports that the kernel gives to outgoing connections. Each agent has an address of its own, so these are enough. */
 const PORTS = { begin: 21_500, end: 21_999 }
 
@@ -85,10 +85,10 @@ class Host extends Actor {
   }
 
   #sayAgain(): void {
-    const beforeMs = this.clock.now() - SAY_AGAIN_MS
+    const beforeMs = this.clock.now() - SAY_RETRY_MS
     for (const hosted of this.#tasks.values())
       if (hosted.updates.length > 0 && hosted.sentAtMs < beforeMs) this.#send(hosted)
-    this.delay(SAY_AGAIN_MS, () => this.#sayAgain())
+    this.delay(SAY_RETRY_MS, () => this.#sayAgain())
   }
 
   #register(): void {
@@ -99,7 +99,7 @@ class Host extends Actor {
       agent_capabilities: AGENT_CAPABILITIES.map(type => ({ type })),
       checkpointed_resources: [],
     })
-    this.delay(REGISTER_AGAIN_MS, () => this.#register())
+    this.delay(REGISTER_RETRY_MS, () => this.#register())
   }
 
   async #run({ framework, task }: RunTask): Promise<void> {

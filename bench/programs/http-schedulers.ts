@@ -14,7 +14,7 @@ import { tasksFor } from '../small-tasks.ts'
 
 const CONNECTIONS = 32
 /** No more tasks are launched while so many have not ended. It is as many as 1,000 agents have room for. */
-const MOST_TASKS = 20_000
+const MAX_TASKS = 20_000
 const MAX_RECORD_BYTES = 256 * 1024 * 1024
 const TYPES = { json: 'application/json', protobuf: 'application/x-protobuf' } as const
 
@@ -63,7 +63,7 @@ class HttpScheduler {
   /** Fills the offers that are there, as far as tasks are wanted. */
   use(): void {
     for (const [id, offer] of this.#held) {
-      if (!isLaunching || launched - ended >= MOST_TASKS) return
+      if (!isLaunching || launched - ended >= MAX_TASKS) return
       this.#held.delete(id)
       this.#fill(offer)
     }

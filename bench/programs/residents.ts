@@ -17,7 +17,7 @@ import { serveCommands } from '../program.ts'
 import { type Household, householdOf } from '../household.ts'
 
 /** The master is slow on a busy machine, and a second request would be in its way. */
-const REGISTER_AGAIN_MS = 60_000
+const REGISTER_RETRY_MS = 60_000
 const MB = 2 ** 20
 
 let settled = 0
@@ -94,7 +94,7 @@ class Resident extends Actor {
       agent_capabilities: AGENT_CAPABILITIES.map(type => ({ type })),
       executor_infos: [],
     })
-    this.delay(REGISTER_AGAIN_MS, () => this.#register())
+    this.delay(REGISTER_RETRY_MS, () => this.#register())
   }
 
   /** A health check of the first task had another result. */

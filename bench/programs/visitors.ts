@@ -8,7 +8,7 @@ import { serveCommands } from '../program.ts'
 /** Names may be remembered for so long, by their TTL. */
 const REMEMBERED_MS = 1_000
 /** An instance that takes longer has not answered. */
-const PATIENCE_MS = 5_000
+const TIMEOUT_MS = 5_000
 
 interface Place {
   readonly ip: string
@@ -56,7 +56,7 @@ async function placesOf(url: string, agent: Agent): Promise<readonly Place[]> {
 async function visit({ ip, port }: Place): Promise<void> {
   sent++
   try {
-    await read(`http://${ip}:${port}/`, false, PATIENCE_MS)
+    await read(`http://${ip}:${port}/`, false, TIMEOUT_MS)
   } catch (error) {
     lost++
     const reason = messageOf(error).replace(/ [\d.:]+$/, '')

@@ -36,7 +36,7 @@ export interface RunningFarm {
   readonly stop: () => void
 }
 
-const LOOK_MS = 1_000
+const POLL_MS = 1_000
 /** How long workers live on without a farm. */
 const FAILOVER_SECONDS = 600
 
@@ -76,7 +76,7 @@ export async function runFarm(options: RunOptions): Promise<RunningFarm> {
   const subscription = () => ({ framework_info: framework(), suppressed_roles: [role] })
   const connection = new Connection({ masters, authorization, subscription, handle, log })
   void connection.run()
-  const timer = setInterval(() => farm.look(), LOOK_MS)
+  const timer = setInterval(() => farm.look(), POLL_MS)
   const stop = () => {
     clearInterval(timer)
     connection.stop()

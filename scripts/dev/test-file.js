@@ -16,7 +16,7 @@ const GRACE_MS = 10_000
 /** Processes that a test started and did not wait for must have ended by then. */
 const LEAVING_MS = 5_000
 /** How often a test's processes are looked up, so that those that leave its group are known when their parents are gone. */
-const LOOK_MS = 2_000
+const POLL_MS = 2_000
 
 /**
  * @typedef {object} FileResult
@@ -155,7 +155,7 @@ export async function runNode(script, usualLimitS, options, listenTo) {
   child.stdout.on('data', chunk => parser.write(chunk)).on('end', () => parser.end())
   if (echo) child.stdout.pipe(process.stdout, { end: false })
 
-  const looks = setInterval(() => family.look(), LOOK_MS)
+  const looks = setInterval(() => family.look(), POLL_MS)
   const limits = [
     setTimeout(() => child.kill('SIGTERM'), limitS * 1000 + graceMs),
     setTimeout(() => family.end(), limitS * 1000 + 2 * graceMs),

@@ -18,8 +18,8 @@ export type StreamEnd = 'ended' | 'failed' | 'gone' | 'slow'
 const encoder = new TextEncoder()
 
 /** A piece counts as at least this much, since even a short one takes memory. */
-const LEAST_BYTES = 100
-const costOf = (piece: Uint8Array): number => Math.max(piece.length, LEAST_BYTES)
+const MIN_BYTES = 100
+const costOf = (piece: Uint8Array): number => Math.max(piece.length, MIN_BYTES)
 
 /**
  * The body of a streaming response (`{ status: 200, stream }`), for one reader. What the client has not read yet is

@@ -5,13 +5,13 @@ import type { Field, Reader } from './fields.ts'
 
 const PROTOCOLS = ['tcp', 'udp'] as const
 /** A range of more ports is a mistake, or needs a network of its own. */
-const MOST_IN_RANGE = 100
+const MAX_IN_RANGE = 100
 
 /** `8000` or `8000-8005`. */
 function range(text: string): readonly number[] | undefined {
   const [, first, last = first] = /^(\d{1,5})(?:-(\d{1,5}))?$/.exec(text) ?? []
   const [low, high] = [Number(first), Number(last)]
-  if (!(low >= 1 && high >= low && high <= 65_535 && high - low < MOST_IN_RANGE)) return undefined
+  if (!(low >= 1 && high >= low && high <= 65_535 && high - low < MAX_IN_RANGE)) return undefined
   return Array.from({ length: high - low + 1 }, (_, i) => low + i)
 }
 

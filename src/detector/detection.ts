@@ -21,20 +21,20 @@ import { leaderPid } from './master-node.ts'
 import { type Found, type Said, search, whyNoLeader } from './search.ts'
 
 /** Time allowed for an answer, in addition to the time for which the master may hold the request. */
-const PATIENCE_MS = seconds(2.5)
+const TIMEOUT_MS = seconds(2.5)
 /** Duration of the long poll if there is only one master: there is no other master to try, and a broken connection is noticed at once. */
 const ALONE_WAIT_MS = minutes(10)
 /** The pause between two searches. It doubles each time that no master answers. */
 const FIRST_PAUSE_MS = 50
-const MOST_PAUSE_MS = seconds(2)
+const MAX_PAUSE_MS = seconds(2)
 /** The longest pause if there is only one master. It can be long, because the agent or scheduler also tries to reach that master itself. */
-const MOST_PAUSE_ALONE_MS = seconds(15)
+const MAX_PAUSE_ALONE_MS = seconds(15)
 /** All known masters are asked again after this time, because the polled master may no longer belong to the cluster. */
-const SEARCH_AGAIN_MS = seconds(30)
+const SEARCH_RETRY_MS = seconds(30)
 /** An election takes less than this. Only a longer time without a leader is reported as `trouble`. */
 const ELECTION_MS = seconds(4)
 /** Most masters to remember besides those that the user named. */
-const MOST_LEARNED = 16
+const MAX_LEARNED = 16
 /** The value of `known` for a request that is to be answered at once: no master has this id. */
 const NOBODY = ''
 
@@ -119,7 +119,7 @@ export class Detection {
     const answer = await this.#ask(master, last.id, this.#isAlone ? ALONE_WAIT_MS : DETECT_LIMIT_MS)
     if (this.#isEnded) return
     if (answer) this.#learn(answer)
-    const isRecent = context.clock.now() - this.#searchedAtMs < SEARCH_AGAIN_MS
+    const isRecent = context.clock.now() - this.#searchedAtMs < SEARCH_RETRY_MS
     const isSame = answer !== undefined && answer.id === last.id && !this.#lost
     const goesOn = isSame && (isRecent || this.#isAlone)
     const next = goesOn ? () => this.#waitAt(master, answer) : () => this.#search()
@@ -128,7 +128,7 @@ export class Detection {
 
   #searchAgain(): void {
     const { context } = this.#o
-    const most = this.#isAlone ? MOST_PAUSE_ALONE_MS : MOST_PAUSE_MS
+    const most = this.#isAlone ? MAX_PAUSE_ALONE_MS : MAX_PAUSE_MS
     this.#pauseMs = Math.min(this.#pauseMs * 2, most)
     context.delay(this.#pauseMs * context.random.next(), () => this.#search())
   }
@@ -139,7 +139,7 @@ export class Detection {
 
   #learn({ masters }: Pick<Said, 'masters'>): void {
     const others = this.#learned.filter(master => !masters.includes(master))
-    this.#learned = [...others, ...masters].slice(-MOST_LEARNED)
+    this.#learned = [...others, ...masters].slice(-MAX_LEARNED)
   }
 
   #appoint(leader: Address, id: string | undefined): Promise<void> | void {
@@ -155,7 +155,7 @@ export class Detection {
     wait_ms: number,
   ): Promise<Answer | undefined> {
     const question = { ...(known !== undefined && { known }), wait_ms }
-    const limit = { timeoutMs: wait_ms + PATIENCE_MS }
+    const limit = { timeoutMs: wait_ms + TIMEOUT_MS }
     const detector = this.#o.context.ref(MasterDetector, pid(DETECTOR_ID, master))
     try {
       return answerOf(master, await detector.ask('detect', question, limit))

@@ -24,7 +24,7 @@ export interface Found<S extends Said> {
 }
 
 /** Most masters to ask. Masters that name ever more masters cannot make a search endless. */
-const MOST_ASKED = 64
+const MAX_ASKED = 64
 
 /** Searches for the leader. `ask` must resolve with undefined if there is no answer, and never reject. */
 export function search<S extends Said>(
@@ -36,7 +36,7 @@ export function search<S extends Said>(
     const open = new Set<Address>()
     const otherwise = new Map<Address, readonly Address[]>()
     const visit = (master: Address | undefined): void => {
-      if (master === undefined || said.has(master) || said.size === MOST_ASKED) return
+      if (master === undefined || said.has(master) || said.size === MAX_ASKED) return
       said.set(master, undefined)
       open.add(master)
       void ask(master).then(answer => {

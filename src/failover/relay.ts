@@ -9,7 +9,7 @@ import { seconds } from '../base/duration.ts'
 
 export const RELAY_ID = 'relay'
 
-const PATIENCE_MS = seconds(30)
+const TIMEOUT_MS = seconds(30)
 
 const Headers = v.record(v.string(), v.string())
 const Bytes = v.instance(Uint8Array)
@@ -83,7 +83,7 @@ export class RelayActor extends Actor {
       const answer = await this.ref(Relay, pid(RELAY_ID, leader)).ask(
         'request',
         { method, path: own, query: search, headers, body: body as Uint8Array<ArrayBuffer> },
-        { timeoutMs: PATIENCE_MS },
+        { timeoutMs: TIMEOUT_MS },
       )
       return { ...answer, headers: { ...answer.headers, [this.#o.header]: leader } }
     } catch (error) {

@@ -17,7 +17,7 @@ import { decode, encode } from '../actors/wire/codec.ts'
 import { problemIn } from '../base/checked.ts'
 import { UserError } from '../base/errors.ts'
 import { LogService } from '../log/log.ts'
-import { MOST_RECORD_BYTES as MAX_ENTRY_BYTES } from '../log/writer.ts'
+import { MAX_RECORD_BYTES as MAX_ENTRY_BYTES } from '../log/writer.ts'
 import { type OwnedLog, ownedLog } from './owned-log.ts'
 
 /** The new value of a record. Without a value the record is removed. */
@@ -51,7 +51,7 @@ const BYTES_IN_PIECE = 1024 * 1024
 /** How many positions are read at once. */
 const READ_AT_ONCE = 64
 /** The log is compacted only after more than this many changes since the last compaction. */
-const LEAST_CHANGES = 1_000
+const MIN_CHANGES = 1_000
 
 const Changes = v.array(
   v.object({ table: v.string(), key: v.string(), value: v.optional(v.unknown()) }),
@@ -174,7 +174,7 @@ export class StoreActor extends Actor {
     this.#apply(changes)
     this.#sinceShortened += changes.length
     await this.resume(this.#append(encodeCommit(changes, sizes)))
-    if (this.#sinceShortened > Math.max(LEAST_CHANGES, this.#records)) this.#shorten()
+    if (this.#sinceShortened > Math.max(MIN_CHANGES, this.#records)) this.#shorten()
     return {}
   }
 

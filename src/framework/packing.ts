@@ -55,7 +55,7 @@ export function pack<R extends TaskRequest>(offers: Offers, requests: readonly R
     if (task) tasks.push(task)
     else {
       rest.push(request)
-      if (!isTooLarge && !request.executor && tooMuch.length < MOST_REMEMBERED)
+      if (!isTooLarge && !request.executor && tooMuch.length < MAX_REMEMBERED)
         tooMuch.push(request.needs)
     }
   }
@@ -63,7 +63,7 @@ export function pack<R extends TaskRequest>(offers: Offers, requests: readonly R
 }
 
 /** How many sizes of tasks that did not fit are remembered. Comparing with more would take longer than checking the offer. */
-const MOST_REMEMBERED = 8
+const MAX_REMEMBERED = 8
 
 const isAsLarge = (needs: Needs, other: Needs): boolean =>
   Object.keys(other).every(name => (needs[name] ?? 0) >= other[name]!)

@@ -17,7 +17,7 @@ const MAX_RETRY_MS = seconds(15)
 /** Minimum interval between SUBSCRIBE retries over an open connection, so that a busy server does not get busier. */
 const ANSWER_LIMIT_MS = 500
 /** After this time without an answer the log says that the server is silent. */
-const PATIENCE_MS = seconds(2)
+const TIMEOUT_MS = seconds(2)
 /** After this many missing heartbeats the connection counts as broken. */
 const MISSED_HEARTBEATS = 3
 const COMPLAINT_INTERVAL_MS = seconds(30)
@@ -130,7 +130,7 @@ export abstract class Subscriber extends Actor {
     this.#retry?.cancel()
     this.#retry = this.delay(Math.max(ANSWER_LIMIT_MS, this.#backoff.limitMs), () => {
       this.#backoff.nextMs(this.random)
-      if (this.clock.now() - this.#askedAtMs! >= PATIENCE_MS) this.#report('no answer yet')
+      if (this.clock.now() - this.#askedAtMs! >= TIMEOUT_MS) this.#report('no answer yet')
       this.#subscribe()
     })
   }

@@ -30,7 +30,7 @@ interface Placed<Row> {
 /** Rows that are looked at in one step. */
 const STEP = 128
 /** Limit on the cached selections of one list. Each selection makes a change of a row a little slower. */
-const MOST_SELECTIONS = 32
+const MAX_SELECTIONS = 32
 
 export class LiveList<Row extends AnyRow> {
   readonly #kind: ListKind<Row>
@@ -117,7 +117,7 @@ export class LiveList<Row extends AnyRow> {
     this.#selections.delete(key)
     this.#selections.set(key, selection)
     for (const oldest of this.#selections.keys()) {
-      if (this.#selections.size <= MOST_SELECTIONS) break
+      if (this.#selections.size <= MAX_SELECTIONS) break
       this.#selections.delete(oldest)
     }
     return selection

@@ -3,7 +3,7 @@
 import { type Order, wordsOf } from '../base/listing.ts'
 import type { ListKind } from './kinds.ts'
 
-export const MOST_ROWS = 1000
+export const MAX_ROWS = 1000
 const USUAL_ROWS = 100
 
 export interface ListQuery<Row> {
@@ -51,7 +51,7 @@ export function queryOf<Row>(kind: ListKind<Row>, query: URLSearchParams): ListQ
     filters,
     order: { valueOf: kind.orders[by]!, descending: sort.startsWith('-') },
     offset,
-    limit: Math.min(limit, MOST_ROWS),
+    limit: Math.min(limit, MAX_ROWS),
   }
 }
 

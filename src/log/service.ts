@@ -2,13 +2,13 @@
 
 import * as v from 'valibot'
 import { call, protocol, type Ref } from '../actors/protocol.ts'
-import { MOST_POSITIONS, Position } from '../messages/log.ts'
+import { MAX_POSITIONS, Position } from '../messages/log.ts'
 import { ChangeResult, LogMembers, MembersChange } from '../messages/log-membership.ts'
 import { ReadResult } from './replica/local.ts'
 
 const Nothing = v.object({})
 const Term = v.number()
-const Records = v.pipe(v.array(v.instance(Uint8Array)), v.minLength(1), v.maxLength(MOST_POSITIONS))
+const Records = v.pipe(v.array(v.instance(Uint8Array)), v.minLength(1), v.maxLength(MAX_POSITIONS))
 /** The position of the record, or of the first of several. Absent: leadership was lost. */
 const Written = v.object({ position: v.optional(Position) })
 

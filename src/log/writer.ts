@@ -6,7 +6,7 @@ import { assert } from '../base/assert.ts'
 import { formatBytes } from '../base/bytes.ts'
 import { deferred } from '../base/deferred.ts'
 import { UserError } from '../base/errors.ts'
-import { MOST_POSITIONS, type Position } from '../messages/log.ts'
+import { MAX_POSITIONS, type Position } from '../messages/log.ts'
 import type { LogRef } from './service.ts'
 
 /** The records of one request. */
@@ -24,7 +24,7 @@ interface Gathering {
 const GATHERED_BYTES = 256 * 1024
 
 /** The largest record. With the other records of its request it must fit into one message. */
-export const MOST_RECORD_BYTES = DEFAULT_LIMITS.maxMessageBytes - 1024 * 1024
+export const MAX_RECORD_BYTES = DEFAULT_LIMITS.maxMessageBytes - 1024 * 1024
 
 /** Appends records. After it has lost leadership it writes nothing until it is started again. */
 export class Writer {
@@ -55,7 +55,7 @@ export class Writer {
    * calls. Rejects with a `UserError` if the record is too large, and then writes nothing.
    */
   async append(bytes: Uint8Array): Promise<Position | undefined> {
-    if (bytes.length > MOST_RECORD_BYTES) throw tooLarge(bytes.length)
+    if (bytes.length > MAX_RECORD_BYTES) throw tooLarge(bytes.length)
     const { records, written } = this.#gather(bytes as Uint8Array<ArrayBuffer>)
     const nth = records.length - 1
     const first = await written
@@ -78,7 +78,7 @@ export class Writer {
       gathering &&
       (gathering.term !== term ||
         gathering.bytes >= GATHERED_BYTES ||
-        gathering.records.length === MOST_POSITIONS)
+        gathering.records.length === MAX_POSITIONS)
     ) {
       gathering.send()
       gathering = undefined
@@ -115,7 +115,7 @@ export class Writer {
 function tooLarge(bytes: number): UserError {
   return new UserError(
     'too_large',
-    `An entry of ${formatBytes(bytes)} is too large for the replicated log: no message between masters may be larger than ${formatBytes(DEFAULT_LIMITS.maxMessageBytes)}, so that an entry has ${formatBytes(MOST_RECORD_BYTES)} at most.`,
+    `An entry of ${formatBytes(bytes)} is too large for the replicated log: no message between masters may be larger than ${formatBytes(DEFAULT_LIMITS.maxMessageBytes)}, so that an entry has ${formatBytes(MAX_RECORD_BYTES)} at most.`,
     {
       hint: 'Append it in parts.',
     },

@@ -29,7 +29,7 @@ export type Position = v.InferOutput<typeof Position>
 const Member = v.pipe(v.string(), v.maxLength(300))
 
 /** The most members that an ensemble may have. */
-export const MOST_MEMBERS = 99
+export const MAX_MEMBERS = 99
 
 /**
  * The members that vote from the next position on. `version` counts the changes; each change adds or removes one member.
@@ -37,7 +37,7 @@ export const MOST_MEMBERS = 99
  */
 export const Membership = message({
   version: v.pipe(Counter, v.minValue(1)),
-  members: v.pipe(v.array(Member), v.minLength(1), v.maxLength(MOST_MEMBERS)),
+  members: v.pipe(v.array(Member), v.minLength(1), v.maxLength(MAX_MEMBERS)),
   joined: optional(message({ member: Member, replica: v.pipe(v.string(), v.maxLength(64)) })),
 })
 export type Membership = v.InferOutput<typeof Membership>
@@ -150,7 +150,7 @@ export const PromiseResponse = variant('type', [
 export type PromiseResponse = v.InferOutput<typeof PromiseResponse>
 
 /** Maximum number of positions in one message: a replica handles all of them in one turn. */
-export const MOST_POSITIONS = 4_096
+export const MAX_POSITIONS = 4_096
 
 /**
  * Sent by a proposer that holds the promise of a quorum, to every replica: accept these values, the first at `position`, the
@@ -159,7 +159,7 @@ export const MOST_POSITIONS = 4_096
 export const WriteRequest = message({
   proposal: Proposal,
   position: Position,
-  values: v.pipe(v.array(Value), v.minLength(1), v.maxLength(MOST_POSITIONS)),
+  values: v.pipe(v.array(Value), v.minLength(1), v.maxLength(MAX_POSITIONS)),
 })
 export type WriteRequest = v.InferOutput<typeof WriteRequest>
 
@@ -198,7 +198,7 @@ export type Learned = v.InferOutput<typeof Learned>
  */
 export const Chosen = v.pipe(
   message({ proposal: Proposal, from: Position, to: Position, membership: optional(Counter) }),
-  v.check(({ from, to }) => from <= to && to - from < MOST_POSITIONS, 'names too many positions'),
+  v.check(({ from, to }) => from <= to && to - from < MAX_POSITIONS, 'names too many positions'),
 )
 export type Chosen = v.InferOutput<typeof Chosen>
 

@@ -5,7 +5,7 @@ import { encode } from '../actors/wire/codec.ts'
 import { formatBytes } from '../base/bytes.ts'
 
 /** In bytes, as encoded for the wire. */
-export const MOST_BYTES = {
+export const MAX_BYTES = {
   /** An AgentInfo: mostly attributes and resources. The registry keeps it in memory and in every snapshot. */
   agent: 256 * 1024,
   /** A maintenance schedule. The registry keeps it as well. */
@@ -25,9 +25,9 @@ export const MOST_BYTES = {
 } as const
 
 /** Says why a description is too large, as the rest of a sentence that begins with the name of the thing; undefined if it is small enough. */
-export function whyTooLarge(kind: keyof typeof MOST_BYTES, described: unknown): string | undefined {
+export function whyTooLarge(kind: keyof typeof MAX_BYTES, described: unknown): string | undefined {
   const bytes = encode(described).length
-  const most = MOST_BYTES[kind]
+  const most = MAX_BYTES[kind]
   if (bytes <= most) return undefined
   return `is described in ${bytes} bytes, and ${formatBytes(most)} are the most`
 }

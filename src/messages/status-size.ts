@@ -1,7 +1,7 @@
 // Shortens a status that is too large. An executor may add a lot of data, but the state itself has to arrive.
 
 import { formatBytes } from '../base/bytes.ts'
-import { MOST_BYTES, whyTooLarge } from './size.ts'
+import { MAX_BYTES, whyTooLarge } from './size.ts'
 import type { TaskStatus } from './status.ts'
 
 /** The length to which a message is cut, in characters. */
@@ -10,12 +10,12 @@ const MESSAGE_CHARACTERS = 4_096
 /** The status without the fields that are too large. Its message says which were left out. */
 export function withinSize<S extends TaskStatus>(status: S): S {
   const { data, ...rest } = status
-  const dataFits = Buffer.byteLength(data ?? '', 'base64') <= MOST_BYTES.statusData
+  const dataFits = Buffer.byteLength(data ?? '', 'base64') <= MAX_BYTES.statusData
   const restFits = whyTooLarge('status', rest) === undefined
   if (dataFits && restFits) return status
   const kept = restFits ? { ...status } : essence(status)
   if (!dataFits) delete kept.data
-  const most = dataFits ? MOST_BYTES.status : MOST_BYTES.statusData
+  const most = dataFits ? MAX_BYTES.status : MAX_BYTES.statusData
   const what = dataFits
     ? 'what else it says'
     : restFits

@@ -74,7 +74,7 @@ const MEAN_STRIKE_MS = [seconds(1), seconds(4), seconds(15)]
 const REST_MS = minutes(15)
 /** Time for all tasks to end, and for their frameworks to hear of it. */
 const LAST_MS = minutes(5)
-const MOST_PROBLEMS = 20
+const MAX_PROBLEMS = 20
 
 /** Runs one seed to its end. Resolves even if an invariant was violated; a rejection means a bug in the simulator. */
 export function explore(options: ExplorationOptions): Promise<ExplorationReport> {
@@ -363,6 +363,6 @@ class Exploration {
 
   #problem(text: string): void {
     this.#transcript.note(`PROBLEM ${text}`)
-    if (this.#problems.length < MOST_PROBLEMS) this.#problems.push(text)
+    if (this.#problems.length < MAX_PROBLEMS) this.#problems.push(text)
   }
 }

@@ -15,7 +15,7 @@ const MACHINES = [
 ]
 
 /** Longest time that an agent refuses launches, in seconds. Frameworks retry at once, so each second costs many tasks. */
-const MOST_REFUSING_S = 8
+const MAX_REFUSING_S = 8
 
 const crashMaster: Strike = ({ cluster, random, note, later, pick }) => {
   if (cluster.isDown(MASTER)) return
@@ -121,7 +121,7 @@ const fullSandboxes: Strike = ({ cluster, random, note, later, pick }) => {
   note(`the disk of agent ${agent.address} is full`)
   const { files } = agent
   files.failure = Object.assign(new Error('ENOSPC: no space left on device'), { code: 'ENOSPC' })
-  later(random.next() ** 2 * seconds(MOST_REFUSING_S), () => {
+  later(random.next() ** 2 * seconds(MAX_REFUSING_S), () => {
     note(`there is room on the disk of agent ${agent.address}`)
     files.failure = undefined
   })
@@ -147,7 +147,7 @@ const noProcesses: Strike = ({ cluster, random, note, later, pick }) => {
   note(`agent ${agent.address} cannot start processes`)
   const { processes } = agent
   processes.failure = Object.assign(new Error('spawn EAGAIN'), { code: 'EAGAIN' })
-  later(random.next() ** 2 * seconds(MOST_REFUSING_S), () => {
+  later(random.next() ** 2 * seconds(MAX_REFUSING_S), () => {
     note(`agent ${agent.address} can start processes`)
     processes.failure = undefined
   })

@@ -16,7 +16,7 @@ const ROLES = ['a', 'b', 'a/c', 'c'] as const
 const OWN_ROLE = 'c'
 /** Ids of volumes, the same in all roles and on all agents. */
 const IDS = ['data', 'more'] as const
-const MOST_OPERATIONS = 12
+const MAX_OPERATIONS = 12
 
 interface AgentEntry {
   readonly agent_info: { readonly id: { readonly value: string } }
@@ -24,7 +24,7 @@ interface AgentEntry {
 }
 
 /** An operator applies one operation on one agent, and a moment later the next one, `left` times in all. */
-export async function useStorage(f: FaultContext, left = 1 + f.random.integer(MOST_OPERATIONS)) {
+export async function useStorage(f: FaultContext, left = 1 + f.random.integer(MAX_OPERATIONS)) {
   const { cluster, random, note, later, pick, doomed } = f
   const text = await said(cluster, '/api/v1', { type: 'GET_AGENTS' })
   if (text === undefined) return

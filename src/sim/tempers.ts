@@ -57,8 +57,8 @@ export interface Temper {
   readonly tasks?: number
 }
 
-const MOST_TASKS_AT_ONCE = 8
-const MOST_TASKS_AN_OFFER = 16
+const MAX_TASKS_AT_ONCE = 8
+const MAX_TASKS_AN_OFFER = 16
 /** A sleeper that insists keeps this many tasks running. Together they use its role's whole guarantee. */
 const INSISTED = 4
 const INSISTED_NEEDS = { cpus: PROMISED.cpus / INSISTED, mem: PROMISED.mem / INSISTED }
@@ -202,8 +202,8 @@ export class TemperedScheduler extends Scheduler {
     const most =
       habit === 'greedy' || habit === 'batch' ? room : Math.min(room, 1 + this.random.integer(3))
     const endless = (habit === 'killer' && chance < 0.5) || this.ledger.insists
-    // No machine has room for more than `MOST_TASKS_AN_OFFER` tasks.
-    const requests = Array.from({ length: Math.min(most, MOST_TASKS_AN_OFFER) }, () =>
+    // No machine has room for more than `MAX_TASKS_AN_OFFER` tasks.
+    const requests = Array.from({ length: Math.min(most, MAX_TASKS_AN_OFFER) }, () =>
       this.#request(endless),
     )
     const isGroup = habit === 'gatherer'
@@ -263,7 +263,7 @@ export class TemperedScheduler extends Scheduler {
     if (this.ledger.insists) {
       return INSISTED - [...this.ledger.unfinished].filter(({ endless }) => endless).length
     }
-    return MOST_TASKS_AT_ONCE - this.ledger.unfinished.size
+    return MAX_TASKS_AT_ONCE - this.ledger.unfinished.size
   }
 
   #request(endless: boolean): TaskRequest {

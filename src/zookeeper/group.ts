@@ -27,7 +27,7 @@ const RELIABLE_PART = 0.7
 const REOPEN_MS = 100
 const COMPLAINT_MS = seconds(30)
 /** Maximum size of a member's data. Larger data is ignored. */
-const MOST_BYTES = 64 * 1024
+const MAX_BYTES = 64 * 1024
 
 export interface Member extends MemberName {
   /** Undefined if the data was not read, or is too large. */
@@ -277,7 +277,7 @@ export class Group {
   async #readMember(name: string): Promise<void> {
     try {
       const { data } = await this.#ask(session => session.read(`${this.#o.path}/${name}`))
-      this.#read.set(name, data.length <= MOST_BYTES ? data : undefined)
+      this.#read.set(name, data.length <= MAX_BYTES ? data : undefined)
     } catch (error) {
       // The node was removed in the meantime, so the list is out of date.
       if (!(error instanceof ZooKeeperError) || error.code !== 'NO_NODE') throw error

@@ -24,7 +24,7 @@ import {
 } from './session.ts'
 
 /** A node holds 1 MiB at most, unless its server was told otherwise; a list of children may be longer. */
-const MOST_FRAME_BYTES = 8 * 1024 * 1024
+const MAX_FRAME_BYTES = 8 * 1024 * 1024
 /** Maximum pause after all servers were tried in vain. */
 const SPIN_MS = 1_000
 
@@ -246,7 +246,7 @@ export class Frames {
     this.#bytes += chunk.length
     while (this.#bytes >= 4) {
       const size = this.#whole(4).readInt32BE(0)
-      if (size < 0 || size > MOST_FRAME_BYTES) throw new Error(`a frame of ${size} bytes`)
+      if (size < 0 || size > MAX_FRAME_BYTES) throw new Error(`a frame of ${size} bytes`)
       if (this.#bytes < size + 4) break
       const all = this.#whole(size + 4)
       this.#waiting = all.length > size + 4 ? [all.subarray(size + 4)] : []

@@ -9,7 +9,7 @@ import { VERSION } from '../../src/base/version.ts'
 import { AGENT_CAPABILITIES } from '../../src/messages/agent.ts'
 import { AgentMaster, MasterAgent } from '../../src/messages/agent-registration.ts'
 
-const ASKED_AGAIN_MS = 25
+const ASKED_RETRY_MS = 25
 
 export interface Acknowledged {
   readonly agentId: string
@@ -94,7 +94,7 @@ class RegisteringAgent extends Actor {
         checkpointed_resources: [],
       })
     }
-    this.delay(ASKED_AGAIN_MS, () => this.#ask())
+    this.delay(ASKED_RETRY_MS, () => this.#ask())
   }
 
   #registered(agentId: string, from: Pid): void {

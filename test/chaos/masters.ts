@@ -7,7 +7,7 @@ import type { Hosts } from './hosts.ts'
 
 const PROGRAM = resolve('dist/mesos-master.js')
 /** The pause before a restart, as supervisors make one. */
-const AGAIN_MS = 200
+const RETRY_MS = 200
 const END_LIMIT_MS = 10_000
 
 /** Each master's flags for the election. */
@@ -97,7 +97,7 @@ export class Masters {
       this.#running[master] = undefined
       if (running.killed || this.#stopping) return
       this.#o.ended(master, signal ?? `status ${code}`)
-      setTimeout(() => this.start(master), AGAIN_MS)
+      setTimeout(() => this.start(master), RETRY_MS)
     })
   }
 

@@ -9,7 +9,7 @@ import { silentLogger } from '../../src/base/log.ts'
 import { startWithFailover } from '../../src/failover/start.ts'
 import type { Change, Store } from '../../src/failover/store.ts'
 import { Log, Members } from '../../src/log/log.ts'
-import { MOST_RECORD_BYTES } from '../../src/log/writer.ts'
+import { MAX_RECORD_BYTES } from '../../src/log/writer.ts'
 import { MemoryDisk } from '../../src/sim/memory-storage.ts'
 import { World } from '../../src/sim/world.ts'
 import { FakeZooKeeper } from '../zookeeper/fake-zookeeper.ts'
@@ -59,7 +59,7 @@ class Counter extends Actor {
 
 function changes(text: string): Change[] {
   if (text === 'huge')
-    return [{ table: 'texts', key: 'huge', value: new Uint8Array(MOST_RECORD_BYTES) }]
+    return [{ table: 'texts', key: 'huge', value: new Uint8Array(MAX_RECORD_BYTES) }]
   if (text.startsWith('big')) return [{ table: 'big', key: text, value: new Uint8Array(BIG) }]
   const times = text === 'many' ? 1_000 : 1
   return Array.from({ length: times }, () => ({ table: 'texts', key: 'last', value: text }))

@@ -11,7 +11,7 @@ import { RecoverCollector } from '../../src/log/consensus/recover.ts'
 import {
   LogReplica,
   MAX_PROPOSAL,
-  MOST_POSITIONS,
+  MAX_POSITIONS,
   type Position,
   type RecoverResponse,
   type Value,
@@ -560,7 +560,7 @@ t.test('records of several turns share a request, as many as it may name', async
   }
   for (let i = 0; i < 200; i++) await append(1)
   t.ok(writes.count < 50, `${writes.count} requests`)
-  for (let i = 0; i < 4; i++) await append(MOST_POSITIONS - 1_000)
+  for (let i = 0; i < 4; i++) await append(MAX_POSITIONS - 1_000)
   t.strictSame(
     await e.run(Promise.all(written)),
     written.map((_, i) => i + 1),

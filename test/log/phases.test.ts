@@ -12,7 +12,7 @@ import { recover } from '../../src/log/consensus/recover.ts'
 import { Members } from '../../src/log/members/members.ts'
 import { REPLICA_ID } from '../../src/log/members/network.ts'
 import {
-  MOST_POSITIONS,
+  MAX_POSITIONS,
   type Membership,
   type Value,
   type WriteRequest,
@@ -133,7 +133,7 @@ t.test('few positions are filled from the last one down, and many are copied fir
 })
 
 t.test('a place is reclaimed above each rejection, as long as the proposer may', async t => {
-  const far = 4 + MOST_POSITIONS
+  const far = 4 + MAX_POSITIONS
   const fetched = [
     [],
     [learned(far, 1)],
@@ -292,9 +292,9 @@ t.test('sixteen requests may wait for the own disk, and callers are told in orde
 
 t.test('a request is full by its positions, or by its bytes', async t => {
   const { append, sizes } = await leading()
-  void append(MOST_POSITIONS - 1)
+  void append(MAX_POSITIONS - 1)
   for (const bytes of [0, 128 * 1024, 128 * 1024 - 1, 1, 0]) void append(1, bytes)
-  t.strictSame(await sizes(), [MOST_POSITIONS, 3, 1])
+  t.strictSame(await sizes(), [MAX_POSITIONS, 3, 1])
 })
 
 t.test('a change of members waits for earlier writes, and later ones wait for it', async t => {

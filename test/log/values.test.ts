@@ -9,7 +9,7 @@ import { Backlog } from '../../src/log/replica/backlog.ts'
 import { Inquiry } from '../../src/log/replica/inquiry.ts'
 import { learnedFrom } from '../../src/log/replica/learned.ts'
 import { Values } from '../../src/log/replica/values.ts'
-import { MOST_POSITIONS, type Position } from '../../src/messages/log.ts'
+import { MAX_POSITIONS, type Position } from '../../src/messages/log.ts'
 import { KeptRecords, scripted, type Scripted } from './scripted.ts'
 
 const write = (position: Position, text: string | Buffer = `v${position}`): ReplicaRecord => ({
@@ -155,10 +155,10 @@ t.test(
     const [first] = await learnedFrom(acceptor, values, 0)
     t.strictSame(first?.performed.value, { type: 'NOP', tombstone: true, membership })
 
-    const many = Array.from({ length: MOST_POSITIONS + 10 }, (_, position) => nop(position))
+    const many = Array.from({ length: MAX_POSITIONS + 10 }, (_, position) => nop(position))
     const long = made(many, [], [])
-    t.equal((await learnedFrom(long.acceptor, long.values, 3)).at(-1)?.position, MOST_POSITIONS + 2)
-    t.equal((await learnedFrom(long.acceptor, long.values, 20)).length, MOST_POSITIONS - 10)
+    t.equal((await learnedFrom(long.acceptor, long.values, 3)).at(-1)?.position, MAX_POSITIONS + 2)
+    t.equal((await learnedFrom(long.acceptor, long.values, 20)).length, MAX_POSITIONS - 10)
   },
 )
 

@@ -3,7 +3,7 @@
 import t from 'tap'
 import type { LogRef } from '../../src/log/service.ts'
 import { Writer } from '../../src/log/log.ts'
-import { MOST_POSITIONS } from '../../src/messages/log.ts'
+import { MAX_POSITIONS } from '../../src/messages/log.ts'
 
 interface Request {
   readonly term: number
@@ -31,10 +31,10 @@ t.test('as many records as a request may name go into one, and the next into ano
   const { asked, ref } = log()
   const writer = new Writer(ref)
   await writer.start()
-  const written = Array.from({ length: MOST_POSITIONS + 2 }, () => writer.append(record()))
+  const written = Array.from({ length: MAX_POSITIONS + 2 }, () => writer.append(record()))
   const positions = await Promise.all(written)
-  t.strictSame(asked, [`append ${MOST_POSITIONS} in 1`, 'append 2 in 1'])
-  t.strictSame([positions[0], positions.at(-1)], [1, MOST_POSITIONS + 2])
+  t.strictSame(asked, [`append ${MAX_POSITIONS} in 1`, 'append 2 in 1'])
+  t.strictSame([positions[0], positions.at(-1)], [1, MAX_POSITIONS + 2])
 })
 
 t.test('a request with 256 KiB takes no more', async t => {

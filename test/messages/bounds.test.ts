@@ -3,12 +3,12 @@
 import t from 'tap'
 import * as v from 'valibot'
 import { shutdownDelayMs, WITHOUT_DELAY } from '../../src/messages/kill-delay.ts'
-import { Chosen, MOST_POSITIONS } from '../../src/messages/log.ts'
+import { Chosen, MAX_POSITIONS } from '../../src/messages/log.ts'
 import type { KillPolicy } from '../../src/messages/task.ts'
 
 t.test('news of chosen positions name at least one, and no more than a request may', async t => {
   const isValid = (count: number) => v.is(Chosen, { proposal: 1, from: 7, to: 6 + count })
-  t.strictSame([0, 1, MOST_POSITIONS, MOST_POSITIONS + 1].map(isValid), [false, true, true, false])
+  t.strictSame([0, 1, MAX_POSITIONS, MAX_POSITIONS + 1].map(isValid), [false, true, true, false])
 })
 
 t.test('the delay of whoever kills counts before that of the task', async t => {

@@ -1,7 +1,7 @@
 // The statuses of tasks: which states frameworks are told, what is remembered, and what is cut off.
 
 import t from 'tap'
-import { MOST_BYTES, whyTooLarge } from '../../src/messages/size.ts'
+import { MAX_BYTES, whyTooLarge } from '../../src/messages/size.ts'
 import { withinSize } from '../../src/messages/status-size.ts'
 import {
   addStatus,
@@ -69,11 +69,11 @@ const labels = (count: number) => ({ labels: [{ key: 'x'.repeat(count) }] })
 t.test('a status that is too large loses what the cluster does not need', t => {
   const of = { executor_id: { value: 'e' }, healthy: true, message: 'm' }
   const essential = status('TASK_RUNNING', of)
-  const fits = { ...essential, data: data(MOST_BYTES.statusData), labels: labels(60_000) }
+  const fits = { ...essential, data: data(MAX_BYTES.statusData), labels: labels(60_000) }
   t.equal(withinSize(fits), fits)
-  const tooMuch = data(MOST_BYTES.statusData + 1)
+  const tooMuch = data(MAX_BYTES.statusData + 1)
   const others = {
-    labels: labels(MOST_BYTES.status),
+    labels: labels(MAX_BYTES.status),
     check_status: { type: 'TCP' },
     container_status: {},
     limitation: {},
@@ -99,7 +99,7 @@ t.test('a long message of such a status is cut', t => {
   const cut = (message?: string) =>
     withinSize(
       status('TASK_FAILED', {
-        labels: labels(MOST_BYTES.status),
+        labels: labels(MAX_BYTES.status),
         ...(message !== undefined && { message }),
       }),
     ).message
@@ -113,7 +113,7 @@ t.test('a long message of such a status is cut', t => {
 
 t.test('a description may have exactly its largest size', t => {
   // Three bytes are the header of a text of this length.
-  const text = 'x'.repeat(MOST_BYTES.status - 3)
+  const text = 'x'.repeat(MAX_BYTES.status - 3)
   t.equal(whyTooLarge('status', text), undefined)
   t.equal(whyTooLarge('status', `${text}x`), 'is described in 65537 bytes, and 64KB are the most')
   t.end()

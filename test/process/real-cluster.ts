@@ -15,7 +15,7 @@ import { openSession } from '../../src/zookeeper/library.ts'
 const DIST = resolve('dist')
 /** How long tests wait. It is generous, because on a busy machine a process may stand still for many seconds. */
 const LIMIT_MS = 60_000
-const [FIRST_LOOK_MS, LATER_LOOKS_MS] = [10, 200]
+const [FIRST_POLL_MS, LATER_LOOKS_MS] = [10, 200]
 
 /** Waits until `reached` returns true. It is called again and again, less and less often. */
 export async function until(
@@ -24,7 +24,7 @@ export async function until(
   limitMs = LIMIT_MS,
 ): Promise<void> {
   const end = Date.now() + limitMs
-  for (let pauseMs = FIRST_LOOK_MS; !(await reached()); pauseMs *= 1.5) {
+  for (let pauseMs = FIRST_POLL_MS; !(await reached()); pauseMs *= 1.5) {
     if (Date.now() > end) throw new Error(`not within ${limitMs} ms: ${what}`)
     await new Promise(done => setTimeout(done, Math.min(pauseMs, LATER_LOOKS_MS)))
   }

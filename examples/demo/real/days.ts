@@ -15,7 +15,7 @@ const MACHINE = { cpus: 8, mem: 8_192 }
 const LONGER = 4
 const TITLE = 'Real tasks on three agents'
 const PARTITIONS: Partitions = { builds: 1, services: 1, batch: 1 }
-const LOOK_MS = 500
+const POLL_MS = 500
 /** Ports that a cluster may need for its master and agents. */
 const PORTS = 10
 
@@ -65,7 +65,7 @@ export async function runDays(
       const comparison = { title: TITLE, dayMs, partitions: PARTITIONS, ...sides }
       show(comparison)
       if (Date.now() - startedMs >= dayMs) return comparison
-      await delay(LOOK_MS, undefined, { signal })
+      await delay(POLL_MS, undefined, { signal })
     }
   } finally {
     for (const stop of stopPlaying) stop()

@@ -12,7 +12,7 @@ import { noted, turnOn } from './whole.js'
 
 /** A test gets this many times as long as without a mistake, and a while, before the mistake counts as an endless loop. */
 const PATIENCE = 8
-const PATIENCE_MS = 10_000
+const TIMEOUT_MS = 10_000
 /** To import a test file, and to run one of its tests without a mistake. */
 const LIMIT_MS = 60_000
 /** Single tests that take longer than this together are not worth the wait: the quick ones have seen the same lines. */
@@ -189,7 +189,7 @@ async function search(mistake, tests, bench, searchMs) {
   for (const { file, index, ms } of tests) {
     if (spentMs > searchMs) return undefined
     spentMs += ms
-    const limitMs = ms * PATIENCE + PATIENCE_MS
+    const limitMs = ms * PATIENCE + TIMEOUT_MS
     const answer = await bench.run({ file, index, mistake }, limitMs)
     if (typeof answer !== 'object' || !answer.passed)
       return { by: file, isEndless: answer === 'endless' }

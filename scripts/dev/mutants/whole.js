@@ -9,7 +9,7 @@ import { isInBrowser } from './reach.js'
 
 /** A test file gets this many times as long as without a mistake, and a while, before the mistake counts as an endless loop. */
 const PATIENCE = 4
-const PATIENCE_S = 10
+const TIMEOUT_S = 10
 
 /**
  * @typedef {import('./plant.js').Source} Source
@@ -92,7 +92,7 @@ export async function judgeByFiles({ id, file: changed }, copy, covered, page, s
   for (const { file, seconds } of tests) {
     if (spentS > searchS) break
     spentS += seconds
-    const limitS = Math.ceil(seconds * PATIENCE + PATIENCE_S)
+    const limitS = Math.ceil(seconds * PATIENCE + TIMEOUT_S)
     const options = { env: { TMPDIR: join(copy, 'tmp'), TAP_BAIL: '1' }, limitS, graceMs: 1_000 }
     const { failed, ms } = await runWith(file, copy, id, page, options)
     if (failed > 0) return { by: file, isEndless: ms > limitS * 1000 }

@@ -16,7 +16,7 @@ const FOLDERS =
   /^test[/](actors|agent|base|cli|cluster|detector|failover|framework|jobs|lists|log|master|messages|naming|resources|services|sim|web[/]page|zookeeper)[/]/
 /** Such a file starts itself once more. */
 const STARTS_ITSELF = /process\.argv/
-const MOST_FILES = 20
+const MAX_FILES = 20
 /** For all files of a process. */
 const LIMIT_S = 600
 const MAIN = fileURLToPath(new URL('./main.js', import.meta.url))
@@ -37,7 +37,7 @@ export function groupsOf(files) {
       continue
     }
     let group = open.get(folder)
-    if (!group || group.length === MOST_FILES) {
+    if (!group || group.length === MAX_FILES) {
       group = []
       open.set(folder, group)
       groups.push(group)

@@ -33,10 +33,10 @@ const AGAIN = beginning(2, [FRAME.again])
 
 /** Shared frames of this size or more are sent as a message of their own, so that they are not copied for each peer. */
 const SHARED_BYTES = 16 * 1024
-const LEAST_BYTES = 128
+const MIN_BYTES = 128
 const NOTHING = new Uint8Array(0)
 /** Longer messages are rare, so no more memory than this is reserved for the next message. */
-const MOST_EXPECTED_BYTES = 96 * 1024
+const MAX_EXPECTED_BYTES = 96 * 1024
 
 /** A message of this size is closed, and the next one begun. A message that went on growing would often be copied. */
 const LONG_BYTES = 256 * 1024
@@ -50,7 +50,7 @@ export class Outbox {
   /** The beginning of the last tell in the open message. The next tell leaves its beginning out if it is the same. */
   #head: Uint8Array | undefined
   /** The size to reserve for the next message, estimated from the size of the last one. */
-  #expectedBytes = LEAST_BYTES
+  #expectedBytes = MIN_BYTES
   /**
    * Frames that were added while a value was being encoded, by a getter or a `toJSON` of that value. They follow the
    * frame with that value, since it may be in the open message.
@@ -168,8 +168,8 @@ export class Outbox {
     if (this.#count === 0) return
     this.#closed.push(open.takeList(this.#count))
     this.#count = 0
-    const expected = open.length + LEAST_BYTES
-    this.#expectedBytes = Math.min(expected, MOST_EXPECTED_BYTES)
+    const expected = open.length + MIN_BYTES
+    this.#expectedBytes = Math.min(expected, MAX_EXPECTED_BYTES)
   }
 
   #check(size: number, limits: OutboxLimits): Overflow | undefined {

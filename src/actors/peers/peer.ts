@@ -30,10 +30,10 @@ const EARLY_BYTES = 64 * 1024
  * Above this many unread bytes of a peer, its socket is paused. Node reads this much at a time, and less than this is served between two
  * polls of the sockets.
  */
-const MOST_UNREAD_BYTES = 64 * 1024
+const MAX_UNREAD_BYTES = 64 * 1024
 
 /** At most this many pids of one peer's actors are kept for reuse. */
-const MOST_SENDERS = 256
+const MAX_SENDERS = 256
 
 export class Peer {
   state: PeerState
@@ -107,7 +107,7 @@ export class Peer {
   sender(id: string): Pid {
     let known = this.#senders.get(id)
     if (known === undefined) {
-      if (this.#senders.size >= MOST_SENDERS) this.#senders.clear()
+      if (this.#senders.size >= MAX_SENDERS) this.#senders.clear()
       const own = Buffer.from(id).toString()
       known = pid(own, this.address)
       this.#senders.set(own, known)
@@ -150,7 +150,7 @@ export class Peer {
   /** Whether nothing is read from the peer, for whatever reason. */
   get paused(): boolean {
     return (
-      this.unreadBytes > MOST_UNREAD_BYTES ||
+      this.unreadBytes > MAX_UNREAD_BYTES ||
       this.load.paused ||
       this.allPaused ||
       this.throttle !== undefined

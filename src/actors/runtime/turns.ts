@@ -19,8 +19,8 @@ import { Slice } from './slice.ts'
 /**
  * A slice also ends after this many events, or this many bytes sent: sockets write their data only when the event loop runs.
  */
-const MOST_EVENTS = 2_000
-const MOST_BYTES = 1024 * 1024
+const MAX_EVENTS = 2_000
+const MAX_BYTES = 1024 * 1024
 /** The clock is read only once per this many events, since that takes longer than serving a small one. */
 const LOOK_EVERY = 16
 /**
@@ -32,10 +32,10 @@ const RESUME_BELOW = 10_000
 /** When so many cells have been taken from the run queue, the free space at its front is given back. */
 const MOVE_AT = 1_024
 /** After this many runs in a row that were cut short by continuations, the messages that were gathered are sent. */
-const MOST_UNSENT_RUNS = 32
+const MAX_UNSENT_RUNS = 32
 /** While incoming messages are unread, gathered messages are sent after this many events, or this many slices. */
-const MOST_UNSENT_EVENTS = 256
-const MOST_UNSENT_SLICES = 4
+const MAX_UNSENT_EVENTS = 256
+const MAX_UNSENT_SLICES = 4
 
 export class Turns {
   readonly #clock: Clock
@@ -158,12 +158,12 @@ export class Turns {
   #gathers(isOver: boolean): boolean {
     const { inbox, sending } = this.#peers
     // Messages of a turn's continuations go out together with the turn's own. The continuations run at once.
-    if (this.#yielding && !isOver) return this.#unsentRuns < MOST_UNSENT_RUNS
+    if (this.#yielding && !isOver) return this.#unsentRuns < MAX_UNSENT_RUNS
     return (
       inbox.unread > 0 &&
-      this.#unsentRuns < MOST_UNSENT_SLICES &&
-      this.#unsentEvents < MOST_UNSENT_EVENTS &&
-      sending.sentEarlyBytes < MOST_BYTES
+      this.#unsentRuns < MAX_UNSENT_SLICES &&
+      this.#unsentEvents < MAX_UNSENT_EVENTS &&
+      sending.sentEarlyBytes < MAX_BYTES
     )
   }
 
@@ -174,8 +174,8 @@ export class Turns {
 
   get #isOver(): boolean {
     return (
-      this.#served >= MOST_EVENTS ||
-      this.#peers.sending.sentEarlyBytes >= MOST_BYTES ||
+      this.#served >= MAX_EVENTS ||
+      this.#peers.sending.sentEarlyBytes >= MAX_BYTES ||
       this.#slice.isOver
     )
   }

@@ -6,7 +6,7 @@ import { type HttpResponse, piecesOf } from '../http.ts'
 const zlib = () => import('node:zlib')
 
 /** Shorter bodies are not compressed, as in Mesos. */
-const LEAST_BYTES = 1024
+const MIN_BYTES = 1024
 /** Takes half the time of the default level, for a tenth more bytes. */
 const LEVEL = 3
 
@@ -37,7 +37,7 @@ export class Gzipped {
 
 /** Whether compression helps. Short bodies hardly become shorter; pictures and archives are compressed already. */
 export function isCompressible({ headers, body }: HttpResponse): boolean {
-  if (body === undefined || body.length < LEAST_BYTES) return false
+  if (body === undefined || body.length < MIN_BYTES) return false
   const type = headers?.['content-type'] ?? ''
   return headers?.['content-encoding'] === undefined && /^text\/|json|javascript|svg|xml/.test(type)
 }

@@ -37,7 +37,7 @@ const PROBE_AFTER_MS = 60_000
  * At most this many requests of one connection may wait for their answers. With more, the connection is closed. Schedulers acknowledge
  * updates without waiting for the answers, and thousands of tasks may end at once.
  */
-const MOST_PIPELINED = 10_000
+const MAX_PIPELINED = 10_000
 /** The most connections of one host, and of all hosts. WebSockets of other processes do not count. */
 const MAX_CONNECTIONS_PER_HOST = 5_000
 const MAX_CONNECTIONS = 10_000
@@ -168,7 +168,7 @@ export class HttpServer {
     // Node reads further requests of a connection while earlier ones wait for their answers. Browsers do not send any.
     const { socket } = incoming
     const waiting = (this.#waiting.get(socket) ?? 0) + 1
-    if (waiting > MOST_PIPELINED) return void socket.destroy()
+    if (waiting > MAX_PIPELINED) return void socket.destroy()
     this.#waiting.set(socket, waiting)
     const body = this.#bodies.begin()
     try {

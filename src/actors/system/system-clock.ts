@@ -18,7 +18,7 @@ function delay(ms: number, fn: () => void): Timer {
 }
 
 /** After this many calls of `soon` in a row, sockets and timers are served. */
-const MOST_IN_A_ROW = 32
+const MAX_IN_A_ROW = 32
 let inARow = 0
 
 /**
@@ -27,9 +27,9 @@ let inARow = 0
  * also comes after the microtasks that are ready now.
  */
 function soon(fn: () => void, letOthers = false): void {
-  if (letOthers || inARow >= MOST_IN_A_ROW) {
+  if (letOthers || inARow >= MAX_IN_A_ROW) {
     inARow = 0
-    afterOthers(fn, MOST_ROUNDS)
+    afterOthers(fn, MAX_ROUNDS)
   } else {
     inARow++
     queueMicrotask(() => process.nextTick(fn))
@@ -40,7 +40,7 @@ function soon(fn: () => void, letOthers = false): void {
  * The event loop accepts one connection in each round. So while connections come, there are a few rounds without other work: otherwise
  * a thousand agents that come back to a busy process would wait for a thousand pieces of its work.
  */
-const MOST_ROUNDS = 16
+const MAX_ROUNDS = 16
 let connections = 0
 
 /** To be called for each accepted connection. */

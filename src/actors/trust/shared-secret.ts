@@ -175,7 +175,7 @@ function authenticator(
 }
 
 /** At most this many addresses are remembered with the key that they were dialled with. */
-const MOST_DIALLED = 10_000
+const MAX_DIALLED = 10_000
 
 /**
  * Chooses between the keys of the new and the old secret when this process dials. The greeting names both keys, by strings that only a
@@ -194,7 +194,7 @@ class KeyChoice {
     const agreed = this.#own.find(key => acceptor.features.includes(nameOf(key, dialler.nonce)))
     if (agreed) return agreed
     const at = this.#next.get(acceptor.address) ?? this.#own.length - 1
-    if (this.#next.size >= MOST_DIALLED) this.#next.clear()
+    if (this.#next.size >= MAX_DIALLED) this.#next.clear()
     this.#next.set(acceptor.address, (at + 1) % this.#own.length)
     return this.#own[at]!
   }

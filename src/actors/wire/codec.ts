@@ -69,8 +69,8 @@ export function decodeFrames(message: Uint8Array): unknown {
     } else {
       frame = read(undefined)
       if (isTell(frame)) tell = frame
-      else if (!Array.isArray(frame) && ++strays > MOST_STRAYS) {
-        throw new MalformedError(`more than ${MOST_STRAYS} frames that are no lists`)
+      else if (!Array.isArray(frame) && ++strays > MAX_STRAYS) {
+        throw new MalformedError(`more than ${MAX_STRAYS} frames that are no lists`)
       }
     }
     frames.push(frame)
@@ -82,7 +82,7 @@ export function decodeFrames(message: Uint8Array): unknown {
  * A frame that is no list does not affect the others. A message with more than this many such frames comes from an attacker
  * or a broken program, and is not read further.
  */
-const MOST_STRAYS = 1_000
+const MAX_STRAYS = 1_000
 
 /** Stands for the key above the body of a shortened tell, so that `keyAfter` remembers the first key of such bodies. */
 const BODY: Text = { text: '', next: undefined, inside: undefined }

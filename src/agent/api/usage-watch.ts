@@ -16,7 +16,7 @@ const FRESH_MS = 1_000
 /** How long the agent reads without serving anything else. */
 const SLICE_MS = 5
 /** How many ended tasks are remembered, for an hour at most: their last minutes tell why they ended. */
-const MOST_ENDED = 200
+const MAX_ENDED = 200
 const HOUR_SECONDS = 3_600
 
 type Amounts = Omit<TaskHistory, 'samples'>
@@ -154,7 +154,7 @@ export class UsageWatch {
     }
     for (const [i, key] of ended.entries()) {
       const isOld = this.#known.get(key)!.names.time < now - HOUR_SECONDS
-      if (isOld || i < ended.length - MOST_ENDED) this.#known.delete(key)
+      if (isOld || i < ended.length - MAX_ENDED) this.#known.delete(key)
     }
   }
 }

@@ -52,7 +52,7 @@ import {
 const RETRY_MS = 1_000
 const COMPLAINT_MS = seconds(30)
 /** Shortest time between two checks that the agent's own record still exists. */
-const LOOK_MS = seconds(1)
+const POLL_MS = seconds(1)
 
 export interface CheckpointsOptions {
   readonly disk: CheckpointDisk
@@ -134,7 +134,7 @@ export class Checkpoints implements StatusUpdateStore {
     )
     if (!this.#info) return
     if (isWritten) {
-      if (clock.now() - this.#lookedAtMs < LOOK_MS) return
+      if (clock.now() - this.#lookedAtMs < POLL_MS) return
       this.#lookedAtMs = clock.now()
       if (this.#isForgotten || (await disk.readLink(metaLatestLink(workDir))) !== undefined) return
       log.warn({ work_dir: workDir }, 'somebody has removed checkpoints of this agent; made again')

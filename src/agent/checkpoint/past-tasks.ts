@@ -18,7 +18,7 @@ import { fromLines, toLine } from './lines.ts'
 /** A new file is begun at `PART_BYTES`, and `PARTS` files are kept. */
 const PART_BYTES = 64 * 1024
 const PARTS = 32
-const MOST_WAITING = 1_000_000
+const MAX_WAITING = 1_000_000
 const COMPLAINT_MS = seconds(30)
 
 /** A task, with the run of the executor that had it. */
@@ -57,7 +57,7 @@ export class PastTasks {
   }
 
   add(agentId: string, record: PastTask): void {
-    if (this.#waiting.length <= MOST_WAITING) this.#waiting += toLine(record)
+    if (this.#waiting.length <= MAX_WAITING) this.#waiting += toLine(record)
     if (!this.#isWriting) void this.#write(pastTasksDir(this.#o.workDir, agentId))
   }
 

@@ -28,7 +28,7 @@ const DISK_KEPT_MB = 5 * GB_IN_MB
 /** Amounts to use where the system reports none. */
 const FALLBACK = { cpus: 1, memMb: GB_IN_MB, diskMb: 10 * GB_IN_MB }
 /** Least memory of an agent that shares its machine with others. Half of this amount is offered. */
-const LEAST_MEM_MB = 512
+const MIN_MEM_MB = 512
 const DEFAULT_PORTS = { begin: 31_000, end: 32_000 }
 
 /** Offers all but `keptMb`, or half if the machine has less than twice as much. */
@@ -43,7 +43,7 @@ export function partOf(machine: Machine, agents: number): Machine {
   return {
     ...machine,
     cpus: cpus && Math.max(1, Math.floor(cpus / agents)),
-    memBytes: memBytes && Math.max(LEAST_MEM_MB * MB, memBytes / agents),
+    memBytes: memBytes && Math.max(MIN_MEM_MB * MB, memBytes / agents),
     diskBytes: diskBytes && diskBytes / agents,
   }
 }

@@ -10,7 +10,7 @@ import { withReserved } from '../state/stored-resources.ts'
 import { usedResources } from '../state/used.ts'
 import { registerAnew } from './registration.ts'
 
-const LOOK_MS = minutes(1)
+const POLL_MS = minutes(1)
 
 /**
  * A change counts when two checks in a row agree: the memory of a virtual machine may change all the time, and each change rescinds the
@@ -32,9 +32,9 @@ export function watchMachine(a: AgentContext): void {
     } catch (error) {
       log.warn({ error: messageOf(error) }, 'what the machine has could not be found out')
     }
-    actor.delay(LOOK_MS, look)
+    actor.delay(POLL_MS, look)
   }
-  actor.delay(LOOK_MS, look)
+  actor.delay(POLL_MS, look)
 }
 
 /** Returns why the agent offers more than the machine has, or an empty string. `said`: the reason that was returned last time. */

@@ -21,7 +21,7 @@ const MAX_RETRY_MS = seconds(15)
  */
 const FIRST_RETRY_PART = 0.1
 /** A master that was reached may take this long to answer before a warning is logged. */
-const PATIENCE_MS = seconds(5)
+const TIMEOUT_MS = seconds(5)
 /** The shortest time between two such warnings. */
 const COMPLAINT_MS = seconds(30)
 /** How long the master may take to accept one part of a request. */
@@ -224,7 +224,7 @@ function complain({ actor, log, state: { master } }: AgentContext): void {
   const nowMs = actor.clock.now()
   const { attempts, lastError: error } = master
   const trouble = master.trouble()
-  if (error === 'no answer' && nowMs - master.firstAttemptAtMs < PATIENCE_MS) return
+  if (error === 'no answer' && nowMs - master.firstAttemptAtMs < TIMEOUT_MS) return
   if (nowMs - master.lastComplaintAtMs < COMPLAINT_MS) return
   master.lastComplaintAtMs = nowMs
   if (trouble !== undefined) return log.warn({ attempts }, `${trouble}; still trying`)

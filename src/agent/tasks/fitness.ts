@@ -15,9 +15,9 @@ import { describeWaitStatus } from '../machine/processes/wait-status.ts'
 import { SANDBOX_MODE, trialDir } from '../machine/disk/paths.ts'
 
 /** Shortest pause between two trial launches. Frameworks may launch faulty tasks all the time; that costs one trial container per pause. */
-const LEAST_PAUSE_MS = seconds(10)
+const MIN_PAUSE_MS = seconds(10)
 /** The longest pause between two attempts of an agent that is unfit. */
-const MOST_PAUSE_MS = minutes(1)
+const MAX_PAUSE_MS = minutes(1)
 /** A trial container that has not ended after this time has failed. */
 const LIMIT_MS = seconds(30)
 
@@ -26,7 +26,7 @@ export function launchHasFailed(a: AgentContext): void {
   const { actor, options, state } = a
   const { fitness } = state
   if (!options.triesLaunches || fitness.next || state.ending !== undefined) return
-  const pauseMs = Math.max(0, fitness.triedAtMs + LEAST_PAUSE_MS - actor.clock.now())
+  const pauseMs = Math.max(0, fitness.triedAtMs + MIN_PAUSE_MS - actor.clock.now())
   fitness.next = actor.delay(pauseMs, () => look(a))
 }
 
@@ -42,7 +42,7 @@ async function look(a: AgentContext): Promise<void> {
     if (fitness.why !== undefined) log.info('launches work again: the agent is offered again')
   } else {
     const isNew = fitness.why === undefined
-    fitness.pauseMs = isNew ? LEAST_PAUSE_MS : Math.min(fitness.pauseMs * 2, MOST_PAUSE_MS)
+    fitness.pauseMs = isNew ? MIN_PAUSE_MS : Math.min(fitness.pauseMs * 2, MAX_PAUSE_MS)
     fitness.next = actor.delay(fitness.pauseMs, () => look(a))
     if (isNew) {
       log.error(

@@ -3,7 +3,7 @@
 import { closeSync, openSync, readSync, statSync } from 'node:fs'
 
 /** Maximum size of one read. The read is synchronous and blocks the process. */
-const MOST_BYTES = 16 * 1024 * 1024
+const MAX_BYTES = 16 * 1024 * 1024
 
 export class FileTail {
   readonly #path: string
@@ -24,7 +24,7 @@ export class FileTail {
   /** Up to `length` bytes from `from` on. If the range is too long for one answer, only its end is read. */
   read(from: number, length: number): { readonly offset: number; readonly bytes: Uint8Array } {
     const end = Math.min(from + length, this.total)
-    const offset = Math.max(from, end - MOST_BYTES)
+    const offset = Math.max(from, end - MAX_BYTES)
     const bytes = Buffer.alloc(Math.max(0, end - offset))
     if (bytes.length === 0) return { offset, bytes }
     let file: number | undefined

@@ -46,7 +46,7 @@ interface Flags {
 /** Maximum number of characters between the braces of a repetition such as `{2,5}`. */
 const LONGEST_NUMBERS = 100
 /** As in RE2. */
-const MOST_REPETITIONS = 1_000
+const MAX_REPETITIONS = 1_000
 const DEEPEST = 1_000
 
 /** Throws a `SyntaxError` that says what is wrong. */
@@ -170,7 +170,7 @@ class Parser {
     }
     this.#in.at = end
     const [min, max] = times
-    if (min > max || min > MOST_REPETITIONS || (max !== Infinity && max > MOST_REPETITIONS)) {
+    if (min > max || min > MAX_REPETITIONS || (max !== Infinity && max > MAX_REPETITIONS)) {
       throw new SyntaxError(`invalid repetition size: ${this.#in.since(start)}`)
     }
     return { type: 'repeated', of, min, max }

@@ -2,7 +2,7 @@
 
 import { type IncomingMessage, request } from 'node:http'
 
-const MOST_REDIRECTIONS = 5
+const MAX_REDIRECTIONS = 5
 const TEMPORARY_REDIRECT = 307
 
 export interface HttpOptions {
@@ -29,7 +29,7 @@ export async function httpRequest(url: string, options: HttpOptions): Promise<Go
     const got = await once(at, { ...options, ...(headers && { headers }) })
     const { location } = got.headers
     const isSent = got.status === TEMPORARY_REDIRECT && location !== undefined
-    if (options.follows === false || !isSent || n === MOST_REDIRECTIONS) return got
+    if (options.follows === false || !isSent || n === MAX_REDIRECTIONS) return got
     const next = new URL(location, at)
     // Credentials are for the server that was named, and no other.
     if (next.host !== at.host && headers) {

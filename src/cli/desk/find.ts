@@ -16,8 +16,8 @@ const flags = defineFlags({ ...taskFlags, ...jsonFlag })
 /** Maximum number of directories that are listed concurrently. */
 const AT_ONCE = 8
 /** Limits of the search: a symbolic link to a parent directory would make it endless. */
-const MOST_DIRECTORIES = 5_000
-const MOST_LEVELS = 20
+const MAX_DIRECTORIES = 5_000
+const MAX_LEVELS = 20
 
 export const findCommand: Command<typeof flags> = {
   name: 'mesos find',
@@ -56,10 +56,10 @@ async function walk(
   let level = ['']
   let seen = 0
   for (let depth = 0; level.length > 0; depth++) {
-    if (depth === MOST_LEVELS) return false
+    if (depth === MAX_LEVELS) return false
     const next: string[] = []
     for (let i = 0; i < level.length; i += AT_ONCE) {
-      if (seen >= MOST_DIRECTORIES) return false
+      if (seen >= MAX_DIRECTORIES) return false
       const some = level.slice(i, i + AT_ONCE)
       seen += some.length
       for (const files of await Promise.all(some.map(path => listed(sandbox, path)))) {

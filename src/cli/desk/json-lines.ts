@@ -5,7 +5,7 @@ import type { Print } from '../client/follower.ts'
 
 const LINE_END = 0x0a
 /** A longer line is printed in parts. */
-const MOST_BYTES = 64 * 1024
+const MAX_BYTES = 64 * 1024
 
 export class JsonLines {
   readonly #rests = new Map<string, Buffer>()
@@ -16,7 +16,7 @@ export class JsonLines {
       let rest = Buffer.concat([this.#rests.get(file) ?? Buffer.alloc(0), bytes])
       for (;;) {
         const end = rest.indexOf(LINE_END)
-        if (end === -1 && rest.length < MOST_BYTES) break
+        if (end === -1 && rest.length < MAX_BYTES) break
         this.#print(file, end === -1 ? rest : rest.subarray(0, end))
         rest = end === -1 ? Buffer.alloc(0) : rest.subarray(end + 1)
       }

@@ -8,7 +8,7 @@ import { table } from '../shell/table.ts'
 import { stampText } from '../shell/when.ts'
 import { checkTask, fileFlag, pathsOf, sandboxMeant, TASK, taskFlags } from './task-flags.ts'
 
-const PATIENCE_MS = 300
+const TIMEOUT_MS = 300
 
 const flags = defineFlags({ ...taskFlags, ...fileFlag, ...jsonFlag })
 
@@ -24,7 +24,7 @@ export const lsCommand: Command<typeof flags> = {
     const sandbox = await sandboxMeant(values, positional)
     const impatience = setTimeout(() => {
       process.stderr.write(`mesos ls: agent ${sandbox.task.slave_id} has not answered yet\n`)
-    }, PATIENCE_MS)
+    }, TIMEOUT_MS)
     let files = await sandbox.list(path).finally(() => clearTimeout(impatience))
     if (files.length === 0 && path !== '') {
       // The path is a file, or an empty directory.

@@ -3,19 +3,19 @@
 import { type Finding, spanText, wrong } from './finding.ts'
 import type { Seen } from './look.ts'
 
-const MOST_MS = 5_000
+const MAX_MS = 5_000
 const TODO = "Set it by NTP: 'timedatectl set-ntp true' on that machine."
 
 export function clockFindings(seen: readonly Seen[]): readonly Finding[] {
   const known = seen.flatMap(({ address, aheadMs }) =>
     aheadMs === undefined ? [] : [{ address, aheadMs }],
   )
-  const off = known.filter(({ aheadMs }) => Math.abs(aheadMs) > MOST_MS)
+  const off = known.filter(({ aheadMs }) => Math.abs(aheadMs) > MAX_MS)
   const [first] = off
   const isOwn =
     first !== undefined &&
     known.length > 1 &&
-    known.every(({ aheadMs }) => Math.abs(aheadMs - first.aheadMs) < MOST_MS)
+    known.every(({ aheadMs }) => Math.abs(aheadMs - first.aheadMs) < MAX_MS)
   if (isOwn)
     return [wrong('this machine', `its clock is ${differs(-first.aheadMs)} all others`, TODO)]
   return off.map(({ address, aheadMs }) =>

@@ -32,7 +32,7 @@ export interface Examined {
 
 /** Maximum number of agents that are queried concurrently. */
 const AT_ONCE = 64
-const MOST_MASTERS = 64
+const MAX_MASTERS = 64
 /** Maximum number of failed tasks, and of others, that are compared. */
 const MAX_TASKS = 1_000
 
@@ -82,7 +82,7 @@ async function askMasters(
     const answers = await Promise.all(next.map(address => askMaster({ address, authorization })))
     for (const answer of answers) asked.set(answer.address, answer)
     const known = answers.flatMap(({ said }) => said?.masters ?? [])
-    next = [...new Set(known)].filter(each => !asked.has(each)).slice(0, MOST_MASTERS - asked.size)
+    next = [...new Set(known)].filter(each => !asked.has(each)).slice(0, MAX_MASTERS - asked.size)
   }
   return [...asked.values()]
 }

@@ -16,7 +16,7 @@ export function isHere(address: string): boolean {
   return isLoopback(address) || own.some(info => info.address === host)
 }
 
-const LEAST_FILES = 0.05
+const MIN_FILES = 0.05
 
 /** Findings about a process of this machine, from its own flags. */
 export function ownDiskFindings(where: string, { flags }: Seen): readonly Finding[] {
@@ -25,7 +25,7 @@ export function ownDiskFindings(where: string, { flags }: Seen): readonly Findin
   const found: Finding[] = []
   try {
     const { files, ffree } = statfsSync(path)
-    if (files > 0 && ffree / files < LEAST_FILES) {
+    if (files > 0 && ffree / files < MIN_FILES) {
       const what = `the disk with ${path} has room for only ${ffree} more files`
       found.push(
         wrong(

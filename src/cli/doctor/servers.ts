@@ -4,7 +4,7 @@ import { type Finding, note, wrong } from './finding.ts'
 import type { Seen } from './look.ts'
 
 const PROGRAM = /^mesos-ts-(\d+)\./
-const LEAST_FREE = 0.1
+const MIN_FREE = 0.1
 
 export type Kind = 'master' | 'agent'
 
@@ -41,7 +41,7 @@ export function versionFindings(
 export function diskFindings(where: string, { metrics }: Seen, kind: Kind): readonly Finding[] {
   const free = metrics?.['system/work_dir_free_bytes']
   const total = metrics?.['system/work_dir_total_bytes']
-  if (typeof free !== 'number' || !total || free / total >= LEAST_FREE) return []
+  if (typeof free !== 'number' || !total || free / total >= MIN_FREE) return []
   const what = `the disk with its --work_dir is full but for ${Math.round(free / 1e6)} MB`
   const todo =
     kind === 'agent'

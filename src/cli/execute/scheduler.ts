@@ -28,7 +28,7 @@ export interface Watcher {
 }
 
 /** Time without a suitable offer after which the user is told. */
-const PATIENCE_MS = seconds(5)
+const TIMEOUT_MS = seconds(5)
 /** How often the master is asked whether the reason is still the same. */
 const ASK_WHY_MS = seconds(10)
 /** Time for a killed task to end, in addition to its own grace period. After that the framework stops waiting. */
@@ -36,7 +36,7 @@ const KILL_LIMIT_MS = seconds(10)
 /** Filter for declined offers: an agent whose offer is too small need not be offered again at once. Other agents are not affected. */
 const DECLINE = { refuse_seconds: 5 }
 /** Interval for reconciling unreachable tasks: no status update is sent when an agent returns without the task. */
-const ASK_AGAIN_MS = seconds(10)
+const ASK_RETRY_MS = seconds(10)
 
 const NOT_KNOWN =
   'Nobody knows what became of the task; if it still runs, the master ends it when its agent is back.'
@@ -88,7 +88,7 @@ export class ExecuteScheduler extends Scheduler {
     // A task may have ended while there was no master, or its launch may never have arrived. So the framework reconciles.
     if (running.length > 0) this.#ask(running)
     else if (this.#launched.size === 0)
-      this.#impatience ??= this.delay(PATIENCE_MS, () => this.#explain())
+      this.#impatience ??= this.delay(TIMEOUT_MS, () => this.#explain())
   }
 
   #ask(about: readonly TaskStatus[]): void {
@@ -101,7 +101,7 @@ export class ExecuteScheduler extends Scheduler {
   #askAgain(): void {
     if (this.#isAsking) return
     this.#isAsking = true
-    this.delay(ASK_AGAIN_MS, () => {
+    this.delay(ASK_RETRY_MS, () => {
       this.#isAsking = false
       const away = [...this.#launched.values()].filter(({ state }) => state === 'TASK_UNREACHABLE')
       if (away.length === 0) return
@@ -219,7 +219,7 @@ export class ExecuteScheduler extends Scheduler {
     this.#launched.clear()
     this.#watcher.notice('The offer was taken back meanwhile; waiting for another one.')
     this.revive()
-    this.#impatience = this.delay(PATIENCE_MS, () => this.#explain())
+    this.#impatience = this.delay(TIMEOUT_MS, () => this.#explain())
   }
 
   protected override error(message: string): void {

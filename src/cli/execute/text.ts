@@ -28,12 +28,12 @@ export const WhyNoOffer = v.object({
 })
 
 /** Most reasons to print. */
-const MOST_REASONS = 5
+const MAX_REASONS = 5
 
 export function whyText({ agents, reasons }: v.InferOutput<typeof WhyNoOffer>): string {
   if (agents === 0) return 'The cluster has no agents.'
   return reasons
-    .slice(0, MOST_REASONS)
+    .slice(0, MAX_REASONS)
     .map(({ reason, agents: some }) => `  ${some} ${some === 1 ? 'agent' : 'agents'}: ${reason}`)
     .join('\n')
 }

@@ -13,7 +13,7 @@ import { ask, JOB, type Job, jobMeant, jobsAt, read } from './api.ts'
 
 const PAUSE_MS = 500
 /** A waiting command gives up after this many unanswered requests in a row. That takes a minute or longer. */
-const MOST_SILENCES = 120
+const MAX_SILENCES = 120
 
 const Run = v.looseObject({
   taskId: v.string(),
@@ -132,7 +132,7 @@ async function patiently<T>(asker: Asker, question: (server: Server) => Promise<
     } catch (error) {
       const isSilence =
         error instanceof UserError && ['unreachable', 'unavailable'].includes(error.code)
-      if (!isSilence || silences === MOST_SILENCES) throw error
+      if (!isSilence || silences === MAX_SILENCES) throw error
     }
     await new Promise(resolve => setTimeout(resolve, PAUSE_MS))
   }

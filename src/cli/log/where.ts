@@ -44,7 +44,7 @@ export function logIn(directory: string): string {
   return existsSync(inside) ? inside : directory
 }
 
-const MOST_LOOKS = 5
+const MAX_LOOKS = 5
 
 /**
  * Opens a log, and warns of an incomplete last write. A running master removes old segments. If that happened while the log was read, the missing
@@ -54,7 +54,7 @@ export async function look(directory: string): Promise<LogView> {
   for (let looks = 1; ; looks++) {
     const before = listing(directory)
     const view = await viewLog(directory)
-    if (view.damage && looks < MOST_LOOKS && listing(directory) !== before) continue
+    if (view.damage && looks < MAX_LOOKS && listing(directory) !== before) continue
     for (const { message } of view.warnings) process.stderr.write(`mesos-log: ${message}\n`)
     return view
   }

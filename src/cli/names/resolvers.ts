@@ -7,7 +7,7 @@ import type { Carrier, Forward } from '../../naming/names.ts'
 import { framed, type Place } from './dns-sockets.ts'
 
 /** Maximum number of concurrent queries. Each needs a socket of its own, so that a forger has to guess its source port. */
-const MOST_AT_ONCE = 500
+const MAX_AT_ONCE = 500
 /** After this time without an answer, the next resolver is asked as well. */
 const HEDGE_DELAY_MS = 250
 /** SERVFAIL, NOTIMP and REFUSED say nothing about the name, so the next resolver is asked. */
@@ -22,7 +22,7 @@ export function forwardTo(resolvers: readonly Place[], limitMs: number): Forward
   const probed = new Set<Place>()
   let open = 0
   return async (message, by) => {
-    if (open >= MOST_AT_ONCE) throw new Error('too many questions at once')
+    if (open >= MAX_AT_ONCE) throw new Error('too many questions at once')
     const attempt = async (resolver: Place, signal?: AbortSignal): Promise<Uint8Array> => {
       const answer = await ask(resolver, message, by, limitMs, signal)
       silent.delete(resolver)

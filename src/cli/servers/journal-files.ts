@@ -10,7 +10,7 @@ import type { Journal } from '../../master/history/journal.ts'
 /** Number of files that the space is divided among. */
 const PARTS = 4
 /** Maximum size of the write queue. On a slow disk, further records are dropped. */
-const MOST_WAITING_BYTES = 4 * 1024 * 1024
+const MAX_WAITING_BYTES = 4 * 1024 * 1024
 /** After a disk error, records are dropped for this time. */
 const PAUSE_MS = 10_000
 const LENGTH_BYTES = 4
@@ -68,7 +68,7 @@ export class JournalFiles implements Journal {
   append(record: Uint8Array): void {
     const { maxBytes, now } = this.#o
     if (record.length + LENGTH_BYTES > maxBytes / PARTS || now() < this.#restsUntilMs) return
-    if (this.#waitingBytes + record.length > MOST_WAITING_BYTES) return
+    if (this.#waitingBytes + record.length > MAX_WAITING_BYTES) return
     this.#waiting.push(record)
     this.#waitingBytes += record.length
     this.#writing ??= this.#writeAll()

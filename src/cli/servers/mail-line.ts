@@ -4,7 +4,7 @@ import { connect as connectPlain, isIP, type Socket } from 'node:net'
 import { connect as connectEncrypted } from 'node:tls'
 import type { MailLine, MailServer } from '../../jobs/notices/mail.ts'
 
-const PATIENCE_MS = 30_000
+const TIMEOUT_MS = 30_000
 
 export async function dialMail({ host, port, isEncrypted }: MailServer): Promise<MailLine> {
   const socket = isEncrypted
@@ -20,7 +20,7 @@ const named = (host: string) => ({ host, ...(isIP(host) === 0 && { servername: h
 /** Resolves when the socket can be used. */
 function opened(socket: Socket, event: 'connect' | 'secureConnect'): Promise<void> {
   return new Promise((resolve, reject) => {
-    socket.setTimeout(PATIENCE_MS, () =>
+    socket.setTimeout(TIMEOUT_MS, () =>
       socket.destroy(new Error('the mail server does not answer')),
     )
     socket.once(event, () => {
@@ -67,7 +67,7 @@ class SocketLine implements MailLine {
         this.#text = this.#text.slice(end + 1)
         return line
       }
-      if (this.#text.length > MOST_LETTERS) throw new Error('the mail server says too much')
+      if (this.#text.length > MAX_LETTERS) throw new Error('the mail server says too much')
       if (this.#error) throw this.#error
       await new Promise<void>(resolve => (this.#wake = resolve))
     }
@@ -96,4 +96,4 @@ class SocketLine implements MailLine {
   }
 }
 
-const MOST_LETTERS = 64 * 1024
+const MAX_LETTERS = 64 * 1024

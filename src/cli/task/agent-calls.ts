@@ -16,7 +16,7 @@ const HEARTBEAT_MS = 30_000
 const NS_PER_MS = 1_000_000
 const NOT_FOUND = 404
 const MAX_ANSWER_BYTES = 1024 * 1024
-const PATIENCE_MS = 5_000
+const TIMEOUT_MS = 5_000
 
 export interface AgentOptions extends Server {
   /** After this time without an answer the user is told that the command is waiting for the agent. Default: 5 s. */
@@ -41,7 +41,7 @@ export class AgentCalls {
 
   /** Makes a call whose answer is the output of a program. */
   async output(call: object): Promise<AsyncIterable<ProcessIO>> {
-    const { address, patienceMs = PATIENCE_MS, notice = toStandardError } = this.#o
+    const { address, patienceMs = TIMEOUT_MS, notice = toStandardError } = this.#o
     const impatience = setTimeout(() => {
       notice(`The agent at ${address} has not answered yet; waiting. Ctrl-C ends this command.`)
     }, patienceMs)

@@ -26,7 +26,7 @@ type Handler = (board: Board, request: HttpRequest, ...parts: string[]) => Answe
 const MAX_BODY_BYTES = 128 * 1024
 
 /** Most due times in one answer: each takes a search in the calendar. */
-const MOST_TIMES = 100
+const MAX_TIMES = 100
 
 /** Method, path, handler. Capture groups of the path are passed to the handler. The first matching route answers. */
 const ROUTES: readonly (readonly [method: string, path: RegExp, handler: Handler])[] = [
@@ -159,7 +159,7 @@ function history(board: Board, _: HttpRequest, name = ''): HttpResponse {
 
 /** `?count=5`: how many due times to show. */
 function coming(board: Board, { query }: HttpRequest, name = ''): HttpResponse {
-  const most = Math.min(countIn(query, 'count', 5), MOST_TIMES)
+  const most = Math.min(countIn(query, 'count', 5), MAX_TIMES)
   return jsonAnswer(comingRuns(board, jobNamed(board.books, name), most))
 }
 

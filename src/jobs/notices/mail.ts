@@ -61,7 +61,7 @@ export function mailOptions(
 }
 
 /** Number of notices that may wait for a slow mail server. */
-const MOST_WAITING = 1_000
+const MAX_WAITING = 1_000
 
 /** Sends one mail after the other. When many jobs fail together, a server would not accept a parallel connection for each. */
 export function mailSender(options: MailOptions): Sender {
@@ -70,7 +70,7 @@ export function mailSender(options: MailOptions): Sender {
   let last: Promise<void> = Promise.resolve()
   return async notice => {
     if (notice.to.length === 0) return
-    if (waiting === MOST_WAITING) throw new Error('too many notices wait for the mail server')
+    if (waiting === MAX_WAITING) throw new Error('too many notices wait for the mail server')
     waiting++
     const sent = last.then(() => send(notice, options, ++count)).finally(() => waiting--)
     last = sent.catch(() => {})
@@ -162,13 +162,13 @@ async function answer(line: MailLine, expected: 2 | 3): Promise<string[]> {
     const said = await line.read()
     const [, code = '', mark, text = ''] = /^(\d{3})([ -]?)(.*)$/.exec(said) ?? []
     texts.push(text)
-    if (mark === '-' && texts.length < MOST_LINES) continue
+    if (mark === '-' && texts.length < MAX_LINES) continue
     if (code.startsWith(String(expected))) return texts
     throw new Refusal(`the mail server said: ${said.slice(0, 200)}`)
   }
 }
 
-const MOST_LINES = 100
+const MAX_LINES = 100
 
 function letter({ subject, message, to }: Notice, options: MailOptions, count: number): string {
   const { from, hostname, nowMs } = options

@@ -19,7 +19,7 @@ import { type Deferred, deferred } from '../../base/deferred.ts'
 import {
   type ChosenMembership,
   type Membership,
-  MOST_POSITIONS,
+  MAX_POSITIONS,
   type Position,
   type Proposal,
   type Value,
@@ -64,17 +64,17 @@ interface Writing {
 }
 
 /** How many requests may wait for their votes at a time. Values that are appended meanwhile share the next request. */
-const MOST_REQUESTS = 8
+const MAX_REQUESTS = 8
 /**
  * How many requests may be under way in all, including chosen requests that the local replica has not learned yet
  * because its disk is behind.
  */
-const MOST_UNLEARNED = 16
+const MAX_UNLEARNED = 16
 /**
  * With this many requests under way a disk always has work. Another one is sent only when it is at least a quarter as
  * large as all of those together: many small requests cost more messages and syncs than few large ones, and no disk is
  * faster for them. If answers take long, each request is that much larger than the one before, and soon all of
- * `MOST_REQUESTS` may be under way.
+ * `MAX_REQUESTS` may be under way.
  */
 const ENOUGH_REQUESTS = 4
 /** A request takes no more values once it has this many bytes. */
@@ -182,7 +182,7 @@ export class Coordinator {
   // Writing
 
   /**
-   * Appends at most `MOST_POSITIONS` records at consecutive positions. Resolves with the position of the first; with
+   * Appends at most `MAX_POSITIONS` records at consecutive positions. Resolves with the position of the first; with
    * undefined if this coordinator is not elected, or loses its election before they are chosen.
    */
   append(records: readonly Uint8Array[]): Promise<Position | undefined> {
@@ -228,9 +228,9 @@ export class Coordinator {
   /** Whether the next request is to be sent now. Asked again whenever a request is done, so no value waits for ever. */
   #isTime(): boolean {
     const requests = this.#open
-    if (this.#queue.length === 0 || this.#changing || requests >= MOST_REQUESTS) return false
+    if (this.#queue.length === 0 || this.#changing || requests >= MAX_REQUESTS) return false
     if (this.#isReclaiming) return false
-    if (this.#inFlight.length >= MOST_UNLEARNED) return false
+    if (this.#inFlight.length >= MAX_UNLEARNED) return false
     return requests < ENOUGH_REQUESTS || this.#waiting * ENOUGH_REQUESTS >= this.#flying
   }
 
@@ -290,7 +290,7 @@ export class Coordinator {
     let bytes = 0
     for (const { values, settled } of this.#queue) {
       count += values.length
-      if (settled || (taken > 0 && (count > MOST_POSITIONS || bytes >= REQUEST_BYTES))) break
+      if (settled || (taken > 0 && (count > MAX_POSITIONS || bytes >= REQUEST_BYTES))) break
       taken++
       for (const value of values) bytes += value.type === 'APPEND' ? value.bytes.length : 0
     }

@@ -22,7 +22,7 @@
 //   would depose each other for ever. So only the single holder of the lease reclaims, and only as long as
 //   it holds the lease. If wrong clocks let two of them hold it, the first one that writes wins, by the rule above.
 
-import { MOST_POSITIONS, type Position, type Proposal, type Value } from '../../messages/log.ts'
+import { MAX_POSITIONS, type Position, type Proposal, type Value } from '../../messages/log.ts'
 import { claim } from './claim.ts'
 import { backOff, type Host, type Stopped } from './phases.ts'
 import { proposalAbove } from './proposer.ts'
@@ -85,8 +85,8 @@ async function compare(
       if (!isSame(performed.value, values[position - from])) return 'different'
       same++
     }
-    // An empty answer means that none of the next `MOST_POSITIONS` positions is learned.
-    next = (actions.at(-1)?.position ?? next + MOST_POSITIONS - 1) + 1
+    // An empty answer means that none of the next `MAX_POSITIONS` positions is learned.
+    next = (actions.at(-1)?.position ?? next + MAX_POSITIONS - 1) + 1
   }
   return same === end - from + 1 ? 'same' : 'incomplete'
 }

@@ -27,14 +27,14 @@ const LEASE_MS = seconds(3)
 /** How many times a leader renews its lease while one lease lasts. */
 const RENEWALS = 4
 /** How long to wait before connecting again to the leader, after a broken connection. */
-const AGAIN_MS = 10
+const RETRY_MS = 10
 /**
  * The first member of the list tries at once, and each other one this much later than the one before it. Otherwise
  * rivals would take grants from each other.
  */
 const STAGGER_MS = 40
 /** The wait doubles after each failed try, at most this many times. */
-const MOST_DOUBLINGS = 3
+const MAX_DOUBLINGS = 3
 
 const Text = v.pipe(v.string(), v.maxLength(64 * 1024))
 const Ms = v.pipe(v.number(), v.finite())
@@ -159,7 +159,7 @@ export class Election extends Actor {
     if (!holder) return
     if (why === 'unreachable') {
       // A connection may break while the leader's process goes on. Connecting again shows whether it does.
-      this.delay(AGAIN_MS, () => this.#holderPid ?? this.#watch(gone))
+      this.delay(RETRY_MS, () => this.#holderPid ?? this.#watch(gone))
       return
     }
     this.log.info({ holder: gone, why }, 'the process that led is gone')
@@ -181,7 +181,7 @@ export class Election extends Actor {
     const rank = this.#addresses.indexOf(addressOf(this.self))
     // This process was removed from the members, and may be added again.
     if (rank < 0) return this.#leaseMs
-    return (rank + this.random.next()) * STAGGER_MS * 2 ** Math.min(this.#failures, MOST_DOUBLINGS)
+    return (rank + this.random.next()) * STAGGER_MS * 2 ** Math.min(this.#failures, MAX_DOUBLINGS)
   }
 
   #contendIn(ms: number): void {

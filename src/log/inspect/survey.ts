@@ -47,7 +47,7 @@ export interface LogSurvey {
   readonly breaches: readonly Fault[]
 }
 
-const MOST_BREACHES = 100
+const MAX_BREACHES = 100
 
 /** Reads one segment at a time. Leaves out segments that the running master removes meanwhile. */
 export async function surveyLog(directory: string): Promise<LogSurvey> {
@@ -79,7 +79,7 @@ export async function surveyLog(directory: string): Promise<LogSurvey> {
           if (record.type === 'write') places.set(record.position, { offset, length, nth })
         }
         for (const message of check.add(batch)) {
-          if (breaches.length < MOST_BREACHES) breaches.push({ file, offset, message })
+          if (breaches.length < MAX_BREACHES) breaches.push({ file, offset, message })
         }
       },
     )

@@ -1,6 +1,6 @@
 // Answers a replica that has missed something with the values that are learned here.
 
-import { type LearnedAction, MOST_POSITIONS, type Position } from '../../messages/log.ts'
+import { type LearnedAction, MAX_POSITIONS, type Position } from '../../messages/log.ts'
 import type { Acceptor } from './acceptor.ts'
 import { learnedAction, tombstone } from './actions.ts'
 import type { Values } from './values.ts'
@@ -23,7 +23,7 @@ export async function learnedFrom(
   const actions: LearnedAction[] = []
   if (from < begin) actions.push(tombstone(begin - 1, membership))
   let bytes = 0
-  const last = Math.min(end, from + MOST_POSITIONS - 1)
+  const last = Math.min(end, from + MAX_POSITIONS - 1)
   for (let at = Math.max(from, begin); at <= last && bytes < ANSWER_BYTES; at += READ_AT_ONCE) {
     for (const action of await learnedIn(
       acceptor,

@@ -100,10 +100,10 @@ export function newRegistration(m: MasterContext, agentId: string): string {
  */
 export const connection = ({ config }: MasterContext) => ({
   total_ping_timeout_seconds:
-    (config.agentPingTimeoutMs * Math.max(config.maxAgentPingTimeouts, LEAST_PINGS)) / 1000,
+    (config.agentPingTimeoutMs * Math.max(config.maxAgentPingTimeouts, MIN_PINGS)) / 1000,
 })
 
-const LEAST_PINGS = 2
+const MIN_PINGS = 2
 
 /** Adds an agent that the registry has admitted to the master's state. */
 export function addAgent(

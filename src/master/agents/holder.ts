@@ -8,7 +8,7 @@ import type { AgentRecord } from '../books/state.ts'
 /** Timeout after which a process that has not answered counts as dead. */
 const ANSWER_LIMIT_MS = 10_000
 /** The pause before the second ping. An agent that is shutting down may still answer the first ping. */
-const AGAIN_MS = 2_000
+const RETRY_MS = 2_000
 
 /**
  * Checks whether an agent's process is alive, and calls `answered` once. Further calls during the check are dropped: the claiming agent repeats its
@@ -30,7 +30,7 @@ export function askHolder(
   }
   const settle = (lives: boolean): void => {
     if (lives && questions === 1) {
-      again = m.delay(AGAIN_MS, ask)
+      again = m.delay(RETRY_MS, ask)
       return
     }
     limit.cancel()

@@ -29,14 +29,14 @@ import { sameJson } from '../validation/task.ts'
 import { tellKill } from '../tasks/tasks.ts'
 
 /** Maximum number of parts of one reregistration. Only a faulty agent sends more. */
-const MOST_PARTS = 1024
+const MAX_PARTS = 1024
 
 /** Stores a part of an agent's list of tasks and executors until the last message comes. Part 0 begins a new attempt. */
 export function reregisterPart(m: MasterContext, part: ReregisterPart, from: Pid): boolean {
   const { reregistering } = m.state
   const parts = part.index === 0 ? [] : reregistering.get(from)
   // If an earlier part is missing, this one is ignored, and the agent begins a new attempt.
-  if (!parts || parts.length !== part.index || part.index >= MOST_PARTS) {
+  if (!parts || parts.length !== part.index || part.index >= MAX_PARTS) {
     m.log.warn({ agent: from, index: part.index }, 'part of a registration ignored')
     return false
   }

@@ -13,7 +13,7 @@ import type { AgentTraits } from './constraints/agent-constraints.ts'
 import { Expiries } from './expiries.ts'
 import { FrameworkSlot } from './framework-slot.ts'
 import { awaitsLoans } from './portions.ts'
-import { forgottenOffers, loansToCall, PATIENCE_MS } from './reclaims.ts'
+import { forgottenOffers, loansToCall, TIMEOUT_MS } from './reclaims.ts'
 import { refusedUntilMs, type Return } from './refusals.ts'
 import { ShareCalls } from './share-calls.ts'
 import { Retries } from './retries.ts'
@@ -30,7 +30,7 @@ import type {
 import { type Explanation, explain, why } from './why.ts'
 
 /** Interval between checks for unanswered offers, in ms. */
-const LOOK_MS = 5_000
+const POLL_MS = 5_000
 
 /** After an offer is rescinded for a role below its share, the framework that held it is not offered those resources for this time, in ms. */
 const CALLED_MS = 5_000
@@ -189,10 +189,10 @@ export class Allocator {
       framework.sawAnswer(resources, used, isOwed)
     }
     // An offer was taken back because the framework did not answer it. Without a pause the same framework could get it again at once.
-    else if (!isCalled && (sinceMs === undefined || nowMs - sinceMs < PATIENCE_MS)) return
+    else if (!isCalled && (sinceMs === undefined || nowMs - sinceMs < TIMEOUT_MS)) return
     const untilMs = returned
       ? refusedUntilMs(returned, nowMs, this.#b.options.shortestRefusalMs)
-      : nowMs + (isCalled ? CALLED_MS : PATIENCE_MS)
+      : nowMs + (isCalled ? CALLED_MS : TIMEOUT_MS)
     if (untilMs === undefined || resources.isEmpty || !this.#b.agents.has(agentId)) return
     const refusal = { role, resources, untilMs, isForgotten: !returned }
     if (framework.refusals.add(agentId, refusal, nowMs)) {
@@ -321,7 +321,7 @@ export class Allocator {
     const loans = [...forGuarantees, ...this.#calls.next(served)]
     const nowMs = this.#b.now()
     if (nowMs < this.#nextLookMs) return loans
-    this.#nextLookMs = nowMs + LOOK_MS
+    this.#nextLookMs = nowMs + POLL_MS
     return [...loans, ...forgottenOffers(this.#b)]
   }
 

@@ -13,7 +13,7 @@ import type { Seat } from './role-shares.ts'
 import type { Reclaim } from './terms.ts'
 
 /** An offer without an answer is taken back after this time, in ms, if another framework wants the resources. */
-export const PATIENCE_MS = 60_000
+export const TIMEOUT_MS = 60_000
 
 /** Which loans have to end, so that every role whose frameworks wait gets what it is guaranteed. */
 export function loansToCall(b: Books): Reclaim[] {
@@ -124,7 +124,7 @@ function reaches(b: Books): (top: string) => Reach {
 /** Offers that have waited too long for an answer, and that another framework could use. */
 export function forgottenOffers(b: Books): Reclaim[] {
   const found: Reclaim[] = []
-  const latestMs = b.now() - PATIENCE_MS
+  const latestMs = b.now() - TIMEOUT_MS
   for (const agent of b.agents.values()) {
     if (agent.withheld !== undefined) continue
     for (const holding of agent.holdings) {

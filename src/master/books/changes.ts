@@ -17,7 +17,7 @@ export interface Noted {
 }
 
 /** With more changed tasks than this, a full scan is cheaper. */
-const MOST_TASKS = 100_000
+const MAX_TASKS = 100_000
 
 export const nothing = (): Noted => ({
   tasks: new Map(),
@@ -49,7 +49,7 @@ export class Changes {
   task(task: Task, framework: FrameworkRecord | undefined): void {
     if (!this.#noted) return
     this.#noted.tasks.set(task, framework)
-    if (this.#noted.tasks.size > MOST_TASKS) this.end()
+    if (this.#noted.tasks.size > MAX_TASKS) this.end()
   }
 
   framework(framework: FrameworkRecord): void {

@@ -150,7 +150,7 @@ export interface AgentRecord {
   holder?: ((lives: boolean) => void) | undefined
 }
 
-const MOST_FORMER_AGENTS = 10_000
+const MAX_FORMER_AGENTS = 10_000
 
 export class MasterState {
   readonly frameworks = new Map<string, FrameworkRecord>()
@@ -214,7 +214,7 @@ export class MasterState {
     this.formerAgents.delete(id)
     this.formerAgents.set(id, info)
     this.changes.agent(id)
-    if (this.formerAgents.size <= MOST_FORMER_AGENTS) return
+    if (this.formerAgents.size <= MAX_FORMER_AGENTS) return
     for (const oldest of this.formerAgents.keys()) {
       this.formerAgents.delete(oldest)
       this.changes.agent(oldest)

@@ -12,7 +12,7 @@ const GATHER_UNDER_LOAD_MS = 1_000
 /** More steps than this in one `GATHER_MS` count as load. */
 const MANY_STEPS = 50
 /** Maximum number of tasks in one line. Logs cut off or refuse lines that are too long. */
-const MOST_TASKS = 100
+const MAX_TASKS = 100
 
 type Named = Pick<Task, 'task_id' | 'framework_id' | 'agent_id'>
 
@@ -44,12 +44,12 @@ export class TaskJournal {
     if (this.#steps++ === 0) this.#delay(this.#gatherMs, () => this.#writeAll())
     if (!logs(this.#log.level, 'info')) return
     const last = this.#last.get(step)
-    if (last && last.tasks.length < MOST_TASKS && isSame(last, of, why)) {
+    if (last && last.tasks.length < MAX_TASKS && isSame(last, of, why)) {
       return void last.tasks.push(of.task_id.value)
     }
     const key = `${step} ${of.agent_id.value} ${of.framework_id.value} ${why?.message ?? ''}`
     let line = this.#lines.get(key)
-    if (line && line.tasks.length < MOST_TASKS) line.tasks.push(of.task_id.value)
+    if (line && line.tasks.length < MAX_TASKS) line.tasks.push(of.task_id.value)
     else {
       if (line) this.#write(line)
       line = { step, of, why, tasks: [of.task_id.value] }

@@ -16,7 +16,7 @@ import { type FilesRef, readEnds } from './output-reader.ts'
 const ROUND_MS = 100
 /** Number of tasks whose output is read in a round. */
 const A_ROUND = 10
-const MOST_WAITING = 300
+const MAX_WAITING = 300
 const COMPLAINT_MS = 60_000
 
 export interface OutputsOptions {
@@ -50,11 +50,11 @@ export class Outputs {
   /** To be called when a task has ended badly. `isOld`: the task ended long ago, so it must not displace a task that has just ended. */
   failed(framework: FrameworkRecord, task: Task, isOld = false): void {
     if (this.#o.maxBytes === 0) return
-    if (isOld && this.#waiting.size >= MOST_WAITING / 2) return
+    if (isOld && this.#waiting.size >= MAX_WAITING / 2) return
     // The end of a short task is often reported twice: first without the reason.
     if (this.#waiting.has(task)) return
     this.#waiting.set(task, framework)
-    if (this.#waiting.size > MOST_WAITING) {
+    if (this.#waiting.size > MAX_WAITING) {
       const [oldest] = this.#waiting.keys()
       this.#waiting.delete(oldest!)
       this.#missed++

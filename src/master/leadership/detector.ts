@@ -8,7 +8,7 @@ import type { MasterInfo } from '../../messages/agent.ts'
 import { type Detected, DETECT_LIMIT_MS, MasterDetector } from '../../messages/detector.ts'
 
 /** Maximum number of requests that wait for a change of the leader. Further ones are answered at once, and their senders ask again. */
-const MOST_WAITING = 100_000
+const MAX_WAITING = 100_000
 const LONGEST_WAIT_MS = minutes(10)
 
 export interface DetectorOptions {
@@ -51,7 +51,7 @@ export class Detector extends Actor {
     known,
     wait_ms = DETECT_LIMIT_MS,
   }: RequestOf<(typeof MasterDetector)['entries']['detect']>): Promise<Detected> {
-    if (known === this.#leader?.id && this.#waiting.size < MOST_WAITING) {
+    if (known === this.#leader?.id && this.#waiting.size < MAX_WAITING) {
       await this.#change(Math.min(wait_ms, LONGEST_WAIT_MS))
     }
     const { id, masters } = this.#o

@@ -16,7 +16,7 @@ import { healthOf, type Missing, missingQuorum } from './quorum.ts'
 const CHANGE_LIMIT_MS = seconds(30)
 
 /** The pause between two checks of the members. A member that does not answer adds another second. */
-const LOOK_MS = seconds(1)
+const POLL_MS = seconds(1)
 const COMPLAINT_MS = seconds(30)
 
 export class LogMembership extends Actor {
@@ -85,7 +85,7 @@ export class LogMembership extends Actor {
   }
 
   #lookLater(): void {
-    this.delay(LOOK_MS, () =>
+    this.delay(POLL_MS, () =>
       this.#look().catch((error: unknown) => {
         // The log has ended, and so does this process.
         if (!(error instanceof AskError)) throw error

@@ -11,7 +11,7 @@ import type { MasterContext } from '../books/context.ts'
 import type { FrameworkRecord, OfferRecord } from '../books/state.ts'
 
 /** Maximum number of frameworks in one answer, since the allocator examines every agent for each framework. */
-const MOST_FRAMEWORKS = 10
+const MAX_FRAMEWORKS = 10
 
 /** `name`: a framework's id, or a name that several frameworks may share. Undefined if no framework matches. */
 export function whyFramework(m: MasterContext, name: string): Why | undefined {
@@ -93,8 +93,8 @@ function answer(
 ): Why {
   const asksOne = questions[0]?.agentId !== undefined
   const agents = asksOne ? 1 : m.state.agents.size
-  const against = questions.slice(0, MOST_FRAMEWORKS).flatMap(question => m.allocator.why(question))
-  const more = questions.length - MOST_FRAMEWORKS
+  const against = questions.slice(0, MAX_FRAMEWORKS).flatMap(question => m.allocator.why(question))
+  const more = questions.length - MAX_FRAMEWORKS
   const reasons = grouped(m, against)
   if (agents === 0) {
     const remedy = 'start an agent, or look into the log of one that cannot register'

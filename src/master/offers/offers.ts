@@ -13,9 +13,9 @@ import type { MasterContext } from '../books/context.ts'
 import type { AgentRecord, FrameworkRecord, OfferRecord } from '../books/state.ts'
 
 /** Maximum number of offers in one event. Each offer contains its agent's attributes, and all together must fit into one message. */
-const MOST_OFFERS = 100
+const MAX_OFFERS = 100
 
-/** Offers granted resources to their frameworks, with one event for up to `MOST_OFFERS` offers. */
+/** Offers granted resources to their frameworks, with one event for up to `MAX_OFFERS` offers. */
 export function makeOffers(m: MasterContext, grants: readonly Grant[]): void {
   const byFramework = new Map<FrameworkRecord, Offer[]>()
   for (const grant of grants) {
@@ -31,8 +31,8 @@ export function makeOffers(m: MasterContext, grants: readonly Grant[]): void {
     else byFramework.set(framework, [record.offer])
   }
   for (const [framework, offers] of byFramework) {
-    for (let i = 0; i < offers.length; i += MOST_OFFERS) {
-      const some = offers.slice(i, i + MOST_OFFERS)
+    for (let i = 0; i < offers.length; i += MAX_OFFERS) {
+      const some = offers.slice(i, i + MAX_OFFERS)
       m.tellFramework(framework, { type: 'OFFERS', offers: { offers: some } })
       framework.counts.offers.add('sent', some.length)
     }

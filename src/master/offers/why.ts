@@ -11,12 +11,12 @@ export interface CountedReason {
 }
 
 /** Maximum number of agents examined, since the allocator examines all frameworks to explain one agent. */
-const MOST_AGENTS = 100
+const MAX_AGENTS = 100
 
 /** The most frequent reason first. Empty if there is no agent. */
 export function whyNoOffer(m: MasterContext, frameworkId: string): readonly CountedReason[] {
   const counts = new Map<string, number>()
-  let left = MOST_AGENTS
+  let left = MAX_AGENTS
   for (const agent of m.state.agents.values()) {
     if (left-- === 0) break
     const reason = reasonOf(m, frameworkId, agent)

@@ -19,7 +19,7 @@ const IDLE_MS = 60_000
 /** How long sort orders and search results are cached after their last request. */
 const SELECTION_IDLE_MS = 15_000
 /** Maximum number of cached answers. They show whether the next answer is the same. */
-const MOST_KEPT = 200
+const MAX_KEPT = 200
 
 export interface OverviewFacts {
   times(): Times
@@ -121,7 +121,7 @@ class ListAnswers {
     this.#kept.delete(key)
     this.#kept.set(key, kept)
     for (const oldest of this.#kept.keys()) {
-      if (this.#kept.size <= MOST_KEPT) break
+      if (this.#kept.size <= MAX_KEPT) break
       this.#kept.delete(oldest)
     }
     return kept

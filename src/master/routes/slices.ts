@@ -5,9 +5,9 @@ import type { MasterContext } from '../books/context.ts'
 
 /** How long the master works without serving other events. */
 const SLICE_MS = 4
-/** The clock is read about every `LOOK_MS`, and at least every `MOST_STEPS` steps. */
-const LOOK_MS = 2
-const MOST_STEPS = 16
+/** The clock is read about every `POLL_MS`, and at least every `MAX_STEPS` steps. */
+const POLL_MS = 2
+const MAX_STEPS = 16
 
 export interface Worker<T> {
   /** Called after each slice with its duration. */
@@ -33,8 +33,8 @@ export function inSlices<T>(
         return worker.ended(value, hasPaused)
       }
       const nowMs = m.steadyMs()
-      const fitting = Math.floor((stepsToLook * LOOK_MS) / (nowMs - lookedAtMs))
-      stepsToLook = Math.max(1, Math.min(fitting, 2 * stepsToLook, MOST_STEPS))
+      const fitting = Math.floor((stepsToLook * POLL_MS) / (nowMs - lookedAtMs))
+      stepsToLook = Math.max(1, Math.min(fitting, 2 * stepsToLook, MAX_STEPS))
       lookedAtMs = nowMs
       if (nowMs - begunMs < SLICE_MS) continue
       worker.spent(nowMs - begunMs)

@@ -19,7 +19,7 @@ import type { AddRoute } from './adding.ts'
 export type TerminalsRef = typeof AgentTerminals extends Protocol<infer E> ? Ref<E> : never
 
 /** Maximum number of open terminals of one master. Agents have limits of their own. */
-const MOST_TERMINALS = 100
+const MAX_TERMINALS = 100
 /** Timeout for opening a terminal. Entering a container that is just being started takes two seconds at most. */
 const OPEN_LIMIT_MS = seconds(15)
 /** Timeout for reading output. An agent answers after 10 s even without output. */
@@ -30,11 +30,11 @@ const WRITE_LIMIT_MS = seconds(10)
  * While more than this is unread by the browser, the agent is not asked for more output. The network in between may buffer megabytes. So a client
  * that reports how much it has shown is sent at most this much ahead, and its Ctrl-C takes effect soon.
  */
-const MOST_UNREAD_BYTES = 128 * 1024
-const LOOK_MS = 20
-const MOST_TYPED_BYTES = 64 * 1024
+const MAX_UNREAD_BYTES = 128 * 1024
+const POLL_MS = 20
+const MAX_TYPED_BYTES = 64 * 1024
 /** Maximum input of one terminal that the agent has not taken yet. */
-const MOST_WAITING_BYTES = 256 * 1024
+const MAX_WAITING_BYTES = 256 * 1024
 /** How long to wait for the task's final status, which may come after the end of its shells. */
 const STATUS_LIMIT_MS = seconds(1)
 const MAX_WINDOW = 65_535
@@ -109,8 +109,8 @@ class Terminals {
       return text(409, `Task '${taskId}' does not run yet: it is ${task.state}.\n`)
     }
     if (!container_id) return text(409, `The executor of task '${taskId}' names no container.\n`)
-    if (this.#open.size + this.#asked >= MOST_TERMINALS) {
-      return text(503, `${MOST_TERMINALS} terminals are open at this master. Close one first.\n`)
+    if (this.#open.size + this.#asked >= MAX_TERMINALS) {
+      return text(503, `${MAX_TERMINALS} terminals are open at this master. Close one first.\n`)
     }
     const { hostname } = agent.info
     const ref = this.#tools.refOf(agent.pid)
@@ -145,10 +145,10 @@ class Terminals {
     const shown = query.get('shown')
     if (shown !== null && /^\d{1,15}$/.test(shown)) terminal.shown = Number(shown)
     if (body.length === 0 && !size) return { status: 204 }
-    if (body.length > MOST_TYPED_BYTES) {
-      return text(413, `Send at most ${MOST_TYPED_BYTES} bytes at once.\n`)
+    if (body.length > MAX_TYPED_BYTES) {
+      return text(413, `Send at most ${MAX_TYPED_BYTES} bytes at once.\n`)
     }
-    if (terminal.waitingBytes + body.length > MOST_WAITING_BYTES) return text(503, UNREAD)
+    if (terminal.waitingBytes + body.length > MAX_WAITING_BYTES) return text(503, UNREAD)
     const data = Buffer.from(body).toString('base64')
     const typed = { terminal: terminal.name, data, ...(size && { size }) }
     terminal.waitingBytes += body.length
@@ -211,8 +211,8 @@ class Terminals {
     const { agent, name } = terminal
     while (stream.isOpen) {
       const ahead = terminal.sent - (terminal.shown ?? terminal.sent)
-      if (Math.max(stream.bufferedBytes, ahead) > MOST_UNREAD_BYTES) {
-        await this.#pause(LOOK_MS)
+      if (Math.max(stream.bufferedBytes, ahead) > MAX_UNREAD_BYTES) {
+        await this.#pause(POLL_MS)
         continue
       }
       try {
@@ -241,7 +241,7 @@ class Terminals {
       if (isTerminal(state))
         return `Task '${taskId}' has ended, and this shell with it: it is ${state}.`
       if (this.#m.steadyMs() >= untilMs) return 'The shell was killed.'
-      await this.#pause(LOOK_MS)
+      await this.#pause(POLL_MS)
     }
   }
 

@@ -10,7 +10,7 @@ import { killedBy } from './grace.ts'
 import { hostOf } from './member-rows.ts'
 
 /** Number of listed tasks of an agent; the others are counted. */
-const MOST_LISTED = 20
+const MAX_LISTED = 20
 const MAX_NAMED = 5
 
 export function drains(m: MasterContext): Drains {
@@ -46,7 +46,7 @@ function drainOn(
     ...(longestMs !== undefined && { max_grace_period: longestMs / 1000 }),
     mark_gone,
     tasks: tasks.length,
-    left: listed.slice(0, MOST_LISTED),
+    left: listed.slice(0, MAX_LISTED),
     ...(last > 0 && { until: last }),
     ...(waits !== undefined && { waits_for: waits }),
   }

@@ -11,8 +11,8 @@ import type { LiveLists } from './live-lists.ts'
 import type { Times } from './state.ts'
 
 /** Maximum number of disconnected agents, and of frameworks, that are listed by name. All are counted. */
-const MOST_NAMED = 5
-const DISCONNECTED = `state=disconnected&limit=${MOST_NAMED}`
+const MAX_NAMED = 5
+const DISCONNECTED = `state=disconnected&limit=${MAX_NAMED}`
 
 const known = <Row>(kind: ListKind<Row>, query: string): ListQuery<Row> =>
   queryOf(kind, new URLSearchParams(query)) as ListQuery<Row>

@@ -18,10 +18,10 @@ export interface Zone {
 
 const CLASSES: readonly number[] = [1, TYPES.ANY]
 /** Addresses are added for at most this many SRV records. Clients use the first records of an answer, and can query the addresses of the others. */
-const MOST_ADDITIONAL = 32
+const MAX_ADDITIONAL = 32
 
 /** Minimum size of a record in a reply. */
-const LEAST_RECORD_BYTES = 16
+const MIN_RECORD_BYTES = 16
 
 /** `most`: the largest reply that the client accepts, in bytes. Undefined if the name is outside of the cluster's domain. */
 export function answer(query: Query, zone: Zone, random: Random, most: number): Reply | undefined {
@@ -32,7 +32,7 @@ export function answer(query: Query, zone: Zone, random: Random, most: number): 
   if (!CLASSES.includes(query.class)) return { rcode: 'REFUSED' }
   if (!zone.isKnown) return { rcode: 'SERVFAIL' }
   // Take more records than fit, so that the reply is marked as truncated if records are missing.
-  const some: Some = records => sample(records, Math.ceil(most / LEAST_RECORD_BYTES), random)
+  const some: Some = records => sample(records, Math.ceil(most / MIN_RECORD_BYTES), random)
   const answers = recordsFor(query, zone, some)
   if (answers.length > 0) {
     const services = answers.filter(({ type: each }) => each === 'SRV') as ServiceRecord[]
@@ -71,7 +71,7 @@ function recordsFor({ name, type }: Query, zone: Zone, some: Some): readonly Rep
 }
 
 function addressesOf(services: readonly ServiceRecord[], book: NameBook): readonly ReplyRecord[] {
-  const targets = new Set(services.slice(0, MOST_ADDITIONAL).map(({ target }) => target))
+  const targets = new Set(services.slice(0, MAX_ADDITIONAL).map(({ target }) => target))
   return [...targets].flatMap(target => [...book.find(target, 'A'), ...book.find(target, 'AAAA')])
 }
 

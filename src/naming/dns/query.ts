@@ -26,7 +26,7 @@ const LONGEST_NAME = 255
 const LONGEST_LABEL = 63
 const OPT = 41
 /** Maximum number of additional records after the question: EDNS, and perhaps a signature. */
-const MOST_ADDITIONAL = 4
+const MAX_ADDITIONAL = 4
 const RESPONSE = 0x80
 
 /** Undefined for a message that gets no reply: one that is shorter than a header, or is itself a response. */
@@ -37,7 +37,7 @@ export function readQuery(bytes: Uint8Array): Query | Malformed | undefined {
   const malformed: Malformed = { id, isMalformed: true }
   const [questions, answers, authorities, additional] = [4, 6, 8, 10].map(at => view.getUint16(at))
   if (questions !== 1 || answers !== 0 || authorities !== 0) return malformed
-  if (additional! > MOST_ADDITIONAL) return malformed
+  if (additional! > MAX_ADDITIONAL) return malformed
   const name = readName(bytes, HEADER_BYTES)
   if (!name || name.end + 4 > bytes.length) return malformed
   const edns = readEdns(view, name.end + 4, additional!)

@@ -42,7 +42,7 @@ export interface Reply {
 
 /** The largest UDP reply that this server sends with EDNS (RFC 6891): a size that avoids fragmentation. */
 const OWN_UDP_BYTES = 1_232
-const LEAST_UDP_BYTES = 512
+const MIN_UDP_BYTES = 512
 export const TCP_BYTES = 65_535
 const OPT_BYTES = 11
 const IN = 1
@@ -60,7 +60,7 @@ const FLAGS = {
 
 /** How much fits into an answer by UDP. */
 export function udpBytes({ edns }: Pick<Query, 'edns'>): number {
-  return edns ? Math.max(LEAST_UDP_BYTES, Math.min(edns.bytes, OWN_UDP_BYTES)) : LEAST_UDP_BYTES
+  return edns ? Math.max(MIN_UDP_BYTES, Math.min(edns.bytes, OWN_UDP_BYTES)) : MIN_UDP_BYTES
 }
 
 export function writeMalformed({ id }: Malformed): Uint8Array {
@@ -121,7 +121,7 @@ class Writer {
 
   constructor(most: number) {
     this.most = most
-    this.#bytes = new Uint8Array(Math.min(most + OPT_BYTES, LEAST_UDP_BYTES))
+    this.#bytes = new Uint8Array(Math.min(most + OPT_BYTES, MIN_UDP_BYTES))
     this.#view = new DataView(this.#bytes.buffer)
   }
 

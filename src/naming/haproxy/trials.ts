@@ -10,7 +10,7 @@ import { seconds } from '../../base/duration.ts'
 import { type App, servicePorts } from './apps.ts'
 
 /** An app that HAProxy has refused is tried again after this time: its port may be free by then. */
-const AGAIN_MS = seconds(60)
+const RETRY_MS = seconds(60)
 
 interface Suspect {
   readonly wishes: string
@@ -84,11 +84,11 @@ export class Trials {
     if (this.#hasFailed) {
       // A configuration without anything new has failed, too. So no app is to blame.
       this.#suspects.clear()
-      if (!this.#isBroken) this.#remediesDueMs = nowMs + AGAIN_MS
+      if (!this.#isBroken) this.#remediesDueMs = nowMs + RETRY_MS
       return
     }
     const isRefused = this.#onTrial.length === 1
-    const dueMs = isRefused ? nowMs + AGAIN_MS : nowMs
+    const dueMs = isRefused ? nowMs + RETRY_MS : nowMs
     for (const app of this.#onTrial)
       this.#suspects.set(app.id, { wishes: wishesOf(app), dueMs, isRefused })
     this.#hasFailed = true

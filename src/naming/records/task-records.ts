@@ -22,7 +22,7 @@ export interface Naming {
 
 const PROTOCOLS = ['tcp', 'udp'] as const
 /** A task that holds all ports of a machine does not get a record for each. */
-const MOST_PORTS = 1_000
+const MAX_PORTS = 1_000
 
 /** `framework`: the framework's name. `agentIp`: the address of the agent that runs the task. */
 export function taskRecords(
@@ -111,7 +111,7 @@ function services(
 }
 
 const discoveredPorts = (discovery: DiscoveryInfo | undefined) =>
-  discovery?.name ? (discovery.ports?.ports ?? []).slice(0, MOST_PORTS) : []
+  discovery?.name ? (discovery.ports?.ports ?? []).slice(0, MAX_PORTS) : []
 
 /** Ports of the agent that the task holds. */
 function portsOf({ resources = [] }: Described): readonly number[] {
@@ -119,7 +119,7 @@ function portsOf({ resources = [] }: Described): readonly number[] {
   for (const { name, ranges } of resources) {
     if (name !== 'ports') continue
     for (const { begin, end } of ranges?.range ?? []) {
-      for (let port = begin; port <= end && ports.length < MOST_PORTS; port++) ports.push(port)
+      for (let port = begin; port <= end && ports.length < MAX_PORTS; port++) ports.push(port)
     }
   }
   return ports

@@ -31,14 +31,14 @@ export const clientOf = ({ headers, clientIp = '' }: HttpRequest): string =>
   headers['x-forwarded-for']?.split(',')[0]?.trim() ?? clientIp
 
 /** A change is stored several times at once: as the next definition, in the deployment, and for a rollback. All of that is one entry of the log. */
-const MOST_BYTES = 8 * 1024 * 1024
+const MAX_BYTES = 8 * 1024 * 1024
 
 /** The body as JSON. Throws `Invalid` if it is not JSON, or too large. */
 export function bodyOf({ body }: HttpRequest): unknown {
-  if (body.length > MOST_BYTES)
+  if (body.length > MAX_BYTES)
     throw new Invalid(
       413,
-      `The body has ${formatBytes(body.length)}, and ${formatBytes(MOST_BYTES)} at most can be stored at once: change fewer apps at a time.`,
+      `The body has ${formatBytes(body.length)}, and ${formatBytes(MAX_BYTES)} at most can be stored at once: change fewer apps at a time.`,
     )
   try {
     return JSON.parse(decodeText(body))

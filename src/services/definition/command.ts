@@ -43,13 +43,13 @@ export function readCommand(given: Given, options: ReadOptions, problems: Proble
 }
 
 /** MAX_ARG_STRLEN of Linux, including the terminating NUL byte. */
-const MOST_VARIABLE_BYTES = 128 * 1024
+const MAX_VARIABLE_BYTES = 128 * 1024
 
 function readEnvironment({ env = {}, secrets }: Given, problems: Problems): App['env'] {
   return Object.fromEntries(
     Object.entries(env).map(([name, value]) => {
       if (name === '') problems.add('/env', 'must not have a variable without a name')
-      if (typeof value === 'string' && Buffer.byteLength(`${name}=${value}`) >= MOST_VARIABLE_BYTES)
+      if (typeof value === 'string' && Buffer.byteLength(`${name}=${value}`) >= MAX_VARIABLE_BYTES)
         problems.add(
           `/env/${name}`,
           'is too long: Linux starts no program with a variable of 128 KiB',

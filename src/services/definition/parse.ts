@@ -8,7 +8,7 @@ import type { Problems } from './problems.ts'
 /** Deeper JSON is refused: no definition needs it, and it could exhaust the stack. */
 const DEEPEST = 64
 /** At most this many unknown fields get a "do you mean" hint. */
-const MOST_GUESSES = 20
+const MAX_GUESSES = 20
 const LONGEST_GUESS = 40
 
 /** Read-only fields of answers, which clients send back with a definition. They cannot be set. */
@@ -93,7 +93,7 @@ interface Parts {
 function inspect(schema: unknown, json: unknown, problems: Problems, wrong: Set<unknown>): void {
   let guesses = 0
   const warn = (name: string, path: string, known: readonly string[]): void => {
-    const isGuessed = name.length <= LONGEST_GUESS && guesses++ < MOST_GUESSES
+    const isGuessed = name.length <= LONGEST_GUESS && guesses++ < MAX_GUESSES
     const guess = isGuessed ? nearest(name, known) : undefined
     const hint = guess === undefined ? '' : `: do you mean ${guess}?`
     problems.warn(path, `is no known field, and is ignored${hint}`)

@@ -4,7 +4,7 @@
 /** The pause after a round, as a multiple of the time that it took. */
 const PAUSE = 9
 /** Shorter pauses are not worth a timer. */
-const LEAST_MS = 1
+const MIN_MS = 1
 
 export class Pace {
   #notBeforeMs = 0
@@ -12,7 +12,7 @@ export class Pace {
   /** For how long the next round has to wait. */
   restMs(nowMs: number): number {
     const restMs = this.#notBeforeMs - nowMs
-    return restMs < LEAST_MS ? 0 : restMs
+    return restMs < MIN_MS ? 0 : restMs
   }
 
   /** Records the start and the end of a round. */

@@ -5,7 +5,7 @@ import type { AppId } from '../model/app.ts'
 import { type Miss, type Reason, REASONS } from '../model/reason.ts'
 
 /** How many unused offers are shown in full for each app. */
-const MOST_OFFERS = 10
+const MAX_OFFERS = 10
 
 interface Unused {
   readonly offer: Offer
@@ -58,7 +58,7 @@ export class OfferNotes {
     for (const misses of [notes.misses, notes.lastMisses])
       misses.set(miss.reason, (misses.get(miss.reason) ?? 0) + 1)
     notes.offers.push({ offer, miss, atMs })
-    if (notes.offers.length > MOST_OFFERS) notes.offers.shift()
+    if (notes.offers.length > MAX_OFFERS) notes.offers.shift()
   }
 
   /** Forgets the apps that have no waiting instances any more. */

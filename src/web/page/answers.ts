@@ -32,7 +32,7 @@ interface Entry {
 
 export const NOTHING: Answer = { value: undefined, problem: undefined }
 /** Cache size. Answers that no view shows any more stay cached, so that the Back button has something to show at once. */
-const MOST_KEPT = 30
+const MAX_KEPT = 30
 /** The pause is at least this many times as long as the request. Slow answers cost the master much, so they get at most a fifth of the time. */
 const REST_PER_WORK = 4
 
@@ -145,7 +145,7 @@ export class Answers {
   }
 
   #forget(): void {
-    let surplus = this.#entries.size - MOST_KEPT
+    let surplus = this.#entries.size - MAX_KEPT
     for (const [path, { uses }] of this.#entries) {
       if (surplus <= 0) return
       if (uses.size > 0) continue

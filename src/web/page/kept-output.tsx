@@ -9,7 +9,7 @@ import { sandboxPath } from './timeline.ts'
 import { useAnswer } from './use-answer.ts'
 
 const ONCE_MS = 3_600_000
-const AGAIN_MS = 10_000
+const RETRY_MS = 10_000
 
 type File = 'stdout' | 'stderr'
 
@@ -17,7 +17,7 @@ type File = 'stdout' | 'stderr'
 export function useKept(task: Task): ShownOutput | undefined {
   const files = new URLSearchParams({ agent_id: task.slave_id, path: sandboxPath(task, '') })
   const isOver = isTerminal(task.state)
-  const { problem } = useAnswer<unknown>(isOver ? `files/browse?${files}` : undefined, AGAIN_MS)
+  const { problem } = useAnswer<unknown>(isOver ? `files/browse?${files}` : undefined, RETRY_MS)
   const query = new URLSearchParams({ framework: task.framework_id, task: task.id })
   // A master that does not answer says nothing about the sandbox.
   const isRefused = problem !== undefined && problem.status !== 0

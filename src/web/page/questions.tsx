@@ -161,7 +161,7 @@ export function givingBack(row: Holding, all: readonly Holding[]): Question {
           everybody again:
         </p>
         <ul class="plain">
-          {these.slice(0, MOST_NAMED).map(one => (
+          {these.slice(0, MAX_NAMED).map(one => (
             <li key={`${one.role} ${one.volume} ${one.principal}`}>
               {one.volume !== undefined && `volume ${one.volume}, with all its data: `}
               {amountsText(one.amounts ?? {})}
@@ -169,7 +169,7 @@ export function givingBack(row: Holding, all: readonly Holding[]): Question {
               {one.in_use && ' – in use, and kept as long as tasks use it'}
             </li>
           ))}
-          {these.length > MOST_NAMED && <li>and {formatNumber(these.length - MOST_NAMED)} more</li>}
+          {these.length > MAX_NAMED && <li>and {formatNumber(these.length - MAX_NAMED)} more</li>}
         </ul>
       </>
     ),
@@ -179,4 +179,4 @@ export function givingBack(row: Holding, all: readonly Holding[]): Question {
   }
 }
 
-const MOST_NAMED = 20
+const MAX_NAMED = 20

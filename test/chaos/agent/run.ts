@@ -17,9 +17,9 @@ import { ChaosScheduler } from './scheduler.ts'
 const READY_LIMIT_MS = 60_000
 const END_LIMIT_MS = 120_000
 const REST_LIMIT_MS = 30_000
-const LOOK_MS = 50
+const POLL_MS = 50
 /** The time between two requests to an executor to end. */
-const ASK_AGAIN_MS = 1_000
+const ASK_RETRY_MS = 1_000
 
 export type Setting = { readonly launcher: 'posix' | 'linux'; readonly masters: 1 | 3 }
 
@@ -193,14 +193,14 @@ class AgentRun {
       tasks.flatMap(task => (task.kind === 'custom' ? [task.executor!] : [])),
     )
     let left: string[] = []
-    let askedMs = -ASK_AGAIN_MS
+    let askedMs = -ASK_RETRY_MS
     const endMs = performance.now() + REST_LIMIT_MS
     do {
-      if (performance.now() - askedMs >= ASK_AGAIN_MS) {
+      if (performance.now() - askedMs >= ASK_RETRY_MS) {
         scheduler.shutDown(executors)
         askedMs = performance.now()
       }
-      await sleep(LOOK_MS)
+      await sleep(POLL_MS)
       left = await cluster.remains()
     } while (left.length > 0 && performance.now() < endMs)
     return left
@@ -210,7 +210,7 @@ class AgentRun {
     const endMs = performance.now() + limitMs
     while (!reached()) {
       if (performance.now() > endMs) throw new Error(`not within ${limitMs / 1_000} s: ${what}`)
-      await sleep(LOOK_MS)
+      await sleep(POLL_MS)
     }
   }
 }

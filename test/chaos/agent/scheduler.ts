@@ -20,7 +20,7 @@ export interface ChaosSchedulerOptions {
   readonly partitionAware: boolean
 }
 
-const AGAIN_MS = 1_000
+const RETRY_MS = 1_000
 const MAX_REFUSE_S = 0.05
 
 export class ChaosScheduler extends Scheduler {
@@ -183,7 +183,7 @@ export class ChaosScheduler extends Scheduler {
     this.delay(waitMs, () => {
       if (this.hasEnded(id)) return
       this.kill({ value: id })
-      this.#killLater(id, AGAIN_MS)
+      this.#killLater(id, RETRY_MS)
     })
   }
 }

@@ -6,7 +6,7 @@ import { resolve } from 'node:path'
 
 const END_LIMIT_MS = 10_000
 /** The pause before a restart, as supervisors make one. */
-const AGAIN_MS = 200
+const RETRY_MS = 200
 
 export interface SupervisedOptions {
   /** The name of a command of dist/. */
@@ -86,7 +86,7 @@ export class Supervised {
       this.#resume = undefined
       if (!this.#isWanted) return
       this.#o.ended(signal ?? `status ${code}`)
-      this.#startIn(AGAIN_MS)
+      this.#startIn(RETRY_MS)
     })
   }
 
@@ -130,7 +130,7 @@ export class Supervised {
   #startIn(ms: number): void {
     clearTimeout(this.#again)
     this.#again = setTimeout(() => {
-      if (this.#child) this.#startIn(AGAIN_MS)
+      if (this.#child) this.#startIn(RETRY_MS)
       else this.start()
     }, ms)
   }

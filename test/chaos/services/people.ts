@@ -18,7 +18,7 @@ import {
   union,
 } from './wanted.ts'
 
-const AGAIN_MS = 200
+const RETRY_MS = 200
 const ANSWER_LIMIT_MS = 90_000
 
 /** A stored version of an app, or a deployment, to which somebody may go back. */
@@ -217,7 +217,7 @@ export class People {
       if (answer && answer.status < 500) return { answer, isUnsure }
       // 503: no process leads, so nobody has heard it.
       isUnsure ||= answer?.status !== 503
-      await sleep(AGAIN_MS)
+      await sleep(RETRY_MS)
     }
     return { isUnsure }
   }

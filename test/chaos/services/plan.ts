@@ -64,9 +64,9 @@ const LONGEST_DOWN_MS = 4_000
 const SHORTEST_PAUSE_MS = 200
 /** An instance is placed, launched and running within this time. */
 const SOON_MS = 600
-const MOST_STRIKES = 3
-const MOST_ACTS = 5
-const MOST_INSTANCES = 4
+const MAX_STRIKES = 3
+const MAX_ACTS = 5
+const MAX_INSTANCES = 4
 /** An upgrade is likelier than the removal of an app. */
 const LIKELY: readonly Act['kind'][] = [...ACT_KINDS, 'upgrade', 'upgrade', 'scale', 'scale']
 
@@ -74,14 +74,14 @@ export function planRound(
   random: Random,
   { apps, processes, kinds }: { apps: number; processes: number; kinds: readonly StrikeKind[] },
 ): Round {
-  const acts = Array.from({ length: random.integer(MOST_ACTS + 1) }, () => ({
+  const acts = Array.from({ length: random.integer(MAX_ACTS + 1) }, () => ({
     kind: LIKELY[random.integer(LIKELY.length)]!,
     app: random.integer(apps),
     via: random.integer(processes),
-    instances: 1 + random.integer(MOST_INSTANCES),
+    instances: 1 + random.integer(MAX_INSTANCES),
     atMs: random.integer(ROUND_MS),
   }))
-  const strikes = Array.from({ length: 1 + random.integer(MOST_STRIKES) }, () => {
+  const strikes = Array.from({ length: 1 + random.integer(MAX_STRIKES) }, () => {
     const [how, role] = kinds[random.integer(kinds.length)]!.split(' ') as [Strike['how'], Role]
     const share = random.next()
     return {
@@ -105,6 +105,6 @@ export function planRound(
 
 /** Up to half of the strikes come while a change that was just made has its first effects. */
 function strikeMs(random: Random, acts: readonly Act[]): number {
-  const act = acts[random.integer(2 * MOST_ACTS)]
+  const act = acts[random.integer(2 * MAX_ACTS)]
   return act ? act.atMs + random.integer(SOON_MS) : random.integer(ROUND_MS)
 }

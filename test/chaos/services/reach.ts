@@ -2,13 +2,13 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 
-const LOOK_MS = 250
+const POLL_MS = 250
 
 /** Resolves when `why` resolves to undefined. Otherwise throws an error with its last result. */
 export async function reach(
   limitMs: number,
   why: () => Promise<string | undefined>,
-  lookMs = LOOK_MS,
+  lookMs = POLL_MS,
 ): Promise<void> {
   const endMs = performance.now() + limitMs
   for (;;) {

@@ -23,7 +23,7 @@ import { Watch } from './watch.ts'
 const READY_LIMIT_MS = 120_000
 /** The cluster has to be as wanted again within this time after a round. */
 const QUIET_LIMIT_MS = 180_000
-const LEADER_LOOK_MS = 50
+const LEADER_POLL_MS = 50
 /** Most letters that are shown of a line in a log, and of the last thing waited for. */
 const LINE = 300
 const SHOWN = 80
@@ -235,7 +235,7 @@ class Run {
         leader = await this.#fleet.leader(role)
         return leader === undefined ? `no ${role} leads` : undefined
       },
-      LEADER_LOOK_MS,
+      LEADER_POLL_MS,
     )
     if (how === 'pause' && leader === struck.address) {
       this.#kept++

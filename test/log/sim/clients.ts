@@ -16,7 +16,7 @@ export interface ClientsOptions {
 }
 
 /** The longest wait before a member tries again to be elected. */
-const AGAIN_MS = 300
+const RETRY_MS = 300
 
 export class Clients {
   readonly history = new History()
@@ -57,7 +57,7 @@ export class Clients {
     while (member.runtime === runtime && member.election?.leading && !this.rivals) {
       if ((await this.elect(member)) !== undefined) return
       await new Promise<void>(resolve =>
-        world.clock.delay(this.#o.random.next() * AGAIN_MS, resolve),
+        world.clock.delay(this.#o.random.next() * RETRY_MS, resolve),
       )
     }
   }

@@ -5,7 +5,7 @@ import type { StoredRecord } from '../../../src/log/disk/record.ts'
 import { type FaultContext, pick, type Strike, upTo } from './fault-context.ts'
 
 const FATES = ['lost', 'torn', 'kept'] as const
-const MOST_BITS = 3
+const MAX_BITS = 3
 
 export const flipBit: Strike = (f: FaultContext) => {
   const { ensemble, random, note } = f
@@ -17,7 +17,7 @@ export const flipBit: Strike = (f: FaultContext) => {
   ensemble.crash(which, pick(f, FATES))
   // The replica may have to start over, with the members that its flag names.
   ensemble.relist(which)
-  for (let bits = random.next() < 0.7 ? 1 : 1 + random.integer(MOST_BITS); bits > 0; bits--) {
+  for (let bits = random.next() < 0.7 ? 1 : 1 + random.integer(MAX_BITS); bits > 0; bits--) {
     const files = random.next() < 0.8 ? /^\/log\/segment-\d+\.log$/ : /^\/log\/segment-\d+\.index$/
     const scar = which.disk.flip(files, unsealed)
     if (!scar) continue

@@ -36,7 +36,7 @@ export type Verdict<Op> =
   | { readonly ok: undefined }
 
 /** The search gives up after this many places. */
-const MOST_PLACES = 200_000
+const MAX_PLACES = 200_000
 
 interface Place<State> {
   readonly state: State
@@ -102,7 +102,7 @@ export function linearize<State, Op>(
       done[i] = 0
       continue
     }
-    if (++looked > MOST_PLACES) return { ok: undefined }
+    if (++looked > MAX_PLACES) return { ok: undefined }
     seen.add(key)
     path.push(i)
     if (sorted[i]!.to !== Infinity) open--

@@ -16,12 +16,12 @@ import { type FaultContext, pick, type Strike, upTo } from './fault-context.ts'
 
 type Change = { readonly add: string } | { readonly remove: string }
 
-const MOST_MEMBERS = 7
+const MAX_MEMBERS = 7
 /** There are never more processes than this, those that are gone included. */
-const MOST_PROCESSES = 14
-const PATIENCE_MS = 12_000
+const MAX_PROCESSES = 14
+const TIMEOUT_MS = 12_000
 const ANSWER_MS = 5_000
-const AGAIN_MS = 150
+const RETRY_MS = 150
 
 export const changeMembers: Strike = f => {
   const { ensemble, random } = f
@@ -31,7 +31,7 @@ export const changeMembers: Strike = f => {
   const isHurt = ['lost disk', 'mended disk', 'flipped bit'].some(kind => f.strikes(kind))
   const least = isHurt ? 3 : 2
   const dice = random.next()
-  const grows = size <= least || (size < MOST_MEMBERS && dice < 0.6)
+  const grows = size <= least || (size < MAX_MEMBERS && dice < 0.6)
   const replaces = dice > 0.25 && dice < 0.8
   ensemble.changing = true
   const over = (): void => {
@@ -67,7 +67,7 @@ function newcomer(f: FaultContext): Member | undefined {
   const { ensemble, random } = f
   const { retired, members } = ensemble
   const idle = [...retired, ...members.filter(each => each.joined && !ensemble.votes(each.address))]
-  const isFull = retired.length + members.length >= MOST_PROCESSES
+  const isFull = retired.length + members.length >= MAX_PROCESSES
   if (idle.length === 0 || (!isFull && random.next() < 0.5))
     return isFull ? undefined : ensemble.add([])
   const again = pick(f, idle)
@@ -105,8 +105,8 @@ function attempt(
 ): void {
   const { ensemble, note } = f
   const { clock } = ensemble.world
-  const endMs = clock.now() + PATIENCE_MS
-  const again = (): void => f.later(AGAIN_MS, step)
+  const endMs = clock.now() + TIMEOUT_MS
+  const again = (): void => f.later(RETRY_MS, step)
   const step = (): void => {
     if (isDone() || clock.now() > endMs) return then(isDone())
     if (!leavesNobodyAlone(f, change)) return again()

@@ -8,7 +8,7 @@ import type { StateView } from '../../../src/sim/cluster.ts'
 import { Server, type ServerOptions } from './server.ts'
 
 /** After this time without an answer another master is asked. */
-const PATIENCE_MS = 2_000
+const TIMEOUT_MS = 2_000
 
 export function masterAt(options: Omit<ServerOptions, 'boot'>, argv: readonly string[]): Server {
   const parsed = parseFlags(masterFlags, { argv, env: {}, readFile: () => '' })
@@ -38,7 +38,7 @@ export async function askLeader(
       body: new TextEncoder().encode(body && JSON.stringify(body)),
     })
     const late = new Promise<undefined>(resolve => {
-      runtime.clock.delay(PATIENCE_MS, () => resolve(undefined))
+      runtime.clock.delay(TIMEOUT_MS, () => resolve(undefined))
     })
     const response = await Promise.race([answer, late])
     if (response && response.status < 300) return bodyText(response)

@@ -33,7 +33,7 @@ export interface Answer {
 
 const NO_ANSWER: Answer = { status: 0, text: '' }
 /** Longer than a standby waits for the leader. */
-const PATIENCE_MS = 45_000
+const TIMEOUT_MS = 45_000
 
 export class SchedulerGroup {
   readonly servers: readonly Server[]
@@ -87,7 +87,7 @@ export class SchedulerGroup {
     if (!runtime) return Promise.resolve({ status: 503, text: NOT_DONE })
     const { pathname, searchParams } = new URL(path, 'http://scheduler')
     return new Promise(resolve => {
-      const timer = world.clock.delay(PATIENCE_MS, () => resolve(NO_ANSWER))
+      const timer = world.clock.delay(TIMEOUT_MS, () => resolve(NO_ANSWER))
       const request = {
         method,
         path: decodeURIComponent(pathname),

@@ -56,7 +56,7 @@ export interface SimulationReport {
 
 const STEP_MS = 100
 const MEAN_STRIKE_MS = [seconds(3), seconds(10), seconds(40)]
-const MOST_PROBLEMS = 20
+const MAX_PROBLEMS = 20
 
 export async function simulate(options: SimulationOptions): Promise<SimulationReport> {
   return new Simulation(options).run()
@@ -196,7 +196,7 @@ export class Simulation {
 
   problem(text: string): void {
     this.note(`DOES NOT HOLD: ${text}`)
-    if (this.problems.length < MOST_PROBLEMS) this.problems.push(text)
+    if (this.problems.length < MAX_PROBLEMS) this.problems.push(text)
   }
 
   async run(): Promise<SimulationReport> {

@@ -18,7 +18,7 @@ import type { Mount } from '../spec/mount.ts'
 import { type ExecSpec, JOINED, type JoinedProcess, type JoinSpec } from '../spec/processes.ts'
 
 /** A container that is still starting is polled at this interval, for two seconds in all. */
-const LOOK_MS = 20
+const POLL_MS = 20
 const MAX_LOOKS = 100
 
 /** Exit status of a program that could not be started in a container, as in other tools of this kind. */
@@ -143,7 +143,7 @@ export class Entering {
       if (containers.get(id)?.pid !== pid) return undefined
       const entrance = launcher.entrance(id, pid, plan)
       if (entrance) return entrance
-      await new Promise<void>(resolve => clock.delay(LOOK_MS, resolve))
+      await new Promise<void>(resolve => clock.delay(POLL_MS, resolve))
     }
     return undefined
   }

@@ -46,8 +46,8 @@ const UNKNOWN = 'unknown'
 const FIRST_RETRY_MS = 1_000
 const MAX_RETRY_MS = 60_000
 /** Delays between polls of a starting container: first and longest. Docker needs about a quarter of a second for a start. */
-const FIRST_LOOK_MS = 150
-const MAX_LOOK_MS = 1_000
+const FIRST_POLL_MS = 150
+const MAX_POLL_MS = 1_000
 const MB = 2 ** 20
 
 export interface DockerContainerizerOptions {
@@ -165,7 +165,7 @@ export class DockerContainerizer implements Processes {
     })
     let hasEnded = false
     const ended = client.exited.then(() => void (hasEnded = true))
-    for (let waitMs = FIRST_LOOK_MS; ; waitMs = Math.min(2 * waitMs, MAX_LOOK_MS)) {
+    for (let waitMs = FIRST_POLL_MS; ; waitMs = Math.min(2 * waitMs, MAX_POLL_MS)) {
       const pause = new Promise<void>(resolve => clock.delay(waitMs, resolve))
       await (hasEnded ? pause : Promise.race([ended, pause]))
       // The agent is shutting down. The next agent will inspect the container.

@@ -16,8 +16,8 @@ import { type DockerState, messageIn } from './docker-state.ts'
 import type { DockerQuestions } from './questions.ts'
 import { terminateBehindShell } from './shell-parents.ts'
 
-const FIRST_AGAIN_MS = 200
-const MAX_AGAIN_MS = 5_000
+const FIRST_RETRY_MS = 200
+const MAX_RETRY_MS = 5_000
 const KILL_TIMEOUT_MS = 10_000
 const MB = 2 ** 20
 /** Exit status after SIGKILL, as Docker reports it. */
@@ -62,7 +62,7 @@ export class DockerEnds {
   async of(container: DockerContainer, ofClient: number): Promise<number> {
     const { questions, isClosed, log } = this.#o
     let isSecondLook = false
-    for (let waitMs = FIRST_AGAIN_MS; ; waitMs = Math.min(2 * waitMs, MAX_AGAIN_MS)) {
+    for (let waitMs = FIRST_RETRY_MS; ; waitMs = Math.min(2 * waitMs, MAX_RETRY_MS)) {
       if (isClosed()) return new Promise<number>(() => {})
       let state: DockerState | undefined
       try {
@@ -85,7 +85,7 @@ export class DockerEnds {
       const isDubious = state?.waitStatus === KILLED && !state.isOutOfMemory && !container.kill
       if (isDubious && !isSecondLook) {
         isSecondLook = true
-        await this.#pause(FIRST_AGAIN_MS)
+        await this.#pause(FIRST_RETRY_MS)
         continue
       }
       this.#ended.add(container)
@@ -102,7 +102,7 @@ export class DockerEnds {
     const { first, firstStart, stopSignal } = container
     const isRunning = firstStart !== undefined && startOf(first) === firstStart
     const termination = signal === 'SIGTERM' && isRunning && terminateBehindShell(first, stopSignal)
-    if (!termination) return void this.#send(container, signal, FIRST_AGAIN_MS)
+    if (!termination) return void this.#send(container, signal, FIRST_RETRY_MS)
     const { isClosed } = this.#o
     void pollWhile(() => !isClosed() && termination.isPending()).then(() => {
       // The suspended shells do not exit by themselves.
@@ -125,7 +125,7 @@ export class DockerEnds {
     // The kernel ends the whole container with its first process, even if Docker does not answer.
     if (signal === 'SIGKILL') killDirectly(first, firstStart)
     await this.#pause(againMs)
-    return this.#send(container, signal, Math.min(2 * againMs, MAX_AGAIN_MS))
+    return this.#send(container, signal, Math.min(2 * againMs, MAX_RETRY_MS))
   }
 
   #pause(ms: number): Promise<void> {

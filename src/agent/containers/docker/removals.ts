@@ -9,7 +9,7 @@ import type { DockerQuestions } from './questions.ts'
 /** How many containers one command removes. */
 const AT_ONCE = 50
 /** Pause before Docker is asked again to remove a container. */
-const AGAIN_MS = 60_000
+const RETRY_MS = 60_000
 
 export interface RemovalsOptions {
   readonly docker: Pick<DockerCommand, 'run'>
@@ -60,7 +60,7 @@ export class Removals {
       if (left.length > 0 && !this.#isClosed) {
         const fields = { names: left, error: messageIn(stderr) }
         log.warn(fields, 'containers could not be removed from Docker; tried again')
-        for (const name of left) this.add(name, AGAIN_MS)
+        for (const name of left) this.add(name, RETRY_MS)
       }
     }
     this.#isWaiting = false

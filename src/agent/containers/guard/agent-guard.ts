@@ -32,8 +32,8 @@ const SHELL = '/bin/sh'
 
 /** A guard that ends sooner than this is not started again: something is wrong with the machine. */
 const GUARD_MIN_LIFE_MS = 1_000
-/** A killed guard takes a moment to exit: it is polled every `AGAIN_MS`, for at most `MAX_DYING_MS`. */
-const AGAIN_MS = 5
+/** A killed guard takes a moment to exit: it is polled every `RETRY_MS`, for at most `MAX_DYING_MS`. */
+const RETRY_MS = 5
 const MAX_DYING_MS = 5_000
 
 export interface AgentGuardOptions {
@@ -200,9 +200,9 @@ export class AgentGuard {
   async #endGuard(): Promise<void> {
     const path = `${this.#guardsDir}/${this.token}`
     const record = textOf(path)
-    for (let waitedMs = 0; isAlive(record) && waitedMs < MAX_DYING_MS; waitedMs += AGAIN_MS) {
+    for (let waitedMs = 0; isAlive(record) && waitedMs < MAX_DYING_MS; waitedMs += RETRY_MS) {
       signalTo(-Number.parseInt(record!, 10), 'SIGKILL')
-      await new Promise(resolve => setTimeout(resolve, AGAIN_MS))
+      await new Promise(resolve => setTimeout(resolve, RETRY_MS))
     }
     rmSync(path, { force: true })
   }

@@ -12,7 +12,7 @@ const { O_NONBLOCK, O_WRONLY } = constants
 const END_OF_TRANSMISSION = Uint8Array.of(4)
 const DEVICE = /^\/dev\/pts\/\d+$/
 const LIMIT_MS = 5_000
-const [MOST_LOOKS, LOOK_MS] = [40, 50]
+const [MAX_LOOKS, POLL_MS] = [40, 50]
 
 /** A terminal whose size can be changed. */
 export interface Resizable {
@@ -83,20 +83,20 @@ function resizer(terminal: Resizable | undefined): Input['resize'] {
 
 /** Reads the path of a terminal's device. Waits a while if the terminal is still starting, because clients send its size at once, and only once. */
 async function deviceIn(noted: string): Promise<string> {
-  for (let looks = 0; looks < MOST_LOOKS; looks++) {
+  for (let looks = 0; looks < MAX_LOOKS; looks++) {
     try {
       const device = readFileSync(noted, 'utf8').trim()
       if (device !== '') return device
     } catch {
       // The file does not exist yet, or not any more.
     }
-    await new Promise(resolve => setTimeout(resolve, LOOK_MS))
+    await new Promise(resolve => setTimeout(resolve, POLL_MS))
   }
   return ''
 }
 
 /** How much output is read in advance. */
-const MOST_BYTES = 64 * 1024
+const MAX_BYTES = 64 * 1024
 
 /** Reads a child's standard output and error from its two pipes. */
 export class ChildOutputs implements Outputs {
@@ -117,7 +117,7 @@ export class ChildOutputs implements Outputs {
     from.on('data', (data: Buffer) => {
       this.#unread.push({ stream, data })
       this.#bytes += data.length
-      if (this.#bytes >= MOST_BYTES) for (const one of this.#streams) one.pause()
+      if (this.#bytes >= MAX_BYTES) for (const one of this.#streams) one.pause()
       this.#wake()
     })
     from.on('error', () => {})

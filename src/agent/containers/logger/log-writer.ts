@@ -21,7 +21,7 @@ import { Fifos, removeStocks } from './fifos.ts'
 import { type Known, openDestination, Pipes } from './pipes.ts'
 import { Destination, parseLine, pipeDir, pipesDir, type Report, Request } from './protocol.ts'
 
-const AGAIN_MS = 5
+const RETRY_MS = 5
 const MAX_ENDING_MS = 5_000
 const OWNER_ONLY = 0o600
 const OWNERS_DIRECTORY = 0o700
@@ -142,13 +142,13 @@ class LogWriter {
   async #endWriterBefore(): Promise<void> {
     const [pid = '', start = ''] = textOf(this.#record)?.split(' ') ?? []
     const isThere = (): boolean => start !== '' && lives(Number(pid), start)
-    for (let waitedMs = 0; isThere() && waitedMs < MAX_ENDING_MS; waitedMs += AGAIN_MS) {
+    for (let waitedMs = 0; isThere() && waitedMs < MAX_ENDING_MS; waitedMs += RETRY_MS) {
       try {
         if (waitedMs === 0) process.kill(Number(pid), 'SIGTERM')
       } catch {
         // The old log writer has ended.
       }
-      await new Promise(resolve => setTimeout(resolve, AGAIN_MS))
+      await new Promise(resolve => setTimeout(resolve, RETRY_MS))
     }
     if (isThere()) process.kill(Number(pid), 'SIGKILL')
   }

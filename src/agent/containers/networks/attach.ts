@@ -15,7 +15,7 @@ import {
 
 const MAX_WORDS = 1_000
 /** Delays between retries when a plugin answers "try again later". */
-const AGAIN_MS = [1_000, 2_000, 4_000, 8_000]
+const RETRY_MS = [1_000, 2_000, 4_000, 8_000]
 /** From this version on, DEL gets the result of ADD. */
 const SINCE_KNOWS_RESULT = '0.4.0'
 
@@ -54,7 +54,7 @@ export async function attach(
   pause: (ms: number, stop?: AbortSignal) => Promise<void>,
   stop?: AbortSignal,
 ): Promise<PluginResult> {
-  for (const ms of AGAIN_MS) {
+  for (const ms of RETRY_MS) {
     try {
       return await attachOnce(plugins, to, one, stop)
     } catch (error) {

@@ -20,7 +20,7 @@ import { signalTo } from '../../machine/processes/signal-to.ts'
 
 const SHELL = '/bin/sh'
 const NAMESPACES = ['ns', 'uts'] as const
-const AGAIN_MS = 10
+const RETRY_MS = 10
 const MAX_DYING_MS = 5_000
 
 const NetworkRecord = v.object({
@@ -153,11 +153,11 @@ export class NetworkStore {
 
   /** Kills plugins that a dead agent had started for these containers, so that they do not run while their work is undone. */
   async endPlugins(ids: ReadonlySet<string>): Promise<void> {
-    for (let waitedMs = 0; waitedMs < MAX_DYING_MS; waitedMs += AGAIN_MS) {
+    for (let waitedMs = 0; waitedMs < MAX_DYING_MS; waitedMs += RETRY_MS) {
       const pids = await pluginsOf(ids)
       if (pids.length === 0) return
       for (const pid of pids) signalTo(pid, 'SIGKILL')
-      await new Promise(resolve => setTimeout(resolve, AGAIN_MS))
+      await new Promise(resolve => setTimeout(resolve, RETRY_MS))
     }
   }
 }

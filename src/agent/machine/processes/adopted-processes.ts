@@ -8,7 +8,7 @@
 import { readdirSync } from 'node:fs'
 import { readStat } from './process-table.ts'
 
-const LOOK_MS = 200
+const POLL_MS = 200
 /** Polling takes at most this part of the agent's time. */
 const LOOK_SHARE = 0.04
 /** One process in this many is checked in /proc at each poll. */
@@ -31,7 +31,7 @@ export class AdoptedProcesses {
     return new Promise(resolve => {
       if (!lives(pid, start)) return resolve()
       this.#watched.add({ pid, start, ended: resolve })
-      this.#timer ??= setTimeout(() => this.#look(), LOOK_MS)
+      this.#timer ??= setTimeout(() => this.#look(), POLL_MS)
     })
   }
 
@@ -51,7 +51,7 @@ export class AdoptedProcesses {
     }
     this.#timer = undefined
     if (this.#watched.size === 0) return
-    const waitMs = Math.max(LOOK_MS, (performance.now() - startedAtMs) / LOOK_SHARE)
+    const waitMs = Math.max(POLL_MS, (performance.now() - startedAtMs) / LOOK_SHARE)
     this.#timer = setTimeout(() => this.#look(), waitMs)
   }
 }

@@ -4,13 +4,13 @@ import { readFileSync } from 'node:fs'
 import { PAGE_BYTES } from './session-usage.ts'
 
 const MB = 2 ** 20
-const MOST_READ = 200
-const MOST_NAMED = 3
+const MAX_READ = 200
+const MAX_NAMED = 3
 
 /** The largest of these processes, as `java 60MB, sh 1MB`; empty if there is none any more. */
 export function largestOf(pids: readonly string[]): string {
   return pids
-    .slice(0, MOST_READ)
+    .slice(0, MAX_READ)
     .flatMap(pid => {
       try {
         const pages = Number(readFileSync(`/proc/${pid}/statm`, 'latin1').split(' ')[1])
@@ -22,7 +22,7 @@ export function largestOf(pids: readonly string[]): string {
       }
     })
     .sort((a, b) => b.sizeMb - a.sizeMb)
-    .slice(0, MOST_NAMED)
+    .slice(0, MAX_NAMED)
     .map(({ name, sizeMb }) => `${name} ${sizeMb}MB`)
     .join(', ')
 }

@@ -5,7 +5,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 const TICKS_PER_SECOND = 100
 export const PAGE_BYTES = 4096
 /** One scan of all processes answers all requests within this time. */
-const LOOK_MS = 100
+const POLL_MS = 100
 
 export interface Usage {
   readonly userSecs: number
@@ -22,7 +22,7 @@ export class SessionUsage {
   /** Resource use of the session that `leader` leads. Processes that left the session are not counted. */
   of(leader: number): Usage {
     const now = performance.now()
-    if (now - this.#lookedAtMs > LOOK_MS) {
+    if (now - this.#lookedAtMs > POLL_MS) {
       this.#look()
       this.#lookedAtMs = now
     }

@@ -9,7 +9,7 @@ import { closeSync, openSync } from 'node:fs'
 import { messageOf, UserError } from '../../../base/errors.ts'
 
 /** Each pipe has two ends. Node makes one more pipe, by which the child reports whether its program could be started. */
-const MOST_PIPES = 4
+const MAX_PIPES = 4
 
 /** As `spawn` of node:child_process, for up to four pipes. Throws a `UserError` if there are not enough file descriptors. */
 export const spawnPiped = ((...words: Parameters<typeof spawn>) => {
@@ -30,7 +30,7 @@ const noRoom = (program: string, why: string): UserError =>
 function checkRoom(program: string): void {
   const files: number[] = []
   try {
-    while (files.length < 2 * (MOST_PIPES + 1)) files.push(openSync('/dev/null', 'r'))
+    while (files.length < 2 * (MAX_PIPES + 1)) files.push(openSync('/dev/null', 'r'))
   } catch (error) {
     const isOwn = (error as NodeJS.ErrnoException).code === 'EMFILE'
     throw noRoom(program, isOwn ? OWN_LIMIT : messageOf(error))

@@ -9,7 +9,7 @@ import { countsIn } from '../registry/steps.ts'
 import { countsOf } from '../registry/text.ts'
 import { listing, look } from '../where.ts'
 
-const MOST_TRIES = 5
+const MAX_TRIES = 5
 
 export interface CopyResult extends Copied {
   /** A description of the copy's contents, to be used inside a sentence. */
@@ -55,7 +55,7 @@ async function copyUnchanged(
     if (whole && view.damage) throw view.damage
     const copied = await copyLog(view, new FileStorage({ directory: to }), only)
     const isUncertain = copied.hole !== undefined || !copied.range
-    if (!isUncertain || tries === MOST_TRIES || listing(from) === before) return copied
+    if (!isUncertain || tries === MAX_TRIES || listing(from) === before) return copied
   }
 }
 

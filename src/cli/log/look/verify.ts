@@ -69,7 +69,7 @@ export const verifyCommand: Command<typeof flags> = {
   },
 }
 
-const MOST_LOOKS = 5
+const MAX_LOOKS = 5
 
 /** Checks everything. If a running master removed segments in the meantime, the check is repeated. */
 export async function verifyLog(directory: string) {
@@ -93,7 +93,7 @@ export async function verifyLog(directory: string) {
       })),
       ...checked.problems.map(message => ({ message: `${message}.` })),
     ]
-    if (problems.length > 0 && looks < MOST_LOOKS && listing(directory) !== before) continue
+    if (problems.length > 0 && looks < MAX_LOOKS && listing(directory) !== before) continue
     return { view, segments, damages, checked, problems }
   }
 }

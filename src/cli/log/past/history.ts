@@ -12,7 +12,7 @@ import { type PlacedEntry, registryEntries, type Step, stepsOf } from '../regist
 
 const ENTRIES_PER_COPY = 256
 /** Maximum number of agents in all copies together. */
-const MOST_AGENTS = 250_000
+const MAX_AGENTS = 250_000
 
 /** The registry after a position. */
 export interface Past {
@@ -155,7 +155,7 @@ class Builder {
   readonly #mostAgents: number
   #agents = 0
 
-  constructor({ entriesPerCopy = ENTRIES_PER_COPY, mostAgents = MOST_AGENTS }: HistoryOptions) {
+  constructor({ entriesPerCopy = ENTRIES_PER_COPY, mostAgents = MAX_AGENTS }: HistoryOptions) {
     this.#entriesPerCopy = entriesPerCopy
     this.#mostAgents = mostAgents
   }

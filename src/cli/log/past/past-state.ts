@@ -10,7 +10,7 @@ import type { History, Past } from './history.ts'
 import { whatText, whoText } from '../registry/steps.ts'
 
 /** Maximum number of operations shown for one position, and of changes shown for one operation. There may be thousands. */
-const MOST_SHOWN = 50
+const MAX_SHOWN = 50
 
 /**
  * The part of `/state` that a registry knows. It has no frameworks, tasks, offers or connections. `past` describes the moment, and the operations
@@ -65,14 +65,14 @@ export function pastMoment(
     position,
     written_at: writtenAt,
     time_ms: timeMs,
-    operations: steps.slice(0, MOST_SHOWN).map(step => ({
+    operations: steps.slice(0, MAX_SHOWN).map(step => ({
       what: whatText(step),
       who: whoText(step),
       learned: step.learned,
-      changes: step.changes.slice(0, MOST_SHOWN).map(changeText),
-      more_changes: Math.max(0, step.changes.length - MOST_SHOWN),
+      changes: step.changes.slice(0, MAX_SHOWN).map(changeText),
+      more_changes: Math.max(0, step.changes.length - MAX_SHOWN),
     })),
-    more_operations: Math.max(0, steps.length - MOST_SHOWN),
+    more_operations: Math.max(0, steps.length - MAX_SHOWN),
   }
 }
 

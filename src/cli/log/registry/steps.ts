@@ -137,16 +137,16 @@ export function whoText({ operation, cause, master_id, master_pid }: Step): stri
 }
 
 /** Maximum number of changes in the text for people. The JSON has all of them. */
-const MOST_SHOWN = 20
+const MAX_SHOWN = 20
 
 /** Lines for people: the operation, its cause, its changes, and the size of the registry after it. */
 export function stepText(step: Step): string {
-  const more = step.changes.length - MOST_SHOWN
+  const more = step.changes.length - MAX_SHOWN
   const doubt = step.learned ? '' : ' (not known to be chosen)'
   return [
     `${step.position}  ${timeText(step.time_ms)}  ${whatText(step)}${doubt}`,
     `    by ${whoText(step)}`,
-    ...step.changes.slice(0, MOST_SHOWN).map(change => `    ${changeText(change)}`),
+    ...step.changes.slice(0, MAX_SHOWN).map(change => `    ${changeText(change)}`),
     ...(more > 0 ? [`    … and ${more} more`] : []),
     `    registry: ${countsOf(step.counts)}`,
   ].join('\n')

@@ -1,9 +1,9 @@
 // Typed text on its way to the master: one request at a time, so that none overtakes another. The next one takes all that was typed meanwhile.
 
 /** The master takes 64 KiB at once; a character has up to three bytes here. */
-const MOST_AT_ONCE = 16 * 1024
+const MAX_AT_ONCE = 16 * 1024
 /** A longer paste would be on its way for minutes. */
-const MOST_WAITING = 4 * 1024 * 1024
+const MAX_WAITING = 4 * 1024 * 1024
 
 /** Facts that go with the text: the size of the window, and how much output has been shown. */
 export interface Facts {
@@ -28,7 +28,7 @@ export class Typing {
   }
 
   type(text: string): void {
-    if (this.#text.length + text.length > MOST_WAITING) {
+    if (this.#text.length + text.length > MAX_WAITING) {
       return this.#failed('This is too long to be typed. Put it into a file of the task.')
     }
     this.#text += text
@@ -59,7 +59,7 @@ export class Typing {
 
 /** Where the next part ends: never inside a surrogate pair. */
 function endOfPart(text: string): number {
-  if (text.length <= MOST_AT_ONCE) return text.length
-  const last = text.charCodeAt(MOST_AT_ONCE - 1)
-  return last >= 0xd800 && last < 0xdc00 ? MOST_AT_ONCE - 1 : MOST_AT_ONCE
+  if (text.length <= MAX_AT_ONCE) return text.length
+  const last = text.charCodeAt(MAX_AT_ONCE - 1)
+  return last >= 0xd800 && last < 0xdc00 ? MAX_AT_ONCE - 1 : MAX_AT_ONCE
 }

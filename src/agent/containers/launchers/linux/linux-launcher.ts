@@ -77,8 +77,8 @@ import type { LinuxPrograms } from './programs.ts'
 const MAX_STEPS = 3
 
 /** A kill is retried after this delay if processes are left. The delay doubles with each retry. */
-const AGAIN_MS = 10
-const MAX_AGAIN_MS = 500
+const RETRY_MS = 10
+const MAX_RETRY_MS = 500
 
 export interface LinuxLauncherOptions {
   readonly guard: AgentGuard
@@ -254,7 +254,7 @@ export class LinuxLauncher implements Launcher {
     if (!container || container.kill === 'SIGKILL' || container.kill === signal) return
     if (signal === 'SIGTERM') return this.#terminate(container, 'signal')
     container.kill = signal
-    this.#destroy(container, AGAIN_MS)
+    this.#destroy(container, RETRY_MS)
   }
 
   async release(containerId: string): Promise<void> {
@@ -263,7 +263,7 @@ export class LinuxLauncher implements Launcher {
     for (
       let waitMs = 1;
       !tree.remove(containerId, controllers);
-      waitMs = Math.min(2 * waitMs, MAX_AGAIN_MS)
+      waitMs = Math.min(2 * waitMs, MAX_RETRY_MS)
     ) {
       if (guard.isClosed) return
       // Kill the processes that the container's first process left behind.
@@ -418,7 +418,7 @@ export class LinuxLauncher implements Launcher {
     if (!this.#containers.has(pid)) return
     for (const each of [container, ...this.#guestsOf(id)]) killFirst(each)
     this.#o.tree.kill(id)
-    this.#again(() => this.#destroy(container, Math.min(againMs * 2, MAX_AGAIN_MS)), againMs)
+    this.#again(() => this.#destroy(container, Math.min(againMs * 2, MAX_RETRY_MS)), againMs)
   }
 
   #guestsOf(id: string): Container[] {

@@ -13,8 +13,8 @@ const run = promisify(execFile)
 
 /** No container has this id, because ids have no dots. */
 const NAME = 'agent.trial.'
-const MOST_TRIES = 100
-const AGAIN_MS = 5
+const MAX_TRIES = 100
+const RETRY_MS = 5
 const SIZE = { cpus: 0.1, memMb: 32 }
 
 /** Enters each group that is named. */
@@ -42,8 +42,8 @@ export async function rehearse(
     })
   } finally {
     // The kernel needs a moment until a process that has ended is out of its group.
-    for (let tries = 0; tries < MOST_TRIES && !tree.remove(containerId, controllers); tries++) {
-      await new Promise(resolve => setTimeout(resolve, AGAIN_MS))
+    for (let tries = 0; tries < MAX_TRIES && !tree.remove(containerId, controllers); tries++) {
+      await new Promise(resolve => setTimeout(resolve, RETRY_MS))
     }
   }
 }
