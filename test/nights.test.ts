@@ -1,10 +1,10 @@
-// docs/nights.md: each night is in its table, is played by a test, and names alerts that there are.
+// docs/operating/incidents.md: each night is in its table, is played by a test, and names alerts that there are.
 
 import { readFileSync } from 'node:fs'
 import t from 'tap'
 import { patternOf, readNights, wordsIn } from './process/night-page.ts'
 
-const page = readFileSync('docs/nights.md', 'utf8')
+const page = readFileSync('docs/operating/incidents.md', 'utf8')
 
 t.test('each night is found, and played', async t => {
   const played = ['nights', 'alert-nights']

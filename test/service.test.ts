@@ -55,7 +55,7 @@ t.test(
 )
 
 t.test('the page about them names each setting', async t => {
-  const page = readFileSync('docs/service.md', 'utf8')
+  const page = readFileSync('docs/operating/systemd.md', 'utf8')
   for (const name of Object.keys(SERVERS)) {
     for (const [, setting] of read(`${name}.service`).matchAll(/^(\w+)=/gm)) {
       const isPlain = /^(Description|Wants|User|Group|EnvironmentFile|ExecStart|WantedBy)$/.test(

@@ -1,4 +1,4 @@
-// Clients of a service that find its instances by `mesos-dns`, as docs/names.md tells them to; and people who look at its scheduler.
+// Clients of a service that find its instances by `mesos-dns`, as docs/using/dns.md tells them to; and people who look at its scheduler.
 
 import { Agent, get } from 'node:http'
 import { setTimeout as sleep } from 'node:timers/promises'

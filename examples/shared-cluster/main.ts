@@ -1,4 +1,4 @@
-// Three teams on one cluster. docs/sharing.md shows what happens.
+// Three teams on one cluster. docs/concepts/resource-sharing.md shows what happens.
 //
 //     node dist/examples/shared-cluster/main.js 127.0.0.1:5050 db        # a database that keeps its disk
 //     node dist/examples/shared-cluster/main.js 127.0.0.1:5050 batch     # takes what is left, and what others do not use now

@@ -1,5 +1,5 @@
 // Runs the tests under plain node: small files together in one process, each other file in its own, several processes at once. tap's own
-// runner would do the same, but costs as much again per file for loaders that built files do not need (docs/hacking.md has the figures).
+// runner would do the same, but costs as much again per file for loaders that built files do not need (docs/internals/hacking.md has the figures).
 
 import { availableParallelism } from 'node:os'
 import { prebuild } from './build.js'

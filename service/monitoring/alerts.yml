@@ -21,7 +21,7 @@ groups:
           summary: Too few masters vote on the registry. No agent can join, and none can be marked unreachable.
           action: >-
             curl http://MASTER:5050/health names the masters that do not vote. Start them with the disks that they had. If too many
-            disks are lost for good, see docs/runbooks.md.
+            disks are lost for good, see docs/operating/recovery.md.
       - alert: MesosMasterDown
         expr: up{job="mesos-master"} == 0
         for: 5m

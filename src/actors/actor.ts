@@ -1,5 +1,5 @@
 // The base class of all actors. An actor has state that only its own turns touch, and handlers that serve its messages.
-// docs/actors.md shows how to write one.
+// docs/developing/actors.md shows how to write one.
 
 import type { Logger } from '../base/log.ts'
 import type { Random } from '../base/random.ts'

@@ -83,7 +83,7 @@ const LAST_WORDS_MS = seconds(1)
  * Runs tasks of a framework on one agent. Subclass it, override `launch` and `kill`, and hand an instance to `runExecutor`.
  * Report each task by `update`: first TASK_STARTING or TASK_RUNNING, later exactly one terminal state.
  *
- * docs/frameworks.md lists all callbacks and calls.
+ * docs/developing/frameworks.md lists all callbacks and calls.
  */
 export abstract class Executor extends Subscriber {
   override readonly idPrefix: string = 'executor'

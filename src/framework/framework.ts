@@ -1,4 +1,4 @@
-// Everything that an author of a framework needs, in one import. docs/frameworks.md explains it.
+// Everything that an author of a framework needs, in one import. docs/developing/frameworks.md explains it.
 //
 // A framework is a scheduler, which decides what runs where, and sometimes an executor of its own, which runs it. Objects have
 // the shapes of the Mesos v1 API (src/messages), so the documentation of Mesos on Offer, TaskInfo and TaskStatus applies.

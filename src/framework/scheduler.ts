@@ -63,7 +63,7 @@ const NOT_TOLD =
  * Decides what a framework runs, and where. Subclass it, override the callbacks that you need, and hand an instance to
  * `runScheduler`. One callback runs at a time, in the order of events. Objects have the shapes of the Mesos v1 API.
  *
- * docs/frameworks.md lists all callbacks and calls.
+ * docs/developing/frameworks.md lists all callbacks and calls.
  */
 export abstract class Scheduler extends SchedulerCallbacks {
   override readonly idPrefix: string = 'scheduler'

@@ -31,7 +31,7 @@ export const foreignToChronos = foreignFlags([
   [
     'mesos_authentication_secret_file',
     'refused',
-    'Processes prove who they are by --cluster_secret instead (docs/security.md).',
+    'Processes prove who they are by --cluster_secret instead (docs/operating/security.md).',
   ],
   ['mesos_checkpoint', 'ignored', 'Tasks always outlive their agent.', 'true'],
   [

@@ -1,5 +1,5 @@
 // A replicated log. An appended record is never lost while a quorum of the replicas keeps its disks, and all processes
-// read the same records at the same positions. Users of the log import only this file; docs/log.md explains it.
+// read the same records at the same positions. Users of the log import only this file; docs/internals/log.md explains it.
 //
 //     const log = await Log.open({ storage, quorum: 1 })     // reads the disk, and reports damage
 //     const pid = runtime.spawn(log, 'log(1)')

@@ -1,4 +1,4 @@
-// `import … from 'mesos-ts/actors'`: what authors of actors use, with or without Mesos. docs/actors.md explains it.
+// `import … from 'mesos-ts/actors'`: what authors of actors use, with or without Mesos. docs/developing/actors.md explains it.
 
 import type { Actor, TerminateOptions, WaitOptions } from '../actors/actor.ts'
 import type { Address, Pid } from '../actors/pid.ts'

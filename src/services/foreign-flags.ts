@@ -22,7 +22,7 @@ export const foreignToMarathon = foreignFlags([
   [
     'mesos_authentication mesos_authentication_secret_file mesos_authentication_secrets_file',
     'refused',
-    'Processes prove who they are by --cluster_secret instead (docs/security.md).',
+    'Processes prove who they are by --cluster_secret instead (docs/operating/security.md).',
   ],
   ['checkpoint disable_checkpoint', 'ignored', 'Services always outlive their agent.', 'true'],
   ['plugin_dir plugin_conf', 'refused', 'There are no plugins here.'],

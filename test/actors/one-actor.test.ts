@@ -1,4 +1,4 @@
-// The example of a test in docs/actors.md, and what else that way of testing promises.
+// The example of a test in docs/developing/actors.md, and what else that way of testing promises.
 
 import t from 'tap'
 import * as v from 'valibot'

@@ -1,4 +1,4 @@
-// The code of docs/actors.md. Each TypeScript block of that page is in this file, in one-actor.test.ts or in the
+// The code of docs/developing/actors.md. Each TypeScript block of that page is in this file, in one-actor.test.ts or in the
 // example.
 
 import { readdirSync, readFileSync } from 'node:fs'
@@ -229,7 +229,7 @@ t.test('all code on the page is tested', async t => {
       path => [path, readFileSync(path, 'utf8')] as const,
     ),
   )
-  const page = readFileSync('docs/actors.md', 'utf8')
+  const page = readFileSync('docs/developing/actors.md', 'utf8')
   const blocks = [...page.matchAll(/```ts\n([^]*?)```/g)].map(([, code]) => code!)
   t.ok(blocks.length > 8, `${blocks.length} blocks`)
   for (const code of blocks) {

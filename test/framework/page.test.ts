@@ -1,4 +1,4 @@
-// docs/frameworks.md: its code is that of the examples, and its tables are complete.
+// docs/developing/frameworks.md: its code is that of the examples, and its tables are complete.
 
 import { readdirSync, readFileSync } from 'node:fs'
 import t from 'tap'
@@ -8,7 +8,7 @@ import { Scheduler } from '../../src/framework/scheduler.ts'
 import { Subscriber } from '../../src/framework/subscriber.ts'
 import { SimulatedCluster } from '../../src/sim/simulated-cluster.ts'
 
-const page = readFileSync('docs/frameworks.md', 'utf8')
+const page = readFileSync('docs/developing/frameworks.md', 'utf8')
 
 t.test('a job of an agent that fails is run again', async t => {
   const cluster = new SimulatedCluster()

@@ -1,4 +1,4 @@
-// More nights of docs/nights.md, played with real processes: those that begin with an alert of service/monitoring.
+// More nights of docs/operating/incidents.md, played with real processes: those that begin with an alert of service/monitoring.
 
 import { execFileSync } from 'node:child_process'
 import { existsSync, mkdirSync, rmSync } from 'node:fs'

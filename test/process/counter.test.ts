@@ -1,4 +1,4 @@
-// The example of docs/actors.md as two real processes: a supervised counter, and a client that adds to it over the network.
+// The example of docs/developing/actors.md as two real processes: a supervised counter, and a client that adds to it over the network.
 
 import t from 'tap'
 import { realCluster } from './real-cluster.ts'

@@ -1,4 +1,4 @@
-// docs/nights.md as a script: each night's commands, with the answers that the page shows.
+// docs/operating/incidents.md as a script: each night's commands, with the answers that the page shows.
 
 import { readFileSync } from 'node:fs'
 
@@ -13,7 +13,9 @@ export interface Step {
 const PROMPT = /^(?:\$|(\S+)#) (.+)$/
 
 /** The nights of the page, by their headings. */
-export function readNights(page = readFileSync('docs/nights.md', 'utf8')): Map<string, Step[]> {
+export function readNights(
+  page = readFileSync('docs/operating/incidents.md', 'utf8'),
+): Map<string, Step[]> {
   const [, ...parts] = page.split(/^## /m)
   return new Map(
     parts.map(part => {

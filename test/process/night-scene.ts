@@ -1,4 +1,4 @@
-// The cluster in which a night of docs/nights.md is played.
+// The cluster in which a night of docs/operating/incidents.md is played.
 
 import type { Test } from 'tap'
 import { freePorts } from '../../bench/ports.ts'

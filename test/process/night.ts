@@ -1,4 +1,4 @@
-// Plays a night of docs/nights.md with real processes: types what the page says, and compares the answers.
+// Plays a night of docs/operating/incidents.md with real processes: types what the page says, and compares the answers.
 
 import type { Test } from 'tap'
 import { patternOf, readNights, type Step, wordsIn } from './night-page.ts'
@@ -19,7 +19,7 @@ export interface Scene {
 
 export async function play(t: Test, title: string, scene: Scene): Promise<void> {
   const steps = nights.get(title)
-  if (!steps?.length) throw new Error(`docs/nights.md has no night '${title}'`)
+  if (!steps?.length) throw new Error(`docs/operating/incidents.md has no night '${title}'`)
   const unused = new Set(Object.keys(scene.machines ?? {}))
   for (const step of steps) {
     const { machine, typed, answer } = step

@@ -1,4 +1,4 @@
-// The nights of docs/nights.md, played with real processes.
+// The nights of docs/operating/incidents.md, played with real processes.
 
 import { execFileSync } from 'node:child_process'
 import { mkdirSync, writeFileSync } from 'node:fs'

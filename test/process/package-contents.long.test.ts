@@ -38,7 +38,7 @@ t.test('what is in it', async t => {
     'LICENSE',
     'NOTICE',
     'README.md',
-    'docs/frameworks.md',
+    'docs/developing/frameworks.md',
     'service/mesos-agent.service',
   ]
   t.same(

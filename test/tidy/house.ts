@@ -1,5 +1,5 @@
 // The house rules as data, and nothing but data: which folder stands on which floor, which files touch the world,
-// what is forbidden elsewhere and what to use in its place. docs/architecture.md says why.
+// what is forbidden elsewhere and what to use in its place. docs/internals/architecture.md says why.
 
 /** A room: its folder, its floor (imports go down only), and rooms of the same floor that it may enter. */
 export interface Room {

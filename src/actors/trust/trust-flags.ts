@@ -21,7 +21,7 @@ export const processTrustFlags = {
   old_cluster_secret: flag.string({
     group: 'Trust',
     secret: true,
-    help: 'The secret before --cluster_secret, while the cluster changes from one to the other: processes that know only the old one are believed as well. docs/security.md has the steps.',
+    help: 'The secret before --cluster_secret, while the cluster changes from one to the other: processes that know only the old one are believed as well. docs/operating/security.md has the steps.',
     expected: `at least ${MIN_SECRET_LENGTH} characters, the earlier value of --cluster_secret`,
     example: 'file:///etc/mesos/secret.old',
     validate: secretProblem,

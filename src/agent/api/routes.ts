@@ -36,7 +36,7 @@ export function addRoutes(a: AgentContext, facts: ProcessFacts, containers: Cont
   // Executors prove by tokens which one they are, and the handler checks that.
   actor.route(
     '/api/v1/executor',
-    'The executor API: POST one call (docs/agent.md)',
+    'The executor API: POST one call (docs/internals/agent.md)',
     request => executorApi(a, request),
     'open',
   )
@@ -53,7 +53,7 @@ export function addRoutes(a: AgentContext, facts: ProcessFacts, containers: Cont
   const api = new AgentApi(a, facts, containers)
   actor.route(
     '/api/v1',
-    'The operator API: POST one call (docs/agent.md)',
+    'The operator API: POST one call (docs/internals/agent.md)',
     async request => {
       try {
         return await api.handle(request)

@@ -43,7 +43,7 @@ export function ownDiskFindings(where: string, { flags }: Seen): readonly Findin
 }
 
 /**
- * Reports a service that is installed here, as docs/service.md describes, but missing in the cluster. `etc`: the directory of its settings.
+ * Reports a service that is installed here, as docs/operating/systemd.md describes, but missing in the cluster. `etc`: the directory of its settings.
  * `running`: addresses of the cluster's processes of this kind.
  */
 export function serviceFindings(

@@ -3,9 +3,10 @@
 
 import { foreignFlags } from '../../base/foreign-flags.ts'
 
-const SECRET = 'Processes prove who they are by --cluster_secret instead (docs/security.md).'
+const SECRET =
+  'Processes prove who they are by --cluster_secret instead (docs/operating/security.md).'
 const MODULES =
-  'There are no modules here. What many of them did is built in; see the table in docs/divergence.md, and leave the flag out.'
+  'There are no modules here. What many of them did is built in; see the table in docs/reference/divergence.md, and leave the flag out.'
 const ACLS =
   'Nobody would check these rules. Leave the flag out, and close what must be closed by --authenticate_http_readwrite with credentials, and by --firewall_rules.'
 

@@ -30,7 +30,7 @@ export const flipBit: Strike = (f: FaultContext) => {
 /**
  * The range of the last batch of a segment, if that has a vote or a promise. A flipped bit there looks like a write
  * that was not completed. That is why a replica writes a seal behind it within a tenth of a second; before that it need
- * not survive such a bit (docs/log.md). If an earlier batch is already damaged, returns everything: a second bit, in
+ * not survive such a bit (docs/internals/log.md). If an earlier batch is already damaged, returns everything: a second bit, in
  * the seal, would have the same effect.
  */
 function unsealed(path: string, bytes: Uint8Array): readonly [number, number] {

@@ -1,4 +1,4 @@
-// mesos-log export: writes a whole log for other programs. docs/debugging-the-log.md describes each line.
+// mesos-log export: writes a whole log for other programs. docs/operating/inspecting-the-log.md describes each line.
 
 import { defineFlags, flag } from '../../../base/flags.ts'
 import type { LogView } from '../../../log/log.ts'
