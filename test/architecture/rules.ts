@@ -1,7 +1,7 @@
 // The house rules: pure functions from a project's files to complaints, one sentence each, beginning with the place.
 
 import { dirname, join } from 'node:path/posix'
-import * as house from './house.ts'
+import * as house from './config.ts'
 import { codeOf, type Import, importsOf } from './source.ts'
 
 /** What the rules read: every file's text by its path from the top, and the files that make promises. */
@@ -151,7 +151,7 @@ export const worldExists: Rule = ({ files }) =>
       place => !place.endsWith('/') || ![...files.keys()].some(file => file.startsWith(place)),
     )
     .map(
-      place => `test/tidy/house.ts: ${place} may touch the world, but is no folder of the project`,
+      place => `test/architecture/config.ts: ${place} may touch the world, but is no folder of the project`,
     )
 
 /** Every relative import leads to a file, so that the other rules see every edge. */

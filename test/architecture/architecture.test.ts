@@ -2,10 +2,10 @@
 // bites nothing is worth nothing.
 
 import t from 'tap'
-import { WORLD } from './tidy/house.ts'
-import { readProject, sketch } from './tidy/project.ts'
-import * as rules from './tidy/rules.ts'
-import { codeOf, importsOf } from './tidy/source.ts'
+import { WORLD } from './config.ts'
+import { readProject, sketch } from './project.ts'
+import * as rules from './rules.ts'
+import { codeOf, importsOf } from './source.ts'
 
 // Tests run at the repository's top folder.
 const project = readProject(process.cwd())
