@@ -5,12 +5,12 @@ import { Actor } from '../actors/actor.ts'
 import type { Timer } from '../actors/clock.ts'
 import { type Pid, pid } from '../actors/pid.ts'
 import { assert } from '../base/assert.ts'
+import { Backoff } from '../base/backoff.ts'
 import { seconds } from '../base/duration.ts'
 import { UserError } from '../base/errors.ts'
 import { onceAWhile } from '../base/log.ts'
 import { type Detector, detectorOf } from '../detector/detector.ts'
 import { isList, type Masters } from '../detector/location.ts'
-import { Backoff } from './backoff.ts'
 
 const FIRST_RETRY_MS = 100
 const MAX_RETRY_MS = seconds(15)

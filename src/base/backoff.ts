@@ -1,6 +1,6 @@
 // Retry delays: each is longer than the last, and randomised, so that many clients do not retry at the same time.
 
-import type { Random } from '../base/random.ts'
+import type { Random } from './random.ts'
 
 export interface BackoffOptions {
   readonly firstMs: number
