@@ -1,6 +1,7 @@
 // Starts its child actors again when they fail, after a longer pause each time, and gives up if they fail too often.
 
 import { assert } from '../base/assert.ts'
+import { backoffMs } from '../base/backoff.ts'
 import { Actor } from './actor.ts'
 import type { Timer } from './clock.ts'
 import type { ExitReason } from './mailbox.ts'
@@ -98,7 +99,7 @@ export class Supervisor extends Actor {
   }
 
   #restart(pid: Pid, child: Child): void {
-    const { maxRestarts, windowMs, backoffMs, maxBackoffMs } = this.#options
+    const { maxRestarts, windowMs, backoffMs: firstMs, maxBackoffMs: maxMs } = this.#options
     const nowMs = this.clock.now()
     this.#restartsMs = this.#restartsMs.filter(ms => ms > nowMs - windowMs)
     const earlier = this.#restartsMs.length
@@ -109,7 +110,7 @@ export class Supervisor extends Actor {
       )
     }
     this.#restartsMs.push(nowMs)
-    const delayMs = Math.min(backoffMs * 2 ** earlier, maxBackoffMs)
+    const delayMs = backoffMs({ firstMs, maxMs }, earlier)
     this.log.warn({ child: pid, delayMs, restarts: earlier + 1 }, 'a failed actor is started again')
     const again = this.delay(delayMs, () => {
       this.#waiting.delete(pid)

@@ -1,20 +1,21 @@
-// Retry delays: each is longer than the last, and randomised, so that many clients do not retry at the same time.
+// Exponential backoff for retries and polling.
 
 import type { Random } from './random.ts'
 
 export interface BackoffOptions {
   readonly firstMs: number
   readonly maxMs: number
+  /** Growth of the delay per attempt. Default: 2. */
+  readonly factor?: number
 }
 
-/** With a factor of 2, clients that start before their server would wait, on average, two thirds longer than the server takes to start. */
-const GROWTH = 1.5
+/** The delay after `attempts` earlier delays, for callers that count the attempts themselves. */
+export function backoffMs(options: BackoffOptions, attempts: number): number {
+  const { firstMs, maxMs, factor = 2 } = options
+  // The power can overflow, and 0 * Infinity is NaN.
+  return firstMs === 0 ? 0 : Math.min(maxMs, firstMs * factor ** attempts)
+}
 
-/**
- * Exponential back-off with jitter: the n-th pause lies in [d/2, d) with d = firstMs·1.5ⁿ, at most maxMs. The lower bound
- * keeps clients from asking a restarted server at once, the jitter from asking it all together (Brooker, "Exponential
- * Backoff and Jitter").
- */
 export class Backoff {
   readonly #options: BackoffOptions
   #attempts = 0
@@ -23,20 +24,23 @@ export class Backoff {
     this.#options = options
   }
 
-  /** An upper bound for the next pause, in milliseconds. */
+  /** The next delay without jitter. Reading it does not count as an attempt. */
   get limitMs(): number {
-    const { firstMs, maxMs } = this.#options
-    return Math.min(maxMs, firstMs * GROWTH ** this.#attempts)
+    return backoffMs(this.#options, this.#attempts)
   }
 
-  /** The next pause, in milliseconds. The bound for the pause after it is 1.5 times as long. */
-  nextMs(random: Random): number {
+  /**
+   * Returns the next delay and counts an attempt. With `random`, the delay is jittered within
+   * [limitMs / 2, limitMs), so that clients of a restarted server retry neither immediately nor all
+   * together (Brooker, "Exponential Backoff and Jitter").
+   */
+  nextMs(random?: Random): number {
     const { limitMs } = this
-    if (limitMs < this.#options.maxMs) this.#attempts++
-    return limitMs / 2 + random.next() * (limitMs / 2)
+    this.#attempts++
+    return random ? limitMs / 2 + random.next() * (limitMs / 2) : limitMs
   }
 
-  /** To be called after a success: the next pause is short again. */
+  /** Starts again from `firstMs`. Call it after a success. */
   reset(): void {
     this.#attempts = 0
   }

@@ -60,6 +60,9 @@ export abstract class Subscriber extends Actor {
     this.#backoff = new Backoff({
       firstMs: FIRST_RETRY_MS,
       maxMs: Math.min(maxRetryMs, MAX_RETRY_MS),
+      // With a factor of 2, a client that starts before its server would wait two thirds longer, on
+      // average, than the server takes to start.
+      factor: 1.5,
     })
   }
 

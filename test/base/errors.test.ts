@@ -1,6 +1,6 @@
 import t from 'tap'
 import { AssertionError } from '../../src/base/assert.ts'
-import { describeError, ERRORS, messageOf, UserError } from '../../src/base/errors.ts'
+import { codeOf, describeError, ERRORS, messageOf, UserError } from '../../src/base/errors.ts'
 
 t.test('all codes have a valid status and a sentence', async t => {
   for (const [code, { status, sentence }] of Object.entries(ERRORS)) {
@@ -78,4 +78,11 @@ t.test('an error has a cause only if one was given', async t => {
   t.notOk('cause' in new UserError('timeout'))
   t.notOk('cause' in new UserError('timeout', 'late', { hint: 'Wait.' }))
   t.ok('cause' in new UserError('timeout', 'late', { cause: undefined }))
+})
+
+t.test('codeOf returns the string code of any thrown value', async t => {
+  t.equal(codeOf(Object.assign(new Error('missing'), { code: 'ENOENT' })), 'ENOENT')
+  for (const thrown of [new Error('plain'), { code: 1 }, 'text', null, undefined]) {
+    t.equal(codeOf(thrown), undefined)
+  }
 })

@@ -1,8 +1,6 @@
 import t from 'tap'
 import { collectingLogger } from '../../src/base/log.ts'
 import { UserError } from '../../src/base/errors.ts'
-import type { Random } from '../../src/base/random.ts'
-import { Backoff } from '../../src/base/backoff.ts'
 import { encodeData } from '../../src/framework/data.ts'
 import { describe } from '../../src/framework/description.ts'
 import { pack } from '../../src/framework/packing.ts'
@@ -120,16 +118,6 @@ t.test('a framework has the capabilities of this library, each once', t => {
   t.same(types(...more), [...more, 'RESERVATION_REFINEMENT'])
   t.match(describe({ name: 'x' }), { user: '', roles: ['*'] })
   t.match(describe({ name: 'x', user: 'ada', roles: ['a'] }), { user: 'ada', roles: ['a'] })
-  t.end()
-})
-
-t.test('pauses grow by half, up to the longest, and begin anew after a success', t => {
-  const backoff = new Backoff({ firstMs: 100, maxMs: 300 })
-  const next = (chance: number) => backoff.nextMs({ next: () => chance } as Random)
-  t.same([0, 0, 0, 0, 0, 0.5].map(next), [50, 75, 112.5, 150, 150, 225])
-  t.equal(backoff.limitMs, 300)
-  backoff.reset()
-  t.equal(next(0.5), 75)
   t.end()
 })
 

@@ -12,7 +12,7 @@ import {
   writeSync,
 } from 'node:fs'
 import { join } from 'node:path'
-import { messageOf } from '../errors.ts'
+import { codeOf, messageOf } from '../errors.ts'
 import { type LogLevel, logs } from '../log.ts'
 
 /** Number of files of each kind, including the one that is being written. */
@@ -136,7 +136,7 @@ class RotatedFile {
       try {
         renameSync(n === 0 ? path : `${path}.${n}`, `${path}.${n + 1}`)
       } catch (error) {
-        if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error
+        if (codeOf(error) !== 'ENOENT') throw error
       }
     }
   }

@@ -3,6 +3,7 @@
 
 import { writeSync } from 'node:fs'
 import { type Logger as Pino, pino, stdSerializers } from 'pino'
+import { codeOf } from '../errors.ts'
 import {
   fieldsOf,
   type LogBindings,
@@ -184,7 +185,7 @@ export class PipeDestination implements LogDestination {
       try {
         rest = rest.subarray(this.#write(rest))
       } catch (error) {
-        if ((error as NodeJS.ErrnoException).code !== 'EAGAIN') return 'failed'
+        if (codeOf(error) !== 'EAGAIN') return 'failed'
         if (left <= 0) {
           this.#broken ||= rest.length < length
           return 'full'
