@@ -1,19 +1,18 @@
-// House rules as tests. Each rule is run over the repository, and over an example that it must refuse: a rule that
-// bites nothing is worth nothing.
+// Each architecture rule is run on the repository, and on an example that it must reject.
 
 import t from 'tap'
-import { WORLD } from './config.ts'
-import { readProject, sketch } from './project.ts'
+import { IO_FOLDERS } from './config.ts'
+import { readProject, fakeProject } from './project.ts'
 import * as rules from './rules.ts'
 import { codeOf, importsOf } from './source.ts'
 
-// Tests run at the repository's top folder.
+// Tests run in the repository root.
 const project = readProject(process.cwd())
 
-t.test('imports go down the floors', async t => {
-  t.strictSame(rules.floors(project), [])
-  const complaints = rules.floors(
-    sketch({
+t.test('imports point to lower layers', async t => {
+  t.strictSame(rules.layers(project), [])
+  const violations = rules.layers(
+    fakeProject({
       'src/base/a.ts': "import { b } from '../actors/b.ts'",
       'src/actors/b.ts': "import type { c } from '../base/c.ts'\nimport { a } from './d.ts'",
       'src/actors/d.ts': '',
@@ -28,32 +27,32 @@ t.test('imports go down the floors', async t => {
       'test/help.ts': '',
     }),
   )
-  t.strictSame(complaints, [
-    'src/base/a.ts:1: floor 0 may not import src/actors/b.ts of floor 1',
-    'src/master/m.ts:1: floor 5 may not import src/agent/a.ts of the same floor',
+  t.strictSame(violations, [
+    'src/base/a.ts:1: layer 0 may not import src/actors/b.ts of layer 1',
+    'src/master/m.ts:1: layer 5 may not import src/agent/a.ts of the same layer',
     'src/master/m.ts:2: the simulator (src/sim/world.ts) is for tests only',
-    'src/agent/a.ts:1: floor 5 may not import src/master/m.ts of the same floor',
-    'src/web/page.ts:1: floor 6 may not import src/cli/serve.ts of the same floor',
-    'src/log/log.ts:1: product code imports test/help.ts, which is on no floor',
+    'src/agent/a.ts:1: layer 5 may not import src/master/m.ts of the same layer',
+    'src/web/page.ts:1: layer 6 may not import src/cli/serve.ts of the same layer',
+    'src/log/log.ts:1: product code imports test/help.ts, which is in no layer',
   ])
 })
 
-t.test('no import cycles', async t => {
-  t.strictSame(rules.cycles(project), [])
-  const complaints = rules.cycles(
-    sketch({
+t.test('no import cycles among files', async t => {
+  t.strictSame(rules.fileCycles(project), [])
+  const violations = rules.fileCycles(
+    fakeProject({
       'src/base/a.ts': "import { b } from './b.ts'",
       'src/base/b.ts': "import { c } from './c.ts'",
       'src/base/c.ts': "import { b } from './b.ts'\nimport type { a } from './a.ts'",
     }),
   )
-  t.strictSame(complaints, ['src/base/b.ts → src/base/c.ts → src/base/b.ts: an import cycle'])
+  t.strictSame(violations, ['src/base/b.ts → src/base/c.ts → src/base/b.ts: an import cycle'])
 })
 
-t.test('no circles among folders, at any depth', async t => {
-  t.strictSame(rules.circles(project), [])
-  const complaints = rules.circles(
-    sketch({
+t.test('no import cycles among folders, at any depth', async t => {
+  t.strictSame(rules.folderCycles(project), [])
+  const violations = rules.folderCycles(
+    fakeProject({
       'src/agent/agent.ts': "import { run } from './tasks/run.ts'",
       'src/agent/tasks/run.ts': "import { launch } from '../containers/launch.ts'",
       'src/agent/containers/launch.ts': "import type { Task } from '../state/task.ts'",
@@ -64,20 +63,20 @@ t.test('no circles among folders, at any depth', async t => {
       'src/log/disk/deep/disk.ts': "import type { Log } from '../../log.ts'",
     }),
   )
-  t.strictSame(complaints, [
-    'src/agent/: containers/ → state/ → tasks/ → containers/ is a circle: ' +
+  t.strictSame(violations, [
+    'src/agent/: containers/ → state/ → tasks/ → containers/ is a cycle: ' +
       'src/agent/containers/launch.ts:1 imports src/agent/state/task.ts; ' +
       'src/agent/state/task.ts:1 imports src/agent/tasks/run.ts; ' +
       'src/agent/tasks/run.ts:1 imports src/agent/containers/launch.ts',
-    'src/log/: disk/ → log.ts → disk/ is a circle: ' +
+    'src/log/: disk/ → log.ts → disk/ is a cycle: ' +
       'src/log/disk/deep/disk.ts:1 imports src/log/log.ts; ' +
       'src/log/log.ts:1 imports src/log/disk/deep/disk.ts',
   ])
 })
 
-t.test('the world comes in by argument', async t => {
-  t.strictSame(rules.world(project), [])
-  const named = `${Object.keys(WORLD)[0]}a.ts`
+t.test('clock, randomness and I/O are injected', async t => {
+  t.strictSame(rules.injectedIo(project), [])
+  const named = `${Object.keys(IO_FOLDERS)[0]}a.ts`
   const code = [
     'const at = Date.now() + performance.now() + process.hrtime()[0]',
     'const day = new Date() // and new Date(at) is fine',
@@ -92,11 +91,11 @@ t.test('the world comes in by argument', async t => {
     '/* Math.random() in a comment */ const ok = clock.setTimeout(f) + new Date(at)',
     `const nested = \`Date.now() \${Math.random()}\``,
   ].join('\n')
-  const complaints = rules.world(
-    sketch({ 'src/base/a.ts': code, [named]: code, 'test/a.ts': code }),
+  const violations = rules.injectedIo(
+    fakeProject({ 'src/base/a.ts': code, [named]: code, 'test/a.ts': code }),
   )
   t.strictSame(
-    complaints.map(complaint => complaint.replace(/ is forbidden here: .+/, '')),
+    violations.map(violation => violation.replace(/ is forbidden here: .+/, '')),
     [
       'src/base/a.ts:1: Date.now',
       'src/base/a.ts:1: performance',
@@ -113,25 +112,25 @@ t.test('the world comes in by argument', async t => {
       'src/base/a.ts:8: importing child_process',
     ],
   )
-  t.match(complaints[0], /take a Clock/, 'says what to use instead')
+  t.match(violations[0], /take a Clock/, 'says what to use instead')
 })
 
-t.test('files named as touching the world exist', async t => {
-  t.strictSame(rules.worldExists(project), [])
-  t.equal(rules.worldExists(sketch({})).length, Object.keys(WORLD).length)
+t.test('the folders that may do I/O exist', async t => {
+  t.strictSame(rules.ioFoldersExist(project), [])
+  t.equal(rules.ioFoldersExist(fakeProject({})).length, Object.keys(IO_FOLDERS).length)
 })
 
-t.test('relative imports lead to files', async t => {
-  t.strictSame(rules.resolved(project), [])
-  t.strictSame(rules.resolved(sketch({ 'src/base/a.ts': "\nimport './gone.ts'" })), [
-    'src/base/a.ts:2: ./gone.ts is no file of the project',
+t.test('relative imports resolve', async t => {
+  t.strictSame(rules.importsResolve(project), [])
+  t.strictSame(rules.importsResolve(fakeProject({ 'src/base/a.ts': "\nimport './gone.ts'" })), [
+    'src/base/a.ts:2: ./gone.ts does not exist',
   ])
 })
 
 t.test('every import is declared, every dependency used', async t => {
   t.strictSame(rules.declared(project), [])
   t.strictSame(rules.used(project), [])
-  const example = sketch(
+  const example = fakeProject(
     {
       'src/base/a.ts': "import ws from 'ws'\nimport { h } from 'preact/hooks'\nimport '@scope/x/y'",
       'src/web/page/main.tsx': "import { render } from 'preact'",
@@ -145,8 +144,8 @@ t.test('every import is declared, every dependency used', async t => {
 })
 
 t.test('every file is imported by something', async t => {
-  t.strictSame(rules.reached(project), [])
-  const example = sketch({
+  t.strictSame(rules.noDeadFiles(project), [])
+  const example = fakeProject({
     'src/cli/bin/mesos-log.ts': "import { a } from '../../base/a.ts'",
     'src/base/a.ts': '',
     'src/base/b.ts': '',
@@ -154,7 +153,7 @@ t.test('every file is imported by something', async t => {
     'test/base/b.test.ts': "import '../../src/base/b.ts'\nimport '../../src/sim/world.ts'",
     'test/support/old.ts': '',
   })
-  t.strictSame(rules.reached(example), [
+  t.strictSame(rules.noDeadFiles(example), [
     'src/base/b.ts: nothing imports it but tests',
     'test/support/old.ts: nothing imports it',
   ])
@@ -162,7 +161,7 @@ t.test('every file is imported by something', async t => {
 
 t.test('commands exist', async t => {
   t.strictSame(rules.commands(project), [])
-  const example = sketch(
+  const example = fakeProject(
     { 'src/cli/bin/mesos-log.ts': '' },
     {
       manifest: { bin: { 'mesos-log': 'dist/mesos-log.js', frame: 'dist/examples/f/main.js' } },
@@ -171,13 +170,13 @@ t.test('commands exist', async t => {
   )
   t.strictSame(rules.commands(example), [
     'package.json: frame is dist/examples/f/main.js, but examples/f/main.ts does not exist',
-    'README.md: npx mesos-logs is no command of package.json',
+    'README.md: npx mesos-logs is not a bin of package.json',
   ])
 })
 
 t.test('the lock file names the packages of every platform', async t => {
-  t.strictSame(rules.locked(project), [])
-  const example = sketch(
+  t.strictSame(rules.lockIsComplete(project), [])
+  const example = fakeProject(
     {},
     {
       lock: {
@@ -190,12 +189,12 @@ t.test('the lock file names the packages of every platform', async t => {
       },
     },
   )
-  t.strictSame(rules.locked(example), [
+  t.strictSame(rules.lockIsComplete(example), [
     'package-lock.json: @esbuild/b of node_modules/esbuild is missing: node scripts/dev.js lock',
   ])
 })
 
-t.test('the reader of sources tells code from text', async t => {
+t.test('the source scanner separates code from comments and strings', async t => {
   const source = 'a // b\n"c\\"d" `e${f("g")}h${{ i: `j` }}` + /k"\\/[/]/.test(l) / m /* n\n*/ o'
   t.equal(
     codeOf(source),

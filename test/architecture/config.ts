@@ -1,44 +1,43 @@
-// The house rules as data, and nothing but data: which folder stands on which floor, which files touch the world,
-// what is forbidden elsewhere and what to use in its place. docs/internals/architecture.md says why.
+// The architecture as data: the layer of each folder, the folders that may do I/O, and what to use instead elsewhere.
 
-/** A room: its folder, its floor (imports go down only), and rooms of the same floor that it may enter. */
-export interface Room {
+/** A folder imports from lower layers, and from the folders of its own layer in `alsoImports`. */
+export interface Component {
   readonly folder: string
-  readonly floor: number
+  readonly layer: number
   readonly alsoImports?: readonly string[]
 }
 
-export const ROOMS: readonly Room[] = [
+export const COMPONENTS: readonly Component[] = [
   // What the package exports: nothing here may import it.
-  { folder: 'src/package', floor: 7 },
+  { folder: 'src/package', layer: 7 },
   // The commands wire everything together, the dashboard included.
   {
     folder: 'src/cli',
-    floor: 6,
+    layer: 6,
     alsoImports: ['src/web', 'src/services', 'src/compose', 'src/jobs'],
   },
-  { folder: 'src/compose', floor: 6, alsoImports: ['src/services'] },
-  { folder: 'src/services', floor: 6 },
-  { folder: 'src/jobs', floor: 6 },
-  { folder: 'src/web', floor: 6 },
+  { folder: 'src/compose', layer: 6, alsoImports: ['src/services'] },
+  { folder: 'src/services', layer: 6 },
+  { folder: 'src/jobs', layer: 6 },
+  { folder: 'src/web', layer: 6 },
   // The demo starts whole clusters.
-  { folder: 'examples', floor: 6, alsoImports: ['src/cli'] },
-  { folder: 'src/master', floor: 5 },
-  { folder: 'src/agent', floor: 5 },
-  { folder: 'src/framework', floor: 5 },
-  { folder: 'src/naming', floor: 5 },
-  { folder: 'src/log', floor: 4 },
-  { folder: 'src/failover', floor: 4, alsoImports: ['src/log'] },
-  { folder: 'src/detector', floor: 4 },
-  { folder: 'src/resources', floor: 3 },
-  { folder: 'src/lists', floor: 3 },
-  { folder: 'src/messages', floor: 2 },
-  { folder: 'src/zookeeper', floor: 2 },
-  { folder: 'src/actors', floor: 1 },
-  { folder: 'src/base', floor: 0 },
+  { folder: 'examples', layer: 6, alsoImports: ['src/cli'] },
+  { folder: 'src/master', layer: 5 },
+  { folder: 'src/agent', layer: 5 },
+  { folder: 'src/framework', layer: 5 },
+  { folder: 'src/naming', layer: 5 },
+  { folder: 'src/log', layer: 4 },
+  { folder: 'src/failover', layer: 4, alsoImports: ['src/log'] },
+  { folder: 'src/detector', layer: 4 },
+  { folder: 'src/resources', layer: 3 },
+  { folder: 'src/lists', layer: 3 },
+  { folder: 'src/messages', layer: 2 },
+  { folder: 'src/zookeeper', layer: 2 },
+  { folder: 'src/actors', layer: 1 },
+  { folder: 'src/base', layer: 0 },
 ]
 
-/** The simulator stands beside the floors: it may import any of them, and only these may import it. */
+/** The simulator is in no layer: it may import all folders, and only these paths may import it. */
 export const SIMULATOR = 'src/sim'
 export const SIMULATOR_USERS: readonly string[] = [
   'src/sim/',
@@ -48,8 +47,8 @@ export const SIMULATOR_USERS: readonly string[] = [
   'bench/',
 ]
 
-/** The only folders that may touch the world, and what for. */
-export const WORLD: Readonly<Record<string, string>> = {
+/** The only folders that may use the real clock, randomness, files, sockets or processes, and why. */
+export const IO_FOLDERS: Readonly<Record<string, string>> = {
   'src/base/output/': 'writes the log to the process’ output',
   'src/actors/system/': 'the clock, entropy, sockets and files of a real process',
   'src/log/disk/': 'files of the replicated log',
@@ -57,22 +56,22 @@ export const WORLD: Readonly<Record<string, string>> = {
   'src/framework/process/': 'the process of a framework: its command line, signals and parent',
   'src/agent/machine/': 'the operating system: disk, processes, programs',
   'src/agent/gc/': 'removes old sandboxes',
-  'src/agent/executors/checks/': 'asks tasks over the network, and by programs',
-  'src/agent/containers/launchers/': 'processes, control groups, mounts',
+  'src/agent/executors/checks/': 'probes tasks over the network and with commands',
+  'src/agent/containers/launchers/': 'processes, cgroups, mounts',
   'src/agent/containers/guard/': 'processes, and the records of containers',
-  'src/agent/containers/docker/': 'records and control groups of Docker containers',
+  'src/agent/containers/docker/': 'records and cgroups of Docker containers',
   'src/agent/containers/fetcher/': 'downloads, their cache, and programs that fill sandboxes',
-  'src/agent/containers/transfer/': 'asks web and FTP servers, and reads certificates',
+  'src/agent/containers/transfer/': 'downloads from web and FTP servers, and reads certificates',
   'src/agent/containers/images/': 'image files, registries, and root file systems',
   'src/agent/containers/logger/': 'FIFOs and files with the output of containers',
   'src/agent/containers/networks/': 'network namespaces, their records, and CNI plugins',
   'src/sim/': 'waits for the end of a turn before virtual time moves',
-  'src/cli/': 'commands connect the real world with the actors',
+  'src/cli/': 'commands connect the actors to the operating system',
   'src/web/': 'the page runs in a browser, and its files are read from dist',
-  'examples/': 'programs of users',
+  'examples/': 'applications built on the package',
 }
 
-/** A thing that reads or changes the world behind the reader's back. */
+/** A global that would make code nondeterministic in the simulator. */
 export interface Forbidden {
   readonly name: string
   /** Matched against code without comments and without the contents of strings. */
@@ -82,26 +81,26 @@ export interface Forbidden {
 
 const CLOCK = 'take a Clock (src/actors/clock.ts) and call its now()'
 const DELAY = "use the actor's delay(), or a Clock's"
-const CHANCE = 'take a Random (src/base/random.ts)'
+const RANDOM = 'take a Random (src/base/random.ts)'
 
 export const FORBIDDEN_GLOBALS: readonly Forbidden[] = [
   { name: 'Date.now', pattern: /\bDate\s*\.\s*now\b/, instead: CLOCK },
   { name: 'new Date()', pattern: /\bnew\s+Date\s*(\(\s*\)|(?!\s*\())/, instead: CLOCK },
   { name: 'performance', pattern: /(?<![.\w])performance\s*\./, instead: CLOCK },
   { name: 'process.hrtime', pattern: /\bprocess\s*\.\s*hrtime\b/, instead: CLOCK },
-  { name: 'Math.random', pattern: /\bMath\s*\.\s*random\b/, instead: CHANCE },
+  { name: 'Math.random', pattern: /\bMath\s*\.\s*random\b/, instead: RANDOM },
   {
     name: 'crypto.randomUUID',
     pattern: /\brandomUUID\b/,
-    instead: `${CHANCE} and call its uuid()`,
+    instead: `${RANDOM} and call its uuid()`,
   },
-  { name: 'crypto.randomBytes', pattern: /\brandomBytes\b|\bgetRandomValues\b/, instead: CHANCE },
+  { name: 'crypto.randomBytes', pattern: /\brandomBytes\b|\bgetRandomValues\b/, instead: RANDOM },
   { name: 'setTimeout', pattern: /(?<!\.)\bsetTimeout\b/, instead: DELAY },
   { name: 'setInterval', pattern: /(?<!\.)\bsetInterval\b/, instead: DELAY },
   { name: 'setImmediate', pattern: /(?<!\.)\bsetImmediate\b/, instead: DELAY },
 ]
 
-/** Node's modules that reach the world, without their `node:` prefix; what begins so is meant too (`fs/promises`). */
+/** Node's modules that do I/O, without the `node:` prefix. Subpaths such as `fs/promises` match too. */
 export const FORBIDDEN_MODULES: Readonly<Record<string, string>> = {
   fs: 'take a Storage or a FileSystem',
   child_process: 'take Processes',
@@ -115,7 +114,7 @@ export const FORBIDDEN_MODULES: Readonly<Record<string, string>> = {
   perf_hooks: CLOCK,
 }
 
-/** Files that nobody imports because a tool or the shell starts them. */
+/** Files that are not imported because a tool or the shell starts them. */
 export const ENTRY_POINTS: readonly RegExp[] = [
   /^src\/cli\/bin\/[^/]+\.ts$/,
   /^src\/package\/[^/]+\.ts$/,

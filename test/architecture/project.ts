@@ -1,4 +1,4 @@
-// The project as the rules see it: the real one from disk, or a made-up one for the examples that rules must refuse.
+// The project that the rules check: the real one from disk, or a fake one that a rule must reject.
 
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -6,7 +6,7 @@ import type { Lock, Manifest, Project } from './rules.ts'
 
 const FOLDERS = ['src', 'test', 'bench', 'examples', 'scripts']
 
-/** Reads the repository whose top is `root`. */
+/** Reads the repository at `root`. */
 export function readProject(root: string): Project {
   const files = new Map<string, string>()
   for (const folder of FOLDERS) {
@@ -21,15 +21,15 @@ export function readProject(root: string): Project {
   return { files, manifest, lock, readme: read('README.md') }
 }
 
-/** A project of a few lines. */
-export function sketch(
+/** A project that has only the given files. */
+export function fakeProject(
   files: Record<string, string>,
-  more: { manifest?: Manifest; lock?: Lock; readme?: string } = {},
+  options: { manifest?: Manifest; lock?: Lock; readme?: string } = {},
 ): Project {
   return {
     files: new Map(Object.entries(files)),
-    manifest: more.manifest ?? {},
-    lock: more.lock ?? { packages: {} },
-    readme: more.readme ?? '',
+    manifest: options.manifest ?? {},
+    lock: options.lock ?? { packages: {} },
+    readme: options.readme ?? '',
   }
 }

@@ -1,10 +1,10 @@
-// The house rules: pure functions from a project's files to complaints, one sentence each, beginning with the place.
+// The architecture rules: pure functions from a project's files to violations. Each violation starts with its location.
 
 import { dirname, join } from 'node:path/posix'
-import * as house from './config.ts'
+import * as config from './config.ts'
 import { codeOf, type Import, importsOf } from './source.ts'
 
-/** What the rules read: every file's text by its path from the top, and the files that make promises. */
+/** The input of the rules. `files` maps paths from the repository root to contents. */
 export interface Project {
   readonly files: ReadonlyMap<string, string>
   readonly manifest: Manifest
@@ -26,77 +26,77 @@ export interface Lock {
 
 export type Rule = (project: Project) => string[]
 
-/** Imports go down: to lower floors and the own room, and to `src/sim` only from its users. */
-export const floors: Rule = project =>
-  edges(project).flatMap(({ from, to, line }) => {
-    const target = roomOf(to)
-    const source = roomOf(from)
-    if (within(to, house.SIMULATOR)) {
-      const allowed = house.SIMULATOR_USERS.some(user => from.startsWith(user))
+/** A folder imports only from itself and from lower layers. Only `SIMULATOR_USERS` import the simulator. */
+export const layers: Rule = project =>
+  importEdges(project).flatMap(({ from, to, line }) => {
+    const target = componentOf(to)
+    const source = componentOf(from)
+    if (within(to, config.SIMULATOR)) {
+      const allowed = config.SIMULATOR_USERS.some(user => from.startsWith(user))
       return allowed ? [] : [`${from}:${line}: the simulator (${to}) is for tests only`]
     }
     if (!source) return []
-    if (!target) return [`${from}:${line}: product code imports ${to}, which is on no floor`]
+    if (!target) return [`${from}:${line}: product code imports ${to}, which is in no layer`]
     const allowed =
       source === target ||
-      target.floor < source.floor ||
+      target.layer < source.layer ||
       (source.alsoImports?.includes(target.folder) ?? false)
     if (allowed) return []
-    const why = source.floor === target.floor ? 'the same floor' : `floor ${target.floor}`
-    return [`${from}:${line}: floor ${source.floor} may not import ${to} of ${why}`]
+    const where = source.layer === target.layer ? 'the same layer' : `layer ${target.layer}`
+    return [`${from}:${line}: layer ${source.layer} may not import ${to} of ${where}`]
   })
 
 /** No module waits for itself to load. Imports of types are erased and do not count. */
-export const cycles: Rule = project => {
+export const fileCycles: Rule = project => {
   const next = new Map<string, string[]>()
-  for (const { from, to, typeOnly } of edges(project)) {
+  for (const { from, to, typeOnly } of importEdges(project)) {
     if (!typeOnly) next.set(from, [...(next.get(from) ?? []), to])
   }
   const done = new Set<string>()
-  const complaints: string[] = []
+  const violations: string[] = []
   const visit = (file: string, path: readonly string[]): void => {
     const at = path.indexOf(file)
-    if (at >= 0) complaints.push(`${[...path.slice(at), file].join(' → ')}: an import cycle`)
+    if (at >= 0) violations.push(`${[...path.slice(at), file].join(' → ')}: an import cycle`)
     if (at >= 0 || done.has(file)) return
     for (const target of next.get(file) ?? []) visit(target, [...path, file])
     done.add(file)
   }
   for (const file of next.keys()) visit(file, [])
-  return complaints
+  return violations
 }
 
 /**
- * Whoever opens a folder can read its children in one direction. A child is a file or a whole subfolder; imports of types
- * count, since a reader follows them too. Files of one folder may name each other's types: `cycles` looks at these.
+ * The children of a folder (files and whole subfolders) do not import each other in a cycle. Type imports count, because a
+ * reader follows them too. Cycles without a subfolder are left to `fileCycles`.
  */
-export const circles: Rule = project => {
-  const arrows = edges(project).filter(
+export const folderCycles: Rule = project => {
+  const imports = importEdges(project).filter(
     ({ from, to }) => from.startsWith('src/') && to.startsWith('src/'),
   )
-  const folders = new Set(arrows.flatMap(({ from }) => foldersAbove(from)))
+  const folders = new Set(imports.flatMap(({ from }) => parentFolders(from)))
   return [...folders].sort().flatMap(folder => {
     /** Per child: the children that it imports, each with the import that shows it. */
     const next = new Map<string, Map<string, Edge>>()
-    for (const edge of arrows) {
+    for (const edge of imports) {
       const [from, to] = [childOf(folder, edge.from), childOf(folder, edge.to)]
       if (from === undefined || to === undefined || from === to) continue
       const targets = next.get(from) ?? new Map<string, Edge>()
       next.set(from, targets.set(to, targets.get(to) ?? edge))
     }
-    return circlesAmong(next)
-      .filter(circle => circle.some(child => child.endsWith('/')))
-      .map(circle => {
-        const steps = circle.map((child, i) => {
-          const { from, line, to } = next.get(child)!.get(circle[(i + 1) % circle.length]!)!
+    return cyclesAmong(next)
+      .filter(cycle => cycle.some(child => child.endsWith('/')))
+      .map(cycle => {
+        const steps = cycle.map((child, i) => {
+          const { from, line, to } = next.get(child)!.get(cycle[(i + 1) % cycle.length]!)!
           return `${from}:${line} imports ${to}`
         })
-        return `${folder}/: ${[...circle, circle[0]].join(' → ')} is a circle: ${steps.join('; ')}`
+        return `${folder}/: ${[...cycle, cycle[0]].join(' → ')} is a cycle: ${steps.join('; ')}`
       })
   })
 }
 
-/** One shortest way round for each child that can be left and reached again, without repeating a circle. */
-function circlesAmong(next: ReadonlyMap<string, ReadonlyMap<string, unknown>>): string[][] {
+/** The shortest cycle through each node that is on one, without duplicates. */
+function cyclesAmong(next: ReadonlyMap<string, ReadonlyMap<string, unknown>>): string[][] {
   const found: string[][] = []
   const covered = new Set<string>()
   for (const start of [...next.keys()].sort()) {
@@ -111,23 +111,23 @@ function circlesAmong(next: ReadonlyMap<string, ReadonlyMap<string, unknown>>): 
       }
     }
     if (!before.has(start)) continue
-    const circle = [start]
-    for (let at = before.get(start)!; at !== start; at = before.get(at)!) circle.splice(1, 0, at)
-    for (const child of circle) covered.add(child)
-    found.push(circle)
+    const cycle = [start]
+    for (let at = before.get(start)!; at !== start; at = before.get(at)!) cycle.splice(1, 0, at)
+    for (const child of cycle) covered.add(child)
+    found.push(cycle)
   }
   return found
 }
 
-/** Time, chance, files, sockets and processes come in by argument, except in the folders that make them. */
-export const world: Rule = ({ files }) =>
+/** Time, randomness, files, sockets and processes are injected, except in `IO_FOLDERS`. */
+export const injectedIo: Rule = ({ files }) =>
   [...files]
-    .filter(([path]) => path.startsWith('src/') && !touchesWorld(path))
+    .filter(([path]) => path.startsWith('src/') && !mayDoIo(path))
     .flatMap(([path, text]) => [
       ...codeOf(text)
         .split('\n')
         .flatMap((line, index) =>
-          house.FORBIDDEN_GLOBALS.filter(({ pattern }) => pattern.test(line)).map(
+          config.FORBIDDEN_GLOBALS.filter(({ pattern }) => pattern.test(line)).map(
             ({ name, instead }) => `${path}:${index + 1}: ${name} is forbidden here: ${instead}`,
           ),
         ),
@@ -135,8 +135,8 @@ export const world: Rule = ({ files }) =>
         .filter(it => !it.typeOnly)
         .flatMap(({ specifier, line }) => {
           const name = specifier.replace(/^node:/, '').replace(/\/.*$/, '')
-          const instead = Object.hasOwn(house.FORBIDDEN_MODULES, name)
-            ? house.FORBIDDEN_MODULES[name]
+          const instead = Object.hasOwn(config.FORBIDDEN_MODULES, name)
+            ? config.FORBIDDEN_MODULES[name]
             : undefined
           return instead
             ? [`${path}:${line}: importing ${specifier} is forbidden here: ${instead}`]
@@ -144,23 +144,24 @@ export const world: Rule = ({ files }) =>
         }),
     ])
 
-/** Exceptions are given to folders: a list of single files says nothing about the house. */
-export const worldExists: Rule = ({ files }) =>
-  Object.keys(house.WORLD)
+/** Each entry of `IO_FOLDERS` is an existing folder. Single files get no exception. */
+export const ioFoldersExist: Rule = ({ files }) =>
+  Object.keys(config.IO_FOLDERS)
     .filter(
       place => !place.endsWith('/') || ![...files.keys()].some(file => file.startsWith(place)),
     )
     .map(
-      place => `test/architecture/config.ts: ${place} may touch the world, but is no folder of the project`,
+      place =>
+        `test/architecture/config.ts: ${place} is in IO_FOLDERS, but is not a folder of the project`,
     )
 
 /** Every relative import leads to a file, so that the other rules see every edge. */
-export const resolved: Rule = ({ files }) =>
+export const importsResolve: Rule = ({ files }) =>
   [...files].flatMap(([path, text]) =>
     importsOf(text)
       .filter(it => it.specifier.startsWith('.'))
       .filter(it => !files.has(join(dirname(path), it.specifier)))
-      .map(it => `${path}:${it.line}: ${it.specifier} is no file of the project`),
+      .map(it => `${path}:${it.line}: ${it.specifier} does not exist`),
   )
 
 /** What is imported is declared. The product's packages are bundled into dist/, so that most are devDependencies. */
@@ -173,28 +174,28 @@ export const declared: Rule = ({ files, manifest }) => {
   )
 }
 
-/** A dependency that nothing imports and no chore runs is weight. */
+/** Every dependency is imported, or listed in `TOOLS`. */
 export const used: Rule = ({ files, manifest }) => {
   const imported = new Set([...files.values()].flatMap(text => packagesOf(text).map(it => it.name)))
   return Object.keys({ ...manifest.dependencies, ...manifest.devDependencies })
-    .filter(name => !imported.has(name) && !house.TOOLS.includes(name))
+    .filter(name => !imported.has(name) && !config.TOOLS.includes(name))
     .map(name => `package.json: ${name} is imported nowhere: remove it`)
 }
 
-/** Code that no program reaches is dead, also when a test keeps it warm. Only the simulator lives for tests alone. */
-export const reached: Rule = project => {
+/** Code that only tests import is dead code, except for the simulator. */
+export const noDeadFiles: Rule = project => {
   const imported = new Set(
-    edges(project)
+    importEdges(project)
       .filter(({ from, to }) => !from.startsWith('test/') || !isProductFile(to))
       .map(({ to }) => to),
   )
   return [...project.files.keys()]
     .filter(path => /\.tsx?$/.test(path) && !imported.has(path))
-    .filter(path => !house.ENTRY_POINTS.some(pattern => pattern.test(path)))
+    .filter(path => !config.ENTRY_POINTS.some(pattern => pattern.test(path)))
     .map(path => `${path}: nothing imports it${isProductFile(path) ? ' but tests' : ''}`)
 }
 
-/** A command is promised once and kept: each bin has a source, and each command of the README is a bin. */
+/** Each bin has a source file, and each `npx` command of the README is a bin. */
 export const commands: Rule = ({ files, manifest, readme }) => {
   const bins = manifest.bin ?? {}
   const sourceless = Object.entries(bins)
@@ -203,15 +204,15 @@ export const commands: Rule = ({ files, manifest, readme }) => {
   const unknown = [...readme.matchAll(/\bnpx\s+([a-z][\w-]*)/g)]
     .map(match => match[1]!)
     .filter(name => !Object.hasOwn(bins, name))
-    .map(name => `README.md: npx ${name} is no command of package.json`)
+    .map(name => `README.md: npx ${name} is not a bin of package.json`)
   return [...sourceless, ...new Set(unknown)]
 }
 
 /**
- * `npm ci` refuses a lock file that leaves out a platform's optional package; npm writes such a file when the registry
- * it asks does not have that package.
+ * `npm ci` refuses a lock file that leaves out a platform's optional package; npm writes such a file when its
+ * registry does not have that package.
  */
-export const locked: Rule = ({ lock: { packages } }) =>
+export const lockIsComplete: Rule = ({ lock: { packages } }) =>
   Object.entries(packages).flatMap(([path, { optionalDependencies }]) =>
     Object.keys(optionalDependencies ?? {})
       .filter(
@@ -226,7 +227,7 @@ interface Edge extends Import {
 }
 
 /** The relative imports that lead to a file. */
-function edges({ files }: Project): Edge[] {
+function importEdges({ files }: Project): Edge[] {
   return [...files].flatMap(([from, text]) =>
     importsOf(text)
       .filter(it => it.specifier.startsWith('.'))
@@ -250,12 +251,12 @@ function sourceOf(output: string): string {
   return path.startsWith('examples/') ? path : `src/cli/bin/${path}`
 }
 
-function roomOf(path: string): house.Room | undefined {
-  return house.ROOMS.find(({ folder }) => within(path, folder))
+function componentOf(path: string): config.Component | undefined {
+  return config.COMPONENTS.find(({ folder }) => within(path, folder))
 }
 
 /** `src/a/b.ts` is in `src/a` and `src`. */
-function foldersAbove(path: string): string[] {
+function parentFolders(path: string): string[] {
   const parts = path.split('/').slice(0, -1)
   return parts.map((_, i) => parts.slice(0, i + 1).join('/'))
 }
@@ -271,10 +272,10 @@ function within(path: string, folder: string): boolean {
   return path.startsWith(`${folder}/`)
 }
 
-function touchesWorld(path: string): boolean {
-  return Object.keys(house.WORLD).some(place => path.startsWith(place))
+function mayDoIo(path: string): boolean {
+  return Object.keys(config.IO_FOLDERS).some(place => path.startsWith(place))
 }
 
 function isProductFile(path: string): boolean {
-  return path.startsWith('src/') && !within(path, house.SIMULATOR)
+  return path.startsWith('src/') && !within(path, config.SIMULATOR)
 }

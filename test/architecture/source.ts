@@ -1,10 +1,10 @@
-// Reads TypeScript well enough for house rules: what is code and what is comment or text, and what a module imports.
+// A small TypeScript scanner for the architecture rules: separates code from comments and strings, and finds imports.
 
 /** An import or re-export. */
 export interface Import {
   readonly specifier: string
   readonly line: number
-  /** Erased by the compiler: it orders nothing at run time. */
+  /** Erased by the compiler. */
   readonly typeOnly: boolean
 }
 
@@ -83,12 +83,21 @@ export function codeOf(text: string): string {
   return out
 }
 
-/** In code whose strings are blanked: what looks like an import inside a text is none. */
+/** Matched against code with blanked strings, so that an import inside a string does not count. */
 const IMPORT =
   /(?:^|[;\n])\s*(?:import|export)\s+(type\s+)?(?:[\w*\s{},$]+?\s+from\s+)?(['"])( *)\2|\bimport\s*\(\s*(['"])( *)\4/g
 
+/** Nearly every rule needs the imports of every file. */
+const cache = new Map<string, readonly Import[]>()
+
 /** What a module imports: static and dynamic imports and re-exports. */
-export function importsOf(text: string): Import[] {
+export function importsOf(text: string): readonly Import[] {
+  const imports = cache.get(text) ?? scanImports(text)
+  cache.set(text, imports)
+  return imports
+}
+
+function scanImports(text: string): Import[] {
   return [...codeOf(text).matchAll(IMPORT)].map(match => {
     const end = match.index + match[0].length - 1
     const specifier = text.slice(end - (match[3] ?? match[5]!).length, end)
