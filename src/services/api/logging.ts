@@ -3,7 +3,7 @@
 import * as v from 'valibot'
 import { type HttpRequest, type HttpResponse, json, methodNotAllowed } from '../../actors/http.ts'
 import type { LogThreshold } from '../../base/log.ts'
-import { amount, fields, text, word } from '../definition/fields.ts'
+import { amount, fields, text, word } from '../../base/lenient-json.ts'
 import { parse } from '../definition/parse.ts'
 import { notValid, Problems } from '../definition/problems.ts'
 import type { ServiceContext } from '../state/context.ts'

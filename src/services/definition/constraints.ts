@@ -4,7 +4,7 @@ import { messageOf } from '../../base/errors.ts'
 import { nearest } from '../../base/nearest.ts'
 import type { Constraint, Operator } from '../model/app.ts'
 import { constraintPattern } from '../model/pattern.ts'
-import { quoted } from './fields.ts'
+import { quoted } from '../../base/lenient-json.ts'
 import type { Problems } from './problems.ts'
 
 const OPERATORS: readonly Operator[] = [

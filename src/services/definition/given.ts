@@ -13,7 +13,7 @@ import {
   textOr,
   whole,
   word,
-} from './fields.ts'
+} from '../../base/lenient-json.ts'
 
 const labels = map(text)
 const protocol = word('tcp', 'udp', 'udp,tcp', 'tcp,udp')

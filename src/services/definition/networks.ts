@@ -1,7 +1,7 @@
 // Networks of an app, from `networks` or from the old fields that say the same.
 
 import type { Network } from '../model/app.ts'
-import { quoted } from './fields.ts'
+import { quoted } from '../../base/lenient-json.ts'
 import type { Given } from './given.ts'
 import type { ReadOptions } from './options.ts'
 import { present } from './present.ts'

@@ -2,7 +2,7 @@
 
 import * as v from 'valibot'
 import { nearest } from '../../base/nearest.ts'
-import type { Fields } from './fields.ts'
+import type { Fields } from '../../base/lenient-json.ts'
 import type { Problems } from './problems.ts'
 
 /** Deeper JSON is refused: no definition needs it, and it could exhaust the stack. */

@@ -2,7 +2,7 @@
 
 import type { App, Volume } from '../model/app.ts'
 import type { Given } from './given.ts'
-import { quoted } from './fields.ts'
+import { quoted } from '../../base/lenient-json.ts'
 import type { ReadOptions } from './options.ts'
 import type { Problems } from './problems.ts'
 

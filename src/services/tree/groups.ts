@@ -2,7 +2,7 @@
 
 import * as v from 'valibot'
 import { changeApp } from '../definition/change.ts'
-import { amount, fields, flag, list, text } from '../definition/fields.ts'
+import { amount, fields, flag, list, text } from '../../base/lenient-json.ts'
 import { isWithin, mistakeInId, resolveId } from '../definition/ids.ts'
 import { Invalid } from '../definition/invalid.ts'
 import { parse } from '../definition/parse.ts'
