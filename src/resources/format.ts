@@ -7,13 +7,13 @@ import { reservationsOf } from './reservations.ts'
 import { Resources } from './resources.ts'
 
 /** `[31000-32000, 33000-33000]`. */
-export function formatRanges(ranges: readonly Range[]): string {
-  return `[${ranges.map(({ begin, end }) => `${begin}-${end}`).join(', ')}]`
+export function formatRanges(ranges: readonly Range[], separator = ', '): string {
+  return `[${ranges.map(({ begin, end }) => `${begin}-${end}`).join(separator)}]`
 }
 
 /** `{a, b}`. */
-function formatItems(items: readonly string[]): string {
-  return `{${items.join(', ')}}`
+function formatItems(items: readonly string[], separator = ', '): string {
+  return `{${items.join(separator)}}`
 }
 
 /** Resources in `/state`. The four names are always there, as numbers of units; ranges and sets are texts. */
@@ -63,19 +63,23 @@ export function stateAttributes(
   const out: Record<string, number | string> = {}
   for (const attribute of attributes ?? []) {
     out[attribute.name] =
-      attribute.type === 'SCALAR' ? (attribute.scalar?.value ?? 0) : attributeValue(attribute)
+      attribute.type === 'SCALAR' ? (attribute.scalar?.value ?? 0) : attributeText(attribute)
   }
   return out
 }
 
-function attributeValue({ type, scalar, ranges, set, text }: Attribute): string {
+/** The value of an attribute: `8.5`, `[1-5, 7-9]`, `{a, b}`, or its text. */
+export function attributeText(
+  { type, scalar, ranges, set, text }: Attribute,
+  separator = ', ',
+): string {
   switch (type) {
     case 'SCALAR':
       return String(scalar?.value ?? 0)
     case 'RANGES':
-      return formatRanges(ranges?.range ?? [])
+      return formatRanges(ranges?.range ?? [], separator)
     case 'SET':
-      return formatItems(set?.item ?? [])
+      return formatItems(set?.item ?? [], separator)
     case 'TEXT':
       return text?.value ?? ''
   }

@@ -1,5 +1,6 @@
 // Consequences of a run's end: counters of the job, a retry, or no further attempt. Pure.
 
+import { backoffMs } from '../../base/backoff.ts'
 import type { Job } from '../definition/job.ts'
 import type { Run } from './run.ts'
 
@@ -23,7 +24,7 @@ export interface Outcome {
   readonly isFinalFailure: boolean
 }
 
-const MAX_DROP_PAUSE_MS = 60_000
+const DROP_BACKOFF = { firstMs: 1_000, maxMs: 60_000 }
 
 export function outcomeOf(
   job: Job,
@@ -54,7 +55,7 @@ export function outcomeOf(
   if (end === 'killed' || run.isUnwanted) return nothing
   if (end === 'dropped') {
     // Nothing has run, so this takes no attempt away. The pause grows, lest a broken agent gets thousands of tasks.
-    const pauseMs = Math.min(1_000 * 2 ** run.drops, MAX_DROP_PAUSE_MS)
+    const pauseMs = backoffMs(DROP_BACKOFF, run.drops)
     return { ...nothing, retry: { ...again(run, nowMs + pauseMs), drops: run.drops + 1 } }
   }
   if (run.failures < job.retries) {
@@ -77,7 +78,13 @@ export function outcomeOf(
 function again(run: Run, notBeforeMs: number): Run {
   const { job, dueMs, attempt, cause, roots, failures, untilMs } = run
   return {
-    ...{ job, dueMs, cause, roots, failures, notBeforeMs, drops: 0 },
+    job,
+    dueMs,
+    cause,
+    roots,
+    failures,
+    notBeforeMs,
+    drops: 0,
     attempt: attempt + 1,
     state: 'queued',
     ...(run.arguments !== undefined && { arguments: run.arguments }),

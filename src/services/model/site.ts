@@ -2,7 +2,7 @@
 
 import type { Space } from '../../framework/packing.ts'
 import type { Attribute } from '../../messages/values.ts'
-import { formatRanges } from '../../resources/format.ts'
+import { attributeText } from '../../resources/format.ts'
 import { normalise } from '../../resources/ranges.ts'
 import type { Instance } from './instance.ts'
 
@@ -32,17 +32,10 @@ function read({ offer }: Space): Site {
 }
 
 /** `8.5`, `[1-5,7-9]`, `{a,b}`: constraints of every operator compare this text. */
-function textOf({ type, scalar, ranges, set, text }: Attribute): string {
-  switch (type) {
-    case 'SCALAR':
-      return String(scalar?.value ?? 0)
-    case 'RANGES':
-      return formatRanges(normalise(ranges?.range ?? [])).replaceAll(' ', '')
-    case 'SET':
-      return `{${(set?.item ?? []).toSorted().join()}}`
-    case 'TEXT':
-      return text?.value ?? ''
-  }
+function textOf(attribute: Attribute): string {
+  const ranges = { range: normalise(attribute.ranges?.range ?? []) }
+  const set = { item: (attribute.set?.item ?? []).toSorted() }
+  return attributeText({ ...attribute, ranges, set }, ',')
 }
 
 /** Constraint field for the agent's id. Several agents may have the same host name. */
