@@ -33,7 +33,7 @@ function read({ offer }: Space): Site {
 
 /** `8.5`, `[1-5,7-9]`, `{a,b}`: constraints of every operator compare this text. */
 function textOf(attribute: Attribute): string {
-  const ranges = { range: normalise(attribute.ranges?.range ?? []) }
+  const ranges = { range: [...normalise(attribute.ranges?.range ?? [])] }
   const set = { item: (attribute.set?.item ?? []).toSorted() }
   return attributeText({ ...attribute, ranges, set }, ',')
 }
