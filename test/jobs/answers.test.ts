@@ -291,7 +291,7 @@ t.test('a job reports the end of a task that runs, by a whole number', async t =
       t.equal(await end(id, { statusCode }), `400 Bad Request: there is no running task '${id}'`)
     desk.launch()
     for (const wrong of [{}, { statusCode: 0.5 }, { statusCode: 'fine' }])
-      t.match(await end(TASK, wrong), "'statusCode' has to be a whole number")
+      t.match(await end(TASK, wrong), "'statusCode' must be a whole number")
     t.equal((await desk.ask('PUT', `/task/${TASK}`, { statusCode })).status, 204)
     t.match(desk.books.runsOf('a')[0], { state, message: `reported the status ${statusCode}` })
   }

@@ -1,7 +1,9 @@
 // The HTTP API of Chronos, below `/v1/scheduler` and `/scheduler`. A route that changes something answers when the change is stored.
 
+import * as v from 'valibot'
 import { type HttpRequest, type HttpResponse, withoutSlashesAtEnd } from '../../actors/http.ts'
-import { BadRequest, Fields } from '../definition/fields.ts'
+import { whole } from '../../base/lenient-json.ts'
+import { BadRequest, count, object, parseBody } from '../definition/fields.ts'
 import { readJob } from '../definition/read-job.ts'
 import { jobNamed, postJob, removeJob } from '../runs/jobs.ts'
 import { hasTask, type Run, runOfTask } from '../runs/run.ts'
@@ -27,6 +29,13 @@ const MAX_BODY_BYTES = 128 * 1024
 
 /** Most due times in one answer: each takes a search in the calendar. */
 const MAX_TIMES = 100
+
+const Dependent = object({ parents: v.optional(v.unknown()) })
+const TaskProgress = object({ numAdditionalElementsProcessed: count() })
+/** The default is invalid, so that a missing `statusCode` gets the same message as a wrong one. */
+const TaskResult = object({
+  statusCode: v.optional(whole(Number.MIN_SAFE_INTEGER, Number.MAX_SAFE_INTEGER), null),
+})
 
 /** Method, path, handler. Capture groups of the path are passed to the handler. The first matching route answers. */
 const ROUTES: readonly (readonly [method: string, path: RegExp, handler: Handler])[] = [
@@ -108,7 +117,7 @@ async function post(board: Board, request: HttpRequest): Promise<HttpResponse> {
 }
 
 function postDependent(board: Board, request: HttpRequest): Answer {
-  if (!new Fields(bodyOf(request)).has('parents')) {
+  if (parseBody(Dependent, bodyOf(request)).parents === undefined) {
     throw new BadRequest("a job that depends on others has 'parents'")
   }
   return post(board, request)
@@ -219,7 +228,7 @@ function runNamed(board: Board, taskId: string): Run {
 
 /** An `async` job reports its own end. */
 async function endTask(board: Board, request: HttpRequest, taskId = ''): Promise<HttpResponse> {
-  const code = new Fields(bodyOf(request)).status('statusCode')
+  const { statusCode: code } = parseBody(TaskResult, bodyOf(request))
   const run = runNamed(board, taskId)
   const end = code === 0 ? 'success' : 'failure'
   board.progress.end(run, end, `The job reported the status ${code}`, board.nowMs())
@@ -239,7 +248,7 @@ async function reportProgress(
     )
   }
   const run = runNamed(board, taskId)
-  const more = new Fields(bodyOf(request)).count('numAdditionalElementsProcessed')
+  const { numAdditionalElementsProcessed: more } = parseBody(TaskProgress, bodyOf(request))
   board.books.setRun({ ...run, elements: (run.elements ?? 0) + more })
   await board.save()
   return done

@@ -52,20 +52,24 @@ t.test('texts, numbers and truth values may stand for each other', async t => {
 })
 
 t.test('a field of the wrong kind is named with its whole path', async t => {
-  const amount = "'mem' has to be a number that is not negative"
   const cases: [object, string][] = [
-    [{ command: [] }, "'command' has to be text"],
-    [{ shell: 1 }, "'shell' has to be true or false"],
-    ...[-1, '', ' ', 'Infinity', true, [1]].map((mem): [object, string] => [{ mem }, amount]),
-    [{ arguments: 'a' }, "'arguments' has to be a list"],
-    [{ arguments: [true] }, "'arguments' has to be a list of texts"],
-    [{ constraints: ['a'] }, "'constraints' has to be a list of lists"],
-    [{ fetch: [{}, null] }, "'fetch[1]' has to be a JSON object"],
-    [{ container: [] }, "'container' has to be a JSON object"],
-    [{ container: { image: 'x', type: 'rkt' } }, "'container.type' has to be DOCKER or MESOS"],
-    [{ catchUp: 'some' }, "'catchUp' has to be once or all or none"],
+    [{ command: [] }, "'command' must be text, not a list"],
+    [{ shell: 1 }, "'shell' must be true or false, not 1"],
+    [{ arguments: 'a' }, `'arguments' must be a list, not "a"`],
+    [{ arguments: [true] }, "'arguments[0]' must be text, not true"],
+    [{ constraints: ['a'] }, `'constraints[0]' must be a list, not "a"`],
+    [{ fetch: [{}, null] }, "'fetch[1]' must be an object, not null"],
+    [{ container: [] }, "'container' must be an object, not a list"],
+    [{ container: { image: [] } }, "'container.image' must be text, not a list"],
+    [
+      { container: { image: 'x', type: 'rkt' } },
+      `'container.type' must be "DOCKER" or "MESOS", not "rkt"`,
+    ],
+    [{ catchUp: 'some' }, `'catchUp' must be one of "once", "all", "none", not "some"`],
   ]
   for (const [json, message] of cases) t.equal(refused(json), message)
+  for (const mem of [-1, '', ' ', 'Infinity', true, [1]])
+    t.match(refused({ mem }), /^'mem' must be a number from 0, not /)
   t.match(refused({ schedule: 'soon' }), /^'soon' is not a schedule/)
   t.match(refused({ constraints: [['a', 'UNLIKE', '(']] }), /'\('/)
   t.match(refused({ constraints: [['a', 'LIKE', '(a{1000}){1000}']] }), /a\{1000\}/)

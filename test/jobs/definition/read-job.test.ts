@@ -69,25 +69,25 @@ t.test('what is shown can be posted again', t => {
 
 t.test('what is wrong is said', t => {
   const job = { name: 'a', command: 'x' }
-  t.equal(refused([]), 'the body has to be a JSON object')
-  t.match(refused({ ...job, container: 1 }), /^'container' has to be a JSON object$/)
+  t.equal(refused([]), 'the body must be an object, not a list')
+  t.match(refused({ ...job, container: 1 }), /^'container' must be an object, not 1$/)
   t.match(refused({}), /'' is not a name/)
   t.match(refused({ name: '..' }), /'\.\.' is not a name/)
   t.match(refused({ ...job, constraints: [['rack', 'LIKE']] }), /'rack LIKE' has no value/)
   t.match(refused({ name: 'a/b' }), /'a\/b' is not a name/)
   t.match(refused({ name: 'a'.repeat(201) }), /longer than 200/)
   t.match(refused({ ...job, parents: [] }), /list of parents of 'a' is empty/)
-  t.match(refused({ ...job, cpus: 'many' }), /'cpus' has to be a number/)
-  t.match(refused({ ...job, retries: 1.5 }), /'retries' has to be a whole number/)
-  t.match(refused({ ...job, disabled: 'perhaps' }), /'disabled' has to be true or false/)
+  t.match(refused({ ...job, cpus: 'many' }), /'cpus' must be a number/)
+  t.match(refused({ ...job, retries: 1.5 }), /'retries' must be a whole number/)
+  t.match(refused({ ...job, disabled: 'perhaps' }), /'disabled' must be true or false/)
   t.match(refused({ ...job, uris: ['a'], fetch: [{ uri: 'b' }] }), /'uris' is the old form/)
   t.match(refused({ ...job, constraints: [['rack', 'LIKE', '(']] }), /'\('/)
-  t.match(refused({ ...job, constraints: 'rack' }), /'constraints' has to be a list/)
+  t.match(refused({ ...job, constraints: 'rack' }), /'constraints' must be a list/)
   t.match(refused({ ...job, epsilon: 'soon' }), /'soon' is not a period/)
-  t.match(refused({ ...job, overlap: 'maybe' }), /skip or queue or parallel/)
+  t.match(refused({ ...job, overlap: 'maybe' }), /one of "skip", "queue", "parallel"/)
   t.match(
     refused({ ...job, container: { image: 'x', volumes: [{ mode: 'RX' }] } }),
-    /'container.volumes\[0\].mode' has to be RW or RO/,
+    /'container.volumes\[0\].mode' must be "RW" or "RO"/,
   )
   t.end()
 })
