@@ -244,7 +244,7 @@ t.test('retries, counters and notices', async t => {
   await until(() => letters().length === 4, 'by mail too')
   t.match(letters()[0], {
     to: ['a@example.org', 'b@example.org'],
-    text: /^From: <jobs@example\.org>/,
+    text: /^From: jobs@example\.org$/m,
   })
 })
 

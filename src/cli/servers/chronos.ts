@@ -30,13 +30,13 @@ export const chronosCommand: Command<typeof flags> = {
       { Chronos, CHRONOS_PATHS },
       { webhooks },
       { mailOptions, mailSender },
-      { dialMail },
+      { sendMail },
       { readTaskOutput },
     ] = await Promise.all([
       import('../../jobs/chronos.ts'),
       import('../../jobs/notices/webhooks.ts'),
       import('../../jobs/notices/mail.ts'),
-      import('./mail-line.ts'),
+      import('./smtp.ts'),
       import('./task-output.ts'),
     ])
     return serveScheduler(
@@ -48,12 +48,15 @@ export const chronosCommand: Command<typeof flags> = {
         header: 'x-chronos-leader',
         page: 'jobs.html',
         make: (store, { runtime, hostname }) => {
-          const mail = mailOptions(values, { hostname, nowMs: Date.now, dial: dialMail })
+          const mail = mailOptions(values, hostname)
           return new Chronos({
             store,
             master: values.master,
             flags: values,
-            senders: [...webhooks(values, fetch), ...(mail ? [mailSender(mail)] : [])],
+            senders: [
+              ...webhooks(values, fetch),
+              ...(mail ? [mailSender(notice => sendMail(mail, notice))] : []),
+            ],
             readOutput: (...task) => readTaskOutput(values.cluster_secret, ...task),
             hostname,
             url: values.webui_url ?? `http://${runtime.address}`,
