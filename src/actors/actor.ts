@@ -20,8 +20,8 @@ export interface Context {
   ref<E extends Entries>(definition: Protocol<E>, to: Pid): Ref<E>
   refs<E extends Entries>(definition: Protocol<E>, to: readonly Pid[]): Refs<E>
   delay(ms: number, run: () => unknown): Timer
-  dispatch(run: () => unknown): void
-  resume<T>(promise: Promise<T>): Promise<T>
+  dispatch(run: () => unknown, name?: string): void
+  resume<T>(promise: Promise<T>, label?: string): Promise<T>
   link(to: Pid, options?: LinkOptions): void
   unlink(to: Pid): void
   route(path: string, help: string, handler: HttpHandler, realm?: Realm): void
@@ -159,9 +159,12 @@ export abstract class Actor {
     return new Promise(resolve => this.context.delay(ms, resolve))
   }
 
-  /** Puts `run` at the end of this actor's mailbox. Code outside of the actor uses what `defer` returns. */
-  protected dispatch(run: () => unknown): void {
-    this.context.dispatch(run)
+  /**
+   * Puts `run` at the end of this actor's mailbox. Code outside of the actor uses what `defer`
+   * returns. `name` identifies the event in the flight recorder.
+   */
+  protected dispatch(run: () => unknown, name?: string): void {
+    this.context.dispatch(run, name)
   }
 
   /**
@@ -172,9 +175,13 @@ export abstract class Actor {
     return this.context.defer(run)
   }
 
-  /** Awaits a promise of the outside world (a disk, a child process) so that its result comes through the mailbox. */
-  protected resume<T>(promise: Promise<T>): Promise<T> {
-    return this.context.resume(promise)
+  /**
+   * Awaits a promise of the outside world (a disk, a child process) so that its result comes
+   * through the mailbox. With a `label`, the flight recorder notes the start of the operation, and
+   * `mesos actors` lists it as pending until the promise settles. Labels must not contain secrets.
+   */
+  protected resume<T>(promise: Promise<T>, label?: string): Promise<T> {
+    return this.context.resume(promise, label)
   }
 
   /**

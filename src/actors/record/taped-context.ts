@@ -103,10 +103,10 @@ export class TapedContext implements Context {
     }
   }
 
-  dispatch(run: () => unknown): void {
+  dispatch(run: () => unknown, name?: string): void {
     const op = this.#ops++
     this.#tape.did({ did: 'dispatch', op })
-    this.#inner.dispatch(this.#tape.callback('call', op, run))
+    this.#inner.dispatch(this.#tape.callback('call', op, run), name)
   }
 
   defer<A extends unknown[]>(run: (...args: A) => unknown): (...args: A) => void {
@@ -115,12 +115,12 @@ export class TapedContext implements Context {
     return this.#inner.defer(this.#tape.callback('deferred', op, run))
   }
 
-  resume<T>(promise: Promise<T>): Promise<T> {
+  resume<T>(promise: Promise<T>, label?: string): Promise<T> {
     const op = this.#ops++
     this.#tape.did({ did: 'resume', op })
     // In a replay the result comes from the tape, and nobody else handles a rejection.
     promise.catch(() => {})
-    return this.#tape.awaited(op, () => this.#inner.resume(promise))
+    return this.#tape.awaited(op, () => this.#inner.resume(promise, label))
   }
 
   waitFor(of: Pid, options: WaitOptions): Promise<boolean> {

@@ -49,6 +49,7 @@ export interface BuiltinsHost {
     readonly routes: ReadonlyMap<string, Route>
     readonly mailbox: Mailbox
     lastEvents(): readonly FlightEntry[]
+    pending(): readonly { readonly label: string; readonly sinceMs: number }[]
   }>
 }
 
@@ -213,14 +214,23 @@ export class Builtins {
   /** Describes one actor, or all. The list of all shows only a few events per actor, since there may be thousands of actors. */
   #processes(id: string | null): readonly unknown[] {
     const cells = [...this.#host.cells()].filter(cell => id === null || cell.id === id)
-    return cells.map(cell => ({
-      id: cell.id,
-      events: cell.mailbox.peek().map(describe),
-      recent: cell
-        .lastEvents()
-        .slice(id === null ? -RECENT : 0)
-        .map(shown),
-    }))
+    const nowMs = this.#host.clock.wall()
+    return cells.map(cell => {
+      const pending = cell.pending().map(({ label, sinceMs }) => ({
+        name: label,
+        since: new Date(sinceMs).toISOString(),
+        elapsed_ms: Math.max(0, Math.round(nowMs - sinceMs)),
+      }))
+      return {
+        id: cell.id,
+        events: cell.mailbox.peek().map(describe),
+        recent: cell
+          .lastEvents()
+          .slice(id === null ? -RECENT : 0)
+          .map(shown),
+        ...(pending.length > 0 && { pending }),
+      }
+    })
   }
 
   /** All routes by the first segment of their path, which is the id of an actor, as in Mesos. */

@@ -101,11 +101,12 @@ export class CellContext implements Context {
     }
   }
 
-  dispatch(run: () => unknown): void {
-    this.#cell.enqueue({ type: 'dispatch', run })
+  dispatch(run: () => unknown, name = 'call'): void {
+    this.#cell.enqueue({ type: 'dispatch', name, run })
   }
 
-  resume<T>(promise: Promise<T>): Promise<T> {
+  resume<T>(promise: Promise<T>, label?: string): Promise<T> {
+    if (label !== undefined) this.#cell.trackPending(promise, label)
     return this.#host.delivery.resume(this.#cell, promise)
   }
 

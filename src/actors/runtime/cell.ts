@@ -70,6 +70,8 @@ export class Cell {
   /** The handler of the latest event, if that was a message, and how many equal events followed it. */
   #noted: Served | undefined
   #repeats = 0
+  /** Labelled promises that the actor awaits. `sinceMs` is a value of `CellHost.nowMs`. */
+  #pending: Set<{ readonly label: string; readonly sinceMs: number }> | undefined
   #timers: Set<Timer> | undefined
   #routes: Map<string, Route> | undefined
   /** Questions and HTTP requests whose handlers were called and have not answered yet. */
@@ -242,6 +244,23 @@ export class Cell {
   lastEvents(): readonly FlightEntry[] {
     const host = this.#host
     return this.#flight?.entries(host.startMs(), host.nowMs, this.#repeats) ?? []
+  }
+
+  /** Lists an operation as pending until its promise settles. */
+  trackPending(promise: Promise<unknown>, label: string): void {
+    this.#note('dispatch', label, '')
+    const operation = { label, sinceMs: this.#host.nowMs }
+    const pending = (this.#pending ??= new Set()).add(operation)
+    const settled = (): void => void pending.delete(operation)
+    promise.then(settled, settled)
+  }
+
+  /** The pending operations, oldest first. `sinceMs` is in milliseconds since the Unix epoch. */
+  pending(): readonly { readonly label: string; readonly sinceMs: number }[] {
+    return [...(this.#pending ?? NONE)].map(({ label, sinceMs }) => ({
+      label,
+      sinceMs: this.#host.startMs() + sinceMs,
+    }))
   }
 
   #message(event: ActorEvent & { type: 'message' }): boolean {

@@ -15,6 +15,10 @@ export interface ActorView {
     readonly first: string
     readonly last: string
   }[]
+  /** Operations that the actor awaits, oldest first. */
+  readonly pending?:
+    | readonly { readonly name: string; readonly since: string; readonly elapsed_ms: number }[]
+    | undefined
 }
 
 /** One line for each actor: its id, the number of waiting events, and the last served one. */
@@ -23,14 +27,29 @@ export function actorsTable(actors: readonly ActorView[]): string {
     const latest = recent.at(-1)
     return [id, String(events.length), ...(latest ? eventCells(latest) : ['-'])]
   })
-  return table([['ID', 'WAITING', 'LAST', 'TYPE', 'COUNT', 'WHAT', 'FROM'], ...rows])
+  const header = ['ID', 'WAITING', 'LAST', 'TYPE', 'COUNT', 'WHAT', 'FROM']
+  return table([header, ...rows]) + pendingTable(actors)
 }
 
 /** Everything about one actor: its waiting events by kind, and the last served ones. */
-export function actorText({ id, events, recent }: ActorView): string {
+export function actorText(actor: ActorView): string {
+  const { id, events, recent } = actor
   const served = table([['LAST', 'TYPE', 'COUNT', 'WHAT', 'FROM'], ...recent.map(eventCells)])
   const waiting = [...countsOf(events)].map(([what, count]) => `  ${count} × ${what}\n`)
-  return `${clean(id)}: ${events.length} waiting\n${waiting.join('')}\n${recent.length > 0 ? served : 'Nothing was served yet.\n'}`
+  return `${clean(id)}: ${events.length} waiting\n${waiting.join('')}\n${recent.length > 0 ? served : 'Nothing was served yet.\n'}${pendingTable([actor])}`
+}
+
+/** A table of the actors' pending operations, after an empty line. Empty if there are none. */
+function pendingTable(actors: readonly ActorView[]): string {
+  const rows = actors.flatMap(({ id, pending = [] }) =>
+    pending.map(({ name, since, elapsed_ms }) => [
+      id,
+      since.slice(11, 23),
+      `${(elapsed_ms / 1000).toFixed(1)}s`,
+      name,
+    ]),
+  )
+  return rows.length === 0 ? '' : `\n${table([['ID', 'SINCE', 'ELAPSED', 'PENDING'], ...rows])}`
 }
 
 function countsOf(events: ActorView['events']): ReadonlyMap<string, number> {

@@ -63,6 +63,9 @@ const Processes = v.array(
         last: v.string(),
       }),
     ),
+    pending: v.optional(
+      v.array(v.object({ name: v.string(), since: v.string(), elapsed_ms: v.number() })),
+    ),
   }),
 )
 
