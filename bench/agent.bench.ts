@@ -2,9 +2,9 @@
 
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
-import { systemClock } from '../src/actors/system/system-clock.ts'
+import { systemRuntime } from '../src/actors/system-runtime.ts'
 import { whyNoCgroups } from '../src/agent/containers/launchers/linux/cgroup-tree.ts'
-import type { Containerizer } from '../src/agent/containers/containerizer/containerizer.ts'
+import { ContainerizerActor } from '../src/agent/containers/containerizer/containerizer-actor.ts'
 import { startContainerizer } from '../src/agent/containers/containerizer/start.ts'
 import { agentFlags } from '../src/agent/flags.ts'
 import { isolationOf } from '../src/agent/options.ts'
@@ -82,7 +82,7 @@ function missing(): string | undefined {
 
 async function open(
   scope: Scope,
-): Promise<{ readonly containers: Containerizer; readonly folder: string }> {
+): Promise<{ readonly containers: ContainerizerActor; readonly folder: string }> {
   const folder = scope.temporaryFolder()
   // On most machines /var/run is in memory, so this folder is, too.
   const memory = mkdtempSync('/dev/shm/mesos-bench-')
@@ -99,23 +99,27 @@ async function open(
     readFile: () => '',
   })
   if (!parsed.ok) throw new Error(parsed.errors.join('\n'))
-  const containers = await startContainerizer({
-    flags: parsed.values,
-    launcher: 'linux',
-    isolation: isolationOf(parsed.values.isolation),
-    runtimeDir,
-    machineBytes: 2 ** 33,
-    ports: [],
-    clock: systemClock,
-    log: silentLogger,
-  })
-  scope.defer(() => containers.close())
+  const runtime = await systemRuntime({ log: silentLogger })
+  const containers = await ContainerizerActor.spawn(runtime, services =>
+    startContainerizer({
+      flags: parsed.values,
+      launcher: 'linux',
+      isolation: isolationOf(parsed.values.isolation),
+      runtimeDir,
+      machineBytes: 2 ** 33,
+      ports: [],
+      runtime,
+      ...services,
+      log: silentLogger,
+    }),
+  )
+  scope.defer(() => containers.close().then(() => runtime.shutdown()))
   return { containers, folder }
 }
 
 let launched = 0
 
-function launch(containers: Containerizer, folder: string, ...argv: [string, ...string[]]) {
+function launch(containers: ContainerizerActor, folder: string, ...argv: [string, ...string[]]) {
   return containers.launch({
     containerId: `bench-${++launched}`,
     argv,

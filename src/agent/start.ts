@@ -8,6 +8,7 @@ import type { Logger } from '../base/log.ts'
 import { VERSION } from '../base/version.ts'
 import type { Masters } from '../detector/location.ts'
 import { parseResources } from '../resources/parse.ts'
+import { ContainerizerActor } from './containers/containerizer/containerizer-actor.ts'
 import { startContainerizer } from './containers/containerizer/start.ts'
 import { startDocker } from './containers/docker/start.ts'
 import { startFetcher } from './containers/fetcher/start.ts'
@@ -151,7 +152,7 @@ async function thisWorld(
     log,
   })
   const web = new WebClient(env)
-  const fetcher = startFetcher({ flags, workDir, token, web, clock, log })
+  const fetcher = startFetcher({ flags, workDir, token, web, runtime, log })
   const containerizing = {
     flags,
     launcher,
@@ -168,19 +169,22 @@ async function thisWorld(
     volumes: new VolumeUse(volumeAccess(workDir)),
     web,
     metrics: runtime.metrics,
-    clock,
+    runtime,
     log,
   }
   let pruneImages: AgentWorld['pruneImages']
   // The Docker containerizer runs Docker containers and passes all others to the inner one, which is not started if Docker does not answer.
-  const containers = await startDocker({
-    ...containerizing,
-    inner: async () => {
-      const inner = await startContainerizer(containerizing)
-      pruneImages = excluded => inner.pruneImages(excluded)
-      return inner
-    },
-  })
+  const containers = await ContainerizerActor.spawn(runtime, services =>
+    startDocker({
+      ...containerizing,
+      ...services,
+      inner: async () => {
+        const inner = await startContainerizer({ ...containerizing, ...services })
+        pruneImages = excluded => inner.pruneImages(excluded)
+        return inner
+      },
+    }),
+  )
   const gc = new SandboxGc({
     disk: new SystemGarbageDisk(workDir),
     delayMs: flags.gc_delay,

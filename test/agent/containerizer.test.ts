@@ -13,6 +13,7 @@ import type { Limitation } from '../../src/agent/containers/spec/usage.ts'
 import { collectingLogger } from '../../src/base/log.ts'
 import type { ContainerInfo } from '../../src/messages/container.ts'
 import { World } from '../../src/sim/world.ts'
+import { resume } from './local-runtime.ts'
 import { VOLUME } from './volume.ts'
 
 const MB = 2 ** 20
@@ -94,6 +95,7 @@ function scene(more: Partial<ContainerizerOptions> = {}, isolators?: readonly Is
     sight: 'mounts',
     log,
     clock: world.clock,
+    resume,
     logger: { ended: async (id: string) => note('logged')(id), close: async () => note('flush')() },
     isolators: isolators ?? [isolator('one'), isolator('two')],
     accounts: {

@@ -14,6 +14,7 @@ import { tmpdir } from 'node:os'
 import type { Test } from 'tap'
 import { whyNoCgroups } from '../../src/agent/containers/launchers/linux/cgroup-tree.ts'
 import type { Containerizer } from '../../src/agent/containers/containerizer/containerizer.ts'
+import { ContainerizerActor } from '../../src/agent/containers/containerizer/containerizer-actor.ts'
 import {
   type ContainerizerStart,
   startContainerizer,
@@ -21,9 +22,9 @@ import {
 import { isolationOf } from '../../src/agent/options.ts'
 import type { LaunchSpec } from '../../src/agent/containers/spec/processes.ts'
 import { describeWaitStatus } from '../../src/agent/machine/processes/wait-status.ts'
-import { systemClock } from '../../src/actors/system/system-clock.ts'
 import { silentLogger } from '../../src/base/log.ts'
 import { flagsOf } from './flags.ts'
+import { localRuntime } from './local-runtime.ts'
 
 export const HIERARCHY = '/sys/fs/cgroup'
 /** Whether the machine has only control groups v2. `npm run machine` starts such a machine. */
@@ -83,12 +84,12 @@ export interface Ended {
   readonly limitation: ReturnType<NonNullable<Launched['limitation']>>
 }
 
-type Launched = Awaited<ReturnType<Containerizer['launch']>>
+type Launched = Awaited<ReturnType<ContainerizerActor['launch']>>
 
 export interface Place {
   readonly top: string
   readonly root: string
-  readonly processes: Containerizer
+  readonly processes: ContainerizerActor & Pick<Containerizer, 'pruneImages'>
   readonly spec: (script: string, more?: Partial<LaunchSpec>) => LaunchSpec
   /** Runs a script to its end. */
   readonly run: (script: string, more?: Partial<LaunchSpec>) => Promise<Ended>
@@ -101,29 +102,36 @@ export interface Place {
 let count = 0
 
 /** Starts the containerizer of an agent with these flags. */
-export function containerizer(runtimeDir: string, ...argv: string[]): Promise<Containerizer> {
+export function containerizer(runtimeDir: string, ...argv: string[]): Promise<ContainerizerActor> {
   return nextContainerizer({ runtimeDir }, ...argv)
 }
 
 /** Starts the containerizer of an agent that may have had predecessors. */
-export function nextContainerizer(
+export async function nextContainerizer(
   more: Pick<
     ContainerizerStart,
     'runtimeDir' | 'token' | 'recoveryTimeoutMs' | 'workDir' | 'fetch' | 'gpus'
   >,
   ...argv: string[]
-): Promise<Containerizer> {
+): Promise<Place['processes']> {
   const flags = flagsOf(...argv)
-  return startContainerizer({
-    flags,
-    launcher: flags.launcher ?? 'posix',
-    isolation: isolationOf(flags.isolation),
-    ...more,
-    machineBytes: 2 ** 33,
-    ports: [{ begin: 31_000, end: 32_000 }],
-    clock: systemClock,
-    log: silentLogger,
+  const runtime = localRuntime()
+  let inner: Containerizer
+  const actor = await ContainerizerActor.spawn(runtime, async services => {
+    inner = await startContainerizer({
+      flags,
+      launcher: flags.launcher ?? 'posix',
+      isolation: isolationOf(flags.isolation),
+      ...more,
+      machineBytes: 2 ** 33,
+      ports: [{ begin: 31_000, end: 32_000 }],
+      runtime,
+      ...services,
+      log: silentLogger,
+    })
+    return inner
   })
+  return Object.assign(actor, { pruneImages: inner!.pruneImages.bind(inner!) })
 }
 
 export function place(t: Test, isolation: string, ...more: string[]): Promise<Place> {

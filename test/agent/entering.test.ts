@@ -10,6 +10,7 @@ import type { LaunchSpec } from '../../src/agent/containers/spec/processes.ts'
 import { describeWaitStatus } from '../../src/agent/machine/processes/wait-status.ts'
 import { silentLogger } from '../../src/base/log.ts'
 import { World } from '../../src/sim/world.ts'
+import { resume } from './local-runtime.ts'
 import { VOLUME } from './volume.ts'
 
 const MOUNT: Mount = {
@@ -54,6 +55,7 @@ function scene(plan: Partial<LaunchPlan> = {}, launcher: Partial<Launcher> = {})
       ...launcher,
     } as unknown as Launcher,
     clock: world.clock,
+    resume,
     run: async (program, stop) => {
       runs.push(program)
       return stop.aborted ? 9 : status.is

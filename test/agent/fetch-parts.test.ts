@@ -21,6 +21,7 @@ import { programAt } from '../../src/agent/machine/programs.ts'
 import { parseFlags } from '../../src/base/flags.ts'
 import { silentLogger } from '../../src/base/log.ts'
 import { sha256, tarOf } from './image-files.ts'
+import { localRuntime, spawned } from './local-runtime.ts'
 import { type Child, opened, PretendedMachine, replace, soon, turns } from './pretended-machine.ts'
 import { zip } from './zip-files.ts'
 
@@ -65,7 +66,13 @@ t.test('by default downloads have a minute to go on, and ten gigabytes', async t
   const top = t.testdir({ cache: { me: { old: '' }, other: { kept: '' } } })
   const flags = { ...parsed.values, fetcher_cache_dir: `${top}/cache` }
   const counting: string[] = []
-  startFetcher({ flags, workDir: top, token: 'me', log: silentLogger } as never).measure({
+  startFetcher({
+    flags,
+    workDir: top,
+    token: 'me',
+    runtime: localRuntime(),
+    log: silentLogger,
+  } as never).measure({
     gauge: (name, _, more) =>
       void (typeof more === 'object' && more?.counts && counting.push(name)),
   })
@@ -92,7 +99,9 @@ function fetching(t: Test) {
   }
   const web = { get } as unknown as WebClient
   const limits = { cacheBytes: 10, limitBytes: 12, stallMs: 1_000 }
-  const fetcher = new Fetcher({ directory, ...limits, home: undefined, web, log: silentLogger })
+  const fetcher = spawned(
+    new Fetcher({ directory, ...limits, home: undefined, web, log: silentLogger }),
+  )
   const finish = (child: Child): void => void setImmediate(() => child.emit('close', 0))
   machine.onSpawn = finish
   const fetch = (name: string, more: object = {}, stop = NEVER) => {

@@ -36,6 +36,7 @@ import { WebClient } from '../../src/agent/containers/transfer/client.ts'
 import { silentLogger } from '../../src/base/log.ts'
 import type { CommandURI } from '../../src/messages/command.ts'
 import { nextContainerizer, scriptSpec, skip, until } from './containers.ts'
+import { localRuntime, spawned } from './local-runtime.ts'
 import { SystemAccounts } from '../../src/agent/machine/accounts.ts'
 
 const NOBODY = { uid: 65534, gid: 65534, groups: [65534] }
@@ -63,16 +64,18 @@ async function place(t: Test, more: Partial<FetcherOptions> = {}) {
   })
   await new Promise<void>(resolve => server.listen(0, '127.0.0.1', resolve))
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
-  const fetcher = new Fetcher({
-    directory: `${top}/cache/own`,
-    cacheBytes: 10_000,
-    limitBytes: 1_000_000,
-    stallMs: 5_000,
-    home: undefined,
-    web: new WebClient({}),
-    log: silentLogger,
-    ...more,
-  })
+  const fetcher = spawned(
+    new Fetcher({
+      directory: `${top}/cache/own`,
+      cacheBytes: 10_000,
+      limitBytes: 1_000_000,
+      stallMs: 5_000,
+      home: undefined,
+      web: new WebClient({}),
+      log: silentLogger,
+      ...more,
+    }),
+  )
   t.teardown(() => {
     server.closeAllConnections()
     server.close()
@@ -221,7 +224,7 @@ t.test('the metrics of the fetcher', async t => {
     workDir,
     token: 'me',
     web: new WebClient({}),
-    clock: { now: () => 0 },
+    runtime: localRuntime(),
     log: silentLogger,
   })
   const gauges = new Map<string, () => unknown>()

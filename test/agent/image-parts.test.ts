@@ -42,6 +42,7 @@ import { collectingLogger, silentLogger } from '../../src/base/log.ts'
 import { VirtualClock } from '../../src/sim/virtual-clock.ts'
 import { flagsOf } from './flags.ts'
 import { saveImage, sha256, tarOf } from './image-files.ts'
+import { localRuntime, spawned } from './local-runtime.ts'
 import { opened, PretendedTime, replace, soon, stateOf, turns } from './pretended-machine.ts'
 
 const asRoot = { skip: process.getuid?.() === 0 ? false : 'only root can unpack images' }
@@ -76,14 +77,16 @@ function provisioning(t: Test, backend: 'overlay' | 'copy' = 'overlay') {
   }
   const directory = `${top}/provisioner`
   const next = (more: object = {}) =>
-    new ImageProvisioner({
-      directory,
-      backend,
-      store: store as never,
-      programs: { cp: 'cp', rm: 'rm' },
-      log,
-      ...more,
-    })
+    spawned(
+      new ImageProvisioner({
+        directory,
+        backend,
+        store: store as never,
+        programs: { cp: 'cp', rm: 'rm' },
+        log,
+        ...more,
+      }),
+    )
   return { top, directory, log, told, wishes, image, store, next }
 }
 
@@ -131,6 +134,7 @@ t.test('the store is told what a task says of its image', async t => {
   await provisioner.provision('a', imageOf('i'))
   await provisioner.provision('b', { ...imageOf('i', secret('{"auths":{}}')), cached: false })
   provisioner.abandon('a')
+  await turns()
   t.strictSame(
     wishes.map(({ mayBeKnown, config, signal }) => [mayBeKnown, config, signal!.aborted]),
     [
@@ -150,6 +154,7 @@ t.test('the store is told what a task says of its image', async t => {
   store.get = (_, wish) => new Promise(() => wishes.push(wish))
   void provisioner.provision('waits', imageOf('i'))
   provisioner.abandon('waits')
+  await turns()
   t.ok(wishes.at(-1)!.signal!.aborted)
 })
 
@@ -354,7 +359,14 @@ t.test(
     )
     const stored = () => readdirSync(`${top}/own/images`).length
     const metrics = { timing: (name: string) => ({ record: () => void timings.push(name) }) }
-    const rest = { workDir: top, web: {} as WebClient, metrics, clock, log: silentLogger }
+    const runtime = localRuntime()
+    const rest = {
+      workDir: top,
+      web: {} as WebClient,
+      metrics,
+      runtime: { clock, spawn: runtime.spawn.bind(runtime) },
+      log: silentLogger,
+    }
     const provisioner = (await startProvisioner({ flags, ...rest }))!
     await t.rejects(provisioner.provision('none', imageOf('none')))
     for (const name of ['kept', 'other']) {

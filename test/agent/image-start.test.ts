@@ -2,17 +2,17 @@
 
 import { existsSync, mkdirSync } from 'node:fs'
 import t, { type Test } from 'tap'
-import { systemClock } from '../../src/actors/system/system-clock.ts'
 import { startProvisioner } from '../../src/agent/containers/images/start.ts'
 import { WebClient } from '../../src/agent/containers/transfer/client.ts'
 import { collectingLogger } from '../../src/base/log.ts'
 import { flagsOf } from './flags.ts'
+import { localRuntime } from './local-runtime.ts'
 
 function place(t: Test) {
   const top = t.testdir({ images: {}, work: {} })
   const log = collectingLogger()
   const start = async (...argv: string[]) => {
-    const rest = { workDir: `${top}/work`, web: new WebClient({}), clock: systemClock, log }
+    const rest = { workDir: `${top}/work`, web: new WebClient({}), runtime: localRuntime(), log }
     const made = await startProvisioner({ flags: flagsOf(...argv), ...rest })
     t.teardown(() => made?.close())
     return made

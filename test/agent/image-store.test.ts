@@ -30,6 +30,7 @@ import { silentLogger } from '../../src/base/log.ts'
 import { VirtualClock } from '../../src/sim/virtual-clock.ts'
 import { until } from './containers.ts'
 import { directory, layoutImage, saveImage, sha256, tarOf } from './image-files.ts'
+import { spawned } from './local-runtime.ts'
 import { IMAGE_STORE_HOST, openStore } from './image-store-host.ts'
 
 /** tar(1) is told to keep owners. */
@@ -358,7 +359,7 @@ t.test(
       const programs = { cp: 'cp', rm: 'rm' }
       const directory = `${top}/provisioner`
       const options = { directory, backend: 'overlay' as const, store, programs, log: silentLogger }
-      return { store, provisioner: new ImageProvisioner(options) }
+      return { store, provisioner: spawned(new ImageProvisioner(options)) }
     }
     const image = (name: string) => ({ type: 'DOCKER' as const, docker: { name } })
     const containers = (): string[] => readdirSync(`${top}/provisioner/containers`)
@@ -400,11 +401,11 @@ t.test(
       log: silentLogger,
     }
     const store = await openStore(top)
-    const before = new ImageProvisioner({ ...options, store })
+    const before = spawned(new ImageProvisioner({ ...options, store }))
     const image = { type: 'DOCKER' as const, docker: { name: 'one:1' } }
     for (const id of ['goes-on', 'is-gone']) await before.provision(id, image)
     await before.close()
-    const next = new ImageProvisioner(options)
+    const next = spawned(new ImageProvisioner(options))
     t.strictSame([...(await next.recover(new Set(['goes-on']))).keys()], ['goes-on'])
     await t.rejects(next.provision('new', image), /this agent has no images/)
     await next.destroy('goes-on')

@@ -4,7 +4,7 @@ import { execFileSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import t, { type Test } from 'tap'
-import type { Containerizer } from '../../src/agent/containers/containerizer/containerizer.ts'
+import type { ContainerizerActor } from '../../src/agent/containers/containerizer/containerizer-actor.ts'
 import type { JoinedProcess, LaunchSpec } from '../../src/agent/containers/spec/processes.ts'
 import { describeWaitStatus } from '../../src/agent/machine/processes/wait-status.ts'
 import { nextContainerizer, place, skip, until } from './containers.ts'
@@ -18,7 +18,7 @@ const living = (mark: string): string[] =>
     .filter(line => line.startsWith(mark))
 
 interface Place {
-  readonly processes: Containerizer
+  readonly processes: ContainerizerActor
   readonly spec: (script: string, more?: Partial<LaunchSpec>) => LaunchSpec
   readonly text: (name: string) => string
   readonly groups: () => string[]

@@ -20,6 +20,7 @@ import { isolationOf } from '../../src/agent/options.ts'
 import { collectingLogger } from '../../src/base/log.ts'
 import { VirtualClock } from '../../src/sim/virtual-clock.ts'
 import { flagsOf } from './flags.ts'
+import { localRuntime, resume } from './local-runtime.ts'
 import { replace } from './pretended-machine.ts'
 
 const SPEC = { containerId: 'c', cwd: '/box', resources: { cpus: 2, memMb: 1 } } as LaunchSpec
@@ -60,7 +61,17 @@ function scene(t: Test) {
     const machine = { runtimeDir: '/proc/none', machineBytes: 2 ** 33, ports: [] }
     const clock = new VirtualClock()
     const launcher = flags.launcher ?? 'posix'
-    return startContainerizer({ flags, launcher, isolation, ...machine, clock, log, ...more })
+    return startContainerizer({
+      flags,
+      launcher,
+      isolation,
+      ...machine,
+      runtime: localRuntime(),
+      resume,
+      clock,
+      log,
+      ...more,
+    })
   }
   return { start, log, guarded, measured, tree }
 }

@@ -3,7 +3,7 @@
 
 import { readFileSync } from 'node:fs'
 import t from 'tap'
-import type { Containerizer } from '../../src/agent/containers/containerizer/containerizer.ts'
+import type { ContainerizerActor } from '../../src/agent/containers/containerizer/containerizer-actor.ts'
 import { containerizer, isUnified, place, scriptSpec, skip, until, V2 } from './containers.ts'
 
 const MB = 2 ** 20
@@ -14,7 +14,7 @@ const skipV1 = isUnified
       skip: 'the controllers are not in control groups of v2 here: npm run machine -- agent/unified',
     }
 
-function cpuSeconds(processes: Containerizer, id: string): number {
+function cpuSeconds(processes: ContainerizerActor, id: string): number {
   const { cpus_user_time_secs: user, cpus_system_time_secs: system } = processes.usage(id)!
   return user! + system!
 }

@@ -20,6 +20,7 @@ import type { ContainerLogger } from '../logger/container-logger.ts'
 import type { Amounts, ContainerConfig } from '../spec/container.ts'
 import { commandEnvironment } from '../spec/environment.ts'
 import { emptyPlan, type LaunchPlan } from '../spec/launch-plan.ts'
+import type { Resume } from '../spec/local-actor.ts'
 import type { PersistentVolume } from '../spec/persistent-volumes.ts'
 import type {
   ExecSpec,
@@ -76,6 +77,8 @@ export interface ContainerizerOptions {
   /** Fills sandboxes; absent: nothing is fetched. */
   readonly fetch?: SandboxFetch
   readonly destroyErrors?: { increment(): void }
+  /** Everything is awaited through this, so that state changes only in turns of the actor. */
+  readonly resume: Resume
   readonly clock: Clock
   readonly log: Logger
 }
@@ -91,22 +94,25 @@ export class Containerizer implements Processes {
 
   constructor(options: ContainerizerOptions) {
     this.#o = options
-    const { launcher, isolators, run, activity, clock, log } = options
+    const { launcher, isolators, run, activity, resume, clock, log } = options
     const containers = this.#containers
-    this.#entering = new Entering({ launcher, clock, run, containers })
+    this.#entering = new Entering({ launcher, clock, resume, run, containers })
     this.#limits = new LimitWatch({ isolators, containers, launcher, clock, log })
     this.#lastUsage = new LastUsage(clock, id => attempt(() => activity?.(id)))
   }
 
   async launch(spec: LaunchSpec): Promise<LaunchedProcess> {
-    const { accounts, launcher } = this.#o
+    const { accounts, launcher, resume } = this.#o
     // Made before anything is awaited, so that `abandon` finds it.
     const stop = new AbortController()
     this.#launching.set(spec.containerId, stop)
     try {
-      const account = spec.user === undefined ? undefined : await accounts.find(spec.user)
+      const account =
+        spec.user === undefined
+          ? undefined
+          : await this.#step(spec, 'looking up the user', accounts.find(spec.user))
       this.#o.volumes.begin(spec, account, this.#o.sight)
-      if (account) await accounts.give(account, spec)
+      if (account) await resume(accounts.give(account, spec))
       const host = spec.inside === undefined ? undefined : this.#containers.get(spec.inside)
       const config = configOf(spec, account, host)
       const plan = emptyPlan()
@@ -123,6 +129,11 @@ export class Containerizer implements Processes {
     }
   }
 
+  /** Awaits a step that may hang. `mesos actors` shows it meanwhile. */
+  #step<T>({ containerId }: { containerId: string }, step: string, work: Promise<T>): Promise<T> {
+    return this.#o.resume(work, `container ${containerId}: ${step}`)
+  }
+
   /** Has the isolators complete the plan, and the launcher carry it out. */
   async #start(
     spec: LaunchSpec,
@@ -130,9 +141,9 @@ export class Containerizer implements Processes {
     plan: LaunchPlan,
     stop: AbortSignal,
   ): Promise<LaunchedProcess> {
-    const { launcher, isolators } = this.#o
+    const { launcher, isolators, fetch, resume } = this.#o
     try {
-      await this.#o.fetch?.(spec, stop)
+      if (fetch) await resume(fetch(spec, stop))
       // `abandon` stops the provisioner only if provisioning has already begun.
       if (stop.aborted) throw notWanted()
       const image = spec.container?.mesos?.image
@@ -142,11 +153,12 @@ export class Containerizer implements Processes {
       this.#addVolumes(provisioned, plan)
       for (const isolator of isolators) {
         if (isLeftToHost(isolator, spec)) continue
-        await isolator.prepare(provisioned, plan, stop)
+        const preparing = isolator.prepare(provisioned, plan, stop)
+        if (preparing) await this.#step(spec, `preparing ${isolator.name}`, preparing)
         if (stop.aborted) throw notWanted()
       }
       if (config.account) runAs(plan, this.#setpriv(), config.account)
-      return await launcher.launch(planned(spec, plan), plan)
+      return await this.#step(spec, 'starting', launcher.launch(planned(spec, plan), plan))
     } catch (error) {
       await this.#clear(spec.containerId)
       throw error
@@ -159,7 +171,7 @@ export class Containerizer implements Processes {
       rootfs === undefined
         ? undefined
         : (path, target) => copyDirectory({ rootfs, overlay }, path, target)
-    await this.#o.volumes.seed(spec, account, copy)
+    await this.#step(spec, 'seeding volumes', this.#o.volumes.seed(spec, account, copy))
     if (stop.aborted) throw notWanted()
   }
 
@@ -170,9 +182,9 @@ export class Containerizer implements Processes {
   }
 
   async #provisioned(config: ContainerConfig, image: Image): Promise<ContainerConfig> {
-    const { provisioner } = this.#o
+    const { provisioner, resume } = this.#o
     if (!provisioner) throw new UserError('not_implemented', 'this agent provides no images')
-    return { ...config, ...(await provisioner.provision(config.containerId, image)) }
+    return { ...config, ...(await resume(provisioner.provision(config.containerId, image))) }
   }
 
   #setpriv(): string {
@@ -191,10 +203,10 @@ export class Containerizer implements Processes {
 
   async recover(known: readonly KnownContainer[]): Promise<ReadonlyMap<string, LaunchedProcess>> {
     const byId = new Map(known.map(one => [one.containerId, one]))
-    const { launcher, provisioner } = this.#o
+    const { launcher, provisioner, resume } = this.#o
     const found = new Map<string, LaunchedProcess>()
-    const left = await launcher.recover(new Set(byId.keys()))
-    const roots = await provisioner?.recover(new Set(left.keys()))
+    const left = await resume(launcher.recover(new Set(byId.keys())))
+    const roots = provisioner && (await resume(provisioner.recover(new Set(left.keys()))))
     for (const [id, process] of left) {
       const { cwd, resources, limits, container: info, user, command, volumes } = byId.get(id)!
       this.#o.volumes.goOn(id, volumes)
@@ -210,22 +222,22 @@ export class Containerizer implements Processes {
       }
       found.set(id, this.#watched(config, process, await this.#planBefore(config, user)))
     }
-    for (const isolator of this.#o.isolators) await isolator.recovered?.()
+    for (const isolator of this.#o.isolators) await this.#after(isolator.recovered?.())
     return found
   }
 
   /** Rebuilds the plan of a container that an earlier agent started, as far as programs that enter the container later need the plan. */
   async #planBefore(config: ContainerConfig, user: string | undefined): Promise<LaunchPlan> {
-    const { accounts, isolators, log } = this.#o
+    const { accounts, isolators, resume, log } = this.#o
     const plan = emptyPlan()
     try {
       this.#addVolumes(config, plan)
       // Isolators with controllers are skipped: the container's limits are already set. The other isolators only add to the plan.
       for (const isolator of isolators) {
         if (isolator.replan) isolator.replan(config, plan)
-        else if (!isolator.controllers) await isolator.prepare(config, plan)
+        else if (!isolator.controllers) await this.#after(isolator.prepare(config, plan))
       }
-      if (user !== undefined) runAs(plan, this.#setpriv(), await accounts.find(user))
+      if (user !== undefined) runAs(plan, this.#setpriv(), await resume(accounts.find(user)))
       return plan
     } catch (error) {
       const fields = { container_id: config.containerId, error: messageOf(error) }
@@ -253,7 +265,7 @@ export class Containerizer implements Processes {
 
   /** Watches a running container, and cleans up after it has ended. */
   #watched(config: ContainerConfig, process: LaunchedProcess, plan: LaunchPlan): LaunchedProcess {
-    const { launcher, logger } = this.#o
+    const { launcher, logger, resume } = this.#o
     const { containerId: id, resources, limits, sandbox: cwd, command } = config
     const { pid } = process
     const entered = { id, pid, plan, cwd, command, joined: new Set<number>() }
@@ -262,14 +274,14 @@ export class Containerizer implements Processes {
     this.#containers.set(id, container)
     this.#limits.begin()
     const ended = async (): Promise<number> => {
-      const waitStatus = await process.exited
+      const waitStatus = await resume(process.exited)
       this.#containers.delete(id)
       this.#lastUsage.drop(id)
       for (const other of container.joined) launcher.killTree(other, 'SIGKILL')
       // The kernel may have killed a process since the last check of the limits.
       container.limitation ??= this.#limits.limitationOf(id)
       await this.#clear(id)
-      await logger.ended?.(id)
+      await this.#after(logger.ended?.(id))
       return waitStatus
     }
     return {
@@ -334,20 +346,25 @@ export class Containerizer implements Processes {
     // Clearing the containers stops the watch of their limits.
     this.#containers.clear()
     for (const stop of this.#launching.values()) stop.abort()
-    await this.#o.launcher.close()
-    for (const isolator of this.#o.isolators) await isolator.close?.()
-    await this.#o.logger.close?.()
-    await this.#o.provisioner?.close()
+    await this.#after(this.#o.launcher.close())
+    for (const isolator of this.#o.isolators) await this.#after(isolator.close?.())
+    await this.#after(this.#o.logger.close?.())
+    await this.#after(this.#o.provisioner?.close())
+  }
+
+  /** As `resume`, for the result of a method that is optional or may be synchronous. */
+  #after(work: void | Promise<void>): void | Promise<void> {
+    if (work) return this.#o.resume(work)
   }
 
   /** Removes all that is left of a container. */
   async #clear(id: string): Promise<void> {
     const { launcher, isolators, volumes, provisioner, destroyErrors, log } = this.#o
-    await launcher.release?.(id)
+    if (launcher.release) await this.#step({ containerId: id }, 'destroying', launcher.release(id))
     volumes.end(id)
-    const tidy = async (clean: () => unknown, failure: string): Promise<void> => {
+    const tidy = async (clean: () => void | Promise<void>, failure: string): Promise<void> => {
       try {
-        await clean()
+        await this.#after(clean())
       } catch (error) {
         destroyErrors?.increment()
         log.warn({ container_id: id, error: messageOf(error) }, failure)

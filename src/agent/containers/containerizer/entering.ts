@@ -14,6 +14,7 @@ import type { Entrance, Launcher, StartedProcess } from '../launchers/launcher.t
 import { inFront } from '../launchers/linux/init-script.ts'
 import { commandEnvironment } from '../spec/environment.ts'
 import type { LaunchPlan } from '../spec/launch-plan.ts'
+import type { Resume } from '../spec/local-actor.ts'
 import type { Mount } from '../spec/mount.ts'
 import { type ExecSpec, JOINED, type JoinedProcess, type JoinSpec } from '../spec/processes.ts'
 
@@ -39,6 +40,7 @@ export interface Enterable {
 export interface EnteringOptions {
   readonly launcher: Launcher
   readonly clock: Clock
+  readonly resume: Resume
   readonly run: typeof runProgram
   /** The containers that run, by their ids. */
   readonly containers: ReadonlyMap<string, Enterable>
@@ -62,7 +64,7 @@ export class Entering {
 
   /** As `Processes.join`. */
   async join(spec: JoinSpec): Promise<JoinedProcess> {
-    const { launcher, containers } = this.#o
+    const { launcher, containers, resume } = this.#o
     const { cwd, plan: host, pid, env } = await this.#entered(spec)
     const containerId = `${spec.containerId}${JOINED}${spec.name}`
     const plan: LaunchPlan = {
@@ -81,7 +83,7 @@ export class Entering {
     let process: StartedProcess
     try {
       launcher.prepare?.(launched)
-      process = await launcher.launch(launched, plan)
+      process = await resume(launcher.launch(launched, plan))
     } catch (error) {
       await launcher.release?.(containerId)
       throw error
@@ -91,7 +93,7 @@ export class Entering {
     if (!joined) launcher.killTree(process.pid, 'SIGKILL')
     joined?.add(process.pid)
     const ended = async (): Promise<number> => {
-      const waitStatus = await process.exited
+      const waitStatus = await resume(process.exited)
       joined?.delete(process.pid)
       await launcher.release?.(containerId)
       return process.whyNeverRan?.() === undefined ? waitStatus : exitedWith(NEVER_RAN)
@@ -103,7 +105,7 @@ export class Entering {
    * Adds mounts to a running container that has the machine's root file system. Existing mounts stay. Rejects with a `UserError` if a mount fails.
    */
   async mount(containerId: string, mounts: readonly Mount[]): Promise<void> {
-    const { containers, launcher, run } = this.#o
+    const { containers, launcher, run, resume } = this.#o
     const container = containers.get(containerId)
     const entrance = container && (await this.#entrance(container))
     for (const mount of mounts) {
@@ -113,7 +115,9 @@ export class Entering {
       const status =
         first === undefined
           ? NEVER_RAN
-          : await run({ argv: [first, ...rest], env: {}, cwd: '/' }, new AbortController().signal)
+          : await resume(
+              run({ argv: [first, ...rest], env: {}, cwd: '/' }, new AbortController().signal),
+            )
       if (status === 0) continue
       throw new UserError(
         'not_permitted',

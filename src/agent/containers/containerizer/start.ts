@@ -1,7 +1,7 @@
 // Puts together the containerizer that the flags ask for, and makes sure that the machine has what it needs.
 
-import type { Clock } from '../../../actors/clock.ts'
 import type { MetricsScope } from '../../../actors/metrics.ts'
+import type { Runtime } from '../../../actors/runtime/runtime.ts'
 import type { Logger } from '../../../base/log.ts'
 import type { Ranges } from '../../../resources/ranges.ts'
 import { SystemAccounts } from '../../machine/accounts.ts'
@@ -30,9 +30,12 @@ import type { SandboxFetch } from '../spec/processes.ts'
 import { VolumeUse } from '../spec/volume-use.ts'
 import { WebClient } from '../transfer/client.ts'
 import { Containerizer } from './containerizer.ts'
+import type { ActorServices } from './containerizer-actor.ts'
 import { startIsolators } from './start-isolators.ts'
 
-export interface ContainerizerStart {
+export interface ContainerizerStart extends ActorServices {
+  /** Spawns the image provisioner. */
+  readonly runtime: Pick<Runtime, 'spawn' | 'clock'>
   readonly flags: IsolationFlags &
     ImageFlags &
     Credentials &
@@ -62,14 +65,13 @@ export interface ContainerizerStart {
   /** HTTP client for image registries; absent: a client without proxies is used. */
   readonly web?: WebClient
   readonly metrics?: Pick<MetricsScope, 'counter' | 'timing'>
-  readonly clock: Clock
   readonly log: Logger
 }
 
 /** Rejects with a `UserError` if the machine lacks something that the flags ask for. Nothing runs then. */
 export async function startContainerizer(start: ContainerizerStart): Promise<Containerizer> {
   const { flags, runtimeDir, workDir, token = newToken(), recoveryTimeoutMs, clock, log } = start
-  const { web = new WebClient({}), metrics } = start
+  const { web = new WebClient({}), metrics, runtime, resume } = start
   const { cgroups_hierarchy: hierarchy, cgroups_root: root } = flags
   const linux =
     start.launcher === 'linux'
@@ -79,7 +81,7 @@ export async function startContainerizer(start: ContainerizerStart): Promise<Con
   const provisioner =
     workDir === undefined
       ? undefined
-      : await startProvisioner({ flags, workDir, web, clock, log, ...(metrics && { metrics }) })
+      : await startProvisioner({ flags, workDir, web, runtime, log, ...(metrics && { metrics }) })
   const doors = wayOut({ isWanted: flags.systemd_enable_support, root, log })
   const logger = await startLogger({ flags, runtimeDir, token, doors, log })
   const setpriv = programAt('setpriv')
@@ -110,6 +112,7 @@ export async function startContainerizer(start: ContainerizerStart): Promise<Con
       ),
     }),
     ...(start.fetch && { fetch: start.fetch }),
+    resume,
     clock,
     log,
   }

@@ -1,4 +1,4 @@
-// Fetches the URIs of a command into its sandbox before the command runs. A URI with `cache` is fetched once, however many tasks
+// The actor `fetcher`: fetches the URIs of a command into its sandbox before the command runs. A URI with `cache` is fetched once, however many tasks
 // want it at a time, and stays in the cache while there is room.
 //
 //   <fetcher_cache_dir>/<token of the agents of this work directory>/
@@ -14,10 +14,11 @@ import type { Logger } from '../../../base/log.ts'
 import type { CommandURI } from '../../../messages/command.ts'
 import type { Account } from '../../machine/accounts.ts'
 import { makeDirectories } from '../../machine/disk/make-directories.ts'
+import { LocalActor } from '../spec/local-actor.ts'
 import type { WebClient } from '../transfer/client.ts'
 import { CacheSpace } from './cache-space.ts'
 import { download } from './download.ts'
-import { place } from './placing.ts'
+import { type Place, place } from './placing.ts'
 import { SandboxEntries } from './sandbox-entries.ts'
 import { type Wanted, wantedOf } from './uri.ts'
 
@@ -53,7 +54,7 @@ interface Cached {
   state: 'coming' | 'kept' | 'too large'
 }
 
-export class Fetcher {
+export class Fetcher extends LocalActor {
   readonly #o: FetcherOptions
   readonly #space: CacheSpace
   /** Files that are being downloaded, and files in the cache. */
@@ -63,6 +64,7 @@ export class Fetcher {
   failed = 0
 
   constructor(options: FetcherOptions) {
+    super()
     this.#o = options
     this.#space = new CacheSpace(options.cacheBytes)
     const { directory } = options
@@ -76,17 +78,21 @@ export class Fetcher {
   }
 
   /** Rejects with a `UserError` that names the URI that could not be fetched. */
-  async fetch({ containerId, uris, sandbox, account }: Fetch, stop: AbortSignal): Promise<void> {
+  fetch(fetch: Fetch, stop: AbortSignal): Promise<void> {
+    return this.request('fetch', () => this.#fetch(fetch, stop))
+  }
+
+  async #fetch({ containerId, uris, sandbox, account }: Fetch, stop: AbortSignal): Promise<void> {
     const { home, limitBytes, log } = this.#o
     const own = `${this.#o.directory}/f${this.#count++}`
     const limits = { entries: MAX_ENTRIES, bytes: limitBytes }
     try {
       const all = uris.map(uri => wantedOf(uri, { home }))
-      await mkdir(own, { mode: PASSAGE_MODE })
+      await this.resume(mkdir(own, { mode: PASSAGE_MODE }))
       const entries = new SandboxEntries(limits)
       for (const wanted of all) {
         const where = { sandbox, account, entries, limits, stop }
-        await this.#with(wanted, own, account, stop, file => place(wanted, file, where))
+        await this.#fetchOne(containerId, wanted, `${own}/file`, where)
       }
       this.succeeded++
     } catch (error) {
@@ -97,25 +103,23 @@ export class Fetcher {
         { cause: error },
       )
     } finally {
-      await rm(own, { recursive: true, force: true }).catch((error: unknown) => {
+      await this.resume(rm(own, { recursive: true, force: true })).catch((error: unknown) => {
         log.warn({ path: own, error: messageOf(error) }, 'fetched files could not be removed')
       })
     }
   }
 
-  /** Calls `use` with the downloaded file. The file exists until `use` has ended. */
-  async #with(
-    wanted: Wanted,
-    own: string,
-    account: Account | undefined,
-    stop: AbortSignal,
-    use: (file: string) => Promise<void>,
-  ): Promise<void> {
+  /** Downloads one URI, to the cache or else to `scratch`, and puts it into the sandbox. */
+  async #fetchOne(containerId: string, wanted: Wanted, scratch: string, where: Place) {
+    const { account, stop } = where
+    const step = <T>(verb: string, work: Promise<T>): Promise<T> =>
+      this.resume(work, `container ${containerId}: ${verb} ${wanted.uri}`)
+    const use = (file: string): Promise<void> =>
+      step(wanted.packing ? 'extracting' : 'copying', place(wanted, file, where))
     if (!wanted.cached) {
-      const file = `${own}/file`
-      await this.#download(wanted, file, account, stop)
-      await use(file)
-      return rm(file, { force: true })
+      await step('fetching', this.#download(wanted, scratch, account, stop))
+      await use(scratch)
+      return this.resume(rm(scratch, { force: true }))
     }
     const key = JSON.stringify([account?.uid, wanted.source, wanted.checksum])
     const cached = this.#cached.get(key) ?? this.#begin(key, wanted, account)
@@ -129,7 +133,7 @@ export class Fetcher {
     // `givenUp` may reject after the race is over. Nobody awaits it then.
     givenUp.catch(() => {})
     try {
-      await use(await Promise.race([cached.path, givenUp]))
+      await use(await step('fetching', Promise.race([cached.path, givenUp])))
     } finally {
       if (--cached.users === 0) this.#unused(key, cached)
     }
@@ -174,9 +178,9 @@ export class Fetcher {
     const path = `${directory}/c${this.#count++}`
     let bytes: number
     try {
-      bytes = await this.#download(wanted, path, account, cached.stop.signal)
+      bytes = await this.resume(this.#download(wanted, path, account, cached.stop.signal))
     } catch (error) {
-      await rm(path, { force: true })
+      await this.resume(rm(path, { force: true }))
       throw error
     }
     const isInUse = (other: string): boolean => (this.#cached.get(other)?.users ?? 0) > 0

@@ -1,8 +1,8 @@
 // Assembles the fetcher, which containerizers call at each launch.
 
 import { resolve } from 'node:path'
-import type { Clock } from '../../../actors/clock.ts'
 import type { Metrics } from '../../../actors/metrics.ts'
+import type { Runtime } from '../../../actors/runtime/runtime.ts'
 import type { Logger } from '../../../base/log.ts'
 import { SystemAccounts } from '../../machine/accounts.ts'
 import type { WebClient } from '../transfer/client.ts'
@@ -17,7 +17,7 @@ export interface FetcherStart {
   /** Identifies this work directory's agents, since agents of other work directories may share the cache directory. */
   readonly token: string
   readonly web: WebClient
-  readonly clock: Pick<Clock, 'now'>
+  readonly runtime: Pick<Runtime, 'spawn' | 'clock'>
   readonly log: Logger
 }
 
@@ -27,7 +27,7 @@ export interface StartedFetcher {
 }
 
 export function startFetcher(start: FetcherStart): StartedFetcher {
-  const { flags, workDir, token, web, clock, log } = start
+  const { flags, workDir, token, web, runtime, log } = start
   const fetcher = new Fetcher({
     directory: `${resolve(flags.fetcher_cache_dir ?? `${workDir}/fetch`)}/${token}`,
     cacheBytes: flags.fetcher_cache_size,
@@ -37,7 +37,8 @@ export function startFetcher(start: FetcherStart): StartedFetcher {
     web,
     log,
   })
-  const accounts = new SystemAccounts(() => clock.now())
+  runtime.spawn(fetcher, 'fetcher')
+  const accounts = new SystemAccounts(() => runtime.clock.now())
   return {
     fetch: sandboxFetch(fetcher, accounts),
     measure: metrics => {

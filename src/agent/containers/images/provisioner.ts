@@ -1,4 +1,4 @@
-// Makes root file systems for containers from images, and removes them.
+// The actor `provisioner`: creates root file systems for containers from images, and removes them.
 //
 //   <work_dir>/provisioner/
 //   ├── containers/<container id>/
@@ -38,7 +38,8 @@ import { copyLayers } from './copy-layers.ts'
 import { type Backend, BACKENDS } from './flags.ts'
 import { excludedNames } from './garbage.ts'
 import { type RuntimeConfig, StoredRuntime } from '../spec/image-config.ts'
-import { parseReference } from '../spec/image-reference.ts'
+import { parseReference, referenceText } from '../spec/image-reference.ts'
+import { LocalActor } from '../spec/local-actor.ts'
 import { type Directory, makeNeeded, neededDirectories } from './image-directories.ts'
 import type { TreeLayer } from './merged-tree.ts'
 import type { ImageStore, StoredImage } from './store.ts'
@@ -74,7 +75,7 @@ const ROOT = '0'
 const OVERLAY = { lower: 'links', upper: 'upper', work: 'work' }
 const MODE = 0o755
 
-export class ImageProvisioner {
+export class ImageProvisioner extends LocalActor {
   readonly #o: ImageProvisionerOptions
   readonly #trash: Trash
   /** Containers with a directory here, and the layers that they hold. */
@@ -84,6 +85,7 @@ export class ImageProvisioner {
   readonly #waiting = new Map<string, AbortController>()
 
   constructor(options: ImageProvisionerOptions) {
+    super()
     this.#o = options
     makeDirectories(`${options.directory}/containers`)
     // Images may contain setuid programs. Accounts of the machine must not reach them.
@@ -99,27 +101,35 @@ export class ImageProvisioner {
    * Has to be called once, before the first `provision`. Keeps the files of the known containers, and removes those of all others. Resolves
    * with the root file systems of the known containers that have one.
    */
-  async recover(known: ReadonlySet<string>): Promise<ReadonlyMap<string, Provisioned>> {
+  recover(known: ReadonlySet<string>): Promise<ReadonlyMap<string, Provisioned>> {
+    return this.request('recover', () => this.#recover(known))
+  }
+
+  async #recover(known: ReadonlySet<string>): Promise<ReadonlyMap<string, Provisioned>> {
     const { directory, store, log } = this.#o
     const roots = new Map<string, Provisioned>()
-    for (const id of await readdir(`${directory}/containers`)) {
-      const layers = await this.#layersOf(id)
+    for (const id of await this.resume(readdir(`${directory}/containers`))) {
+      const layers = await this.resume(this.#layersOf(id))
       store?.hold(layers)
       this.#containers.set(id, layers)
       if (known.has(id)) {
-        const root = await this.#provisioned(id)
+        const root = await this.resume(this.#provisioned(id))
         if (root) roots.set(id, root)
         continue
       }
       log.info({ container_id: id }, 'removing the root file system of a container that is gone')
-      await this.destroy(id)
+      await this.#destroy(id)
     }
     return roots
   }
 
   /** Rejects with a `UserError` if the image cannot be fetched or used. `destroy` has to be called after success or failure. */
-  async provision(containerId: string, image: Image): Promise<Provisioned> {
-    const { store, backend, log } = this.#o
+  provision(containerId: string, image: Image): Promise<Provisioned> {
+    return this.request('provision', () => this.#provision(containerId, image))
+  }
+
+  async #provision(containerId: string, image: Image): Promise<Provisioned> {
+    const { store, log } = this.#o
     assert(whyNoPathSegment(containerId) === undefined, 'ids are checked before')
     if (!store || image.type !== 'DOCKER' || !image.docker) {
       throw new UserError('not_implemented', `this agent has no images of type ${image.type}`)
@@ -128,11 +138,6 @@ export class ImageProvisioner {
     const stored = await this.#fetched(store, containerId, image)
     const { config } = stored
     this.#containers.set(containerId, stored.layers)
-    const top = `${this.#directory(containerId)}/backends/${backend}`
-    const rootfs = this.#rootfs(containerId, backend)
-    await mkdir(rootfs, { recursive: true })
-    await chmod(rootfs, MODE)
-    await writeFile(this.#imagePath(containerId), JSON.stringify(config))
     if (config.user !== '') {
       const fields = { container_id: containerId, image: name, user: config.user }
       log.warn(
@@ -140,7 +145,23 @@ export class ImageProvisioner {
         "the image's user is ignored: the framework decides under which user a task runs",
       )
     }
-    const { layers, directories } = await this.#insides(store, stored)
+    const creating = this.#createRootfs(containerId, config, this.#insides(store, stored))
+    return this.resume(creating, `container ${containerId}: creating the root file system`)
+  }
+
+  /** Only writes files, so it runs outside of the actor's turns. */
+  async #createRootfs(
+    containerId: string,
+    config: RuntimeConfig,
+    contents: Promise<Insides>,
+  ): Promise<Provisioned> {
+    const { backend } = this.#o
+    const top = `${this.#directory(containerId)}/backends/${backend}`
+    const rootfs = this.#rootfs(containerId, backend)
+    await mkdir(rootfs, { recursive: true })
+    await chmod(rootfs, MODE)
+    await writeFile(this.#imagePath(containerId), JSON.stringify(config))
+    const { layers, directories } = await contents
     if (backend === 'overlay') {
       const scratch = `${top}/scratch/${ROOT}`
       const overlay = await this.#overlay(scratch, layers)
@@ -169,13 +190,13 @@ export class ImageProvisioner {
     }
     const found = look()
     this.#known.set(image, found)
-    found.catch(() => this.#known.delete(image))
+    found.catch(this.defer(() => this.#known.delete(image)))
     return found
   }
 
   /** Gives up the launch of a container that still waits for its image. */
   abandon(containerId: string): void {
-    this.#waiting.get(containerId)?.abort()
+    this.dispatch(() => this.#waiting.get(containerId)?.abort(), 'abandon')
   }
 
   async #fetched(store: ImageStore, containerId: string, image: Image): Promise<StoredImage> {
@@ -192,32 +213,47 @@ export class ImageProvisioner {
     try {
       const { signal } = abandoned
       const mayBeKnown = image.cached ?? true
-      return await store.get(parseReference(name), { mayBeKnown, signal, config })
+      const reference = parseReference(name)
+      return await this.resume(
+        store.get(reference, { mayBeKnown, signal, config }),
+        `container ${containerId}: pulling image ${referenceText(reference)}`,
+      )
     } finally {
       this.#waiting.delete(containerId)
     }
   }
 
   /** Removes the root file system of an ended container. Resolves when it has been moved to the trash. */
-  async destroy(containerId: string): Promise<void> {
+  destroy(containerId: string): Promise<void> {
+    return this.request('destroy', () => this.#destroy(containerId))
+  }
+
+  async #destroy(containerId: string): Promise<void> {
     const layers = this.#containers.get(containerId)
     if (!layers) return
-    await this.#trash.take(this.#directory(containerId))
+    await this.resume(this.#trash.take(this.#directory(containerId)))
     this.#containers.delete(containerId)
     this.#o.store?.release(layers)
   }
 
   /** Removes unused images, except `excluded`. Rejects with a `UserError` if an entry of `excluded` is not a valid image name. */
   async prune(excluded: readonly Image[]): Promise<void> {
-    const { store, excluded: always = [], log } = this.#o
-    const removed = await store?.prune(new Set([...always, ...excludedNames(excluded)]))
-    log.info({ layers: removed ?? 0 }, 'asked to remove unused images')
+    const { excluded: always = [], log } = this.#o
+    const layers = await this.pruneExcept(new Set([...always, ...excludedNames(excluded)]))
+    log.info({ layers }, 'asked to remove unused images')
   }
 
-  async close(): Promise<void> {
-    this.#o.stopWatch?.()
-    await this.#trash.emptied()
-    await this.#o.store?.close()
+  /** Removes the unused images that are not named. Resolves with the number of removed layers. */
+  pruneExcept(names: ReadonlySet<string>): Promise<number> {
+    return this.request('prune', () => this.#o.store?.prune(names) ?? 0)
+  }
+
+  close(): Promise<void> {
+    return this.request('close', async () => {
+      this.#o.stopWatch?.()
+      await this.resume(this.#trash.emptied())
+      await this.#o.store?.close()
+    })
   }
 
   #directory(containerId: string): string {

@@ -3,8 +3,8 @@
 import { existsSync } from 'node:fs'
 import { mkdir, statfs, writeFile } from 'node:fs/promises'
 import { resolve } from 'node:path'
-import type { Clock } from '../../../actors/clock.ts'
 import { type MetricsScope, timedBy } from '../../../actors/metrics.ts'
+import type { Runtime } from '../../../actors/runtime/runtime.ts'
 import { messageOf, UserError } from '../../../base/errors.ts'
 import type { Logger } from '../../../base/log.ts'
 import { kindOfPath } from '../../machine/disk/machine-paths.ts'
@@ -14,7 +14,7 @@ import { run } from '../../machine/processes/run-program.ts'
 import type { WebClient } from '../transfer/client.ts'
 import { type Backend, type Credentials, type ImageFlags, isUrl } from './flags.ts'
 import { watchImages } from './garbage.ts'
-import { ImageProvisioner } from './provisioner.ts'
+import { ImageProvisioner, type ImageProvisionerOptions } from './provisioner.ts'
 import { httpRegistry } from './registry.ts'
 import { credentialsFor } from './registry-auth.ts'
 import { DOCKER_HUB } from './registry-url.ts'
@@ -25,7 +25,7 @@ export interface ProvisionerStart {
   readonly workDir: string
   readonly web: WebClient
   readonly metrics?: Pick<MetricsScope, 'timing'>
-  readonly clock: Clock
+  readonly runtime: Pick<Runtime, 'spawn' | 'clock'>
   readonly log: Logger
 }
 
@@ -45,9 +45,15 @@ export async function startProvisioner({
   workDir,
   web,
   metrics,
-  clock,
+  runtime,
   log,
 }: ProvisionerStart): Promise<ImageProvisioner | undefined> {
+  const { clock } = runtime
+  const spawn = (options: ImageProvisionerOptions): ImageProvisioner => {
+    const actor = new ImageProvisioner(options)
+    runtime.spawn(actor, 'provisioner')
+    return actor
+  }
   // Links in other directories point here, so the path has to be absolute.
   const directory = resolve(workDir, 'provisioner')
   const place = flags.docker_registry ?? DOCKER_HUB
@@ -56,7 +62,7 @@ export async function startProvisioner({
   const find = (name: string): string => findProgram(name, '--image_providers')
   const rm = find('rm')
   const programs = { cp: find('cp'), rm }
-  if (!isAsked) return new ImageProvisioner({ directory, backend: 'copy', programs, log })
+  if (!isAsked) return spawn({ directory, backend: 'copy', programs, log })
   if (!isUrl(place) && kindOfPath(place) !== 'directory') {
     throw new UserError('not_a_directory', `Flag '--docker_registry': ${place} is not a directory.`)
   }
@@ -103,10 +109,10 @@ export async function startProvisioner({
       config,
       clock,
       usage: () => usedPart(storeDir),
-      prune: kept => store.prune(kept),
+      prune: kept => provisioner.pruneExcept(kept),
       log,
     })
-  return new ImageProvisioner({
+  const provisioner: ImageProvisioner = spawn({
     directory,
     backend,
     store,
@@ -115,6 +121,7 @@ export async function startProvisioner({
     programs,
     log,
   })
+  return provisioner
 }
 
 /** Reports wrong credentials at the start, and not with the first image. */
