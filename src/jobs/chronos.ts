@@ -1,4 +1,5 @@
-// The scheduler of jobs: runs what Chronos would run. It decides nothing itself; runs/ does. Each change is stored before it has an effect.
+// The Chronos-compatible job scheduler. This actor talks to the master and the store; the decisions
+// are in runs/. Each change is stored before it takes effect.
 
 import type { Change, Store, Tables } from '../failover/store.ts'
 import {
@@ -27,10 +28,10 @@ export { CHRONOS_PATHS } from './api/routes.ts'
 export interface ChronosOptions {
   readonly master: string
   readonly store: Store
-  /** Id of the framework. Default: the id that the store has from an earlier scheduler. */
+  /** Default: the id that an earlier scheduler has stored. */
   readonly frameworkId?: string
   readonly flags: ChronosFlags
-  /** Where notices to owners go. `webhooks` makes the senders that flags name. */
+  /** The channels for notices to job owners. */
   readonly senders?: readonly Sender[]
   /** Reads a failed task's last output from the master at `address`. Undefined: it has none yet. */
   readonly readOutput?: (
@@ -42,15 +43,15 @@ export interface ChronosOptions {
   readonly address?: string
   /** URL of this scheduler, which the master shows to users and commands. */
   readonly url?: string
-  /** The name of this scheduler's machine, as the master shows it. */
+  /** This scheduler's host name, as the master shows it. */
   readonly hostname?: string
 }
 
-/** The clock may be set, so the next due time is looked up again after this time. */
+/** The wall clock may jump, so the next due time is recomputed at least this often. */
 const LONGEST_NAP_MS = 60_000
-/** Interval of reconciliation for tasks that have had no status since the master or the scheduler changed. */
+/** How often to reconcile tasks that have had no status since a failover. */
 const QUESTION_MS = 15_000
-/** Minimum number of ended runs that are kept for each job. */
+/** Minimum number of ended runs that are retained for each job. */
 const HISTORY = 20
 /** Delays before the attempts to read a failed task's output. The master has to fetch it first. */
 const OUTPUT_DELAYS_MS = [500, 1_000, 4_000]
@@ -68,11 +69,11 @@ export class Chronos extends Scheduler {
   readonly #lastNotices = new Map<string, Promise<void>>()
   #alarmMs = Infinity
   #question: Timer | undefined
-  /** Tasks of which nothing was heard since the last subscription. */
+  /** Tasks without a status update since the last subscription. */
   readonly #unheard = new Set<string>()
-  /** Tasks that are being stored, and are not launched yet. The master does not know them yet, and would say that they are gone. */
+  /** Tasks that are being stored and are not launched yet. The master would report them as gone. */
   readonly #unsent = new Set<string>()
-  /** Runs for which the master was asked for offers. */
+  /** Runs for which offers were revived. */
   #asked = new Set<string>()
 
   constructor(options: ChronosOptions) {
@@ -100,7 +101,7 @@ export class Chronos extends Scheduler {
     if (idIn(this.#options.store.tables) !== value) {
       this.#commit([{ table: 'framework', key: 'id', value }])
     }
-    // Until the master has answered, each launched task counts as running, so none is launched again.
+    // Until the master responds, each launched task counts as running, so none is launched twice.
     for (const run of this.#running()) this.#unheard.add(taskIdOf(run))
     this.#ask(true)
     this.#asked.clear()
@@ -108,17 +109,21 @@ export class Chronos extends Scheduler {
   }
 
   protected override async error(message: string, code: SchedulerErrorCode): Promise<void> {
-    this.log.error({ reason: message }, 'the master refuses this framework')
+    this.log.error({ reason: message }, 'the master rejected this framework')
     if (code !== 'framework_removed') return
-    // A framework that was away for too long is removed, and its tasks are killed. The next process begins as a new framework.
+    // The master has removed the framework and killed its tasks. The next process registers as a
+    // new one.
     this.#commit([{ table: 'framework', key: 'id' }])
     await this.resume(this.#stored)
   }
 
-  /** Reconciles all tasks explicitly, and repeats that until each has a status. `isNew`: the master or this scheduler has just begun to lead. */
+  /**
+   * Reconciles all tasks, and repeats until each has a status. `isNew`: just after a failover of
+   * the master or the scheduler.
+   */
   #ask(isNew = false): void {
     this.#question?.cancel()
-    // Without a list, the master reports all tasks, including those whose job was deleted, and whose kill was lost with a leader.
+    // Implicit reconciliation also finds tasks of deleted jobs whose kill was lost in a failover.
     this.reconcile()
     const running = this.#running()
     const silent = running.filter(run => this.#unheard.has(taskIdOf(run)))
@@ -169,9 +174,10 @@ export class Chronos extends Scheduler {
 
   #commit(changes: readonly Change[]): void {
     const { store } = this.#options
-    // A scheduler that cannot store its state is no longer the leader. Another scheduler takes over the tasks, so this one leaves them alone.
+    // A failed commit means that leadership is lost. The next leader takes over the tasks, so they
+    // are not killed.
     const failed = this.defer((error: unknown) => {
-      this.log.error({ error }, 'the state cannot be stored: this scheduler ends')
+      this.log.error({ error }, 'failed to store state; stopping the scheduler')
       this.stop()
     })
     const stored = this.#stored.then(() => store.commit(changes))
@@ -215,7 +221,7 @@ export class Chronos extends Scheduler {
     const fields = { job: item.job.name, reason: item.message }
     for (const send of notice ? senders : []) {
       const failed = this.defer((error: unknown) =>
-        this.log.warn({ ...fields, error }, 'a notice to the owners could not be sent'),
+        this.log.warn({ ...fields, error }, "failed to send a notice to the job's owners"),
       )
       void send(notice!).catch(failed)
     }
@@ -242,7 +248,7 @@ export class Chronos extends Scheduler {
         const output = await this.resume(readOutput(master, frameworkId, id))
         if (output) return lastLines(output)
       }
-      return '(not available: the master has no output of this task)'
+      return '(not available: the master has no output for this task)'
     } catch (error) {
       return `(not available: ${messageOf(error)})`
     }
@@ -296,13 +302,16 @@ export class Chronos extends Scheduler {
     return found && this.#books.run(found.job, found.key)
   }
 
-  /** Somebody may have removed the job or ended the run while it was stored. */
+  /** The job may have been deleted, or the run killed, during the commit. */
   #isLaunched(taskId: string): boolean {
     const run = this.#runOf(taskId)
     return run?.state === 'launched' && !run.isUnwanted
   }
 
-  /** The status is acknowledged only after this has returned, so the agent keeps the status until its effect is stored. */
+  /**
+   * The status is acknowledged after this returns, so the agent resends it until its effect is
+   * stored.
+   */
   protected override async update(status: TaskStatus): Promise<void> {
     const { task_id, agent_id } = status
     this.#unheard.delete(task_id.value)

@@ -1,4 +1,5 @@
-// The flags of the scheduler of jobs, spelled as in Chronos. The flags of the process (address, log, other schedulers) are not here.
+// The job scheduler's flags, spelled as in Chronos. The flags that all schedulers share are in
+// src/cli.
 
 import { days, minutes, seconds } from '../base/duration.ts'
 import { defineFlags, type FlagValues, flag, problemWith } from '../base/flags.ts'
@@ -7,43 +8,45 @@ import { CATCH_UPS } from './definition/job.ts'
 import { mailServer } from './notices/mail.ts'
 import { parsePeriod } from './schedule/schedule.ts'
 
-/** The URL of ZooKeeper, as `--zk` has it, from Chronos' two flags. In `--zk_hosts` Chronos ignores `zk://` and a path. */
+/**
+ * Builds a `--zk` URL from Chronos' two flags. Chronos ignores `zk://` and a path in `--zk_hosts`.
+ */
 const urlOf = (hosts: string, path: string): string =>
   `zk://${hosts.replace(/^zk:\/\//, '').replace(/\/.*$/s, '')}/${path.replace(/^\//, '')}`
 
 const ZK_HOSTS = '127.0.0.1:2181'
 const ZK_PATH = '/chronos/state'
 
-/** The text as an ISO 8601 period. A plain number means seconds, as in start scripts of Chronos. */
+/** Converts to an ISO 8601 period. A plain number means seconds, as in Chronos. */
 export const periodOf = (text: string): string => (/^\d+$/.test(text) ? `PT${text}S` : text)
 
 export const chronosFlags = defineFlags({
   zk_hosts: flag.string({
     group: 'State',
-    help: 'The servers of ZooKeeper alone, as Chronos names them. The same as --zk with --zk_path.',
+    help: 'ZooKeeper servers, as in Chronos. With --zk_path, an alternative to --zk.',
     example: '10.0.0.1:2181,10.0.0.2:2181',
-    // The value of this flag is shown to everybody, passwords included.
+    // This flag's value is not secret, so it must not contain a password.
     validate: hosts =>
       hosts.includes('@')
-        ? 'user and password belong into --zk=zk://user:password@host:port/path'
+        ? 'put the user and password in --zk=zk://user:password@host:port/path'
         : problemWith(parseZooKeeperUrl)(urlOf(hosts, ZK_PATH)),
   }),
   zk_path: flag.string({
     group: 'State',
     defaultText: ZK_PATH,
-    help: 'The node for --zk_hosts.',
+    help: 'ZooKeeper path to use with --zk_hosts.',
     example: ZK_PATH,
     validate: problemWith(path => parseZooKeeperUrl(urlOf(ZK_HOSTS, path))),
   }),
   mesos_framework_name: flag.string({
     group: 'Framework',
     default: 'chronos',
-    help: 'Name of the framework, shown by the master.',
+    help: 'Framework name to register with the master.',
   }),
   mesos_role: flag.string({
     group: 'Framework',
     default: '*',
-    help: 'Role that gets the offers.',
+    help: 'Role for which the scheduler receives offers.',
   }),
   mesos_authentication_principal: flag.string({
     group: 'Framework',
@@ -51,43 +54,43 @@ export const chronosFlags = defineFlags({
   }),
   webui_url: flag.string({
     group: 'Framework',
-    help: 'Address by which the dashboard of the master links to this scheduler.',
+    help: "URL of this scheduler, to which the master's dashboard links.",
     defaultText: 'the address of this process',
     example: 'http://jobs.example.org/',
   }),
   user: flag.string({
     group: 'Framework',
     default: 'root',
-    help: 'User of tasks whose job names none.',
+    help: 'Default user of tasks, for jobs without runAsUser.',
   }),
   failover_timeout: flag.integer({
     group: 'Framework',
     default: days(7) / 1_000,
     min: 0,
-    help: 'Seconds that tasks live on without a scheduler.',
+    help: 'Seconds for which tasks keep running while no scheduler is connected.',
   }),
   decline_offer_duration: flag.integer({
     group: 'Framework',
     default: seconds(5),
     min: 0,
-    help: 'Milliseconds for which a declined offer does not come back. New work asks for offers in any case.',
+    help: 'Milliseconds until a declined offer is made again. A new run requests offers immediately.',
   }),
   reconciliation_interval: flag.integer({
     group: 'Framework',
     default: minutes(10) / 1_000,
     min: 1,
-    help: 'Seconds between questions about all running tasks.',
+    help: 'Seconds between reconciliations of all running tasks.',
   }),
   task_epsilon: flag.string({
     group: 'Jobs',
     default: 'PT60S',
-    help: 'How late a run may be before it counts as missed, for jobs without epsilon: a period, or seconds.',
+    help: 'Default epsilon: how late a run may start before it counts as missed. An ISO 8601 period, or seconds.',
     validate: problemWith(text => parsePeriod(periodOf(text))),
   }),
   catch_up: flag.choice(CATCH_UPS, {
     group: 'Jobs',
     default: 'once',
-    help: 'What becomes of missed runs, for jobs without catchUp: one run for all of them, a run for each, or none.',
+    help: 'Default catchUp policy for missed runs: one run for all of them, one run each, or none.',
   }),
   failure_retry: flag.integer({
     group: 'Jobs',
@@ -99,89 +102,90 @@ export const chronosFlags = defineFlags({
     group: 'Jobs',
     default: 0,
     min: 0,
-    help: 'A job is disabled after so many final failures in a row. 0: never.',
+    help: 'Disable a job after this many consecutive failed runs (not counting retries). 0 means never.',
   }),
   job_history_limit: flag.integer({
     group: 'Jobs',
     default: 5,
     min: 0,
-    help: 'How many runs /job/stat shows.',
+    help: 'Number of runs that /job/stat shows.',
   }),
   mesos_task_cpu: flag.number({
     group: 'Jobs',
     default: 0.1,
     min: 0,
-    help: 'Processors of tasks whose job says nothing of it.',
+    help: 'Default CPUs of a job.',
   }),
   mesos_task_mem: flag.number({
     group: 'Jobs',
     default: 128,
     min: 0,
-    help: 'Memory of such tasks, in MiB.',
+    help: 'Default memory of a job, in MiB.',
   }),
   mesos_task_disk: flag.number({
     group: 'Jobs',
     default: 256,
     min: 0,
-    help: 'Disk space of such tasks, in MiB.',
+    help: 'Default disk space of a job, in MiB.',
   }),
   cluster_name: flag.string({
     group: 'Notices',
-    help: 'Name that the subjects of notices begin with, for owners with jobs in several clusters.',
+    help: "Cluster name to put at the start of each notice's subject.",
     example: 'berlin',
   }),
   mail_server: flag.string({
     group: 'Notices',
-    help: 'Mail server, host:port, by which owners get the notices.',
+    help: 'SMTP server (host:port) for mail notices to job owners.',
     example: 'mail.example.org:25',
-    validate: text => (mailServer(text, false) ? undefined : `'${text}' is no host:port`),
+    validate: text => (mailServer(text, false) ? undefined : `'${text}' is not a valid host:port`),
   }),
   mail_from: flag.string({
     group: 'Notices',
-    help: 'Sender of these mails.',
-    defaultText: 'chronos@ and the name of this machine',
-    validate: text => (/^[^\s<>]+@[^\s<>]+$/.test(text) ? undefined : `'${text}' is no address`),
+    help: 'Sender address of mail notices.',
+    defaultText: 'chronos@HOSTNAME',
+    validate: text =>
+      /^[^\s<>]+@[^\s<>]+$/.test(text) ? undefined : `'${text}' is not a valid mail address`,
   }),
-  mail_user: flag.string({ group: 'Notices', help: 'User at the mail server.' }),
+  mail_user: flag.string({ group: 'Notices', help: 'User name for the SMTP server.' }),
   mail_password: flag.string({
     group: 'Notices',
     secret: true,
-    help: 'Password of that user.',
+    help: 'Password for the SMTP server.',
   }),
   mail_ssl: flag.boolean({
     group: 'Notices',
     default: false,
-    help: 'Encrypt from the first byte on. Without this flag it is done if the server offers it.',
+    help: 'Connect to the SMTP server with TLS. Without this flag, STARTTLS is used if the server offers it.',
   }),
   slack_url: flag.string({
     group: 'Notices',
     secret: true,
-    help: 'Webhook of Slack, which gets the notices to owners of jobs.',
+    help: 'Slack webhook URL for notices.',
   }),
   mattermost_url: flag.string({
     group: 'Notices',
     secret: true,
-    help: 'Webhook of Mattermost.',
+    help: 'Mattermost webhook URL for notices.',
   }),
   raven_dsn: flag.string({
     group: 'Notices',
     secret: true,
-    help: 'DSN of a project in Sentry.',
+    help: 'Sentry DSN for notices.',
   }),
   http_notification_url: flag.string({
     group: 'Notices',
     secret: true,
-    help: 'Address that gets each notice as a POST with JSON.',
+    help: 'URL to which each notice is posted as JSON.',
   }),
   http_notification_credentials: flag.string({
     group: 'Notices',
     secret: true,
-    help: 'Name and password for that address: name:password.',
+    help: 'Credentials for --http_notification_url, as name:password.',
   }),
 })
 
 export type ChronosFlags = FlagValues<typeof chronosFlags>
 
-/** Chronos' names for ZooKeeper as the value of `--zk`; undefined if they are not given. */
+/** The `--zk` URL that `--zk_hosts` and `--zk_path` stand for; undefined without `--zk_hosts`. */
 export const zooKeeperOf = ({ zk_hosts, zk_path }: ChronosFlags): string | undefined =>
   zk_hosts === undefined ? undefined : urlOf(zk_hosts, zk_path ?? ZK_PATH)

@@ -34,7 +34,7 @@ export interface ListedTask {
   readonly records: readonly NameRecord[]
 }
 
-/** Names that no framework can take. */
+/** Names that frameworks cannot use. */
 const RESERVED = /^(leader|master\d*|slave|ns1)$/
 
 export class Directory {
@@ -46,7 +46,7 @@ export class Directory {
   /** Instances that the present leader has not confirmed yet. */
   readonly #held = new Set<string>()
   #tellsHealth = true
-  /** Whether the directory has taken in the whole state of a master. */
+  /** Whether a master's full state has been applied. */
   isKnown = false
 
   constructor(naming: Naming) {
@@ -54,7 +54,8 @@ export class Directory {
   }
 
   /**
-   * The web addresses of all frameworks with this name. Disconnected frameworks come last, because an abandoned framework may stay listed for days.
+   * The web UI URLs of all frameworks with this name. Disconnected ones come last, because an
+   * abandoned framework may stay listed for days.
    */
   pagesOf(name: string): readonly string[] {
     const called = [...this.#frameworks.values()].filter(each => each.framework_info.name === name)
@@ -78,7 +79,7 @@ export class Directory {
     }
   }
 
-  /** Called when another master leads, or after reconnecting to the same leader. */
+  /** Called after a master failover, or after reconnecting to the same leader. */
   led(known: MastersKnown): void {
     this.#tellsHealth = known.tellsHealth
     this.book.put('masters', masterRecords(known, this.#naming.domain))

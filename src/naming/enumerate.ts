@@ -1,4 +1,4 @@
-// The answer to `/v1/enumerate`: all records of all tasks, as Mesos-DNS lists them.
+// The response to `/v1/enumerate`: the records of all tasks, in Mesos-DNS' format.
 
 import { Pieces } from '../actors/http.ts'
 import type { Steps } from '../base/steps.ts'
@@ -8,7 +8,7 @@ import { contentOf, type NameRecord } from './records/record.ts'
 /** Longer texts take too long to be encoded in one step. */
 const PIECE_LENGTH = 64 * 1024
 
-/** Builds the answer in steps, one for each task. */
+/** Builds the response in steps, one for each task. */
 export function* enumeration(frameworks: Iterable<ListedFramework>): Steps<Pieces> {
   const encoder = new TextEncoder()
   const pieces: Uint8Array[] = []

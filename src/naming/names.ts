@@ -1,4 +1,4 @@
-// The actor that answers for the names of the cluster, by DNS and by the HTTP API of Mesos-DNS.
+// The actor that serves the cluster's names, over DNS and over the Mesos-DNS HTTP API.
 
 import { Actor } from '../actors/actor.ts'
 import type { Timer } from '../actors/clock.ts'
@@ -37,18 +37,18 @@ export interface NamesOptions {
   readonly ttl: number
   /** Addresses of this server. */
   readonly ips: readonly string[]
-  /** For names outside of the domain. Absent: they are refused. */
+  /** For names outside of the domain. Without it, such queries are refused. */
   readonly forward?: Forward
   /** For `/v1/version` and `/v1/config`. */
   readonly version: string
   readonly config: object
-  /** Called with the web addresses of all schedulers named `marathon`, whenever something has changed. */
+  /** Called after each change, with the web UI URLs of all frameworks named `marathon`. */
   readonly changed?: (marathons: readonly string[]) => void
   /** Called in the first turn with the callbacks that deliver events and DNS queries to this actor. */
   readonly open: (inlets: Inlets) => void
 }
 
-/** To be called from outside: each call becomes a turn of the actor. */
+/** Callbacks for code outside of the actor. Each call becomes a turn of the actor. */
 export interface Inlets {
   readonly led: (masters: MastersKnown) => void
   readonly heard: (event: MasterEvent) => void
@@ -68,7 +68,7 @@ export class Names extends Actor {
   /** Pending changes of the directory. They are applied one after another; queries are answered meanwhile. */
   readonly #changes = new Fifo<() => Steps<void> | void>()
   #isChanging = false
-  /** The answer to `/v1/enumerate` that is being built, shared by concurrent requests. */
+  /** The response to `/v1/enumerate` that is being built, shared by concurrent requests. */
   #enumeration: Promise<HttpResponse> | undefined
 
   constructor(options: NamesOptions) {
@@ -82,14 +82,14 @@ export class Names extends Actor {
   protected override initialize(): void {
     const { version, config, open } = this.#o
     const { book } = this.#directory
-    this.#get('version', 'The version of this server.', () => ({
+    this.#get('version', 'Show the version of this server.', () => ({
       Service: 'Mesos-DNS',
       URL: 'https://github.com/mesosphere/mesos-dns',
       Version: version,
     }))
-    this.#get('config', 'The flags of this server.', () => config)
-    this.#route('enumerate', 'All records of all tasks.', () => this.#enumerated())
-    this.#get('hosts', 'The addresses of a name: /v1/hosts/NAME.', given => {
+    this.#get('config', 'Show the flags of this server.', () => config)
+    this.#route('enumerate', 'List the records of all tasks.', () => this.#enumerated())
+    this.#get('hosts', 'List the addresses of a name: /v1/hosts/NAME.', given => {
       const [name, host] = asName(given)
       const found = [...book.find(name, 'A'), ...book.find(name, 'AAAA')]
       return orNothing(
@@ -99,7 +99,7 @@ export class Names extends Actor {
     })
     this.#get(
       'services',
-      'The places of a service: /v1/services/_NAME._tcp.FRAMEWORK.DOMAIN.',
+      'List the hosts and ports of a service: /v1/services/_NAME._tcp.FRAMEWORK.DOMAIN.',
       given => {
         const found = book
           .find(asName(given)[0], 'SRV')
@@ -204,7 +204,7 @@ export class Names extends Actor {
     const most = by === 'tcp' ? TCP_BYTES : udpBytes(query)
     const terms = { ttl, most, recurses: forward !== undefined }
     const say = (said: Reply): void => reply(writeReply(query, said, terms))
-    // No query may end the process.
+    // No query may crash the process.
     try {
       const own = answer(query, zone, this.random, most)
       if (own) return say(own)
@@ -222,6 +222,6 @@ function asName(given: string): [name: string, shown: string] {
   return [name, `${name}.`]
 }
 
-/** Mesos-DNS answers with one empty entry if nothing is found, and scripts rely on that. */
+/** Mesos-DNS returns one empty entry if nothing is found, and scripts rely on that. */
 const orNothing = <T>(found: readonly T[], nothing: T): readonly T[] =>
   found.length > 0 ? found : [nothing]

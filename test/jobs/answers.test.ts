@@ -1,4 +1,4 @@
-// The answers of the API of jobs in all their fields, and its refusals.
+// The job API's handlers: all fields of their responses, and their errors.
 
 import t from 'tap'
 import { bodyText, type HttpHandler } from '../../src/actors/http.ts'
@@ -13,25 +13,25 @@ const TASK = `ct:${START}:0:a:`
 
 const summary = async (desk: Desk) => (await desk.get<{ jobs: SummaryRow[] }>('/jobs/summary')).jobs
 
-/** Status and message of an answer that refuses. */
+/** Status and message of an error response. */
 async function refusal(desk: Desk, method: string, path: string, body?: unknown) {
   const response = await desk.ask(method, path, body)
   const { status, message } = JSON.parse(bodyText(response)) as Record<string, string>
   return `${response.status} ${status}: ${message}`
 }
 
-t.test('a route has its whole path, and only its methods', async t => {
+t.test('a route matches only its full path and its methods', async t => {
   const desk = new Desk().post()
   for (const path of [
     ...'/iso8601 /dependency /jobs /jobs/search /jobs/summary /leader /cluster'.split(' '),
     ...'/job/stat/ab /job/history/ab /job/next/ab /job/success/ab /job/ab /stats/mean'.split(' '),
     ...'/job/ab/task/id/progress /graph/dot /graph/csv'.split(' '),
   ]) {
-    const wrong = '405 Method Not Allowed: PATCH is not possible here'
+    const wrong = `405 Method Not Allowed: method PATCH is not allowed for ${path}`
     t.equal(await refusal(desk, 'PATCH', path), wrong, path)
     t.equal(await refusal(desk, 'PATCH', `${path}/`), wrong, path)
     for (const other of [`/x${path}`, `${path}/x/y`])
-      t.equal(await refusal(desk, 'PATCH', other), `404 Not Found: there is nothing at ${other}`)
+      t.equal(await refusal(desk, 'PATCH', other), `404 Not Found: unknown path ${other}`)
   }
   for (const [path, status] of [
     ['/x/task/all', 404],
@@ -42,7 +42,7 @@ t.test('a route has its whole path, and only its methods', async t => {
     t.equal((await desk.ask('DELETE', path)).status, status, path)
 })
 
-t.test('each route of one job refuses a name that does not exist', async t => {
+t.test('every job route rejects an unknown name', async t => {
   const desk = new Desk()
   for (const route of [
     ...['GET /job', 'GET /job/stat', 'GET /job/history', 'GET /job/next'],
@@ -55,30 +55,33 @@ t.test('each route of one job refuses a name that does not exist', async t => {
   t.strictSame(desk.effects, [])
 })
 
-t.test('a definition is JSON of 128 KiB at most, and is stored before the answer', async t => {
-  const desk = new Desk()
-  const padded = (size: number) => '{"name":"a"}'.padEnd(size)
-  const post = (body: unknown, path = '/iso8601') => refusal(desk, 'POST', path, body)
-  t.equal(await post(padded(128 * 1024 + 1)), '400 Bad Request: the body has more than 128 KiB')
-  t.equal(await post('{'), '400 Bad Request: the body is not JSON')
-  t.match(await post({ name: 'b' }, '/dependency'), /^400 .* has 'parents'$/)
-  t.strictSame(desk.effects, [])
-  t.strictSame(await desk.ask('POST', '/iso8601', padded(128 * 1024)), {
-    status: 204,
-    headers: ANYBODY,
-  })
-  t.match(desk.saved, [{ hasNewWork: true }])
-  t.equal((await desk.ask('PUT', '/dependency', { name: 'b', parents: ['a'] })).status, 204)
-  t.strictSame(desk.job('b').parents, ['a'])
-})
+t.test(
+  'a definition must be JSON of at most 128 KiB, and is stored before the response',
+  async t => {
+    const desk = new Desk()
+    const padded = (size: number) => '{"name":"a"}'.padEnd(size)
+    const post = (body: unknown, path = '/iso8601') => refusal(desk, 'POST', path, body)
+    t.equal(await post(padded(128 * 1024 + 1)), '400 Bad Request: the body is larger than 128 KiB')
+    t.equal(await post('{'), '400 Bad Request: the body is not valid JSON')
+    t.match(await post({ name: 'b' }, '/dependency'), /^400 .* must have 'parents'$/)
+    t.strictSame(desk.effects, [])
+    t.strictSame(await desk.ask('POST', '/iso8601', padded(128 * 1024)), {
+      status: 204,
+      headers: ANYBODY,
+    })
+    t.match(desk.saved, [{ hasNewWork: true }])
+    t.equal((await desk.ask('PUT', '/dependency', { name: 'b', parents: ['a'] })).status, 204)
+    t.strictSame(desk.job('b').parents, ['a'])
+  },
+)
 
-t.test('a store that fails is no fault of the request', async t => {
+t.test('a store failure is not reported as a bad request', async t => {
   const desk = new Desk()
   desk.save = () => Promise.reject(new Error('the disk is full'))
   await t.rejects(desk.ask('POST', '/iso8601', { name: 'a' }), /the disk is full/)
 })
 
-t.test('a search looks at names and commands in any case, ten jobs at a time', async t => {
+t.test('search matches names and commands case-insensitively, ten jobs per page', async t => {
   const desk = new Desk()
   desk.post({ name: 'Backup', command: 'TAR' }).post({ name: 'start', command: 'go' })
   for (let i = 0; i < 11; i++) desk.post({ name: `n${i}`, command: 'x' })
@@ -91,10 +94,7 @@ t.test('a search looks at names and commands in any case, ten jobs at a time', a
   t.strictSame(await names('name=back&command=go'), [])
   t.strictSame(await names('offset=10&limit=2'), ['n8', 'n9'])
   for (const text of ['-1', '1x', ''])
-    t.match(
-      await refusal(desk, 'GET', `/jobs/search?offset=${text}`),
-      "'offset' has to be a number",
-    )
+    t.match(await refusal(desk, 'GET', `/jobs/search?offset=${text}`), "'offset' must be a number")
 })
 
 t.test('the summary has the next run in the zone of its job', async t => {
@@ -109,7 +109,7 @@ t.test('the summary has the next run in the zone of its job', async t => {
   t.notOk('schedule' in (await desk.get<object>('/job/b')))
 })
 
-t.test('the status of a job is that of its last end', async t => {
+t.test("a job's status is the result of its last run", async t => {
   const [early, late] = ['2025-01-01T00:00:00Z', '2025-06-01T00:00:00Z']
   for (const [lastSuccess, lastError, status] of [
     [early, '', 'success'],
@@ -121,18 +121,18 @@ t.test('the status of a job is that of its last end', async t => {
     t.equal((await summary(new Desk().post({ lastSuccess, lastError })))[0]!.status, status)
 })
 
-t.test('the summary says why a run does not run yet', async t => {
+t.test('the summary says why a run has not started', async t => {
   const job = { schedule: LATER, scheduleTimeZone: 'Europe/Berlin' }
   const desk = new Desk().post(job).runNow()
   const said = async () => (await summary(desk)).map(it => `${it.state}: ${it.reason}`).join()
-  const needs = 'queued: No offer has 0.1 processors, 128 MiB of memory and 256 MiB of disk yet'
+  const needs = 'queued: No offer has 0.1 CPUs, 128 MiB of memory and 256 MiB of disk yet'
   t.equal(await said(), needs)
   const constraints = [
     ['rack', 'EQUALS', 'r1'],
     ['os', 'LIKE', 'l.*'],
   ]
   desk.post({ ...job, constraints })
-  t.equal(await said(), `${needs}, where rack EQUALS r1, os LIKE l.*`)
+  t.equal(await said(), `${needs}, with the constraints rack EQUALS r1, os LIKE l.*`)
   desk.isConnected = false
   desk.end('failure')
   t.equal(await said(), 'queued: The next attempt is at 2026-01-01T01:01:00+01:00')
@@ -141,10 +141,10 @@ t.test('the summary says why a run does not run yet', async t => {
   desk.launch()
   t.equal(await said(), '1 running: undefined')
   desk.runNow()
-  t.equal(await said(), '1 running: An earlier run is not over')
+  t.equal(await said(), '1 running: Waiting for an earlier run to finish')
 })
 
-t.test('the coming runs are five, or as many as asked for and left, up to 100', async t => {
+t.test('/job/next lists five runs by default, and at most 100 or those that are left', async t => {
   const desk = new Desk().post({ schedule: HOURLY }).post({ name: 'child', parents: ['a'] })
   desk.post({ name: 'off', schedule: LATER, disabled: true }).post({ name: 'over' })
   desk.post({ name: 'once', schedule: 'R1/2030-01-01T00:00:00Z/P' })
@@ -154,7 +154,7 @@ t.test('the coming runs are five, or as many as asked for and left, up to 100', 
   t.strictSame(counts, [5, 0, 100, 0, 0, 0, 1])
 })
 
-t.test('the history has all runs, the newest first, with what is known of each', async t => {
+t.test('the history lists all runs with their details, newest first', async t => {
   const desk = new Desk().post({ schedule: LATER, scheduleTimeZone: 'Europe/Berlin' })
   const startedMs = Date.parse('2026-03-04T05:06:07.890Z')
   const task = { agentId: 'S1', host: 'node-1', startedMs, endedMs: startedMs + 3_723_000 }
@@ -164,18 +164,34 @@ t.test('the history has all runs, the newest first, with what is known of each',
   const common = { jobName: 'a', due: '2026-01-01T01:00:00.000+01:00', cause: 'schedule' }
   t.strictSame(await desk.get('/job/history/a'), [
     {
-      ...{ ...common, taskId: `ct:${START}:1:a:`, attempt: 1, status: 'Idle', slaveId: '' },
-      ...{ startTime: 'N/A', endTime: 'N/A', duration: 'N/A', numElementsProcessed: 0 },
+      ...common,
+      taskId: `ct:${START}:1:a:`,
+      attempt: 1,
+      status: 'Idle',
+      slaveId: '',
+      startTime: 'N/A',
+      endTime: 'N/A',
+      duration: 'N/A',
+      numElementsProcessed: 0,
     },
     {
-      ...{ ...common, taskId: TASK, attempt: 0, status: 'Fail', slaveId: 'S1', host: 'node-1' },
-      ...{ startTime: '03/04/26 05:06:07', endTime: '03/04/26 06:08:10', duration: '1h2m3s' },
-      ...{ numElementsProcessed: 7, until: '2026-01-01T02:00:00.000+01:00', message: 'why' },
+      ...common,
+      taskId: TASK,
+      attempt: 0,
+      status: 'Fail',
+      slaveId: 'S1',
+      host: 'node-1',
+      startTime: '03/04/26 05:06:07',
+      endTime: '03/04/26 06:08:10',
+      duration: '1h2m3s',
+      numElementsProcessed: 7,
+      until: '2026-01-01T02:00:00.000+01:00',
+      message: 'why',
     },
   ])
 })
 
-t.test('a duration leaves out the large units that it does not need', async t => {
+t.test('a duration omits leading zero units', async t => {
   const desk = new Desk().post({ schedule: LATER }).post({ name: 'b', parents: ['a'] })
   const cases: [Partial<Run>, string][] = [
     [{ startedMs: 5, endedMs: 5 + 499 }, '0s'],
@@ -192,7 +208,7 @@ t.test('a duration leaves out the large units that it does not need', async t =>
   }
 })
 
-t.test('statistics count successes from their due time to their end', async t => {
+t.test('statistics measure successful runs from due time to end', async t => {
   const desk = new Desk()
   for (const name of ['idle', 'a', 'quick']) desk.post({ name, schedule: LATER })
   const ended = (dueMs: number, ms: number, more: Partial<Run> = {}) =>
@@ -215,20 +231,25 @@ t.test('statistics count successes from their due time to their end', async t =>
     { jobNameLabel: 'idle', time: 0 },
   ])
   for (const name of ['mode', 'constructor'])
-    t.match(await refusal(desk, 'GET', `/stats/${name}`), `'${name}' is not a statistic`)
+    t.match(await refusal(desk, 'GET', `/stats/${name}`), `unknown statistic '${name}'`)
 })
 
 t.test('a histogram has the percentiles of Chronos, and zeros without runs', async t => {
   const of = (...values: number[]) => ({
-    ...{ '75thPercentile': values[0], '95thPercentile': values[1], '98thPercentile': values[2] },
-    ...{ '99thPercentile': values[3], median: values[4], mean: values[5], count: values[6] },
+    '75thPercentile': values[0],
+    '95thPercentile': values[1],
+    '98thPercentile': values[2],
+    '99thPercentile': values[3],
+    median: values[4],
+    mean: values[5],
+    count: values[6],
   })
   const hundred = Array.from({ length: 100 }, (_, i) => i + 1)
   t.strictSame(histogram(hundred), of(75, 95, 98, 99, 50, 50.5, 100))
   t.strictSame(histogram([]), of(0, 0, 0, 0, 0, 0, 0))
 })
 
-t.test('the graph has each job, and each of its parents', async t => {
+t.test('the graph has all jobs and their dependencies', async t => {
   const desk = new Desk().post().post({ name: 'b', parents: ['a'] })
   const text = (type: string, body: string) => ({
     status: 200,
@@ -245,7 +266,7 @@ t.test('the graph has each job, and each of its parents', async t => {
   )
 })
 
-t.test('arguments of a run lose semicolons, and blanks at their ends', async t => {
+t.test("a manual run's arguments are trimmed and lose semicolons", async t => {
   const desk = new Desk().post({ schedule: LATER })
   await desk.ask('PUT', '/job/a?arguments=+a%3Bb+c%3B+')
   await desk.ask('PUT', '/job/a')
@@ -255,7 +276,7 @@ t.test('arguments of a run lose semicolons, and blanks at their ends', async t =
   )
 })
 
-t.test('tasks are killed after that wish is stored, and queued runs stay', async t => {
+t.test('tasks are killed after the request is stored, and queued runs remain', async t => {
   for (const path of ['/task/kill/a', '/job/a']) {
     const desk = new Desk().post({ concurrent: true }).runNow().runNow()
     const running = desk.launch()
@@ -279,7 +300,7 @@ t.test('emptying the queue skips all runs without a task', async t => {
   t.strictSame(desk.effects, ['save'])
 })
 
-t.test('a job reports the end of a task that runs, by a whole number', async t => {
+t.test('an async job reports its result as an integer status code', async t => {
   for (const [statusCode, state] of [
     [0, 'success'],
     ['0', 'success'],
@@ -293,7 +314,7 @@ t.test('a job reports the end of a task that runs, by a whole number', async t =
     for (const wrong of [{}, { statusCode: 0.5 }, { statusCode: 'fine' }])
       t.match(await end(TASK, wrong), "'statusCode' must be a whole number")
     t.equal((await desk.ask('PUT', `/task/${TASK}`, { statusCode })).status, 204)
-    t.match(desk.books.runsOf('a')[0], { state, message: `reported the status ${statusCode}` })
+    t.match(desk.books.runsOf('a')[0], { state, message: `reported status ${statusCode}` })
   }
 })
 
@@ -305,7 +326,7 @@ t.test('the progress of a task adds up', async t => {
   t.equal(desk.books.runsOf('sort')[0]!.elements, 5)
 })
 
-t.test('who may only read reaches the routes that only show', async t => {
+t.test('read-only routes need only read access', async t => {
   const routes = new Map<string, { handler: HttpHandler; realm: string }>()
   addRoutes(new Desk(), (path, _, handler, realm) => routes.set(path, { handler, realm }))
   for (const base of ['/scheduler', '/v1/scheduler']) {
@@ -317,5 +338,5 @@ t.test('who may only read reaches the routes that only show', async t => {
   }
   t.strictSame([routes.get('/ping')?.realm, routes.get('/leader')?.realm], ['open', 'open'])
   const kept = [...routes.keys()].filter(path => !CHRONOS_PATHS.some(it => path.startsWith(it)))
-  t.strictSame(kept, [], 'a process that stands by passes all of them on')
+  t.strictSame(kept, [], 'a standby forwards all routes')
 })

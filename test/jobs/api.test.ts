@@ -1,4 +1,4 @@
-// The routes of Chronos, under both bases.
+// Chronos' routes under both base paths, against a simulated cluster.
 
 import t from 'tap'
 import { bodyText } from '../../src/actors/http.ts'
@@ -43,7 +43,7 @@ t.test('jobs are added, shown, found, replaced and deleted', async t => {
   await bed.stop()
 })
 
-t.test('a run that somebody asks for', async t => {
+t.test('a manual run starts with its arguments, unless the job is disabled', async t => {
   const bed = new TestBed()
   await bed.advance(5_000)
   const job = { name: 'a', schedule: 'R3/2030-01-01T02:15:00Z/P1D', command: 'run.sh' }
@@ -60,7 +60,7 @@ t.test('a run that somebody asks for', async t => {
   await bed.stop()
 })
 
-t.test('tasks are killed, and report how far they are', async t => {
+t.test('tasks report progress and can be killed', async t => {
   const bed = new TestBed({ program: () => ({}) })
   await bed.advance(5_000)
   await bed.post({ name: 'a', command: 'x', dataProcessingJobType: true })
@@ -85,7 +85,7 @@ t.test('tasks are killed, and report how far they are', async t => {
   await bed.stop()
 })
 
-t.test('jobs that follow others', async t => {
+t.test('dependent jobs run after their parents, and inherit from deleted ones', async t => {
   const bed = new TestBed()
   await bed.advance(5_000)
   const schedule = 'R/2030-01-01T02:15:00Z/P1D'
@@ -122,7 +122,7 @@ t.test('jobs that follow others', async t => {
   await bed.stop()
 })
 
-t.test('a file that is posted again and again runs nothing twice', async t => {
+t.test('posting the same definition repeatedly runs nothing twice', async t => {
   const bed = new TestBed()
   await bed.advance(5_000)
   const job = { name: 'a', schedule: 'R4/2026-01-01T00:01:00Z/PT1M', command: 'x' }
@@ -138,7 +138,7 @@ t.test('a file that is posted again and again runs nothing twice', async t => {
   await bed.stop()
 })
 
-t.test('what was due while a job was disabled is not made up for', async t => {
+t.test('runs that were due while a job was disabled are not caught up', async t => {
   const bed = new TestBed()
   await bed.advance(5_000)
   const job = { name: 'a', schedule: 'R/2026-01-01T00:01:00Z/PT1M', command: 'x', catchUp: 'all' }
@@ -153,30 +153,27 @@ t.test('what was due while a job was disabled is not made up for', async t => {
   await bed.stop()
 })
 
-t.test(
-  'runs that wait to start side by side line up when their job does not allow that any more',
-  async t => {
-    const bed = new TestBed({ program: () => ({ durationMs: 60_000 }) })
-    await bed.advance(5_000)
-    const job = { name: 'a', command: 'x', schedule: 'R1/2030-01-01T00:00:00Z/PT1M' }
-    await bed.post({ ...job, overlap: 'parallel' })
-    await bed.ask('PUT', '/v1/scheduler/job/a')
-    await bed.advance(5_000)
-    bed.cluster.crashMaster()
-    for (const _ of [1, 2]) await bed.ask('PUT', '/v1/scheduler/job/a')
-    await bed.post({ ...job, overlap: 'skip' })
-    bed.cluster.bootMaster()
-    const counts: number[] = []
-    for (let minute = 0; minute < 4; minute++) {
-      await bed.advance(40_000)
-      counts.push(bed.starts.length)
-    }
-    t.strictSame(counts, [1, 2, 3, 3])
-    await bed.stop()
-  },
-)
+t.test('queued runs start one at a time once their job forbids overlap', async t => {
+  const bed = new TestBed({ program: () => ({ durationMs: 60_000 }) })
+  await bed.advance(5_000)
+  const job = { name: 'a', command: 'x', schedule: 'R1/2030-01-01T00:00:00Z/PT1M' }
+  await bed.post({ ...job, overlap: 'parallel' })
+  await bed.ask('PUT', '/v1/scheduler/job/a')
+  await bed.advance(5_000)
+  bed.cluster.crashMaster()
+  for (const _ of [1, 2]) await bed.ask('PUT', '/v1/scheduler/job/a')
+  await bed.post({ ...job, overlap: 'skip' })
+  bed.cluster.bootMaster()
+  const counts: number[] = []
+  for (let minute = 0; minute < 4; minute++) {
+    await bed.advance(40_000)
+    counts.push(bed.starts.length)
+  }
+  t.strictSame(counts, [1, 2, 3, 3])
+  await bed.stop()
+})
 
-t.test('another attempt waits for a run beside which it may not start any more', async t => {
+t.test('a retry waits for a running task once its job forbids overlap', async t => {
   const program = ({ attempt, command }: Start) =>
     command === 'x fails' && attempt === 0
       ? { durationMs: 10_000, exitCode: 1 }

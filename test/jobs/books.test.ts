@@ -1,4 +1,4 @@
-// The records of jobs and runs: what the store is told, and what the next scheduler finds.
+// `JobState`: the changes that it passes to the store, and what a new leader loads.
 
 import t from 'tap'
 import { Books } from '../../src/jobs/runs/books.ts'
@@ -14,13 +14,13 @@ const booksOf = (tables: Record<string, Record<string, unknown>> = {}) =>
     new Map(Object.entries(tables).map(([name, it]) => [name, new Map(Object.entries(it))])),
   )
 
-/** Changes since the last look. A minus marks a record that is removed. */
+/** Changes since the last call. A minus marks a removed record. */
 const changed = (books: Books) =>
   books.take().changes.map(it => `${'value' in it ? '+' : '-'}${it.table} ${it.key}`)
 
 const childrenOf = (books: Books, name: string) => books.childrenOf(name).map(job => job.name)
 
-t.test('empty books know nothing of any job', async t => {
+t.test('an empty state has no jobs, runs or changes', async t => {
   const books = booksOf()
   t.strictSame([books.runsOf('a'), books.childrenOf('a'), books.edgesOf(jobOf())], [[], [], []])
   t.strictSame(books.positionOf('a'), {})
@@ -31,7 +31,7 @@ t.test('empty books know nothing of any job', async t => {
   t.strictSame(changed(books), [`-runs ${START}:0:a`, '-jobs a'])
 })
 
-t.test('the next scheduler finds all records, and runs in the order of their times', async t => {
+t.test('a new leader loads all records, with runs sorted by due time', async t => {
   const runs = [
     runOf({ state: 'failure' }),
     runOf({ attempt: 1, state: 'failure' }),
@@ -54,14 +54,14 @@ t.test('the next scheduler finds all records, and runs in the order of their tim
   t.strictSame(books.take(), NOTHING)
 })
 
-t.test('a stored job whose time zone is gone stays, without a schedule', async t => {
+t.test('a stored job with an unknown time zone is retained, without a schedule', async t => {
   const books = booksOf({ jobs: { a: { ...jobOf(), scheduleTimeZone: 'Atlantis/Harbour' } } })
   t.ok(books.jobs.has('a'))
   t.equal(books.scheduleOf('a'), undefined)
   t.throws(() => booksOf({ jobs: { a: { ...jobOf(), schedule: 5 } } }), { name: 'TypeError' })
 })
 
-t.test('changes are taken once, with the earliest time that they speak of', async t => {
+t.test('changes are taken once, with their earliest due or retry time', async t => {
   const books = booksOf()
   const retry = runOf({ notBeforeMs: 5 })
   const other = runOf({ job: 'b', state: 'running' })
@@ -96,7 +96,7 @@ t.test('a job that has not changed is not stored again', async t => {
   t.strictSame(changed(books), [])
 })
 
-t.test('a job keeps the successes of the parents that it keeps', async t => {
+t.test("changing a job's parents retains the successes of the remaining ones", async t => {
   const books = booksOf()
   const child = jobOf({ parents: ['x', 'y', 'z'] })
   books.setJob(child)
@@ -136,7 +136,7 @@ t.test('a removed job leaves no record behind', async t => {
   t.strictSame([books.jobs.size, books.open.size, books.scheduleOf('a')], [0, 0, undefined])
 })
 
-t.test('each end of a run leaves its record, and says whether another attempt follows', async t => {
+t.test('each kind of end updates the run and the job, and decides about a retry', async t => {
   const job = jobOf({ retries: 2 })
   const run = runOf({ state: 'running', attempt: 3, failures: 1, drops: 2 })
   const after = (end: End, more: Partial<Run> = {}, message = '') =>
@@ -152,7 +152,9 @@ t.test('each end of a run leaves its record, and says whether another attempt fo
   const retry = runOf({ attempt: 4, failures: 2, notBeforeMs: START + MINUTE })
   const at = '2026-01-01T00:00:00.000Z'
   t.strictSame(after('success', { isUnreported: true }), {
-    ...{ run: { ...ended, state: 'success' }, triggers: true, isFinalFailure: false },
+    run: { ...ended, state: 'success' },
+    triggers: true,
+    isFinalFailure: false,
     job: { ...job, successCount: 1, lastSuccess: at },
   })
   t.strictSame(after('killed', {}, 'why'), {
@@ -162,7 +164,8 @@ t.test('each end of a run leaves its record, and says whether another attempt fo
   t.strictSame(after('failure'), { ...quiet, run: { ...ended, state: 'failure' }, retry })
   t.strictSame(after('lost'), { ...quiet, run: lost, retry })
   t.strictSame(after('dropped'), {
-    ...{ ...quiet, run: lost },
+    ...quiet,
+    run: lost,
     retry: { ...retry, failures: 1, drops: 3, notBeforeMs: START + 4_000 },
   })
   const more = { arguments: '-x', untilMs: START + HOUR }
@@ -191,7 +194,7 @@ t.test('a child starts only when its parents agree about each common root', asyn
   })
 })
 
-t.test('only an id of the form of Chronos names a run', async t => {
+t.test("only a task id in Chronos' format identifies a run", async t => {
   t.strictSame(runOfTask('ct:12:34:a_b:x:y'), { key: '12:34:a_b', job: 'a_b' })
   for (const id of ['xct:1:0:a:', 'ct:1:0:a', 'ct:1:x:a:', 'ct:1:0::'])
     t.equal(runOfTask(id), undefined, id)

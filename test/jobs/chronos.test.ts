@@ -1,4 +1,4 @@
-// The scheduler of jobs in front of a scripted master: what it stores, and which calls it makes when.
+// The job scheduler against a scripted master: what it stores, and which calls it makes.
 
 import t, { type Test } from 'tap'
 import { bodyText } from '../../src/actors/http.ts'
@@ -56,7 +56,7 @@ async function started(t: Test, { argv = [], job, runs = [], storedId, ...more }
     await world.advance(SECOND)
     return JSON.parse(bodyText(await response) || 'null') as unknown
   }
-  /** The master tells of a task. The result is the runs that are stored for that. */
+  /** Sends a status update. Returns the runs that are stored as a result. */
   const tell = async (state: TaskStatus['state'], status: Partial<TaskStatus> = {}) => {
     commits.length = 0
     master.status({ ...ON_S1, state, ...status })
@@ -66,7 +66,7 @@ async function started(t: Test, { argv = [], job, runs = [], storedId, ...more }
   return { world, master, scheduler, commits, log, ask, tell }
 }
 
-/** An offer with room for so many runs of a job with the default sizes. */
+/** An offer with room for `count` runs of a job with the default resources. */
 function roomFor(count: number, id: string, agent: string): Offer {
   const offer = offerOf(id, agent, 8, count * 128)
   return {
@@ -85,7 +85,7 @@ const launched = (master: ScriptedMaster) =>
     .flatMap(operation => (operation.type === 'LAUNCH' ? (operation.launch.task_infos ?? []) : []))
     .map(({ task_id, agent_id }) => `${agent_id.value} ${task_id.value}`)
 
-t.test('the framework is described as the flags say, and its id is stored once', async t => {
+t.test('the framework info follows the flags, and the id is stored once', async t => {
   const plain = await started(t)
   const info = plain.master.of('SUBSCRIBE')[0]!.subscribe.framework_info
   t.match(info, { name: 'chronos', user: 'root', checkpoint: true, failover_timeout: 604_800 })
@@ -103,7 +103,10 @@ t.test('the framework is described as the flags say, and its id is stored once',
     address: 'jobs:80',
   })
   t.match(again.master.of('SUBSCRIBE')[0]!.subscribe.framework_info, {
-    ...{ id: { value: 'F1' }, principal: 'ada', roles: ['batch'], webui_url: 'http://jobs/' },
+    id: { value: 'F1' },
+    principal: 'ada',
+    roles: ['batch'],
+    webui_url: 'http://jobs/',
     hostname: 'jobs.example',
   })
   t.strictSame(again.commits, [])
@@ -113,7 +116,7 @@ t.test('the framework is described as the flags say, and its id is stored once',
   t.equal(given.master.of('SUBSCRIBE')[0]!.framework_id!.value, 'F1')
 })
 
-t.test('the stored id is forgotten only if the master has removed the framework', async t => {
+t.test('the stored id is deleted only if the master has removed the framework', async t => {
   for (const [message, commits] of [
     ['Framework has been removed', [[{ table: 'framework', key: 'id' }]]],
     ["Roles { removed } are not present in the master's --roles", []],
@@ -134,7 +137,7 @@ t.test('jobs get their defaults from the flags', async t => {
   t.match(await ask('GET', '/job/b'), defaults)
 })
 
-t.test('the master is asked about silent tasks often, and about the others seldom', async t => {
+t.test('tasks without a status are reconciled often, and the others rarely', async t => {
   const other = runOf({ dueMs: 1, state: 'launched' })
   const unreported = { ...RUNNING, dueMs: 2, isUnreported: true } as const
   const runs = [RUNNING, other, unreported, runOf({ dueMs: 3 })]
@@ -156,14 +159,17 @@ t.test('the master is asked about silent tasks often, and about the others seldo
   t.strictSame(await questions(MINUTE), [[], [OTHER, ON_S1]])
 })
 
-t.test('a new master is asked a second time, when its agents have come to it', async t => {
-  const { master, world } = await started(t)
-  t.equal(master.of('RECONCILE').length, 1)
-  await world.advance(5 * MINUTE)
-  t.equal(master.of('RECONCILE').length, 2)
-})
+t.test(
+  'reconciliation is repeated with a new master, after its agents have re-registered',
+  async t => {
+    const { master, world } = await started(t)
+    t.equal(master.of('RECONCILE').length, 1)
+    await world.advance(5 * MINUTE)
+    t.equal(master.of('RECONCILE').length, 2)
+  },
+)
 
-t.test('offers are asked for once for each new run, and no more when none waits', async t => {
+t.test('offers are revived once for each new run, and suppressed when none is queued', async t => {
   const { master, world, ask } = await started(t, { argv: ['--decline_offer_duration=2500'] })
   const calls = async () => {
     await world.advance(2 * MINUTE)
@@ -182,7 +188,7 @@ t.test('offers are asked for once for each new run, and no more when none waits'
   t.strictSame(await calls(), ['ACCEPT', 'SUPPRESS'])
 })
 
-t.test('each run gets one place, which is stored before its task is launched', async t => {
+t.test('each run is placed once, and stored before its task is launched', async t => {
   const runs = [1, 2, 3].map(dueMs => runOf({ dueMs, cause: 'manual' }))
   const { master, world, commits } = await started(t, { runs, storedId: 'F1' })
   t.equal(master.of('REVIVE').length, 1)
@@ -193,14 +199,17 @@ t.test('each run gets one place, which is stored before its task is launched', a
   t.strictSame(
     commits.flat().map(({ value }) => value),
     ['S1', 'S2', 'S2'].map((agentId, i) => ({
-      ...{ ...runs[i], state: 'launched', agentId, host: `${agentId}.example` },
+      ...runs[i],
+      state: 'launched',
+      agentId,
+      host: `${agentId}.example`,
     })),
   )
   await world.advance(SECOND)
   t.strictSame(launched(master), ['S1 ct:1:0:a:', 'S2 ct:2:0:a:', 'S2 ct:3:0:a:'])
 })
 
-t.test('a task that is ended or deleted while it is stored is not launched', async t => {
+t.test('a task that is killed or deleted during the commit is not launched', async t => {
   for (const path of ['/task/kill/a', '/job/a']) {
     const { master, world, commits, ask } = await started(t, { runs: [runOf()], storedId: 'F1' })
     master.offer(roomFor(1, 'O1', 'S1'))
@@ -225,7 +234,7 @@ t.test('the start of a task is stored once, and its end with the reason', async 
   t.strictSame(master.of('KILL'), [])
 })
 
-t.test('a living task is killed if its run is unknown, over or unwanted', async t => {
+t.test('a running task is killed if its run is unknown, has ended or is to be killed', async t => {
   const over = { ...RUNNING, state: 'failure' } as const
   for (const runs of [[], [over], [{ ...RUNNING, isUnwanted: true as const }]]) {
     const { tell, master } = await started(t, { runs })
@@ -240,7 +249,7 @@ t.test('a living task is killed if its run is unknown, over or unwanted', async 
   }
 })
 
-t.test('a lost run goes on only when its task is found', async t => {
+t.test('a lost run resumes only when its task reappears', async t => {
   const { startedMs: _, ...rest } = RUNNING
   for (const run of [RUNNING, rest]) {
     const lost = { ...run, state: 'failure', isLost: true } as const
@@ -254,7 +263,7 @@ t.test('a lost run goes on only when its task is found', async t => {
   }
 })
 
-t.test('a job that reports its own end is left alone after its command has succeeded', async t => {
+t.test('an async job ignores status updates after its command has succeeded', async t => {
   const { tell } = await started(t, { runs: [RUNNING], job: { async: true } })
   t.strictSame(await tell('TASK_FINISHED'), [{ ...RUNNING, isUnreported: true }])
   t.strictSame(await tell('TASK_UNKNOWN'), [])
@@ -262,7 +271,7 @@ t.test('a job that reports its own end is left alone after its command has succe
   t.match(await failing.tell('TASK_FAILED'), [{ state: 'failure' }, { state: 'queued' }])
 })
 
-t.test('offers are asked for when the pause before the next attempt is over', async t => {
+t.test('offers are revived when the retry delay has passed', async t => {
   const { tell, master, world } = await started(t, {
     runs: [RUNNING],
     argv: ['--failure_retry=5000'],
@@ -274,7 +283,7 @@ t.test('offers are asked for when the pause before the next attempt is over', as
   t.equal(master.of('REVIVE').length, 1)
 })
 
-t.test('twenty ended runs are kept, or as many as the history is to show', async t => {
+t.test('twenty ended runs are retained, or --job_history_limit if that is more', async t => {
   const old = Array.from({ length: 30 }, (_, dueMs) => runOf({ dueMs, state: 'success' }))
   for (const [limit, kept] of [
     [5, 20],
@@ -287,7 +296,7 @@ t.test('twenty ended runs are kept, or as many as the history is to show', async
   }
 })
 
-t.test('all news is logged, and owners hear only of some', async t => {
+t.test('all job events are logged, and only some are sent to owners', async t => {
   const subjects: string[] = []
   const { ask, tell, world, log } = await started(t, {
     runs: [RUNNING],
@@ -304,7 +313,7 @@ t.test('all news is logged, and owners hear only of some', async t => {
   const lines = log.records.flatMap(({ level, message, fields }) =>
     'job' in fields ? `${level} ${String(fields['job'])}: ${message}` : [],
   )
-  const unsent = 'warn a: a notice to the owners could not be sent'
+  const unsent = "warn a: failed to send a notice to the job's owners"
   t.strictSame(lines.toSorted(), [
     ...['info a: job deleted', 'info b: job merged'],
     ...[unsent, unsent, 'warn a: job failed', 'warn c: job skipped'],

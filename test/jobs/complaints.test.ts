@@ -1,4 +1,4 @@
-// Complaints of Chronos' users, each as a test. Time is virtual.
+// Bugs that users of Chronos have reported, each as a regression test in virtual time.
 
 import t, { type Test } from 'tap'
 import { bodyText } from '../../src/actors/http.ts'
@@ -26,7 +26,7 @@ function complaint(
 
 const lasts = (durationMs: number, exitCode = 0) => ({ durationMs, exitCode })
 
-complaint('runs are skipped, and none follows after a partition', {}, async (t, bed) => {
+complaint('due runs start after a partition from the master', {}, async (t, bed) => {
   await bed.post({ name: 'hourly', schedule: 'R/2026-01-01T01:00:00Z/PT1H', command: 'x' })
   await bed.advance(HOUR - MINUTE)
   const cut = bed.cluster.world.partition([bed.runtime.address], [MASTER])
@@ -37,7 +37,7 @@ complaint('runs are skipped, and none follows after a partition', {}, async (t, 
   t.same(bed.startsOf('hourly'), [`${at('01:00')}/0`, `${at('02:00')}/0`])
 })
 
-complaint('jobs stay queued after another master leads', {}, async (t, bed) => {
+complaint('queued runs start after a master failover', {}, async (t, bed) => {
   await bed.post({ name: 'soon', schedule: 'R/2026-01-01T00:10:00Z/PT1H', command: 'x' })
   bed.cluster.crashMaster()
   await bed.advance(11 * MINUTE)
@@ -49,7 +49,7 @@ complaint('jobs stay queued after another master leads', {}, async (t, bed) => {
 })
 
 complaint(
-  'a deleted job runs on after a failover',
+  'the task of a deleted job is killed after a failover',
   { program: () => lasts(HOUR) },
   async (t, bed) => {
     await bed.post({ name: 'long', command: 'x' })
@@ -66,7 +66,7 @@ complaint(
 )
 
 complaint(
-  'a failover starts a second copy of a running job',
+  'a failover starts no second copy of a running job',
   { program: () => lasts(HOUR) },
   async (t, bed) => {
     await bed.post({ name: 'long', command: 'x' })
@@ -84,7 +84,7 @@ complaint(
 )
 
 complaint(
-  'a failed job that was to run once repeats for ever',
+  'a failed one-off job stops after its retries',
   { program: () => lasts(1_000, 1) },
   async (t, bed) => {
     const schedule = 'R1/2026-01-01T00:10:00Z/PT1H'
@@ -103,7 +103,7 @@ complaint(
 const child = (name: string, ...parents: string[]) => ({ name, parents, command: 'x' })
 const later = (name: string) => ({ name, schedule: 'R/2030-01-01T00:00:00Z/P1D', command: 'x' })
 
-complaint('another leader forgets which parents are done', {}, async (t, bed) => {
+complaint('a new leader remembers which parents have succeeded', {}, async (t, bed) => {
   await bed.post(later('a'))
   await bed.post(later('b'))
   await bed.post(child('c', 'a', 'b'))
@@ -118,7 +118,7 @@ complaint('another leader forgets which parents are done', {}, async (t, bed) =>
   t.equal(bed.startsOf('c').length, 1)
 })
 
-complaint('there is no history without another database', {}, async (t, bed) => {
+complaint('run history survives a failover without an external database', {}, async (t, bed) => {
   await bed.post({ name: 'minutely', schedule: 'R/2026-01-01T00:01:00Z/PT1M', command: 'x' })
   await bed.advance(10 * MINUTE)
   bed.kill()
@@ -138,7 +138,7 @@ complaint('there is no history without another database', {}, async (t, bed) => 
 {
   let fails = true
   const program = ({ job }: Start) => lasts(1_000, job === 'left' && fails ? 1 : 0)
-  complaint('a diamond runs out of order after one failure', { program }, async (t, bed) => {
+  complaint('a diamond runs in order after one failure', { program }, async (t, bed) => {
     await bed.post({ name: 'top', schedule: 'R/2026-01-01T01:00:00Z/PT1H', command: 'x' })
     await bed.post({ ...child('left', 'top'), retries: 0 })
     await bed.post(child('right', 'top'))
@@ -153,14 +153,14 @@ complaint('there is no history without another database', {}, async (t, bed) => 
   })
 }
 
-complaint('a job with a missing parent is accepted, and then invisible', {}, async (t, bed) => {
+complaint('a job with a missing parent is rejected', {}, async (t, bed) => {
   const answer = await bed.ask('POST', '/v1/scheduler/dependency', child('c', 'nobody'))
   t.equal(answer.status, 400)
   t.match(JSON.parse(bodyText(answer)), { status: 'Bad Request', message: /do not exist: nobody/ })
 })
 
 complaint(
-  'a job without retries repeats every second',
+  'a failed job without retries waits for its next due time',
   { program: () => lasts(100, 1) },
   async (t, bed) => {
     const schedule = 'R/2026-01-01T00:10:00Z/PT1H'
@@ -171,7 +171,7 @@ complaint(
 )
 
 complaint(
-  'overlapping runs vanish without a word',
+  'overlapping runs follow the overlap policy, and skipped ones are in the history',
   { program: () => lasts(150 * MINUTE) },
   async (t, bed) => {
     const job = { schedule: 'R/2026-01-01T01:00:00Z/PT1H', command: 'x' }
@@ -185,13 +185,13 @@ complaint(
     t.same(bed.startsOf('parallel'), [one, two, three, four])
     const skipped = {
       status: 'Skipped',
-      message: /skipped: it came while an earlier run was not over/,
+      message: /skipped: it was due while an earlier run was active/,
     }
     t.match(await bed.get('/job/history/skip'), [{ status: 'Running' }, skipped, skipped, {}])
   },
 )
 
-complaint('jobs that begin in the past never run, or run at once', {}, async (t, bed) => {
+complaint('a schedule that starts in the past follows the catchUp policy', {}, async (t, bed) => {
   const job = { schedule: 'R5/2025-12-31T22:30:00Z/PT1H', command: 'x' }
   for (const catchUp of ['once', 'all', 'none']) await bed.post({ ...job, name: catchUp, catchUp })
   await bed.advance(MINUTE)
@@ -205,18 +205,22 @@ complaint('jobs that begin in the past never run, or run at once', {}, async (t,
   t.equal(bed.startsOf('none').length, 3)
 })
 
-complaint('summer time is unclear, and times are shown in UTC only', {}, async (t, bed) => {
-  const schedule = 'R/2026-03-29T02:15:00Z/P1D'
-  await bed.post({ name: 'night', schedule, scheduleTimeZone: 'Europe/Berlin', command: 'x' })
-  const nextRun = '2026-03-29T03:15:00.000+02:00'
-  t.match(await bed.summary(), [{ nextRun, schedule: `R/${nextRun}/P1D` }])
-  const then = '2026-03-30T02:15:00.000+02:00'
-  t.same(await bed.get('/job/next/night?count=2'), [nextRun, then])
-})
+complaint(
+  "due times follow daylight saving time, and are shown in the job's zone",
+  {},
+  async (t, bed) => {
+    const schedule = 'R/2026-03-29T02:15:00Z/P1D'
+    await bed.post({ name: 'night', schedule, scheduleTimeZone: 'Europe/Berlin', command: 'x' })
+    const nextRun = '2026-03-29T03:15:00.000+02:00'
+    t.match(await bed.summary(), [{ nextRun, schedule: `R/${nextRun}/P1D` }])
+    const then = '2026-03-30T02:15:00.000+02:00'
+    t.same(await bed.get('/job/next/night?count=2'), [nextRun, then])
+  },
+)
 
-complaint('async is dropped without notice', {}, async (t, bed) => {
+complaint('an async job runs until it reports its result', {}, async (t, bed) => {
   await bed.post({ name: 'own-end', command: 'x', async: true })
-  // The cluster is asked about running tasks every ten minutes, and does not know this one any more.
+  // Reconciliation runs every ten minutes, and the master no longer knows this task.
   await bed.advance(30 * MINUTE)
   t.match(await bed.summary(), [{ state: '1 running' }])
   const id = bed.starts[0]!.environment['mesos_task_id']!
@@ -226,7 +230,7 @@ complaint('async is dropped without notice', {}, async (t, bed) => {
   t.equal((await bed.job('own-end')).successCount, 1)
 })
 
-complaint('a period of zero loops', {}, async (t, bed) => {
+complaint('a period of zero is allowed only for a single run', {}, async (t, bed) => {
   const job = { name: 'zero', command: 'x' }
   const answer = await bed.ask('POST', '/v1/scheduler/iso8601', { ...job, schedule: 'R//PT0S' })
   t.equal(answer.status, 400)

@@ -1,4 +1,4 @@
-// The records of the scheduler of jobs and its API, without a cluster. The test moves the clock, and says what becomes of tasks.
+// The job scheduler's state and API without a cluster. Tests advance the clock and end tasks.
 
 import { bodyText, type HttpRequest, type HttpResponse } from '../../src/actors/http.ts'
 import { answer } from '../../src/jobs/api/api.ts'
@@ -26,8 +26,14 @@ export const jobOf = (json: object = {}, nowMs = START): Job =>
   readJob({ name: 'a', ...json }, DEFAULTS, nowMs)
 
 export const runOf = (more: Partial<Run> = {}): Run => ({
-  ...{ job: 'a', dueMs: START, attempt: 0, failures: 0, drops: 0, roots: { a: START } },
-  ...{ cause: 'schedule', state: 'queued' },
+  job: 'a',
+  dueMs: START,
+  attempt: 0,
+  failures: 0,
+  drops: 0,
+  roots: { a: START },
+  cause: 'schedule',
+  state: 'queued',
   ...more,
 })
 
@@ -74,7 +80,7 @@ export class Desk implements Board {
     this.effects.push(`kill ${keyOf(run)}`)
   }
 
-  /** Adds or replaces a job, and begins what is due of it. */
+  /** Adds or replaces a job, and starts its due runs. */
   post(json: object = {}): this {
     const job = jobOf(json, this.atMs)
     postJob(this.books, job, this.atMs)
@@ -86,7 +92,7 @@ export class Desk implements Board {
     return this.books.jobs.get(name)!
   }
 
-  /** Sets the clock to so long after `START`, and begins what is due. */
+  /** Sets the clock to `START + ms`, and starts the due runs. */
   at(ms: number): this {
     this.atMs = START + ms
     this.progress.advance(this.atMs)
@@ -118,7 +124,7 @@ export class Desk implements Board {
     return this.books.runsOf(name).map(({ state }) => state)
   }
 
-  /** News since the last look. */
+  /** Job events since the last call. */
   news(): string[] {
     return this.books.take().news.map(({ kind, job, message }) => `${job.name} ${kind}: ${message}`)
   }

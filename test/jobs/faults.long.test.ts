@@ -1,4 +1,4 @@
-// Scheduler, master and agents of a cluster with jobs die at random moments, over many seeds.
+// Scheduler, master and agents crash at random times, over many seeds.
 
 import { seeds } from '../seeds.ts'
 import { breakEverything } from './faults.ts'

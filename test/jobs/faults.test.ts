@@ -1,4 +1,4 @@
-// Few seeds of what faults.long.test.ts does with many.
+// A few seeds of faults.long.test.ts.
 
 import { seeds } from '../seeds.ts'
 import { breakEverything } from './faults.ts'

@@ -1,4 +1,5 @@
-// Scheduler, master and agents die: each due time is run to its end, and no two attempts at it run at the same time.
+// Scheduler, master and agents crash. Each due time must complete, and no two of its attempts may
+// overlap.
 
 import t from 'tap'
 import { SeededRandom } from '../../src/base/random.ts'

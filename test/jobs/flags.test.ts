@@ -1,4 +1,4 @@
-// Flags in start scripts of Chronos.
+// The job scheduler's flags, as Chronos' start scripts pass them.
 
 import t from 'tap'
 import { parseFlags } from '../../src/base/flags.ts'
@@ -31,7 +31,7 @@ t.test('defaults are those of Chronos', t => {
   t.end()
 })
 
-t.test('ZooKeeper, as Chronos is told of it', t => {
+t.test('--zk_hosts and --zk_path form a ZooKeeper URL', t => {
   const url = (...argv: string[]) => {
     const parsed = parse(...argv)
     return parsed.ok ? zooKeeperOf(parsed.values) : parsed.errors.join()
@@ -40,13 +40,13 @@ t.test('ZooKeeper, as Chronos is told of it', t => {
   t.equal(url('--zk_hosts=h1:2181,h2'), 'zk://h1:2181,h2/chronos/state')
   t.equal(url('--zk_hosts=zk://h1:2181/mesos', '--zk_path=/c'), 'zk://h1:2181/c')
   t.match(url('--zk_hosts=h1:x'), /'h1' is not a server of ZooKeeper/)
-  t.match(url('--zk_hosts=ada:engine@h1'), /belong into --zk=/)
+  t.match(url('--zk_hosts=ada:engine@h1'), /user and password in --zk=/)
   t.equal(url('--zk_hosts=h1', '--zk_path=c'), 'zk://h1/c')
   t.match(url('--zk_hosts=h1', '--zk_path=/c//d'), /'\/c\/\/d' is not the path of a node/)
   t.end()
 })
 
-t.test('who keeps the state is said in one way, and completely', t => {
+t.test('the election flags must be complete and must not conflict', t => {
   const check = (...argv: string[]) => {
     const parsed = parseFlags(chronosCommand.flags, {
       argv: ['--master=h:1', ...argv],
@@ -71,13 +71,13 @@ t.test('who keeps the state is said in one way, and completely', t => {
   t.end()
 })
 
-t.test('flags that are gone say why', t => {
+t.test('unsupported flags have a reason', t => {
   t.match(foreignToChronos.get('http_credentials'), { isRefused: true, why: /--credentials/ })
   t.match(foreignToChronos.get('mesos_checkpoint'), { isRefused: false, usual: ['true'] })
   t.end()
 })
 
-t.test('passwords and the addresses that contain them are secret', async t => {
+t.test('passwords and webhook URLs are secret', async t => {
   const secret = Object.entries(chronosFlags).flatMap(([name, it]) => (it.secret ? name : []))
   t.strictSame(secret.toSorted(), [
     ...['http_notification_credentials', 'http_notification_url', 'mail_password'],
@@ -92,7 +92,7 @@ t.test('the help has a sentence for each flag, in its group', async t => {
   }
 })
 
-t.test('a value that is almost right is refused', async t => {
+t.test('invalid values are rejected', async t => {
   t.match(parse('--mail_from=ops@example.org'), {
     values: { mail_ssl: false, catch_up: 'once', decline_offer_duration: 5_000 },
   })
@@ -104,12 +104,12 @@ t.test('a value that is almost right is refused', async t => {
   t.ok(parse('--task_epsilon=PT1M').ok)
 })
 
-t.test('a path of ZooKeeper keeps its inner slashes', async t => {
+t.test('a ZooKeeper path keeps its inner slashes', async t => {
   const parsed = parse('--zk_hosts=h1', '--zk_path=a/b')
   t.equal(parsed.ok && zooKeeperOf(parsed.values), 'zk://h1/a/b')
 })
 
-t.test('a start script is refused for flags that it relies on, and warned of others', async t => {
+t.test('unsupported flags are refused if their effect matters, and ignored otherwise', async t => {
   const refused =
     'zk_auth ssl_keystore_path http_address mesos_authentication_secret_file graphite_host_port'
   const ignored =

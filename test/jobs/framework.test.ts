@@ -1,4 +1,4 @@
-// The scheduler of jobs as a framework: it keeps its id, unless the master has removed it.
+// The job scheduler across failovers, store failures and lost agents, in a simulated cluster.
 
 import t from 'tap'
 import type { Job } from '../../src/jobs/definition/job.ts'
@@ -7,33 +7,30 @@ import { TestBed } from './test-bed.ts'
 
 const MINUTE = 60_000
 
-t.test(
-  'a framework that the master has removed begins anew, and runs again what was killed',
-  async t => {
-    const bed = new TestBed({ program: () => ({ durationMs: 5 * MINUTE }) })
-    await bed.advance(5_000)
-    await bed.post({ name: 'constructor', command: 'x' })
-    await bed.advance(MINUTE)
-    const id = bed.scheduler.frameworkId!.value
-    bed.kill()
-    bed.start()
-    await bed.advance(MINUTE)
-    t.equal(bed.scheduler.frameworkId!.value, id)
-    void bed.cluster.request('/teardown', new URLSearchParams({ frameworkId: id }))
-    await bed.advance(MINUTE)
-    t.equal(bed.scheduler.ended, 'error')
-    bed.kill()
-    bed.start()
-    await bed.advance(10 * MINUTE)
-    t.not(bed.scheduler.frameworkId!.value, id)
-    t.equal(bed.starts.length, 2)
-    t.same(bed.doubles, [])
-    t.match(await bed.job('constructor'), { successCount: 1, errorCount: 0 })
-    await bed.stop()
-  },
-)
+t.test('a removed framework registers with a new id, and reruns its killed tasks', async t => {
+  const bed = new TestBed({ program: () => ({ durationMs: 5 * MINUTE }) })
+  await bed.advance(5_000)
+  await bed.post({ name: 'constructor', command: 'x' })
+  await bed.advance(MINUTE)
+  const id = bed.scheduler.frameworkId!.value
+  bed.kill()
+  bed.start()
+  await bed.advance(MINUTE)
+  t.equal(bed.scheduler.frameworkId!.value, id)
+  void bed.cluster.request('/teardown', new URLSearchParams({ frameworkId: id }))
+  await bed.advance(MINUTE)
+  t.equal(bed.scheduler.ended, 'error')
+  bed.kill()
+  bed.start()
+  await bed.advance(10 * MINUTE)
+  t.not(bed.scheduler.frameworkId!.value, id)
+  t.equal(bed.starts.length, 2)
+  t.same(bed.doubles, [])
+  t.match(await bed.job('constructor'), { successCount: 1, errorCount: 0 })
+  await bed.stop()
+})
 
-t.test('a scheduler that cannot store any more ends, and leaves its tasks alone', async t => {
+t.test('a scheduler whose store fails stops without killing its tasks', async t => {
   const bed = new TestBed({ program: () => ({ durationMs: 5 * MINUTE }) })
   await bed.advance(5_000)
   await bed.post({ name: 'a', command: 'x' })
@@ -50,7 +47,7 @@ t.test('a scheduler that cannot store any more ends, and leaves its tasks alone'
   await bed.stop()
 })
 
-t.test('a task that was written down and never launched is launched soon', async t => {
+t.test('a task that was stored but never launched is launched after a failover', async t => {
   const bed = new TestBed()
   await bed.advance(5_000)
   await bed.post({ name: 'a', command: 'x', cpus: 64 })
@@ -74,7 +71,7 @@ t.test('a task that was written down and never launched is launched soon', async
   await bed.stop()
 })
 
-t.test('jobs that all begin at the same time', async t => {
+t.test('510 jobs that are due at the same time each run once', async t => {
   const bed = new TestBed({ agents: 5 })
   await bed.advance(5_000)
   const count = 510
@@ -88,7 +85,7 @@ t.test('jobs that all begin at the same time', async t => {
   await bed.stop()
 })
 
-t.test('questions about tasks that are not launched yet start no second one', async t => {
+t.test('reconciliation during a launch starts no duplicate task', async t => {
   const bed = new TestBed({
     commitMs: 3_000,
     flags: ['--reconciliation_interval=1'],

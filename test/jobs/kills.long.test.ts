@@ -1,4 +1,4 @@
-// The scheduler of jobs is killed at random moments, over many seeds.
+// The job scheduler is killed at random times, over many seeds.
 
 import { seeds } from '../seeds.ts'
 import { killSchedulers } from './kills.ts'

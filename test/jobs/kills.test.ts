@@ -1,4 +1,4 @@
-// Few seeds of what kills.long.test.ts does with many.
+// A few seeds of kills.long.test.ts.
 
 import { seeds } from '../seeds.ts'
 import { killSchedulers } from './kills.ts'

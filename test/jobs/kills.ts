@@ -1,4 +1,5 @@
-// The scheduler is killed again and again, often while a run begins. Each due time still has one run.
+// The scheduler is killed repeatedly, often while a run starts. Each due time must still get
+// exactly one run.
 
 import t from 'tap'
 import { SeededRandom } from '../../src/base/random.ts'

@@ -28,7 +28,7 @@ const task = (json: object, run: Partial<Run> = {}) =>
     { hostname: 'node-1' },
   )
 
-t.test('ids of tasks', t => {
+t.test("a task id has Chronos' format, and at most 255 characters", t => {
   t.equal(taskIdOf(RUN), 'ct:1700000000000:2:a.b-c:')
   const id = taskIdOf({ ...RUN, arguments: '--day=1 /tmp/x'.repeat(30) })
   t.match(id, /^ct:1700000000000:2:a.b-c:--day=1__tmp_x--day/)
@@ -38,7 +38,7 @@ t.test('ids of tasks', t => {
   t.end()
 })
 
-t.test('commands', t => {
+t.test('the command includes the arguments of the job and of the run', t => {
   const command = (json: object, text?: string) =>
     task(json, text === undefined ? {} : { arguments: text }).command
   t.match(command({ command: 'run', arguments: ['-a', 'b'] }, 'now'), {
@@ -61,7 +61,7 @@ t.test('commands', t => {
   t.end()
 })
 
-t.test('a job cannot change what the scheduler says of it', t => {
+t.test("a job cannot override the scheduler's environment variables", t => {
   const environmentVariables = [
     { name: 'CHRONOS_JOB_NAME', value: 'other' },
     { name: 'MODE', value: 'full' },
@@ -79,7 +79,7 @@ t.test('a job cannot change what the scheduler says of it', t => {
   t.end()
 })
 
-t.test('containers and executors', t => {
+t.test('a task has the container or custom executor of its job', t => {
   const volumes = [
     { containerPath: '/a', hostPath: '/b', mode: 'RO' },
     {
@@ -116,7 +116,7 @@ t.test('containers and executors', t => {
   t.end()
 })
 
-t.test('constraints', t => {
+t.test('EQUALS, LIKE and UNLIKE match attributes and the host name', t => {
   const rack = { name: 'rack', type: 'TEXT' as const, text: { value: 'r12' } }
   const disks = { name: 'disks', type: 'SCALAR' as const, scalar: { value: 4 } }
   const place = { hostname: 'node-1', attributes: [rack, disks] }
@@ -133,7 +133,7 @@ t.test('constraints', t => {
   t.end()
 })
 
-t.test('what a status says of a run', t => {
+t.test('the reason of a status refines its meaning for the run', t => {
   const task_id = { value: 'x' }
   const launched = { state: 'launched' } as const
   const running = { state: 'running' } as const
@@ -147,11 +147,11 @@ t.test('what a status says of a run', t => {
   t.match(reasonIn({ ...late, reason: 'REASON_MAX_COMPLETION_TIME_REACHED' }), /maxCompletionTime/)
   const drained = { task_id, state: 'TASK_KILLED', reason: 'REASON_AGENT_DRAINING' } as const
   t.equal(reportOf(drained, running), 'lost')
-  t.equal(reasonIn({ ...drained, message: 'x' }), 'It was killed because its agent was drained: x')
+  t.equal(reasonIn({ ...drained, message: 'x' }), 'Killed because its agent was drained: x')
   t.end()
 })
 
-t.test('urgent jobs go first, and those that fit nowhere hold nobody up', async t => {
+t.test('high-priority jobs go first, and jobs that fit nowhere block no others', async t => {
   const bed = new TestBed({ program: () => ({ durationMs: 30_000 }) })
   await bed.advance(5_000)
   await bed.post({ name: 'nowhere', command: 'x', constraints: [['rack', 'EQUALS', 'r1']] })
@@ -166,8 +166,8 @@ t.test('urgent jobs go first, and those that fit nowhere hold nobody up', async 
     ['first', 'urgent', 'normal'],
   )
   t.match(await bed.summary(), [
-    { name: 'nowhere', state: 'queued', reason: /where rack EQUALS r1/ },
-    { name: 'huge', reason: /No offer has 64 processors/ },
+    { name: 'nowhere', state: 'queued', reason: /constraints rack EQUALS r1/ },
+    { name: 'huge', reason: /No offer has 64 CPUs/ },
   ])
   await bed.stop()
 })

@@ -1,4 +1,4 @@
-// No request ends or stalls the scheduler.
+// No request can crash or stall the scheduler.
 
 import t from 'tap'
 import { Desk, HOUR, jobOf, LATER, runOf, START } from './desk.ts'
@@ -9,7 +9,7 @@ import { TestBed } from './test-bed.ts'
 const many = <T>(length: number, make: (n: number) => T): T[] =>
   Array.from({ length }, (_, n) => make(n))
 
-t.test('odd definitions are refused or run, and other jobs go on', async t => {
+t.test('extreme definitions are rejected or run, and do not affect other jobs', async t => {
   const bed = new TestBed()
   await bed.advance(5_000)
   const most = Number.MAX_SAFE_INTEGER
@@ -71,7 +71,7 @@ t.test('jobs with short periods do not starve the others', async t => {
   t.equal(desk.books.positionOf('j599').nextMs, START + 3_000)
 })
 
-t.test('all definitions together are limited', async t => {
+t.test('the total size of definitions is limited', async t => {
   const desk = new Desk()
   const description = 'x'.repeat(500_000)
   for (let n = 0; n < 134; n++) desk.books.setJob(jobOf({ name: `j${n}`, description }))

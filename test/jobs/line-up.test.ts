@@ -1,4 +1,4 @@
-// Which runs of a job may start when the job changes, is disabled, or gets a lost task back.
+// The overlap policy when a job changes, is disabled, or gets a lost task back.
 
 import t from 'tap'
 import { Desk, HOUR, HOURLY, MINUTE, START } from './desk.ts'
@@ -23,10 +23,7 @@ t.test(
       t.equal(desk.progress.revive(lost, isAlive), goesOn, `${overlap}, alive: ${isAlive}`)
       t.strictSame(desk.states(), [goesOn ? 'running' : 'failure', 'running'])
       if (!goesOn)
-        t.notOk(
-          desk.progress.revive(desk.books.runsOf('a')[0]!, false),
-          'its end counts for nothing',
-        )
+        t.notOk(desk.progress.revive(desk.books.runsOf('a')[0]!, false), 'its end is ignored')
     }
   },
 )
@@ -38,20 +35,20 @@ t.test('a later run without a task waits for a lost task that has come back', as
   t.strictSame(desk.end('success').states(), ['success', 'queued'])
 })
 
-t.test('a job that its failures disable does not start the run that waited', async t => {
+t.test('a job that is disabled by failures skips its waiting run', async t => {
   const desk = new Desk({ disableAfter: 1 }).post({ schedule: HOURLY, retries: 0 })
   desk.launch()
   t.strictSame(desk.at(HOUR).end('failure').states(), ['failure', 'skipped'])
 })
 
-t.test('a waiting run starts when its job comes to allow overlap', async t => {
+t.test('a waiting run starts once its job allows overlap', async t => {
   const desk = new Desk().post({ schedule: HOURLY })
   desk.launch()
   t.strictSame(desk.at(HOUR).states(), ['running', 'waiting'])
   t.strictSame(desk.post({ schedule: HOURLY, overlap: 'parallel' }).states(), ['running', 'queued'])
 })
 
-t.test('an empty start that is posted again keeps the rhythm of a job without end', async t => {
+t.test('posting an empty start again keeps the due times of an unlimited schedule', async t => {
   const FUTURE = 'R/2026-01-01T00:10:00Z/PT15M'
   for (const [first, second, nextMinute] of [
     ['R//PT15M', 'R//PT15M', 15],

@@ -1,4 +1,4 @@
-// Notices to owners of jobs, and the forms in which they are sent.
+// Notices to job owners, and their webhook formats.
 
 import t from 'tap'
 import { readJob } from '../../src/jobs/definition/read-job.ts'
@@ -11,7 +11,7 @@ const DEFAULTS = { epsilon: 'PT60S', cpus: 0.1, mem: 128, disk: 256, user: 'root
 const owner = 'ops@example.org, dev@example.org'
 const job = readJob({ name: 'nightly', command: 'run.sh', owner }, DEFAULTS, 0)
 
-t.test('each channel gets its form', async t => {
+t.test('each webhook gets its own format', async t => {
   const posts: { url: string; headers: Readonly<Record<string, string>>; body: unknown }[] = []
   const senders = webhooks(
     {
@@ -40,7 +40,7 @@ t.test('each channel gets its form', async t => {
   t.match(sentry?.headers['x-sentry-auth'], /sentry_key=key, sentry_secret=secret/)
 })
 
-t.test('an address with a name and a password, and a cluster with a name', async t => {
+t.test('URL credentials move to a header, and the subject has the cluster name', async t => {
   const posts: { url: string; headers: Readonly<Record<string, string>>; body: string }[] = []
   const none = { slack_url: undefined, mattermost_url: undefined, raven_dsn: undefined }
   const [send] = webhooks(
@@ -64,7 +64,7 @@ t.test('an address with a name and a password, and a cluster with a name', async
   ])
 })
 
-t.test('owners hear of final failures, and of jobs that are disabled or deleted', async t => {
+t.test('owners are notified of final failures, and of disabled or deleted jobs', async t => {
   const subjects: string[] = []
   const bed = new TestBed({
     program: () => ({ durationMs: 100, exitCode: 1 }),
@@ -148,7 +148,7 @@ t.test('a failure notice has the host, the last output and links', async t => {
   await bed.stop()
 })
 
-t.test('a notice says what has happened to the job, to each of its owners', async t => {
+t.test('a notice describes the event, and is addressed to all owners', async t => {
   const failing = { ...job, owner: ' a@x,, b@x ,', errorsSinceLastSuccess: 3 }
   const of = (kind: News['kind'], message = 'why') => noticeOf({ kind, job: failing, message })
   for (const [kind, message] of [
@@ -157,21 +157,26 @@ t.test('a notice says what has happened to the job, to each of its owners', asyn
     ['deleted', 'was deleted.'],
   ] as const) {
     t.strictSame(of(kind), {
-      ...{ job: failing, to: ['a@x', 'b@x'], subject: `job 'nightly' ${kind}` },
+      job: failing,
+      to: ['a@x', 'b@x'],
+      subject: `job 'nightly' ${kind}`,
       message: `The job 'nightly' ${message}`,
     })
   }
-  t.match(of('failed', '')!.message, 'has failed: no reason is known.')
+  t.match(of('failed', '')!.message, 'has failed: unknown reason.')
   for (const kind of ['skipped', 'merged'] as const)
     t.equal(noticeOf({ kind, job, message: '' }, 'berlin'), undefined)
 })
 
-t.test('a channel gets a password only if its address has one', async t => {
+t.test('a webhook gets credentials only if its URL has them', async t => {
   const posted = async (urls: object) => {
     const posts: object[] = []
     const none = {
-      ...{ slack_url: undefined, mattermost_url: undefined, raven_dsn: undefined },
-      ...{ http_notification_url: undefined, http_notification_credentials: undefined },
+      slack_url: undefined,
+      mattermost_url: undefined,
+      raven_dsn: undefined,
+      http_notification_url: undefined,
+      http_notification_credentials: undefined,
     }
     const senders = webhooks({ ...none, ...urls }, (url, post) => {
       posts.push({ url, ...post, body: JSON.parse(post.body) as unknown })
@@ -194,7 +199,10 @@ t.test('a channel gets a password only if its address has one', async t => {
       'http://sentry:9000/api/7/store/',
       { 'x-sentry-auth': 'Sentry sentry_version=7, sentry_client=mesos-chronos/1, sentry_key=key' },
       {
-        ...{ message: 'S\nM', level: 'error', logger: 'chronos', platform: 'other' },
+        message: 'S\nM',
+        level: 'error',
+        logger: 'chronos',
+        platform: 'other',
         tags: { job: 'nightly' },
       },
     ),

@@ -1,4 +1,4 @@
-// The course of runs, step by step: when they begin, what follows their end, and what people change meanwhile.
+// The lifecycle of runs: when they start, what follows their end, and how job changes affect them.
 
 import t from 'tap'
 import { removeJob, shownSchedule } from '../../src/jobs/runs/jobs.ts'
@@ -7,7 +7,7 @@ import { Desk, HOUR, HOURLY, LATER, MINUTE, runOf, SECOND, START } from './desk.
 const counted = (count: number) => `R${count}/2026-01-01T00:00:00Z/PT1H`
 const wake = (desk: Desk) => desk.progress.wakeMs(desk.atMs) - START
 
-t.test('a run begins in the millisecond in which it is due', async t => {
+t.test('a run starts in the millisecond in which it is due', async t => {
   const desk = new Desk().at(-1).post({ schedule: HOURLY })
   t.equal(desk.progress.advanceJob('a', START - 1), 0)
   t.equal(desk.progress.advanceJob('nobody', START), 0)
@@ -18,7 +18,7 @@ t.test('a run begins in the millisecond in which it is due', async t => {
   t.equal(desk.progress.hasReady(START), true)
 })
 
-t.test('a disabled job and a schedule of no runs begin nothing', async t => {
+t.test('a disabled job and an R0 schedule start no runs', async t => {
   const desk = new Desk().post({ schedule: HOURLY, disabled: true })
   desk.post({ name: 'never', schedule: counted(0) })
   desk.at(HOUR).runNow()
@@ -52,7 +52,7 @@ t.test('a due time that waits for an earlier run does not keep the scheduler awa
   t.strictSame(desk.end('success').states(), ['success', 'queued'])
 })
 
-t.test('five hundred jobs begin in one turn, and the next turn follows at once', async t => {
+t.test('at most 500 jobs start in one turn, and the next turn follows immediately', async t => {
   const desk = new Desk().at(-1).post({ name: 'later', schedule: LATER })
   for (let i = 0; i < 501; i++) desk.post({ name: `job-${i}`, schedule: counted(1) })
   t.equal(desk.at(0).books.open.size, 500)
@@ -61,7 +61,7 @@ t.test('five hundred jobs begin in one turn, and the next turn follows at once',
   t.ok(wake(desk) > HOUR)
 })
 
-t.test('urgent runs get offers first, and among equals the one that was due first', async t => {
+t.test('high-priority runs get offers first, then the earliest due', async t => {
   const desk = new Desk().at(HOUR)
   for (const [name, minute, highPriority] of [
     ['c', 30, false],
@@ -79,14 +79,14 @@ t.test('urgent runs get offers first, and among equals the one that was due firs
   t.equal(desk.progress.hasReady(desk.atMs), true)
 })
 
-t.test('one run waits, stands for those after it, and people hear of that once', async t => {
+t.test('later due times are merged into the waiting run, which is reported once', async t => {
   const desk = new Desk().post({ schedule: HOURLY })
   const first = desk.launch()
   const second = runOf({ dueMs: START + HOUR, roots: { a: START + HOUR }, state: 'waiting' })
   t.strictSame(desk.at(HOUR).books.runsOf('a'), [first, second])
   t.strictSame(desk.news(), [])
   t.strictSame(desk.at(2 * HOUR).news(), [
-    'a merged: The run of 2026-01-01T01:00:00.000Z waits, and stands for that of 2026-01-01T02:00:00.000Z, too',
+    'a merged: The run of 2026-01-01T02:00:00.000Z was merged into the waiting run of 2026-01-01T01:00:00.000Z',
   ])
   t.strictSame(desk.at(3 * HOUR).news(), [])
   t.strictSame(desk.books.runsOf('a'), [first, { ...second, untilMs: START + 3 * HOUR }])
@@ -100,7 +100,7 @@ t.test('skipped runs are in the history, which keeps only the latest', async t =
   desk.launch()
   const [, skipped] = desk.at(HOUR).books.runsOf('a')
   const message = skipped!.message!
-  t.match(message, /^The run of 2026-01-01T01:00:00.000Z was skipped: .*earlier run was not over$/)
+  t.match(message, /^The run of 2026-01-01T01:00:00.000Z was skipped: .*earlier run was active$/)
   const dueMs = START + HOUR
   t.strictSame(
     skipped,
@@ -114,23 +114,23 @@ t.test('skipped runs are in the history, which keeps only the latest', async t =
   t.equal(hours().length, 2)
 })
 
-t.test('runs that were found too late are skipped up to the last that is late', async t => {
+t.test('catchUp: none skips all due times that are older than epsilon', async t => {
   const desk = new Desk().at(2 * HOUR + MINUTE).post({ schedule: HOURLY, catchUp: 'none' })
   const [skipped, due] = desk.books.runsOf('a')
-  t.match(skipped, { state: 'skipped', message: /it was found too late$/ })
+  t.match(skipped, { state: 'skipped', message: /overdue by more than its epsilon$/ })
   t.equal(skipped!.untilMs, START + 2 * HOUR - 1)
   t.strictSame(due, runOf({ dueMs: START + 2 * HOUR, roots: { a: START + 2 * HOUR } }))
 })
 
-t.test('runs that are skipped for different reasons are told apart', async t => {
+t.test('runs that are skipped for different reasons are recorded separately', async t => {
   const desk = new Desk().post({ schedule: counted(9), catchUp: 'none', overlap: 'skip' })
   desk.launch()
   const [, late, busy] = desk.at(3 * HOUR).books.runsOf('a')
-  t.match(late, { dueMs: START + HOUR, untilMs: START + 2 * HOUR, message: /too late/ })
-  t.match(busy, { dueMs: START + 3 * HOUR, message: /not over/ })
+  t.match(late, { dueMs: START + HOUR, untilMs: START + 2 * HOUR, message: /overdue/ })
+  t.match(busy, { dueMs: START + 3 * HOUR, message: /was active/ })
 })
 
-t.test('a job that catches up with all and skips overlaps keeps only missed runs', async t => {
+t.test('catchUp: all with overlap: skip retains only missed runs', async t => {
   const job = { schedule: HOURLY, catchUp: 'all', overlap: 'skip' }
   const desk = new Desk().post(job)
   desk.launch()
@@ -139,7 +139,7 @@ t.test('a job that catches up with all and skips overlaps keeps only missed runs
   t.strictSame(desk.end('success').states(), ['success', 'skipped', 'queued'])
 })
 
-t.test('runs that a person asks for wait their turn, each with a time of its own', async t => {
+t.test('manual runs wait their turn, each with a unique due time', async t => {
   for (const [overlap, states] of [
     ['skip', ['queued', 'waiting', 'waiting']],
     ['queue', ['queued', 'waiting', 'waiting']],
@@ -154,14 +154,14 @@ t.test('runs that a person asks for wait their turn, each with a time of its own
   }
 })
 
-t.test('a due run moves by a millisecond if a person has asked for one at its time', async t => {
+t.test('a scheduled run moves by a millisecond if a manual run has its due time', async t => {
   const desk = new Desk().post({ schedule: '0 1 * * *', concurrent: true })
   desk.atMs = START + HOUR
   const [, due] = desk.runNow().at(HOUR).books.runsOf('a')
   t.strictSame(due, runOf({ dueMs: START + HOUR + 1, roots: { a: START + HOUR } }))
 })
 
-t.test('a child that is still busy treats the next success as its overlap says', async t => {
+t.test("a parent's success follows the overlap policy of a busy child", async t => {
   for (const [overlap, states, news] of [
     ['parallel', ['queued', 'queued', 'queued'], []],
     ['queue', ['queued', 'waiting'], ['merged']],
@@ -186,7 +186,7 @@ t.test('a disabled child keeps no success of its parents', async t => {
   t.strictSame(desk.books.edgesOf(desk.job('c')), [[], []])
 })
 
-t.test('a failed side of a diamond can be run again, or be vouched for', async t => {
+t.test('a failed side of a diamond can be rerun or marked as successful', async t => {
   for (const mend of [
     (desk: Desk) => desk.runNow('left').end('success', 'left'),
     (desk: Desk) => desk.progress.markSuccess(desk.job('left'), desk.atMs),
@@ -209,14 +209,14 @@ t.test('a failed side of a diamond can be run again, or be vouched for', async t
   }
 })
 
-t.test('a child that has never run can be run by a person', async t => {
+t.test('a child that has never run can be run manually', async t => {
   const desk = new Desk().post({ schedule: LATER }).post({ name: 'b', parents: ['a'] })
   t.strictSame(desk.runNow('b').books.runsOf('b'), [
     runOf({ job: 'b', cause: 'manual', roots: {} }),
   ])
 })
 
-t.test('only a final failure is told, and too many in a row disable the job', async t => {
+t.test('only final failures are reported, and too many in a row disable the job', async t => {
   const desk = new Desk({ disableAfter: 2 }).post({ schedule: HOURLY, retries: 1 })
   desk.post({ name: 'b', parents: ['a'] })
   t.strictSame(desk.end('failure', 'a', 'first').news(), [])
@@ -229,7 +229,7 @@ t.test('only a final failure is told, and too many in a row disable the job', as
   t.strictSame(desk.states('b'), [])
 })
 
-t.test('a job that is disabled while it runs gets no other attempt', async t => {
+t.test('a job that is disabled while it runs is not retried', async t => {
   for (const [retries, news] of [
     [1, []],
     [0, ['a failed: ']],
@@ -237,7 +237,7 @@ t.test('a job that is disabled while it runs gets no other attempt', async t => 
     const desk = new Desk().post({ schedule: HOURLY, retries })
     const running = desk.launch()
     desk.runNow().at(MINUTE).post({ schedule: HOURLY, retries, disabled: true })
-    t.strictSame(desk.news(), ['a disabled: somebody has changed its definition'])
+    t.strictSame(desk.news(), ['a disabled: its definition was changed'])
     const [first, second] = desk.books.runsOf('a')
     t.equal(first, running)
     t.match(second, { state: 'skipped', endedMs: START + MINUTE, message: 'The job was disabled' })
@@ -252,13 +252,13 @@ t.test('a job is disabled when its last run has succeeded and none is left', asy
   t.equal(desk.end('success').job().disabled, false)
   t.equal(desk.at(HOUR).runNow().end('success').job().disabled, false)
   t.equal(desk.end('killed').job().disabled, false)
-  t.strictSame(desk.runNow().end('success').news(), ['a disabled: all its runs are done'])
+  t.strictSame(desk.runNow().end('success').news(), ['a disabled: its schedule has no runs left'])
   t.equal(desk.job().disabled, true)
 
   const off = new Desk().post({ schedule: counted(1) })
   off.launch()
   off.post({ schedule: counted(1), disabled: true }).news()
-  t.strictSame(off.end('success').news(), [], 'nobody hears it twice')
+  t.strictSame(off.end('success').news(), [], 'it is reported only once')
 })
 
 t.test('the end of a run whose job is gone changes nothing', async t => {
@@ -267,7 +267,7 @@ t.test('the end of a run whose job is gone changes nothing', async t => {
   t.strictSame(desk.books.take().changes, [])
 })
 
-t.test('a job that reports its own end has its maxCompletionTime for that', async t => {
+t.test('an async job fails if it does not report within maxCompletionTime', async t => {
   const desk = new Desk().post({ async: true, maxCompletionTime: 90, retries: 0 })
   desk.post({ name: 'busy', maxCompletionTime: 1 }).post({ name: 'patient', async: true })
   desk.at(10 * SECOND).launch('a', { isUnreported: true })
@@ -275,11 +275,13 @@ t.test('a job that reports its own end has its maxCompletionTime for that', asyn
   desk.launch('patient', { isUnreported: true })
   t.equal(wake(desk), 100 * SECOND)
   t.strictSame(desk.at(100 * SECOND - 1).news(), [])
-  t.strictSame(desk.at(100 * SECOND).news(), ['a failed: The job did not report its end in time'])
+  t.strictSame(desk.at(100 * SECOND).news(), [
+    'a failed: The job did not report its result within its maxCompletionTime',
+  ])
   t.equal(desk.books.open.size, 2)
 })
 
-t.test('a lost task that is back goes on, in the place of the next attempt', async t => {
+t.test('a lost task that reappears resumes, and its retry is cancelled', async t => {
   const desk = new Desk().post({ schedule: HOURLY, concurrent: true })
   desk.end('failure')
   const running = desk.launch()
@@ -292,10 +294,10 @@ t.test('a lost task that is back goes on, in the place of the next attempt', asy
   t.strictSame(desk.books.runsOf('a').slice(0, 2), [failed, running])
 })
 
-t.test('a task that is back stays ended if it was not lost, or is replaced', async t => {
+t.test('a task that reappears does not resume if it was not lost, or was replaced', async t => {
   const cases: Record<string, (desk: Desk) => unknown> = {
     'it has failed': desk => desk.end('failure'),
-    'somebody wanted its end': desk => {
+    'its kill was requested': desk => {
       desk.launch('a', { isUnwanted: true })
       desk.end('lost')
     },
@@ -311,7 +313,7 @@ t.test('a task that is back stays ended if it was not lost, or is replaced', asy
   }
 })
 
-t.test('a schedule starts anew only if it or its time zone is another one', async t => {
+t.test('a schedule restarts only if its text or time zone changes', async t => {
   const shownAfter = (json: object) => {
     const desk = new Desk().post({ schedule: counted(5) }).end('success')
     desk.at(30 * MINUTE).post({ catchUp: 'none', ...json })
@@ -328,7 +330,7 @@ t.test('a schedule starts anew only if it or its time zone is another one', asyn
   ])
 })
 
-t.test('only a job that is enabled again passes over what was due', async t => {
+t.test('only re-enabling a job skips its past due times', async t => {
   const positionAfter = (before: boolean, after: boolean, ms: number) => {
     const job = { schedule: counted(5), catchUp: 'all' }
     const desk = new Desk().at(-HOUR).post({ ...job, disabled: before })
@@ -349,7 +351,7 @@ t.test('only a job that is enabled again passes over what was due', async t => {
   t.strictSame(other.states(), [], 'a changed schedule waits for its next due time')
 })
 
-t.test('queued runs line up behind the running one, or behind the first of them', async t => {
+t.test('queued runs wait behind the running or the first one', async t => {
   const job = { schedule: LATER, overlap: 'parallel' }
   const desk = new Desk().post(job).runNow().runNow().runNow()
   t.strictSame(desk.post(job).states(), ['queued', 'queued', 'queued'])
@@ -362,7 +364,7 @@ t.test('queued runs line up behind the running one, or behind the first of them'
   t.strictSame(busy.end('success').states(), ['success', 'running', 'waiting'])
 })
 
-t.test('parents have to exist, and no job descends from itself', async t => {
+t.test('parents must exist, and must not form a cycle', async t => {
   const desk = new Desk().post().post({ name: 'b', parents: ['a'] })
   desk.post({ name: 'c', parents: ['a', 'b'] }).post({ name: 'd', parents: ['c', 'b'] })
   t.throws(() => desk.post({ name: 'e', parents: ['x', 'a', 'y'] }), /do not exist: x, y$/)
@@ -370,7 +372,7 @@ t.test('parents have to exist, and no job descends from itself', async t => {
   t.throws(() => desk.post({ parents: ['d'] }), /'a' would be its own ancestor/)
 })
 
-t.test('the children of a deleted job take over its parents or its schedule', async t => {
+t.test('the children of a deleted job inherit its parents or its schedule', async t => {
   const desk = new Desk().post({ schedule: counted(3), scheduleTimeZone: 'Europe/London' })
   desk.post({ name: 'x', schedule: LATER }).post({ name: 'b', parents: ['a'] })
   desk.post({ name: 'c', parents: ['b', 'a', 'x'] })

@@ -1,4 +1,4 @@
-// Decisions about runs: what is due, what follows from an end, and when a job with several parents starts.
+// Planning of due runs: catch-up, backlog and overlap.
 
 import t from 'tap'
 import { readJob } from '../../src/jobs/definition/read-job.ts'
@@ -29,7 +29,7 @@ function plan(json: Definition, nowMs: number, more: object = {}): Plan {
 
 const hourly = (count: number | '') => `R${count}/2026-01-01T00:00:00Z/PT1H`
 
-t.test('one run for all that were missed costs one of the count', t => {
+t.test('catchUp: once uses one repetition for all missed due times', t => {
   const nowMs = START + 5 * HOUR + 1
   t.same(plan({ schedule: hourly(3) }, nowMs), {
     position: { nextMs: START + 6 * HOUR, left: 2 },
@@ -38,7 +38,7 @@ t.test('one run for all that were missed costs one of the count', t => {
   t.end()
 })
 
-t.test('skipped due times are counted, and told as one', t => {
+t.test('skipped due times use up repetitions, and form one decision', t => {
   const json = { schedule: hourly(10), catchUp: 'none' }
   const { position, decisions } = plan(json, START + 5 * HOUR)
   t.same(position, { nextMs: START + 6 * HOUR, left: 4 })
@@ -93,7 +93,7 @@ t.test('any number of missed due times is skipped in one step', async t => {
   t.strictSame(position, { nextMs: START + 1_000, left: 9e9 - START / 1_000 - 1 })
 })
 
-t.test('while an earlier run goes on', t => {
+t.test('due times during an active run follow the overlap policy', t => {
   const nowMs = START + HOUR
   const busy = (json: object, hasWaiting = false) =>
     plan({ schedule: hourly(''), epsilon: 'P1D', ...json }, nowMs, { isBusy: true, hasWaiting })
@@ -108,10 +108,17 @@ t.test('while an earlier run goes on', t => {
   t.end()
 })
 
-t.test('attempts', t => {
+t.test('failures use up retries, and dropped launches only back off', t => {
   const run: Run = {
-    ...{ job: 'a', dueMs: START, attempt: 0, failures: 0, drops: 0, roots: { a: START } },
-    ...{ cause: 'schedule', state: 'running', arguments: '-x' },
+    job: 'a',
+    dueMs: START,
+    attempt: 0,
+    failures: 0,
+    drops: 0,
+    roots: { a: START },
+    cause: 'schedule',
+    state: 'running',
+    arguments: '-x',
   }
   const rules = { retryMs: MINUTE, disableAfter: 2 }
   const job = jobOf({ retries: 1, errorsSinceLastSuccess: 1, softError: true })
@@ -144,7 +151,7 @@ t.test('attempts', t => {
   t.end()
 })
 
-t.test('a job with several parents', t => {
+t.test('a job with several parents uses one success of each', t => {
   // Without a common root, one success of each is enough, and all earlier ones are used up.
   t.same(startOf([[{ x: 1 }, { x: 2 }], [{ y: 1 }]], 1), {
     roots: { x: 2, y: 1 },
@@ -164,7 +171,7 @@ for (const [retryMs, starts] of [
   [10 * MINUTE, 1],
   [1_000, 2],
 ] as const) {
-  t.test(`an agent is back after two minutes, with a pause of ${retryMs} ms`, async t => {
+  t.test(`an agent returns after two minutes, with a retry delay of ${retryMs} ms`, async t => {
     const bed = new TestBed({
       agents: 2,
       program: () => ({ durationMs: 10 * MINUTE }),
@@ -187,7 +194,7 @@ for (const [retryMs, starts] of [
   })
 }
 
-t.test('a lost task counts once, however often that is told', async t => {
+t.test('a lost task counts once, however often it is reported', async t => {
   const bed = new TestBed({ program: () => ({ durationMs: 10 * MINUTE }) })
   await bed.advance(5_000)
   await bed.post({ name: 'a', command: 'x', retries: 0 })

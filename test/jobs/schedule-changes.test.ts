@@ -51,7 +51,7 @@ t.test('a schedule that is posted as it was shown before its last run repeats no
   t.strictSame([desk.states().length, next(desk)], [2, { nextMs: START + 2 * HOUR, left: 3 }])
 })
 
-t.test('a job that takes over the schedule of a disabled parent is disabled', async t => {
+t.test('a job that inherits the schedule of a disabled parent is disabled', async t => {
   const desk = new Desk().post({ schedule: DAILY, disabled: true })
   removeJob(desk.post({ name: 'b', parents: ['a'] }).books, 'a', START)
   t.strictSame([desk.at(MINUTE).states('b'), next(desk, 'b')], [[], { nextMs: START + 6 * HOUR }])

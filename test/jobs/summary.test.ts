@@ -1,4 +1,4 @@
-// What `embed=runs` adds to the summary of jobs.
+// The fields that `embed=runs` adds to the job summary.
 
 import t from 'tap'
 import { Desk, HOUR, HOURLY, MINUTE } from './desk.ts'

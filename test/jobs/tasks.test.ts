@@ -1,4 +1,4 @@
-// The task of a run in all its fields, and the offers that it fits into.
+// The task of a run: its id, command, environment and container.
 
 import t from 'tap'
 import type { Offer, TaskStatus } from '../../src/framework/framework.ts'
@@ -18,13 +18,23 @@ const task = (json: object, run: Partial<Run> = {}) =>
 
 t.test('a task has the command, the files and the variables of its job', async t => {
   const variables = Object.entries({
-    ...{ MODE: 'full', MESOS_TASK_ID: ID, mesos_task_id: ID, HOST: 'node-1' },
-    ...{ CHRONOS_JOB_NAME: 'a', CHRONOS_JOB_OWNER: 'ops', CHRONOS_JOB_RUN_TIME: String(START) },
-    ...{ CHRONOS_JOB_RUN_ATTEMPT: '0', CHRONOS_RESOURCE_CPU: '0.1' },
-    ...{ CHRONOS_RESOURCE_MEM: '128', CHRONOS_RESOURCE_DISK: '256' },
+    MODE: 'full',
+    MESOS_TASK_ID: ID,
+    mesos_task_id: ID,
+    HOST: 'node-1',
+    CHRONOS_JOB_NAME: 'a',
+    CHRONOS_JOB_OWNER: 'ops',
+    CHRONOS_JOB_RUN_TIME: String(START),
+    CHRONOS_JOB_RUN_ATTEMPT: '0',
+    CHRONOS_RESOURCE_CPU: '0.1',
+    CHRONOS_RESOURCE_MEM: '128',
+    CHRONOS_RESOURCE_DISK: '256',
   }).map(([name, value]) => ({ name, type: 'VALUE', value }))
   const json = {
-    ...{ command: 'run', owner: 'ops', runAsUser: 'ada', uris: ['/f'] },
+    command: 'run',
+    owner: 'ops',
+    runAsUser: 'ada',
+    uris: ['/f'],
     environmentVariables: [{ name: 'MODE', value: 'full' }],
   }
   const common = {
@@ -33,7 +43,10 @@ t.test('a task has the command, the files and the variables of its job', async t
     needs: { cpus: 0.1, mem: 128, disk: 256 },
   }
   const command = {
-    ...{ shell: true, value: 'run', user: 'ada', environment: { variables } },
+    shell: true,
+    value: 'run',
+    user: 'ada',
+    environment: { variables },
     uris: [{ value: '/f', executable: false, cache: false, extract: true }],
   }
   t.strictSame(task(json), { ...common, command })
@@ -53,7 +66,7 @@ t.test('the id of an executor is no longer than the cluster allows', async t => 
   t.equal(executor!.executor_id.value.length, 255)
 })
 
-t.test('only a command that begins with the address of a file is fetched', async t => {
+t.test("only a command that starts with a file's URL is fetched", async t => {
   for (const scheme of ['http', 'https', 'ftp', 'ftps']) {
     const value = `${scheme}://files/bin/go.sh#top`
     const { command } = task({ command: `${value} -a\n-b`, uris: ['/f'] })
@@ -74,7 +87,10 @@ t.test('Docker maps ports by itself, and Mesos by its networks', async t => {
     { hostPort: 3, containerPort: 4 },
   ]
   const container = {
-    ...{ image: 'alpine', network: 'USER', networkName: 'unused', forcePullImage: true },
+    image: 'alpine',
+    network: 'USER',
+    networkName: 'unused',
+    forcePullImage: true,
     parameters: pairs,
     networkInfos: [{ name: 'n', labels: pairs, portMappings }, {}],
     volumes: [
@@ -93,10 +109,15 @@ t.test('Docker maps ports by itself, and Mesos by its networks', async t => {
   ]
   const [named, bare] = [{ name: 'n', labels: { labels: pairs } }, { labels: { labels: [] } }]
   t.strictSame(task({ container }).container, {
-    ...{ type: 'DOCKER', volumes, network_infos: [named, bare] },
+    type: 'DOCKER',
+    volumes,
+    network_infos: [named, bare],
     docker: {
-      ...{ image: 'alpine', network: 'USER', force_pull_image: true },
-      ...{ parameters: pairs, port_mappings },
+      image: 'alpine',
+      network: 'USER',
+      force_pull_image: true,
+      parameters: pairs,
+      port_mappings,
     },
   })
   t.strictSame(task({ container: { ...container, type: 'MESOS' } }).container, {
@@ -112,7 +133,7 @@ t.test('Docker maps ports by itself, and Mesos by its networks', async t => {
     t.notOk('network_infos' in task({ container: { image: 'x', ...more } }).container!)
 })
 
-t.test('constraints see attributes of each kind, and all of them have to hold', async t => {
+t.test('constraints match attributes of every type, and all must hold', async t => {
   const range = [
     { begin: 1, end: 2 },
     { begin: 5, end: 9 },
@@ -143,7 +164,9 @@ t.test('constraints see attributes of each kind, and all of them have to hold', 
 })
 
 const offerOf = (...amounts: [string, number][]): Offer => ({
-  ...{ id: { value: 'O1' }, framework_id: { value: 'F1' }, agent_id: { value: 'S1' } },
+  id: { value: 'O1' },
+  framework_id: { value: 'F1' },
+  agent_id: { value: 'S1' },
   hostname: 'node-1',
   resources: amounts.map(([name, value]) => ({ name, type: 'SCALAR', scalar: { value } })),
 })
@@ -157,7 +180,9 @@ const tasksFor = (offer: Offer, ready: readonly Run[], jobs: ReadonlyMap<string,
   placementOf(jobs).place(offer, ready, START).tasks
 const roomy = (agent: string, more: Partial<Offer> = {}): Offer => ({
   ...offerOf(['cpus', 1e3], ['mem', 1e6], ['disk', 1e6]),
-  ...{ agent_id: { value: agent }, hostname: agent, ...more },
+  agent_id: { value: agent },
+  hostname: agent,
+  ...more,
 })
 
 t.test('an agent gets no job whose container it cannot run, and the reason is shown', async t => {
@@ -187,7 +212,7 @@ t.test('a retry waits ten seconds for an agent where its run has not failed', as
   t.strictSame([count('S1'), count('S2'), count('S1', 9_999), count('S1', 10_000)], [0, 1, 0, 1])
 })
 
-t.test('runs that are too large let others pass, however many they are', async t => {
+t.test('runs that are too large do not block others', async t => {
   const offer = offerOf(['cpus', 1], ['cpus', 1], ['mem', 64], ['disk', 32])
   const exact = { cpus: 2, mem: 64, disk: 32 }
   for (const more of [{ cpus: 3 }, { mem: 65 }, { disk: 33 }]) {
@@ -213,7 +238,7 @@ t.test('an offer gets two hundred tasks at most', async t => {
   t.strictSame(tasksFor(empty, ready, jobs), [])
 })
 
-t.test('each state of a task says something of its run', async t => {
+t.test('every task state maps to a report', async t => {
   const task_id = { value: ID }
   const reports: Record<string, TaskStatus['state'][]> = {
     staging: ['TASK_STAGING'],

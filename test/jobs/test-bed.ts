@@ -1,4 +1,5 @@
-// A cluster with the scheduler of jobs, in virtual time. The scheduler can be killed at any moment; the next one gets what was stored.
+// A simulated cluster with the job scheduler. The scheduler can be killed at any time; the next one
+// loads what was stored.
 
 import { bodyText, type HttpResponse } from '../../src/actors/http.ts'
 import type { Runtime } from '../../src/actors/runtime/runtime.ts'
@@ -58,7 +59,7 @@ export class TestBed {
   runtime!: Runtime
   readonly #options: TestBedOptions
   readonly #random: SeededRandom
-  /** Number of the present scheduler. Changes of an earlier one are not stored any more. */
+  /** The current scheduler's term. Changes from earlier terms are not stored. */
   #term = 0
 
   constructor(options: TestBedOptions = {}) {
@@ -142,7 +143,7 @@ export class TestBed {
     for (const { table, key, value } of changes) {
       const records = this.tables.get(table) ?? new Map<string, unknown>()
       this.tables.set(table, records)
-      // As a log would have it.
+      // Round-trips through JSON, as the replicated log does.
       if (value === undefined) records.delete(key)
       else records.set(key, JSON.parse(JSON.stringify(value)))
     }
@@ -165,7 +166,7 @@ export class TestBed {
     return answer!
   }
 
-  /** The JSON of an answer to a GET, below the base. */
+  /** The JSON response to a GET under `/v1/scheduler`. */
   async get(path: string): Promise<unknown> {
     return JSON.parse(bodyText(await this.ask('GET', `/v1/scheduler${path}`)))
   }

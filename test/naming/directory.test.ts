@@ -1,4 +1,4 @@
-// Names follow the cluster.
+// DNS records follow the master's events.
 
 import t from 'tap'
 import { atOnce } from '../../src/base/steps.ts'
@@ -42,7 +42,7 @@ t.test('a task has the records that Mesos-DNS gives it', async t => {
   }
 })
 
-t.test('ports that a framework names are found by their names', async t => {
+t.test('named discovery ports get SRV records', async t => {
   const list = [{ number: 31_000, name: 'http', protocol: 'tcp' }]
   const discovery = { visibility: 'FRAMEWORK', name: 'web.shop', ports: { ports: list } }
   const fields = { resources: ports, discovery }
@@ -55,34 +55,31 @@ t.test('ports that a framework names are found by their names', async t => {
   t.strictSame(ipsOf(d, 'web.shop.marathon.mesos'), ['10.0.0.1'])
 })
 
-t.test(
-  'a container with a network of its own is found there, if others reach it there',
-  async t => {
-    const status = {
-      task_id: { value: 'a' },
-      state: 'TASK_RUNNING',
-      container_status: { network_infos: [{ ip_addresses: [{ ip_address: '172.17.0.2' }] }] },
-    }
-    const container = (mapped: boolean) => ({
-      type: 'DOCKER',
-      docker: {
-        image: 'x',
-        network: 'USER',
-        ...(mapped && { port_mappings: [{ host_port: 31_000, container_port: 80 }] }),
-      },
-    })
-    const ips = (mapped: boolean, ...sources: ('autoip' | 'netinfo' | 'host')[]) => {
-      const fields = { statuses: [status], container: container(mapped) }
-      const tasks = [task('a', { fields })]
-      const d = directoryOf({ agents: ['S1'], tasks }, { ...NAMING, sources })
-      return ipsOf(d, 'web.marathon.mesos')
-    }
-    t.strictSame(ips(false, 'autoip'), ['172.17.0.2'])
-    t.strictSame(ips(true, 'autoip'), ['10.0.0.1'])
-    t.strictSame(ips(true, 'netinfo', 'host'), ['172.17.0.2'])
-    t.strictSame(ips(false, 'host', 'netinfo'), ['10.0.0.1'])
-  },
-)
+t.test("a container's own IP address is used unless its ports are mapped", async t => {
+  const status = {
+    task_id: { value: 'a' },
+    state: 'TASK_RUNNING',
+    container_status: { network_infos: [{ ip_addresses: [{ ip_address: '172.17.0.2' }] }] },
+  }
+  const container = (mapped: boolean) => ({
+    type: 'DOCKER',
+    docker: {
+      image: 'x',
+      network: 'USER',
+      ...(mapped && { port_mappings: [{ host_port: 31_000, container_port: 80 }] }),
+    },
+  })
+  const ips = (mapped: boolean, ...sources: ('autoip' | 'netinfo' | 'host')[]) => {
+    const fields = { statuses: [status], container: container(mapped) }
+    const tasks = [task('a', { fields })]
+    const d = directoryOf({ agents: ['S1'], tasks }, { ...NAMING, sources })
+    return ipsOf(d, 'web.marathon.mesos')
+  }
+  t.strictSame(ips(false, 'autoip'), ['172.17.0.2'])
+  t.strictSame(ips(true, 'autoip'), ['10.0.0.1'])
+  t.strictSame(ips(true, 'netinfo', 'host'), ['172.17.0.2'])
+  t.strictSame(ips(false, 'host', 'netinfo'), ['10.0.0.1'])
+})
 
 t.test('masters, agents and frameworks have names', async t => {
   const d = directoryOf({ agents: ['S1', 'S2'] })
@@ -99,7 +96,7 @@ t.test('masters, agents and frameworks have names', async t => {
   t.strictSame(ipsOf(d, 'leader.mesos'), ['10.0.1.2'], 'which no framework can take')
 })
 
-t.test('a framework without a scheduler is found if no other has its name', async t => {
+t.test('a disconnected framework resolves only if no connected one has its name', async t => {
   const d = directoryOf({ agents: ['S1'] })
   const page = (ip: string) => `http://${ip}:8080`
   const said = (type: string, id: string, ip: string, connected: boolean) => {
@@ -135,7 +132,7 @@ t.test('instances that fail their checks are left out, unless all do', async t =
   t.ok(d.book.has('marathon.mesos'))
 })
 
-t.test('all running tasks are found if the master does not tell their health', async t => {
+t.test('all running tasks resolve if the master does not report health', async t => {
   const d = new Directory(NAMING)
   d.led({ leader: '10.0.1.2:5050', masters: [], tellsHealth: false })
   const tasks = [task('a', { healthy: true, isChecked: true })]
@@ -144,7 +141,7 @@ t.test('all running tasks are found if the master does not tell their health', a
   t.strictSame(ipsOf(d, 'web.marathon.mesos'), ['10.0.0.1', '10.0.0.2'])
 })
 
-t.test('a new leader waits for its agents, and names wait with it', async t => {
+t.test('records survive a failover until their agents re-register', async t => {
   const tasks = [task('a'), task('b', { agent: 'S2' }), task('c', { agent: 'S3' })]
   const d = directoryOf({ agents: ['S1', 'S2', 'S3'], tasks })
   const ips = () => ipsOf(d, 'web.marathon.mesos')
@@ -158,7 +155,7 @@ t.test('a new leader waits for its agents, and names wait with it', async t => {
   t.strictSame(ipsOf(d, 'other.marathon.mesos'), ['10.0.0.2'])
 
   take(d, subscribed({}))
-  t.strictSame(ips(), ['10.0.0.1'], 'a master without a memory does not count')
+  t.strictSame(ips(), ['10.0.0.1'], 'a master without state removes nothing')
   take(d, event('AGENT_ADDED', { agent: agent('S1') }))
   take(d, added(task('a')))
   drop(d)
@@ -217,7 +214,7 @@ t.test('names follow a framework that is renamed or removed', async t => {
   t.strictSame([existing(), frameworksOf(d)], [[], []])
 })
 
-t.test('a framework gets any name but those of the cluster itself', async t => {
+t.test('a framework cannot use reserved names', async t => {
   const d = new Directory(NAMING)
   const gets = (name: string) => {
     take(d, framework('FRAMEWORK_ADDED', { id: F, name, webui_url: 'http://10.0.0.8' }))
@@ -242,7 +239,7 @@ t.test('a task gets its names when its framework and its agent are known', async
   comes('10.0.0.7', undefined)
   t.strictSame(ips(), [])
   for (const ip of ['10.0.0.1', '10.0.0.2']) {
-    t.equal(comes(ip, { value: 'S1' }), undefined, 'none of its tasks is in doubt')
+    t.equal(comes(ip, { value: 'S1' }), undefined, 'it has no unconfirmed tasks')
     t.strictSame(ips(), [ip, ip])
   }
   t.strictSame(placesOf(d, '_slave._tcp.mesos'), ['slave.mesos:5051'])
@@ -251,7 +248,7 @@ t.test('a task gets its names when its framework and its agent are known', async
 })
 
 t.test(
-  'a new leader drops the frameworks that it does not name, unless they have tasks',
+  'frameworks that a new leader does not list are removed, unless they have tasks',
   async t => {
     const d = directoryOf({ agents: ['S1'], tasks: [task('a')] })
     const info = (name: string, ip = 8) => ({ id: { value: name }, name, hostname: `10.0.0.${ip}` })
@@ -268,7 +265,7 @@ t.test(
   },
 )
 
-t.test('a new leader that knows some agents says that the others are gone', async t => {
+t.test('agents that a new leader does not list are removed', async t => {
   for (const [state, ips] of [
     [{ agents: ['S1'] }, ['10.0.0.1']],
     [{ recovered: ['S2'] }, ['10.0.0.2']],
@@ -283,7 +280,7 @@ t.test('a new leader that knows some agents says that the others are gone', asyn
   t.strictSame(ipsOf(d, 'slave.mesos'), [])
 })
 
-t.test('an agent that is back settles only its own tasks, and only those in doubt', async t => {
+t.test('a re-registered agent drops only its own unconfirmed tasks', async t => {
   const tasks = [task('a'), task('b', { agent: 'S2' })]
   const d = directoryOf({ agents: ['S1', 'S2'], tasks })
   take(d, subscribed({ recovered: ['S1', 'S2'] }))
@@ -294,7 +291,7 @@ t.test('an agent that is back settles only its own tasks, and only those in doub
   t.strictSame(ipsOf(d, 'web.marathon.mesos'), [], 'a task that has ended is forgotten')
 })
 
-t.test('only frameworks of the name that is asked for have their pages told', async t => {
+t.test('web UI URLs are filtered by framework name', async t => {
   const d = directoryOf({})
   take(d, framework('FRAMEWORK_ADDED', { id: { value: 'G' }, name: 'x', webui_url: 'http://x' }))
   t.strictSame(d.pagesOf('marathon'), ['http://10.0.0.9:8080'])

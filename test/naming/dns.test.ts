@@ -1,4 +1,4 @@
-// DNS messages: any bytes in, and answers that other programs' resolvers read.
+// The DNS server with arbitrary input, and with Node's resolver as its client.
 
 import { createSocket } from 'node:dgram'
 import { Resolver } from 'node:dns/promises'
@@ -33,7 +33,7 @@ function question(name: string, { type = 1, counts = [1, 0, 0, 0], rest = [] }: 
   return Uint8Array.from([...head, ...labels, 0, 0, type, 0, 1, ...rest])
 }
 
-t.test('any bytes are read, or refused', async t => {
+t.test('arbitrary bytes are parsed or rejected', async t => {
   const anything = fc.uint8Array({ maxLength: 4_096 })
   const nearly = fc
     .tuple(fc.uint8Array({ maxLength: 300 }), fc.nat(4))
@@ -54,7 +54,7 @@ t.test('any bytes are read, or refused', async t => {
   )
 })
 
-t.test('pointers of names are never followed, in circles or not', async t => {
+t.test('compression pointers in queries are never followed', async t => {
   const head = question('mesos').subarray(0, 12)
   for (const name of [
     [0xc0, 12],
@@ -76,7 +76,7 @@ t.test('pointers of names are never followed, in circles or not', async t => {
   t.equal(readQuery(new Uint8Array(11)), undefined)
 })
 
-t.test('an answer keeps to the size that the client takes', async t => {
+t.test("a reply stays within the client's size limit", async t => {
   const book = new NameBook()
   for (let n = 0; n < 5_000; n++) {
     const own = `web-${n}.marathon.mesos`
@@ -94,12 +94,12 @@ t.test('an answer keeps to the size that the client takes', async t => {
       const reply = answer(query, zone, new SeededRandom(1), most)!
       const written = writeReply(query, reply, { ttl: 1, most, recurses: false })
       t.ok(written.length <= most && written.length > most * 0.8, `${written.length} of ${most}`)
-      t.equal(written[2]! & 2, 2, 'the client is told that answers are missing')
+      t.equal(written[2]! & 2, 2, 'the reply is marked as truncated')
     }
   }
 })
 
-t.test('IPv6 addresses in all their forms', async t => {
+t.test('IPv6 addresses are parsed in all notations', async t => {
   for (const [ip, groups] of [
     ['::', [0, 0, 0, 0, 0, 0, 0, 0]],
     ['fd00::1:2', [0xfd00, 0, 0, 0, 0, 0, 1, 2]],
@@ -134,7 +134,7 @@ async function serve(t: Test, options: Partial<NamesOptions> = {}) {
     const request = { method: 'GET', path, query, headers: {}, body: new Uint8Array() }
     return JSON.parse(bodyText(await runtime.http(request)))
   }
-  /** Resolves when the event has been taken in, of which a busy machine makes several pieces. */
+  /** Resolves when the event has been applied, which may take several turns. */
   const know = async (event: MasterEvent): Promise<void> => {
     inlets.heard(event)
     const { domain } = options.naming ?? NAMING
@@ -149,9 +149,9 @@ const code = async (asked: Promise<unknown>): Promise<string | undefined> =>
     (error: NodeJS.ErrnoException) => error.code,
   )
 
-t.test('resolvers of others read the answers', async t => {
+t.test("Node's resolver understands the replies", async t => {
   const { dns, inlets, know, get } = await serve(t)
-  t.equal(await code(dns.resolve4('web.marathon.mesos')), 'ESERVFAIL', 'no master is heard yet')
+  t.equal(await code(dns.resolve4('web.marathon.mesos')), 'ESERVFAIL', 'no state from a master yet')
   const range = [{ begin: 31_000, end: 31_000 }]
   const resources = [{ name: 'ports', type: 'RANGES', ranges: { range } }]
   const tasks = Array.from({ length: 60 }, (_, n) =>
@@ -181,7 +181,7 @@ t.test('resolvers of others read the answers', async t => {
   t.match(await get('/v1/enumerate'), { frameworks: [{ name: 'marathon' }] })
 })
 
-t.test('other names are asked of others', async t => {
+t.test('names outside of the domain are forwarded', async t => {
   const other = await serve(t, { naming: { ...NAMING, domain: 'org' } })
   await other.know(subscribed({ agents: ['S1'], tasks: [task('a')] }))
   const silent = createSocket('udp4')

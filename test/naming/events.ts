@@ -1,4 +1,4 @@
-// Events of a master, as short as tests want to write them.
+// Builders for the master's events.
 
 import * as v from 'valibot'
 import { atOnce } from '../../src/base/steps.ts'

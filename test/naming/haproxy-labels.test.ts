@@ -1,4 +1,4 @@
-// Each label of Marathon-lb: the values that are understood, and the lines that it gives.
+// Each Marathon-lb label: its valid values, and the configuration lines that it produces.
 
 import t from 'tap'
 import { atOnce } from '../../src/base/steps.ts'
@@ -22,7 +22,7 @@ const linesOf = (...given: Parameters<typeof textOf>) =>
     .text.trim()
     .split(/\n\s*/)
 
-t.test('a value is understood only as a whole', async t => {
+t.test("a label's whole value must be valid", async t => {
   const truth = [['TRUE', 'false'], ['yes']]
   for (const [name, [good = [], bad = []]] of Object.entries({
     MODE: [['http', 'tcp'], ['udp']],
@@ -42,16 +42,23 @@ t.test('a value is understood only as a whole', async t => {
       ['a.org,', 'a b', 'a$,b', 'a,$b', '-m,reg,.', 'a,-f'],
     ],
     PATH: [['/', '/~a/b%20.c'], ['a']],
-    ...{ STICKY: truth, REDIRECT_TO_HTTPS: truth, USE_HSTS: truth, ENABLED: truth },
+    STICKY: truth,
+    REDIRECT_TO_HTTPS: truth,
+    USE_HSTS: truth,
+    ENABLED: truth,
   })) {
     const problemsOf = (value: string) => textOf([labelled({ [name]: value })]).problems
     for (const value of good) t.strictSame(problemsOf(` ${value}\n`), [], `${name}: ${value}`)
     for (const value of [...bad, `#${good[0]}`, `${good[0]}#`])
-      t.strictSame(problemsOf(value), [`/a: HAPROXY_0_${name} is not understood`], value)
+      t.strictSame(
+        problemsOf(value),
+        [`/a: label HAPROXY_0_${name} has an invalid value and is ignored`],
+        value,
+      )
   }
 })
 
-t.test('a port is served unless it is switched off, or is none', async t => {
+t.test('a port is served unless it is disabled or invalid', async t => {
   const portOf = (labels: Record<string, string>, servicePort = 1) =>
     settingsOf(labelled(labels), 0, servicePort, () => {})?.port
   t.strictSame(
@@ -88,11 +95,13 @@ t.test('labels for HTTP have no effect on a port for TCP', async t => {
   ])
 })
 
-t.test('HTTPS and the way there need certificates', async t => {
+t.test('HTTPS and redirects need certificates', async t => {
   const plain = labelled({ VHOST: 'b.org' }, { id: '/b', ports: [2] })
   const apps = [labelled({ VHOST: 'a.org', REDIRECT_TO_HTTPS: 'true' }), plain]
   const without = textOf(apps)
-  t.strictSame(without.problems, ['without certificates nothing is redirected to HTTPS'])
+  t.strictSame(without.problems, [
+    'REDIRECT_TO_HTTPS labels are ignored, because no certificate is configured',
+  ])
   t.notMatch(without.text, /https_in|redirect/)
   t.ok(without.text.startsWith('head\n\nfrontend marathon_http_in\n'))
   const { problems, text } = textOf(apps, { certificates: ['/1', '/2'] })
@@ -101,7 +110,7 @@ t.test('HTTPS and the way there need certificates', async t => {
   t.equal(text.match(/redirect scheme/g)!.length, 1)
 })
 
-t.test('apps stand in the order of their ids, and rules in that of their paths', async t => {
+t.test('apps are sorted by id, and rules by path length', async t => {
   const apps = [
     labelled({ VHOST: 'x', PATH: '/1' }, { id: 'b/x', ports: [2] }),
     labelled({ VHOST: 'x', PATH: '/123' }, { id: 'c', ports: [3] }),
@@ -119,7 +128,7 @@ t.test('an app without a group is served only by a balancer of all groups', asyn
   t.ok(isInGroup(labelled({ GROUP: 'a, external' }), 0, ['external']))
 })
 
-t.test('instances stand in the order of hosts and ports, if they have a place', async t => {
+t.test('instances with an address are sorted by host and port', async t => {
   const places = (tasks: object[], fields: object = {}) =>
     placesOf(app({ tasks, ...fields }), 0).map(({ host, port }) => `${host}:${port}`)
   const on = (host: string, port: number, more: object = {}) => ({ host, ports: [port], ...more })
@@ -137,7 +146,7 @@ t.test('instances stand in the order of hosts and ports, if they have a place', 
   t.strictSame(places(checked, { healthChecks: [{}] }), ['c:1'])
 })
 
-t.test('the service ports of a container take the place of those of its app', async t => {
+t.test("a container's service ports override those of its app", async t => {
   const portMappings = [{ servicePort: 5 }, { servicePort: null }]
   t.strictSame(servicePorts(app({ container: { portMappings } })), [5, 0])
   t.strictSame(servicePorts(app({ container: {} })), [1])

@@ -1,4 +1,4 @@
-// Apps and machines on which HAProxy would refuse its configuration, or serve the wrong thing.
+// Apps and hosts for which HAProxy would reject its configuration, or route wrongly.
 
 import { existsSync, readFileSync } from 'node:fs'
 import { createServer, type ServerResponse } from 'node:http'
@@ -78,7 +78,7 @@ t.test('while every reload fails, no app is blamed', async t => {
   t.strictSame(trials.choose(apps, 3_000), apps)
 })
 
-t.test('an app that has stopped loading can be mended by new labels', async t => {
+t.test('an app that has stopped loading can be fixed by new labels', async t => {
   const trials = new Trials()
   const withCertificate = (file: string) => [
     app('/web', 1, { labels: { HAPROXY_0_SSL_CERT: file } }),
@@ -95,7 +95,11 @@ t.test('an app that has stopped loading can be mended by new labels', async t =>
   t.strictSame(fails(misspelt!, 1_000), misspelt)
   t.strictSame(fails(misspelt!, 2_000), gone)
   t.strictSame(fails(right!, 60_000), gone, 'one such trial a minute')
-  t.strictSame(trials.choose([...right!, app('/new', 2)], 61_000), right, 'a new app mends nothing')
+  t.strictSame(
+    trials.choose([...right!, app('/new', 2)], 61_000),
+    right,
+    'a new app cannot be the fix',
+  )
   trials.loaded()
   t.strictSame([trials.refused, trials.isDue(61_000)], [[], true])
 })
@@ -108,7 +112,7 @@ t.test('port 80 has one frontend', async t => {
   const named = { labels: { HAPROXY_0_VHOST: 'example.org' } }
   const both = textOf(app('/shop', 80), app('/web', 1, named))
   t.equal(both.text.match(/bind \*:80$/gm)!.length, 1)
-  t.strictSame(both.problems, ['/shop: virtual hosts have port 80'])
+  t.strictSame(both.problems, ['/shop: port 80 is reserved for virtual hosts'])
   t.match(textOf(app('/shop', 80)).text, 'frontend shop_80')
 })
 

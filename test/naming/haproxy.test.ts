@@ -1,4 +1,4 @@
-// The configuration of HAProxy: its text, and the file that follows Marathon.
+// The HAProxy configuration: its text, and the file that follows Marathon.
 
 import { existsSync, readFileSync } from 'node:fs'
 import { createServer, type ServerResponse } from 'node:http'
@@ -26,7 +26,7 @@ const textOf = (apps: readonly App[], options: ProxyOptions) => atOnce(proxyText
 
 const sections = (text: string): readonly string[] => text.slice(DEFAULT_HEAD.length).split('\n\n')
 
-t.test('a service port leads to all instances', async t => {
+t.test('a service port is balanced over all instances', async t => {
   const { text, problems } = textOf([app()], ALL)
   t.strictSame(problems, [])
   t.ok(text.startsWith(DEFAULT_HEAD))
@@ -47,7 +47,7 @@ backend shop_web_10001
   )
 })
 
-t.test('labels of Marathon-lb are understood', async t => {
+t.test("Marathon-lb's labels are applied", async t => {
   const labels = {
     HAPROXY_0_VHOST: 'Web.example.org, example.org',
     HAPROXY_0_PATH: '/shop',
@@ -99,10 +99,10 @@ t.test('groups divide apps among load balancers, and two apps cannot have one po
   t.match(text(['internal']), /bind \*:1\n/)
   t.notMatch(text(['none']), /backend/)
   const { problems } = textOf([app(), app({ id: '/other' })], ALL)
-  t.strictSame(problems, ['/shop/web: /other has *:10001 already'])
+  t.strictSame(problems, ['/shop/web: *:10001 is already used by /other'])
 })
 
-t.test('no label writes lines of its own', async t => {
+t.test('no label can inject configuration lines', async t => {
   const names = [
     'VHOST',
     'PATH',
@@ -165,7 +165,7 @@ t.test('the file follows Marathon, and stays when Marathon fails', async t => {
   t.match(readFileSync(path, 'utf8'), /backend new_10001/)
 })
 
-t.test('a Marathon that says nothing any more is asked anew, and so is the next one', async t => {
+t.test('a silent Marathon is polled again, and a new one is followed', async t => {
   const path = join(t.testdir({}), 'haproxy.cfg')
   const apps = new Map<number, App>()
   const start = async (id: string): Promise<string> => {

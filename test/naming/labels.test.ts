@@ -1,4 +1,4 @@
-// Names as labels of DNS. Clients of Mesos-DNS have the results in their configuration.
+// Conversion of names to DNS labels, which must match Mesos-DNS.
 
 import t from 'tap'
 import { agentTail, domainOf, hashOf, labelOf, longLabel } from '../../src/naming/records/labels.ts'
@@ -32,10 +32,13 @@ t.test('every name gives a label that DNS allows', async t => {
   )
 })
 
-t.test('names of frameworks keep their dots, and tasks of one name are told apart', async t => {
-  t.equal(domainOf('marathon.prod'), 'marathon.prod')
-  t.equal(domainOf('.Marathon..x y.'), 'marathon.xy')
-  t.equal(hashOf('nginx.48dccce7-90bc-11e6-ae70-70b3d5800001'), 'jhy6r')
-  t.equal(agentTail('4b9ad9ab-S12'), 's12')
-  t.equal(longLabel('', 'a'.repeat(63), '-jhy6r-s1').length, 63)
-})
+t.test(
+  'framework names keep their dots, and tasks with the same name get distinct labels',
+  async t => {
+    t.equal(domainOf('marathon.prod'), 'marathon.prod')
+    t.equal(domainOf('.Marathon..x y.'), 'marathon.xy')
+    t.equal(hashOf('nginx.48dccce7-90bc-11e6-ae70-70b3d5800001'), 'jhy6r')
+    t.equal(agentTail('4b9ad9ab-S12'), 's12')
+    t.equal(longLabel('', 'a'.repeat(63), '-jhy6r-s1').length, 63)
+  },
+)

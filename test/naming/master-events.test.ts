@@ -1,4 +1,4 @@
-// The state of a large cluster is read and taken in piece by piece.
+// The state of a large cluster is parsed and applied in steps.
 
 import t from 'tap'
 import { atOnce } from '../../src/base/steps.ts'
@@ -21,7 +21,7 @@ const status = fc.record(
   { requiredKeys: ['state'] },
 )
 
-t.test('what is left of a task gives the same names', async t => {
+t.test('a pruned task gives the same records', async t => {
   fc.assert(
     fc.property(fc.array(status, { maxLength: 4 }), fc.boolean(), (statuses, isChecked) => {
       const whole = task('a', { isChecked, fields: { statuses, labels: {} } }) as Task
@@ -35,7 +35,7 @@ t.test('what is left of a task gives the same names', async t => {
   t.strictSame(prune({ id: 'x' }, 'agents'), { id: 'x' })
 })
 
-t.test('a task that is not understood costs only its own names', async t => {
+t.test('an invalid task is omitted, and the others are parsed', async t => {
   const tasks = [task('a'), { name: 'web' }, task('b', { agent: 'S2' }), null]
   const refused: string[] = []
   const state = { get_agents: { agents: [] }, get_tasks: { tasks } }
@@ -50,12 +50,12 @@ t.test('a task that is not understood costs only its own names', async t => {
     t.throws(() => atOnce(readEvent(wrong, () => {})))
 })
 
-t.test('names are found while the state of the next leader is taken in', async t => {
+t.test("names resolve while a new leader's state is applied", async t => {
   const directory = new Directory(NAMING)
   const tasks = Array.from({ length: 50 }, (_, n) => task(`t${n}`, { agent: `S${n % 5}` }))
   const agents = ['S0', 'S1', 'S2', 'S3', 'S4']
   const first = directory.take(subscribed({ agents, tasks }))
-  while (!first.next().done) t.notOk(directory.isKnown, 'an answer now would be half of one')
+  while (!first.next().done) t.notOk(directory.isKnown, 'the state is incomplete')
   t.ok(directory.isKnown)
   const ips = ipsOf(directory, 'web.marathon.mesos')
   t.equal(ips.length, 5)
@@ -70,7 +70,7 @@ t.test('names are found while the state of the next leader is taken in', async t
   t.strictSame(ipsOf(directory, 'web.marathon.mesos'), [])
 })
 
-t.test('an event is refused if a part that names are made from has the wrong form', async t => {
+t.test('an event is rejected if a needed part is invalid', async t => {
   const state = (get_state: object) => ({ subscribed: { get_state } })
   for (const part of [
     state({ get_tasks: { tasks: 1 } }),

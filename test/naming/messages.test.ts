@@ -1,4 +1,4 @@
-// DNS messages byte by byte: the limits of a question, the answer that it gets, and how that is written.
+// DNS messages byte by byte: parsing queries, resolving them, and encoding replies.
 
 import t from 'tap'
 import { SeededRandom } from '../../src/base/random.ts'
@@ -13,19 +13,21 @@ const MALFORMED = { id: 0x0707, isMalformed: true }
 const queryOf = (...given: Parameters<typeof questionOf>) =>
   readQuery(questionOf(...given)) as Query
 
-t.test('a question is read with all its fields', async t => {
+t.test('a query is parsed with all its fields', async t => {
   const asked = { type: 33, class: 255 }
   const question = Uint8Array.from([...labelsOf('_Web.a-1'), ...shorts(33, 255)])
   const query = { id: 0x0707, name: '_web.a-1', ...asked, question }
   t.strictSame(queryOf('_Web.a-1', asked), { ...query, opcode: 0, wantsRecursion: true })
   t.strictSame(queryOf('_Web.a-1', { ...asked, flags: 0x2800, additional: [optOf(4_000, 2)] }), {
-    ...{ ...query, opcode: 5, wantsRecursion: false },
+    ...query,
+    opcode: 5,
+    wantsRecursion: false,
     edns: { bytes: 4_000, version: 2 },
   })
   t.equal(queryOf('a b*').name, 'a?b?')
 })
 
-t.test('an answer gets none, and a question that is cut off is malformed', async t => {
+t.test('a response is ignored, and a truncated query is malformed', async t => {
   t.equal(readQuery(questionOf('a', { flags: 0x8000 })), undefined)
   const signature = [...labelsOf('key'), ...shorts(250, 255, 0, 0, 3), 1, 2, 3]
   for (const additional of [[], [optOf(512)], [signature], [signature, optOf(512)]]) {
@@ -37,7 +39,7 @@ t.test('an answer gets none, and a question that is cut off is malformed', async
   }
 })
 
-t.test('a question has one name, no answers, and few other records', async t => {
+t.test('a query has one name, no answers, and few additional records', async t => {
   for (const at of [7, 9]) t.strictSame(readQuery(questionOf('a').fill(1, at, at + 1)), MALFORMED)
   const other = [0, ...shorts(250, 255, 0, 0, 0)]
   const withAll = (...additional: number[][]) => queryOf('a', { additional })
@@ -58,8 +60,12 @@ const [A, AAAA] = [address('w.mesos', '10.0.0.1'), address('w.mesos', 'fd00::1')
 const SRV = service('w.mesos', 'w.mesos', 80)
 const NS = { name: 'mesos', type: 'NS', target: 'ns1.mesos' } as const
 const SOA = {
-  ...{ name: 'mesos', type: 'SOA' as const, nameserver: 'ns1.mesos', mailbox: 'root.ns1.mesos' },
-  ...{ serial: 0x01020304, minimum: 9 },
+  name: 'mesos',
+  type: 'SOA' as const,
+  nameserver: 'ns1.mesos',
+  mailbox: 'root.ns1.mesos',
+  serial: 0x01020304,
+  minimum: 9,
 } as const
 
 function answerTo(query: Query, book = new NameBook(), most = 512) {
@@ -67,11 +73,14 @@ function answerTo(query: Query, book = new NameBook(), most = 512) {
   return answer(query, zone, new SeededRandom(1), most)
 }
 
-t.test('a question gets the records of its type, or the reason why there are none', async t => {
+t.test('a query gets the records of its type, NODATA or NXDOMAIN', async t => {
   const book = new NameBook()
   book.put('w', [A, AAAA, SRV])
   const found = (answers: object[], additional: object[] = []) => ({
-    ...{ rcode: 'NOERROR', isAuthoritative: true, answers, additional },
+    rcode: 'NOERROR',
+    isAuthoritative: true,
+    answers,
+    additional,
   })
   const none = (rcode: string) => ({ rcode, isAuthoritative: true, authority: [SOA] })
   for (const [name, type, reply] of [
@@ -90,7 +99,7 @@ t.test('a question gets the records of its type, or the reason why there are non
   t.strictSame(answerTo(queryOf('mesos')), none('NOERROR'), 'the domain exists without names')
 })
 
-t.test('only plain questions of the Internet are answered', async t => {
+t.test('only standard queries of class IN or ANY are answered', async t => {
   for (const [asked, rcode] of [
     [{ additional: [optOf(512, 1)] }, 'BADVERS'],
     [{ additional: [optOf(512)] }, 'NOERROR'],
@@ -101,7 +110,7 @@ t.test('only plain questions of the Internet are answered', async t => {
     t.equal(answerTo(queryOf('mesos', asked))!.rcode, rcode)
 })
 
-t.test('of many services some are chosen, and the first have their addresses', async t => {
+t.test('many SRV records are sampled, and the first get their addresses', async t => {
   for (const count of [50, 200]) {
     const book = new NameBook()
     for (let n = 0; n < count; n++)
@@ -147,7 +156,7 @@ t.test('each kind of record is written as RFC 1035 says, with pointers to names'
   ])
 })
 
-t.test('an answer repeats the kind of its question, and has a large code in EDNS', async t => {
+t.test('a reply echoes the opcode, and puts an extended rcode into EDNS', async t => {
   const query = queryOf('a', { flags: 0x1000, additional: [optOf(4_000, 1)] })
   const expected = (flags: number, high: number) => [
     ...[...shorts(0x0707, flags, 1, 0, 0, 1), ...query.question],
@@ -187,12 +196,12 @@ t.test('a name that no pointer can reach is written again', async t => {
   t.strictSame(bytes.slice(32, 48), recordOf(pointer(21), 1, [1, 2, 3, 4]))
 })
 
-t.test('an answer by UDP has between 512 and 1232 bytes, as the client says', async t => {
+t.test('the UDP size limit follows EDNS, between 512 and 1232 bytes', async t => {
   const sizes = [100, 900, 4_000].map(bytes => udpBytes({ edns: { bytes, version: 0 } }))
   t.strictSame([udpBytes({}), ...sizes], [512, 512, 900, 1_232])
 })
 
-t.test('an IPv6 address may name its link, and end in an IPv4 address', async t => {
+t.test('an IPv6 address may have a zone id, and end in an IPv4 address', async t => {
   t.strictSame(groupsOf('::192.168.100.200%eth0'), [0, 0, 0, 0, 0, 0, 0xc0a8, 0x64c8])
   t.strictSame(groupsOf('1:2::'), [1, 2, 0, 0, 0, 0, 0, 0])
   t.equal(groupsOf('1:2:3:4:5:6:7:8:9').length, 8)

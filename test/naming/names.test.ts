@@ -1,4 +1,4 @@
-// The server of names in virtual time: how long it holds names, whom it tells of changes, and what it answers by HTTP.
+// The DNS actor in virtual time: retention after a failover, change callbacks, and the HTTP API.
 
 import t, { type Test } from 'tap'
 import { bodyText } from '../../src/actors/http.ts'
@@ -48,27 +48,30 @@ const THREE = {
   tasks: [task('a'), task('b', { agent: 'S2' }), task('c', { agent: 'S3' })],
 }
 
-t.test('names wait two seconds for an agent that is back, and ten minutes for others', async t => {
-  const { world, hear, ips } = await started(t)
-  await hear(subscribed(THREE))
-  await world.advance(5 * MINUTE)
-  await hear(subscribed({ recovered: THREE.agents }))
-  await hear(
-    ...['S1', 'S2'].map(id => event('AGENT_ADDED', { agent: agent(id) })),
-    added(task('a')),
-  )
-  await world.advance(1_900)
-  t.strictSame(await ips(), ['10.0.0.1', '10.0.0.2', '10.0.0.3'])
-  await world.advance(200)
-  t.strictSame(await ips(), ['10.0.0.1', '10.0.0.3'])
-  await world.advance(9 * MINUTE)
-  await hear(added(task('a')))
-  t.strictSame(await ips(), ['10.0.0.1', '10.0.0.3'])
-  await world.advance(MINUTE)
-  t.strictSame(await ips(), ['10.0.0.1'])
-})
+t.test(
+  'unconfirmed records last two seconds after their agent re-registers, and else ten minutes',
+  async t => {
+    const { world, hear, ips } = await started(t)
+    await hear(subscribed(THREE))
+    await world.advance(5 * MINUTE)
+    await hear(subscribed({ recovered: THREE.agents }))
+    await hear(
+      ...['S1', 'S2'].map(id => event('AGENT_ADDED', { agent: agent(id) })),
+      added(task('a')),
+    )
+    await world.advance(1_900)
+    t.strictSame(await ips(), ['10.0.0.1', '10.0.0.2', '10.0.0.3'])
+    await world.advance(200)
+    t.strictSame(await ips(), ['10.0.0.1', '10.0.0.3'])
+    await world.advance(9 * MINUTE)
+    await hear(added(task('a')))
+    t.strictSame(await ips(), ['10.0.0.1', '10.0.0.3'])
+    await world.advance(MINUTE)
+    t.strictSame(await ips(), ['10.0.0.1'])
+  },
+)
 
-t.test('each change is told with the pages of Marathon, and a heartbeat is none', async t => {
+t.test("each change is reported with Marathon's URLs, but a heartbeat is not", async t => {
   const told: (readonly string[])[] = []
   const { inlets, hear, ask, world } = await started(t, { changed: pages => told.push(pages) })
   inlets.led({ leader: '10.0.1.1:5050', masters: [], tellsHealth: true })
@@ -81,7 +84,7 @@ t.test('each change is told with the pages of Marathon, and a heartbeat is none'
   t.equal(reply!.readUInt32BE(reply!.length - 20), serial, 'the time of the last change')
 })
 
-t.test('HTTP has the answers of Mesos-DNS, and takes only GET', async t => {
+t.test('the HTTP API responds like Mesos-DNS, and only to GET', async t => {
   const { hear, get, request } = await started(t)
   const ip_addresses = ['fd00::7', '10.1.0.1'].map(ip_address => ({ ip_address }))
   const container_status = { network_infos: [{ ip_addresses }] }
@@ -93,7 +96,7 @@ t.test('HTTP has the answers of Mesos-DNS, and takes only GET', async t => {
   const count = async () => (await get<{ frameworks: unknown[] }>('enumerate')).frameworks.length
   t.equal(await count(), 0)
   await hear(subscribed({ agents: ['S1'], tasks: [task('a', { fields })] }))
-  t.equal(await count(), 1, 'the list is made anew')
+  t.equal(await count(), 1, 'the list is rebuilt')
   t.strictSame(await get('hosts/NS1.mesos.'), [
     { host: 'ns1.mesos.', ip: '10.0.2.1' },
     { host: 'ns1.mesos.', ip: 'fd00::2' },
@@ -105,7 +108,7 @@ t.test('HTTP has the answers of Mesos-DNS, and takes only GET', async t => {
   t.match(await request('POST', 'version'), { status: 405, headers: { allow: 'GET' } })
 })
 
-t.test('an answer is as large as its carrier allows', async t => {
+t.test('a reply is as large as its protocol allows', async t => {
   const { hear, ask } = await started(t)
   await hear(subscribed({ agents: Array.from({ length: 100 }, (_, n) => `S${n}`) }))
   const count = async (by: Carrier, ...additional: number[][]) =>
@@ -116,7 +119,7 @@ t.test('an answer is as large as its carrier allows', async t => {
   )
 })
 
-t.test('a broken question gets FORMERR, and an answer gets nothing', async t => {
+t.test('a malformed query gets FORMERR, and a response gets no reply', async t => {
   const { ask, world } = await started(t)
   const formerr = Buffer.from(shorts(0x0707, 0x8001, 0, 0, 0, 0))
   t.strictSame(await ask(questionOf('a').subarray(0, 13)), [formerr])
@@ -124,7 +127,7 @@ t.test('a broken question gets FORMERR, and an answer gets nothing', async t => 
   t.strictSame(world.fatalities, [])
 })
 
-t.test('a foreign name is refused, or passed on by the carrier that brought it', async t => {
+t.test('an external name is refused, or forwarded over the same protocol', async t => {
   const flagsOf = (replies: Buffer[]) => replies.map(reply => reply.readUInt16BE(2))
   const question = questionOf('example.org')
   t.strictSame(flagsOf(await (await started(t)).ask(question)), [0x8105])

@@ -1,11 +1,11 @@
-// Questions of DNS as clients send them.
+// Builders for DNS queries.
 
 export interface Asked {
   readonly type?: number
   readonly class?: number
   /** Default: the client wants recursion. */
   readonly flags?: number
-  /** Records behind the question. */
+  /** Additional records. */
   readonly additional?: readonly (readonly number[])[]
 }
 
@@ -17,7 +17,7 @@ export const labelsOf = (name: string): number[] => [
   0,
 ]
 
-/** The record by which a client says how large an answer may be. */
+/** The EDNS record with the client's size limit. */
 export const optOf = (bytes: number, version = 0): number[] => [
   0,
   ...shorts(41, bytes, version, 0, 0),

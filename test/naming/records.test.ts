@@ -1,4 +1,4 @@
-// The records of tasks, frameworks, agents and masters, and the book that keeps them.
+// The records of tasks, frameworks, agents and masters, and their index.
 
 import t from 'tap'
 import { piecesOf } from '../../src/actors/http.ts'
@@ -25,10 +25,12 @@ const at = (...ips: string[]) => ({
 })
 const instance = (fields: object = {}) => instanceOf(task('a', { fields }) as Task)
 const ranges = (name: string, begin: number, end: number) => ({
-  ...{ name, type: 'RANGES', ranges: { range: [{ begin, end }] } },
+  name,
+  type: 'RANGES',
+  ranges: { range: [{ begin, end }] },
 })
 
-/** Records as lines, without the domain, and with `#` for what tells a task from others. */
+/** Records as lines, without the domain, and with `#` for the task's hash and agent. */
 const linesOf = (records: readonly NameRecord[]) =>
   records.map(record =>
     `${record.name} ${contentOf(record)}`
@@ -36,7 +38,7 @@ const linesOf = (records: readonly NameRecord[]) =>
       .replaceAll(`-${hashOf('a')}-s1`, '#'),
   )
 
-t.test('a task without a name for discovery has its ports of the agent as services', async t => {
+t.test('a task without a discovery name gets SRV records for its host ports', async t => {
   const resources = [
     ranges('ports', 7, 7),
     ranges('seats', 1, 2),
@@ -52,7 +54,7 @@ t.test('a task without a name for discovery has its ports of the agent as servic
   ])
 })
 
-t.test('a port for discovery has its protocols or both, and its name if it has one', async t => {
+t.test('a discovery port gets records for its protocols (default: both) and its name', async t => {
   const ports = [{ number: 1 }, { number: 2, name: 'Admin', protocol: 'sctp,udp' }]
   const of = instance({ discovery: { name: 'db', ports: { ports } } })
   t.strictSame(linesOf(taskRecords(of, 'f', undefined, NAMING)), [
@@ -100,7 +102,7 @@ t.test('the address of a task comes from the first source that knows one', async
   t.equal(ipOf(undefined, ['host', 'netinfo'], [OWN], []), OWN)
 })
 
-t.test('only addresses that others can reach count', async t => {
+t.test('link-local and invalid addresses are ignored', async t => {
   const good = ['10.1.1.1', 'FD00::1', '::1', '2001:db8::fe80', 'fec0::1']
   const bad = ['fe80::1', 'FEBF::1', 'host', 'x::1', '::1%eth0', 'abcd']
   t.strictSame(instance({ statuses: [statusOf(at(...bad, ...good))] }).ips, good)
@@ -108,7 +110,7 @@ t.test('only addresses that others can reach count', async t => {
   t.strictSame(instance({ statuses: [statusOf({ container_status })] }).ips, [])
 })
 
-t.test('a status changes only what it speaks of', async t => {
+t.test('a status update changes only the fields that it has', async t => {
   const statuses = [
     statusOf({ healthy: false, ...at('10.1.1.1') }),
     statusOf({ healthy: true, ...at('10.1.1.2') }),
@@ -141,7 +143,7 @@ t.test('an instance is found by its framework and by the agent that it is on now
   t.strictSame(found(), [[], ['a'], ['a']])
 })
 
-t.test('a framework is where its page is, or else on its host', async t => {
+t.test("a framework's address is that of its web UI, or else its host", async t => {
   const hostname = '10.0.0.2'
   for (const [webui_url, ip, port] of [
     ['https://10.0.0.1:8443/ui', '10.0.0.1', 8443],
@@ -173,7 +175,7 @@ t.test('masters are numbered in the order of their addresses, if they have one',
   t.strictSame(of('name:1'), [])
 })
 
-t.test('a label that is cut takes as many later characters as it has room for', async t => {
+t.test('a truncated label is filled up with later characters', async t => {
   t.equal(labelOf(`${'a'.repeat(60)}------b-cd`), `${'a'.repeat(60)}b-c`)
   t.equal(labelOf(`${'a'.repeat(60)}---b-cd`), `${'a'.repeat(60)}b-c`)
   t.equal(labelOf('--12-a', 'rfc952'), 'a')
@@ -181,7 +183,7 @@ t.test('a label that is cut takes as many later characters as it has room for', 
   t.equal(longLabel('', 'abc', 'x'.repeat(64)), 'x'.repeat(64))
 })
 
-t.test('a book finds what its sources say, whatever comes and goes', async t => {
+t.test('the index matches a model under random updates', async t => {
   const random = new SeededRandom(1)
   const book = new NameBook()
   const sources = new Map<string, { records: NameRecord[]; isPreferred: boolean }>()
@@ -222,7 +224,7 @@ t.test('a book finds what its sources say, whatever comes and goes', async t => 
   t.strictSame(wrong, [])
 })
 
-t.test('a long list of records is made in pieces, with a step for each task', async t => {
+t.test('/v1/enumerate is built in pieces, one step for each task', async t => {
   const records = [address('a', '::1'), service('s', 'a', 80)]
   const tasks = ['1', '2', '3', '4', '5'].map(id => ({ name: 'x'.repeat(40_000), id, records }))
   const frameworks = [
@@ -241,13 +243,13 @@ t.test('a long list of records is made in pieces, with a step for each task', as
   })
 })
 
-t.test('only the tasks in a list of tasks are shortened', async t => {
+t.test('only entries of task lists are pruned', async t => {
   const whole = task('a', { fields: { labels: {} } })
   t.notOk('labels' in (prune(whole, 'tasks') as object))
   t.equal(prune(whole, 'task'), whole)
 })
 
-t.test('an event is read whole, with or without a list of tasks', async t => {
+t.test('an event is parsed completely, with or without a task list', async t => {
   const read = (said: object) => atOnce(readEvent(structuredClone(said), () => t.fail('refused')))
   const get_agents = { agents: [agent('S1')] }
   for (const subscribed of [

@@ -1,4 +1,4 @@
-// Answers in the shapes of Chronos. Pure.
+// HTTP responses in Chronos' formats.
 
 import { type HttpResponse, json } from '../../actors/http.ts'
 

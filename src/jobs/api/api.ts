@@ -1,4 +1,5 @@
-// The HTTP API of Chronos, below `/v1/scheduler` and `/scheduler`. A route that changes something answers when the change is stored.
+// Chronos' HTTP API, under `/v1/scheduler` and `/scheduler`. A route that changes state responds
+// once the change is stored.
 
 import * as v from 'valibot'
 import { type HttpRequest, type HttpResponse, withoutSlashesAtEnd } from '../../actors/http.ts'
@@ -27,7 +28,7 @@ type Handler = (board: Board, request: HttpRequest, ...parts: string[]) => Answe
 /** No operating system accepts a longer command, and many tasks have to fit into one message to the master. */
 const MAX_BODY_BYTES = 128 * 1024
 
-/** Most due times in one answer: each takes a search in the calendar. */
+/** Each due time in a response costs a calendar search. */
 const MAX_TIMES = 100
 
 const Dependent = object({ parents: v.optional(v.unknown()) })
@@ -37,7 +38,7 @@ const TaskResult = object({
   statusCode: v.optional(whole(Number.MIN_SAFE_INTEGER, Number.MAX_SAFE_INTEGER), null),
 })
 
-/** Method, path, handler. Capture groups of the path are passed to the handler. The first matching route answers. */
+/** The first matching route wins. The capture groups of its path are passed to the handler. */
 const ROUTES: readonly (readonly [method: string, path: RegExp, handler: Handler])[] = [
   ['POST PUT', /^\/iso8601$/, post],
   ['POST PUT', /^\/dependency$/, postDependent],
@@ -62,7 +63,7 @@ const ROUTES: readonly (readonly [method: string, path: RegExp, handler: Handler
   ['GET', /^\/cluster$/, ({ cluster }) => jsonAnswer(cluster)],
 ]
 
-/** `given`: the path without the base. */
+/** `subpath`: the request's path without the base. */
 export async function answer(
   board: Board,
   request: HttpRequest,
@@ -73,8 +74,8 @@ export async function answer(
   const [route] = found.filter(([methods]) => methods.split(' ').includes(request.method))
   if (!route) {
     return found.length > 0
-      ? refusal(405, `${request.method} is not possible here`)
-      : refusal(404, `there is nothing at ${path}`)
+      ? refusal(405, `method ${request.method} is not allowed for ${path}`)
+      : refusal(404, `unknown path ${path}`)
   }
   const [, pattern, handler] = route
   try {
@@ -93,12 +94,12 @@ export function leader({ leader: address }: Board): HttpResponse {
 
 function bodyOf({ body }: HttpRequest): unknown {
   if (body.length > MAX_BODY_BYTES) {
-    throw new BadRequest(`the body has more than ${MAX_BODY_BYTES / 1024} KiB`)
+    throw new BadRequest(`the body is larger than ${MAX_BODY_BYTES / 1024} KiB`)
   }
   try {
     return JSON.parse(new TextDecoder().decode(body))
   } catch {
-    throw new BadRequest('the body is not JSON')
+    throw new BadRequest('the body is not valid JSON')
   }
 }
 
@@ -118,14 +119,14 @@ async function post(board: Board, request: HttpRequest): Promise<HttpResponse> {
 
 function postDependent(board: Board, request: HttpRequest): Answer {
   if (parseBody(Dependent, bodyOf(request)).parents === undefined) {
-    throw new BadRequest("a job that depends on others has 'parents'")
+    throw new BadRequest("a dependent job must have 'parents'")
   }
   return post(board, request)
 }
 
 function countIn(query: URLSearchParams, name: string, fallback: number): number {
   const text = query.get(name) ?? String(fallback)
-  if (!/^\d+$/.test(text)) throw new BadRequest(`'${name}' has to be a number`)
+  if (!/^\d+$/.test(text)) throw new BadRequest(`'${name}' must be a number`)
   return Number(text)
 }
 
@@ -159,7 +160,7 @@ function stat(board: Board, _: HttpRequest, name = ''): HttpResponse {
   return jsonAnswer({ histogram: histogram(durationsOf(board, name)), taskStatHistory })
 }
 
-/** All kept runs, those that were skipped included. */
+/** All retained runs, including skipped ones. */
 function history(board: Board, _: HttpRequest, name = ''): HttpResponse {
   jobNamed(board.books, name)
   const runs = board.books.runsOf(name)
@@ -195,7 +196,7 @@ async function remove(board: Board, _: HttpRequest, name = ''): Promise<HttpResp
 async function killTasks(board: Board, _: HttpRequest, name = ''): Promise<HttpResponse> {
   const running = board.books.openOf(jobNamed(board.books, name).name).filter(hasTask)
   for (const run of running) {
-    if (run.isUnreported) board.progress.end(run, 'killed', 'Somebody has ended it', board.nowMs())
+    if (run.isUnreported) board.progress.end(run, 'killed', 'Killed on request', board.nowMs())
     else board.books.setRun({ ...run, isUnwanted: true })
   }
   await board.save()
@@ -218,7 +219,7 @@ async function emptyQueue(board: Board): Promise<HttpResponse> {
   return done
 }
 
-/** The run of a task that is not over. */
+/** Throws a `BadRequest` unless the task is active. */
 function runNamed(board: Board, taskId: string): Run {
   const { job = '', key = '' } = runOfTask(taskId) ?? {}
   const run = board.books.run(job, key)
@@ -226,12 +227,12 @@ function runNamed(board: Board, taskId: string): Run {
   throw new BadRequest(`there is no running task '${taskId}'`)
 }
 
-/** An `async` job reports its own end. */
+/** An `async` job reports its own result. */
 async function endTask(board: Board, request: HttpRequest, taskId = ''): Promise<HttpResponse> {
   const { statusCode: code } = parseBody(TaskResult, bodyOf(request))
   const run = runNamed(board, taskId)
   const end = code === 0 ? 'success' : 'failure'
-  board.progress.end(run, end, `The job reported the status ${code}`, board.nowMs())
+  board.progress.end(run, end, `The job reported status ${code}`, board.nowMs())
   await board.save()
   return done
 }
@@ -243,9 +244,7 @@ async function reportProgress(
   taskId = '',
 ): Promise<HttpResponse> {
   if (!jobNamed(board.books, name).dataProcessingJobType) {
-    throw new BadRequest(
-      `'${name}' is no job that reports progress: dataProcessingJobType is false`,
-    )
+    throw new BadRequest(`job '${name}' cannot report progress: its dataProcessingJobType is false`)
   }
   const run = runNamed(board, taskId)
   const { numAdditionalElementsProcessed: more } = parseBody(TaskProgress, bodyOf(request))
@@ -255,7 +254,7 @@ async function reportProgress(
 }
 
 function stats(board: Board, _: HttpRequest, which = ''): HttpResponse {
-  if (statistic(which, []) === undefined) throw new BadRequest(`'${which}' is not a statistic`)
+  if (statistic(which, []) === undefined) throw new BadRequest(`unknown statistic '${which}'`)
   const rows = all(board).map(({ name }) => {
     const time = (statistic(which, durationsOf(board, name)) ?? 0) / 1_000
     return { jobNameLabel: name, time }

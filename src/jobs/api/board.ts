@@ -1,4 +1,4 @@
-// The scheduler as its routes see it.
+// What the HTTP handlers need from the scheduler.
 
 import type { Job } from '../definition/job.ts'
 import type { Defaults } from '../definition/read-job.ts'
@@ -16,7 +16,7 @@ export interface Board {
   readonly leader: string
   /** The framework is connected to the master. */
   readonly isConnected: boolean
-  /** Id of the framework, and address of the dashboard that shows it. */
+  /** The framework's id, and the URL of the master's dashboard. */
   readonly cluster: {
     readonly frameworkId?: string | undefined
     readonly dashboard?: string | undefined
@@ -24,8 +24,8 @@ export interface Board {
   nowMs(): number
   /** Why none of the agents that make offers can run the job. Undefined if one may. */
   whyNoAgent(job: Job): string | undefined
-  /** Resolves when all changes are stored. Then their effects begin. */
+  /** Resolves when all changes are stored. They take effect only then. */
   save(): Promise<void>
-  /** Ends the task of a run, now or when the master is back. */
+  /** Kills the run's task now, or after reconnecting to the master. */
   kill(run: Run): void
 }

@@ -1,4 +1,4 @@
-// The graph of jobs and their parents, for Graphviz and for programs. Pure.
+// The dependency graph of jobs, as Graphviz DOT and as CSV.
 
 import type { Board } from './board.ts'
 import { stateOf, statusOf } from './views.ts'

@@ -1,4 +1,4 @@
-// The paths below which the scheduler answers, and who may call them.
+// The scheduler's HTTP routes and their authentication realms.
 
 import type { HttpHandler, HttpRequest, HttpResponse, Realm } from '../../actors/http.ts'
 import { textAnswer } from './answers.ts'
@@ -6,10 +6,10 @@ import { answer, leader } from './api.ts'
 import type { Board } from './board.ts'
 
 const BASES = ['/v1/scheduler', '/scheduler'] as const
-/** Paths below the bases that only show something. */
+/** Paths under each base that need only read access. */
 const SHOWING = '/jobs /job/stat /job/history /job/next /stats /graph /leader /cluster'.split(' ')
 
-/** All that the scheduler serves. A process that stands by passes these on. */
+/** The paths that a standby scheduler forwards to the leader. */
 export const CHRONOS_PATHS: readonly string[] = [...BASES, '/leader', '/ping']
 
 type Add = (path: string, help: string, handler: HttpHandler, realm: Realm) => void
@@ -20,9 +20,9 @@ export function addRoutes(board: Board, add: Add): void {
       const path = request.path.slice(request.path.indexOf(base) + base.length)
       return answer(board, request, path)
     }
-    add(base, 'Jobs, as in Chronos.', handler, 'readwrite')
-    for (const path of SHOWING) add(base + path, 'Shows jobs.', handler, 'readonly')
+    add(base, 'Manage jobs through the Chronos API.', handler, 'readwrite')
+    for (const path of SHOWING) add(base + path, 'Show jobs.', handler, 'readonly')
   }
-  add('/leader', 'The scheduler that leads.', () => leader(board), 'open')
-  add('/ping', 'Whether the scheduler answers.', () => textAnswer('pong'), 'open')
+  add('/leader', 'Show the address of the leading scheduler.', () => leader(board), 'open')
+  add('/ping', 'Check that the scheduler responds.', () => textAnswer('pong'), 'open')
 }

@@ -1,4 +1,4 @@
-// How long jobs take. Pure.
+// Statistics of run durations.
 
 const PERCENTILES: Readonly<Record<string, number>> = {
   '75thPercentile': 0.75,
@@ -8,7 +8,7 @@ const PERCENTILES: Readonly<Record<string, number>> = {
   median: 0.5,
 }
 
-/** One number of a histogram by its name. `sorted` is in ascending order. Undefined for a name that does not exist. */
+/** Undefined for an unknown `name`. `sorted` is in ascending order. */
 export function statistic(name: string, sorted: readonly number[]): number | undefined {
   if (name === 'mean') return sorted.reduce((sum, ms) => sum + ms, 0) / Math.max(1, sorted.length)
   const share = Object.hasOwn(PERCENTILES, name) ? PERCENTILES[name] : undefined

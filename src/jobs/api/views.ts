@@ -1,4 +1,4 @@
-// Jobs and runs as answers show them. Pure.
+// The JSON representations of jobs and runs.
 
 import type { Job } from '../definition/job.ts'
 import { showJob } from '../definition/show-job.ts'
@@ -28,7 +28,9 @@ export function stateOf({ books }: Board, { name }: Job): string {
   return open.length > 0 ? 'queued' : 'idle'
 }
 
-/** `nextRun` is in the job's time zone; `reason` says why a run does not run yet. Chronos has neither. */
+/**
+ * Chronos has neither `nextRun` (in the job's time zone) nor `reason` (why a run has not started).
+ */
 export function summaryOf(board: Board, job: Job): object {
   const { nextMs } = board.books.positionOf(job.name)
   const zone = board.books.scheduleOf(job.name)?.zone ?? 'UTC'
@@ -94,7 +96,7 @@ export function comingRuns({ books }: Board, { name, disabled }: Job, most: numb
 
 function reasonOf(board: Board, job: Job, run: Run, zone: string): string {
   const { notBeforeMs = 0, state } = run
-  if (state === 'waiting') return 'An earlier run is not over'
+  if (state === 'waiting') return 'Waiting for an earlier run to finish'
   if (notBeforeMs > board.nowMs()) {
     return `The next attempt is at ${timeText(notBeforeMs, zone).replace(/\.\d+/, '')}`
   }
@@ -103,8 +105,8 @@ function reasonOf(board: Board, job: Job, run: Run, zone: string): string {
   if (unrunnable !== undefined) return unrunnable
   const { cpus, mem, disk, constraints } = job
   const where = constraints.map(constraint => constraint.join(' ')).join(', ')
-  const needs = `${cpus} processors, ${mem} MiB of memory and ${disk} MiB of disk`
-  return `No offer has ${needs} yet${where === '' ? '' : `, where ${where}`}`
+  const needs = `${cpus} CPUs, ${mem} MiB of memory and ${disk} MiB of disk`
+  return `No offer has ${needs} yet${where === '' ? '' : `, with the constraints ${where}`}`
 }
 
 const STATUS = {
@@ -118,7 +120,7 @@ const STATUS = {
   skipped: 'Skipped',
 } as const
 
-/** A run in the form of `taskStatHistory`, with what Chronos does not tell: why it ended, and where its output is. */
+/** An entry of `taskStatHistory`. Beyond Chronos' fields it says why and where the run ended. */
 export function runView({ books }: Board, run: Run): object {
   const zone = books.scheduleOf(run.job)?.zone ?? 'UTC'
   const { startedMs, endedMs, agentId = '', host, message, elements = 0 } = run
@@ -162,7 +164,7 @@ export function historyOf({ books, historyLimit }: Board, name: string): Run[] {
   return runs.toReversed().slice(0, historyLimit)
 }
 
-/** From the due time to the end, in milliseconds, of the kept runs that have succeeded. */
+/** Milliseconds from due time to end, for the retained successful runs, in ascending order. */
 export function durationsOf({ books }: Board, name: string): number[] {
   return books
     .runsOf(name)

@@ -1,4 +1,4 @@
-// Constraints of jobs, which choose agents, as people write them: attribute, operator, value. Pure.
+// Parses a job's placement constraints: attribute, operator, value.
 
 import { Pattern } from '../../base/pattern/pattern.ts'
 import { messageOf } from '../../base/errors.ts'
@@ -20,7 +20,7 @@ export function patternOf(constraint: Constraint): Pattern {
   return pattern
 }
 
-/** Other operators are left out, as Chronos does. */
+/** Constraints with other operators are ignored, as in Chronos. */
 export function readConstraints(
   rows: readonly (readonly string[])[],
   warn?: (message: string) => void,

@@ -1,4 +1,5 @@
-// A job as it is stored: the definition of Chronos with all defaults filled in. Old forms are understood in read-job.ts, and nowhere else.
+// A job as it is stored: Chronos' definition with all defaults filled in. Only read-job.ts knows
+// the legacy forms.
 
 import { type Constraint, patternOf } from './constraint.ts'
 
@@ -55,20 +56,24 @@ export interface Container {
 }
 
 /**
- * What happens to a run that is due while an earlier run of the same job is active. `skip`: it does not run. `queue`: it starts when the earlier one
- * ends; at most one waits. `parallel`: it starts at once. Chronos has `concurrent`: true is `parallel`, false is `queue`.
+ * The policy for a run that is due while an earlier run of the job is active. `skip`: drop it.
+ * `queue`: start it when the earlier one ends; at most one waits. `parallel`: start it immediately.
+ * Chronos' `concurrent` maps to `parallel` (true) or `queue` (false).
  */
 export const OVERLAPS = ['skip', 'queue', 'parallel'] as const
 export type Overlap = (typeof OVERLAPS)[number]
 
 /**
- * What happens to due times that were missed, because the scheduler was away or the schedule begins in the past. `once`: one run
- * for all of them. `all`: a run for each. `none`: no run for those that are older than `epsilon`.
+ * The policy for due times that were missed, because the scheduler was down or the schedule starts
+ * in the past. `once`: one run for all. `all`: one run each. `none`: skip those older than
+ * `epsilon`.
  */
 export const CATCH_UPS = ['once', 'all', 'none'] as const
 export type CatchUp = (typeof CATCH_UPS)[number]
 
-/** The counters that Chronos shows in a job. They are taken from the definition, too: posting it without them resets them. */
+/**
+ * As in Chronos, the counters are part of the definition: posting a job without them resets them.
+ */
 export interface Counters {
   readonly successCount: number
   readonly errorCount: number
@@ -78,13 +83,13 @@ export interface Counters {
   readonly lastError: string
 }
 
-/** Sizes in MiB. Exactly one of `schedule` and `parents` is there. */
+/** Sizes are in MiB. A job has either `schedule` or `parents`. */
 export interface Job extends Counters {
   readonly name: string
   readonly command: string
   readonly shell: boolean
   readonly arguments: readonly string[]
-  /** The text that was posted; a start that was left out is filled in. */
+  /** As posted, but with an empty start filled in. */
   readonly schedule?: string
   readonly scheduleTimeZone: string
   readonly parents?: readonly string[]
@@ -104,7 +109,7 @@ export interface Job extends Counters {
   readonly cpus: number
   readonly mem: number
   readonly disk: number
-  /** In seconds; 0: as long as it takes. */
+  /** In seconds; 0 means no limit. */
   readonly maxCompletionTime: number
   readonly runAsUser: string
   readonly fetch: readonly Fetch[]

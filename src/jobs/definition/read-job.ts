@@ -1,4 +1,4 @@
-// From the JSON of a job to a checked `Job`. Pure.
+// Validates a posted job definition and fills in its defaults.
 
 import {
   parsePeriod,
@@ -22,9 +22,9 @@ export interface Defaults {
   readonly user: string
 }
 
-/** An id of a task has the job's name in it, and 255 characters at most. */
+/** Task ids contain the job's name, and have at most 255 characters. */
 const MAX_NAME = 200
-/** Defaults can make a definition many times larger than the request that has it. */
+/** Defaults can make a definition many times larger than its request. */
 const MAX_JOB_BYTES = 512 * 1024
 
 type Warn = (message: string) => void
@@ -57,10 +57,10 @@ export function readJob(
   }
   if (sizeOf(job) > MAX_JOB_BYTES) {
     throw new BadRequest(
-      `the job has more than ${MAX_JOB_BYTES / 1024} KiB with its defaults and compiled patterns`,
+      `the job is larger than ${MAX_JOB_BYTES / 1024} KiB with its defaults and compiled patterns`,
     )
   }
-  if (parents && schedule) warn("'schedule' is ignored beside 'parents'")
+  if (parents && schedule) warn("'schedule' is ignored because the job has 'parents'")
   const unknown = unknownFields(JobSchema, json)
   if (!container) refuseMisplacedContainer(unknown)
   if (container === null) {
@@ -74,11 +74,11 @@ function checkName(name: string): void {
   // Browsers and curl drop the last segment of a URL's path if it is only dots.
   if (!/^(?!\.+$)[\w.-]+$/.test(name)) {
     throw new BadRequest(
-      `'${name}' is not a name of a job: expected letters, digits, underscores, dots and hyphens`,
+      `'${name}' is not a valid job name: use letters, digits, underscores, dots and hyphens`,
     )
   }
   if (name.length > MAX_NAME) {
-    throw new BadRequest(`the name of the job is longer than ${MAX_NAME} characters`)
+    throw new BadRequest(`the job name is longer than ${MAX_NAME} characters`)
   }
 }
 
@@ -120,10 +120,11 @@ function asked<T>(read: () => T): T {
 
 function readFetch(fetch: readonly Fetch[], uris: readonly string[]): readonly Fetch[] {
   if (uris.length === 0) return fetch
-  // An answer of GET /jobs has both lists, with the same files, and can be posted unchanged.
+  // GET /jobs returns both lists with the same files, and its response can be posted unchanged.
   const isMirrored =
     fetch.length === uris.length && fetch.every(({ uri }, index) => uri === uris[index])
   if (isMirrored) return fetch
-  if (fetch.length > 0) throw new BadRequest("'uris' is the old form of 'fetch': give one of them")
+  if (fetch.length > 0)
+    throw new BadRequest("'uris' is the legacy form of 'fetch': set only one of them")
   return uris.map(uri => ({ uri, executable: false, cache: false, extract: true }))
 }

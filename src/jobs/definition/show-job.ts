@@ -1,8 +1,8 @@
-// A job as answers show it. Pure.
+// A job as the API returns it.
 
 import type { Job } from './job.ts'
 
-/** `schedule`: from its next due time on. Each of `uris` and `fetch` mirrors the other. */
+/** `schedule` starts at the next due time. `uris` mirrors `fetch`. */
 export function showJob(job: Job, schedule: string | undefined): object {
   const { fetch, schedule: _, ...rest } = job
   return {

@@ -1,9 +1,9 @@
-// Warnings about fields that a job does not have, and the refusal of a misplaced image. Pure.
+// Warns about unknown fields, and rejects a job whose image is in the wrong field.
 
 import { nearest } from '../../base/nearest.ts'
 import { BadRequest, type UnknownField } from './fields.ts'
 
-/** Longer names get no suggestion, and only this many fields are named. */
+/** Longer names get no suggestion. */
 const MAX_NAME = 40
 const MAX_NAMED = 20
 
@@ -29,8 +29,8 @@ export function unknownFieldWarnings(unknown: readonly UnknownField[]): string[]
 }
 
 /**
- * For a job without a container. Throws a `BadRequest` if an unknown field asks for one, since the
- * command would run directly on the agent's machine.
+ * For a job without a container. Throws a `BadRequest` if an unknown field seems to request one,
+ * since the command would run directly on the agent's host.
  */
 export function refuseMisplacedContainer(unknown: readonly UnknownField[]): void {
   const found = unknown.find(

@@ -1,4 +1,4 @@
-// Whether an agent suits a job. Pure.
+// Matches a job's constraints against an agent.
 
 import type { Offer } from '../../framework/framework.ts'
 import { attributeText } from '../../resources/format.ts'
@@ -6,7 +6,9 @@ import { type Constraint, patternOf } from '../definition/constraint.ts'
 
 type Place = Pick<Offer, 'attributes' | 'hostname'>
 
-/** An agent without the attribute never suits, whatever the operator. Each agent has the attribute `hostname`. */
+/**
+ * An agent without the attribute never matches, whatever the operator. Every agent has `hostname`.
+ */
 export function suits({ attributes = [], hostname }: Place, constraints: readonly Constraint[]) {
   return constraints.every(constraint => {
     const [name, operator, value] = constraint

@@ -1,4 +1,4 @@
-// The container of a job, as the cluster wants it described. Pure.
+// Converts a job's container to a `ContainerInfo`.
 
 import type { TaskInfo } from '../../framework/framework.ts'
 import type { Container, NetworkInfo, Pair, Volume } from '../definition/job.ts'

@@ -1,4 +1,4 @@
-// Places runs that are ready on offers. Synchronous, without a clock.
+// Places ready runs on offers.
 
 import { encode } from '../../actors/wire/codec.ts'
 import { type Offer, pack, type TaskInfo, type TaskRequest } from '../../framework/framework.ts'
@@ -13,14 +13,14 @@ import { taskOf } from './task.ts'
 /** Limits of the tasks for one offer, which have to fit into one message to the master. */
 const MAX_TASKS = 200
 const MAX_BYTES = 4 * 1024 * 1024
-/** How long a retry waits for another agent than the one where its run has failed. */
+/** How long a retry waits for an agent other than the one on which it failed. */
 const OTHER_AGENT_TIMEOUT_MS = 10_000
 /** An agent without an offer for this long, while others made some, is busy or gone. */
 const AGENT_TIMEOUT_MS = 10 * 60_000
 
 export interface Placed {
   readonly tasks: readonly TaskInfo[]
-  /** A run may yet take this offer, so it should come back soon. */
+  /** A run may still need this offer, so it is declined only briefly. */
   readonly isWanted: boolean
 }
 

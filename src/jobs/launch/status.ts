@@ -1,4 +1,4 @@
-// From the status of a task to the report about its run. Pure.
+// Maps a task status to its meaning for the run.
 
 import type { TaskStatus } from '../../framework/framework.ts'
 import type { End } from '../runs/outcome.ts'
@@ -7,13 +7,13 @@ import type { Run } from '../runs/run.ts'
 /** `staging` says only that the cluster knows the task. */
 export type Report = 'staging' | 'running' | End
 
-/** The reason for a task's end, for people. */
+/** Why the task ended, for users. */
 export function reasonIn({ state, reason, message = '' }: TaskStatus): string {
   if (reason === 'REASON_AGENT_DRAINING' && state !== 'TASK_DROPPED') {
-    return `It was killed because its agent was drained${message && `: ${message}`}`
+    return `Killed because its agent was drained${message && `: ${message}`}`
   }
   return reason === 'REASON_MAX_COMPLETION_TIME_REACHED'
-    ? 'It took longer than its maxCompletionTime'
+    ? 'The run exceeded its maxCompletionTime'
     : message
 }
 
@@ -31,7 +31,7 @@ export function reportOf({ state, reason }: TaskStatus, run: Pick<Run, 'state'>)
     case 'TASK_ERROR':
       return 'failure'
     case 'TASK_KILLED':
-      // An operator has drained the agent; nobody wanted the end of the job.
+      // A drain is not a request to stop the job, so the run is retried.
       return reason === 'REASON_AGENT_DRAINING' ? 'lost' : 'killed'
     case 'TASK_DROPPED':
       return 'dropped'
@@ -41,7 +41,8 @@ export function reportOf({ state, reason }: TaskStatus, run: Pick<Run, 'state'>)
       return 'lost'
     case 'TASK_GONE':
     case 'TASK_UNKNOWN':
-      // A task that has run is known to its agent until its end is stored here. So a task without any status has not run.
+      // An agent remembers a task until its end is acknowledged, so a task without any status never
+      // ran.
       return reason === 'REASON_RECONCILIATION' && run.state === 'launched' ? 'dropped' : 'lost'
   }
 }

@@ -1,4 +1,4 @@
-// From a run and an offer to a task. Pure.
+// Builds the task for a run.
 
 import type { Offer, TaskRequest } from '../../framework/framework.ts'
 import type { Job } from '../definition/job.ts'
@@ -56,7 +56,7 @@ function commandOf(job: Job, run: Run, environment: Record<string, string>): Com
   return { ...common, shell: true, value: line }
 }
 
-/** A command that is the address of a file: the file is fetched and executed. */
+/** If the command starts with a URL, that file is fetched and executed. */
 function fetched(command: string) {
   const [, uri, name, rest = ''] =
     /^((?:https?|ftps?):\/\/\S*\/([^\s/?#]+)\S*)(.*)$/s.exec(command) ?? []
@@ -64,7 +64,7 @@ function fetched(command: string) {
   return { command: `./${name}${rest}`, file: { value: uri, executable: true, output_file: name } }
 }
 
-/** Variables of the scheduler win over those of the job. */
+/** The scheduler's variables override the job's. */
 function environmentOf(job: Job, run: Run, host: string): Record<string, string> {
   const own = job.environmentVariables.map(({ name, value }) => [name, value])
   const id = taskIdOf(run)

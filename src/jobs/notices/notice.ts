@@ -1,4 +1,4 @@
-// Notices to the owners of jobs. Pure.
+// The text of notices to job owners.
 
 import type { Job } from '../definition/job.ts'
 import type { News } from '../runs/books.ts'
@@ -9,7 +9,7 @@ export interface Notice {
   readonly job: Job
   /** One address for each owner. Empty: only webhooks get the notice. */
   readonly to: readonly string[]
-  /** Only for a failure. `message` has the same as text. */
+  /** Only for a failure. `message` has the same details as text. */
   readonly failure?: Failure
 }
 
@@ -25,7 +25,7 @@ export interface Failure {
   readonly jobUrl?: string | undefined
 }
 
-/** The end of a task's output, as the master keeps it. */
+/** The tail of a task's output, as the master retains it. */
 export interface Output {
   readonly stdout: string
   readonly stderr: string
@@ -57,10 +57,10 @@ function failureText({ taskId, host, output, taskUrl, jobUrl }: Failure): string
   return lines.join('\n')
 }
 
-/** Sends a notice somewhere. Rejects if it did not arrive. */
+/** Sends a notice through one channel. Rejects if delivery fails. */
 export type Sender = (notice: Notice) => Promise<void>
 
-/** Undefined for what is only logged. `cluster`: a name that the subject begins with. */
+/** Undefined for events that are only logged. `cluster` is a prefix for the subject. */
 export function noticeOf(news: News, cluster?: string, failure?: Failure): Notice | undefined {
   const notice = told(news)
   return (
@@ -79,7 +79,7 @@ function told({ kind, job, message }: News): Notice | undefined {
   switch (kind) {
     case 'failed': {
       const times = `${job.errorsSinceLastSuccess} failures since the last success`
-      const text = `The job '${name}' has failed: ${message || 'no reason is known'}. ${times}.`
+      const text = `The job '${name}' has failed: ${message || 'unknown reason'}. ${times}.`
       return { ...notice, subject: `job '${name}' failed`, message: text }
     }
     case 'disabled':

@@ -1,4 +1,4 @@
-// Notices over HTTP: to Slack, Mattermost, Sentry, or any address.
+// Sends notices over HTTP: to Slack, Mattermost, Sentry or any URL.
 
 import type { Notice, Sender } from './notice.ts'
 
@@ -14,7 +14,6 @@ export type Fetch = (
   post: Post,
 ) => Promise<{ readonly ok: boolean; readonly status: number }>
 
-/** Flags of the scheduler. */
 interface Urls {
   readonly slack_url: string | undefined
   readonly mattermost_url: string | undefined
@@ -23,7 +22,7 @@ interface Urls {
   readonly http_notification_credentials: string | undefined
 }
 
-/** A sender for each address that is given. */
+/** One sender for each configured URL. */
 export function webhooks(urls: Urls, fetch: Fetch): Sender[] {
   const { slack_url, mattermost_url, raven_dsn, http_notification_url } = urls
   const { http_notification_credentials: credentials } = urls
@@ -36,7 +35,7 @@ export function webhooks(urls: Urls, fetch: Fetch): Sender[] {
         headers: { 'content-type': 'application/json', ...own.headers, ...headers },
         body: JSON.stringify(body(notice)),
       })
-      if (!ok) throw new Error(`answered ${status}`)
+      if (!ok) throw new Error(`the webhook responded with HTTP ${status}`)
     }
   return [
     ...(slack_url ? [to(slack_url, slack)] : []),
@@ -52,7 +51,7 @@ const basic = (credentials: string) => ({
   authorization: `Basic ${Buffer.from(credentials).toString('base64')}`,
 })
 
-/** `http://name:password@host/`: requests have names and passwords in a header, and `fetch` refuses such an address. */
+/** Moves credentials from the URL to a header, because `fetch` rejects URLs with credentials. */
 function withoutPassword(text: string) {
   const url = new URL(text)
   const { username, password } = url

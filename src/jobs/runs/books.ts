@@ -1,4 +1,5 @@
-// All that the scheduler knows, in memory and as records for the store. Callers must store a change before they act on it.
+// The job scheduler's state in memory, and its pending changes for the store. Callers must store a
+// change before they act on it.
 
 import type { Change, Tables } from '../../failover/store.ts'
 import { type Job, sizeOf } from '../definition/job.ts'
@@ -31,7 +32,7 @@ export class Books {
   readonly #positions = new Map<string, Position>()
   readonly #edges = new Map<string, Edge>()
   readonly #children = new Map<string, Set<string>>()
-  /** Runs by job, then by key, in the order in which they were made. */
+  /** Runs by job, then by key, in order of creation. */
   readonly #runs = new Map<string, Map<string, Run>>()
   readonly #open = new Map<string, Run>()
   readonly #changes = new Map<string, Change>()
@@ -61,7 +62,7 @@ export class Books {
     return this.#jobBytes
   }
 
-  /** The runs that are not over, of all jobs. */
+  /** The runs of all jobs that have not ended. */
   get open(): ReadonlyMap<string, Run> {
     return this.#open
   }
@@ -139,7 +140,7 @@ export class Books {
     this.#change('runs', keyOf(run))
   }
 
-  /** Removes a job with all that belongs to it. */
+  /** Removes a job with its runs, position and edges. */
   removeJob(name: string): void {
     for (const run of this.runsOf(name)) this.removeRun(run)
     for (const parent of this.#jobs.get(name)?.parents ?? []) {
@@ -159,7 +160,7 @@ export class Books {
     this.#news.push(news)
   }
 
-  /** Changes and news since the last call. */
+  /** The changes and events since the last call. */
   take(): Taken {
     const taken = {
       changes: [...this.#changes.values()],
@@ -219,7 +220,10 @@ function entries<T>(tables: Tables, name: string): [string, T][] {
   return [...(tables.get(name) ?? [])] as [string, T][]
 }
 
-/** Stored schedules were checked once, but a time zone may be gone from a newer system. Its jobs stay, and are not due. */
+/**
+ * A stored schedule was valid once, but a newer system may lack its time zone. The job is then
+ * retained but never due.
+ */
 function readStored(text: string, zone: string): Schedule | undefined {
   try {
     return parseSchedule(text, zone, 0)

@@ -1,4 +1,5 @@
-// Due runs of a job, and what becomes of them: on time, after downtime of the scheduler, and while an earlier run is active. Pure.
+// Plans the due runs of a job: on time, after scheduler downtime, and while an earlier run is
+// active. Pure.
 
 import { type CatchUp, type Job, overlapOf } from '../definition/job.ts'
 import {
@@ -10,17 +11,17 @@ import {
   type Schedule,
 } from '../schedule/schedule.ts'
 
-/** How far a schedule has come. */
+/** A job's position in its schedule. */
 export interface Position {
   /** The next due time. Absent: there is none. */
   readonly nextMs?: number
-  /** How many due times are left. Absent: no end. */
+  /** The number of remaining due times. Absent: unlimited. */
   readonly left?: number
 }
 
 /**
- * - `run`: now. `wait`: for the end of an earlier run. `merge`: into the run that waits already. `skip`: not at all.
- * - `untilMs`: also decides about all due times up to this one.
+ * `run`: start now. `wait`: start after the earlier run. `merge`: add to the run that already
+ * waits. `skip`: drop. With `untilMs`, the decision covers all due times up to that one.
  */
 export interface Decision {
   readonly action: 'run' | 'wait' | 'merge' | 'skip'
@@ -38,7 +39,7 @@ export interface Situation {
   readonly job: Job
   readonly schedule: Schedule
   readonly position: Position
-  /** A run of the job is not over. */
+  /** The job has an open run. */
   readonly isBusy: boolean
   /** A run waits for the end of another one. */
   readonly hasWaiting: boolean
@@ -50,8 +51,8 @@ export interface Situation {
 }
 
 /**
- * Of a longer backlog only the latest due times get a run, and a job whose runs may overlap gets no
- * further run while this many have no task. Kubernetes has the same limit for a CronJob.
+ * Only this many of the latest missed due times get a run. It also limits the runs without a task
+ * of a job that allows overlap. Kubernetes' CronJob has the same limit.
  */
 export const MAX_BACKLOG = 100
 
@@ -94,7 +95,7 @@ export function planDue(situation: Situation): Plan {
   while (nextMs !== undefined && nextMs <= nowMs) {
     const isMissed = nextMs < nowMs - epsilonMs
     if (isMissed && catchUp === 'none') {
-      skipUntil(nextMs, nowMs - epsilonMs - 1, 'was found too late')
+      skipUntil(nextMs, nowMs - epsilonMs - 1, 'was overdue by more than its epsilon')
       continue
     }
     const decision = decide({ job, catchUp, isMissed, isBusy, hasWaiting, pending })
@@ -103,7 +104,7 @@ export function planDue(situation: Situation): Plan {
     const excessMs = isForAll || isBounded ? undefined : excessUntil(schedule, nextMs, left, nowMs)
     isBounded = true
     if (excessMs !== undefined) {
-      skipUntil(nextMs, excessMs, `is older than the latest ${MAX_BACKLOG} that were missed`)
+      skipUntil(nextMs, excessMs, `is older than the latest ${MAX_BACKLOG} missed runs`)
       continue
     }
     add(decisions, { ...decision, dueMs: nextMs, ...(isForAll && { untilMs: nowMs }) })
@@ -165,14 +166,14 @@ interface Question {
   readonly pending: number
 }
 
-/** Undefined: the due time stays due until the earlier run is over. */
+/** Undefined: the due time stays pending until the earlier run ends. */
 function decide(question: Question): Pick<Decision, 'action' | 'why'> | undefined {
   const { job, catchUp, isMissed, isBusy, hasWaiting, pending } = question
   const overlap = overlapOf(job)
   if (overlap === 'parallel' && pending >= MAX_BACKLOG) return undefined
   if (!isBusy || overlap === 'parallel') return { action: 'run' }
   if (catchUp === 'all' && (isMissed || overlap === 'queue')) return undefined
-  if (overlap === 'skip') return { action: 'skip', why: 'came while an earlier run was not over' }
+  if (overlap === 'skip') return { action: 'skip', why: 'was due while an earlier run was active' }
   return { action: hasWaiting ? 'merge' : 'wait' }
 }
 

@@ -1,4 +1,4 @@
-// Changes of jobs by people: add, replace, remove. Synchronous, without a clock.
+// Adds, replaces and removes jobs.
 
 import { BadRequest } from '../definition/fields.ts'
 import { type Job, sizeOf } from '../definition/job.ts'
@@ -9,15 +9,15 @@ import { cancel, lineUp } from './line-up.ts'
 import { adopted, checkParents } from './parents.ts'
 import { hasTask, type Run } from './run.ts'
 
-/** Limit of all definitions together: they are held in memory, and listed in one answer. */
+/** All definitions are held in memory, and listed in one response. */
 const MAX_TOTAL_BYTES = 64 * 1024 * 1024
 /** A start that a client has computed as "now" may be this far in the past when it arrives. */
 const CLOCK_SKEW_MS = 60_000
 
-/** Cache of `shownSchedule`: calendar arithmetic is slow, and lists of all jobs are asked for often. */
+/** Calendar arithmetic is slow, and clients often list all jobs. */
 const shown = new WeakMap<Position, string>()
 
-/** The schedule of a job as it is shown: from its next due time on. */
+/** The schedule as the API shows it: starting at its next due time. */
 export function shownSchedule(books: Books, { name, schedule: text }: Job): string | undefined {
   const schedule = books.scheduleOf(name)
   if (schedule?.kind !== 'repeating') return text
@@ -29,9 +29,9 @@ export function shownSchedule(books: Books, { name, schedule: text }: Job): stri
 }
 
 /**
- * Adds a job, or replaces the one of that name. If its schedule is the one that it had or was shown with, it goes on where it was: people
- * post their files again and again, and that must not run anything twice. A changed schedule
- * continues at its next due time. Returns warnings. Throws a `BadRequest`.
+ * Adds or replaces a job. If the posted schedule equals the stored or the displayed one, the job
+ * keeps its position, so that posting a file again runs nothing twice. A changed schedule continues
+ * at its next due time. Returns warnings. Throws a `BadRequest`.
  */
 export function postJob(books: Books, posted: Job, nowMs: number): string[] {
   checkParents(posted, books.jobs)
@@ -59,7 +59,7 @@ export function postJob(books: Books, posted: Job, nowMs: number): string[] {
     const position = (isFresh ? firstPosition : positionAfter)(schedule, nowMs)
     books.setPosition(job.name, position)
     if (!isFresh && position.nextMs === undefined) {
-      warnings.push("'schedule' has no due time left, so the job does not run: give a later start")
+      warnings.push("'schedule' has no due time left, so the job will not run: set a later start")
     }
   } else if (schedule && old?.disabled && !job.disabled) {
     books.setPosition(job.name, resumed(schedule, books.positionOf(job.name), nowMs))
@@ -67,7 +67,7 @@ export function postJob(books: Books, posted: Job, nowMs: number): string[] {
   if (job.disabled) cancel(books, job.name, nowMs)
   else lineUp(books, job)
   if (job.disabled && old?.disabled === false) {
-    books.tell({ kind: 'disabled', job, message: 'somebody has changed its definition' })
+    books.tell({ kind: 'disabled', job, message: 'its definition was changed' })
   }
   return warnings
 }
@@ -84,7 +84,7 @@ function isSame(a: Schedule | undefined, b: Schedule): boolean {
   return isSamePeriod && a.startMs === b.startMs && a.zone === b.zone && a.count === b.count
 }
 
-/** Whether a schedule with a count asks for a run now, as `R1//P` does each time it is posted. */
+/** Whether a schedule with a count requests a run now, as `R1//P` does each time it is posted. */
 function startsNow(schedule: Schedule, before: Schedule | undefined, nowMs: number): boolean {
   if (schedule.kind !== 'repeating' || schedule.count === undefined) return false
   const { startMs } = schedule
@@ -94,7 +94,10 @@ function startsNow(schedule: Schedule, before: Schedule | undefined, nowMs: numb
   return startMs >= nowMs - CLOCK_SKEW_MS && !hasHadRun
 }
 
-/** Whether the posted schedule has an empty start (`R//PT15M`), and the job already repeats for ever with that period. */
+/**
+ * Whether the posted schedule has an empty start (`R//PT15M`), and the job already repeats
+ * indefinitely with that period.
+ */
 function keepsRhythm(books: Books, { name, schedule: text }: Job, nowMs: number): boolean {
   const old = books.scheduleOf(name)
   if (old?.kind !== 'repeating' || old.count !== undefined || old.startMs > nowMs) return false

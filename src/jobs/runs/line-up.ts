@@ -1,10 +1,10 @@
-// Which runs of a job may start, after the job or one of its runs has changed.
+// Applies a job's overlap policy to its open runs, after the job or a run has changed.
 
 import { type Job, overlapOf } from '../definition/job.ts'
 import type { Books } from './books.ts'
 import { hasTask } from './run.ts'
 
-/** Lets all runs without a task wait, except for the one whose turn it is. If runs may overlap, none waits. */
+/** Unless runs may overlap, at most one is queued or has a task, and the others wait. */
 export function lineUp(books: Books, job: Job): void {
   const open = books.openOf(job.name)
   if (overlapOf(job) === 'parallel') {
@@ -16,9 +16,10 @@ export function lineUp(books: Books, job: Job): void {
     if (run.state === 'queued' && run !== first) books.setRun({ ...run, state: 'waiting' })
 }
 
+/** Stored in runs and compared later, so the text must not change. */
 export const DISABLED = 'The job was disabled'
 
-/** Ends the runs of a disabled job that have no task. */
+/** Skips the runs of a disabled job that have no task. */
 export function cancel(books: Books, name: string, nowMs: number): void {
   for (const run of books.openOf(name).filter(open => !hasTask(open))) {
     books.setRun({ ...run, state: 'skipped', endedMs: nowMs, message: DISABLED })

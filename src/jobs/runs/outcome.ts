@@ -1,16 +1,19 @@
-// Consequences of a run's end: counters of the job, a retry, or no further attempt. Pure.
+// What follows from the end of a run: the job's counters, and possibly a retry. Pure.
 
 import { backoffMs } from '../../base/backoff.ts'
 import type { Job } from '../definition/job.ts'
 import type { Run } from './run.ts'
 
-/** `lost`: the task is unreachable, or gone with its agent; it may come back. `dropped`: as far as the cluster knows, it has never started. */
+/**
+ * `lost`: the task is unreachable or gone with its agent, and may come back. `dropped`: as far as
+ * the cluster knows, it never started.
+ */
 export type End = 'success' | 'failure' | 'lost' | 'killed' | 'dropped'
 
 export interface Rules {
-  /** Pause before another attempt. */
+  /** Delay before a retry. */
   readonly retryMs: number
-  /** A job is disabled after so many final failures in a row; 0: never. */
+  /** Consecutive final failures after which a job is disabled; 0 means never. */
   readonly disableAfter: number
 }
 
@@ -18,7 +21,7 @@ export interface Outcome {
   readonly run: Run
   readonly job: Job
   readonly retry?: Run
-  /** Children are triggered. */
+  /** Whether dependent jobs are triggered. */
   readonly triggers: boolean
   /** All attempts are used up. */
   readonly isFinalFailure: boolean
@@ -54,7 +57,8 @@ export function outcomeOf(
   }
   if (end === 'killed' || run.isUnwanted) return nothing
   if (end === 'dropped') {
-    // Nothing has run, so this takes no attempt away. The pause grows, lest a broken agent gets thousands of tasks.
+    // Nothing ran, so this uses no retry. The backoff keeps a broken agent from getting thousands
+    // of tasks.
     const pauseMs = backoffMs(DROP_BACKOFF, run.drops)
     return { ...nothing, retry: { ...again(run, nowMs + pauseMs), drops: run.drops + 1 } }
   }

@@ -1,4 +1,4 @@
-// Jobs that follow others. Pure.
+// Dependencies between jobs. Pure.
 //
 // An edge keeps the successes of a parent that its child has not used yet, each with the roots it came from. A child starts when every
 // parent has a success, and these agree about the run of each root that they have in common. So a job at the end of a diamond never
@@ -13,7 +13,7 @@ type Jobs = ReadonlyMap<string, Job>
 /** A parent's unused successes, the oldest first. */
 export type Edge = readonly Roots[]
 
-/** Limit of an edge's length. More successes pile up only if another parent fails again and again. */
+/** Successes accumulate on an edge only while another parent keeps failing. */
 const MAX_SUCCESSES = 100
 
 /** Limit of the roots that a run remembers, which bounds the records of runs and edges. */
@@ -68,7 +68,9 @@ export function startOf(edges: readonly Edge[], parent: number): Start | undefin
   return { roots: Object.fromEntries(kept), edges: rest }
 }
 
-/** The children of a job that is removed: they take over its parents, or its schedule if they have no other parent. */
+/**
+ * The children of a removed job inherit its parents, or its schedule if they have no other parent.
+ */
 export function adopted(removed: Job, children: readonly Job[]): Job[] {
   return children.map(child => {
     const { parents = [], ...rest } = child
@@ -76,7 +78,7 @@ export function adopted(removed: Job, children: readonly Job[]): Job[] {
     const all = [...new Set([...others, ...(removed.parents ?? [])])]
     if (all.length > 0) return { ...rest, parents: all }
     const { schedule, scheduleTimeZone } = removed
-    // A schedule that was switched off must not begin to start the child.
+    // Inheriting a disabled schedule must not start the child.
     const disabled = child.disabled || removed.disabled
     return { ...rest, disabled, scheduleTimeZone, ...(schedule !== undefined && { schedule }) }
   })

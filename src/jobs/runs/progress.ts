@@ -1,4 +1,5 @@
-// The course of runs, as time passes and tasks report: due runs begin, ended ones are followed by others. Synchronous, without a clock.
+// The lifecycle of runs: starts those that are due, and handles their ends. Synchronous; the time
+// is passed in.
 
 import { BadRequest } from '../definition/fields.ts'
 import { type CatchUp, type Job, overlapOf } from '../definition/job.ts'
@@ -13,13 +14,13 @@ import { hasTask, isOpen, type Roots, type Run } from './run.ts'
 export interface ProgressOptions extends Rules {
   /** Default for jobs without `catchUp`. */
   readonly catchUp: CatchUp
-  /** How many ended runs of a job are kept. */
+  /** The number of ended runs that are retained for each job. */
   readonly historyLimit: number
 }
 
 /** Limit of due times that one call of `advance` decides, since all other work waits for it. */
 const MAX_DECISIONS = 500
-/** Limit of a job's open runs, for those that users or parents ask for. */
+/** Limits the runs that users or parents can request for one job. */
 export const MAX_OPEN_RUNS = 5_000
 
 type Beginning = Pick<Run, 'job' | 'dueMs' | 'cause' | 'roots' | 'arguments' | 'untilMs'>
@@ -27,7 +28,7 @@ type Beginning = Pick<Run, 'job' | 'dueMs' | 'cause' | 'roots' | 'arguments' | '
 export class Progress {
   readonly #books: Books
   readonly #options: ProgressOptions
-  /** More is due than was begun. */
+  /** The last `advance` stopped at `MAX_DECISIONS`. */
   #isUnfinished = false
 
   constructor(books: Books, options: ProgressOptions) {
@@ -35,7 +36,10 @@ export class Progress {
     this.#options = options
   }
 
-  /** Begins the runs that are due. If there are too many, the rest wait for the next call, and `wakeMs` says so. */
+  /**
+   * Starts the due runs. If there are too many, the rest are left for the next call, and `wakeMs`
+   * returns now.
+   */
   advance(nowMs: number): void {
     this.#isUnfinished = false
     this.skipLate(nowMs)
@@ -53,12 +57,17 @@ export class Progress {
     }
     for (const run of [...this.#books.open.values()]) {
       if (nowMs >= reportLimitMs(run, this.#books.jobs.get(run.job))) {
-        this.end(run, 'failure', 'The job did not report its end in time', nowMs)
+        this.end(
+          run,
+          'failure',
+          'The job did not report its result within its maxCompletionTime',
+          nowMs,
+        )
       }
     }
   }
 
-  /** Begins the due runs of a job. Returns a measure of the work done: 0 if nothing was due. */
+  /** Starts the due runs of a job. Returns a measure of the work done: 0 if nothing was due. */
   advanceJob(name: string, nowMs: number): number {
     const { nextMs = Infinity } = this.#books.positionOf(name)
     const job = nextMs <= nowMs ? this.#books.jobs.get(name) : undefined
@@ -116,7 +125,7 @@ export class Progress {
     return [...this.#books.open.values()].some(run => isReady(run, nowMs))
   }
 
-  /** The runs that need only an offer, in the order in which they get one. */
+  /** The runs that only need an offer, in order of priority. */
   ready(nowMs: number): Run[] {
     const isFirst = ({ job }: Run): number => (this.#books.jobs.get(job)?.highPriority ? 0 : 1)
     return [...this.#books.open.values()]
@@ -124,11 +133,11 @@ export class Progress {
       .sort((a, b) => isFirst(a) - isFirst(b) || a.dueMs - b.dueMs)
   }
 
-  /** Begins a run outside of the schedule. Throws a `BadRequest` if too many are open. */
+  /** Starts a manual run. Throws a `BadRequest` if the job has too many open runs. */
   runNow(job: Job, text: string, nowMs: number): void {
     if (this.#books.openOf(job.name).length >= MAX_OPEN_RUNS) {
       throw new BadRequest(
-        `'${job.name}' has ${MAX_OPEN_RUNS} runs that have not ended: try again when some have`,
+        `'${job.name}' has ${MAX_OPEN_RUNS} unfinished runs: retry when some have finished`,
       )
     }
     const dueMs = this.#freeMs(job.name, nowMs)
@@ -173,7 +182,7 @@ export class Progress {
     this.advanceJob(job.name, nowMs)
   }
 
-  /** Lets the first waiting run of a job go on if no other one is in its way. */
+  /** Queues the job's first waiting run, unless another run is active. */
   promote(name: string): void {
     const [first, ...others] = this.#books.openOf(name)
     if (first?.state !== 'waiting' || others.some(({ state }) => state !== 'waiting')) return
@@ -181,8 +190,9 @@ export class Progress {
   }
 
   /**
-   * A task that was given up for lost is back. True if its run goes on; false if another attempt has taken its place, if a user asked to kill it, or
-   * if it still runs beside a later run that must not overlap with it.
+   * Handles a lost task that has reappeared. Returns whether its run continues. It does not if a
+   * retry has replaced it, a user has requested its kill, or it would overlap with a later run
+   * against the job's policy.
    */
   revive(run: Run, isAlive: boolean): boolean {
     const job = this.#books.jobs.get(run.job)
@@ -257,24 +267,29 @@ export class Progress {
     this.#books.setRun({ ...waiting, untilMs })
     // A short period would fill the log. The run's `untilMs` says which due times it covers.
     if (waiting.untilMs !== undefined) return
-    const message = `The run of ${new Date(waiting.dueMs).toISOString()} waits, and stands for that of ${new Date(untilMs).toISOString()}, too`
+    const message = `The run of ${new Date(untilMs).toISOString()} was merged into the waiting run of ${new Date(waiting.dueMs).toISOString()}`
     this.#books.tell({ kind: 'merged', job, message })
   }
 
-  /** Begins a run that no schedule asks for. */
+  /** Starts a manual or dependent run. */
   #begin(run: Beginning): void {
     const job = this.#books.jobs.get(run.job)
     if (!job || job.disabled) return
     const open = this.#books.openOf(job.name)
     const overlap = overlapOf(job)
     if (open.length >= MAX_OPEN_RUNS) {
-      return this.#skip(job, run, `came while ${MAX_OPEN_RUNS} runs had not ended`, run.dueMs)
+      return this.#skip(
+        job,
+        run,
+        `would exceed the limit of ${MAX_OPEN_RUNS} unfinished runs`,
+        run.dueMs,
+      )
     }
     if (open.length === 0 || overlap === 'parallel') return this.#add(run, 'queued')
-    // A run that a person asks for is neither merged nor skipped.
+    // Manual runs are never merged or skipped.
     if (run.cause === 'manual') return this.#add(run, 'waiting')
     if (overlap === 'skip')
-      return this.#skip(job, run, 'came while an earlier run was not over', run.dueMs)
+      return this.#skip(job, run, 'was due while an earlier run was active', run.dueMs)
     if (open.some(({ state }) => state === 'waiting')) return this.#merge(job, run.dueMs)
     this.#add(run, 'waiting')
   }
@@ -312,7 +327,7 @@ export class Progress {
     if (left !== 0 || job.disabled || this.#books.openOf(job.name).length > 0) return
     const retired = { ...job, disabled: true }
     this.#books.setJob(retired)
-    this.#books.tell({ kind: 'disabled', job: retired, message: 'all its runs are done' })
+    this.#books.tell({ kind: 'disabled', job: retired, message: 'its schedule has no runs left' })
   }
 
   #forgetOld(name: string): void {
@@ -323,7 +338,7 @@ export class Progress {
 
 const isQueued = ({ state }: Run): boolean => state === 'queued'
 
-/** Cache of `epsilonMsOf`: every open run is checked at every offer. */
+/** Cached, because every open run is checked at every offer. */
 const epsilons = new WeakMap<Job, number>()
 
 function epsilonMsOf(job: Job): number {
@@ -335,7 +350,7 @@ function epsilonMsOf(job: Job): number {
 const isReady = ({ state, notBeforeMs = 0 }: Run, nowMs: number): boolean =>
   state === 'queued' && notBeforeMs <= nowMs
 
-/** An `async` job whose command has ended has its `maxCompletionTime` to report. */
+/** An `async` job must report its result within `maxCompletionTime`. */
 function reportLimitMs(run: Run, job: Job | undefined): number {
   if (!run.isUnreported || !job || job.maxCompletionTime === 0) return Infinity
   return (run.startedMs ?? run.dueMs) + job.maxCompletionTime * 1_000

@@ -28,7 +28,7 @@ export interface Run {
   readonly roots: Roots
   /** Attempts before this one that have failed. */
   readonly failures: number
-  /** Launches directly before this one that have never started. */
+  /** Consecutive launches before this one that never started. */
   readonly drops: number
   readonly notBeforeMs?: number
   /** Appended to the command. */
@@ -39,13 +39,13 @@ export interface Run {
   readonly host?: string
   readonly startedMs?: number
   readonly endedMs?: number
-  /** Why it ended, for people. */
+  /** Why the run ended, for users. */
   readonly message?: string
-  /** The run has failed because nobody knows where its task is. */
+  /** The run failed because its task was lost. */
   readonly isLost?: true
-  /** The command of an `async` job has ended. The job itself has not reported its end yet. */
+  /** The command of an `async` job has exited, and the job has not reported its result yet. */
   readonly isUnreported?: true
-  /** Somebody wants its task to be killed. */
+  /** A kill of the task was requested. */
   readonly isUnwanted?: true
   /** Number of processed elements, which the job reports as its progress. */
   readonly elements?: number
@@ -62,14 +62,17 @@ const MAX_TASK_ID = 255
 export const keyOf = ({ dueMs, attempt, job }: Pick<Run, 'dueMs' | 'attempt' | 'job'>): string =>
   `${dueMs}:${attempt}:${job}`
 
-/** `ct:<due>:<attempt>:<job>:<arguments>`, as in Chronos. Characters of the arguments that an id may not have become `_`. */
+/**
+ * `ct:<due>:<attempt>:<job>:<arguments>`, as in Chronos. Characters that are invalid in an id
+ * become `_`.
+ */
 export function taskIdOf(run: Run): string {
   const start = `ct:${keyOf(run)}:`
   const rest = (run.arguments ?? '').replaceAll(/[^\w.,:=@+-]/g, '_')
   return (start + rest).slice(0, MAX_TASK_ID)
 }
 
-/** The key of a task's run, and its job. Undefined if it is no task of ours. */
+/** The key of a task's run, and its job. Undefined if the id is not in Chronos' format. */
 export function runOfTask(
   taskId: string,
 ): { readonly key: string; readonly job: string } | undefined {

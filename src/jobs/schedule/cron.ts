@@ -1,4 +1,4 @@
-// Lines of cron, `15 2 * * MON-FRI`: minute, hour, day of the month, month, day of the week. Pure.
+// Cron expressions, `15 2 * * MON-FRI`: minute, hour, day of the month, month, day of the week. Pure.
 //
 // If both day fields are given, either may match, as in crontab(5). See zone.ts for daylight saving time.
 
@@ -17,7 +17,7 @@ export interface Cron {
   readonly daysOfMonth: ReadonlySet<number>
   /** 1 is Monday, 7 is Sunday. */
   readonly daysOfWeek: ReadonlySet<number>
-  /** A day has to suit both fields, because one of them begins with `*`. */
+  /** A day must match both day fields, because one of them starts with `*`. */
   readonly needsBothDays: boolean
 }
 
@@ -38,7 +38,7 @@ const FIELDS: readonly Field[] = [
   { name: 'day of the week', min: 0, max: 7, names: WEEKDAYS },
 ]
 
-/** The 29th of February may be this far away, where a century has no leap year. */
+/** The longest gap between two leap days, around a century without a leap year. */
 const LONGEST_PAUSE_YEARS = 9
 /** Any leap year. */
 const LEAP_YEAR = 2024
@@ -58,7 +58,7 @@ export function parseCron(text: string, zone: string): Cron {
   const words = (Object.hasOwn(SHORT, said) ? SHORT[said]! : text).trim().split(/\s+/)
   if (words.length !== FIELDS.length) {
     throw new ScheduleError(
-      `'${text}' is not a schedule: expected five fields of cron, such as 15 2 * * *, or R[n]/start/period, such as R/2030-01-01T02:15:00Z/P1D`,
+      `'${text}' is not a schedule: expected five cron fields, such as 15 2 * * *, or R[n]/start/period, such as R/2030-01-01T02:15:00Z/P1D`,
     )
   }
   const [minutes, hours, days, months, weekdays] = FIELDS.map((field, i) =>
@@ -78,7 +78,7 @@ export function parseCron(text: string, zone: string): Cron {
   const longest = (month: number) =>
     new Temporal.PlainYearMonth(LEAP_YEAR, month).daysInMonth >= Math.min(...days)
   if (cron.needsBothDays && !months.some(longest)) {
-    throw new ScheduleError(`'${text}' names a day that never comes`)
+    throw new ScheduleError(`'${text}' matches no existing date`)
   }
   return cron
 }
@@ -91,7 +91,7 @@ function parseField(field: Field, text: string): number[] {
     const isOpen = first === '*' || (last === undefined && part.includes('/'))
     const from = first === '*' ? field.min : valueOf(field, first)
     const to = last === undefined ? (isOpen ? field.max : from) : valueOf(field, last)
-    // `FRI-SUN`: the name of Sunday stands for 0, and here it is the end of the week.
+    // In `FRI-SUN`, Sunday is 7 rather than 0.
     const end = field.max === 7 && to === 0 && from > 0 ? 7 : to
     if (first === '*' && last !== undefined) refuse(field, part)
     if (end < from || Number(step) === 0) refuse(field, part)
@@ -110,7 +110,7 @@ function valueOf(field: Field, text: string): number {
 
 function refuse({ name, min, max, names }: Field, text: string): never {
   const words = names ? ` or ${names[0]} to ${names.at(-1)}` : ''
-  throw new ScheduleError(`'${text}' is no ${name}: expected ${min} to ${max}${words}`)
+  throw new ScheduleError(`'${text}' is not a valid ${name}: expected ${min} to ${max}${words}`)
 }
 
 const isEveryHour = ({ hours }: Cron): boolean => hours.length === 24
@@ -119,7 +119,7 @@ export function nextCron(cron: Cron, afterMs: number): number | undefined {
   return isEveryHour(cron) ? nextShown(cron, afterMs) : nextMoved(cron, afterMs)
 }
 
-/** Follows the clock as it is shown: a local time that is skipped has no run, and one that is repeated has two. */
+/** Follows the wall clock: a skipped local time has no run, and a repeated one has two. */
 function nextShown(cron: Cron, afterMs: number): number | undefined {
   let from = shownAt(afterMs, cron.zone)
   let wall = from.toPlainDateTime()
@@ -128,7 +128,8 @@ function nextShown(cron: Cron, afterMs: number): number | undefined {
     if (!next) return undefined
     const ms = next.toZonedDateTime('UTC').epochMilliseconds - from.offsetNanoseconds / 1e6
     if (shownAt(ms, cron.zone).offsetNanoseconds === from.offsetNanoseconds) return ms
-    // The clocks are changed before that: look again from the change on, at which a run may be due as well.
+    // The offset changes before that time. Search again from the transition, at which a run may be
+    // due too.
     const change = from.getTimeZoneTransition('next')
     if (!change) return ms
     from = change
@@ -154,7 +155,7 @@ function nextMoved(cron: Cron, afterMs: number): number | undefined {
   return best
 }
 
-/** The first clock reading after `wall` that suits the line. */
+/** The first local time after `wall` that matches the expression. */
 function nextReading(cron: Cron, wall: Wall): Wall | undefined {
   let date = wall.toPlainDate()
   if (suits(cron, date)) {

@@ -1,2 +1,2 @@
-/** A schedule that cannot be understood. The message is for the person who wrote it. */
+/** An invalid schedule. The message is for users. */
 export class ScheduleError extends Error {}

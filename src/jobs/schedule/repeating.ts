@@ -1,4 +1,4 @@
-// Repeating intervals of ISO 8601, `R5/2024-03-01T02:15:00Z/P1D`: how often, from when, and how long from one to the next. Pure.
+// ISO 8601 repeating intervals, `R5/2024-03-01T02:15:00Z/P1D`: count, start and period. Pure.
 
 import { Temporal } from 'temporal-polyfill'
 import { type Wall, momentOf, shownAt, timeText, zoneNamed } from './zone.ts'
@@ -6,20 +6,20 @@ import { ScheduleError } from './error.ts'
 
 export interface Repeating {
   readonly kind: 'repeating'
-  /** Absent: for ever. */
+  /** Absent: unlimited. */
   readonly count?: number
   readonly start: Wall
   readonly startMs: number
   readonly zone: string
   readonly period: Temporal.Duration
-  /** The period as people wrote it. */
+  /** The period as it was posted. */
   readonly periodText: string
 }
 
 const DAY_MS = 86_400_000
 /** Calendars end in the year 275760. A day before that, every time zone can still show the time. */
 const MAX_TIME_MS = 8.64e15 - DAY_MS
-/** Days and months have no fixed length. A due time is never further from the estimate than that. */
+/** Days and months vary in length. A due time is never further than this from its estimate. */
 const UNEVEN_MS = 4 * DAY_MS
 
 /** `zone` overrides the zone in the text, and the local time stays the same. An empty start means `nowMs`. */
@@ -27,27 +27,28 @@ export function parseRepeating(text: string, zone: string | undefined, nowMs: nu
   const parts = /^R(\d*)\/([^/]*)\/([^/]*)$/i.exec(text.trim())
   if (!parts) {
     throw new ScheduleError(
-      `'${text}' is not a schedule: expected R[n]/start/period, such as R/2030-01-01T02:15:00Z/P1D, or five fields of cron, such as 15 2 * * *`,
+      `'${text}' is not a schedule: expected R[n]/start/period, such as R/2030-01-01T02:15:00Z/P1D, or five cron fields, such as 15 2 * * *`,
     )
   }
   const [, digits = '', startText = '', periodText = ''] = parts
   const count = digits === '' ? undefined : Number(digits)
   if (count !== undefined && !Number.isSafeInteger(count)) {
-    throw new ScheduleError(`'R${digits}' is too often`)
+    throw new ScheduleError(`the repetition count in 'R${digits}' is too large`)
   }
   const period = readPeriod(periodText)
   if (period.blank && !(count !== undefined && count <= 1)) {
     throw new ScheduleError(
-      `the period '${periodText}' is zero: only a schedule that runs once, R1, may have that`,
+      `the period '${periodText}' is zero, which is allowed only for a schedule that runs once (R1)`,
     )
   }
-  // No cluster starts tasks that often, and each due time costs a decision.
+  // No cluster starts tasks that often, and each due time costs a scheduling decision.
   if (!period.blank && lengthOf(period) < 1_000) {
     throw new ScheduleError(`the period '${periodText}' is shorter than a second`)
   }
   const { start, startMs, zone: own } = readStart(startText, zone, nowMs)
   if (startMs < 0) throw new ScheduleError(`the start '${startText}' is before 1970`)
-  if (startMs > MAX_TIME_MS) throw new ScheduleError(`the start '${startText}' is too far away`)
+  if (startMs > MAX_TIME_MS)
+    throw new ScheduleError(`the start '${startText}' is too far in the future`)
   const often = count !== undefined && { count }
   return { kind: 'repeating', ...often, start, startMs, zone: own, period, periodText }
 }
@@ -80,7 +81,7 @@ export function splitZone(text: string): { text: string; zone: string } | undefi
     return { text: `${head}/${timeText(epochMilliseconds, zone)}/${period}`, zone }
   } catch {
     throw new ScheduleError(
-      `'${time}' is not a time in ${zone}: give the offset that the zone has on that day, or none`,
+      `'${time}' is not a time in ${zone}: use the zone's offset on that day, or omit the offset`,
     )
   }
 }
@@ -110,8 +111,8 @@ function readStart(text: string, zone: string | undefined, nowMs: number) {
 }
 
 /**
- * The due time with this number, from 0. Each is counted from the start, so a job of the 31st runs on the last day of shorter months, and
- * on the 31st again after that. Undefined after `MAX_TIME_MS`.
+ * The n-th due time, from 0. Each is computed from the start, so a job on the 31st runs on the last
+ * day of shorter months and then on the 31st again. Undefined after `MAX_TIME_MS`.
  */
 export function dueTime(
   { start, startMs, zone, period }: Repeating,
@@ -152,13 +153,13 @@ const times = ({ years, months, weeks, days }: Dates, n: number): Dates => ({
 const timeLength = (period: Temporal.Duration): number =>
   period.hours * 3_600_000 + period.minutes * 60_000 + period.seconds * 1_000 + period.milliseconds
 
-/** In milliseconds. Months count as long as they are on average. */
+/** In milliseconds, with months of average length. */
 function lengthOf(period: Temporal.Duration): number {
   const days = (period.years * 12 + period.months) * 30.436_875 + period.weeks * 7 + period.days
   return days * DAY_MS + timeLength(period)
 }
 
-/** The first due time after `afterMs`. The count does not matter here: the caller counts the runs, and knows when they are over. */
+/** The first due time after `afterMs`. Ignores the count, which the caller tracks. */
 export function nextRepeating(schedule: Repeating, afterMs: number): number | undefined {
   if (afterMs < schedule.startMs) return schedule.startMs
   return schedule.period.blank ? undefined : dueTime(schedule, countUntil(schedule, afterMs))

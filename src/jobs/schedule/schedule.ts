@@ -1,4 +1,4 @@
-// When a job is due: a repeating interval of ISO 8601, or a line of cron. Pure: the present time comes in by argument.
+// Schedules: ISO 8601 repeating intervals and cron expressions. Pure.
 
 import { type Cron, nextCron, parseCron } from './cron.ts'
 import {
@@ -16,10 +16,7 @@ export { countUntil, dueTime, splitZone } from './repeating.ts'
 export { timeText } from './zone.ts'
 export type Schedule = Repeating | Cron
 
-/**
- * Reads a schedule. `timeZone` takes the place of a zone in the text; without either it is UTC. Throws a `ScheduleError` that says what is
- * wrong.
- */
+/** `timeZone` overrides a zone in the text; the default is UTC. Throws a `ScheduleError`. */
 export function parseSchedule(text: string, timeZone: string | undefined, nowMs: number): Schedule {
   const zone = timeZone ? zoneNamed(timeZone) : undefined
   if (timeZone && zone === undefined) throw unknownZone(timeZone)
@@ -35,7 +32,7 @@ export function parsePeriod(text: string): number {
   return (((wholeDays * 24 + hours) * 60 + minutes) * 60 + seconds) * 1_000 + milliseconds
 }
 
-/** The first due time after a moment, in milliseconds since 1970. Undefined if there is none. */
+/** The first due time after `afterMs`. Undefined if there is none. */
 export function next(schedule: Schedule, afterMs: number): number | undefined {
   return schedule.kind === 'cron' ? nextCron(schedule, afterMs) : nextRepeating(schedule, afterMs)
 }
@@ -45,7 +42,10 @@ export function first(schedule: Schedule, nowMs: number): number | undefined {
   return schedule.kind === 'cron' ? nextCron(schedule, nowMs) : schedule.startMs
 }
 
-/** The schedule as it is shown: from its next due time on, with the runs that are left. A line of cron stays as it is. */
+/**
+ * The schedule as the API shows it: from its next due time, with the remaining count. A cron
+ * expression is unchanged.
+ */
 export function scheduleText(schedule: Schedule, nextMs: number, left: number | undefined): string {
   return schedule.kind === 'cron' ? schedule.text : repeatingText(schedule, nextMs, left)
 }

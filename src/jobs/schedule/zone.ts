@@ -1,9 +1,9 @@
-// Clock readings (local times) and moments. All times of jobs follow these rules at changes of daylight saving time:
+// Local times and instants. Schedules follow these rules at daylight saving transitions:
 //
-// - A clock reading that is skipped (02:30 on the night when 02:00 becomes 03:00) is moved by the length of the gap: 03:30.
-// - A clock reading that comes twice counts the first time.
-// - Periods of hours, minutes and seconds count what really passes: PT24H moves by an hour on the clock, P1D does not.
-// - A cron line for every hour follows the clock as it is shown: nothing is moved, and an hour that comes twice has its runs twice.
+// - A skipped local time (02:30 on the night when 02:00 becomes 03:00) is moved by the length of the gap: 03:30.
+// - A repeated local time means its first occurrence.
+// - Periods of hours, minutes and seconds are elapsed time: PT24H moves by an hour on the clock, P1D does not.
+// - A cron expression for every hour follows the wall clock: nothing moves, and a repeated hour has its runs twice.
 //
 // Pure.
 
@@ -11,7 +11,10 @@ import { Temporal } from 'temporal-polyfill'
 
 export type Wall = Temporal.PlainDateTime
 
-/** Names that Java has and the tz database lacks. Chronos took them, so old definitions have them. */
+/**
+ * Java's zone abbreviations, which the tz database lacks. Chronos accepted them, so old definitions
+ * have them.
+ */
 const JAVA_ZONES: Readonly<Record<string, string>> = {
   ACT: 'Australia/Darwin',
   AET: 'Australia/Sydney',
@@ -40,7 +43,9 @@ const JAVA_ZONES: Readonly<Record<string, string>> = {
   VST: 'Asia/Ho_Chi_Minh',
 }
 
-/** The name by which the calendar knows a time zone: `Europe/Berlin`, `UTC`, `+02:00`. Undefined if there is no such zone. */
+/**
+ * The canonical id of a time zone: `Europe/Berlin`, `UTC`, `+02:00`. Undefined if it is unknown.
+ */
 export function zoneNamed(name: string): string | undefined {
   const [, sign, hours = '', minutes = '00'] =
     /^(?:GMT|UTC)?([+-])(\d{1,2})(?::?(\d\d))?$/.exec(name) ?? []
@@ -56,17 +61,17 @@ export function zoneNamed(name: string): string | undefined {
   }
 }
 
-/** The moment at which clocks of this zone show `wall`. */
+/** The instant of a local time in this zone. */
 export function momentOf(wall: Wall, zone: string): number {
   return wall.toZonedDateTime(zone, { disambiguation: 'compatible' }).epochMilliseconds
 }
 
-/** The reading of this zone's clocks at a moment, with their difference from UTC. */
+/** The local time and UTC offset of an instant in this zone. */
 export function shownAt(ms: number, zone: string): Temporal.ZonedDateTime {
   return Temporal.Instant.fromEpochMilliseconds(Math.floor(ms)).toZonedDateTimeISO(zone)
 }
 
-/** `2024-03-01T02:15:00.000+01:00`: the clock reading of the zone, with its difference from UTC. */
+/** `2024-03-01T02:15:00.000+01:00` */
 export function timeText(ms: number, zone: string): string {
   const options = { timeZoneName: 'never', fractionalSecondDigits: 3 } as const
   return shownAt(ms, zone)

@@ -1,4 +1,4 @@
-// The answer to a DNS query for a name of the cluster.
+// Resolves DNS queries for names in the cluster's domain.
 
 import type { Random } from '../../base/random.ts'
 import type { NameBook } from '../records/name-book.ts'
@@ -23,7 +23,10 @@ const MAX_ADDITIONAL = 32
 /** Minimum size of a record in a reply. */
 const MIN_RECORD_BYTES = 16
 
-/** `most`: the largest reply that the client accepts, in bytes. Undefined if the name is outside of the cluster's domain. */
+/**
+ * `maxBytes`: the largest reply that the client accepts. Undefined if the name is outside of the
+ * cluster's domain.
+ */
 export function answer(query: Query, zone: Zone, random: Random, most: number): Reply | undefined {
   const { name } = query
   if (query.edns && query.edns.version > 0) return { rcode: 'BADVERS' }
@@ -49,7 +52,7 @@ export function answer(query: Query, zone: Zone, random: Random, most: number): 
 
 type Some = (records: readonly ReplyRecord[]) => ReplyRecord[]
 
-/** At most `most` of the records, in random order, which spreads clients that take the first address. */
+/** At most `limit` records in random order, which spreads clients that use the first address. */
 function sample<T>(records: readonly T[], most: number, random: Random): T[] {
   if (records.length <= 2 * most) return random.shuffle(records).slice(0, most)
   const chosen = new Set<T>()

@@ -5,13 +5,13 @@ export interface Query {
   readonly id: number
   readonly opcode: number
   readonly wantsRecursion: boolean
-  /** In lower case, without the dot at its end. */
+  /** In lower case, without the trailing dot. */
   readonly name: string
   readonly type: number
   readonly class: number
   /** The question section, byte for byte, to be echoed in the reply: clients check that its letter case is unchanged. */
   readonly question: Uint8Array
-  /** The largest answer that the client takes over UDP, if it says so. */
+  /** `bytes`: the largest UDP reply that the client accepts. */
   readonly edns?: { readonly bytes: number; readonly version: number }
 }
 

@@ -1,4 +1,5 @@
-// Writes answers in the form of DNS messages. Names are compressed where DNS allows it, so that more addresses fit into one datagram.
+// Encodes DNS replies. Names are compressed where DNS allows it, so that more addresses fit into
+// one datagram.
 
 import type { AddressRecord, ServiceRecord } from '../records/record.ts'
 import { HEADER_BYTES, type Malformed, type Query } from './query.ts'
@@ -58,7 +59,7 @@ const FLAGS = {
   available: 0x80,
 }
 
-/** How much fits into an answer by UDP. */
+/** The maximum size of a UDP reply to this query. */
 export function udpBytes({ edns }: Pick<Query, 'edns'>): number {
   return edns ? Math.max(MIN_UDP_BYTES, Math.min(edns.bytes, OWN_UDP_BYTES)) : MIN_UDP_BYTES
 }
@@ -72,13 +73,16 @@ export function writeMalformed({ id }: Malformed): Uint8Array {
 export interface Terms {
   /** In seconds. */
   readonly ttl: number
-  /** The largest message that the client takes, in bytes. */
+  /** The largest message that the client accepts. */
   readonly most: number
   /** Whether recursion is available: names outside of the cluster's domain are resolved, too. */
   readonly recurses: boolean
 }
 
-/** Leaves out what does not fit into `most`. The client is told if answers are missing, and may ask again by TCP. */
+/**
+ * Omits records that do not fit. If answers are missing, the reply is marked as truncated, so that
+ * the client can retry over TCP.
+ */
 export function writeReply(query: Query, reply: Reply, terms: Terms): Uint8Array {
   const { ttl, most, recurses } = terms
   const { id, opcode, wantsRecursion, question, edns, name } = query
@@ -172,7 +176,7 @@ class Writer {
         return this.numbers(2, groupsOf(record.ip))
       case 'SRV':
         this.numbers(2, [0, 0, record.port])
-        // RFC 2782 forbids to compress this name.
+        // RFC 2782 forbids compressing this name.
         return this.#name(record.target, false)
       case 'NS':
         return this.#name(record.target, true)
@@ -224,7 +228,9 @@ class Writer {
   }
 }
 
-/** The eight numbers of an IPv6 address. The last 32 bits may be written as an IPv4 address. */
+/**
+ * The eight 16-bit groups of an IPv6 address. The last 32 bits may be written as an IPv4 address.
+ */
 export function groupsOf(ip: string): readonly number[] {
   const text = ip.replace(/%.*$/, '').replace(/(\d+)\.(\d+)\.(\d+)\.(\d+)$/, (_, ...parts) => {
     const [a, b, c, d] = parts.slice(0, 4).map(Number) as [number, number, number, number]

@@ -45,7 +45,10 @@ export interface App extends Omit<v.InferOutput<typeof App>, 'tasks'> {
 }
 const Apps = v.object({ apps: v.array(App) })
 
-/** Parses Marathon's answer, one step for each instance. Throws a `ValiError` if it is not a list of apps. */
+/**
+ * Parses Marathon's response, one step for each instance. Throws a `ValiError` if it is not a list
+ * of apps.
+ */
 export function* readApps(said: unknown): Steps<readonly App[]> {
   const apps: App[] = []
   for (const app of v.parse(Apps, said).apps) {

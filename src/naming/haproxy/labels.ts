@@ -1,4 +1,4 @@
-// The labels of an app that say how a load balancer serves it: the most used ones of Marathon-lb.
+// An app's load balancer settings: the most common labels of Marathon-lb.
 
 import type { App } from './apps.ts'
 
@@ -36,7 +36,9 @@ const FORMS = {
 } as const
 type Label = keyof typeof FORMS
 
-/** Undefined if the port is not to be served. `refuse` is called for invalid label values, which count as absent. */
+/**
+ * Undefined if the port is not served. Invalid labels are passed to `report`, and count as absent.
+ */
 export function settingsOf(
   app: App,
   index: number,
@@ -47,7 +49,7 @@ export function settingsOf(
     const name = `HAPROXY_${index}_${label}`
     const value = app.labels[name]?.trim()
     if (value === undefined || FORMS[label].test(value)) return value
-    refuse(`${app.id}: ${name} is not understood`)
+    refuse(`${app.id}: label ${name} has an invalid value and is ignored`)
     return undefined
   }
   const isTrue = (label: Label): boolean => read(label)?.toLowerCase() === 'true'

@@ -15,7 +15,7 @@ export interface Route {
   readonly settings: PortSettings
   /** Whether it has a frontend of its own. */
   readonly isBound: boolean
-  /** The virtual hosts that lead to it. */
+  /** The virtual hosts that are routed to it. */
   readonly hosts: readonly string[]
 }
 type Request = Omit<Route, 'isBound' | 'hosts'>
@@ -26,11 +26,11 @@ export interface RouteOptions {
   readonly head: string
   /** The ports that virtual hosts take, if there are any. */
   readonly virtualHostPorts: readonly number[]
-  /** The last configuration. An app keeps what it has there. */
+  /** The previous configuration. Apps keep the ports and hosts that they have in it. */
   readonly previous: string
 }
 
-/** The routes in the order of their apps' ids. `report` is told of each request that is denied. */
+/** The routes, sorted by app id. Each denied port or host is passed to `report`. */
 export function* routesOf(
   apps: readonly App[],
   options: RouteOptions,
@@ -97,7 +97,8 @@ function assignHosts(
         if (had.has(`${request.name} ${key}`) !== isHeld) continue
         const owner = owners.get(key) ?? request
         owners.set(key, owner)
-        if (owner !== request) report(`${request.app.id}: ${owner.app.id} has ${key} already`)
+        if (owner !== request)
+          report(`${request.app.id}: virtual host ${key} is already used by ${owner.app.id}`)
       }
     }
   }
@@ -130,19 +131,19 @@ function assignPorts(
   const owners = new Map<number, readonly Request[]>()
   const whyNot = (request: Request): string | undefined => {
     const { address, port, isExplicit } = request.settings
-    if (reserved.includes(port)) return `virtual hosts have port ${port}`
+    if (reserved.includes(port)) return `port ${port} is reserved for virtual hosts`
     const owner = owners.get(port)?.find(({ settings }) => overlap(settings.address, address))
-    if (owner) return `${owner.app.id} has ${placeOf(owner)} already`
+    if (owner) return `${placeOf(owner)} is already used by ${owner.app.id}`
     // The statistics at 127.0.0.1:9090 leave that port of all other addresses to an app.
     const isInHead = inHead.some(
       ([, at = '', number]) =>
         Number(number) === port && (ipOf(at) === undefined || ipOf(at) === ipOf(address)),
     )
-    if (isInHead) return `the head of the configuration has port ${port}`
+    if (isInHead) return `port ${port} is already bound in the head of the configuration`
     const isOwn = fixedHostPorts(request.app).includes(port)
     const user = isOwn ? request.app : isHeld(request) ? undefined : onAgents.get(port)
     if (!user || isExplicit) return undefined
-    return `${user.id} needs port ${port} on its agents (HAPROXY_${request.index}_PORT chooses a port)`
+    return `${user.id} needs port ${port} on its agents (set HAPROXY_${request.index}_PORT to choose a port)`
   }
   for (const request of [...requests.filter(isHeld), ...requests.filter(each => !isHeld(each))]) {
     const { port, hosts } = request.settings
@@ -153,7 +154,9 @@ function assignPorts(
   return new Set([...owners.values()].flat())
 }
 
-/** One spelling for each IP address. Undefined for a wildcard, and for a name, which may be any. */
+/**
+ * Normalises an IP address. Undefined for a wildcard or a host name, which may match any address.
+ */
 function ipOf(address: string): string | undefined {
   const isV4 = /^((0|[1-9]\d{0,2})(\.(?!$)|$)){4}$/.test(address)
   if (!isV4 && !address.includes(':')) return undefined

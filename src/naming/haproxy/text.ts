@@ -1,4 +1,5 @@
-// The configuration of HAProxy for all apps. The same apps give the same text, so that HAProxy is not reloaded needlessly.
+// Renders the HAProxy configuration. The same apps give the same text, so that HAProxy is not
+// reloaded needlessly.
 
 import type { Steps } from '../../base/steps.ts'
 import { type App, placesOf } from './apps.ts'
@@ -7,7 +8,7 @@ import { type Route, routesOf } from './routes.ts'
 export interface ProxyOptions {
   /** Replaces `DEFAULT_HEAD`. */
   readonly head?: string | undefined
-  /** Lines that are added to `global` of `DEFAULT_HEAD`, by which HAProxy gives up root. */
+  /** Lines for the `global` section of `DEFAULT_HEAD` that make HAProxy drop root privileges. */
   readonly account?: readonly string[] | undefined
   readonly groups: readonly string[]
   /** Files with certificates for port 443. */
@@ -16,13 +17,14 @@ export interface ProxyOptions {
 
 export interface ProxyText {
   readonly text: string
-  /** Messages for people about settings of apps that could not be applied. */
+  /** Warnings about app settings that could not be applied. */
   readonly problems: readonly string[]
 }
 
 /**
- * A connection that an instance refuses goes to another one (`redispatch`). The page with statistics is there so that the configuration is
- * valid without any app. Without `no strict-limits`, HAProxy does not start where it may open fewer files than twice `maxconn`.
+ * `redispatch` retries a refused connection on another instance. The statistics listener makes the
+ * configuration valid without any app. Without `no strict-limits`, HAProxy does not start if its
+ * file limit is below twice `maxconn`.
  */
 export const DEFAULT_HEAD = `global
   maxconn 50000
@@ -64,7 +66,7 @@ export function* proxyText(
   const routes = yield* routesOf(apps, { groups, head, virtualHostPorts, previous }, report)
   const named = routes.filter(({ hosts }) => hosts.length > 0)
   if (secure === '' && named.some(({ settings }) => settings.redirects)) {
-    report('without certificates nothing is redirected to HTTPS')
+    report('REDIRECT_TO_HTTPS labels are ignored, because no certificate is configured')
   }
   const parts = [
     `${head.trimEnd()}\n`,

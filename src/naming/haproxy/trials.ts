@@ -4,7 +4,7 @@
 // So an app that is new, or has new labels or ports, is on trial until HAProxy has loaded it. If the load fails, the next configuration has
 // the app as it was loaded last, or not at all. The suspects are then tried one at a time.
 //
-// An app that was loaded can break later, when its certificate is removed. Then every load fails, and new labels or ports may be the remedy.
+// An app that was loaded can break later, when its certificate is removed. Then every load fails, and new labels or ports may be the fix.
 
 import { seconds } from '../../base/duration.ts'
 import { type App, servicePorts } from './apps.ts'

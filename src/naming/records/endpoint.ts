@@ -6,11 +6,11 @@ import type { AgentEntry, FrameworkInfo } from './master-events.ts'
 
 export interface Endpoint {
   readonly ip: string
-  /** 0: not known. */
+  /** 0 if unknown. */
   readonly port: number
 }
 
-/** Undefined if the host is no IPv4 address. */
+/** Undefined unless the host is an IPv4 address. */
 export function endpointOf(address: Address): Endpoint | undefined {
   const parsed = parseAddress(address)
   return parsed && whyNoIp(parsed.host) === undefined
@@ -23,7 +23,7 @@ export function agentEndpoint({ agent_info: info, pid = '' }: AgentEntry): Endpo
   return endpointOf(parsed ? addressOf(parsed) : `${info.hostname}:0`)
 }
 
-/** The address of a framework's web page, where its scheduler serves, too. */
+/** A framework's address is that of its web UI, or else its host name. */
 export function frameworkEndpoint({
   webui_url: page,
   hostname,

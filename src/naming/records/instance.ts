@@ -1,10 +1,10 @@
-// A running task, as far as its names depend on it.
+// The parts of a task from which its DNS records are derived.
 
 import { whyNoIp } from '../../base/server-flags.ts'
 import type { TaskState, TaskStatus } from '../../messages/status.ts'
 import type { Task } from '../../messages/task.ts'
 
-/** The part of a task's description that names are made from. These fields never change; the others would only take memory. */
+/** These fields never change. The task's other fields would only cost memory. */
 export type Described = Pick<
   Task,
   'name' | 'task_id' | 'framework_id' | 'agent_id' | 'resources' | 'container' | 'discovery'
@@ -53,7 +53,7 @@ function sumOf({ task_id, statuses = [], state: known }: Task): TaskStatus {
   return { task_id, state, healthy, container_status }
 }
 
-/** An instance after one more status. */
+/** Applies a status update. */
 export function heard(instance: Instance, status: TaskStatus): Instance {
   const { state, healthy = instance.healthy, container_status: container } = status
   const ips = container ? ipsIn(container.network_infos) : instance.ips

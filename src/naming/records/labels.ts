@@ -1,4 +1,5 @@
-// Names of tasks and frameworks as labels of DNS, by the rules of Mesos-DNS. Clients have these names in their configuration.
+// Converts task and framework names to DNS labels. The rules must match Mesos-DNS, because clients
+// have these names in their configuration.
 
 import { createHash } from 'node:crypto'
 

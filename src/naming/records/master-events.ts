@@ -1,4 +1,4 @@
-// The parts of the master's events (`SUBSCRIBE` of its operator API) that names are made from.
+// The parts of the operator API's `SUBSCRIBE` events from which DNS records are derived.
 
 import * as v from 'valibot'
 import type { Steps } from '../../base/steps.ts'
@@ -55,7 +55,7 @@ export const MasterEvent = message({
 })
 export type MasterEvent = v.InferOutput<typeof MasterEvent>
 
-/** Lists in the state of the cluster that no names are made from. */
+/** Lists in the cluster state that DNS does not need. */
 const UNUSED: ReadonlySet<string> = new Set([
   'completed_frameworks',
   'completed_tasks',
@@ -65,7 +65,10 @@ const UNUSED: ReadonlySet<string> = new Set([
   'unreachable_tasks',
 ])
 
-/** Shortens the state of the cluster while `parseInSteps` reads it: the histories of ten thousand tasks take much time and memory. */
+/**
+ * Shrinks the cluster state while `parseInSteps` reads it: the histories of ten thousand tasks cost
+ * much time and memory.
+ */
 export function prune(value: unknown, name: string): unknown {
   if (UNUSED.has(name)) return undefined
   return name === 'tasks' && v.is(Task, value) ? essentialOf(value) : value
@@ -76,8 +79,8 @@ interface Subscription {
 }
 
 /**
- * Parses an event, one step for each task that it lists. Invalid tasks are reported to `refuse` and left out; any other invalid part makes this throw
- * a `ValiError`.
+ * Parses an event, one step for each task in it. Invalid tasks are passed to `report` and omitted;
+ * any other invalid part throws a `ValiError`.
  */
 export function* readEvent(said: unknown, refuse: (why: string) => void): Steps<MasterEvent> {
   const listed = (said as Subscription | null)?.subscribed?.get_state?.get_tasks

@@ -1,4 +1,4 @@
-// The names of the masters.
+// The DNS records of the masters.
 
 import type { Address } from '../../actors/pid.ts'
 import { endpointOf } from './endpoint.ts'

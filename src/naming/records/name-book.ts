@@ -1,5 +1,5 @@
-// All records by name. Each belongs to a source, such as a task, whose records come and go together. A name may have ten thousand of them, so
-// nothing here looks at all records of a name.
+// All records by name. Each belongs to a source, such as a task, whose records are added and
+// removed together. A name may have ten thousand records, so no update iterates over them.
 
 import { contentOf, type NameRecord, type RecordType } from './record.ts'
 

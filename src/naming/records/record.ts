@@ -1,4 +1,4 @@
-// A record as the cluster's state gives it. Names are in lower case, without the dot at their end.
+// DNS records. Names are in lower case, without the trailing dot.
 
 export interface AddressRecord {
   readonly name: string

@@ -21,7 +21,7 @@ export interface Naming {
 }
 
 const PROTOCOLS = ['tcp', 'udp'] as const
-/** A task that holds all ports of a machine does not get a record for each. */
+/** A task that holds all ports of an agent does not get a record for each. */
 const MAX_PORTS = 1_000
 
 /** `framework`: the framework's name. `agentIp`: the address of the agent that runs the task. */

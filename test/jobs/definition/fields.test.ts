@@ -1,4 +1,4 @@
-// Each field of a job: its default, the forms that it may have, and the complaint about any other.
+// Each field of a job: its default, its accepted forms, and the error for any other.
 
 import t from 'tap'
 import { BadRequest } from '../../../src/jobs/definition/fields.ts'
@@ -14,14 +14,39 @@ function refused(json: object): string {
 }
 
 const PLAIN = {
-  ...{ name: 'a', command: '', shell: true, arguments: [], runAsUser: 'root' },
-  ...{ schedule: 'R1/2026-01-01T00:00:00.000Z/PT24H', scheduleTimeZone: '', epsilon: 'PT60S' },
-  ...{ async: false, retries: 2, disabled: false, softError: false, concurrent: false },
-  ...{ owner: '', ownerName: '', description: '', highPriority: false },
-  ...{ cpus: 0.1, mem: 128, disk: 256, maxCompletionTime: 0 },
-  ...{ fetch: [], environmentVariables: [], constraints: [] },
-  ...{ executor: '', executorFlags: '', taskInfoData: '', dataProcessingJobType: false },
-  ...{ successCount: 0, errorCount: 0, errorsSinceLastSuccess: 0, lastSuccess: '', lastError: '' },
+  name: 'a',
+  command: '',
+  shell: true,
+  arguments: [],
+  runAsUser: 'root',
+  schedule: 'R1/2026-01-01T00:00:00.000Z/PT24H',
+  scheduleTimeZone: '',
+  epsilon: 'PT60S',
+  async: false,
+  retries: 2,
+  disabled: false,
+  softError: false,
+  concurrent: false,
+  owner: '',
+  ownerName: '',
+  description: '',
+  highPriority: false,
+  cpus: 0.1,
+  mem: 128,
+  disk: 256,
+  maxCompletionTime: 0,
+  fetch: [],
+  environmentVariables: [],
+  constraints: [],
+  executor: '',
+  executorFlags: '',
+  taskInfoData: '',
+  dataProcessingJobType: false,
+  successCount: 0,
+  errorCount: 0,
+  errorsSinceLastSuccess: 0,
+  lastSuccess: '',
+  lastError: '',
 }
 
 t.test('a field that is absent or null has the default of Chronos', async t => {
@@ -30,10 +55,18 @@ t.test('a field that is absent or null has the default of Chronos', async t => {
   t.strictSame(jobOf(Object.fromEntries(names.map(name => [name, null]))), PLAIN)
 })
 
-t.test('texts, numbers and truth values may stand for each other', async t => {
+t.test('strings, numbers and booleans are converted into each other', async t => {
   const given = {
-    ...{ command: true, owner: 7, arguments: ['a', 1], cpus: ' 2 ', retries: '0' },
-    ...{ shell: 'false', async: 'true', disabled: '', overlap: 'Skip', catchUp: 'ALL' },
+    command: true,
+    owner: 7,
+    arguments: ['a', 1],
+    cpus: ' 2 ',
+    retries: '0',
+    shell: 'false',
+    async: 'true',
+    disabled: '',
+    overlap: 'Skip',
+    catchUp: 'ALL',
     environmentVariables: [{ name: 'N', value: 1 }],
     constraints: [
       ['disks', 'equals', 4],
@@ -41,8 +74,16 @@ t.test('texts, numbers and truth values may stand for each other', async t => {
     ],
   }
   t.strictSame(jobOf(given), {
-    ...{ ...PLAIN, command: 'true', owner: '7', arguments: ['a', '1'], cpus: 2, retries: 0 },
-    ...{ shell: false, async: true, overlap: 'skip', catchUp: 'all' },
+    ...PLAIN,
+    command: 'true',
+    owner: '7',
+    arguments: ['a', '1'],
+    cpus: 2,
+    retries: 0,
+    shell: false,
+    async: true,
+    overlap: 'skip',
+    catchUp: 'all',
     environmentVariables: [{ name: 'N', value: '1' }],
     constraints: [
       ['disks', 'EQUALS', '4'],
@@ -51,7 +92,7 @@ t.test('texts, numbers and truth values may stand for each other', async t => {
   })
 })
 
-t.test('a field of the wrong kind is named with its whole path', async t => {
+t.test('a field of the wrong type is reported with its full path', async t => {
   const cases: [object, string][] = [
     [{ command: [] }, "'command' must be text, not a list"],
     [{ shell: 1 }, "'shell' must be true or false, not 1"],
@@ -75,10 +116,11 @@ t.test('a field of the wrong kind is named with its whole path', async t => {
   t.match(refused({ constraints: [['a', 'LIKE', '(a{1000}){1000}']] }), /a\{1000\}/)
 })
 
-t.test('a name has up to 200 characters that may stand in a path', async t => {
+t.test('a name has up to 200 characters that are safe in a URL path', async t => {
   for (const name of ['a'.repeat(200), '.a', '..a', 'a..', 'A_1-b'])
     t.equal(refused({ name }), 'accepted', name)
-  for (const name of ['.', '...', ' a', 'a ', 'a:b']) t.match(refused({ name }), 'not a name', name)
+  for (const name of ['.', '...', ' a', 'a ', 'a:b'])
+    t.match(refused({ name }), 'not a valid job name', name)
 })
 
 t.test('an empty start is filled in with the time of the zone', async t => {
@@ -90,7 +132,7 @@ t.test('an empty start is filled in with the time of the zone', async t => {
   )
 })
 
-t.test('parents count once each, and take the place of a schedule', async t => {
+t.test('parents are deduplicated, and override a schedule', async t => {
   const { schedule: _, ...rest } = PLAIN
   t.strictSame(jobOf({ parents: ['x', 'y', 'x'], schedule: 'nonsense' }), {
     ...rest,
@@ -106,18 +148,22 @@ t.test('files come from fetch or from uris, and from both only if these agree', 
   t.strictSame(jobOf({ fetch }).fetch, [{ uri: 'a', ...usual }, own])
   t.strictSame(jobOf({ fetch, uris: ['a', 'b'] }).fetch, [{ uri: 'a', ...usual }, own])
   for (const uris of [['a'], ['a', 'x'], ['a', 'b', 'c']])
-    t.match(refused({ fetch, uris }), 'give one of them')
+    t.match(refused({ fetch, uris }), 'set only one of them')
 })
 
-t.test('a container keeps all that is said of it, and has defaults for the rest', async t => {
+t.test('a container retains all given fields, and has defaults for the rest', async t => {
   const pairs = [{ key: 'k', value: 'v' }]
   const portMappings = [
     { hostPort: 1, containerPort: 2, protocol: 'udp' },
     { hostPort: 3, containerPort: 4 },
   ]
   const container = {
-    ...{ type: 'MESOS', image: 'alpine', network: 'USER', networkName: 'net' },
-    ...{ forcePullImage: true, parameters: pairs },
+    type: 'MESOS',
+    image: 'alpine',
+    network: 'USER',
+    networkName: 'net',
+    forcePullImage: true,
+    parameters: pairs,
     networkInfos: [
       { name: 'n', labels: pairs, portMappings },
       { labels: [], portMappings: [] },
@@ -129,7 +175,12 @@ t.test('a container keeps all that is said of it, and has defaults for the rest'
   }
   t.strictSame(jobOf({ container }).container, container)
   t.strictSame(jobOf({ container: { image: 'alpine' } }).container, {
-    ...{ type: 'DOCKER', image: 'alpine', network: 'HOST', forcePullImage: false },
-    ...{ networkInfos: [], parameters: [], volumes: [] },
+    type: 'DOCKER',
+    image: 'alpine',
+    network: 'HOST',
+    forcePullImage: false,
+    networkInfos: [],
+    parameters: [],
+    volumes: [],
   })
 })

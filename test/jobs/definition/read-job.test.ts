@@ -1,4 +1,4 @@
-// Definitions of jobs, as old files and scripts have them.
+// Job definitions as existing Chronos files and scripts have them.
 
 import t from 'tap'
 import { readJob } from '../../../src/jobs/definition/read-job.ts'
@@ -17,7 +17,7 @@ const refused = (json: unknown): string => {
   }
 }
 
-t.test('a definition with everything', t => {
+t.test('reads a full definition', t => {
   const job = read({
     name: 'nightly-report',
     schedule: 'R/2024-03-01T02:15:00Z/P1D',
@@ -56,7 +56,7 @@ t.test('a definition with everything', t => {
   t.end()
 })
 
-t.test('what is shown can be posted again', t => {
+t.test('a job as the API returns it can be posted again', t => {
   const uris = ['http://files/a.tgz', 'http://files/b.tgz']
   const job = read({ name: 'a', uris, command: 'x', container: { type: 'MESOS' } })
   t.notOk(job.container)
@@ -67,20 +67,20 @@ t.test('what is shown can be posted again', t => {
   t.end()
 })
 
-t.test('what is wrong is said', t => {
+t.test('an invalid definition is rejected with the reason', t => {
   const job = { name: 'a', command: 'x' }
   t.equal(refused([]), 'the body must be an object, not a list')
   t.match(refused({ ...job, container: 1 }), /^'container' must be an object, not 1$/)
-  t.match(refused({}), /'' is not a name/)
-  t.match(refused({ name: '..' }), /'\.\.' is not a name/)
+  t.match(refused({}), /'' is not a valid job name/)
+  t.match(refused({ name: '..' }), /'\.\.' is not a valid job name/)
   t.match(refused({ ...job, constraints: [['rack', 'LIKE']] }), /'rack LIKE' has no value/)
-  t.match(refused({ name: 'a/b' }), /'a\/b' is not a name/)
+  t.match(refused({ name: 'a/b' }), /'a\/b' is not a valid job name/)
   t.match(refused({ name: 'a'.repeat(201) }), /longer than 200/)
   t.match(refused({ ...job, parents: [] }), /list of parents of 'a' is empty/)
   t.match(refused({ ...job, cpus: 'many' }), /'cpus' must be a number/)
   t.match(refused({ ...job, retries: 1.5 }), /'retries' must be a whole number/)
   t.match(refused({ ...job, disabled: 'perhaps' }), /'disabled' must be true or false/)
-  t.match(refused({ ...job, uris: ['a'], fetch: [{ uri: 'b' }] }), /'uris' is the old form/)
+  t.match(refused({ ...job, uris: ['a'], fetch: [{ uri: 'b' }] }), /'uris' is the legacy form/)
   t.match(refused({ ...job, constraints: [['rack', 'LIKE', '(']] }), /'\('/)
   t.match(refused({ ...job, constraints: 'rack' }), /'constraints' must be a list/)
   t.match(refused({ ...job, epsilon: 'soon' }), /'soon' is not a period/)

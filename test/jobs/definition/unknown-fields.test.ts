@@ -1,4 +1,4 @@
-// Fields that a job does not have.
+// Warnings about unknown fields in job definitions.
 
 import t from 'tap'
 import { bodyText } from '../../../src/actors/http.ts'
@@ -7,28 +7,31 @@ import { Desk, LATER } from '../desk.ts'
 const post = (desk: Desk, json: object, query = '') =>
   desk.ask('POST', `/iso8601${query}`, { name: 'a', schedule: LATER, ...json })
 
-t.test('unknown fields are named in a header and the log, or refused on request', async t => {
-  const desk = new Desk()
-  const json = { gpus: 1, memory: 4, 'ü"\n': 1, fetch: [{ uri: 'x', cach: true }], none: null }
-  const refused = await post(desk, json, '?strict=true')
-  t.match([refused.status, bodyText(refused), desk.books.jobs.size], [400, /'gpus'/, 0])
-  const { status, headers } = await post(desk, json)
-  t.equal(status, 204)
-  t.strictSame(headers?.['warning']?.split(/, (?=299)/), [
-    `299 - "'gpus' is not a known field, and is ignored: do you mean 'cpus'?"`,
-    `299 - "'memory' is not a known field, and is ignored: do you mean 'mem'?"`,
-    `299 - "'???' is not a known field, and is ignored"`,
-    `299 - "'fetch[0].cach' is not a known field, and is ignored: do you mean 'cache'?"`,
-  ])
-  t.match(desk.saved.at(-1)?.news, [{ kind: 'warning', message: /'gpus'/ }])
-})
+t.test(
+  'unknown fields are reported in a header and the log, or rejected with strict=true',
+  async t => {
+    const desk = new Desk()
+    const json = { gpus: 1, memory: 4, 'ü"\n': 1, fetch: [{ uri: 'x', cach: true }], none: null }
+    const refused = await post(desk, json, '?strict=true')
+    t.match([refused.status, bodyText(refused), desk.books.jobs.size], [400, /'gpus'/, 0])
+    const { status, headers } = await post(desk, json)
+    t.equal(status, 204)
+    t.strictSame(headers?.['warning']?.split(/, (?=299)/), [
+      `299 - "'gpus' is not a known field, and is ignored: do you mean 'cpus'?"`,
+      `299 - "'memory' is not a known field, and is ignored: do you mean 'mem'?"`,
+      `299 - "'???' is not a known field, and is ignored"`,
+      `299 - "'fetch[0].cach' is not a known field, and is ignored: do you mean 'cache'?"`,
+    ])
+    t.match(desk.saved.at(-1)?.news, [{ kind: 'warning', message: /'gpus'/ }])
+  },
+)
 
-t.test('ignored constraints and containers are named', async t => {
+t.test('ignored constraints and containers cause warnings', async t => {
   const json = { constraints: [['rack', 'UNIQUE']], container: { type: 'DOCKER' } }
   t.match((await post(new Desk(), json)).headers, { warning: /rack UNIQUE.*has no 'image'/ })
 })
 
-t.test('a job as it is shown has no unknown field', async t => {
+t.test('a job as the API returns it has no unknown field', async t => {
   const desk = new Desk().post({ uris: ['x'], container: { image: 'alpine' }, catchUp: 'all' })
   for (const job of await desk.post({ name: 'b', parents: ['a'] }).get<object[]>('/jobs'))
     t.equal((await desk.ask('POST', '/iso8601?strict=true', job)).status, 204)

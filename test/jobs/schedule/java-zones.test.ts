@@ -1,4 +1,4 @@
-// Java's short names of time zones, which old definitions of Chronos have.
+// Java's time zone abbreviations, which old Chronos definitions use.
 
 import t from 'tap'
 import { zoneNamed } from '../../../src/jobs/schedule/zone.ts'
@@ -6,7 +6,7 @@ import { zoneNamed } from '../../../src/jobs/schedule/zone.ts'
 const NAMES =
   'ACT AET AGT ART AST BET BST CAT CNT CST CTT EAT ECT EST HST IET IST JST MIT MST NET NST PLT PNT PRT PST SST VST'
 
-t.test('all of them are known', async t => {
+t.test('all Java abbreviations are accepted', async t => {
   t.strictSame(
     NAMES.split(' ').filter(name => zoneNamed(name) === undefined),
     [],

@@ -1,4 +1,4 @@
-// Random schedules around the nights on which clocks are changed, compared with a search that looks at every minute.
+// Random schedules around daylight saving transitions, compared with a minute-by-minute search.
 
 import t from 'tap'
 import { next, parseSchedule } from '../../../src/jobs/schedule/schedule.ts'
@@ -7,7 +7,7 @@ import fc from '../../properties.ts'
 const MINUTE = 60_000
 const DAY = 24 * 60 * MINUTE
 
-/** A zone, and the day in the middle of which its clocks are changed. */
+/** Zones, each with the date of a transition. */
 const CHANGES = [
   ['Europe/Berlin', '2024-03-31'],
   ['Europe/Berlin', '2024-10-27'],
@@ -23,7 +23,7 @@ const CHANGES = [
   ['UTC', '2024-02-29'],
 ] as const
 
-/** The reading of clocks, as if it were a time in UTC. */
+/** The local time, as if it were UTC. */
 function clock(zone: string): (ms: number) => number {
   const options = {
     timeZone: zone,
@@ -60,7 +60,7 @@ function search({ minutes, hours, days }: Line, zone: string, fromMs: number, to
     let differenceMs = 0
     for (let wallMs = shown(fromMs - DAY); wallMs <= shown(toMs + DAY); wallMs += MINUTE) {
       const ms = firstAt.get(wallMs)
-      // A reading that is left out counts from the last one before it.
+      // A skipped local time uses the offset from before the gap.
       if (ms !== undefined) differenceMs = wallMs - ms
       if (suits(wallMs)) found.add(ms ?? wallMs - differenceMs)
     }
@@ -71,7 +71,7 @@ function search({ minutes, hours, days }: Line, zone: string, fromMs: number, to
 const some = (max: number) => fc.uniqueArray(fc.nat(max), { minLength: 1, maxLength: 4 })
 const everyHour = Array.from({ length: 24 }, (_, hour) => hour)
 
-t.test('lines of cron', t => {
+t.test('cron expressions agree with the search', t => {
   const property = fc.property(
     fc.constantFrom(...CHANGES),
     some(59),
@@ -134,7 +134,7 @@ t.test('the next due time of an interval is later, and the same from every momen
   t.end()
 })
 
-t.test('any text is read, or refused with a reason', t => {
+t.test('any text is parsed, or rejected with a ScheduleError', t => {
   const word = fc.stringMatching(/^[0-9*,/A-Za-z:.+-]{0,12}$/)
   const text = fc.oneof(
     fc.string(),

@@ -1,4 +1,4 @@
-// When jobs are due: last days of months, and the nights on which clocks are changed.
+// Due times of schedules, including month ends and daylight saving transitions.
 
 import t from 'tap'
 import {
@@ -12,7 +12,7 @@ import {
 const at = (text: string): number => Date.parse(text)
 const NOW = at('2024-01-01T00:00:00Z')
 
-/** The first due times after a moment, as clocks of the zone show them. */
+/** The first due times after an instant, in the zone's local time. */
 function times(text: string, zone: string, after: string, count: number): string[] {
   const schedule = parseSchedule(text, zone, NOW)
   const found: string[] = []
@@ -23,13 +23,13 @@ function times(text: string, zone: string, after: string, count: number): string
   return found
 }
 
-t.test('short words of cron', t => {
+t.test('cron shortcuts are case-insensitive', t => {
   const [first] = times('@Weekly', 'Europe/Berlin', '2024-01-02', 1)
   t.equal(first, '2024-01-07T00:00+01:00')
   t.end()
 })
 
-t.test('the interval of a job in its time zone keeps the clock reading', t => {
+t.test('a daily interval keeps its local time, and PT24H does not', t => {
   const daily = 'R/2024-03-29T02:15:00Z/P1D'
   t.same(times(daily, 'Europe/Berlin', '2024-01-01', 4), [
     '2024-03-29T02:15+01:00',
@@ -53,7 +53,7 @@ t.test('the interval of a job in its time zone keeps the clock reading', t => {
   t.end()
 })
 
-t.test('without a time zone the difference from UTC stays', t => {
+t.test('without a time zone, the UTC offset is fixed', t => {
   const schedule = parseSchedule('R/2024-03-30T12:00:00+01:00/P1D', undefined, NOW)
   const first = next(schedule, NOW)!
   t.equal(first, at('2024-03-30T11:00:00Z'))
@@ -77,7 +77,7 @@ t.test('a monthly job of the 31st runs on the last day of each month', t => {
   t.end()
 })
 
-t.test('lines of cron where clocks are changed', t => {
+t.test('cron expressions handle skipped and repeated local times', t => {
   t.same(times('30 2 * * *', 'America/New_York', '2024-03-09T12:00Z', 2), [
     '2024-03-10T03:30-04:00',
     '2024-03-11T02:30-04:00',
@@ -119,7 +119,7 @@ t.test('Lord Howe changes its clocks by half an hour', t => {
   t.end()
 })
 
-t.test('names, steps, ranges and lists', t => {
+t.test('cron fields accept names, steps, ranges and lists', t => {
   const from = '2024-05-01T00:00Z'
   const days = (line: string, count: number) =>
     times(line, 'UTC', from, count).map(time => time.slice(5, 16))
@@ -137,7 +137,7 @@ t.test('names, steps, ranges and lists', t => {
   t.end()
 })
 
-t.test('what is wrong with a schedule is said', t => {
+t.test('an invalid schedule is rejected with the reason', t => {
   const refused = (text: string, zone?: string) => {
     try {
       return void parseSchedule(text, zone, NOW)
@@ -145,17 +145,17 @@ t.test('what is wrong with a schedule is said', t => {
       return (error as Error).message
     }
   }
-  t.match(refused('tomorrow'), /is not a schedule: expected five fields/)
+  t.match(refused('tomorrow'), /is not a schedule: expected five cron fields/)
   t.match(refused('R/2024-01-01T00:00:00Z/PT0.5S'), /shorter than a second/)
   t.match(refused('R/2024-01-01T00:00:00Z'), /is not a schedule/)
   t.match(refused('R/1969-12-31T00:00:00Z/P1D'), /before 1970/)
   t.match(refused('R/yesterday/P1D'), /is not a time/)
   t.match(refused('R//1D'), /is not a period/)
   t.match(refused('R//-P1D'), /is not a period/)
-  t.match(refused('60 * * * *'), /'60' is no minute: expected 0 to 59/)
-  t.match(refused('0 0 * * mo'), /'mo' is no day of the week: .* SUN to SAT/)
-  t.match(refused('0 0 30 2 *'), /never comes/)
-  t.match(refused('*/0 * * * *'), /no minute/)
+  t.match(refused('60 * * * *'), /'60' is not a valid minute: expected 0 to 59/)
+  t.match(refused('0 0 * * mo'), /'mo' is not a valid day of the week: .* SUN to SAT/)
+  t.match(refused('0 0 30 2 *'), /matches no existing date/)
+  t.match(refused('*/0 * * * *'), /not a valid minute/)
   t.match(refused('R//P1D', 'Europe/Berln'), /not a time zone/)
   t.end()
 })
@@ -189,7 +189,7 @@ t.test('a period has the length of all its parts, and a month has thirty days', 
   for (const text of ['xP', 'PTx', 'T']) t.throws(() => parsePeriod(text), /is not a period/)
 })
 
-t.test('each part of a period counts as often as the run has come', async t => {
+t.test('the n-th due time adds each part of the period n times', async t => {
   for (const [period, third] of [
     ['P2Y', '2028-01-10T00:00Z'],
     ['P1Y1M', '2026-03-10T00:00Z'],
@@ -203,7 +203,7 @@ t.test('each part of a period counts as often as the run has come', async t => {
     t.equal(times(`R/2024-01-10/${period}`, 'UTC', '2024-01-01', 3)[2], third, period)
 })
 
-t.test('no due time is passed over, however long ago the start is', async t => {
+t.test('no due time is missed, however old the start is', async t => {
   for (const [period, after, due] of [
     ['P1M', '2024-07-30T00:00Z', '2024-07-31T00:00Z'],
     ['P1Y1M', '2015-01-01T00:00Z', '2015-03-31T00:00Z'],
@@ -245,32 +245,32 @@ t.test('a time zone may be an offset, with or without GMT or UTC before it', asy
     t.throws(() => zoneOf(name), /not a time zone/)
 })
 
-t.test('each part of a schedule is refused with its own complaint', async t => {
+t.test('each invalid part of a schedule has its own error', async t => {
   for (const [text, message] of [
     ['Rx/2024-01-01/P1D', /expected R\[n\]/],
     ['RR/2024-01-01/P1D', /expected R\[n\]/],
     ['R/2024-01-01/P1D/', /expected R\[n\]/],
-    ['run', /expected five fields/],
-    ['0 0 * * * *', /expected five fields/],
-    ['constructor', /expected five fields/],
-    ['R9007199254740992//P1D', /is too often/],
+    ['run', /expected five cron fields/],
+    ['0 0 * * * *', /expected five cron fields/],
+    ['constructor', /expected five cron fields/],
+    ['R9007199254740992//P1D', /is too large/],
     ['R2//P', /is zero/],
     ['R//PT0.999S', /shorter than a second/],
     ['R/2024-01-01T00:00+25/P1D', /is not a time/],
-    ['0 24 * * *', /^'24' is no hour: expected 0 to 23$/],
-    ['0 0 0 * *', /^'0' is no day of the month: expected 1 to 31$/],
-    ['0 0 * 13 *', /^'13' is no month: expected 1 to 12 or JAN to DEC$/],
-    ['0 0 * * 8', /^'8' is no day of the week: expected 0 to 7 or SUN to SAT$/],
-    ['0 0 31 apr,jun *', /never comes/],
+    ['0 24 * * *', /^'24' is not a valid hour: expected 0 to 23$/],
+    ['0 0 0 * *', /^'0' is not a valid day of the month: expected 1 to 31$/],
+    ['0 0 * 13 *', /^'13' is not a valid month: expected 1 to 12 or JAN to DEC$/],
+    ['0 0 * * 8', /^'8' is not a valid day of the week: expected 0 to 7 or SUN to SAT$/],
+    ['0 0 31 apr,jun *', /matches no existing date/],
   ] as const)
     t.throws(() => parseSchedule(text, undefined, NOW), message, text)
   for (const part of ['*-5', '5-4', '5-0', '-5', '5-', '5/x', '5!', ''])
     t.throws(() => parseSchedule(`1,${part} * * * *`, undefined, NOW), {
-      message: `'${part}' is no minute`,
+      message: `'${part}' is not a valid minute`,
     })
 })
 
-t.test('a line of cron may have its values in any order, and names for each of them', async t => {
+t.test('cron values may be in any order, and may be names', async t => {
   const days = (line: string, count: number) =>
     times(line, 'UTC', '2024-05-01T00:00Z', count).map(time => time.slice(2, 16))
   for (const [line, ...due] of [
@@ -292,7 +292,7 @@ t.test('a line of cron may have its values in any order, and names for each of t
   t.equal(scheduleText(parseSchedule(' 1  2 * * * ', undefined, NOW), NOW, 3), '1 2 * * *')
 })
 
-t.test('a run that is moved by a change of clocks comes after an earlier one', async t => {
+t.test('a run that a transition moves may follow one with a later local time', async t => {
   const zone = 'Australia/Lord_Howe'
   t.strictSame(times('20,35 2 * * *', zone, '2024-10-05T00:00Z', 3), [
     '2024-10-06T02:35+11:00',

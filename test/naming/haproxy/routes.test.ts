@@ -24,7 +24,10 @@ t.test('an app keeps its port and its virtual host', async t => {
   const both = config([a!, z!], config([z!]).text)
   t.strictSame(both.bound, ['z_7'])
   t.strictSame(both.all(/use_backend a_7 .* -i (.*?) \}/g), ['a'])
-  t.strictSame(both.problems, ['/a: /z has x/p already', '/a: /z has *:7 already'])
+  t.strictSame(both.problems, [
+    '/a: virtual host x/p is already used by /z',
+    '/a: *:7 is already used by /z',
+  ])
   t.equal(config([z!, a!], both.text).text, both.text)
   t.strictSame(config([a!], both.text).bound, ['a_7'])
 })
@@ -82,6 +85,6 @@ t.test('names are unique, lines are short, and host names are checked', async t 
   )
 })
 
-t.test('the account is set in the section global', async t => {
+t.test('the user and group are set in the global section', async t => {
   t.match(config([], '', ['user a', 'group b']).text, /^global\n {2}user a\n {2}group b\n {2}max/)
 })
