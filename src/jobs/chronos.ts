@@ -13,13 +13,13 @@ import type { Timer } from '../actors/clock.ts'
 import { addressOf } from '../actors/pid.ts'
 import { messageOf } from '../base/errors.ts'
 import type { FailureEvent } from '../framework/scheduler.ts'
-import type { Board } from './api/board.ts'
+import type { ApiContext } from './api/board.ts'
 import { addRoutes } from './api/routes.ts'
 import { type ChronosFlags, periodOf } from './flags.ts'
 import { Placement } from './launch/place.ts'
 import { reasonIn, reportOf } from './launch/status.ts'
 import { type Failure, lastLines, noticeOf, type Output, type Sender } from './notices/notice.ts'
-import { Books, type News } from './runs/books.ts'
+import { JobState, type JobEvent } from './runs/books.ts'
 import { Progress } from './runs/progress.ts'
 import { hasTask, keyOf, type Run, runOfTask, taskIdOf } from './runs/run.ts'
 
@@ -59,7 +59,7 @@ const OUTPUT_DELAYS_MS = [500, 1_000, 4_000]
 export class Chronos extends Scheduler {
   override readonly idPrefix = 'chronos'
   readonly #options: ChronosOptions
-  readonly #books: Books
+  readonly #jobState: JobState
   readonly #progress: Progress
   readonly #placement: Placement
   /** The latest commit. Each commit begins when the previous one is stored. */
@@ -80,9 +80,9 @@ export class Chronos extends Scheduler {
     super({ master: options.master, framework: describe(options) })
     const { flags, store } = options
     this.#options = options
-    this.#books = new Books(store.tables)
-    this.#placement = new Placement(this.#books)
-    this.#progress = new Progress(this.#books, {
+    this.#jobState = new JobState(store.tables)
+    this.#placement = new Placement(this.#jobState)
+    this.#progress = new Progress(this.#jobState, {
       retryMs: flags.failure_retry,
       disableAfter: flags.disable_after_failures,
       catchUp: flags.catch_up,
@@ -146,7 +146,7 @@ export class Chronos extends Scheduler {
 
   /** The runs whose tasks the cluster should know. */
   #running(): Run[] {
-    return [...this.#books.open.values()].filter(
+    return [...this.#jobState.open.values()].filter(
       run => hasTask(run) && !run.isUnreported && !this.#unsent.has(taskIdOf(run)),
     )
   }
@@ -164,11 +164,11 @@ export class Chronos extends Scheduler {
 
   /** Stores all changes. Notices and requests for offers follow once they are stored. */
   async #save(mayHaveWork = false): Promise<void> {
-    const { changes, news, soonestMs, hasNewWork } = this.#books.take()
+    const { changes, events, soonestMs, hasNewWork } = this.#jobState.take()
     if (changes.length > 0) this.#commit(changes)
     if (soonestMs < this.#alarmMs) this.#setAlarm(soonestMs)
     await this.resume(this.#stored)
-    if (news.length > 0) this.#tell(news)
+    if (events.length > 0) this.#tell(events)
     if (hasNewWork || mayHaveWork) this.#wantOffers()
   }
 
@@ -194,18 +194,18 @@ export class Chronos extends Scheduler {
     this.#alarm = this.delay(this.#alarmMs - nowMs, () => this.#tick())
   }
 
-  #tell(news: readonly News[]): void {
-    for (const { kind, job, message } of news) {
+  #tell(events: readonly JobEvent[]): void {
+    for (const { kind, job, message } of events) {
       const level = kind === 'deleted' || kind === 'merged' ? 'info' : 'warn'
       this.log[level]({ job: job.name, reason: message }, `job ${kind}`)
     }
     // Dispatched, because the caller must not wait for the output of a task.
     if (!this.#options.senders?.length) return
-    for (const item of news) this.dispatch(() => this.#notifyInOrder(item))
+    for (const item of events) this.dispatch(() => this.#notifyInOrder(item))
   }
 
   /** A notice must not overtake an earlier one of its job that waits for a task's output. */
-  async #notifyInOrder(item: News): Promise<void> {
+  async #notifyInOrder(item: JobEvent): Promise<void> {
     const { name } = item.job
     const sent = this.#notify(item, this.#lastNotices.get(name))
     this.#lastNotices.set(name, sent)
@@ -213,7 +213,7 @@ export class Chronos extends Scheduler {
     if (this.#lastNotices.get(name) === sent) this.#lastNotices.delete(name)
   }
 
-  async #notify(item: News, earlier: Promise<void> | undefined): Promise<void> {
+  async #notify(item: JobEvent, earlier: Promise<void> | undefined): Promise<void> {
     const { flags, senders = [] } = this.#options
     const failure = item.run && (await this.#failureOf(item.run))
     if (earlier) await this.resume(earlier)
@@ -272,7 +272,7 @@ export class Chronos extends Scheduler {
     const filled = offers.map(offer => {
       const { tasks, isWanted } = this.#placement.place(offer, ready, nowMs)
       for (const { task_id } of tasks) this.#place(task_id.value, offer)
-      if (tasks.length > 0) ready = ready.filter(run => this.#books.open.get(keyOf(run)) === run)
+      if (tasks.length > 0) ready = ready.filter(run => this.#jobState.open.get(keyOf(run)) === run)
       return { offer, tasks, isWanted }
     })
     if (hasSkipped || filled.some(({ tasks }) => tasks.length > 0)) await this.#save()
@@ -293,13 +293,13 @@ export class Chronos extends Scheduler {
   #place(taskId: string, { hostname, agent_id }: Offer): void {
     const run = this.#runOf(taskId)!
     const where = { agentId: agent_id.value, host: hostname }
-    this.#books.setRun({ ...run, state: 'launched', ...where })
+    this.#jobState.setRun({ ...run, state: 'launched', ...where })
     this.#unsent.add(taskId)
   }
 
   #runOf(taskId: string): Run | undefined {
     const found = runOfTask(taskId)
-    return found && this.#books.run(found.job, found.key)
+    return found && this.#jobState.run(found.job, found.key)
   }
 
   /** The job may have been deleted, or the run killed, during the commit. */
@@ -329,8 +329,8 @@ export class Chronos extends Scheduler {
     const current = this.#runOf(task_id.value)!
     const nowMs = this.#nowMs()
     if (report === 'running') this.#started(current, nowMs)
-    else if (report === 'success' && this.#books.jobs.get(run.job)?.async) {
-      this.#books.setRun({ ...current, isUnreported: true })
+    else if (report === 'success' && this.#jobState.jobs.get(run.job)?.async) {
+      this.#jobState.setRun({ ...current, isUnreported: true })
     } else if (report !== 'staging') {
       this.#progress.end(current, report, reasonIn(status), nowMs)
     }
@@ -339,7 +339,7 @@ export class Chronos extends Scheduler {
 
   #started(run: Run, nowMs: number): void {
     if (run.state === 'running' && run.startedMs !== undefined) return
-    this.#books.setRun({ ...run, state: 'running', startedMs: run.startedMs ?? nowMs })
+    this.#jobState.setRun({ ...run, state: 'running', startedMs: run.startedMs ?? nowMs })
   }
 
   #killRun(run: Run): void {
@@ -354,8 +354,8 @@ export class Chronos extends Scheduler {
       frameworkId: this.frameworkId?.value,
       dashboard: this.masterPage,
     })
-    const board: Board = {
-      books: this.#books,
+    const context: ApiContext = {
+      jobState: this.#jobState,
       progress: this.#progress,
       defaults: {
         epsilon: periodOf(flags.task_epsilon),
@@ -377,7 +377,7 @@ export class Chronos extends Scheduler {
       whyNoAgent: job => this.#placement.whyNoAgent(job),
       kill: run => this.#killRun(run),
     }
-    addRoutes(board, (...route) => this.route(...route))
+    addRoutes(context, (...route) => this.route(...route))
   }
 }
 

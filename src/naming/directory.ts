@@ -19,7 +19,7 @@ import type {
   MasterEvent,
 } from './records/master-events.ts'
 import { type MastersKnown, masterRecords } from './records/master-records.ts'
-import { NameBook } from './records/name-book.ts'
+import { RecordIndex } from './records/name-book.ts'
 import { address, type NameRecord, service } from './records/record.ts'
 import { type Naming, taskRecords } from './records/task-records.ts'
 
@@ -38,7 +38,7 @@ export interface ListedTask {
 const RESERVED = /^(leader|master\d*|slave|ns1)$/
 
 export class Directory {
-  readonly book = new NameBook()
+  readonly recordIndex = new RecordIndex()
   readonly #naming: Naming
   readonly #instances = new Instances()
   readonly #agentIps = new Map<string, string | undefined>()
@@ -74,7 +74,7 @@ export class Directory {
   *#tasksOf(frameworkId: string): Iterable<ListedTask> {
     for (const key of this.#instances.ofFramework(frameworkId)) {
       const { task } = this.#instances.get(key)!
-      const records = this.book.recordsOf(key)
+      const records = this.recordIndex.recordsOf(key)
       if (records.length > 0) yield { name: task.name, id: task.task_id.value, records }
     }
   }
@@ -82,7 +82,7 @@ export class Directory {
   /** Called after a master failover, or after reconnecting to the same leader. */
   led(known: MastersKnown): void {
     this.#tellsHealth = known.tellsHealth
-    this.book.put('masters', masterRecords(known, this.#naming.domain))
+    this.recordIndex.put('masters', masterRecords(known, this.#naming.domain))
   }
 
   /** Applies an event. If it adds an agent that still has instances which the leader has not confirmed, returns that agent's id. */
@@ -154,7 +154,7 @@ export class Directory {
     const known = this.#instances.get(key)
     this.#instances.put(key, instance)
     if (known && haveSameRecords(known, instance))
-      this.book.prefer(key, this.#isPreferred(instance))
+      this.recordIndex.prefer(key, this.#isPreferred(instance))
     else this.#index(key, instance)
   }
 
@@ -166,13 +166,13 @@ export class Directory {
     const { framework_id: of, agent_id: on } = instance.task
     const name = this.#frameworks.get(of.value)?.framework_info.name ?? ''
     const records = taskRecords(instance, name, this.#agentIps.get(on.value), this.#naming)
-    this.book.put(key, records, this.#isPreferred(instance))
+    this.recordIndex.put(key, records, this.#isPreferred(instance))
   }
 
   #remove(key: string): void {
     this.#held.delete(key)
     this.#instances.remove(key)
-    this.book.remove(key)
+    this.recordIndex.remove(key)
   }
 
   *#addAgent(agent: AgentEntry): Steps<string | undefined> {
@@ -186,7 +186,7 @@ export class Directory {
     const records = at
       ? [address(name, at.ip), service(`_slave._tcp.${domain}`, name, at.port)]
       : []
-    this.book.put(`agent ${id}`, records)
+    this.recordIndex.put(`agent ${id}`, records)
     const keys = this.#instances.onAgent(id)
     if (isMoved) yield* this.#indexAll(keys)
     for (const key of keys) if (this.#held.has(key)) return id
@@ -195,7 +195,7 @@ export class Directory {
 
   *#removeAgent(id: string): Steps<void> {
     this.#agentIps.delete(id)
-    this.book.remove(`agent ${id}`)
+    this.recordIndex.remove(`agent ${id}`)
     yield* this.#removeAll(this.#instances.onAgent(id))
   }
 
@@ -214,14 +214,14 @@ export class Directory {
       records.push(address(own, at.ip))
       if (at.port > 0) records.push(service(`_framework._tcp.${own}`, own, at.port))
     }
-    this.book.put(`framework ${id}`, records, isConnected(framework))
+    this.recordIndex.put(`framework ${id}`, records, isConnected(framework))
     if (isRenamed) yield* this.#indexAll(this.#instances.ofFramework(id))
   }
 
   *#removeFramework({ id }: FrameworkInfo): Steps<void> {
     if (!id) return
     this.#frameworks.delete(id.value)
-    this.book.remove(`framework ${id.value}`)
+    this.recordIndex.remove(`framework ${id.value}`)
     yield* this.#removeAll(this.#instances.ofFramework(id.value))
   }
 

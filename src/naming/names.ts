@@ -76,12 +76,12 @@ export class Names extends Actor {
     this.#o = options
     this.#directory = new Directory(options.naming)
     const own = options.ips.map(ip => address(`ns1.${options.naming.domain}`, ip))
-    this.#directory.book.put('self', own)
+    this.#directory.recordIndex.put('self', own)
   }
 
   protected override initialize(): void {
     const { version, config, open } = this.#o
-    const { book } = this.#directory
+    const { recordIndex } = this.#directory
     this.#get('version', 'Show the version of this server.', () => ({
       Service: 'Mesos-DNS',
       URL: 'https://github.com/mesosphere/mesos-dns',
@@ -91,7 +91,7 @@ export class Names extends Actor {
     this.#route('enumerate', 'List the records of all tasks.', () => this.#enumerated())
     this.#get('hosts', 'List the addresses of a name: /v1/hosts/NAME.', given => {
       const [name, host] = asName(given)
-      const found = [...book.find(name, 'A'), ...book.find(name, 'AAAA')]
+      const found = [...recordIndex.find(name, 'A'), ...recordIndex.find(name, 'AAAA')]
       return orNothing(
         found.map(({ ip }) => ({ host, ip })),
         { host: '', ip: '' },
@@ -101,10 +101,10 @@ export class Names extends Actor {
       'services',
       'List the hosts and ports of a service: /v1/services/_NAME._tcp.FRAMEWORK.DOMAIN.',
       given => {
-        const found = book
+        const found = recordIndex
           .find(asName(given)[0], 'SRV')
           .flatMap(({ target, port }) =>
-            [...book.find(target, 'A'), ...book.find(target, 'AAAA')]
+            [...recordIndex.find(target, 'A'), ...recordIndex.find(target, 'AAAA')]
               .slice(0, 1)
               .map(({ ip }) => ({ service: given, host: `${target}.`, ip, port: String(port) })),
           )
@@ -199,8 +199,8 @@ export class Names extends Actor {
     if (!query) return
     if ('isMalformed' in query) return reply(writeMalformed(query))
     const { ttl, naming, forward } = this.#o
-    const { book, isKnown } = this.#directory
-    const zone = { domain: naming.domain, book, isKnown, serial: this.#serial, ttl }
+    const { recordIndex, isKnown } = this.#directory
+    const zone = { domain: naming.domain, recordIndex, isKnown, serial: this.#serial, ttl }
     const most = by === 'tcp' ? TCP_BYTES : udpBytes(query)
     const terms = { ttl, most, recurses: forward !== undefined }
     const say = (said: Reply): void => reply(writeReply(query, said, terms))

@@ -5,33 +5,34 @@ import { bodyText, type HttpHandler } from '../../src/actors/http.ts'
 import { addRoutes, CHRONOS_PATHS } from '../../src/jobs/api/routes.ts'
 import { histogram } from '../../src/jobs/api/statistics.ts'
 import { type Run, taskIdOf } from '../../src/jobs/runs/run.ts'
-import { Desk, HOUR, HOURLY, LATER, MINUTE, requestOf, runOf, SECOND, START } from './desk.ts'
+import { JobFixture, HOUR, HOURLY, LATER, MINUTE, requestOf, runOf, SECOND, START } from './desk.ts'
 import type { SummaryRow } from './test-bed.ts'
 
 const ANYBODY = { 'access-control-allow-origin': '*' }
 const TASK = `ct:${START}:0:a:`
 
-const summary = async (desk: Desk) => (await desk.get<{ jobs: SummaryRow[] }>('/jobs/summary')).jobs
+const summary = async (fixture: JobFixture) =>
+  (await fixture.get<{ jobs: SummaryRow[] }>('/jobs/summary')).jobs
 
 /** Status and message of an error response. */
-async function refusal(desk: Desk, method: string, path: string, body?: unknown) {
-  const response = await desk.ask(method, path, body)
+async function refusal(fixture: JobFixture, method: string, path: string, body?: unknown) {
+  const response = await fixture.ask(method, path, body)
   const { status, message } = JSON.parse(bodyText(response)) as Record<string, string>
   return `${response.status} ${status}: ${message}`
 }
 
 t.test('a route matches only its full path and its methods', async t => {
-  const desk = new Desk().post()
+  const fixture = new JobFixture().post()
   for (const path of [
     ...'/iso8601 /dependency /jobs /jobs/search /jobs/summary /leader /cluster'.split(' '),
     ...'/job/stat/ab /job/history/ab /job/next/ab /job/success/ab /job/ab /stats/mean'.split(' '),
     ...'/job/ab/task/id/progress /graph/dot /graph/csv'.split(' '),
   ]) {
     const wrong = `405 Method Not Allowed: method PATCH is not allowed for ${path}`
-    t.equal(await refusal(desk, 'PATCH', path), wrong, path)
-    t.equal(await refusal(desk, 'PATCH', `${path}/`), wrong, path)
+    t.equal(await refusal(fixture, 'PATCH', path), wrong, path)
+    t.equal(await refusal(fixture, 'PATCH', `${path}/`), wrong, path)
     for (const other of [`/x${path}`, `${path}/x/y`])
-      t.equal(await refusal(desk, 'PATCH', other), `404 Not Found: unknown path ${other}`)
+      t.equal(await refusal(fixture, 'PATCH', other), `404 Not Found: unknown path ${other}`)
   }
   for (const [path, status] of [
     ['/x/task/all', 404],
@@ -39,54 +40,54 @@ t.test('a route matches only its full path and its methods', async t => {
     ['/task/all/x', 405],
     ['/task/kill/a/x', 405],
   ] as const)
-    t.equal((await desk.ask('DELETE', path)).status, status, path)
+    t.equal((await fixture.ask('DELETE', path)).status, status, path)
 })
 
 t.test('every job route rejects an unknown name', async t => {
-  const desk = new Desk()
+  const fixture = new JobFixture()
   for (const route of [
     ...['GET /job', 'GET /job/stat', 'GET /job/history', 'GET /job/next'],
     ...['PUT /job', 'PUT /job/success', 'DELETE /job', 'DELETE /task/kill'],
   ]) {
     const [method = '', path] = route.split(' ')
-    const said = await refusal(desk, method, `${path}/nobody`)
+    const said = await refusal(fixture, method, `${path}/nobody`)
     t.equal(said, "400 Bad Request: there is no job 'nobody'", route)
   }
-  t.strictSame(desk.effects, [])
+  t.strictSame(fixture.effects, [])
 })
 
 t.test(
   'a definition must be JSON of at most 128 KiB, and is stored before the response',
   async t => {
-    const desk = new Desk()
+    const fixture = new JobFixture()
     const padded = (size: number) => '{"name":"a"}'.padEnd(size)
-    const post = (body: unknown, path = '/iso8601') => refusal(desk, 'POST', path, body)
+    const post = (body: unknown, path = '/iso8601') => refusal(fixture, 'POST', path, body)
     t.equal(await post(padded(128 * 1024 + 1)), '400 Bad Request: the body is larger than 128 KiB')
     t.equal(await post('{'), '400 Bad Request: the body is not valid JSON')
     t.match(await post({ name: 'b' }, '/dependency'), /^400 .* must have 'parents'$/)
-    t.strictSame(desk.effects, [])
-    t.strictSame(await desk.ask('POST', '/iso8601', padded(128 * 1024)), {
+    t.strictSame(fixture.effects, [])
+    t.strictSame(await fixture.ask('POST', '/iso8601', padded(128 * 1024)), {
       status: 204,
       headers: ANYBODY,
     })
-    t.match(desk.saved, [{ hasNewWork: true }])
-    t.equal((await desk.ask('PUT', '/dependency', { name: 'b', parents: ['a'] })).status, 204)
-    t.strictSame(desk.job('b').parents, ['a'])
+    t.match(fixture.saved, [{ hasNewWork: true }])
+    t.equal((await fixture.ask('PUT', '/dependency', { name: 'b', parents: ['a'] })).status, 204)
+    t.strictSame(fixture.job('b').parents, ['a'])
   },
 )
 
 t.test('a store failure is not reported as a bad request', async t => {
-  const desk = new Desk()
-  desk.save = () => Promise.reject(new Error('the disk is full'))
-  await t.rejects(desk.ask('POST', '/iso8601', { name: 'a' }), /the disk is full/)
+  const fixture = new JobFixture()
+  fixture.save = () => Promise.reject(new Error('the disk is full'))
+  await t.rejects(fixture.ask('POST', '/iso8601', { name: 'a' }), /the disk is full/)
 })
 
 t.test('search matches names and commands case-insensitively, ten jobs per page', async t => {
-  const desk = new Desk()
-  desk.post({ name: 'Backup', command: 'TAR' }).post({ name: 'start', command: 'go' })
-  for (let i = 0; i < 11; i++) desk.post({ name: `n${i}`, command: 'x' })
+  const fixture = new JobFixture()
+  fixture.post({ name: 'Backup', command: 'TAR' }).post({ name: 'start', command: 'go' })
+  for (let i = 0; i < 11; i++) fixture.post({ name: `n${i}`, command: 'x' })
   const names = async (query: string) =>
-    (await desk.get<{ name: string }[]>(`/jobs/search?${query}`)).map(({ name }) => name)
+    (await fixture.get<{ name: string }[]>(`/jobs/search?${query}`)).map(({ name }) => name)
   t.equal((await names('')).length, 10)
   t.strictSame(await names('any=Tar'), ['Backup', 'start'])
   t.strictSame(await names('any=go'), ['start'])
@@ -94,19 +95,22 @@ t.test('search matches names and commands case-insensitively, ten jobs per page'
   t.strictSame(await names('name=back&command=go'), [])
   t.strictSame(await names('offset=10&limit=2'), ['n8', 'n9'])
   for (const text of ['-1', '1x', ''])
-    t.match(await refusal(desk, 'GET', `/jobs/search?offset=${text}`), "'offset' must be a number")
+    t.match(
+      await refusal(fixture, 'GET', `/jobs/search?offset=${text}`),
+      "'offset' must be a number",
+    )
 })
 
 t.test('the summary has the next run in the zone of its job', async t => {
-  const desk = new Desk().post({ schedule: '30 8 * * *', scheduleTimeZone: 'Asia/Tokyo' })
-  desk.post({ name: 'b', parents: ['a'] }).post({ name: 'off', schedule: LATER, disabled: true })
+  const fixture = new JobFixture().post({ schedule: '30 8 * * *', scheduleTimeZone: 'Asia/Tokyo' })
+  fixture.post({ name: 'b', parents: ['a'] }).post({ name: 'off', schedule: LATER, disabled: true })
   const idle = { status: 'fresh', state: 'idle', parents: [], disabled: false }
-  t.strictSame(await summary(desk), [
+  t.strictSame(await summary(fixture), [
     { ...idle, name: 'a', schedule: '30 8 * * *', nextRun: '2026-01-02T08:30:00.000+09:00' },
     { ...idle, name: 'b', schedule: '', parents: ['a'] },
     { ...idle, name: 'off', schedule: 'R/2030-01-01T00:00:00.000Z/P1D', disabled: true },
   ])
-  t.notOk('schedule' in (await desk.get<object>('/job/b')))
+  t.notOk('schedule' in (await fixture.get<object>('/job/b')))
 })
 
 t.test("a job's status is the result of its last run", async t => {
@@ -118,51 +122,53 @@ t.test("a job's status is the result of its last run", async t => {
     [early, late, 'failure'],
     [late, late, 'success'],
   ])
-    t.equal((await summary(new Desk().post({ lastSuccess, lastError })))[0]!.status, status)
+    t.equal((await summary(new JobFixture().post({ lastSuccess, lastError })))[0]!.status, status)
 })
 
 t.test('the summary says why a run has not started', async t => {
   const job = { schedule: LATER, scheduleTimeZone: 'Europe/Berlin' }
-  const desk = new Desk().post(job).runNow()
-  const said = async () => (await summary(desk)).map(it => `${it.state}: ${it.reason}`).join()
+  const fixture = new JobFixture().post(job).runNow()
+  const said = async () => (await summary(fixture)).map(it => `${it.state}: ${it.reason}`).join()
   const needs = 'queued: No offer has 0.1 CPUs, 128 MiB of memory and 256 MiB of disk yet'
   t.equal(await said(), needs)
   const constraints = [
     ['rack', 'EQUALS', 'r1'],
     ['os', 'LIKE', 'l.*'],
   ]
-  desk.post({ ...job, constraints })
+  fixture.post({ ...job, constraints })
   t.equal(await said(), `${needs}, with the constraints rack EQUALS r1, os LIKE l.*`)
-  desk.isConnected = false
-  desk.end('failure')
+  fixture.isConnected = false
+  fixture.end('failure')
   t.equal(await said(), 'queued: The next attempt is at 2026-01-01T01:01:00+01:00')
-  desk.at(MINUTE)
+  fixture.at(MINUTE)
   t.equal(await said(), 'queued: The scheduler is not connected to the master')
-  desk.launch()
+  fixture.launch()
   t.equal(await said(), '1 running: undefined')
-  desk.runNow()
+  fixture.runNow()
   t.equal(await said(), '1 running: Waiting for an earlier run to finish')
 })
 
 t.test('/job/next lists five runs by default, and at most 100 or those that are left', async t => {
-  const desk = new Desk().post({ schedule: HOURLY }).post({ name: 'child', parents: ['a'] })
-  desk.post({ name: 'off', schedule: LATER, disabled: true }).post({ name: 'over' })
-  desk.post({ name: 'once', schedule: 'R1/2030-01-01T00:00:00Z/P' })
+  const fixture = new JobFixture()
+    .post({ schedule: HOURLY })
+    .post({ name: 'child', parents: ['a'] })
+  fixture.post({ name: 'off', schedule: LATER, disabled: true }).post({ name: 'over' })
+  fixture.post({ name: 'once', schedule: 'R1/2030-01-01T00:00:00Z/P' })
   const counts = []
   for (const path of ['a', 'a?count=0', 'a?count=101', 'child', 'off', 'over', 'once'])
-    counts.push((await desk.get<string[]>(`/job/next/${path}`)).length)
+    counts.push((await fixture.get<string[]>(`/job/next/${path}`)).length)
   t.strictSame(counts, [5, 0, 100, 0, 0, 0, 1])
 })
 
 t.test('the history lists all runs with their details, newest first', async t => {
-  const desk = new Desk().post({ schedule: LATER, scheduleTimeZone: 'Europe/Berlin' })
+  const fixture = new JobFixture().post({ schedule: LATER, scheduleTimeZone: 'Europe/Berlin' })
   const startedMs = Date.parse('2026-03-04T05:06:07.890Z')
   const task = { agentId: 'S1', host: 'node-1', startedMs, endedMs: startedMs + 3_723_000 }
   const more = { message: 'why', elements: 7, untilMs: START + HOUR }
-  desk.books.setRun(runOf({ state: 'failure', ...task, ...more }))
-  desk.books.setRun(runOf({ attempt: 1 }))
+  fixture.jobState.setRun(runOf({ state: 'failure', ...task, ...more }))
+  fixture.jobState.setRun(runOf({ attempt: 1 }))
   const common = { jobName: 'a', due: '2026-01-01T01:00:00.000+01:00', cause: 'schedule' }
-  t.strictSame(await desk.get('/job/history/a'), [
+  t.strictSame(await fixture.get('/job/history/a'), [
     {
       ...common,
       taskId: `ct:${START}:1:a:`,
@@ -192,7 +198,7 @@ t.test('the history lists all runs with their details, newest first', async t =>
 })
 
 t.test('a duration omits leading zero units', async t => {
-  const desk = new Desk().post({ schedule: LATER }).post({ name: 'b', parents: ['a'] })
+  const fixture = new JobFixture().post({ schedule: LATER }).post({ name: 'b', parents: ['a'] })
   const cases: [Partial<Run>, string][] = [
     [{ startedMs: 5, endedMs: 5 + 499 }, '0s'],
     [{ startedMs: 5, endedMs: 5 + 59_500 }, '1m0s'],
@@ -202,22 +208,22 @@ t.test('a duration omits leading zero units', async t => {
     [{ endedMs: 5 }, 'N/A'],
   ]
   for (const [times, duration] of cases) {
-    desk.books.setRun(runOf({ job: 'b', ...times }))
-    const [run] = await desk.get<{ duration: string; due: string }[]>('/job/history/b')
+    fixture.jobState.setRun(runOf({ job: 'b', ...times }))
+    const [run] = await fixture.get<{ duration: string; due: string }[]>('/job/history/b')
     t.strictSame([run!.duration, run!.due], [duration, '2026-01-01T00:00:00.000Z'])
   }
 })
 
 t.test('statistics measure successful runs from due time to end', async t => {
-  const desk = new Desk()
-  for (const name of ['idle', 'a', 'quick']) desk.post({ name, schedule: LATER })
+  const fixture = new JobFixture()
+  for (const name of ['idle', 'a', 'quick']) fixture.post({ name, schedule: LATER })
   const ended = (dueMs: number, ms: number, more: Partial<Run> = {}) =>
-    desk.books.setRun(runOf({ dueMs, endedMs: dueMs + ms, state: 'success', ...more }))
+    fixture.jobState.setRun(runOf({ dueMs, endedMs: dueMs + ms, state: 'success', ...more }))
   for (const [i, ms] of [10_000, 2_000, 30_000, 4_000].entries()) ended(i, ms, { agentId: 'S1' })
   ended(4, HOUR, { state: 'failure', agentId: 'S1' })
   ended(5, HOUR, { state: 'skipped' })
   ended(0, 500, { job: 'quick' })
-  const stat = await desk.get<{ histogram: object; taskStatHistory: { taskId: string }[] }>(
+  const stat = await fixture.get<{ histogram: object; taskStatHistory: { taskId: string }[] }>(
     '/job/stat/a',
   )
   t.match(stat.histogram, { median: 4_000, '75thPercentile': 10_000, mean: 11_500, count: 4 })
@@ -225,13 +231,13 @@ t.test('statistics measure successful runs from due time to end', async t => {
     stat.taskStatHistory.map(({ taskId }) => taskId),
     ['ct:4:0:a:', 'ct:3:0:a:', 'ct:2:0:a:'],
   )
-  t.strictSame(await desk.get('/stats/mean'), [
+  t.strictSame(await fixture.get('/stats/mean'), [
     { jobNameLabel: 'a', time: 11.5 },
     { jobNameLabel: 'quick', time: 0.5 },
     { jobNameLabel: 'idle', time: 0 },
   ])
   for (const name of ['mode', 'constructor'])
-    t.match(await refusal(desk, 'GET', `/stats/${name}`), `unknown statistic '${name}'`)
+    t.match(await refusal(fixture, 'GET', `/stats/${name}`), `unknown statistic '${name}'`)
 })
 
 t.test('a histogram has the percentiles of Chronos, and zeros without runs', async t => {
@@ -250,54 +256,54 @@ t.test('a histogram has the percentiles of Chronos, and zeros without runs', asy
 })
 
 t.test('the graph has all jobs and their dependencies', async t => {
-  const desk = new Desk().post().post({ name: 'b', parents: ['a'] })
+  const fixture = new JobFixture().post().post({ name: 'b', parents: ['a'] })
   const text = (type: string, body: string) => ({
     status: 200,
     headers: { ...ANYBODY, 'content-type': `${type}; charset=utf-8` },
     body,
   })
   t.strictSame(
-    await desk.ask('GET', '/graph/dot'),
+    await fixture.ask('GET', '/graph/dot'),
     text('text/plain', 'digraph G {\n  "a"\n  "b"\n  "a" -> "b"\n}\n'),
   )
   t.strictSame(
-    await desk.ask('GET', '/graph/csv'),
+    await fixture.ask('GET', '/graph/csv'),
     text('text/csv', 'node,a,fresh,queued\nnode,b,fresh,idle\nlink,a,b\n'),
   )
 })
 
 t.test("a manual run's arguments are trimmed and lose semicolons", async t => {
-  const desk = new Desk().post({ schedule: LATER })
-  await desk.ask('PUT', '/job/a?arguments=+a%3Bb+c%3B+')
-  await desk.ask('PUT', '/job/a')
+  const fixture = new JobFixture().post({ schedule: LATER })
+  await fixture.ask('PUT', '/job/a?arguments=+a%3Bb+c%3B+')
+  await fixture.ask('PUT', '/job/a')
   t.strictSame(
-    desk.books.runsOf('a').map(run => run.arguments),
+    fixture.jobState.runsOf('a').map(run => run.arguments),
     ['ab c', undefined],
   )
 })
 
 t.test('tasks are killed after the request is stored, and queued runs remain', async t => {
   for (const path of ['/task/kill/a', '/job/a']) {
-    const desk = new Desk().post({ concurrent: true }).runNow().runNow()
-    const running = desk.launch()
-    desk.launch('a', { isUnreported: true })
-    await desk.ask('DELETE', path)
-    t.strictSame(desk.effects, ['save', `kill ${START}:0:a`, `kill ${START + 1}:0:a`])
+    const fixture = new JobFixture().post({ concurrent: true }).runNow().runNow()
+    const running = fixture.launch()
+    fixture.launch('a', { isUnreported: true })
+    await fixture.ask('DELETE', path)
+    t.strictSame(fixture.effects, ['save', `kill ${START}:0:a`, `kill ${START + 1}:0:a`])
     if (path === '/job/a') continue
-    t.strictSame(desk.books.runsOf('a')[0], { ...running, isUnwanted: true })
-    t.strictSame(desk.states(), ['running', 'killed', 'queued'])
+    t.strictSame(fixture.jobState.runsOf('a')[0], { ...running, isUnwanted: true })
+    t.strictSame(fixture.states(), ['running', 'killed', 'queued'])
   }
 })
 
 t.test('emptying the queue skips all runs without a task', async t => {
-  const desk = new Desk().post().runNow().post({ name: 'b' })
-  desk.launch()
-  t.equal((await desk.at(SECOND).ask('DELETE', '/task/all')).status, 204)
-  t.strictSame(desk.states(), ['running', 'skipped'])
-  t.match(desk.books.runsOf('b'), [
+  const fixture = new JobFixture().post().runNow().post({ name: 'b' })
+  fixture.launch()
+  t.equal((await fixture.at(SECOND).ask('DELETE', '/task/all')).status, 204)
+  t.strictSame(fixture.states(), ['running', 'skipped'])
+  t.match(fixture.jobState.runsOf('b'), [
     { state: 'skipped', endedMs: START + SECOND, message: 'The queue was emptied' },
   ])
-  t.strictSame(desk.effects, ['save'])
+  t.strictSame(fixture.effects, ['save'])
 })
 
 t.test('an async job reports its result as an integer status code', async t => {
@@ -306,29 +312,29 @@ t.test('an async job reports its result as an integer status code', async t => {
     ['0', 'success'],
     [-3, 'failure'],
   ] as const) {
-    const desk = new Desk().post({ async: true })
-    const end = (id: string, body: object) => refusal(desk, 'PUT', `/task/${id}`, body)
+    const fixture = new JobFixture().post({ async: true })
+    const end = (id: string, body: object) => refusal(fixture, 'PUT', `/task/${id}`, body)
     for (const id of [TASK, 'other', 'ct:1:0:a:'])
       t.equal(await end(id, { statusCode }), `400 Bad Request: there is no running task '${id}'`)
-    desk.launch()
+    fixture.launch()
     for (const wrong of [{}, { statusCode: 0.5 }, { statusCode: 'fine' }])
       t.match(await end(TASK, wrong), "'statusCode' must be a whole number")
-    t.equal((await desk.ask('PUT', `/task/${TASK}`, { statusCode })).status, 204)
-    t.match(desk.books.runsOf('a')[0], { state, message: `reported status ${statusCode}` })
+    t.equal((await fixture.ask('PUT', `/task/${TASK}`, { statusCode })).status, 204)
+    t.match(fixture.jobState.runsOf('a')[0], { state, message: `reported status ${statusCode}` })
   }
 })
 
 t.test('the progress of a task adds up', async t => {
-  const desk = new Desk().post({ name: 'sort', dataProcessingJobType: true })
-  const path = `/job/sort/task/${taskIdOf(desk.launch('sort'))}/progress`
+  const fixture = new JobFixture().post({ name: 'sort', dataProcessingJobType: true })
+  const path = `/job/sort/task/${taskIdOf(fixture.launch('sort'))}/progress`
   for (const more of [2, '3'])
-    await desk.ask('POST', path, { numAdditionalElementsProcessed: more })
-  t.equal(desk.books.runsOf('sort')[0]!.elements, 5)
+    await fixture.ask('POST', path, { numAdditionalElementsProcessed: more })
+  t.equal(fixture.jobState.runsOf('sort')[0]!.elements, 5)
 })
 
 t.test('read-only routes need only read access', async t => {
   const routes = new Map<string, { handler: HttpHandler; realm: string }>()
-  addRoutes(new Desk(), (path, _, handler, realm) => routes.set(path, { handler, realm }))
+  addRoutes(new JobFixture(), (path, _, handler, realm) => routes.set(path, { handler, realm }))
   for (const base of ['/scheduler', '/v1/scheduler']) {
     t.equal(routes.get(base)?.realm, 'readwrite')
     for (const path of ['/jobs', '/job/history', '/graph', '/cluster'])

@@ -1,34 +1,38 @@
 // `JobState`: the changes that it passes to the store, and what a new leader loads.
 
 import t from 'tap'
-import { Books } from '../../src/jobs/runs/books.ts'
+import { JobState } from '../../src/jobs/runs/books.ts'
 import { type End, outcomeOf } from '../../src/jobs/runs/outcome.ts'
 import { startOf, withSuccess } from '../../src/jobs/runs/parents.ts'
 import { keyOf, type Run, runOfTask } from '../../src/jobs/runs/run.ts'
 import { HOUR, HOURLY, jobOf, MINUTE, runOf, START } from './desk.ts'
 
-const NOTHING = { changes: [], news: [], soonestMs: Infinity, hasNewWork: false }
+const NOTHING = { changes: [], events: [], soonestMs: Infinity, hasNewWork: false }
 
-const booksOf = (tables: Record<string, Record<string, unknown>> = {}) =>
-  new Books(
+const stateOf = (tables: Record<string, Record<string, unknown>> = {}) =>
+  new JobState(
     new Map(Object.entries(tables).map(([name, it]) => [name, new Map(Object.entries(it))])),
   )
 
 /** Changes since the last call. A minus marks a removed record. */
-const changed = (books: Books) =>
-  books.take().changes.map(it => `${'value' in it ? '+' : '-'}${it.table} ${it.key}`)
+const changed = (jobState: JobState) =>
+  jobState.take().changes.map(it => `${'value' in it ? '+' : '-'}${it.table} ${it.key}`)
 
-const childrenOf = (books: Books, name: string) => books.childrenOf(name).map(job => job.name)
+const childrenOf = (jobState: JobState, name: string) =>
+  jobState.childrenOf(name).map(job => job.name)
 
 t.test('an empty state has no jobs, runs or changes', async t => {
-  const books = booksOf()
-  t.strictSame([books.runsOf('a'), books.childrenOf('a'), books.edgesOf(jobOf())], [[], [], []])
-  t.strictSame(books.positionOf('a'), {})
-  t.equal(books.run('a', keyOf(runOf())), undefined)
-  t.strictSame(books.take(), NOTHING)
-  books.removeRun(runOf())
-  books.removeJob('a')
-  t.strictSame(changed(books), [`-runs ${START}:0:a`, '-jobs a'])
+  const jobState = stateOf()
+  t.strictSame(
+    [jobState.runsOf('a'), jobState.childrenOf('a'), jobState.edgesOf(jobOf())],
+    [[], [], []],
+  )
+  t.strictSame(jobState.positionOf('a'), {})
+  t.equal(jobState.run('a', keyOf(runOf())), undefined)
+  t.strictSame(jobState.take(), NOTHING)
+  jobState.removeRun(runOf())
+  jobState.removeJob('a')
+  t.strictSame(changed(jobState), [`-runs ${START}:0:a`, '-jobs a'])
 })
 
 t.test('a new leader loads all records, with runs sorted by due time', async t => {
@@ -39,101 +43,104 @@ t.test('a new leader loads all records, with runs sorted by due time', async t =
     runOf({ dueMs: START + HOUR, state: 'waiting' }),
   ]
   const child = jobOf({ name: 'c', parents: ['a', 'b'] })
-  const books = booksOf({
+  const jobState = stateOf({
     jobs: { a: jobOf({ schedule: HOURLY }), c: child },
     positions: { a: { nextMs: 7 } },
     edges: { 'b c': [{ b: 1 }] },
     runs: Object.fromEntries([1, 3, 2, 0].map(i => [keyOf(runs[i]!), runs[i]])),
   })
-  t.strictSame(books.runsOf('a'), runs)
-  t.strictSame([...books.open.values()], runs.slice(2))
-  t.strictSame(books.positionOf('a'), { nextMs: 7 })
-  t.strictSame(books.edgesOf(child), [[], [{ b: 1 }]])
-  t.strictSame(books.childrenOf('a'), [child])
-  t.equal(books.scheduleOf('a')?.kind, 'repeating')
-  t.strictSame(books.take(), NOTHING)
+  t.strictSame(jobState.runsOf('a'), runs)
+  t.strictSame([...jobState.open.values()], runs.slice(2))
+  t.strictSame(jobState.positionOf('a'), { nextMs: 7 })
+  t.strictSame(jobState.edgesOf(child), [[], [{ b: 1 }]])
+  t.strictSame(jobState.childrenOf('a'), [child])
+  t.equal(jobState.scheduleOf('a')?.kind, 'repeating')
+  t.strictSame(jobState.take(), NOTHING)
 })
 
 t.test('a stored job with an unknown time zone is retained, without a schedule', async t => {
-  const books = booksOf({ jobs: { a: { ...jobOf(), scheduleTimeZone: 'Atlantis/Harbour' } } })
-  t.ok(books.jobs.has('a'))
-  t.equal(books.scheduleOf('a'), undefined)
-  t.throws(() => booksOf({ jobs: { a: { ...jobOf(), schedule: 5 } } }), { name: 'TypeError' })
+  const jobState = stateOf({ jobs: { a: { ...jobOf(), scheduleTimeZone: 'Atlantis/Harbour' } } })
+  t.ok(jobState.jobs.has('a'))
+  t.equal(jobState.scheduleOf('a'), undefined)
+  t.throws(() => stateOf({ jobs: { a: { ...jobOf(), schedule: 5 } } }), { name: 'TypeError' })
 })
 
 t.test('changes are taken once, with their earliest due or retry time', async t => {
-  const books = booksOf()
+  const jobState = stateOf()
   const retry = runOf({ notBeforeMs: 5 })
   const other = runOf({ job: 'b', state: 'running' })
-  books.setPosition('a', { nextMs: 9 })
-  books.setRun(retry)
-  books.setRun(other)
-  books.setPosition('a', { left: 0 })
-  const news = { kind: 'failed', job: jobOf(), message: 'why' } as const
-  books.tell(news)
-  t.strictSame(books.take(), {
+  jobState.setPosition('a', { nextMs: 9 })
+  jobState.setRun(retry)
+  jobState.setRun(other)
+  jobState.setPosition('a', { left: 0 })
+  const events = { kind: 'failed', job: jobOf(), message: 'why' } as const
+  jobState.tell(events)
+  t.strictSame(jobState.take(), {
     changes: [
       { table: 'positions', key: 'a', value: { left: 0 } },
       { table: 'runs', key: `${START}:0:a`, value: retry },
       { table: 'runs', key: `${START}:0:b`, value: other },
     ],
-    news: [news],
+    events: [events],
     soonestMs: 5,
     hasNewWork: true,
   })
-  t.strictSame(books.take(), NOTHING)
-  books.setPosition('a', { nextMs: 9 })
-  books.setRun(other)
-  t.match(books.take(), { soonestMs: 9, hasNewWork: false })
+  t.strictSame(jobState.take(), NOTHING)
+  jobState.setPosition('a', { nextMs: 9 })
+  jobState.setRun(other)
+  t.match(jobState.take(), { soonestMs: 9, hasNewWork: false })
 })
 
 t.test('a job that has not changed is not stored again', async t => {
-  const books = booksOf()
+  const jobState = stateOf()
   const job = jobOf()
-  books.setJob(job)
-  t.strictSame(books.take().changes, [{ table: 'jobs', key: 'a', value: job }])
-  books.setJob(job)
-  t.strictSame(changed(books), [])
+  jobState.setJob(job)
+  t.strictSame(jobState.take().changes, [{ table: 'jobs', key: 'a', value: job }])
+  jobState.setJob(job)
+  t.strictSame(changed(jobState), [])
 })
 
 t.test("changing a job's parents retains the successes of the remaining ones", async t => {
-  const books = booksOf()
+  const jobState = stateOf()
   const child = jobOf({ parents: ['x', 'y', 'z'] })
-  books.setJob(child)
-  books.setEdges(child, [[{ x: 1 }], [{ y: 1 }]])
-  t.strictSame(changed(books), ['+jobs a', '+edges x a', '+edges y a'])
-  books.setJob(jobOf({ parents: ['w', 'y'] }))
-  t.strictSame(changed(books), ['-edges x a', '+jobs a'])
-  t.strictSame(books.edgesOf(child), [[], [{ y: 1 }], []])
+  jobState.setJob(child)
+  jobState.setEdges(child, [[{ x: 1 }], [{ y: 1 }]])
+  t.strictSame(changed(jobState), ['+jobs a', '+edges x a', '+edges y a'])
+  jobState.setJob(jobOf({ parents: ['w', 'y'] }))
+  t.strictSame(changed(jobState), ['-edges x a', '+jobs a'])
+  t.strictSame(jobState.edgesOf(child), [[], [{ y: 1 }], []])
   t.strictSame(
-    ['w', 'x', 'y'].map(name => childrenOf(books, name)),
+    ['w', 'x', 'y'].map(name => childrenOf(jobState, name)),
     [['a'], [], ['a']],
   )
-  books.setJob(jobOf({ schedule: HOURLY }))
-  t.strictSame(changed(books), ['-edges y a', '+jobs a'])
-  t.strictSame(childrenOf(books, 'y'), [])
+  jobState.setJob(jobOf({ schedule: HOURLY }))
+  t.strictSame(changed(jobState), ['-edges y a', '+jobs a'])
+  t.strictSame(childrenOf(jobState, 'y'), [])
 })
 
 t.test('a job that gets parents loses its schedule and its position', async t => {
-  const books = booksOf({ jobs: { a: jobOf() }, positions: { a: { nextMs: 7 } } })
-  books.setJob(jobOf({ parents: ['x'] }))
-  t.strictSame(changed(books), ['-positions a', '+jobs a'])
-  t.equal(books.scheduleOf('a'), undefined)
+  const jobState = stateOf({ jobs: { a: jobOf() }, positions: { a: { nextMs: 7 } } })
+  jobState.setJob(jobOf({ parents: ['x'] }))
+  t.strictSame(changed(jobState), ['-positions a', '+jobs a'])
+  t.equal(jobState.scheduleOf('a'), undefined)
 })
 
 t.test('a removed job leaves no record behind', async t => {
-  const books = booksOf({
+  const jobState = stateOf({
     jobs: { a: jobOf(), b: jobOf({ name: 'b', parents: ['a', 'x'] }) },
     positions: { a: { nextMs: 7 } },
     edges: { 'a b': [{ a: 1 }] },
     runs: { [keyOf(runOf())]: runOf() },
   })
-  books.removeJob('b')
-  t.strictSame(changed(books), ['-edges a b', '-jobs b'])
-  t.strictSame(books.childrenOf('a'), [])
-  books.removeJob('a')
-  t.strictSame(changed(books), [`-runs ${START}:0:a`, '-positions a', '-jobs a'])
-  t.strictSame([books.jobs.size, books.open.size, books.scheduleOf('a')], [0, 0, undefined])
+  jobState.removeJob('b')
+  t.strictSame(changed(jobState), ['-edges a b', '-jobs b'])
+  t.strictSame(jobState.childrenOf('a'), [])
+  jobState.removeJob('a')
+  t.strictSame(changed(jobState), [`-runs ${START}:0:a`, '-positions a', '-jobs a'])
+  t.strictSame(
+    [jobState.jobs.size, jobState.open.size, jobState.scheduleOf('a')],
+    [0, 0, undefined],
+  )
 })
 
 t.test('each kind of end updates the run and the job, and decides about a retry', async t => {

@@ -2,10 +2,10 @@
 
 import { bodyText, type HttpRequest, type HttpResponse } from '../../src/actors/http.ts'
 import { answer } from '../../src/jobs/api/api.ts'
-import type { Board } from '../../src/jobs/api/board.ts'
+import type { ApiContext } from '../../src/jobs/api/board.ts'
 import type { Job } from '../../src/jobs/definition/job.ts'
 import { readJob } from '../../src/jobs/definition/read-job.ts'
-import { Books, type Taken } from '../../src/jobs/runs/books.ts'
+import { JobState, type Taken } from '../../src/jobs/runs/books.ts'
 import { postJob } from '../../src/jobs/runs/jobs.ts'
 import type { End } from '../../src/jobs/runs/outcome.ts'
 import { Progress, type ProgressOptions } from '../../src/jobs/runs/progress.ts'
@@ -43,8 +43,8 @@ export function requestOf(method: string, path: string, body: unknown = ''): Htt
   return { method, path: pathname, query, headers: {}, body: new TextEncoder().encode(text) }
 }
 
-export class Desk implements Board {
-  readonly books = new Books(new Map())
+export class JobFixture implements ApiContext {
+  readonly jobState = new JobState(new Map())
   readonly progress: Progress
   readonly defaults = DEFAULTS
   readonly historyLimit = 3
@@ -59,7 +59,7 @@ export class Desk implements Board {
 
   constructor(options: Partial<ProgressOptions> = {}) {
     const usual = { retryMs: MINUTE, disableAfter: 0, catchUp: 'once', historyLimit: 20 } as const
-    this.progress = new Progress(this.books, { ...usual, ...options })
+    this.progress = new Progress(this.jobState, { ...usual, ...options })
   }
 
   nowMs(): number {
@@ -71,7 +71,7 @@ export class Desk implements Board {
   }
 
   save(): Promise<void> {
-    this.saved.push(this.books.take())
+    this.saved.push(this.jobState.take())
     this.effects.push('save')
     return Promise.resolve()
   }
@@ -83,13 +83,13 @@ export class Desk implements Board {
   /** Adds or replaces a job, and starts its due runs. */
   post(json: object = {}): this {
     const job = jobOf(json, this.atMs)
-    postJob(this.books, job, this.atMs)
+    postJob(this.jobState, job, this.atMs)
     this.progress.advanceJob(job.name, this.atMs)
     return this
   }
 
   job(name = 'a'): Job {
-    return this.books.jobs.get(name)!
+    return this.jobState.jobs.get(name)!
   }
 
   /** Sets the clock to `START + ms`, and starts the due runs. */
@@ -106,27 +106,29 @@ export class Desk implements Board {
 
   /** Gives the first queued run of a job a running task. */
   launch(name = 'a', more: Partial<Run> = {}): Run {
-    const queued = this.books.openOf(name).find(({ state }) => state === 'queued')!
+    const queued = this.jobState.openOf(name).find(({ state }) => state === 'queued')!
     const where = { agentId: 'S1', host: 'node-1', startedMs: this.atMs }
     const run: Run = { ...queued, state: 'running', ...where, ...more }
-    this.books.setRun(run)
+    this.jobState.setRun(run)
     return run
   }
 
   /** Ends the first running task of a job. Without one, a queued run gets its task first. */
   end(end: End, name = 'a', message = ''): this {
-    const run = this.books.openOf(name).find(({ state }) => state === 'running')
+    const run = this.jobState.openOf(name).find(({ state }) => state === 'running')
     this.progress.end(run ?? this.launch(name), end, message, this.atMs)
     return this
   }
 
   states(name = 'a'): string[] {
-    return this.books.runsOf(name).map(({ state }) => state)
+    return this.jobState.runsOf(name).map(({ state }) => state)
   }
 
   /** Job events since the last call. */
-  news(): string[] {
-    return this.books.take().news.map(({ kind, job, message }) => `${job.name} ${kind}: ${message}`)
+  events(): string[] {
+    return this.jobState
+      .take()
+      .events.map(({ kind, job, message }) => `${job.name} ${kind}: ${message}`)
   }
 
   ask(method: string, path: string, body?: unknown): Promise<HttpResponse> {

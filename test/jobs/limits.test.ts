@@ -1,7 +1,7 @@
 // No request can crash or stall the scheduler.
 
 import t from 'tap'
-import { Desk, HOUR, jobOf, LATER, runOf, START } from './desk.ts'
+import { JobFixture, HOUR, jobOf, LATER, runOf, START } from './desk.ts'
 import { startOf, withSuccess } from '../../src/jobs/runs/parents.ts'
 import { MAX_OPEN_RUNS } from '../../src/jobs/runs/progress.ts'
 import { TestBed } from './test-bed.ts'
@@ -55,30 +55,30 @@ t.test('many runs of a large job are launched in several calls', async t => {
 
 t.test('runs without offers do not pile up', async t => {
   const schedule = 'R//PT1S'
-  const desk = new Desk()
+  const fixture = new JobFixture()
     .post({ schedule, concurrent: true, catchUp: 'all' })
     .at(HOUR)
     .at(2 * HOUR)
-  t.equal(desk.books.open.size, 100)
-  for (let n = 100; n < MAX_OPEN_RUNS; n++) desk.books.setRun(runOf({ dueMs: n }))
-  t.equal((await desk.ask('PUT', '/job/a')).status, 400)
+  t.equal(fixture.jobState.open.size, 100)
+  for (let n = 100; n < MAX_OPEN_RUNS; n++) fixture.jobState.setRun(runOf({ dueMs: n }))
+  t.equal((await fixture.ask('PUT', '/job/a')).status, 400)
 })
 
 t.test('jobs with short periods do not starve the others', async t => {
-  const desk = new Desk()
-  for (let n = 0; n < 600; n++) desk.post({ name: `j${n}`, schedule: 'R//PT1S' })
-  desk.at(1_000).at(2_000)
-  t.equal(desk.books.positionOf('j599').nextMs, START + 3_000)
+  const fixture = new JobFixture()
+  for (let n = 0; n < 600; n++) fixture.post({ name: `j${n}`, schedule: 'R//PT1S' })
+  fixture.at(1_000).at(2_000)
+  t.equal(fixture.jobState.positionOf('j599').nextMs, START + 3_000)
 })
 
 t.test('the total size of definitions is limited', async t => {
-  const desk = new Desk()
+  const fixture = new JobFixture()
   const description = 'x'.repeat(500_000)
-  for (let n = 0; n < 134; n++) desk.books.setJob(jobOf({ name: `j${n}`, description }))
-  t.throws(() => desk.post({ description }), /exceed 64 MiB/)
-  t.ok(desk.post({ name: 'j0', description, disabled: true }).job('j0').disabled)
-  desk.books.removeJob('j0')
-  t.ok(desk.post({ description }).job())
+  for (let n = 0; n < 134; n++) fixture.jobState.setJob(jobOf({ name: `j${n}`, description }))
+  t.throws(() => fixture.post({ description }), /exceed 64 MiB/)
+  t.ok(fixture.post({ name: 'j0', description, disabled: true }).job('j0').disabled)
+  fixture.jobState.removeJob('j0')
+  t.ok(fixture.post({ description }).job())
   const constraints = many(40, () => ['rack', 'LIKE', 'a{1000}'])
   t.throws(() => jobOf({ constraints }), /512 KiB .* compiled patterns/)
 })

@@ -1,12 +1,15 @@
 // The overlap policy when a job changes, is disabled, or gets a lost task back.
 
 import t from 'tap'
-import { Desk, HOUR, HOURLY, MINUTE, START } from './desk.ts'
+import { JobFixture, HOUR, HOURLY, MINUTE, START } from './desk.ts'
 
 /** The task of the first run is lost for good, and the second run is due. */
 function afterLoss(overlap: string) {
-  const desk = new Desk().post({ schedule: HOURLY, retries: 0, overlap }).end('lost').at(HOUR)
-  return { desk, lost: desk.books.runsOf('a')[0]! }
+  const fixture = new JobFixture()
+    .post({ schedule: HOURLY, retries: 0, overlap })
+    .end('lost')
+    .at(HOUR)
+  return { fixture, lost: fixture.jobState.runsOf('a')[0]! }
 }
 
 t.test(
@@ -18,34 +21,40 @@ t.test(
       ['parallel', true, true],
       ['queue', false, true],
     ] as const) {
-      const { desk, lost } = afterLoss(overlap)
-      desk.launch()
-      t.equal(desk.progress.revive(lost, isAlive), goesOn, `${overlap}, alive: ${isAlive}`)
-      t.strictSame(desk.states(), [goesOn ? 'running' : 'failure', 'running'])
+      const { fixture, lost } = afterLoss(overlap)
+      fixture.launch()
+      t.equal(fixture.progress.revive(lost, isAlive), goesOn, `${overlap}, alive: ${isAlive}`)
+      t.strictSame(fixture.states(), [goesOn ? 'running' : 'failure', 'running'])
       if (!goesOn)
-        t.notOk(desk.progress.revive(desk.books.runsOf('a')[0]!, false), 'its end is ignored')
+        t.notOk(
+          fixture.progress.revive(fixture.jobState.runsOf('a')[0]!, false),
+          'its end is ignored',
+        )
     }
   },
 )
 
 t.test('a later run without a task waits for a lost task that has come back', async t => {
-  const { desk, lost } = afterLoss('queue')
-  t.ok(desk.progress.revive(lost, true))
-  t.strictSame(desk.states(), ['running', 'waiting'])
-  t.strictSame(desk.end('success').states(), ['success', 'queued'])
+  const { fixture, lost } = afterLoss('queue')
+  t.ok(fixture.progress.revive(lost, true))
+  t.strictSame(fixture.states(), ['running', 'waiting'])
+  t.strictSame(fixture.end('success').states(), ['success', 'queued'])
 })
 
 t.test('a job that is disabled by failures skips its waiting run', async t => {
-  const desk = new Desk({ disableAfter: 1 }).post({ schedule: HOURLY, retries: 0 })
-  desk.launch()
-  t.strictSame(desk.at(HOUR).end('failure').states(), ['failure', 'skipped'])
+  const fixture = new JobFixture({ disableAfter: 1 }).post({ schedule: HOURLY, retries: 0 })
+  fixture.launch()
+  t.strictSame(fixture.at(HOUR).end('failure').states(), ['failure', 'skipped'])
 })
 
 t.test('a waiting run starts once its job allows overlap', async t => {
-  const desk = new Desk().post({ schedule: HOURLY })
-  desk.launch()
-  t.strictSame(desk.at(HOUR).states(), ['running', 'waiting'])
-  t.strictSame(desk.post({ schedule: HOURLY, overlap: 'parallel' }).states(), ['running', 'queued'])
+  const fixture = new JobFixture().post({ schedule: HOURLY })
+  fixture.launch()
+  t.strictSame(fixture.at(HOUR).states(), ['running', 'waiting'])
+  t.strictSame(fixture.post({ schedule: HOURLY, overlap: 'parallel' }).states(), [
+    'running',
+    'queued',
+  ])
 })
 
 t.test('posting an empty start again keeps the due times of an unlimited schedule', async t => {
@@ -58,13 +67,13 @@ t.test('posting an empty start again keeps the due times of an unlimited schedul
     [FUTURE, 'R//PT15M', 16],
   ] as const) {
     for (const scheduleTimeZone of ['', 'Asia/Kathmandu']) {
-      const desk = new Desk().post({
+      const fixture = new JobFixture().post({
         schedule: first,
         scheduleTimeZone: first === FUTURE ? '' : scheduleTimeZone,
       })
-      desk.at(MINUTE).post({ schedule: second, scheduleTimeZone })
+      fixture.at(MINUTE).post({ schedule: second, scheduleTimeZone })
       t.equal(
-        desk.books.positionOf('a').nextMs,
+        fixture.jobState.positionOf('a').nextMs,
         START + nextMinute * MINUTE,
         `${first}, then ${second}`,
       )

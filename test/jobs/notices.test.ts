@@ -4,7 +4,7 @@ import t from 'tap'
 import { readJob } from '../../src/jobs/definition/read-job.ts'
 import { lastLines, type Notice, noticeOf } from '../../src/jobs/notices/notice.ts'
 import { webhooks } from '../../src/jobs/notices/webhooks.ts'
-import type { News } from '../../src/jobs/runs/books.ts'
+import type { JobEvent } from '../../src/jobs/runs/books.ts'
 import { TestBed } from './test-bed.ts'
 
 const DEFAULTS = { epsilon: 'PT60S', cpus: 0.1, mem: 128, disk: 256, user: 'root' }
@@ -150,7 +150,7 @@ t.test('a failure notice has the host, the last output and links', async t => {
 
 t.test('a notice describes the event, and is addressed to all owners', async t => {
   const failing = { ...job, owner: ' a@x,, b@x ,', errorsSinceLastSuccess: 3 }
-  const of = (kind: News['kind'], message = 'why') => noticeOf({ kind, job: failing, message })
+  const of = (kind: JobEvent['kind'], message = 'why') => noticeOf({ kind, job: failing, message })
   for (const [kind, message] of [
     ['failed', 'has failed: why. 3 failures since the last success.'],
     ['disabled', 'is disabled: why.'],

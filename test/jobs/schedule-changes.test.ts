@@ -2,11 +2,11 @@
 
 import t from 'tap'
 import { removeJob } from '../../src/jobs/runs/jobs.ts'
-import { Desk, HOUR, MINUTE, START } from './desk.ts'
+import { JobFixture, HOUR, MINUTE, START } from './desk.ts'
 import { TestBed } from './test-bed.ts'
 
 const DAILY = 'R/2025-12-20T06:00:00Z/P1D'
-const next = (desk: Desk, name = 'a') => desk.books.positionOf(name)
+const next = (fixture: JobFixture, name = 'a') => fixture.jobState.positionOf(name)
 
 t.test('a changed schedule runs nothing before its next due time', async t => {
   for (const [change, hours] of [
@@ -19,56 +19,60 @@ t.test('a changed schedule runs nothing before its next due time', async t => {
     [{ schedule: 'R20/2025-12-20T07:00:00Z/P1D' }, 7],
   ] as const) {
     for (const disabled of [false, true]) {
-      const desk = new Desk().post({ schedule: DAILY }).end('success')
-      desk.post({ schedule: DAILY, disabled }).post(change)
-      t.strictSame([desk.states(), next(desk).nextMs], [['success'], START + hours * HOUR])
+      const fixture = new JobFixture().post({ schedule: DAILY }).end('success')
+      fixture.post({ schedule: DAILY, disabled }).post(change)
+      t.strictSame([fixture.states(), next(fixture).nextMs], [['success'], START + hours * HOUR])
     }
   }
 })
 
 t.test('past due times of a changed schedule use up its count', async t => {
-  const desk = new Desk().post({ schedule: 'R5/2025-12-20T06:00:00Z/P1D' }).end('success')
-  t.equal(next(desk.post({ schedule: 'R5/2025-12-20T06:00Z/P1D' })).left, 4, 'only respelled')
-  t.equal(next(desk.post({ schedule: 'R5/2025-12-30T07:00Z/P1D' })).left, 3)
+  const fixture = new JobFixture().post({ schedule: 'R5/2025-12-20T06:00:00Z/P1D' }).end('success')
+  t.equal(next(fixture.post({ schedule: 'R5/2025-12-20T06:00Z/P1D' })).left, 4, 'only respelled')
+  t.equal(next(fixture.post({ schedule: 'R5/2025-12-30T07:00Z/P1D' })).left, 3)
   const json = { name: 'a', schedule: 'R5/2025-12-20T07:00Z/P1D' }
-  t.match((await desk.ask('POST', '/iso8601', json)).headers, { warning: /no due time left/ })
-  t.strictSame(desk.states(), ['success'])
+  t.match((await fixture.ask('POST', '/iso8601', json)).headers, { warning: /no due time left/ })
+  t.strictSame(fixture.states(), ['success'])
 })
 
 t.test('a one-off job runs again when it is posted with the present time', async t => {
-  const desk = new Desk().post().end('success').at(HOUR).post().end('success')
-  desk.at(2 * HOUR).post({ schedule: 'R1/2026-01-01T01:59:58Z/P' })
-  t.strictSame(desk.states(), ['success', 'success', 'queued'])
+  const fixture = new JobFixture().post().end('success').at(HOUR).post().end('success')
+  fixture.at(2 * HOUR).post({ schedule: 'R1/2026-01-01T01:59:58Z/P' })
+  t.strictSame(fixture.states(), ['success', 'success', 'queued'])
 })
 
 t.test('a schedule that is posted as it was shown before its last run repeats nothing', async t => {
-  const desk = new Desk().post({ schedule: 'R5/2026-01-01T00:00:00Z/PT1H' }).end('success')
-  const shown = await desk.get<object>('/job/a')
-  desk
+  const fixture = new JobFixture().post({ schedule: 'R5/2026-01-01T00:00:00Z/PT1H' }).end('success')
+  const shown = await fixture.get<object>('/job/a')
+  fixture
     .at(HOUR + 1)
     .end('success')
     .post(shown)
-  t.strictSame([desk.states().length, next(desk)], [2, { nextMs: START + 2 * HOUR, left: 3 }])
+  t.strictSame([fixture.states().length, next(fixture)], [2, { nextMs: START + 2 * HOUR, left: 3 }])
 })
 
 t.test('a job that inherits the schedule of a disabled parent is disabled', async t => {
-  const desk = new Desk().post({ schedule: DAILY, disabled: true })
-  removeJob(desk.post({ name: 'b', parents: ['a'] }).books, 'a', START)
-  t.strictSame([desk.at(MINUTE).states('b'), next(desk, 'b')], [[], { nextMs: START + 6 * HOUR }])
-  t.equal(desk.job('b').disabled, true)
-  t.strictSame(desk.at(7 * HOUR).states('b'), [])
+  const fixture = new JobFixture().post({ schedule: DAILY, disabled: true })
+  removeJob(fixture.post({ name: 'b', parents: ['a'] }).jobState, 'a', START)
+  t.strictSame(
+    [fixture.at(MINUTE).states('b'), next(fixture, 'b')],
+    [[], { nextMs: START + 6 * HOUR }],
+  )
+  t.equal(fixture.job('b').disabled, true)
+  t.strictSame(fixture.at(7 * HOUR).states('b'), [])
 })
 
 t.test('a time zone in brackets is read, and survives posting the job as shown', async t => {
   for (const start of ['02:00:00+01:00', '01:00:00Z', '02:00']) {
-    const desk = new Desk().post({ schedule: `R/2026-03-27T${start}[Europe/Berlin]/P1W` })
-    desk.post(await desk.get<object>('/job/a'))
-    t.strictSame(await desk.get('/job/next/a?count=2'), [
+    const fixture = new JobFixture().post({ schedule: `R/2026-03-27T${start}[Europe/Berlin]/P1W` })
+    fixture.post(await fixture.get<object>('/job/a'))
+    t.strictSame(await fixture.get('/job/next/a?count=2'), [
       '2026-03-27T02:00:00.000+01:00',
       '2026-04-03T02:00:00.000+02:00',
     ])
   }
-  const post = (start: string) => () => new Desk().post({ schedule: `R/2026-07-01T${start}/P1D` })
+  const post = (start: string) => () =>
+    new JobFixture().post({ schedule: `R/2026-07-01T${start}/P1D` })
   t.throws(post('02:00+01:00[Europe/Berlin]'), /is not a time in Europe\/Berlin/)
   t.throws(post('02:00[Europe/Atlantis]'), /is not a time zone/)
 })
@@ -80,13 +84,13 @@ t.test('a run that gets no offer within its epsilon follows catchUp', async t =>
     [{ catchUp: 'once', overlap: 'parallel' }, ['skipped', 'skipped', 'queued']],
     [{ catchUp: 'all', overlap: 'parallel' }, ['queued', 'queued', 'queued']],
   ] as const) {
-    const desk = new Desk()
+    const fixture = new JobFixture()
       .post({ schedule, ...json })
       .at(HOUR)
       .at(2 * HOUR)
-    t.strictSame(desk.at(2 * HOUR + 2 * MINUTE).states(), states)
+    t.strictSame(fixture.at(2 * HOUR + 2 * MINUTE).states(), states)
   }
-  const exempt = new Desk().post({ schedule, catchUp: 'none' }).end('failure').runNow()
+  const exempt = new JobFixture().post({ schedule, catchUp: 'none' }).end('failure').runNow()
   t.strictSame(exempt.at(30 * MINUTE).states(), ['failure', 'queued', 'waiting'])
 })
 

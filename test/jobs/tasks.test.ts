@@ -8,7 +8,7 @@ import { suits } from '../../src/jobs/launch/constraints.ts'
 import { Placement } from '../../src/jobs/launch/place.ts'
 import { reasonIn, reportOf } from '../../src/jobs/launch/status.ts'
 import { taskOf } from '../../src/jobs/launch/task.ts'
-import { Books } from '../../src/jobs/runs/books.ts'
+import { JobState } from '../../src/jobs/runs/books.ts'
 import type { Run } from '../../src/jobs/runs/run.ts'
 import { jobOf, runOf, START } from './desk.ts'
 
@@ -172,9 +172,9 @@ const offerOf = (...amounts: [string, number][]): Offer => ({
 })
 
 const placementOf = (jobs: ReadonlyMap<string, Job>, runs: readonly Run[] = []) => {
-  const books = new Books(new Map([['jobs', jobs]]))
-  for (const run of runs) books.setRun(run)
-  return new Placement(books)
+  const jobState = new JobState(new Map([['jobs', jobs]]))
+  for (const run of runs) jobState.setRun(run)
+  return new Placement(jobState)
 }
 const tasksFor = (offer: Offer, ready: readonly Run[], jobs: ReadonlyMap<string, Job>) =>
   placementOf(jobs).place(offer, ready, START).tasks

@@ -128,8 +128,8 @@ t.test('instances that fail their checks are left out, unless all do', async t =
   t.strictSame(ips(), ['10.0.0.1', '10.0.0.3'])
   for (const id of ['a', 'b', 'c']) take(d, updated(id, 'TASK_FINISHED'))
   t.strictSame(ips(), [])
-  t.notOk(d.book.has('web.marathon.mesos'))
-  t.ok(d.book.has('marathon.mesos'))
+  t.notOk(d.recordIndex.has('web.marathon.mesos'))
+  t.ok(d.recordIndex.has('marathon.mesos'))
 })
 
 t.test('all running tasks resolve if the master does not report health', async t => {
@@ -204,7 +204,7 @@ t.test('names follow a framework that is renamed or removed', async t => {
   const d = directoryOf({ agents: ['S1'], tasks: [task('a')] })
   take(d, framework('FRAMEWORK_UPDATED', { id: F, name: 'shop', hostname: '10.0.0.8' }))
   const names = ['web.marathon', 'marathon', 'web.shop', 'shop', '_framework._tcp.shop']
-  const existing = () => names.filter(name => d.book.has(`${name}.mesos`))
+  const existing = () => names.filter(name => d.recordIndex.has(`${name}.mesos`))
   t.strictSame(existing(), ['web.shop', 'shop'])
   t.strictSame([d.pagesOf('shop'), d.pagesOf('marathon')], [[], []])
   take(d, framework('FRAMEWORK_ADDED', { name: 'without an id' }))
@@ -218,20 +218,20 @@ t.test('a framework cannot use reserved names', async t => {
   const d = new Directory(NAMING)
   const gets = (name: string) => {
     take(d, framework('FRAMEWORK_ADDED', { id: F, name, webui_url: 'http://10.0.0.8' }))
-    return d.book.has(`${name}.mesos`)
+    return d.recordIndex.has(`${name}.mesos`)
   }
   const names = ['master', 'master12', 'slave', 'ns1', '', 'masters', 'webmaster']
   t.strictSame(names.filter(gets), ['masters', 'webmaster'])
   t.strictSame(d.pagesOf('marathon'), [])
   take(d, framework('FRAMEWORK_ADDED', { id: F, name: 'nowhere' }))
-  t.notOk(d.book.has('mesos'))
+  t.notOk(d.recordIndex.has('mesos'))
 })
 
 t.test('a task gets its names when its framework and its agent are known', async t => {
   const d = new Directory(NAMING)
   take(d, updated('unknown', 'TASK_RUNNING'))
   take(d, added(task('a')))
-  t.notOk(d.book.has('mesos'))
+  t.notOk(d.recordIndex.has('mesos'))
   take(d, framework('FRAMEWORK_ADDED', { id: F, name: 'f' }))
   const comes = (pid: string, id: object | undefined) =>
     take(d, event('AGENT_ADDED', { agent: { agent_info: { id }, pid: `slave(1)@${pid}:5051` } }))
@@ -244,7 +244,7 @@ t.test('a task gets its names when its framework and its agent are known', async
   }
   t.strictSame(placesOf(d, '_slave._tcp.mesos'), ['slave.mesos:5051'])
   comes('only-a-name', { value: 'S1' })
-  t.notOk(d.book.has('mesos'))
+  t.notOk(d.recordIndex.has('mesos'))
 })
 
 t.test(

@@ -15,7 +15,7 @@ import { type Query, readQuery } from '../../src/naming/dns/query.ts'
 import { groupsOf, writeReply } from '../../src/naming/dns/reply.ts'
 import { type Inlets, Names, type NamesOptions } from '../../src/naming/names.ts'
 import type { MasterEvent } from '../../src/naming/records/master-events.ts'
-import { NameBook } from '../../src/naming/records/name-book.ts'
+import { RecordIndex } from '../../src/naming/records/name-book.ts'
 import { address, service } from '../../src/naming/records/record.ts'
 import fc from '../properties.ts'
 import { NAMING, subscribed, task } from './events.ts'
@@ -40,7 +40,7 @@ t.test('arbitrary bytes are parsed or rejected', async t => {
     .map(([bytes, additional]) =>
       Uint8Array.from([0, 1, 0, 0, 0, 1, 0, 0, 0, 0, 0, additional, ...bytes]),
     )
-  const zone = { domain: 'mesos', book: new NameBook(), isKnown: true, serial: 1, ttl: 1 }
+  const zone = { domain: 'mesos', recordIndex: new RecordIndex(), isKnown: true, serial: 1, ttl: 1 }
   const terms = { ttl: 1, most: 512, recurses: false }
   fc.assert(
     fc.property(fc.oneof(anything, nearly), bytes => {
@@ -77,14 +77,14 @@ t.test('compression pointers in queries are never followed', async t => {
 })
 
 t.test("a reply stays within the client's size limit", async t => {
-  const book = new NameBook()
+  const recordIndex = new RecordIndex()
   for (let n = 0; n < 5_000; n++) {
     const own = `web-${n}.marathon.mesos`
     const ip = `10.0.${n >> 8}.${n & 255}`
     const srv = service('_web._tcp.marathon.mesos', own, n)
-    book.put(`${n}`, [address('web.marathon.mesos', ip), address(own, ip), srv])
+    recordIndex.put(`${n}`, [address('web.marathon.mesos', ip), address(own, ip), srv])
   }
-  const zone = { domain: 'mesos', book, isKnown: true, serial: 1, ttl: 1 }
+  const zone = { domain: 'mesos', recordIndex, isKnown: true, serial: 1, ttl: 1 }
   for (const [name, type] of [
     ['web.marathon.mesos', 1],
     ['_web._tcp.marathon.mesos', 33],

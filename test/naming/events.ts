@@ -82,11 +82,11 @@ export const updated = (id: string, state: string, healthy?: boolean): MasterEve
 const sorted = (texts: readonly string[]): readonly string[] =>
   [...texts].sort((a, b) => (a < b ? -1 : 1))
 
-export const ipsOf = ({ book }: Directory, name: string): readonly string[] =>
-  sorted(book.find(name, 'A').map(({ ip }) => ip))
+export const ipsOf = ({ recordIndex }: Directory, name: string): readonly string[] =>
+  sorted(recordIndex.find(name, 'A').map(({ ip }) => ip))
 
-export const placesOf = ({ book }: Directory, name: string): readonly string[] =>
-  sorted(book.find(name, 'SRV').map(({ target, port }) => `${target}:${port}`))
+export const placesOf = ({ recordIndex }: Directory, name: string): readonly string[] =>
+  sorted(recordIndex.find(name, 'SRV').map(({ target, port }) => `${target}:${port}`))
 
 export const take = (directory: Directory, said: MasterEvent): string | undefined =>
   atOnce(directory.take(said))

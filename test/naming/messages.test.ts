@@ -5,7 +5,7 @@ import { SeededRandom } from '../../src/base/random.ts'
 import { answer } from '../../src/naming/dns/answer.ts'
 import { type Query, readQuery } from '../../src/naming/dns/query.ts'
 import { groupsOf, type Reply, TYPES, udpBytes, writeReply } from '../../src/naming/dns/reply.ts'
-import { NameBook } from '../../src/naming/records/name-book.ts'
+import { RecordIndex } from '../../src/naming/records/name-book.ts'
 import { address, service } from '../../src/naming/records/record.ts'
 import { labelsOf, optOf, questionOf, shorts } from './questions.ts'
 
@@ -68,14 +68,14 @@ const SOA = {
   minimum: 9,
 } as const
 
-function answerTo(query: Query, book = new NameBook(), most = 512) {
-  const zone = { domain: 'mesos', book, isKnown: true, serial: SOA.serial, ttl: 9 }
+function answerTo(query: Query, recordIndex = new RecordIndex(), most = 512) {
+  const zone = { domain: 'mesos', recordIndex, isKnown: true, serial: SOA.serial, ttl: 9 }
   return answer(query, zone, new SeededRandom(1), most)
 }
 
 t.test('a query gets the records of its type, NODATA or NXDOMAIN', async t => {
-  const book = new NameBook()
-  book.put('w', [A, AAAA, SRV])
+  const recordIndex = new RecordIndex()
+  recordIndex.put('w', [A, AAAA, SRV])
   const found = (answers: object[], additional: object[] = []) => ({
     rcode: 'NOERROR',
     isAuthoritative: true,
@@ -95,7 +95,11 @@ t.test('a query gets the records of its type, NODATA or NXDOMAIN', async t => {
     ['mesos', 'ANY', found([SOA, NS])],
     ['xmesos', 'A', undefined],
   ] as const)
-    t.strictSame(answerTo(queryOf(name, { type: TYPES[type] }), book), reply, `${name} ${type}`)
+    t.strictSame(
+      answerTo(queryOf(name, { type: TYPES[type] }), recordIndex),
+      reply,
+      `${name} ${type}`,
+    )
   t.strictSame(answerTo(queryOf('mesos')), none('NOERROR'), 'the domain exists without names')
 })
 
@@ -112,10 +116,17 @@ t.test('only standard queries of class IN or ANY are answered', async t => {
 
 t.test('many SRV records are sampled, and the first get their addresses', async t => {
   for (const count of [50, 200]) {
-    const book = new NameBook()
+    const recordIndex = new RecordIndex()
     for (let n = 0; n < count; n++)
-      book.put(`${n}`, [service('s.mesos', `${n}.mesos`, 1), address(`${n}.mesos`, `10.0.0.${n}`)])
-    const { answers = [], additional = [] } = answerTo(queryOf('s.mesos', { type: 33 }), book, 640)!
+      recordIndex.put(`${n}`, [
+        service('s.mesos', `${n}.mesos`, 1),
+        address(`${n}.mesos`, `10.0.0.${n}`),
+      ])
+    const { answers = [], additional = [] } = answerTo(
+      queryOf('s.mesos', { type: 33 }),
+      recordIndex,
+      640,
+    )!
     const targets = answers.map(record => ('target' in record ? record.target : ''))
     t.strictSame([targets.length, new Set(targets).size], [40, 40])
     t.strictSame(

@@ -13,7 +13,7 @@ import { Instances } from '../../src/naming/records/instances.ts'
 import { hashOf, labelOf, longLabel } from '../../src/naming/records/labels.ts'
 import { prune, readEvent } from '../../src/naming/records/master-events.ts'
 import { masterRecords } from '../../src/naming/records/master-records.ts'
-import { NameBook } from '../../src/naming/records/name-book.ts'
+import { RecordIndex } from '../../src/naming/records/name-book.ts'
 import { address, contentOf, type NameRecord, service } from '../../src/naming/records/record.ts'
 import { type IpSource, taskRecords } from '../../src/naming/records/task-records.ts'
 import { agent, NAMING, task } from './events.ts'
@@ -185,7 +185,7 @@ t.test('a truncated label is filled up with later characters', async t => {
 
 t.test('the index matches a model under random updates', async t => {
   const random = new SeededRandom(1)
-  const book = new NameBook()
+  const recordIndex = new RecordIndex()
   const sources = new Map<string, { records: NameRecord[]; isPreferred: boolean }>()
   const kinds = [
     (n: number) => address('a.x.mesos', `10.0.0.${n}`),
@@ -197,14 +197,14 @@ t.test('the index matches a model under random updates', async t => {
     const id = String(random.integer(step < 600 ? 40 : 3))
     const isPreferred = random.next() < 0.7
     const known = sources.get(id)
-    if (step === 600) for (const each of sources.keys()) book.remove(each)
+    if (step === 600) for (const each of sources.keys()) recordIndex.remove(each)
     if (step === 600) sources.clear()
     else if (random.next() < 0.2) {
-      book.prefer(id, isPreferred)
+      recordIndex.prefer(id, isPreferred)
       if (known) known.isPreferred = isPreferred
     } else {
       const records = kinds.flatMap(kind => (random.next() < 0.6 ? kind(random.integer(25)) : []))
-      book.put(id, records, isPreferred)
+      recordIndex.put(id, records, isPreferred)
       sources.set(id, { records, isPreferred })
     }
     const all = [...sources.values()].flatMap(it => it.records.map(record => ({ ...it, record })))
@@ -213,11 +213,13 @@ t.test('the index matches a model under random updates', async t => {
       const best = own.some(it => it.isPreferred) ? own.filter(it => it.isPreferred) : own
       const wanted = [...new Set(best.map(({ record }) => contentOf(record)))]
       return (
-        book.find('a.x.mesos', type).map(contentOf).toSorted().join() === wanted.toSorted().join()
+        recordIndex.find('a.x.mesos', type).map(contentOf).toSorted().join() ===
+        wanted.toSorted().join()
       )
     })
     const exist = ['a.x.mesos', 'x.mesos', 'mesos', '.mesos'].every(
-      name => book.has(name) === all.some(({ record }) => `.${record.name}`.endsWith(`.${name}`)),
+      name =>
+        recordIndex.has(name) === all.some(({ record }) => `.${record.name}`.endsWith(`.${name}`)),
     )
     if (!agrees || !exist) wrong.push(step)
   }

@@ -9,7 +9,7 @@ import { readJob } from '../definition/read-job.ts'
 import { jobNamed, postJob, removeJob } from '../runs/jobs.ts'
 import { hasTask, type Run, runOfTask } from '../runs/run.ts'
 import { done, doneWith, jsonAnswer, refusal, textAnswer } from './answers.ts'
-import type { Board } from './board.ts'
+import type { ApiContext } from './board.ts'
 import { graphCsv, graphDot } from './graph.ts'
 import { histogram, statistic } from './statistics.ts'
 import {
@@ -23,7 +23,7 @@ import {
 } from './views.ts'
 
 type Answer = HttpResponse | Promise<HttpResponse>
-type Handler = (board: Board, request: HttpRequest, ...parts: string[]) => Answer
+type Handler = (context: ApiContext, request: HttpRequest, ...parts: string[]) => Answer
 
 /** No operating system accepts a longer command, and many tasks have to fit into one message to the master. */
 const MAX_BODY_BYTES = 128 * 1024
@@ -42,7 +42,7 @@ const TaskResult = object({
 const ROUTES: readonly (readonly [method: string, path: RegExp, handler: Handler])[] = [
   ['POST PUT', /^\/iso8601$/, post],
   ['POST PUT', /^\/dependency$/, postDependent],
-  ['GET', /^\/jobs$/, board => jsonAnswer(all(board).map(job => jobView(board, job)))],
+  ['GET', /^\/jobs$/, context => jsonAnswer(all(context).map(job => jobView(context, job)))],
   ['GET', /^\/jobs\/search$/, search],
   ['GET', /^\/jobs\/summary$/, summary],
   ['GET', /^\/job\/stat\/([^/]+)$/, stat],
@@ -57,15 +57,15 @@ const ROUTES: readonly (readonly [method: string, path: RegExp, handler: Handler
   ['DELETE', /^\/task\/all$/, emptyQueue],
   ['PUT', /^\/task\/(.+)$/, endTask],
   ['GET', /^\/stats\/([^/]+)$/, stats],
-  ['GET', /^\/graph\/dot$/, board => textAnswer(graphDot(board))],
-  ['GET', /^\/graph\/csv$/, board => textAnswer(graphCsv(board), 'text/csv')],
+  ['GET', /^\/graph\/dot$/, context => textAnswer(graphDot(context))],
+  ['GET', /^\/graph\/csv$/, context => textAnswer(graphCsv(context), 'text/csv')],
   ['GET', /^\/leader$/, leader],
   ['GET', /^\/cluster$/, ({ cluster }) => jsonAnswer(cluster)],
 ]
 
 /** `subpath`: the request's path without the base. */
 export async function answer(
-  board: Board,
+  context: ApiContext,
   request: HttpRequest,
   given: string,
 ): Promise<HttpResponse> {
@@ -79,16 +79,16 @@ export async function answer(
   }
   const [, pattern, handler] = route
   try {
-    return await handler(board, request, ...(pattern.exec(path) ?? []).slice(1))
+    return await handler(context, request, ...(pattern.exec(path) ?? []).slice(1))
   } catch (error) {
     if (error instanceof BadRequest) return refusal(400, error.message)
     throw error
   }
 }
 
-const all = ({ books }: Board) => [...books.jobs.values()]
+const all = ({ jobState }: ApiContext) => [...jobState.jobs.values()]
 
-export function leader({ leader: address }: Board): HttpResponse {
+export function leader({ leader: address }: ApiContext): HttpResponse {
   return jsonAnswer({ leader: address })
 }
 
@@ -103,25 +103,26 @@ function bodyOf({ body }: HttpRequest): unknown {
   }
 }
 
-async function post(board: Board, request: HttpRequest): Promise<HttpResponse> {
-  const nowMs = board.nowMs()
+async function post(context: ApiContext, request: HttpRequest): Promise<HttpResponse> {
+  const nowMs = context.nowMs()
   const warnings: string[] = []
-  const job = readJob(bodyOf(request), board.defaults, nowMs, warning => warnings.push(warning))
+  const job = readJob(bodyOf(request), context.defaults, nowMs, warning => warnings.push(warning))
   if (warnings.length > 0 && request.query.get('strict') === 'true') {
     throw new BadRequest(warnings.join('; '))
   }
-  warnings.push(...postJob(board.books, job, nowMs))
-  if (warnings.length > 0) board.books.tell({ kind: 'warning', job, message: warnings.join('; ') })
-  board.progress.advanceJob(job.name, nowMs)
-  await board.save()
+  warnings.push(...postJob(context.jobState, job, nowMs))
+  if (warnings.length > 0)
+    context.jobState.tell({ kind: 'warning', job, message: warnings.join('; ') })
+  context.progress.advanceJob(job.name, nowMs)
+  await context.save()
   return doneWith(warnings)
 }
 
-function postDependent(board: Board, request: HttpRequest): Answer {
+function postDependent(context: ApiContext, request: HttpRequest): Answer {
   if (parseBody(Dependent, bodyOf(request)).parents === undefined) {
     throw new BadRequest("a dependent job must have 'parents'")
   }
-  return post(board, request)
+  return post(context, request)
 }
 
 function countIn(query: URLSearchParams, name: string, fallback: number): number {
@@ -130,133 +131,137 @@ function countIn(query: URLSearchParams, name: string, fallback: number): number
   return Number(text)
 }
 
-function search(board: Board, { query }: HttpRequest): HttpResponse {
+function search(context: ApiContext, { query }: HttpRequest): HttpResponse {
   const wanted = (name: string) => (query.get(name) ?? '').toLowerCase()
   const [limit, offset] = [countIn(query, 'limit', 10), countIn(query, 'offset', 0)]
-  const found = all(board).filter(({ name, command }) => {
+  const found = all(context).filter(({ name, command }) => {
     const [ownName, ownCommand] = [name.toLowerCase(), command.toLowerCase()]
     const isAny = ownName.includes(wanted('any')) || ownCommand.includes(wanted('any'))
     return ownName.includes(wanted('name')) && ownCommand.includes(wanted('command')) && isAny
   })
-  return jsonAnswer(found.slice(offset, offset + limit).map(job => jobView(board, job)))
+  return jsonAnswer(found.slice(offset, offset + limit).map(job => jobView(context, job)))
 }
 
-function summary(board: Board, { query }: HttpRequest): HttpResponse {
+function summary(context: ApiContext, { query }: HttpRequest): HttpResponse {
   const hasRuns = query.getAll('embed').includes('runs')
-  const jobs = all(board).map(job => ({
-    ...summaryOf(board, job),
-    ...(hasRuns && runsSummaryOf(board, job)),
+  const jobs = all(context).map(job => ({
+    ...summaryOf(context, job),
+    ...(hasRuns && runsSummaryOf(context, job)),
   }))
   return jsonAnswer({ jobs })
 }
 
-function show(board: Board, _: HttpRequest, name = ''): HttpResponse {
-  return jsonAnswer(jobView(board, jobNamed(board.books, name)))
+function show(context: ApiContext, _: HttpRequest, name = ''): HttpResponse {
+  return jsonAnswer(jobView(context, jobNamed(context.jobState, name)))
 }
 
-function stat(board: Board, _: HttpRequest, name = ''): HttpResponse {
-  jobNamed(board.books, name)
-  const taskStatHistory = historyOf(board, name).map(run => runView(board, run))
-  return jsonAnswer({ histogram: histogram(durationsOf(board, name)), taskStatHistory })
+function stat(context: ApiContext, _: HttpRequest, name = ''): HttpResponse {
+  jobNamed(context.jobState, name)
+  const taskStatHistory = historyOf(context, name).map(run => runView(context, run))
+  return jsonAnswer({ histogram: histogram(durationsOf(context, name)), taskStatHistory })
 }
 
 /** All retained runs, including skipped ones. */
-function history(board: Board, _: HttpRequest, name = ''): HttpResponse {
-  jobNamed(board.books, name)
-  const runs = board.books.runsOf(name)
-  return jsonAnswer(runs.toReversed().map(run => runView(board, run)))
+function history(context: ApiContext, _: HttpRequest, name = ''): HttpResponse {
+  jobNamed(context.jobState, name)
+  const runs = context.jobState.runsOf(name)
+  return jsonAnswer(runs.toReversed().map(run => runView(context, run)))
 }
 
 /** `?count=5`: how many due times to show. */
-function coming(board: Board, { query }: HttpRequest, name = ''): HttpResponse {
+function coming(context: ApiContext, { query }: HttpRequest, name = ''): HttpResponse {
   const most = Math.min(countIn(query, 'count', 5), MAX_TIMES)
-  return jsonAnswer(comingRuns(board, jobNamed(board.books, name), most))
+  return jsonAnswer(comingRuns(context, jobNamed(context.jobState, name), most))
 }
 
-async function markSuccess(board: Board, _: HttpRequest, name = ''): Promise<HttpResponse> {
-  board.progress.markSuccess(jobNamed(board.books, name), board.nowMs())
-  await board.save()
+async function markSuccess(context: ApiContext, _: HttpRequest, name = ''): Promise<HttpResponse> {
+  context.progress.markSuccess(jobNamed(context.jobState, name), context.nowMs())
+  await context.save()
   return textAnswer(`${name} is marked as successful\n`)
 }
 
-async function runNow(board: Board, request: HttpRequest, name = ''): Promise<HttpResponse> {
+async function runNow(context: ApiContext, request: HttpRequest, name = ''): Promise<HttpResponse> {
   const text = (request.query.get('arguments') ?? '').replaceAll(';', '').trim()
-  board.progress.runNow(jobNamed(board.books, name), text, board.nowMs())
-  await board.save()
+  context.progress.runNow(jobNamed(context.jobState, name), text, context.nowMs())
+  await context.save()
   return done
 }
 
-async function remove(board: Board, _: HttpRequest, name = ''): Promise<HttpResponse> {
-  const running = removeJob(board.books, name, board.nowMs())
-  await board.save()
-  for (const run of running) board.kill(run)
+async function remove(context: ApiContext, _: HttpRequest, name = ''): Promise<HttpResponse> {
+  const running = removeJob(context.jobState, name, context.nowMs())
+  await context.save()
+  for (const run of running) context.kill(run)
   return done
 }
 
-async function killTasks(board: Board, _: HttpRequest, name = ''): Promise<HttpResponse> {
-  const running = board.books.openOf(jobNamed(board.books, name).name).filter(hasTask)
+async function killTasks(context: ApiContext, _: HttpRequest, name = ''): Promise<HttpResponse> {
+  const running = context.jobState.openOf(jobNamed(context.jobState, name).name).filter(hasTask)
   for (const run of running) {
-    if (run.isUnreported) board.progress.end(run, 'killed', 'Killed on request', board.nowMs())
-    else board.books.setRun({ ...run, isUnwanted: true })
+    if (run.isUnreported) context.progress.end(run, 'killed', 'Killed on request', context.nowMs())
+    else context.jobState.setRun({ ...run, isUnwanted: true })
   }
-  await board.save()
-  for (const run of running) board.kill(run)
+  await context.save()
+  for (const run of running) context.kill(run)
   return done
 }
 
-async function emptyQueue(board: Board): Promise<HttpResponse> {
-  const nowMs = board.nowMs()
-  const queued = [...board.books.open.values()].filter(run => !hasTask(run))
+async function emptyQueue(context: ApiContext): Promise<HttpResponse> {
+  const nowMs = context.nowMs()
+  const queued = [...context.jobState.open.values()].filter(run => !hasTask(run))
   for (const run of queued) {
-    board.books.setRun({
+    context.jobState.setRun({
       ...run,
       state: 'skipped',
       endedMs: nowMs,
       message: 'The queue was emptied',
     })
   }
-  await board.save()
+  await context.save()
   return done
 }
 
 /** Throws a `BadRequest` unless the task is active. */
-function runNamed(board: Board, taskId: string): Run {
+function runNamed(context: ApiContext, taskId: string): Run {
   const { job = '', key = '' } = runOfTask(taskId) ?? {}
-  const run = board.books.run(job, key)
+  const run = context.jobState.run(job, key)
   if (run && hasTask(run)) return run
   throw new BadRequest(`there is no running task '${taskId}'`)
 }
 
 /** An `async` job reports its own result. */
-async function endTask(board: Board, request: HttpRequest, taskId = ''): Promise<HttpResponse> {
+async function endTask(
+  context: ApiContext,
+  request: HttpRequest,
+  taskId = '',
+): Promise<HttpResponse> {
   const { statusCode: code } = parseBody(TaskResult, bodyOf(request))
-  const run = runNamed(board, taskId)
+  const run = runNamed(context, taskId)
   const end = code === 0 ? 'success' : 'failure'
-  board.progress.end(run, end, `The job reported status ${code}`, board.nowMs())
-  await board.save()
+  context.progress.end(run, end, `The job reported status ${code}`, context.nowMs())
+  await context.save()
   return done
 }
 
 async function reportProgress(
-  board: Board,
+  context: ApiContext,
   request: HttpRequest,
   name = '',
   taskId = '',
 ): Promise<HttpResponse> {
-  if (!jobNamed(board.books, name).dataProcessingJobType) {
+  if (!jobNamed(context.jobState, name).dataProcessingJobType) {
     throw new BadRequest(`job '${name}' cannot report progress: its dataProcessingJobType is false`)
   }
-  const run = runNamed(board, taskId)
+  const run = runNamed(context, taskId)
   const { numAdditionalElementsProcessed: more } = parseBody(TaskProgress, bodyOf(request))
-  board.books.setRun({ ...run, elements: (run.elements ?? 0) + more })
-  await board.save()
+  context.jobState.setRun({ ...run, elements: (run.elements ?? 0) + more })
+  await context.save()
   return done
 }
 
-function stats(board: Board, _: HttpRequest, which = ''): HttpResponse {
+function stats(context: ApiContext, _: HttpRequest, which = ''): HttpResponse {
   if (statistic(which, []) === undefined) throw new BadRequest(`unknown statistic '${which}'`)
-  const rows = all(board).map(({ name }) => {
-    const time = (statistic(which, durationsOf(board, name)) ?? 0) / 1_000
+  const rows = all(context).map(({ name }) => {
+    const time = (statistic(which, durationsOf(context, name)) ?? 0) / 1_000
     return { jobNameLabel: name, time }
   })
   return jsonAnswer(rows.sort((a, b) => b.time - a.time))

@@ -2,12 +2,12 @@
 
 import type { Job } from '../definition/job.ts'
 import type { Defaults } from '../definition/read-job.ts'
-import type { Books } from '../runs/books.ts'
+import type { JobState } from '../runs/books.ts'
 import type { Progress } from '../runs/progress.ts'
 import type { Run } from '../runs/run.ts'
 
-export interface Board {
-  readonly books: Books
+export interface ApiContext {
+  readonly jobState: JobState
   readonly progress: Progress
   readonly defaults: Defaults
   /** How many runs `/job/stat` shows. */

@@ -1,10 +1,10 @@
 // The dependency graph of jobs, as Graphviz DOT and as CSV.
 
-import type { Board } from './board.ts'
+import type { ApiContext } from './board.ts'
 import { stateOf, statusOf } from './views.ts'
 
-export function graphDot({ books }: Board): string {
-  const jobs = [...books.jobs.values()]
+export function graphDot({ jobState }: ApiContext): string {
+  const jobs = [...jobState.jobs.values()]
   const nodes = jobs.map(({ name }) => `  "${name}"`)
   const links = jobs.flatMap(({ name, parents = [] }) =>
     parents.map(parent => `  "${parent}" -> "${name}"`),
@@ -12,9 +12,9 @@ export function graphDot({ books }: Board): string {
   return `digraph G {\n${[...nodes, ...links].join('\n')}\n}\n`
 }
 
-export function graphCsv(board: Board): string {
-  const jobs = [...board.books.jobs.values()]
-  const nodes = jobs.map(job => `node,${job.name},${statusOf(job)},${stateOf(board, job)}`)
+export function graphCsv(context: ApiContext): string {
+  const jobs = [...context.jobState.jobs.values()]
+  const nodes = jobs.map(job => `node,${job.name},${statusOf(job)},${stateOf(context, job)}`)
   const links = jobs.flatMap(({ name, parents = [] }) =>
     parents.map(parent => `link,${parent},${name}`),
   )

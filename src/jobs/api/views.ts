@@ -7,10 +7,10 @@ import { shownSchedule } from '../runs/jobs.ts'
 import { DISABLED } from '../runs/line-up.ts'
 import { hasTask, isOpen, type Run, taskIdOf } from '../runs/run.ts'
 import { next, timeText } from '../schedule/schedule.ts'
-import type { Board } from './board.ts'
+import type { ApiContext } from './board.ts'
 
-export const jobView = ({ books }: Board, job: Job): object =>
-  showJob(job, shownSchedule(books, job))
+export const jobView = ({ jobState }: ApiContext, job: Job): object =>
+  showJob(job, shownSchedule(jobState, job))
 
 /** `fresh`, `success` or `failure`: how the last run ended. */
 export function statusOf({ lastSuccess, lastError }: Job): string {
@@ -21,8 +21,8 @@ export function statusOf({ lastSuccess, lastError }: Job): string {
 }
 
 /** `idle`, `queued` or `2 running`. */
-export function stateOf({ books }: Board, { name }: Job): string {
-  const open = books.openOf(name)
+export function stateOf({ jobState }: ApiContext, { name }: Job): string {
+  const open = jobState.openOf(name)
   const running = open.filter(hasTask).length
   if (running > 0) return `${running} running`
   return open.length > 0 ? 'queued' : 'idle'
@@ -31,37 +31,37 @@ export function stateOf({ books }: Board, { name }: Job): string {
 /**
  * Chronos has neither `nextRun` (in the job's time zone) nor `reason` (why a run has not started).
  */
-export function summaryOf(board: Board, job: Job): object {
-  const { nextMs } = board.books.positionOf(job.name)
-  const zone = board.books.scheduleOf(job.name)?.zone ?? 'UTC'
-  const waiting = board.books.openOf(job.name).find(run => !hasTask(run))
+export function summaryOf(context: ApiContext, job: Job): object {
+  const { nextMs } = context.jobState.positionOf(job.name)
+  const zone = context.jobState.scheduleOf(job.name)?.zone ?? 'UTC'
+  const waiting = context.jobState.openOf(job.name).find(run => !hasTask(run))
   return {
     name: job.name,
     status: statusOf(job),
-    state: stateOf(board, job),
-    schedule: shownSchedule(board.books, job) ?? '',
+    state: stateOf(context, job),
+    schedule: shownSchedule(context.jobState, job) ?? '',
     parents: job.parents ?? [],
     disabled: job.disabled,
     ...(nextMs !== undefined && !job.disabled && { nextRun: timeText(nextMs, zone) }),
-    ...(waiting && { reason: reasonOf(board, job, waiting, zone) }),
+    ...(waiting && { reason: reasonOf(context, job, waiting, zone) }),
   }
 }
 
 /** What `embed=runs` adds to a summary. */
-export function runsSummaryOf(board: Board, job: Job): object {
-  const [last] = board.books
+export function runsSummaryOf(context: ApiContext, job: Job): object {
+  const [last] = context.jobState
     .runsOf(job.name)
     .filter(run => run.agentId !== undefined && !isOpen(run))
     .toSorted((a, b) => (b.endedMs ?? 0) - (a.endedMs ?? 0))
   const isKilled = last && (last.state === 'killed' || last.isUnwanted === true)
   const isLatest = (last?.endedMs ?? 0) > Date.parse(job.lastSuccess || '1970')
-  return { missedRuns: missedRuns(board, job), lastRunKilled: Boolean(isKilled && isLatest) }
+  return { missedRuns: missedRuns(context, job), lastRunKilled: Boolean(isKilled && isLatest) }
 }
 
 /** How many runs in a row were skipped or still wait, since the last one that got a task. */
-function missedRuns(board: Board, { name, disabled }: Job): number {
+function missedRuns(context: ApiContext, { name, disabled }: Job): number {
   if (disabled) return 0
-  const schedule = board.books.scheduleOf(name)
+  const schedule = context.jobState.scheduleOf(name)
   const dueTimes = (fromMs: number | undefined, untilMs: number): number => {
     let count = 0
     for (let ms = fromMs; ms !== undefined && ms <= untilMs && count < MAX_BACKLOG; count++) {
@@ -69,7 +69,7 @@ function missedRuns(board: Board, { name, disabled }: Job): number {
     }
     return count
   }
-  const runs = board.books.runsOf(name)
+  const runs = context.jobState.runsOf(name)
   const missed = runs
     .slice(runs.findLastIndex(({ agentId }) => agentId !== undefined) + 1)
     .filter(run => run.cause !== 'manual' && run.attempt === 0 && run.message !== DISABLED)
@@ -77,14 +77,18 @@ function missedRuns(board: Board, { name, disabled }: Job): number {
       state === 'waiting' ? dueTimes(dueMs, untilMs) : 1,
     )
   // With `catchUp: all`, due times get no run while an earlier one is open.
-  const overdue = dueTimes(board.books.positionOf(name).nextMs, board.nowMs())
+  const overdue = dueTimes(context.jobState.positionOf(name).nextMs, context.nowMs())
   return missed.reduce((sum, count) => sum + count, overdue)
 }
 
 /** The times of the next runs, in the job's time zone. */
-export function comingRuns({ books }: Board, { name, disabled }: Job, most: number): string[] {
-  const schedule = books.scheduleOf(name)
-  const { nextMs, left = Infinity } = books.positionOf(name)
+export function comingRuns(
+  { jobState }: ApiContext,
+  { name, disabled }: Job,
+  most: number,
+): string[] {
+  const schedule = jobState.scheduleOf(name)
+  const { nextMs, left = Infinity } = jobState.positionOf(name)
   const times: string[] = []
   if (!schedule || disabled) return times
   for (let ms = nextMs; ms !== undefined && times.length < Math.min(most, left); ) {
@@ -94,14 +98,14 @@ export function comingRuns({ books }: Board, { name, disabled }: Job, most: numb
   return times
 }
 
-function reasonOf(board: Board, job: Job, run: Run, zone: string): string {
+function reasonOf(context: ApiContext, job: Job, run: Run, zone: string): string {
   const { notBeforeMs = 0, state } = run
   if (state === 'waiting') return 'Waiting for an earlier run to finish'
-  if (notBeforeMs > board.nowMs()) {
+  if (notBeforeMs > context.nowMs()) {
     return `The next attempt is at ${timeText(notBeforeMs, zone).replace(/\.\d+/, '')}`
   }
-  if (!board.isConnected) return 'The scheduler is not connected to the master'
-  const unrunnable = board.whyNoAgent(job)
+  if (!context.isConnected) return 'The scheduler is not connected to the master'
+  const unrunnable = context.whyNoAgent(job)
   if (unrunnable !== undefined) return unrunnable
   const { cpus, mem, disk, constraints } = job
   const where = constraints.map(constraint => constraint.join(' ')).join(', ')
@@ -121,8 +125,8 @@ const STATUS = {
 } as const
 
 /** An entry of `taskStatHistory`. Beyond Chronos' fields it says why and where the run ended. */
-export function runView({ books }: Board, run: Run): object {
-  const zone = books.scheduleOf(run.job)?.zone ?? 'UTC'
+export function runView({ jobState }: ApiContext, run: Run): object {
+  const zone = jobState.scheduleOf(run.job)?.zone ?? 'UTC'
   const { startedMs, endedMs, agentId = '', host, message, elements = 0 } = run
   const lasted = startedMs !== undefined && endedMs !== undefined
   return {
@@ -159,14 +163,14 @@ function durationText(ms: number): string {
 }
 
 /** The latest runs that have or had a task, the newest first. */
-export function historyOf({ books, historyLimit }: Board, name: string): Run[] {
-  const runs = books.runsOf(name).filter(({ agentId }) => agentId !== undefined)
+export function historyOf({ jobState, historyLimit }: ApiContext, name: string): Run[] {
+  const runs = jobState.runsOf(name).filter(({ agentId }) => agentId !== undefined)
   return runs.toReversed().slice(0, historyLimit)
 }
 
 /** Milliseconds from due time to end, for the retained successful runs, in ascending order. */
-export function durationsOf({ books }: Board, name: string): number[] {
-  return books
+export function durationsOf({ jobState }: ApiContext, name: string): number[] {
+  return jobState
     .runsOf(name)
     .filter(run => run.state === 'success')
     .map(({ dueMs, endedMs = dueMs }) => endedMs - dueMs)

@@ -4,7 +4,7 @@ import { encode } from '../../actors/wire/codec.ts'
 import { type Offer, pack, type TaskInfo, type TaskRequest } from '../../framework/framework.ts'
 import { whyNotRunnable } from '../../framework/runnable.ts'
 import type { Job } from '../definition/job.ts'
-import type { Books } from '../runs/books.ts'
+import type { JobState } from '../runs/books.ts'
 import type { Run } from '../runs/run.ts'
 import { suits } from './constraints.ts'
 import { containerInfo } from './container.ts'
@@ -31,14 +31,14 @@ interface Agent {
 }
 
 export class Placement {
-  readonly #books: Books
+  readonly #jobState: JobState
   /** The latest offer of each agent. */
   readonly #agents = new Map<string, Agent>()
   /** When a retry first passed over an offer. */
   readonly #waitsSinceMs = new WeakMap<Run, number>()
 
-  constructor(books: Books) {
-    this.#books = books
+  constructor(jobState: JobState) {
+    this.#jobState = jobState
   }
 
   /** Call this with all offers of an event, before `place`. */
@@ -62,7 +62,7 @@ export class Placement {
     let isWanted = false
     let bytes = 0
     for (const run of ready) {
-      const job = this.#books.jobs.get(run.job)
+      const job = this.#jobState.jobs.get(run.job)
       if (!job || !canRun(agent, job)) continue
       if (this.#waitsForOther(run, job, offer, nowMs)) {
         isWanted = true
@@ -92,7 +92,7 @@ export class Placement {
   #waitsForOther(run: Run, job: Job, offer: Offer, nowMs: number): boolean {
     const sinceMs = this.#waitsSinceMs.get(run) ?? nowMs
     if (run.attempt === 0 || nowMs - sinceMs >= OTHER_AGENT_TIMEOUT_MS) return false
-    const attempts = this.#books.runsOf(run.job).filter(({ dueMs }) => dueMs === run.dueMs)
+    const attempts = this.#jobState.runsOf(run.job).filter(({ dueMs }) => dueMs === run.dueMs)
     const lastAttempts = new Map(attempts.map(({ agentId, attempt }) => [agentId, attempt]))
     const here = lastAttempts.get(offer.agent_id.value) ?? -1
     const hasBetter = [...this.#agents].some(

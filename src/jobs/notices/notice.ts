@@ -1,7 +1,7 @@
 // The text of notices to job owners.
 
 import type { Job } from '../definition/job.ts'
-import type { News } from '../runs/books.ts'
+import type { JobEvent } from '../runs/books.ts'
 
 export interface Notice {
   readonly subject: string
@@ -61,8 +61,12 @@ function failureText({ taskId, host, output, taskUrl, jobUrl }: Failure): string
 export type Sender = (notice: Notice) => Promise<void>
 
 /** Undefined for events that are only logged. `cluster` is a prefix for the subject. */
-export function noticeOf(news: News, cluster?: string, failure?: Failure): Notice | undefined {
-  const notice = told(news)
+export function noticeOf(
+  events: JobEvent,
+  cluster?: string,
+  failure?: Failure,
+): Notice | undefined {
+  const notice = told(events)
   return (
     notice && {
       ...notice,
@@ -72,7 +76,7 @@ export function noticeOf(news: News, cluster?: string, failure?: Failure): Notic
   )
 }
 
-function told({ kind, job, message }: News): Notice | undefined {
+function told({ kind, job, message }: JobEvent): Notice | undefined {
   const { name, owner } = job
   const to = owner.split(',').flatMap(address => address.trim() || [])
   const notice = { job, to }

@@ -9,7 +9,7 @@ import { type Edge, edgeKey } from './parents.ts'
 import { isOpen, keyOf, type Run } from './run.ts'
 
 /** An event that is reported to users: in the log, and sometimes as a notice to a job's owners. */
-export interface News {
+export interface JobEvent {
   readonly kind: 'failed' | 'disabled' | 'deleted' | 'skipped' | 'merged' | 'warning'
   readonly job: Job
   readonly message: string
@@ -19,14 +19,14 @@ export interface News {
 
 export interface Taken {
   readonly changes: readonly Change[]
-  readonly news: readonly News[]
+  readonly events: readonly JobEvent[]
   /** The earliest due time or retry time in the changes. */
   readonly soonestMs: number
   /** A run waits for an offer. */
   readonly hasNewWork: boolean
 }
 
-export class Books {
+export class JobState {
   readonly #jobs = new Map<string, Job>()
   readonly #schedules = new Map<string, Schedule>()
   readonly #positions = new Map<string, Position>()
@@ -36,7 +36,7 @@ export class Books {
   readonly #runs = new Map<string, Map<string, Run>>()
   readonly #open = new Map<string, Run>()
   readonly #changes = new Map<string, Change>()
-  #news: News[] = []
+  #events: JobEvent[] = []
   #soonestMs = Infinity
   #hasNewWork = false
   #jobBytes = 0
@@ -156,20 +156,20 @@ export class Books {
     this.#change('jobs', name)
   }
 
-  tell(news: News): void {
-    this.#news.push(news)
+  tell(events: JobEvent): void {
+    this.#events.push(events)
   }
 
   /** The changes and events since the last call. */
   take(): Taken {
     const taken = {
       changes: [...this.#changes.values()],
-      news: this.#news,
+      events: this.#events,
       soonestMs: this.#soonestMs,
       hasNewWork: this.#hasNewWork,
     }
     this.#changes.clear()
-    this.#news = []
+    this.#events = []
     this.#soonestMs = Infinity
     this.#hasNewWork = false
     return taken

@@ -3,7 +3,7 @@
 import { BadRequest } from '../definition/fields.ts'
 import { type Job, sizeOf } from '../definition/job.ts'
 import { next, type Schedule, scheduleText, timeText } from '../schedule/schedule.ts'
-import type { Books } from './books.ts'
+import type { JobState } from './books.ts'
 import { firstPosition, type Position, positionAfter, positionOf } from './due.ts'
 import { cancel, lineUp } from './line-up.ts'
 import { adopted, checkParents } from './parents.ts'
@@ -18,10 +18,13 @@ const CLOCK_SKEW_MS = 60_000
 const shown = new WeakMap<Position, string>()
 
 /** The schedule as the API shows it: starting at its next due time. */
-export function shownSchedule(books: Books, { name, schedule: text }: Job): string | undefined {
-  const schedule = books.scheduleOf(name)
+export function shownSchedule(
+  jobState: JobState,
+  { name, schedule: text }: Job,
+): string | undefined {
+  const schedule = jobState.scheduleOf(name)
   if (schedule?.kind !== 'repeating') return text
-  const position = books.positionOf(name)
+  const position = jobState.positionOf(name)
   const { nextMs = schedule.startMs, left } = position
   const known = shown.get(position) ?? scheduleText(schedule, nextMs, left)
   shown.set(position, known)
@@ -33,41 +36,41 @@ export function shownSchedule(books: Books, { name, schedule: text }: Job): stri
  * keeps its position, so that posting a file again runs nothing twice. A changed schedule continues
  * at its next due time. Returns warnings. Throws a `BadRequest`.
  */
-export function postJob(books: Books, posted: Job, nowMs: number): string[] {
-  checkParents(posted, books.jobs)
-  const old = books.jobs.get(posted.name)
+export function postJob(jobState: JobState, posted: Job, nowMs: number): string[] {
+  checkParents(posted, jobState.jobs)
+  const old = jobState.jobs.get(posted.name)
   const growth = sizeOf(posted) - sizeOf(old)
   // A small change, such as disabling a job, stays possible at the limit.
-  if (books.jobBytes + growth > MAX_TOTAL_BYTES && (!old || growth > 1024)) {
+  if (jobState.jobBytes + growth > MAX_TOTAL_BYTES && (!old || growth > 1024)) {
     throw new BadRequest(
       `the definitions of all jobs would exceed ${MAX_TOTAL_BYTES / 2 ** 20} MiB: delete jobs that are no longer needed`,
     )
   }
-  const before = books.scheduleOf(posted.name)
+  const before = jobState.scheduleOf(posted.name)
   const goesOn =
     old?.schedule !== undefined &&
     posted.scheduleTimeZone === old.scheduleTimeZone &&
     (posted.schedule === old.schedule ||
-      posted.schedule === shownSchedule(books, old) ||
-      keepsRhythm(books, posted, nowMs))
+      posted.schedule === shownSchedule(jobState, old) ||
+      keepsRhythm(jobState, posted, nowMs))
   const job = goesOn ? { ...posted, schedule: old.schedule } : posted
-  books.setJob(job)
-  const schedule = books.scheduleOf(job.name)
+  jobState.setJob(job)
+  const schedule = jobState.scheduleOf(job.name)
   const warnings: string[] = []
   if (schedule && !goesOn && !isSame(before, schedule)) {
     const isFresh = !old || startsNow(schedule, before, nowMs)
     const position = (isFresh ? firstPosition : positionAfter)(schedule, nowMs)
-    books.setPosition(job.name, position)
+    jobState.setPosition(job.name, position)
     if (!isFresh && position.nextMs === undefined) {
       warnings.push("'schedule' has no due time left, so the job will not run: set a later start")
     }
   } else if (schedule && old?.disabled && !job.disabled) {
-    books.setPosition(job.name, resumed(schedule, books.positionOf(job.name), nowMs))
+    jobState.setPosition(job.name, resumed(schedule, jobState.positionOf(job.name), nowMs))
   }
-  if (job.disabled) cancel(books, job.name, nowMs)
-  else lineUp(books, job)
+  if (job.disabled) cancel(jobState, job.name, nowMs)
+  else lineUp(jobState, job)
   if (job.disabled && old?.disabled === false) {
-    books.tell({ kind: 'disabled', job, message: 'its definition was changed' })
+    jobState.tell({ kind: 'disabled', job, message: 'its definition was changed' })
   }
   return warnings
 }
@@ -98,32 +101,32 @@ function startsNow(schedule: Schedule, before: Schedule | undefined, nowMs: numb
  * Whether the posted schedule has an empty start (`R//PT15M`), and the job already repeats
  * indefinitely with that period.
  */
-function keepsRhythm(books: Books, { name, schedule: text }: Job, nowMs: number): boolean {
-  const old = books.scheduleOf(name)
+function keepsRhythm(jobState: JobState, { name, schedule: text }: Job, nowMs: number): boolean {
+  const old = jobState.scheduleOf(name)
   if (old?.kind !== 'repeating' || old.count !== undefined || old.startMs > nowMs) return false
   // `readJob` has put the present time in place of an empty start.
   return text === `R/${timeText(nowMs, old.zone)}/${old.periodText}`
 }
 
 /** Returns the runs whose tasks have to be killed. */
-export function removeJob(books: Books, name: string, nowMs: number): Run[] {
-  const job = jobNamed(books, name)
-  const running = books.openOf(name).filter(hasTask)
-  for (const child of adopted(job, books.childrenOf(name))) {
-    books.setJob(child)
+export function removeJob(jobState: JobState, name: string, nowMs: number): Run[] {
+  const job = jobNamed(jobState, name)
+  const running = jobState.openOf(name).filter(hasTask)
+  for (const child of adopted(job, jobState.childrenOf(name))) {
+    jobState.setJob(child)
     if (child.schedule === undefined) continue
-    const [schedule, position] = [books.scheduleOf(name), books.positionOf(name)]
+    const [schedule, position] = [jobState.scheduleOf(name), jobState.positionOf(name)]
     const isStale = schedule && job.disabled
-    books.setPosition(child.name, isStale ? resumed(schedule, position, nowMs) : position)
+    jobState.setPosition(child.name, isStale ? resumed(schedule, position, nowMs) : position)
   }
-  books.removeJob(name)
-  books.tell({ kind: 'deleted', job, message: 'it was deleted' })
+  jobState.removeJob(name)
+  jobState.tell({ kind: 'deleted', job, message: 'it was deleted' })
   return running
 }
 
 /** Throws a `BadRequest` if there is no such job. */
-export function jobNamed(books: Books, name: string): Job {
-  const job = books.jobs.get(name)
+export function jobNamed(jobState: JobState, name: string): Job {
+  const job = jobState.jobs.get(name)
   if (!job) throw new BadRequest(`there is no job '${name}'`)
   return job
 }

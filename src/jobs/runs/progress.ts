@@ -4,7 +4,7 @@
 import { BadRequest } from '../definition/fields.ts'
 import { type CatchUp, type Job, overlapOf } from '../definition/job.ts'
 import { parsePeriod } from '../schedule/schedule.ts'
-import type { Books } from './books.ts'
+import type { JobState } from './books.ts'
 import { type Decision, MAX_BACKLOG, planDue } from './due.ts'
 import { cancel, lineUp } from './line-up.ts'
 import { type End, outcomeOf, type Rules } from './outcome.ts'
@@ -26,13 +26,13 @@ export const MAX_OPEN_RUNS = 5_000
 type Beginning = Pick<Run, 'job' | 'dueMs' | 'cause' | 'roots' | 'arguments' | 'untilMs'>
 
 export class Progress {
-  readonly #books: Books
+  readonly #jobState: JobState
   readonly #options: ProgressOptions
   /** The last `advance` stopped at `MAX_DECISIONS`. */
   #isUnfinished = false
 
-  constructor(books: Books, options: ProgressOptions) {
-    this.#books = books
+  constructor(jobState: JobState, options: ProgressOptions) {
+    this.#jobState = jobState
     this.#options = options
   }
 
@@ -43,9 +43,9 @@ export class Progress {
   advance(nowMs: number): void {
     this.#isUnfinished = false
     this.skipLate(nowMs)
-    const dueMs = (name: string): number => this.#books.positionOf(name).nextMs ?? Infinity
+    const dueMs = (name: string): number => this.#jobState.positionOf(name).nextMs ?? Infinity
     // The longest overdue first, so that jobs with short periods cannot starve the others.
-    const due = [...this.#books.jobs.keys()]
+    const due = [...this.#jobState.jobs.keys()]
       .filter(name => dueMs(name) <= nowMs)
       .sort((a, b) => dueMs(a) - dueMs(b))
     let left = MAX_DECISIONS
@@ -55,8 +55,8 @@ export class Progress {
       this.#isUnfinished = true
       break
     }
-    for (const run of [...this.#books.open.values()]) {
-      if (nowMs >= reportLimitMs(run, this.#books.jobs.get(run.job))) {
+    for (const run of [...this.#jobState.open.values()]) {
+      if (nowMs >= reportLimitMs(run, this.#jobState.jobs.get(run.job))) {
         this.end(
           run,
           'failure',
@@ -69,8 +69,8 @@ export class Progress {
 
   /** Starts the due runs of a job. Returns a measure of the work done: 0 if nothing was due. */
   advanceJob(name: string, nowMs: number): number {
-    const { nextMs = Infinity } = this.#books.positionOf(name)
-    const job = nextMs <= nowMs ? this.#books.jobs.get(name) : undefined
+    const { nextMs = Infinity } = this.#jobState.positionOf(name)
+    const job = nextMs <= nowMs ? this.#jobState.jobs.get(name) : undefined
     return job === undefined || job.disabled ? 0 : this.#beginDue(job, nowMs)
   }
 
@@ -80,9 +80,9 @@ export class Progress {
    */
   skipLate(nowMs: number): boolean {
     const late = new Map<Job, Run[]>()
-    for (const run of this.#books.open.values()) {
+    for (const run of this.#jobState.open.values()) {
       if (hasTask(run) || run.cause !== 'schedule' || run.failures > 0) continue
-      const job = this.#books.jobs.get(run.job)
+      const job = this.#jobState.jobs.get(run.job)
       if (!job || (run.untilMs ?? run.dueMs) >= nowMs - epsilonMsOf(job)) continue
       if (!late.get(job)?.push(run)) late.set(job, [run])
     }
@@ -109,33 +109,33 @@ export class Progress {
   wakeMs(nowMs: number): number {
     if (this.#isUnfinished) return nowMs
     let wakeMs = Infinity
-    for (const { name, disabled } of this.#books.jobs.values()) {
-      const { nextMs = Infinity } = this.#books.positionOf(name)
+    for (const { name, disabled } of this.#jobState.jobs.values()) {
+      const { nextMs = Infinity } = this.#jobState.positionOf(name)
       if (nextMs > nowMs && !disabled) wakeMs = Math.min(wakeMs, nextMs)
     }
-    for (const run of this.#books.open.values()) {
+    for (const run of this.#jobState.open.values()) {
       const { notBeforeMs = 0 } = run
       if (notBeforeMs > nowMs) wakeMs = Math.min(wakeMs, notBeforeMs)
-      wakeMs = Math.min(wakeMs, reportLimitMs(run, this.#books.jobs.get(run.job)))
+      wakeMs = Math.min(wakeMs, reportLimitMs(run, this.#jobState.jobs.get(run.job)))
     }
     return wakeMs
   }
 
   hasReady(nowMs: number): boolean {
-    return [...this.#books.open.values()].some(run => isReady(run, nowMs))
+    return [...this.#jobState.open.values()].some(run => isReady(run, nowMs))
   }
 
   /** The runs that only need an offer, in order of priority. */
   ready(nowMs: number): Run[] {
-    const isFirst = ({ job }: Run): number => (this.#books.jobs.get(job)?.highPriority ? 0 : 1)
-    return [...this.#books.open.values()]
+    const isFirst = ({ job }: Run): number => (this.#jobState.jobs.get(job)?.highPriority ? 0 : 1)
+    return [...this.#jobState.open.values()]
       .filter(run => isReady(run, nowMs))
       .sort((a, b) => isFirst(a) - isFirst(b) || a.dueMs - b.dueMs)
   }
 
   /** Starts a manual run. Throws a `BadRequest` if the job has too many open runs. */
   runNow(job: Job, text: string, nowMs: number): void {
-    if (this.#books.openOf(job.name).length >= MAX_OPEN_RUNS) {
+    if (this.#jobState.openOf(job.name).length >= MAX_OPEN_RUNS) {
       throw new BadRequest(
         `'${job.name}' has ${MAX_OPEN_RUNS} unfinished runs: retry when some have finished`,
       )
@@ -154,25 +154,25 @@ export class Progress {
   markSuccess(job: Job, nowMs: number): void {
     const lastSuccess = new Date(nowMs).toISOString()
     const successCount = job.successCount + 1
-    this.#books.setJob({ ...job, successCount, errorsSinceLastSuccess: 0, lastSuccess })
+    this.#jobState.setJob({ ...job, successCount, errorsSinceLastSuccess: 0, lastSuccess })
     this.#trigger(job, this.#rootsNow(job, nowMs), nowMs)
   }
 
   end(run: Run, end: End, message: string, nowMs: number): void {
-    const books = this.#books
-    const job = books.jobs.get(run.job)
+    const jobState = this.#jobState
+    const job = jobState.jobs.get(run.job)
     if (!job) return
     const outcome = outcomeOf(job, run, { end, message, nowMs }, this.#options)
-    books.setRun(outcome.run)
-    books.setJob(outcome.job)
-    if (outcome.retry && !job.disabled) books.setRun(outcome.retry)
-    if (outcome.job.disabled) cancel(books, job.name, nowMs)
-    else lineUp(books, job)
+    jobState.setRun(outcome.run)
+    jobState.setJob(outcome.job)
+    if (outcome.retry && !job.disabled) jobState.setRun(outcome.retry)
+    if (outcome.job.disabled) cancel(jobState, job.name, nowMs)
+    else lineUp(jobState, job)
     if (outcome.isFinalFailure) {
-      books.tell({ kind: 'failed', job: outcome.job, message, run: outcome.run })
+      jobState.tell({ kind: 'failed', job: outcome.job, message, run: outcome.run })
       if (outcome.job.disabled && !job.disabled) {
         const why = `${outcome.job.errorsSinceLastSuccess} failures in a row`
-        books.tell({ kind: 'disabled', job: outcome.job, message: why })
+        jobState.tell({ kind: 'disabled', job: outcome.job, message: why })
       }
     }
     if (outcome.triggers) this.#trigger(outcome.job, run.roots, nowMs)
@@ -184,9 +184,9 @@ export class Progress {
 
   /** Queues the job's first waiting run, unless another run is active. */
   promote(name: string): void {
-    const [first, ...others] = this.#books.openOf(name)
+    const [first, ...others] = this.#jobState.openOf(name)
     if (first?.state !== 'waiting' || others.some(({ state }) => state !== 'waiting')) return
-    this.#books.setRun({ ...first, state: 'queued' })
+    this.#jobState.setRun({ ...first, state: 'queued' })
   }
 
   /**
@@ -195,32 +195,32 @@ export class Progress {
    * against the job's policy.
    */
   revive(run: Run, isAlive: boolean): boolean {
-    const job = this.#books.jobs.get(run.job)
-    const later = this.#books
+    const job = this.#jobState.jobs.get(run.job)
+    const later = this.#jobState
       .runsOf(run.job)
       .filter(({ dueMs, attempt }) => dueMs === run.dueMs && attempt > run.attempt)
     const isReplaced = later.some(other => hasTask(other) || !isOpen(other))
     if (!job || !run.isLost || run.isUnwanted || isReplaced) return false
-    if (isAlive && overlapOf(job) !== 'parallel' && this.#books.openOf(job.name).some(hasTask)) {
+    if (isAlive && overlapOf(job) !== 'parallel' && this.#jobState.openOf(job.name).some(hasTask)) {
       // The task is killed now. Its end must not count as the end of this run.
-      this.#books.setRun({ ...run, isUnwanted: true })
+      this.#jobState.setRun({ ...run, isUnwanted: true })
       return false
     }
-    for (const other of later) this.#books.removeRun(other)
+    for (const other of later) this.#jobState.removeRun(other)
     const { endedMs: _, message: __, isLost: ___, ...rest } = run
-    this.#books.setRun({ ...rest, state: 'running' })
-    lineUp(this.#books, job)
+    this.#jobState.setRun({ ...rest, state: 'running' })
+    lineUp(this.#jobState, job)
     return true
   }
 
   #beginDue(job: Job, nowMs: number): number {
-    const schedule = this.#books.scheduleOf(job.name)
+    const schedule = this.#jobState.scheduleOf(job.name)
     if (!schedule) return 0
-    const open = this.#books.openOf(job.name)
+    const open = this.#jobState.openOf(job.name)
     const { position, decisions } = planDue({
       job,
       schedule,
-      position: this.#books.positionOf(job.name),
+      position: this.#jobState.positionOf(job.name),
       isBusy: open.length > 0,
       hasWaiting: open.some(({ state }) => state === 'waiting'),
       pending: open.filter(run => !hasTask(run)).length,
@@ -229,7 +229,7 @@ export class Progress {
     })
     if (decisions.length === 0) return 0
     const overdueMs = nowMs - decisions[0]!.dueMs
-    this.#books.setPosition(job.name, position)
+    this.#jobState.setPosition(job.name, position)
     for (const decision of decisions) this.#apply(job, decision, nowMs)
     this.#forgetOld(job.name)
     // A backlog takes a search in the calendar, even if it ends in few decisions.
@@ -251,31 +251,31 @@ export class Progress {
   }
 
   #add(run: Beginning, state: 'queued' | 'waiting'): void {
-    this.#books.setRun({ ...run, attempt: 0, failures: 0, drops: 0, state })
+    this.#jobState.setRun({ ...run, attempt: 0, failures: 0, drops: 0, state })
   }
 
   #skip(job: Job, run: Beginning, why: string, nowMs: number): void {
     const message = `The run of ${new Date(run.dueMs).toISOString()} was skipped: it ${why}`
     const ended = { state: 'skipped', endedMs: nowMs, message } as const
-    this.#books.setRun({ attempt: 0, failures: 0, drops: 0, ...run, ...ended })
-    this.#books.tell({ kind: 'skipped', job, message })
+    this.#jobState.setRun({ attempt: 0, failures: 0, drops: 0, ...run, ...ended })
+    this.#jobState.tell({ kind: 'skipped', job, message })
   }
 
   #merge(job: Job, untilMs: number): void {
-    const waiting = this.#books.openOf(job.name).find(({ state }) => state === 'waiting')
+    const waiting = this.#jobState.openOf(job.name).find(({ state }) => state === 'waiting')
     if (!waiting) return
-    this.#books.setRun({ ...waiting, untilMs })
+    this.#jobState.setRun({ ...waiting, untilMs })
     // A short period would fill the log. The run's `untilMs` says which due times it covers.
     if (waiting.untilMs !== undefined) return
     const message = `The run of ${new Date(untilMs).toISOString()} was merged into the waiting run of ${new Date(waiting.dueMs).toISOString()}`
-    this.#books.tell({ kind: 'merged', job, message })
+    this.#jobState.tell({ kind: 'merged', job, message })
   }
 
   /** Starts a manual or dependent run. */
   #begin(run: Beginning): void {
-    const job = this.#books.jobs.get(run.job)
+    const job = this.#jobState.jobs.get(run.job)
     if (!job || job.disabled) return
-    const open = this.#books.openOf(job.name)
+    const open = this.#jobState.openOf(job.name)
     const overlap = overlapOf(job)
     if (open.length >= MAX_OPEN_RUNS) {
       return this.#skip(
@@ -295,13 +295,13 @@ export class Progress {
   }
 
   #trigger(parent: Job, roots: Roots, nowMs: number): void {
-    for (const child of this.#books.childrenOf(parent.name)) {
+    for (const child of this.#jobState.childrenOf(parent.name)) {
       if (child.disabled) continue
       const index = child.parents!.indexOf(parent.name)
-      const edges = this.#books.edgesOf(child)
+      const edges = this.#jobState.edgesOf(child)
       edges[index] = withSuccess(edges[index]!, roots)
       const start = startOf(edges, index)
-      this.#books.setEdges(child, start?.edges ?? edges)
+      this.#jobState.setEdges(child, start?.edges ?? edges)
       if (!start) continue
       const dueMs = this.#freeMs(child.name, nowMs)
       this.#begin({ job: child.name, dueMs, cause: 'parents', roots: start.roots })
@@ -311,11 +311,11 @@ export class Progress {
 
   /** Roots of a manual run. For a job with parents these are the roots of its latest run, which may have failed and which the manual run replaces. */
   #rootsNow({ name, parents }: Job, nowMs: number): Roots {
-    return parents ? (this.#books.runsOf(name).at(-1)?.roots ?? {}) : { [name]: nowMs }
+    return parents ? (this.#jobState.runsOf(name).at(-1)?.roots ?? {}) : { [name]: nowMs }
   }
 
   #freeMs(name: string, fromMs: number): number {
-    const taken = new Set(this.#books.runsOf(name).map(({ dueMs }) => dueMs))
+    const taken = new Set(this.#jobState.runsOf(name).map(({ dueMs }) => dueMs))
     let ms = fromMs
     while (taken.has(ms)) ms++
     return ms
@@ -323,16 +323,20 @@ export class Progress {
 
   /** A job is disabled when the final run of its schedule has succeeded. */
   #retire(job: Job): void {
-    const { left } = this.#books.positionOf(job.name)
-    if (left !== 0 || job.disabled || this.#books.openOf(job.name).length > 0) return
+    const { left } = this.#jobState.positionOf(job.name)
+    if (left !== 0 || job.disabled || this.#jobState.openOf(job.name).length > 0) return
     const retired = { ...job, disabled: true }
-    this.#books.setJob(retired)
-    this.#books.tell({ kind: 'disabled', job: retired, message: 'its schedule has no runs left' })
+    this.#jobState.setJob(retired)
+    this.#jobState.tell({
+      kind: 'disabled',
+      job: retired,
+      message: 'its schedule has no runs left',
+    })
   }
 
   #forgetOld(name: string): void {
-    const ended = this.#books.runsOf(name).filter(run => !isOpen(run))
-    for (const run of ended.slice(0, -this.#options.historyLimit)) this.#books.removeRun(run)
+    const ended = this.#jobState.runsOf(name).filter(run => !isOpen(run))
+    for (const run of ended.slice(0, -this.#options.historyLimit)) this.#jobState.removeRun(run)
   }
 }
 

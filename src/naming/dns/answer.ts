@@ -1,14 +1,14 @@
 // Resolves DNS queries for names in the cluster's domain.
 
 import type { Random } from '../../base/random.ts'
-import type { NameBook } from '../records/name-book.ts'
+import type { RecordIndex } from '../records/name-book.ts'
 import type { ServiceRecord } from '../records/record.ts'
 import type { Query } from './query.ts'
 import { type Reply, type ReplyRecord, type StartOfAuthority, TYPES } from './reply.ts'
 
 export interface Zone {
   readonly domain: string
-  readonly book: NameBook
+  readonly recordIndex: RecordIndex
   /** False until a master's state has been received: until then an unknown name may still exist. */
   readonly isKnown: boolean
   readonly serial: number
@@ -39,10 +39,10 @@ export function answer(query: Query, zone: Zone, random: Random, most: number): 
   const answers = recordsFor(query, zone, some)
   if (answers.length > 0) {
     const services = answers.filter(({ type: each }) => each === 'SRV') as ServiceRecord[]
-    const additional = addressesOf(services, zone.book)
+    const additional = addressesOf(services, zone.recordIndex)
     return { rcode: 'NOERROR', isAuthoritative: true, answers, additional }
   }
-  const exists = name === zone.domain || zone.book.has(name)
+  const exists = name === zone.domain || zone.recordIndex.has(name)
   return {
     rcode: exists ? 'NOERROR' : 'NXDOMAIN',
     isAuthoritative: true,
@@ -61,11 +61,11 @@ function sample<T>(records: readonly T[], most: number, random: Random): T[] {
 }
 
 function recordsFor({ name, type }: Query, zone: Zone, some: Some): readonly ReplyRecord[] {
-  const { domain, book } = zone
+  const { domain, recordIndex } = zone
   const wants = (wanted: keyof typeof TYPES): boolean =>
     type === TYPES[wanted] || type === TYPES.ANY
   const found = (['A', 'AAAA', 'SRV'] as const).flatMap(each =>
-    wants(each) ? some(book.find(name, each)) : [],
+    wants(each) ? some(recordIndex.find(name, each)) : [],
   )
   if (name !== domain) return found
   if (wants('SOA')) found.push(startOf(zone))
@@ -73,9 +73,15 @@ function recordsFor({ name, type }: Query, zone: Zone, some: Some): readonly Rep
   return found
 }
 
-function addressesOf(services: readonly ServiceRecord[], book: NameBook): readonly ReplyRecord[] {
+function addressesOf(
+  services: readonly ServiceRecord[],
+  recordIndex: RecordIndex,
+): readonly ReplyRecord[] {
   const targets = new Set(services.slice(0, MAX_ADDITIONAL).map(({ target }) => target))
-  return [...targets].flatMap(target => [...book.find(target, 'A'), ...book.find(target, 'AAAA')])
+  return [...targets].flatMap(target => [
+    ...recordIndex.find(target, 'A'),
+    ...recordIndex.find(target, 'AAAA'),
+  ])
 }
 
 function startOf({ domain, serial, ttl }: Zone): StartOfAuthority {

@@ -17,7 +17,7 @@ interface Records {
 /** Records by type. A plain object, because most names have one record, and a `Map` for each name would take more memory than everything else. */
 type Types = { -readonly [T in RecordType]: Records | undefined }
 
-export class NameBook {
+export class RecordIndex {
   readonly #names = new Map<string, Types>()
   readonly #sources = new Map<string, Source>()
   /** For each name, the number of names below it. */

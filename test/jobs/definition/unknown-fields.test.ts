@@ -2,19 +2,19 @@
 
 import t from 'tap'
 import { bodyText } from '../../../src/actors/http.ts'
-import { Desk, LATER } from '../desk.ts'
+import { JobFixture, LATER } from '../desk.ts'
 
-const post = (desk: Desk, json: object, query = '') =>
-  desk.ask('POST', `/iso8601${query}`, { name: 'a', schedule: LATER, ...json })
+const post = (fixture: JobFixture, json: object, query = '') =>
+  fixture.ask('POST', `/iso8601${query}`, { name: 'a', schedule: LATER, ...json })
 
 t.test(
   'unknown fields are reported in a header and the log, or rejected with strict=true',
   async t => {
-    const desk = new Desk()
+    const fixture = new JobFixture()
     const json = { gpus: 1, memory: 4, 'ü"\n': 1, fetch: [{ uri: 'x', cach: true }], none: null }
-    const refused = await post(desk, json, '?strict=true')
-    t.match([refused.status, bodyText(refused), desk.books.jobs.size], [400, /'gpus'/, 0])
-    const { status, headers } = await post(desk, json)
+    const refused = await post(fixture, json, '?strict=true')
+    t.match([refused.status, bodyText(refused), fixture.jobState.jobs.size], [400, /'gpus'/, 0])
+    const { status, headers } = await post(fixture, json)
     t.equal(status, 204)
     t.strictSame(headers?.['warning']?.split(/, (?=299)/), [
       `299 - "'gpus' is not a known field, and is ignored: do you mean 'cpus'?"`,
@@ -22,19 +22,23 @@ t.test(
       `299 - "'???' is not a known field, and is ignored"`,
       `299 - "'fetch[0].cach' is not a known field, and is ignored: do you mean 'cache'?"`,
     ])
-    t.match(desk.saved.at(-1)?.news, [{ kind: 'warning', message: /'gpus'/ }])
+    t.match(fixture.saved.at(-1)?.events, [{ kind: 'warning', message: /'gpus'/ }])
   },
 )
 
 t.test('ignored constraints and containers cause warnings', async t => {
   const json = { constraints: [['rack', 'UNIQUE']], container: { type: 'DOCKER' } }
-  t.match((await post(new Desk(), json)).headers, { warning: /rack UNIQUE.*has no 'image'/ })
+  t.match((await post(new JobFixture(), json)).headers, { warning: /rack UNIQUE.*has no 'image'/ })
 })
 
 t.test('a job as the API returns it has no unknown field', async t => {
-  const desk = new Desk().post({ uris: ['x'], container: { image: 'alpine' }, catchUp: 'all' })
-  for (const job of await desk.post({ name: 'b', parents: ['a'] }).get<object[]>('/jobs'))
-    t.equal((await desk.ask('POST', '/iso8601?strict=true', job)).status, 204)
+  const fixture = new JobFixture().post({
+    uris: ['x'],
+    container: { image: 'alpine' },
+    catchUp: 'all',
+  })
+  for (const job of await fixture.post({ name: 'b', parents: ['a'] }).get<object[]>('/jobs'))
+    t.equal((await fixture.ask('POST', '/iso8601?strict=true', job)).status, 204)
 })
 
 t.test('a job with a misplaced image is refused', async t => {
@@ -44,8 +48,8 @@ t.test('a job with a misplaced image is refused', async t => {
     ...[{ contianer: { image } }, { containers: [{ image }] }, { run: { docker: { image } } }],
     ...[{ container: { docker: { image } } }, { container: { type: 'DOCKER', name: image } }],
   ]) {
-    const answer = await post(new Desk(), json)
+    const answer = await post(new JobFixture(), json)
     t.match([answer.status, bodyText(answer)], [400, /would run without a container/])
   }
-  t.equal((await post(new Desk(), { image, container: { image } })).status, 204)
+  t.equal((await post(new JobFixture(), { image, container: { image } })).status, 204)
 })
