@@ -13,14 +13,14 @@ import type { Timer } from '../actors/clock.ts'
 import { addressOf } from '../actors/pid.ts'
 import { messageOf } from '../base/errors.ts'
 import type { FailureEvent } from '../framework/scheduler.ts'
-import type { ApiContext } from './api/board.ts'
+import type { ApiContext } from './api/context.ts'
 import { addRoutes } from './api/routes.ts'
 import { type ChronosFlags, periodOf } from './flags.ts'
 import { Placement } from './launch/place.ts'
-import { reasonIn, reportOf } from './launch/status.ts'
+import { endReason, reportOf } from './launch/status.ts'
 import { type Failure, lastLines, noticeOf, type Output, type Sender } from './notices/notice.ts'
-import { JobState, type JobEvent } from './runs/books.ts'
-import { Progress } from './runs/progress.ts'
+import { JobState, type JobEvent } from './runs/state.ts'
+import { RunLifecycle } from './runs/lifecycle.ts'
 import { hasTask, keyOf, type Run, runOfTask, taskIdOf } from './runs/run.ts'
 
 export { CHRONOS_PATHS } from './api/routes.ts'
@@ -48,11 +48,11 @@ export interface ChronosOptions {
 }
 
 /** The wall clock may jump, so the next due time is recomputed at least this often. */
-const LONGEST_NAP_MS = 60_000
+const MAX_SLEEP_MS = 60_000
 /** How often to reconcile tasks that have had no status since a failover. */
-const QUESTION_MS = 15_000
+const RECONCILE_RETRY_MS = 15_000
 /** Minimum number of ended runs that are retained for each job. */
-const HISTORY = 20
+const MIN_HISTORY = 20
 /** Delays before the attempts to read a failed task's output. The master has to fetch it first. */
 const OUTPUT_DELAYS_MS = [500, 1_000, 4_000]
 
@@ -60,33 +60,33 @@ export class Chronos extends Scheduler {
   override readonly idPrefix = 'chronos'
   readonly #options: ChronosOptions
   readonly #jobState: JobState
-  readonly #progress: Progress
+  readonly #lifecycle: RunLifecycle
   readonly #placement: Placement
   /** The latest commit. Each commit begins when the previous one is stored. */
   #stored: Promise<void> = Promise.resolve()
-  #alarm: Timer | undefined
+  #wakeTimer: Timer | undefined
   /** By job name: resolves when the job's latest notice is handed to the senders. */
   readonly #lastNotices = new Map<string, Promise<void>>()
-  #alarmMs = Infinity
-  #question: Timer | undefined
+  #wakeAtMs = Infinity
+  #reconcileTimer: Timer | undefined
   /** Tasks without a status update since the last subscription. */
-  readonly #unheard = new Set<string>()
+  readonly #unconfirmed = new Set<string>()
   /** Tasks that are being stored and are not launched yet. The master would report them as gone. */
   readonly #unsent = new Set<string>()
   /** Runs for which offers were revived. */
-  #asked = new Set<string>()
+  #revivedFor = new Set<string>()
 
   constructor(options: ChronosOptions) {
-    super({ master: options.master, framework: describe(options) })
+    super({ master: options.master, framework: frameworkInfo(options) })
     const { flags, store } = options
     this.#options = options
     this.#jobState = new JobState(store.tables)
     this.#placement = new Placement(this.#jobState)
-    this.#progress = new Progress(this.#jobState, {
+    this.#lifecycle = new RunLifecycle(this.#jobState, {
       retryMs: flags.failure_retry,
       disableAfter: flags.disable_after_failures,
       catchUp: flags.catch_up,
-      historyLimit: Math.max(HISTORY, flags.job_history_limit),
+      historyLimit: Math.max(MIN_HISTORY, flags.job_history_limit),
     })
   }
 
@@ -98,13 +98,13 @@ export class Chronos extends Scheduler {
   }
 
   protected override async subscribed({ value }: { readonly value: string }): Promise<void> {
-    if (idIn(this.#options.store.tables) !== value) {
+    if (storedFrameworkId(this.#options.store.tables) !== value) {
       this.#commit([{ table: 'framework', key: 'id', value }])
     }
     // Until the master responds, each launched task counts as running, so none is launched twice.
-    for (const run of this.#running()) this.#unheard.add(taskIdOf(run))
-    this.#ask(true)
-    this.#asked.clear()
+    for (const run of this.#running()) this.#unconfirmed.add(taskIdOf(run))
+    this.#reconcileTasks(true)
+    this.#revivedFor.clear()
     await this.#save(true)
   }
 
@@ -121,18 +121,18 @@ export class Chronos extends Scheduler {
    * Reconciles all tasks, and repeats until each has a status. `isNew`: just after a failover of
    * the master or the scheduler.
    */
-  #ask(isNew = false): void {
-    this.#question?.cancel()
+  #reconcileTasks(isNew = false): void {
+    this.#reconcileTimer?.cancel()
     // Implicit reconciliation also finds tasks of deleted jobs whose kill was lost in a failover.
     this.reconcile()
     const running = this.#running()
-    const silent = running.filter(run => this.#unheard.has(taskIdOf(run)))
-    const isSettled = silent.length === 0
-    if (isSettled) this.#unheard.clear()
-    const asked = isSettled ? running : silent
-    if (asked.length > 0) {
+    const unconfirmed = running.filter(run => this.#unconfirmed.has(taskIdOf(run)))
+    const isSettled = unconfirmed.length === 0
+    if (isSettled) this.#unconfirmed.clear()
+    const queried = isSettled ? running : unconfirmed
+    if (queried.length > 0) {
       this.reconcile(
-        asked.map(run => ({
+        queried.map(run => ({
           task_id: { value: taskIdOf(run) },
           ...(run.agentId !== undefined && { agent_id: { value: run.agentId } }),
         })),
@@ -140,8 +140,10 @@ export class Chronos extends Scheduler {
     }
     // A new master learns of the tasks only when their agents have registered with it.
     const isSure = isSettled && !isNew
-    const pauseMs = isSure ? this.#options.flags.reconciliation_interval * 1_000 : QUESTION_MS
-    this.#question = this.delay(pauseMs, () => this.#ask())
+    const pauseMs = isSure
+      ? this.#options.flags.reconciliation_interval * 1_000
+      : RECONCILE_RETRY_MS
+    this.#reconcileTimer = this.delay(pauseMs, () => this.#reconcileTasks())
   }
 
   /** The runs whose tasks the cluster should know. */
@@ -157,8 +159,8 @@ export class Chronos extends Scheduler {
 
   #tick(): Promise<void> {
     const nowMs = this.#nowMs()
-    this.#progress.advance(nowMs)
-    this.#setAlarm(this.#progress.wakeMs(nowMs))
+    this.#lifecycle.advance(nowMs)
+    this.#wakeAt(this.#lifecycle.wakeMs(nowMs))
     return this.#save(true)
   }
 
@@ -166,10 +168,10 @@ export class Chronos extends Scheduler {
   async #save(mayHaveWork = false): Promise<void> {
     const { changes, events, soonestMs, hasNewWork } = this.#jobState.take()
     if (changes.length > 0) this.#commit(changes)
-    if (soonestMs < this.#alarmMs) this.#setAlarm(soonestMs)
+    if (soonestMs < this.#wakeAtMs) this.#wakeAt(soonestMs)
     await this.resume(this.#stored)
-    if (events.length > 0) this.#tell(events)
-    if (hasNewWork || mayHaveWork) this.#wantOffers()
+    if (events.length > 0) this.#publish(events)
+    if (hasNewWork || mayHaveWork) this.#reviveIfNeeded()
   }
 
   #commit(changes: readonly Change[]): void {
@@ -187,14 +189,14 @@ export class Chronos extends Scheduler {
     })
   }
 
-  #setAlarm(atMs: number): void {
+  #wakeAt(atMs: number): void {
     const nowMs = this.#nowMs()
-    this.#alarmMs = Math.min(Math.max(atMs, nowMs), nowMs + LONGEST_NAP_MS)
-    this.#alarm?.cancel()
-    this.#alarm = this.delay(this.#alarmMs - nowMs, () => this.#tick())
+    this.#wakeAtMs = Math.min(Math.max(atMs, nowMs), nowMs + MAX_SLEEP_MS)
+    this.#wakeTimer?.cancel()
+    this.#wakeTimer = this.delay(this.#wakeAtMs - nowMs, () => this.#tick())
   }
 
-  #tell(events: readonly JobEvent[]): void {
+  #publish(events: readonly JobEvent[]): void {
     for (const { kind, job, message } of events) {
       const level = kind === 'deleted' || kind === 'merged' ? 'info' : 'warn'
       this.log[level]({ job: job.name, reason: message }, `job ${kind}`)
@@ -255,39 +257,39 @@ export class Chronos extends Scheduler {
   }
 
   /** Revives offers if a run is ready for which no offer was requested yet. */
-  #wantOffers(): void {
-    const ready = this.#progress.ready(this.#nowMs()).map(keyOf)
-    const isNew = ready.some(key => !this.#asked.has(key))
+  #reviveIfNeeded(): void {
+    const ready = this.#lifecycle.ready(this.#nowMs()).map(keyOf)
+    const isNew = ready.some(key => !this.#revivedFor.has(key))
     if (!isNew || !this.isSubscribed) return
-    this.#asked = new Set(ready)
+    this.#revivedFor = new Set(ready)
     this.revive()
   }
 
   /** Tasks are stored before they are launched, so a later scheduler knows of them. */
   protected override async offers(offers: readonly Offer[]): Promise<void> {
     const nowMs = this.#nowMs()
-    const hasSkipped = this.#progress.skipLate(nowMs)
-    let ready = this.#progress.ready(nowMs)
+    const hasSkipped = this.#lifecycle.skipLate(nowMs)
+    let ready = this.#lifecycle.ready(nowMs)
     this.#placement.offered(offers, nowMs)
     const filled = offers.map(offer => {
-      const { tasks, isWanted } = this.#placement.place(offer, ready, nowMs)
+      const { tasks, isDeferred } = this.#placement.place(offer, ready, nowMs)
       for (const { task_id } of tasks) this.#place(task_id.value, offer)
       if (tasks.length > 0) ready = ready.filter(run => this.#jobState.open.get(keyOf(run)) === run)
-      return { offer, tasks, isWanted }
+      return { offer, tasks, isWanted: isDeferred }
     })
     if (hasSkipped || filled.some(({ tasks }) => tasks.length > 0)) await this.#save()
     const declineSeconds = this.#options.flags.decline_offer_duration / 1_000
     for (const { offer, tasks, isWanted } of filled) {
       const refuse_seconds = isWanted ? Math.min(declineSeconds, 1) : declineSeconds
-      const wanted = tasks.filter(({ task_id }) => this.#isLaunched(task_id.value))
-      this.launch(offer, wanted, { refuse_seconds })
+      const launched = tasks.filter(({ task_id }) => this.#isLaunched(task_id.value))
+      this.launch(offer, launched, { refuse_seconds })
       for (const { task_id } of tasks) this.#unsent.delete(task_id.value)
     }
-    if (!this.#progress.hasReady(this.#nowMs())) this.suppress()
+    if (!this.#lifecycle.hasReady(this.#nowMs())) this.suppress()
   }
 
   protected override failure({ agent_id, executor_id }: FailureEvent): void {
-    if (agent_id && !executor_id) this.#placement.forget(agent_id.value)
+    if (agent_id && !executor_id) this.#placement.removeAgent(agent_id.value)
   }
 
   #place(taskId: string, { hostname, agent_id }: Offer): void {
@@ -314,17 +316,18 @@ export class Chronos extends Scheduler {
    */
   protected override async update(status: TaskStatus): Promise<void> {
     const { task_id, agent_id } = status
-    this.#unheard.delete(task_id.value)
+    this.#unconfirmed.delete(task_id.value)
     const run = this.#runOf(task_id.value)
     // The task's command has ended, and the `async` job will report its result itself.
     if (run?.isUnreported) return
     const report = reportOf(status, run ?? { state: 'running' })
     const isAlive = report === 'staging' || report === 'running'
     const isFound = report !== 'lost' && report !== 'dropped'
-    const isOver = !run || (!hasTask(run) && !(isFound && this.#progress.revive(run, isAlive)))
-    if (isOver || run.isUnwanted) {
+    const hasEnded =
+      !run || (!hasTask(run) && !(isFound && this.#lifecycle.resumeLost(run, isAlive)))
+    if (hasEnded || run.isUnwanted) {
       if (isAlive) this.kill(task_id, agent_id)
-      if (isOver) return this.#save()
+      if (hasEnded) return this.#save()
     }
     const current = this.#runOf(task_id.value)!
     const nowMs = this.#nowMs()
@@ -332,7 +335,7 @@ export class Chronos extends Scheduler {
     else if (report === 'success' && this.#jobState.jobs.get(run.job)?.async) {
       this.#jobState.setRun({ ...current, isUnreported: true })
     } else if (report !== 'staging') {
-      this.#progress.end(current, report, reasonIn(status), nowMs)
+      this.#lifecycle.end(current, report, endReason(status), nowMs)
     }
     await this.#save()
   }
@@ -356,7 +359,7 @@ export class Chronos extends Scheduler {
     })
     const context: ApiContext = {
       jobState: this.#jobState,
-      progress: this.#progress,
+      lifecycle: this.#lifecycle,
       defaults: {
         epsilon: periodOf(flags.task_epsilon),
         cpus: flags.mesos_task_cpu,
@@ -381,18 +384,18 @@ export class Chronos extends Scheduler {
   }
 }
 
-function idIn(tables: Tables): string | undefined {
+function storedFrameworkId(tables: Tables): string | undefined {
   return tables.get('framework')?.get('id') as string | undefined
 }
 
-function describe({
+function frameworkInfo({
   flags,
   store,
   frameworkId,
   url,
   hostname,
 }: ChronosOptions): FrameworkDescription {
-  const id = frameworkId ?? idIn(store.tables)
+  const id = frameworkId ?? storedFrameworkId(store.tables)
   const { mesos_authentication_principal: principal } = flags
   return {
     name: flags.mesos_framework_name,

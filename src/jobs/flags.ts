@@ -11,7 +11,7 @@ import { parsePeriod } from './schedule/schedule.ts'
 /**
  * Builds a `--zk` URL from Chronos' two flags. Chronos ignores `zk://` and a path in `--zk_hosts`.
  */
-const urlOf = (hosts: string, path: string): string =>
+const zooKeeperUrl = (hosts: string, path: string): string =>
   `zk://${hosts.replace(/^zk:\/\//, '').replace(/\/.*$/s, '')}/${path.replace(/^\//, '')}`
 
 const ZK_HOSTS = '127.0.0.1:2181'
@@ -29,14 +29,14 @@ export const chronosFlags = defineFlags({
     validate: hosts =>
       hosts.includes('@')
         ? 'put the user and password in --zk=zk://user:password@host:port/path'
-        : problemWith(parseZooKeeperUrl)(urlOf(hosts, ZK_PATH)),
+        : problemWith(parseZooKeeperUrl)(zooKeeperUrl(hosts, ZK_PATH)),
   }),
   zk_path: flag.string({
     group: 'State',
     defaultText: ZK_PATH,
     help: 'ZooKeeper path to use with --zk_hosts.',
     example: ZK_PATH,
-    validate: problemWith(path => parseZooKeeperUrl(urlOf(ZK_HOSTS, path))),
+    validate: problemWith(path => parseZooKeeperUrl(zooKeeperUrl(ZK_HOSTS, path))),
   }),
   mesos_framework_name: flag.string({
     group: 'Framework',
@@ -188,4 +188,4 @@ export type ChronosFlags = FlagValues<typeof chronosFlags>
 
 /** The `--zk` URL that `--zk_hosts` and `--zk_path` stand for; undefined without `--zk_hosts`. */
 export const zooKeeperOf = ({ zk_hosts, zk_path }: ChronosFlags): string | undefined =>
-  zk_hosts === undefined ? undefined : urlOf(zk_hosts, zk_path ?? ZK_PATH)
+  zk_hosts === undefined ? undefined : zooKeeperUrl(zk_hosts, zk_path ?? ZK_PATH)

@@ -8,7 +8,13 @@
 import type { Steps } from '../base/steps.ts'
 import { isTerminal } from '../messages/status.ts'
 import { agentEndpoint, frameworkEndpoint } from './records/endpoint.ts'
-import { haveSameRecords, heard, type Instance, instanceOf, isHealthy } from './records/instance.ts'
+import {
+  haveSameRecords,
+  withStatus,
+  type Instance,
+  instanceOf,
+  isHealthy,
+} from './records/instance.ts'
 import { Instances } from './records/instances.ts'
 import { domainOf } from './records/labels.ts'
 import type {
@@ -18,10 +24,10 @@ import type {
   FrameworkInfo,
   MasterEvent,
 } from './records/master-events.ts'
-import { type MastersKnown, masterRecords } from './records/master-records.ts'
-import { RecordIndex } from './records/name-book.ts'
+import { type MasterSet, masterRecords } from './records/master-records.ts'
+import { RecordIndex } from './records/record-index.ts'
 import { address, type NameRecord, service } from './records/record.ts'
-import { type Naming, taskRecords } from './records/task-records.ts'
+import { type NamingOptions, taskRecords } from './records/task-records.ts'
 
 export interface ListedFramework {
   readonly name: string
@@ -39,17 +45,17 @@ const RESERVED = /^(leader|master\d*|slave|ns1)$/
 
 export class Directory {
   readonly recordIndex = new RecordIndex()
-  readonly #naming: Naming
+  readonly #naming: NamingOptions
   readonly #instances = new Instances()
   readonly #agentIps = new Map<string, string | undefined>()
   readonly #frameworks = new Map<string, FrameworkEntry>()
   /** Instances that the present leader has not confirmed yet. */
-  readonly #held = new Set<string>()
-  #tellsHealth = true
+  readonly #unconfirmed = new Set<string>()
+  #reportsHealth = true
   /** Whether a master's full state has been applied. */
-  isKnown = false
+  isReady = false
 
-  constructor(naming: Naming) {
+  constructor(naming: NamingOptions) {
     this.#naming = naming
   }
 
@@ -57,9 +63,9 @@ export class Directory {
    * The web UI URLs of all frameworks with this name. Disconnected ones come last, because an
    * abandoned framework may stay listed for days.
    */
-  pagesOf(name: string): readonly string[] {
-    const called = [...this.#frameworks.values()].filter(each => each.framework_info.name === name)
-    return [...called.filter(isConnected), ...called.filter(each => !isConnected(each))].flatMap(
+  webUiUrls(name: string): readonly string[] {
+    const named = [...this.#frameworks.values()].filter(each => each.framework_info.name === name)
+    return [...named.filter(isConnected), ...named.filter(each => !isConnected(each))].flatMap(
       ({ framework_info: { webui_url: page } }) => (page ? [page] : []),
     )
   }
@@ -80,19 +86,19 @@ export class Directory {
   }
 
   /** Called after a master failover, or after reconnecting to the same leader. */
-  led(known: MastersKnown): void {
-    this.#tellsHealth = known.tellsHealth
+  leaderChanged(known: MasterSet): void {
+    this.#reportsHealth = known.reportsHealth
     this.recordIndex.put('masters', masterRecords(known, this.#naming.domain))
   }
 
   /** Applies an event. If it adds an agent that still has instances which the leader has not confirmed, returns that agent's id. */
-  *take(event: MasterEvent): Steps<string | undefined> {
-    if (event.subscribed) yield* this.#begin(event.subscribed.get_state ?? {})
+  *apply(event: MasterEvent): Steps<string | undefined> {
+    if (event.subscribed) yield* this.#applySnapshot(event.subscribed.get_state ?? {})
     if (event.task_added) this.#put(instanceOf(event.task_added.task))
     if (event.task_updated) {
       const { framework_id: of, status, state } = event.task_updated
       const known = this.#instances.get(keyOf(of.value, status.task_id.value))
-      if (known) this.#put(heard(known, { ...status, state }))
+      if (known) this.#put(withStatus(known, { ...status, state }))
     }
     if (event.agent_removed) yield* this.#removeAgent(event.agent_removed.agent_id.value)
     if (event.framework_removed) {
@@ -105,14 +111,16 @@ export class Directory {
   }
 
   /** Drops instances that the leader has not confirmed: those of one agent, or all. */
-  *drop(agentId?: string): Steps<void> {
-    for (const key of agentId === undefined ? this.#held : this.#instances.onAgent(agentId)) {
-      if (this.#held.has(key)) this.#remove(key)
+  *dropUnconfirmed(agentId?: string): Steps<void> {
+    for (const key of agentId === undefined
+      ? this.#unconfirmed
+      : this.#instances.onAgent(agentId)) {
+      if (this.#unconfirmed.has(key)) this.#remove(key)
       yield
     }
   }
 
-  *#begin(state: ClusterState): Steps<void> {
+  *#applySnapshot(state: ClusterState): Steps<void> {
     const { agents = [], recovered_agents: recovered = [] } = state.get_agents ?? {}
     const present = new Set(agents.map(({ agent_info: info }) => info.id?.value))
     const expected = new Set(recovered.map(({ id }) => id?.value))
@@ -122,7 +130,7 @@ export class Directory {
       if (!present.has(id) && !expected.has(id) && !isEmpty) yield* this.#removeAgent(id)
     }
     for (const key of this.#instances.keys()) {
-      this.#held.add(key)
+      this.#unconfirmed.add(key)
       yield
     }
     const { frameworks = [], recovered_frameworks: others = [] } = state.get_frameworks ?? {}
@@ -139,17 +147,17 @@ export class Directory {
       this.#put(instanceOf(task))
       yield
     }
-    for (const key of this.#held) {
+    for (const key of this.#unconfirmed) {
       if (present.has(this.#instances.get(key)!.task.agent_id.value)) this.#remove(key)
       yield
     }
-    this.isKnown = true
+    this.isReady = true
   }
 
   #put(instance: Instance): void {
     const { task, state } = instance
     const key = keyOf(task.framework_id.value, task.task_id.value)
-    this.#held.delete(key)
+    this.#unconfirmed.delete(key)
     if (isTerminal(state)) return this.#remove(key)
     const known = this.#instances.get(key)
     this.#instances.put(key, instance)
@@ -159,7 +167,7 @@ export class Directory {
   }
 
   #isPreferred(instance: Instance): boolean {
-    return !this.#tellsHealth || isHealthy(instance)
+    return !this.#reportsHealth || isHealthy(instance)
   }
 
   #index(key: string, instance: Instance): void {
@@ -170,7 +178,7 @@ export class Directory {
   }
 
   #remove(key: string): void {
-    this.#held.delete(key)
+    this.#unconfirmed.delete(key)
     this.#instances.remove(key)
     this.recordIndex.remove(key)
   }
@@ -189,7 +197,7 @@ export class Directory {
     this.recordIndex.put(`agent ${id}`, records)
     const keys = this.#instances.onAgent(id)
     if (isMoved) yield* this.#indexAll(keys)
-    for (const key of keys) if (this.#held.has(key)) return id
+    for (const key of keys) if (this.#unconfirmed.has(key)) return id
     return undefined
   }
 

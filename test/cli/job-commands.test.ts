@@ -7,7 +7,7 @@ import t from 'tap'
 import * as change from '../../src/cli/jobs/change.ts'
 import * as jobs from '../../src/cli/jobs/jobs.ts'
 import { listCommand } from '../../src/cli/services/list.ts'
-import { doneWith } from '../../src/jobs/api/answers.ts'
+import { noContent } from '../../src/jobs/api/responses.ts'
 import { listen } from '../agent/web-servers.ts'
 import { answeringMaster, Refused } from './answering-master.ts'
 import { commandsHere, withoutPauses } from './here.ts'
@@ -131,7 +131,7 @@ t.test('jobs are added in an order that works, killed and deleted', async t => {
 })
 
 t.test('adding a job prints the warnings of the scheduler', async t => {
-  const { status, headers } = doneWith(['one, two', 'three'])
+  const { status, headers } = noContent(['one, two', 'three'])
   const server = createServer(({ method }, response) =>
     method === 'POST' ? response.writeHead(status, headers).end() : response.end('{"jobs":[]}'),
   )

@@ -11,7 +11,7 @@ import { chronosFlags } from '../../src/jobs/flags.ts'
 import { keyOf, type Run, taskIdOf } from '../../src/jobs/runs/run.ts'
 import { World } from '../../src/sim/world.ts'
 import { offerOf, ScriptedMaster } from '../framework/scripted-master.ts'
-import { jobOf, LATER, MINUTE, requestOf, runOf, SECOND, START } from './desk.ts'
+import { jobOf, LATER, MINUTE, requestOf, runOf, SECOND, START } from './fixture.ts'
 
 const MASTER = '10.0.0.1:5050'
 const RUNNING = runOf({ state: 'running', agentId: 'S1', startedMs: 5 })
@@ -51,19 +51,19 @@ async function started(t: Test, { argv = [], job, runs = [], storedId, ...more }
   runtime.spawn(scheduler, 'chronos')
   await world.until(() => scheduler.isSubscribed, 'subscribed')
   await world.advance(SECOND)
-  const ask = async (method: string, path: string, body?: unknown) => {
+  const request = async (method: string, path: string, body?: unknown) => {
     const response = runtime.http(requestOf(method, `/chronos/scheduler${path}`, body))
     await world.advance(SECOND)
     return JSON.parse(bodyText(await response) || 'null') as unknown
   }
   /** Sends a status update. Returns the runs that are stored as a result. */
-  const tell = async (state: TaskStatus['state'], status: Partial<TaskStatus> = {}) => {
+  const sendStatus = async (state: TaskStatus['state'], status: Partial<TaskStatus> = {}) => {
     commits.length = 0
     master.status({ ...ON_S1, state, ...status })
     await world.advance(SECOND)
     return commits.flat().flatMap(({ table, value }) => (table === 'runs' && value ? [value] : []))
   }
-  return { world, master, scheduler, commits, log, ask, tell }
+  return { world, master, scheduler, commits, log, ask: request, tell: sendStatus }
 }
 
 /** An offer with room for `count` runs of a job with the default resources. */
@@ -143,20 +143,20 @@ t.test('tasks without a status are reconciled often, and the others rarely', asy
   const runs = [RUNNING, other, unreported, runOf({ dueMs: 3 })]
   const { master, world, tell } = await started(t, { runs, job: { concurrent: true } })
   const OTHER = { task_id: { value: taskIdOf(other) } }
-  const questions = async (ms: number) => {
+  const reconciliations = async (ms: number) => {
     await world.advance(ms)
     const asked = master.of('RECONCILE').map(({ reconcile }) => reconcile.tasks)
     master.calls.length = 0
     return asked
   }
-  t.strictSame(await questions(0), [[], [OTHER, ON_S1]])
+  t.strictSame(await reconciliations(0), [[], [OTHER, ON_S1]])
   await tell('TASK_RUNNING')
-  t.strictSame(await questions(15 * SECOND), [[], [OTHER]])
-  t.strictSame(await questions(15 * SECOND), [[], [OTHER]])
+  t.strictSame(await reconciliations(15 * SECOND), [[], [OTHER]])
+  t.strictSame(await reconciliations(15 * SECOND), [[], [OTHER]])
   await tell('TASK_STAGING', OTHER)
-  t.strictSame(await questions(15 * SECOND), [[], [OTHER, ON_S1]])
-  t.strictSame(await questions(9 * MINUTE), [])
-  t.strictSame(await questions(MINUTE), [[], [OTHER, ON_S1]])
+  t.strictSame(await reconciliations(15 * SECOND), [[], [OTHER, ON_S1]])
+  t.strictSame(await reconciliations(9 * MINUTE), [])
+  t.strictSame(await reconciliations(MINUTE), [[], [OTHER, ON_S1]])
 })
 
 t.test(

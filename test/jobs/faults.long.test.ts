@@ -1,6 +1,6 @@
 // Scheduler, master and agents crash at random times, over many seeds.
 
 import { seeds } from '../seeds.ts'
-import { breakEverything } from './faults.ts'
+import { injectFaults } from './faults.ts'
 
-breakEverything(seeds(3, 100))
+injectFaults(seeds(3, 100))

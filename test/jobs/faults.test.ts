@@ -1,6 +1,6 @@
 // A few seeds of faults.long.test.ts.
 
 import { seeds } from '../seeds.ts'
-import { breakEverything } from './faults.ts'
+import { injectFaults } from './faults.ts'
 
-breakEverything(seeds(3, 100))
+injectFaults(seeds(3, 100))

@@ -8,7 +8,7 @@ import { TestBed } from './test-bed.ts'
 const MINUTE = 60_000
 const ROUNDS = 10
 
-export function breakEverything(seeds: readonly number[]): void {
+export function injectFaults(seeds: readonly number[]): void {
   for (const seed of seeds) {
     t.test(`seed ${seed}`, async t => {
       const random = new SeededRandom([seed, 6])
@@ -62,7 +62,7 @@ export function breakEverything(seeds: readonly number[]): void {
         ended.filter(({ status }) => status !== 'Success' && status !== 'Fail'),
         [],
       )
-      t.same(bed.doubles, [])
+      t.same(bed.duplicates, [])
       await bed.stop()
     })
   }

@@ -1,9 +1,9 @@
 // No request can crash or stall the scheduler.
 
 import t from 'tap'
-import { JobFixture, HOUR, jobOf, LATER, runOf, START } from './desk.ts'
+import { JobFixture, HOUR, jobOf, LATER, runOf, START } from './fixture.ts'
 import { startOf, withSuccess } from '../../src/jobs/runs/parents.ts'
-import { MAX_OPEN_RUNS } from '../../src/jobs/runs/progress.ts'
+import { MAX_OPEN_RUNS } from '../../src/jobs/runs/lifecycle.ts'
 import { TestBed } from './test-bed.ts'
 
 const many = <T>(length: number, make: (n: number) => T): T[] =>
@@ -29,13 +29,13 @@ t.test('extreme definitions are rejected or run, and do not affect other jobs', 
   ]
   for (const [n, json] of odd.entries()) {
     const body = { name: `odd${n}`, command: 'x', ...json }
-    const { status } = await bed.ask('POST', '/scheduler/iso8601', body)
+    const { status } = await bed.request('POST', '/scheduler/iso8601', body)
     t.ok(status === 204 || status === 400, `odd${n}: ${status}`)
   }
   await bed.post({ name: 'plain', command: 'x' })
   await bed.advance(20_000)
   t.match((await bed.summary()).at(-1), { name: 'plain', status: 'success' })
-  t.equal((await bed.ask('GET', '/scheduler/jobs')).status, 200)
+  t.equal((await bed.request('GET', '/scheduler/jobs')).status, 200)
   await bed.stop()
 })
 
@@ -45,7 +45,7 @@ t.test('many runs of a large job are launched in several calls', async t => {
   // The command is in the executor's data, too, so two hundred such tasks exceed one call.
   const large = { executor: 'x', command: 'x'.repeat(127_000), cpus: 0.01, mem: 1, disk: 1 }
   await bed.post({ name: 'large', schedule: LATER, concurrent: true, retries: 0, ...large })
-  for (let n = 0; n < 200; n++) await bed.ask('PUT', '/scheduler/job/large')
+  for (let n = 0; n < 200; n++) await bed.request('PUT', '/scheduler/job/large')
   bed.cluster.startAgent()
   await bed.advance(3_000)
   const runs = (await bed.get('/job/history/large')) as { host?: string }[]
@@ -61,7 +61,7 @@ t.test('runs without offers do not pile up', async t => {
     .at(2 * HOUR)
   t.equal(fixture.jobState.open.size, 100)
   for (let n = 100; n < MAX_OPEN_RUNS; n++) fixture.jobState.setRun(runOf({ dueMs: n }))
-  t.equal((await fixture.ask('PUT', '/job/a')).status, 400)
+  t.equal((await fixture.request('PUT', '/job/a')).status, 400)
 })
 
 t.test('jobs with short periods do not starve the others', async t => {

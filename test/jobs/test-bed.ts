@@ -53,7 +53,7 @@ export class TestBed {
   /** The store refuses all changes. */
   isStoreBroken = false
   /** Runs that were started while another attempt at them was going on. */
-  readonly doubles: string[] = []
+  readonly duplicates: string[] = []
   readonly #alive = new Set<string>()
   scheduler!: Chronos
   runtime!: Runtime
@@ -79,7 +79,7 @@ export class TestBed {
         }
         this.starts.push(start)
         const run = `${start.job} ${start.dueMs}`
-        if (this.#alive.has(run)) this.doubles.push(run)
+        if (this.#alive.has(run)) this.duplicates.push(run)
         this.#alive.add(run)
         const program = options.program?.(start) ?? { durationMs: 1_000 }
         return { ...program, onEnd: () => void this.#alive.delete(run) }
@@ -149,7 +149,7 @@ export class TestBed {
     }
   }
 
-  async ask(method: string, path: string, body?: unknown): Promise<HttpResponse> {
+  async request(method: string, path: string, body?: unknown): Promise<HttpResponse> {
     const { pathname, searchParams } = new URL(path, 'http://scheduler')
     let answer: HttpResponse | undefined
     const text = typeof body === 'string' ? body : body === undefined ? '' : JSON.stringify(body)
@@ -168,7 +168,7 @@ export class TestBed {
 
   /** The JSON response to a GET under `/v1/scheduler`. */
   async get(path: string): Promise<unknown> {
-    return JSON.parse(bodyText(await this.ask('GET', `/v1/scheduler${path}`)))
+    return JSON.parse(bodyText(await this.request('GET', `/v1/scheduler${path}`)))
   }
 
   async summary(): Promise<readonly SummaryRow[]> {
@@ -182,7 +182,7 @@ export class TestBed {
 
   /** Adds a job, and throws if it is refused. */
   async post(job: object): Promise<void> {
-    const response = await this.ask('POST', '/v1/scheduler/iso8601', job)
+    const response = await this.request('POST', '/v1/scheduler/iso8601', job)
     if (response.status !== 204) throw new Error(bodyText(response))
   }
 

@@ -83,7 +83,11 @@ t.test("a container's own IP address is used unless its ports are mapped", async
 
 t.test('masters, agents and frameworks have names', async t => {
   const d = directoryOf({ agents: ['S1', 'S2'] })
-  d.led({ leader: '10.0.1.2:5050', masters: ['10.0.1.2:5050', '10.0.1.1:5050'], tellsHealth: true })
+  d.leaderChanged({
+    leader: '10.0.1.2:5050',
+    masters: ['10.0.1.2:5050', '10.0.1.1:5050'],
+    reportsHealth: true,
+  })
   t.strictSame(ipsOf(d, 'leader.mesos'), ['10.0.1.2'])
   t.strictSame(ipsOf(d, 'master.mesos'), ['10.0.1.1', '10.0.1.2'])
   t.strictSame(ipsOf(d, 'master0.mesos'), ['10.0.1.1'])
@@ -107,7 +111,7 @@ t.test('a disconnected framework resolves only if no connected one has its name'
   t.strictSame(ipsOf(d, 'marathon.mesos'), ['10.0.0.9'])
   said('FRAMEWORK_ADDED', 'G', '10.0.0.8', true)
   t.strictSame(ipsOf(d, 'marathon.mesos'), ['10.0.0.8'])
-  t.strictSame(d.pagesOf('marathon'), [page('10.0.0.8'), page('10.0.0.9')])
+  t.strictSame(d.webUiUrls('marathon'), [page('10.0.0.8'), page('10.0.0.9')])
   said('FRAMEWORK_UPDATED', 'F', '10.0.0.9', true)
   t.strictSame(ipsOf(d, 'marathon.mesos'), ['10.0.0.8', '10.0.0.9'])
 })
@@ -134,7 +138,7 @@ t.test('instances that fail their checks are left out, unless all do', async t =
 
 t.test('all running tasks resolve if the master does not report health', async t => {
   const d = new Directory(NAMING)
-  d.led({ leader: '10.0.1.2:5050', masters: [], tellsHealth: false })
+  d.leaderChanged({ leader: '10.0.1.2:5050', masters: [], reportsHealth: false })
   const tasks = [task('a', { healthy: true, isChecked: true })]
   take(d, subscribed({ agents: ['S1', 'S2'], tasks }))
   take(d, added(task('b', { agent: 'S2', isChecked: true })))
@@ -206,7 +210,7 @@ t.test('names follow a framework that is renamed or removed', async t => {
   const names = ['web.marathon', 'marathon', 'web.shop', 'shop', '_framework._tcp.shop']
   const existing = () => names.filter(name => d.recordIndex.has(`${name}.mesos`))
   t.strictSame(existing(), ['web.shop', 'shop'])
-  t.strictSame([d.pagesOf('shop'), d.pagesOf('marathon')], [[], []])
+  t.strictSame([d.webUiUrls('shop'), d.webUiUrls('marathon')], [[], []])
   take(d, framework('FRAMEWORK_ADDED', { name: 'without an id' }))
   take(d, event('FRAMEWORK_REMOVED', { framework_info: {} }))
   t.strictSame(frameworksOf(d), ['shop'])
@@ -222,7 +226,7 @@ t.test('a framework cannot use reserved names', async t => {
   }
   const names = ['master', 'master12', 'slave', 'ns1', '', 'masters', 'webmaster']
   t.strictSame(names.filter(gets), ['masters', 'webmaster'])
-  t.strictSame(d.pagesOf('marathon'), [])
+  t.strictSame(d.webUiUrls('marathon'), [])
   take(d, framework('FRAMEWORK_ADDED', { id: F, name: 'nowhere' }))
   t.notOk(d.recordIndex.has('mesos'))
 })
@@ -294,5 +298,5 @@ t.test('a re-registered agent drops only its own unconfirmed tasks', async t => 
 t.test('web UI URLs are filtered by framework name', async t => {
   const d = directoryOf({})
   take(d, framework('FRAMEWORK_ADDED', { id: { value: 'G' }, name: 'x', webui_url: 'http://x' }))
-  t.strictSame(d.pagesOf('marathon'), ['http://10.0.0.9:8080'])
+  t.strictSame(d.webUiUrls('marathon'), ['http://10.0.0.9:8080'])
 })

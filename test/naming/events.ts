@@ -4,9 +4,13 @@ import * as v from 'valibot'
 import { atOnce } from '../../src/base/steps.ts'
 import type { Directory } from '../../src/naming/directory.ts'
 import { MasterEvent } from '../../src/naming/records/master-events.ts'
-import type { Naming } from '../../src/naming/records/task-records.ts'
+import type { NamingOptions } from '../../src/naming/records/task-records.ts'
 
-export const NAMING: Naming = { domain: 'mesos', rule: 'rfc1123', sources: ['autoip', 'host'] }
+export const NAMING: NamingOptions = {
+  domain: 'mesos',
+  rule: 'rfc1123',
+  sources: ['autoip', 'host'],
+}
 
 export interface TaskOptions {
   readonly agent?: string
@@ -89,7 +93,7 @@ export const placesOf = ({ recordIndex }: Directory, name: string): readonly str
   sorted(recordIndex.find(name, 'SRV').map(({ target, port }) => `${target}:${port}`))
 
 export const take = (directory: Directory, said: MasterEvent): string | undefined =>
-  atOnce(directory.take(said))
+  atOnce(directory.apply(said))
 
 export const drop = (directory: Directory, agentId?: string): void =>
-  atOnce(directory.drop(agentId))
+  atOnce(directory.dropUnconfirmed(agentId))

@@ -3,7 +3,7 @@
 import { createServer, type Socket } from 'node:net'
 import { seconds } from '../../base/duration.ts'
 import { messageOf, UserError } from '../../base/errors.ts'
-import type { Inlets } from '../../naming/names.ts'
+import type { DnsInputs } from '../../naming/dns-service.ts'
 import { UdpServer } from './udp-server.ts'
 
 export interface Place {
@@ -28,7 +28,7 @@ const MAX_PENDING_QUERIES = 100
 /** Rejects with a `UserError` that says what to do if the port cannot be bound. */
 export async function listenForQuestions(
   { ip, port }: Place,
-  ask: Inlets['asked'],
+  ask: DnsInputs['asked'],
 ): Promise<DnsServer> {
   const udp = new UdpServer((message, reply) => {
     if (message.length <= MAX_QUESTION_BYTES) ask(message, 'udp', reply)
@@ -69,7 +69,7 @@ function refused({ ip, port }: Place, error: unknown): UserError {
 }
 
 /** Over TCP each message is prefixed with its length. A client may send several queries on one connection. */
-function serve(socket: Socket, ask: Inlets['asked']): void {
+function serve(socket: Socket, ask: DnsInputs['asked']): void {
   let unread: Buffer = Buffer.alloc(0)
   let pending = 0
   const advance = (): void => {

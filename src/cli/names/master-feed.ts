@@ -7,7 +7,7 @@ import { seconds } from '../../base/duration.ts'
 import { messageOf } from '../../base/errors.ts'
 import type { Logger } from '../../base/log.ts'
 import { onceAWhile } from '../../base/log.ts'
-import type { Inlets } from '../../naming/names.ts'
+import type { DnsInputs } from '../../naming/dns-service.ts'
 import { prune, readEvent } from '../../naming/records/master-events.ts'
 import { askMaster } from '../client/ask-master.ts'
 import { type Caller, serverAt } from '../client/caller.ts'
@@ -23,7 +23,7 @@ export interface FeedOptions {
   readonly master: string
   readonly caller: Caller
   readonly log: Logger
-  readonly inlets: Pick<Inlets, 'led' | 'heard'>
+  readonly inlets: Pick<DnsInputs, 'led' | 'heard'>
 }
 
 /** Goes on until the process ends. */
@@ -39,7 +39,7 @@ export async function followMasters({ master, caller, log, inlets }: FeedOptions
     strange(repeats => log.warn({ reason, ...repeats }, 'news of the master is not understood'))
   const take = async (said: unknown): Promise<void> => {
     try {
-      inlets.heard(await paced(systemClock, readEvent(said, refuse)))
+      inlets.masterEvent(await paced(systemClock, readEvent(said, refuse)))
     } catch (error) {
       refuse(messageOf(error))
     }
@@ -52,7 +52,11 @@ export async function followMasters({ master, caller, log, inlets }: FeedOptions
         log.info({ master: leader }, 'follows the leading master')
         const { leader: places = [leader], masters = [] } = said ?? {}
         // A master of Apache Mesos has no `/leader`, so it reports no address of its own.
-        inlets.led({ leader: places.at(-1) ?? leader, masters, tellsHealth: places.length > 0 })
+        inlets.leaderChanged({
+          leader: places.at(-1) ?? leader,
+          masters,
+          reportsHealth: places.length > 0,
+        })
       }
       await followEvents(await serverAt(leader, caller), take, connected, { health: true, prune })
       report('the leading master has ended the connection')

@@ -3,7 +3,7 @@
 import { createSocket } from 'node:dgram'
 import { connect } from 'node:net'
 import { RCODES } from '../../naming/dns/reply.ts'
-import type { Carrier, Forward } from '../../naming/names.ts'
+import type { DnsProtocol, Forward } from '../../naming/dns-service.ts'
 import { framed, type Place } from './dns-sockets.ts'
 
 /** Maximum number of concurrent queries. Each needs a socket of its own, so that a forger has to guess its source port. */
@@ -89,7 +89,7 @@ function race(
 function ask(
   { ip, port }: Place,
   message: Uint8Array,
-  by: Carrier,
+  by: DnsProtocol,
   limitMs: number,
   signal: AbortSignal | undefined,
 ): Promise<Uint8Array> {

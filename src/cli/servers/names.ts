@@ -9,7 +9,7 @@ import { defineFlags, type FlagValues, flag, printableFlags } from '../../base/f
 import { addressFlags, logFlags, whyNoIp } from '../../base/server-flags.ts'
 import { VERSION } from '../../base/version.ts'
 import { masterFlag } from '../../detector/flags.ts'
-import type { NamesOptions } from '../../naming/names.ts'
+import type { DnsServiceOptions } from '../../naming/dns-service.ts'
 import { domainOf } from '../../naming/records/labels.ts'
 import { IP_SOURCES, type IpSource } from '../../naming/records/task-records.ts'
 import { callerFlags } from '../client/caller-flags.ts'
@@ -153,8 +153,8 @@ export const namesCommand: Command<typeof flags> = {
       old_cluster_secret: undefined,
     }
     return serve('dns', process, warnings, async ({ runtime, log, hostname }) => {
-      const [{ Names }, { listenForQuestions }, { followMasters }] = await Promise.all([
-        import('../../naming/names.ts'),
+      const [{ Names: DnsService }, { listenForQuestions }, { followMasters }] = await Promise.all([
+        import('../../naming/dns-service.ts'),
         import('../names/dns-sockets.ts'),
         import('../names/master-feed.ts'),
       ])
@@ -167,7 +167,7 @@ export const namesCommand: Command<typeof flags> = {
           ...(changed && { changed }),
           open: inlets => {
             const ip = values.ip ?? '0.0.0.0'
-            listenForQuestions({ ip, port: values.port }, inlets.asked).then(resolve, reject)
+            listenForQuestions({ ip, port: values.port }, inlets.query).then(resolve, reject)
             void followMasters({ master: values.master, caller: values, log, inlets })
           },
         })
@@ -184,7 +184,7 @@ export const namesCommand: Command<typeof flags> = {
 async function proxyOf(
   values: FlagValues<typeof flags>,
   log: Logger,
-): Promise<NamesOptions['changed']> {
+): Promise<DnsServiceOptions['changed']> {
   const { haproxy: path, reload, marathon, haproxy_groups: groups, haproxy_head: head } = values
   if (path === undefined) return undefined
   const { defaultAccount, ProxyFile } = await import('../names/proxy-file.ts')
@@ -206,7 +206,7 @@ async function proxyOf(
 async function optionsOf(
   values: FlagValues<typeof flags>,
   ips: readonly string[],
-): Promise<Omit<NamesOptions, 'open'>> {
+): Promise<Omit<DnsServiceOptions, 'open'>> {
   const { resolvers = [], timeout, domain, ttl } = values
   const places = resolvers.flatMap(each => placeOf(each) ?? [])
   const isOwn = places.some(({ ip, port }) => port === values.port && ips.includes(ip))

@@ -1,6 +1,6 @@
 // The dependency graph of jobs, as Graphviz DOT and as CSV.
 
-import type { ApiContext } from './board.ts'
+import type { ApiContext } from './context.ts'
 import { stateOf, statusOf } from './views.ts'
 
 export function graphDot({ jobState }: ApiContext): string {

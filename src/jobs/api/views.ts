@@ -4,10 +4,10 @@ import type { Job } from '../definition/job.ts'
 import { showJob } from '../definition/show-job.ts'
 import { MAX_BACKLOG } from '../runs/due.ts'
 import { shownSchedule } from '../runs/jobs.ts'
-import { DISABLED } from '../runs/line-up.ts'
+import { DISABLED_MESSAGE } from '../runs/overlap.ts'
 import { hasTask, isOpen, type Run, taskIdOf } from '../runs/run.ts'
 import { next, timeText } from '../schedule/schedule.ts'
-import type { ApiContext } from './board.ts'
+import type { ApiContext } from './context.ts'
 
 export const jobView = ({ jobState }: ApiContext, job: Job): object =>
   showJob(job, shownSchedule(jobState, job))
@@ -43,7 +43,7 @@ export function summaryOf(context: ApiContext, job: Job): object {
     parents: job.parents ?? [],
     disabled: job.disabled,
     ...(nextMs !== undefined && !job.disabled && { nextRun: timeText(nextMs, zone) }),
-    ...(waiting && { reason: reasonOf(context, job, waiting, zone) }),
+    ...(waiting && { reason: waitingReason(context, job, waiting, zone) }),
   }
 }
 
@@ -72,7 +72,7 @@ function missedRuns(context: ApiContext, { name, disabled }: Job): number {
   const runs = context.jobState.runsOf(name)
   const missed = runs
     .slice(runs.findLastIndex(({ agentId }) => agentId !== undefined) + 1)
-    .filter(run => run.cause !== 'manual' && run.attempt === 0 && run.message !== DISABLED)
+    .filter(run => run.cause !== 'manual' && run.attempt === 0 && run.message !== DISABLED_MESSAGE)
     .map(({ state, dueMs, untilMs = dueMs }) =>
       state === 'waiting' ? dueTimes(dueMs, untilMs) : 1,
     )
@@ -82,23 +82,23 @@ function missedRuns(context: ApiContext, { name, disabled }: Job): number {
 }
 
 /** The times of the next runs, in the job's time zone. */
-export function comingRuns(
+export function nextRunTimes(
   { jobState }: ApiContext,
   { name, disabled }: Job,
-  most: number,
+  limit: number,
 ): string[] {
   const schedule = jobState.scheduleOf(name)
   const { nextMs, left = Infinity } = jobState.positionOf(name)
   const times: string[] = []
   if (!schedule || disabled) return times
-  for (let ms = nextMs; ms !== undefined && times.length < Math.min(most, left); ) {
+  for (let ms = nextMs; ms !== undefined && times.length < Math.min(limit, left); ) {
     times.push(timeText(ms, schedule.zone))
     ms = next(schedule, ms)
   }
   return times
 }
 
-function reasonOf(context: ApiContext, job: Job, run: Run, zone: string): string {
+function waitingReason(context: ApiContext, job: Job, run: Run, zone: string): string {
   const { notBeforeMs = 0, state } = run
   if (state === 'waiting') return 'Waiting for an earlier run to finish'
   if (notBeforeMs > context.nowMs()) {
@@ -108,9 +108,9 @@ function reasonOf(context: ApiContext, job: Job, run: Run, zone: string): string
   const unrunnable = context.whyNoAgent(job)
   if (unrunnable !== undefined) return unrunnable
   const { cpus, mem, disk, constraints } = job
-  const where = constraints.map(constraint => constraint.join(' ')).join(', ')
+  const constraintText = constraints.map(constraint => constraint.join(' ')).join(', ')
   const needs = `${cpus} CPUs, ${mem} MiB of memory and ${disk} MiB of disk`
-  return `No offer has ${needs} yet${where === '' ? '' : `, with the constraints ${where}`}`
+  return `No offer has ${needs} yet${constraintText === '' ? '' : `, with the constraints ${constraintText}`}`
 }
 
 const STATUS = {
@@ -128,14 +128,14 @@ const STATUS = {
 export function runView({ jobState }: ApiContext, run: Run): object {
   const zone = jobState.scheduleOf(run.job)?.zone ?? 'UTC'
   const { startedMs, endedMs, agentId = '', host, message, elements = 0 } = run
-  const lasted = startedMs !== undefined && endedMs !== undefined
+  const hasDuration = startedMs !== undefined && endedMs !== undefined
   return {
     taskId: taskIdOf(run),
     jobName: run.job,
     slaveId: agentId,
     startTime: startedMs === undefined ? 'N/A' : shortTime(startedMs),
     endTime: endedMs === undefined ? 'N/A' : shortTime(endedMs),
-    duration: lasted ? durationText(endedMs - startedMs) : 'N/A',
+    duration: hasDuration ? durationText(endedMs - startedMs) : 'N/A',
     status: STATUS[run.state],
     numElementsProcessed: elements,
     due: timeText(run.dueMs, zone),

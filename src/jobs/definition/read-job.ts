@@ -11,7 +11,7 @@ import { BadRequest, parseBody, unknownFields } from './fields.ts'
 import { readConstraints } from './constraint.ts'
 import { type Fetch, type Job, sizeOf } from './job.ts'
 import { JobSchema } from './schema.ts'
-import { refuseMisplacedContainer, unknownFieldWarnings } from './unknown-fields.ts'
+import { rejectMisplacedContainer, unknownFieldWarnings } from './unknown-fields.ts'
 
 /** Values for fields that a definition leaves out. */
 export interface Defaults {
@@ -23,7 +23,7 @@ export interface Defaults {
 }
 
 /** Task ids contain the job's name, and have at most 255 characters. */
-const MAX_NAME = 200
+const MAX_NAME_LENGTH = 200
 /** Defaults can make a definition many times larger than its request. */
 const MAX_JOB_BYTES = 512 * 1024
 
@@ -62,7 +62,7 @@ export function readJob(
   }
   if (parents && schedule) warn("'schedule' is ignored because the job has 'parents'")
   const unknown = unknownFields(JobSchema, json)
-  if (!container) refuseMisplacedContainer(unknown)
+  if (!container) rejectMisplacedContainer(unknown)
   if (container === null) {
     warn("'container' has no 'image', and is ignored: the command runs directly on the agent")
   }
@@ -77,8 +77,8 @@ function checkName(name: string): void {
       `'${name}' is not a valid job name: use letters, digits, underscores, dots and hyphens`,
     )
   }
-  if (name.length > MAX_NAME) {
-    throw new BadRequest(`the job name is longer than ${MAX_NAME} characters`)
+  if (name.length > MAX_NAME_LENGTH) {
+    throw new BadRequest(`the job name is longer than ${MAX_NAME_LENGTH} characters`)
   }
 }
 
@@ -94,7 +94,7 @@ function readSchedule(
   timeZone: string,
   nowMs: number,
 ): Pick<Job, 'schedule' | 'scheduleTimeZone'> {
-  return asked(() => {
+  return asBadRequest(() => {
     const { text, zone } = splitZone(given) ?? { text: given, zone: '' }
     const scheduleTimeZone = timeZone || zone
     const schedule = parseSchedule(text, scheduleTimeZone, nowMs)
@@ -105,12 +105,12 @@ function readSchedule(
 }
 
 function readEpsilon(text: string): string {
-  asked(() => parsePeriod(text))
+  asBadRequest(() => parsePeriod(text))
   return text
 }
 
 /** Turns a `ScheduleError` into a `BadRequest`. */
-function asked<T>(read: () => T): T {
+function asBadRequest<T>(read: () => T): T {
   try {
     return read()
   } catch (error) {

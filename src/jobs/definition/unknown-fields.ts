@@ -4,8 +4,8 @@ import { nearest } from '../../base/nearest.ts'
 import { BadRequest, type UnknownField } from './fields.ts'
 
 /** Longer names get no suggestion. */
-const MAX_NAME = 40
-const MAX_NAMED = 20
+const MAX_NAME_LENGTH = 40
+const MAX_WARNINGS = 20
 
 const SYNONYMS: ReadonlyMap<string, string> = new Map([
   ['memory', 'mem'],
@@ -18,13 +18,13 @@ const SYNONYMS: ReadonlyMap<string, string> = new Map([
 ])
 
 export function unknownFieldWarnings(unknown: readonly UnknownField[]): string[] {
-  const warnings = unknown.slice(0, MAX_NAMED).map(({ path, name, known }) => {
+  const warnings = unknown.slice(0, MAX_WARNINGS).map(({ path, name, known }) => {
     const synonym = path === name ? SYNONYMS.get(name.toLowerCase()) : undefined
-    const guess = synonym ?? (name.length <= MAX_NAME ? nearest(name, known) : undefined)
+    const guess = synonym ?? (name.length <= MAX_NAME_LENGTH ? nearest(name, known) : undefined)
     const hint = guess === undefined ? '' : `: do you mean '${guess}'?`
     return `'${path}' is not a known field, and is ignored${hint}`
   })
-  const more = unknown.length - MAX_NAMED
+  const more = unknown.length - MAX_WARNINGS
   return more > 0 ? [...warnings, `${more} more unknown fields are ignored`] : warnings
 }
 
@@ -32,7 +32,7 @@ export function unknownFieldWarnings(unknown: readonly UnknownField[]): string[]
  * For a job without a container. Throws a `BadRequest` if an unknown field seems to request one,
  * since the command would run directly on the agent's host.
  */
-export function refuseMisplacedContainer(unknown: readonly UnknownField[]): void {
+export function rejectMisplacedContainer(unknown: readonly UnknownField[]): void {
   const found = unknown.find(
     ({ path, name, value }) =>
       value !== '' &&
@@ -47,7 +47,7 @@ export function refuseMisplacedContainer(unknown: readonly UnknownField[]): void
 
 const isAboutContainer = (name: string): boolean =>
   /image|docker|container|^img$/i.test(name) ||
-  (name.length <= MAX_NAME && nearest(name, ['container', 'image']) !== undefined)
+  (name.length <= MAX_NAME_LENGTH && nearest(name, ['container', 'image']) !== undefined)
 
 /** Finds images in the forms of other schedulers, such as `"run": {"docker": {"image": …}}`. */
 function hasImage(value: unknown, depth: number): boolean {

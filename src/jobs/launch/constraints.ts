@@ -4,12 +4,15 @@ import type { Offer } from '../../framework/framework.ts'
 import { attributeText } from '../../resources/format.ts'
 import { type Constraint, patternOf } from '../definition/constraint.ts'
 
-type Place = Pick<Offer, 'attributes' | 'hostname'>
+type AgentAttributes = Pick<Offer, 'attributes' | 'hostname'>
 
 /**
  * An agent without the attribute never matches, whatever the operator. Every agent has `hostname`.
  */
-export function suits({ attributes = [], hostname }: Place, constraints: readonly Constraint[]) {
+export function meetsConstraints(
+  { attributes = [], hostname }: AgentAttributes,
+  constraints: readonly Constraint[],
+) {
   return constraints.every(constraint => {
     const [name, operator, value] = constraint
     const texts = attributes.filter(it => it.name === name).map(it => attributeText(it, ','))

@@ -4,9 +4,9 @@ import { encode } from '../../actors/wire/codec.ts'
 import { type Offer, pack, type TaskInfo, type TaskRequest } from '../../framework/framework.ts'
 import { whyNotRunnable } from '../../framework/runnable.ts'
 import type { Job } from '../definition/job.ts'
-import type { JobState } from '../runs/books.ts'
+import type { JobState } from '../runs/state.ts'
 import type { Run } from '../runs/run.ts'
-import { suits } from './constraints.ts'
+import { meetsConstraints } from './constraints.ts'
 import { containerInfo } from './container.ts'
 import { taskOf } from './task.ts'
 
@@ -21,7 +21,7 @@ const AGENT_TIMEOUT_MS = 10 * 60_000
 export interface Placed {
   readonly tasks: readonly TaskInfo[]
   /** A run may still need this offer, so it is declined only briefly. */
-  readonly isWanted: boolean
+  readonly isDeferred: boolean
 }
 
 interface Agent {
@@ -44,35 +44,39 @@ export class Placement {
   /** Call this with all offers of an event, before `place`. */
   offered(offers: readonly Offer[], nowMs: number): void {
     for (const offer of offers) {
-      this.#agents.set(offer.agent_id.value, { offer, free: freeIn(offer), offeredMs: nowMs })
+      this.#agents.set(offer.agent_id.value, {
+        offer,
+        free: freeResources(offer),
+        offeredMs: nowMs,
+      })
     }
     for (const [id, { offeredMs }] of this.#agents) {
       if (offeredMs < nowMs - AGENT_TIMEOUT_MS) this.#agents.delete(id)
     }
   }
 
-  forget(agentId: string): void {
+  removeAgent(agentId: string): void {
     this.#agents.delete(agentId)
   }
 
   /** Runs are tried in the order of `ready`; a run that does not fit does not block later runs. */
   place(offer: Offer, ready: readonly Run[], nowMs: number): Placed {
-    const agent = { offer, free: freeIn(offer) }
+    const agent = { offer, free: freeResources(offer) }
     const requests: TaskRequest[] = []
-    let isWanted = false
+    let isDeferred = false
     let bytes = 0
     for (const run of ready) {
       const job = this.#jobState.jobs.get(run.job)
       if (!job || !canRun(agent, job)) continue
       if (this.#waitsForOther(run, job, offer, nowMs)) {
-        isWanted = true
+        isDeferred = true
         continue
       }
       const request = taskOf(job, run, offer)
       bytes += encode(request).length
       if (requests.push(request) === MAX_TASKS || bytes > MAX_BYTES) break
     }
-    return { tasks: pack(offer, requests).tasks, isWanted }
+    return { tasks: pack(offer, requests).tasks, isDeferred }
   }
 
   /** Why none of the known agents that meet the job's constraints can run its container. */
@@ -80,7 +84,7 @@ export class Placement {
     const container = containerOf(job)
     let first: string | undefined
     for (const { offer } of this.#agents.values()) {
-      if (!suits(offer, job.constraints)) continue
+      if (!meetsConstraints(offer, job.constraints)) continue
       const why = whyNotRunnable(offer, container)
       if (why === undefined) return undefined
       first ??= `No agent with free resources can run the job. On ${offer.hostname} it ${why}`
@@ -103,7 +107,7 @@ export class Placement {
   }
 }
 
-function freeIn({ resources = [] }: Offer): Agent['free'] {
+function freeResources({ resources = [] }: Offer): Agent['free'] {
   const free = (name: string): number =>
     resources
       .filter(resource => resource.name === name)
@@ -117,5 +121,8 @@ const containerOf = ({ container }: Job): TaskInfo['container'] =>
 function canRun({ offer, free }: Pick<Agent, 'offer' | 'free'>, job: Job): boolean {
   // Most jobs are too large for what is left of a busy agent, and this test is faster than `pack`.
   if (job.cpus > free.cpus || job.mem > free.mem || job.disk > free.disk) return false
-  return suits(offer, job.constraints) && whyNotRunnable(offer, containerOf(job)) === undefined
+  return (
+    meetsConstraints(offer, job.constraints) &&
+    whyNotRunnable(offer, containerOf(job)) === undefined
+  )
 }

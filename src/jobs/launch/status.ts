@@ -8,7 +8,7 @@ import type { Run } from '../runs/run.ts'
 export type Report = 'staging' | 'running' | End
 
 /** Why the task ended, for users. */
-export function reasonIn({ state, reason, message = '' }: TaskStatus): string {
+export function endReason({ state, reason, message = '' }: TaskStatus): string {
   if (reason === 'REASON_AGENT_DRAINING' && state !== 'TASK_DROPPED') {
     return `Killed because its agent was drained${message && `: ${message}`}`
   }

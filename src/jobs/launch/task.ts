@@ -34,30 +34,30 @@ export function taskOf(job: Job, run: Run, offer: Pick<Offer, 'hostname'>): Task
 const MAX_ID = 255
 
 function commandOf(job: Job, run: Run, environment: Record<string, string>): Command {
-  const more = run.arguments ?? ''
-  const program = fetched(job.command)
+  const runArguments = run.arguments ?? ''
+  const program = commandFromUrl(job.command)
   const variables = Object.entries(environment).map(([name, value]) => ({
     name,
     type: 'VALUE' as const,
     value,
   }))
-  const given = job.fetch.map(({ uri, ...how }) => ({ value: uri, ...how }))
+  const files = job.fetch.map(({ uri, ...how }) => ({ value: uri, ...how }))
   const common = {
     environment: { variables },
     user: job.runAsUser,
-    uris: program ? [...given, program.file] : given,
+    uris: program ? [...files, program.file] : files,
   }
   const value = program?.command ?? job.command
   if (!job.shell) {
-    const words = more.split(/\s+/).filter(word => word !== '')
+    const words = runArguments.split(/\s+/).filter(word => word !== '')
     return { ...common, shell: false, value, arguments: [...job.arguments, ...words] }
   }
-  const line = [value, ...job.arguments, more].filter(part => part !== '').join(' ')
+  const line = [value, ...job.arguments, runArguments].filter(part => part !== '').join(' ')
   return { ...common, shell: true, value: line }
 }
 
 /** If the command starts with a URL, that file is fetched and executed. */
-function fetched(command: string) {
+function commandFromUrl(command: string) {
   const [, uri, name, rest = ''] =
     /^((?:https?|ftps?):\/\/\S*\/([^\s/?#]+)\S*)(.*)$/s.exec(command) ?? []
   if (uri === undefined || name === undefined) return undefined
@@ -66,10 +66,10 @@ function fetched(command: string) {
 
 /** The scheduler's variables override the job's. */
 function environmentOf(job: Job, run: Run, host: string): Record<string, string> {
-  const own = job.environmentVariables.map(({ name, value }) => [name, value])
+  const jobVariables = job.environmentVariables.map(({ name, value }) => [name, value])
   const id = taskIdOf(run)
   return {
-    ...Object.fromEntries(own),
+    ...Object.fromEntries(jobVariables),
     MESOS_TASK_ID: id,
     mesos_task_id: id,
     HOST: host,

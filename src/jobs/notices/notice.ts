@@ -1,7 +1,7 @@
 // The text of notices to job owners.
 
 import type { Job } from '../definition/job.ts'
-import type { JobEvent } from '../runs/books.ts'
+import type { JobEvent } from '../runs/state.ts'
 
 export interface Notice {
   readonly subject: string
@@ -66,7 +66,7 @@ export function noticeOf(
   cluster?: string,
   failure?: Failure,
 ): Notice | undefined {
-  const notice = told(events)
+  const notice = baseNotice(events)
   return (
     notice && {
       ...notice,
@@ -76,7 +76,7 @@ export function noticeOf(
   )
 }
 
-function told({ kind, job, message }: JobEvent): Notice | undefined {
+function baseNotice({ kind, job, message }: JobEvent): Notice | undefined {
   const { name, owner } = job
   const to = owner.split(',').flatMap(address => address.trim() || [])
   const notice = { job, to }

@@ -35,7 +35,7 @@ export interface Plan {
   readonly decisions: readonly Decision[]
 }
 
-export interface Situation {
+export interface PlanInput {
   readonly job: Job
   readonly schedule: Schedule
   readonly position: Position
@@ -75,13 +75,13 @@ export function positionAfter(schedule: Schedule, nowMs: number): Position {
 }
 
 /** Each due time uses up one repetition of the schedule, however many attempts it takes. */
-export function planDue(situation: Situation): Plan {
-  const { job, schedule, nowMs } = situation
-  const catchUp = job.catchUp ?? situation.catchUp
+export function planDue(input: PlanInput): Plan {
+  const { job, schedule, nowMs } = input
+  const catchUp = job.catchUp ?? input.catchUp
   const epsilonMs = parsePeriod(job.epsilon)
   const decisions: Decision[] = []
-  let { isBusy, hasWaiting, pending } = situation
-  let { nextMs, left } = situation.position
+  let { isBusy, hasWaiting, pending } = input
+  let { nextMs, left } = input.position
   let isBounded = false
   const skipUntil = (dueMs: number, limitMs: number, why: string): void => {
     const { untilMs, used } = spanOf(schedule, dueMs, limitMs, left)
@@ -157,7 +157,7 @@ function excessUntil(
   }
 }
 
-interface Question {
+interface DecisionInput {
   readonly job: Job
   readonly catchUp: CatchUp
   readonly isMissed: boolean
@@ -167,8 +167,8 @@ interface Question {
 }
 
 /** Undefined: the due time stays pending until the earlier run ends. */
-function decide(question: Question): Pick<Decision, 'action' | 'why'> | undefined {
-  const { job, catchUp, isMissed, isBusy, hasWaiting, pending } = question
+function decide(input: DecisionInput): Pick<Decision, 'action' | 'why'> | undefined {
+  const { job, catchUp, isMissed, isBusy, hasWaiting, pending } = input
   const overlap = overlapOf(job)
   if (overlap === 'parallel' && pending >= MAX_BACKLOG) return undefined
   if (!isBusy || overlap === 'parallel') return { action: 'run' }
@@ -180,8 +180,8 @@ function decide(question: Question): Pick<Decision, 'action' | 'why'> | undefine
 /** Appends a decision. Consecutive skips, or consecutive merges, are combined into one decision. */
 function add(decisions: Decision[], decision: Decision): void {
   const last = decisions.at(-1)
-  const isLong = decision.action === 'skip' || decision.action === 'merge'
-  if (!isLong || last?.action !== decision.action || last.why !== decision.why) {
+  const isCombinable = decision.action === 'skip' || decision.action === 'merge'
+  if (!isCombinable || last?.action !== decision.action || last.why !== decision.why) {
     decisions.push(decision)
     return
   }

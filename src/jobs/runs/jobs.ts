@@ -3,10 +3,10 @@
 import { BadRequest } from '../definition/fields.ts'
 import { type Job, sizeOf } from '../definition/job.ts'
 import { next, type Schedule, scheduleText, timeText } from '../schedule/schedule.ts'
-import type { JobState } from './books.ts'
+import type { JobState } from './state.ts'
 import { firstPosition, type Position, positionAfter, positionOf } from './due.ts'
-import { cancel, lineUp } from './line-up.ts'
-import { adopted, checkParents } from './parents.ts'
+import { skipPendingRuns, applyOverlap } from './overlap.ts'
+import { reparent, checkParents } from './parents.ts'
 import { hasTask, type Run } from './run.ts'
 
 /** All definitions are held in memory, and listed in one response. */
@@ -47,17 +47,17 @@ export function postJob(jobState: JobState, posted: Job, nowMs: number): string[
     )
   }
   const before = jobState.scheduleOf(posted.name)
-  const goesOn =
+  const keepsPosition =
     old?.schedule !== undefined &&
     posted.scheduleTimeZone === old.scheduleTimeZone &&
     (posted.schedule === old.schedule ||
       posted.schedule === shownSchedule(jobState, old) ||
-      keepsRhythm(jobState, posted, nowMs))
-  const job = goesOn ? { ...posted, schedule: old.schedule } : posted
+      repeatsSamePeriod(jobState, posted, nowMs))
+  const job = keepsPosition ? { ...posted, schedule: old.schedule } : posted
   jobState.setJob(job)
   const schedule = jobState.scheduleOf(job.name)
   const warnings: string[] = []
-  if (schedule && !goesOn && !isSame(before, schedule)) {
+  if (schedule && !keepsPosition && !isSame(before, schedule)) {
     const isFresh = !old || startsNow(schedule, before, nowMs)
     const position = (isFresh ? firstPosition : positionAfter)(schedule, nowMs)
     jobState.setPosition(job.name, position)
@@ -67,10 +67,10 @@ export function postJob(jobState: JobState, posted: Job, nowMs: number): string[
   } else if (schedule && old?.disabled && !job.disabled) {
     jobState.setPosition(job.name, resumed(schedule, jobState.positionOf(job.name), nowMs))
   }
-  if (job.disabled) cancel(jobState, job.name, nowMs)
-  else lineUp(jobState, job)
+  if (job.disabled) skipPendingRuns(jobState, job.name, nowMs)
+  else applyOverlap(jobState, job)
   if (job.disabled && old?.disabled === false) {
-    jobState.tell({ kind: 'disabled', job, message: 'its definition was changed' })
+    jobState.emit({ kind: 'disabled', job, message: 'its definition was changed' })
   }
   return warnings
 }
@@ -101,7 +101,11 @@ function startsNow(schedule: Schedule, before: Schedule | undefined, nowMs: numb
  * Whether the posted schedule has an empty start (`R//PT15M`), and the job already repeats
  * indefinitely with that period.
  */
-function keepsRhythm(jobState: JobState, { name, schedule: text }: Job, nowMs: number): boolean {
+function repeatsSamePeriod(
+  jobState: JobState,
+  { name, schedule: text }: Job,
+  nowMs: number,
+): boolean {
   const old = jobState.scheduleOf(name)
   if (old?.kind !== 'repeating' || old.count !== undefined || old.startMs > nowMs) return false
   // `readJob` has put the present time in place of an empty start.
@@ -112,7 +116,7 @@ function keepsRhythm(jobState: JobState, { name, schedule: text }: Job, nowMs: n
 export function removeJob(jobState: JobState, name: string, nowMs: number): Run[] {
   const job = jobNamed(jobState, name)
   const running = jobState.openOf(name).filter(hasTask)
-  for (const child of adopted(job, jobState.childrenOf(name))) {
+  for (const child of reparent(job, jobState.childrenOf(name))) {
     jobState.setJob(child)
     if (child.schedule === undefined) continue
     const [schedule, position] = [jobState.scheduleOf(name), jobState.positionOf(name)]
@@ -120,7 +124,7 @@ export function removeJob(jobState: JobState, name: string, nowMs: number): Run[
     jobState.setPosition(child.name, isStale ? resumed(schedule, position, nowMs) : position)
   }
   jobState.removeJob(name)
-  jobState.tell({ kind: 'deleted', job, message: 'it was deleted' })
+  jobState.emit({ kind: 'deleted', job, message: 'it was deleted' })
   return running
 }
 

@@ -10,7 +10,7 @@ import type { Run } from './run.ts'
  */
 export type End = 'success' | 'failure' | 'lost' | 'killed' | 'dropped'
 
-export interface Rules {
+export interface RetryPolicy {
   /** Delay before a retry. */
   readonly retryMs: number
   /** Consecutive final failures after which a job is disabled; 0 means never. */
@@ -33,7 +33,7 @@ export function outcomeOf(
   job: Job,
   run: Run,
   { end, message, nowMs }: { readonly end: End; readonly message: string; readonly nowMs: number },
-  { retryMs, disableAfter }: Rules,
+  { retryMs, disableAfter }: RetryPolicy,
 ): Outcome {
   const { isUnreported: _, ...rest } = run
   const isLost = end === 'dropped' || end === 'lost'
@@ -44,7 +44,7 @@ export function outcomeOf(
     endedMs: nowMs,
     ...(message !== '' && { message }),
   }
-  const nothing = { run: ended, job, triggers: false, isFinalFailure: false }
+  const unchanged = { run: ended, job, triggers: false, isFinalFailure: false }
   const atText = new Date(nowMs).toISOString()
   if (end === 'success') {
     const { successCount } = job
@@ -53,33 +53,33 @@ export function outcomeOf(
       errorsSinceLastSuccess: 0,
       lastSuccess: atText,
     }
-    return { ...nothing, job: { ...job, ...counters }, triggers: true }
+    return { ...unchanged, job: { ...job, ...counters }, triggers: true }
   }
-  if (end === 'killed' || run.isUnwanted) return nothing
+  if (end === 'killed' || run.isUnwanted) return unchanged
   if (end === 'dropped') {
     // Nothing ran, so this uses no retry. The backoff keeps a broken agent from getting thousands
     // of tasks.
     const pauseMs = backoffMs(DROP_BACKOFF, run.drops)
-    return { ...nothing, retry: { ...again(run, nowMs + pauseMs), drops: run.drops + 1 } }
+    return { ...unchanged, retry: { ...nextAttempt(run, nowMs + pauseMs), drops: run.drops + 1 } }
   }
   if (run.failures < job.retries) {
-    const retry = { ...again(run, nowMs + retryMs), failures: run.failures + 1 }
-    return { ...nothing, retry }
+    const retry = { ...nextAttempt(run, nowMs + retryMs), failures: run.failures + 1 }
+    return { ...unchanged, retry }
   }
-  const inARow = job.errorsSinceLastSuccess + 1
-  const isTooMuch = disableAfter > 0 && inARow >= disableAfter
+  const consecutive = job.errorsSinceLastSuccess + 1
+  const disables = disableAfter > 0 && consecutive >= disableAfter
   const counters = {
     errorCount: job.errorCount + 1,
-    errorsSinceLastSuccess: inARow,
+    errorsSinceLastSuccess: consecutive,
     lastError: atText,
-    disabled: job.disabled || isTooMuch,
+    disabled: job.disabled || disables,
   }
   const failed = { ...job, ...counters }
   return { run: ended, job: failed, triggers: job.softError, isFinalFailure: true }
 }
 
 /** The next attempt at the same due time. */
-function again(run: Run, notBeforeMs: number): Run {
+function nextAttempt(run: Run, notBeforeMs: number): Run {
   const { job, dueMs, attempt, cause, roots, failures, untilMs } = run
   return {
     job,

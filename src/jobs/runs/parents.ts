@@ -71,7 +71,7 @@ export function startOf(edges: readonly Edge[], parent: number): Start | undefin
 /**
  * The children of a removed job inherit its parents, or its schedule if they have no other parent.
  */
-export function adopted(removed: Job, children: readonly Job[]): Job[] {
+export function reparent(removed: Job, children: readonly Job[]): Job[] {
   return children.map(child => {
     const { parents = [], ...rest } = child
     const others = parents.filter(name => name !== removed.name)

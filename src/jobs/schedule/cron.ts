@@ -4,7 +4,7 @@
 
 import { Temporal } from 'temporal-polyfill'
 import { ScheduleError } from './error.ts'
-import { momentOf, shownAt, type Wall } from './zone.ts'
+import { instantOf, zonedAt, type LocalTime } from './zone.ts'
 
 export interface Cron {
   readonly kind: 'cron'
@@ -39,11 +39,11 @@ const FIELDS: readonly Field[] = [
 ]
 
 /** The longest gap between two leap days, around a century without a leap year. */
-const LONGEST_PAUSE_YEARS = 9
+const MAX_GAP_YEARS = 9
 /** Any leap year. */
 const LEAP_YEAR = 2024
 
-const SHORT: Readonly<Record<string, string>> = {
+const SHORTCUTS: Readonly<Record<string, string>> = {
   '@hourly': '0 * * * *',
   '@daily': '0 0 * * *',
   '@midnight': '0 0 * * *',
@@ -54,8 +54,10 @@ const SHORT: Readonly<Record<string, string>> = {
 }
 
 export function parseCron(text: string, zone: string): Cron {
-  const said = text.trim().toLowerCase()
-  const words = (Object.hasOwn(SHORT, said) ? SHORT[said]! : text).trim().split(/\s+/)
+  const lowerCase = text.trim().toLowerCase()
+  const words = (Object.hasOwn(SHORTCUTS, lowerCase) ? SHORTCUTS[lowerCase]! : text)
+    .trim()
+    .split(/\s+/)
   if (words.length !== FIELDS.length) {
     throw new ScheduleError(
       `'${text}' is not a schedule: expected five cron fields, such as 15 2 * * *, or R[n]/start/period, such as R/2030-01-01T02:15:00Z/P1D`,
@@ -87,14 +89,14 @@ function parseField(field: Field, text: string): number[] {
   const found = new Set<number>()
   for (const part of text.split(',')) {
     const [, first = '', last, step = '1'] =
-      /^(\*|\w+)(?:-(\w+))?(?:\/(\d+))?$/.exec(part) ?? refuse(field, part)
+      /^(\*|\w+)(?:-(\w+))?(?:\/(\d+))?$/.exec(part) ?? invalidField(field, part)
     const isOpen = first === '*' || (last === undefined && part.includes('/'))
     const from = first === '*' ? field.min : valueOf(field, first)
     const to = last === undefined ? (isOpen ? field.max : from) : valueOf(field, last)
     // In `FRI-SUN`, Sunday is 7 rather than 0.
     const end = field.max === 7 && to === 0 && from > 0 ? 7 : to
-    if (first === '*' && last !== undefined) refuse(field, part)
-    if (end < from || Number(step) === 0) refuse(field, part)
+    if (first === '*' && last !== undefined) invalidField(field, part)
+    if (end < from || Number(step) === 0) invalidField(field, part)
     for (let value = from; value <= end; value += Number(step)) found.add(value)
   }
   return [...found].sort((a, b) => a - b)
@@ -105,10 +107,10 @@ function valueOf(field: Field, text: string): number {
   const value = named === -1 ? Number(text) : named + (field.max === 12 ? 1 : 0)
   return Number.isInteger(value) && value >= field.min && value <= field.max
     ? value
-    : refuse(field, text)
+    : invalidField(field, text)
 }
 
-function refuse({ name, min, max, names }: Field, text: string): never {
+function invalidField({ name, min, max, names }: Field, text: string): never {
   const words = names ? ` or ${names[0]} to ${names.at(-1)}` : ''
   throw new ScheduleError(`'${text}' is not a valid ${name}: expected ${min} to ${max}${words}`)
 }
@@ -116,18 +118,18 @@ function refuse({ name, min, max, names }: Field, text: string): never {
 const isEveryHour = ({ hours }: Cron): boolean => hours.length === 24
 
 export function nextCron(cron: Cron, afterMs: number): number | undefined {
-  return isEveryHour(cron) ? nextShown(cron, afterMs) : nextMoved(cron, afterMs)
+  return isEveryHour(cron) ? nextHourly(cron, afterMs) : nextOncePerLocalTime(cron, afterMs)
 }
 
 /** Follows the wall clock: a skipped local time has no run, and a repeated one has two. */
-function nextShown(cron: Cron, afterMs: number): number | undefined {
-  let from = shownAt(afterMs, cron.zone)
+function nextHourly(cron: Cron, afterMs: number): number | undefined {
+  let from = zonedAt(afterMs, cron.zone)
   let wall = from.toPlainDateTime()
   for (;;) {
-    const next = nextReading(cron, wall)
+    const next = nextLocalTime(cron, wall)
     if (!next) return undefined
     const ms = next.toZonedDateTime('UTC').epochMilliseconds - from.offsetNanoseconds / 1e6
-    if (shownAt(ms, cron.zone).offsetNanoseconds === from.offsetNanoseconds) return ms
+    if (zonedAt(ms, cron.zone).offsetNanoseconds === from.offsetNanoseconds) return ms
     // The offset changes before that time. Search again from the transition, at which a run may be
     // due too.
     const change = from.getTimeZoneTransition('next')
@@ -138,41 +140,41 @@ function nextShown(cron: Cron, afterMs: number): number | undefined {
 }
 
 /** Each local time has one run. A skipped local time is moved forward, so its run may come after that of a later local time. */
-function nextMoved(cron: Cron, afterMs: number): number | undefined {
-  const shown = shownAt(afterMs, cron.zone)
-  const yesterday = shownAt(afterMs - 86_400_000, cron.zone)
-  const leftOut = Math.max(0, shown.offsetNanoseconds - yesterday.offsetNanoseconds) / 1e6
-  let wall: Wall | undefined = shown
+function nextOncePerLocalTime(cron: Cron, afterMs: number): number | undefined {
+  const shown = zonedAt(afterMs, cron.zone)
+  const yesterday = zonedAt(afterMs - 86_400_000, cron.zone)
+  const gapMs = Math.max(0, shown.offsetNanoseconds - yesterday.offsetNanoseconds) / 1e6
+  let wall: LocalTime | undefined = shown
     .toPlainDateTime()
-    .subtract({ milliseconds: leftOut, minutes: 1 })
+    .subtract({ milliseconds: gapMs, minutes: 1 })
   let best: number | undefined
-  while ((wall = nextReading(cron, wall))) {
-    const ms = momentOf(wall, cron.zone)
+  while ((wall = nextLocalTime(cron, wall))) {
+    const ms = instantOf(wall, cron.zone)
     if (ms <= afterMs) continue
     best = Math.min(ms, best ?? ms)
-    if (shownAt(ms, cron.zone).toPlainDateTime().equals(wall)) break
+    if (zonedAt(ms, cron.zone).toPlainDateTime().equals(wall)) break
   }
   return best
 }
 
 /** The first local time after `wall` that matches the expression. */
-function nextReading(cron: Cron, wall: Wall): Wall | undefined {
+function nextLocalTime(cron: Cron, wall: LocalTime): LocalTime | undefined {
   let date = wall.toPlainDate()
-  if (suits(cron, date)) {
+  if (matchesDate(cron, date)) {
     const later = timeAfter(cron, wall.hour, wall.minute)
     if (later) return date.toPlainDateTime(later)
   }
-  const end = date.add({ years: LONGEST_PAUSE_YEARS })
+  const end = date.add({ years: MAX_GAP_YEARS })
   date = date.add({ days: 1 })
   while (Temporal.PlainDate.compare(date, end) < 0) {
     if (!cron.months.has(date.month)) date = date.with({ day: 1 }).add({ months: 1 })
-    else if (!suits(cron, date)) date = date.add({ days: 1 })
+    else if (!matchesDate(cron, date)) date = date.add({ days: 1 })
     else return date.toPlainDateTime({ hour: cron.hours[0]!, minute: cron.minutes[0]! })
   }
   return undefined
 }
 
-function suits(cron: Cron, date: Temporal.PlainDate): boolean {
+function matchesDate(cron: Cron, date: Temporal.PlainDate): boolean {
   if (!cron.months.has(date.month)) return false
   const inMonth = cron.daysOfMonth.has(date.day)
   const inWeek = cron.daysOfWeek.has(date.dayOfWeek)

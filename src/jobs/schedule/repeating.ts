@@ -1,14 +1,14 @@
 // ISO 8601 repeating intervals, `R5/2024-03-01T02:15:00Z/P1D`: count, start and period. Pure.
 
 import { Temporal } from 'temporal-polyfill'
-import { type Wall, momentOf, shownAt, timeText, zoneNamed } from './zone.ts'
+import { type LocalTime, instantOf, zonedAt, timeText, canonicalZone } from './zone.ts'
 import { ScheduleError } from './error.ts'
 
 export interface Repeating {
   readonly kind: 'repeating'
   /** Absent: unlimited. */
   readonly count?: number
-  readonly start: Wall
+  readonly start: LocalTime
   readonly startMs: number
   readonly zone: string
   readonly period: Temporal.Duration
@@ -45,12 +45,12 @@ export function parseRepeating(text: string, zone: string | undefined, nowMs: nu
   if (!period.blank && lengthOf(period) < 1_000) {
     throw new ScheduleError(`the period '${periodText}' is shorter than a second`)
   }
-  const { start, startMs, zone: own } = readStart(startText, zone, nowMs)
+  const { start, startMs, zone: startZone } = readStart(startText, zone, nowMs)
   if (startMs < 0) throw new ScheduleError(`the start '${startText}' is before 1970`)
   if (startMs > MAX_TIME_MS)
     throw new ScheduleError(`the start '${startText}' is too far in the future`)
-  const often = count !== undefined && { count }
-  return { kind: 'repeating', ...often, start, startMs, zone: own, period, periodText }
+  const withCount = count !== undefined && { count }
+  return { kind: 'repeating', ...withCount, start, startMs, zone: startZone, period, periodText }
 }
 
 export function readPeriod(text: string): Temporal.Duration {
@@ -72,7 +72,7 @@ export function splitZone(text: string): { text: string; zone: string } | undefi
   const [, head, time = '', name = '', period] =
     /^(R\d*)\/([^/[]*)\[!?([^\]=]*)\]\/([^/]*)$/i.exec(text) ?? []
   if (head === undefined) return undefined
-  const zone = zoneNamed(name)
+  const zone = canonicalZone(name)
   if (zone === undefined) throw unknownZone(name)
   if (!/T.*[Z+-]/i.test(time)) return { text: `${head}/${time}/${period}`, zone }
   try {
@@ -91,17 +91,18 @@ export const unknownZone = (name: string): ScheduleError =>
 
 function readStart(text: string, zone: string | undefined, nowMs: number) {
   if (text === '') {
-    const shown = shownAt(nowMs, zone ?? 'UTC')
+    const shown = zonedAt(nowMs, zone ?? 'UTC')
     return { start: shown.toPlainDateTime(), startMs: shown.epochMilliseconds, zone: zone ?? 'UTC' }
   }
-  const [, reading = '', offset = 'Z'] = /^(.*?)(Z|[+-]\d\d(?::?\d\d)?)?$/is.exec(
+  const [, localText = '', offset = 'Z'] = /^(.*?)(Z|[+-]\d\d(?::?\d\d)?)?$/is.exec(
     // A date alone has hyphens that look like an offset.
     text.includes('T') || text.includes('t') ? text : `${text}T00:00`,
   )!
-  const own = zone ?? zoneNamed(offset.toUpperCase())
+  const startZone = zone ?? canonicalZone(offset.toUpperCase())
   try {
-    const start = Temporal.PlainDateTime.from(reading)
-    if (own !== undefined) return { start, startMs: momentOf(start, own), zone: own }
+    const start = Temporal.PlainDateTime.from(localText)
+    if (startZone !== undefined)
+      return { start, startMs: instantOf(start, startZone), zone: startZone }
   } catch {
     // As above.
   }
@@ -127,7 +128,7 @@ export function dueTime(
   const timeMs = timeLength(period)
   try {
     const isTimeOnly = period.years + period.months + period.weeks + period.days === 0
-    const dated = isTimeOnly ? startMs : momentOf(start.add(times(dates, n)), zone)
+    const dated = isTimeOnly ? startMs : instantOf(start.add(times(dates, n)), zone)
     const ms = dated + timeMs * n
     return ms <= MAX_TIME_MS ? ms : undefined
   } catch (error) {

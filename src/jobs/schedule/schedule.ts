@@ -9,7 +9,7 @@ import {
   repeatingText,
   unknownZone,
 } from './repeating.ts'
-import { zoneNamed } from './zone.ts'
+import { canonicalZone } from './zone.ts'
 
 export { ScheduleError } from './error.ts'
 export { countUntil, dueTime, splitZone } from './repeating.ts'
@@ -18,7 +18,7 @@ export type Schedule = Repeating | Cron
 
 /** `timeZone` overrides a zone in the text; the default is UTC. Throws a `ScheduleError`. */
 export function parseSchedule(text: string, timeZone: string | undefined, nowMs: number): Schedule {
-  const zone = timeZone ? zoneNamed(timeZone) : undefined
+  const zone = timeZone ? canonicalZone(timeZone) : undefined
   if (timeZone && zone === undefined) throw unknownZone(timeZone)
   return text.includes('/') && /^\s*r/i.test(text)
     ? parseRepeating(text, zone, nowMs)

@@ -9,7 +9,7 @@
 
 import { Temporal } from 'temporal-polyfill'
 
-export type Wall = Temporal.PlainDateTime
+export type LocalTime = Temporal.PlainDateTime
 
 /**
  * Java's zone abbreviations, which the tz database lacks. Chronos accepted them, so old definitions
@@ -46,7 +46,7 @@ const JAVA_ZONES: Readonly<Record<string, string>> = {
 /**
  * The canonical id of a time zone: `Europe/Berlin`, `UTC`, `+02:00`. Undefined if it is unknown.
  */
-export function zoneNamed(name: string): string | undefined {
+export function canonicalZone(name: string): string | undefined {
   const [, sign, hours = '', minutes = '00'] =
     /^(?:GMT|UTC)?([+-])(\d{1,2})(?::?(\d\d))?$/.exec(name) ?? []
   const zone = sign
@@ -62,19 +62,19 @@ export function zoneNamed(name: string): string | undefined {
 }
 
 /** The instant of a local time in this zone. */
-export function momentOf(wall: Wall, zone: string): number {
+export function instantOf(wall: LocalTime, zone: string): number {
   return wall.toZonedDateTime(zone, { disambiguation: 'compatible' }).epochMilliseconds
 }
 
 /** The local time and UTC offset of an instant in this zone. */
-export function shownAt(ms: number, zone: string): Temporal.ZonedDateTime {
+export function zonedAt(ms: number, zone: string): Temporal.ZonedDateTime {
   return Temporal.Instant.fromEpochMilliseconds(Math.floor(ms)).toZonedDateTimeISO(zone)
 }
 
 /** `2024-03-01T02:15:00.000+01:00` */
 export function timeText(ms: number, zone: string): string {
   const options = { timeZoneName: 'never', fractionalSecondDigits: 3 } as const
-  return shownAt(ms, zone)
+  return zonedAt(ms, zone)
     .toString(options)
     .replace(/\+00:00$/, 'Z')
 }

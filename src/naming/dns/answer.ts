@@ -1,7 +1,7 @@
 // Resolves DNS queries for names in the cluster's domain.
 
 import type { Random } from '../../base/random.ts'
-import type { RecordIndex } from '../records/name-book.ts'
+import type { RecordIndex } from '../records/record-index.ts'
 import type { ServiceRecord } from '../records/record.ts'
 import type { Query } from './query.ts'
 import { type Reply, type ReplyRecord, type StartOfAuthority, TYPES } from './reply.ts'
@@ -10,7 +10,7 @@ export interface Zone {
   readonly domain: string
   readonly recordIndex: RecordIndex
   /** False until a master's state has been received: until then an unknown name may still exist. */
-  readonly isKnown: boolean
+  readonly isReady: boolean
   readonly serial: number
   /** In seconds. */
   readonly ttl: number
@@ -27,16 +27,16 @@ const MIN_RECORD_BYTES = 16
  * `maxBytes`: the largest reply that the client accepts. Undefined if the name is outside of the
  * cluster's domain.
  */
-export function answer(query: Query, zone: Zone, random: Random, most: number): Reply | undefined {
+export function answer(query: Query, zone: Zone, random: Random, limit: number): Reply | undefined {
   const { name } = query
   if (query.edns && query.edns.version > 0) return { rcode: 'BADVERS' }
   if (query.opcode !== 0) return { rcode: 'NOTIMP' }
   if (name !== zone.domain && !name.endsWith(`.${zone.domain}`)) return undefined
   if (!CLASSES.includes(query.class)) return { rcode: 'REFUSED' }
-  if (!zone.isKnown) return { rcode: 'SERVFAIL' }
+  if (!zone.isReady) return { rcode: 'SERVFAIL' }
   // Take more records than fit, so that the reply is marked as truncated if records are missing.
-  const some: Some = records => sample(records, Math.ceil(most / MIN_RECORD_BYTES), random)
-  const answers = recordsFor(query, zone, some)
+  const sampler: Sampler = records => sample(records, Math.ceil(limit / MIN_RECORD_BYTES), random)
+  const answers = recordsFor(query, zone, sampler)
   if (answers.length > 0) {
     const services = answers.filter(({ type: each }) => each === 'SRV') as ServiceRecord[]
     const additional = addressesOf(services, zone.recordIndex)
@@ -46,29 +46,29 @@ export function answer(query: Query, zone: Zone, random: Random, most: number): 
   return {
     rcode: exists ? 'NOERROR' : 'NXDOMAIN',
     isAuthoritative: true,
-    authority: [startOf(zone)],
+    authority: [soaRecord(zone)],
   }
 }
 
-type Some = (records: readonly ReplyRecord[]) => ReplyRecord[]
+type Sampler = (records: readonly ReplyRecord[]) => ReplyRecord[]
 
 /** At most `limit` records in random order, which spreads clients that use the first address. */
-function sample<T>(records: readonly T[], most: number, random: Random): T[] {
-  if (records.length <= 2 * most) return random.shuffle(records).slice(0, most)
+function sample<T>(records: readonly T[], limit: number, random: Random): T[] {
+  if (records.length <= 2 * limit) return random.shuffle(records).slice(0, limit)
   const chosen = new Set<T>()
-  while (chosen.size < most) chosen.add(records[random.integer(records.length)]!)
+  while (chosen.size < limit) chosen.add(records[random.integer(records.length)]!)
   return [...chosen]
 }
 
-function recordsFor({ name, type }: Query, zone: Zone, some: Some): readonly ReplyRecord[] {
+function recordsFor({ name, type }: Query, zone: Zone, sampler: Sampler): readonly ReplyRecord[] {
   const { domain, recordIndex } = zone
-  const wants = (wanted: keyof typeof TYPES): boolean =>
-    type === TYPES[wanted] || type === TYPES.ANY
+  const wants = (requested: keyof typeof TYPES): boolean =>
+    type === TYPES[requested] || type === TYPES.ANY
   const found = (['A', 'AAAA', 'SRV'] as const).flatMap(each =>
-    wants(each) ? some(recordIndex.find(name, each)) : [],
+    wants(each) ? sampler(recordIndex.find(name, each)) : [],
   )
   if (name !== domain) return found
-  if (wants('SOA')) found.push(startOf(zone))
+  if (wants('SOA')) found.push(soaRecord(zone))
   if (wants('NS')) found.push({ name, type: 'NS', target: `ns1.${domain}` })
   return found
 }
@@ -84,7 +84,7 @@ function addressesOf(
   ])
 }
 
-function startOf({ domain, serial, ttl }: Zone): StartOfAuthority {
+function soaRecord({ domain, serial, ttl }: Zone): StartOfAuthority {
   const nameserver = `ns1.${domain}`
   return {
     name: domain,

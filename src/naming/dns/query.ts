@@ -22,8 +22,8 @@ export interface Malformed {
 }
 
 export const HEADER_BYTES = 12
-const LONGEST_NAME = 255
-const LONGEST_LABEL = 63
+const MAX_NAME_BYTES = 255
+const MAX_LABEL_BYTES = 63
 const OPT = 41
 /** Maximum number of additional records after the question: EDNS, and perhaps a signature. */
 const MAX_ADDITIONAL = 4
@@ -56,10 +56,10 @@ export function readQuery(bytes: Uint8Array): Query | Malformed | undefined {
 
 function readName(bytes: Uint8Array, from: number): { text: string; end: number } | undefined {
   const labels: string[] = []
-  for (let at = from; at < bytes.length && at - from < LONGEST_NAME; ) {
+  for (let at = from; at < bytes.length && at - from < MAX_NAME_BYTES; ) {
     const length = bytes[at++]!
     if (length === 0) return { text: labels.join('.'), end: at }
-    if (length > LONGEST_LABEL || at + length > bytes.length) return undefined
+    if (length > MAX_LABEL_BYTES || at + length > bytes.length) return undefined
     labels.push(labelText(bytes.subarray(at, at + length)))
     at += length
   }

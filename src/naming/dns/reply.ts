@@ -42,7 +42,7 @@ export interface Reply {
 }
 
 /** The largest UDP reply that this server sends with EDNS (RFC 6891): a size that avoids fragmentation. */
-const OWN_UDP_BYTES = 1_232
+const MAX_UDP_BYTES = 1_232
 const MIN_UDP_BYTES = 512
 export const TCP_BYTES = 65_535
 const OPT_BYTES = 11
@@ -61,7 +61,7 @@ const FLAGS = {
 
 /** The maximum size of a UDP reply to this query. */
 export function udpBytes({ edns }: Pick<Query, 'edns'>): number {
-  return edns ? Math.max(MIN_UDP_BYTES, Math.min(edns.bytes, OWN_UDP_BYTES)) : MIN_UDP_BYTES
+  return edns ? Math.max(MIN_UDP_BYTES, Math.min(edns.bytes, MAX_UDP_BYTES)) : MIN_UDP_BYTES
 }
 
 export function writeMalformed({ id }: Malformed): Uint8Array {
@@ -70,11 +70,11 @@ export function writeMalformed({ id }: Malformed): Uint8Array {
   return writer.written()
 }
 
-export interface Terms {
+export interface ReplyOptions {
   /** In seconds. */
   readonly ttl: number
   /** The largest message that the client accepts. */
-  readonly most: number
+  readonly maxBytes: number
   /** Whether recursion is available: names outside of the cluster's domain are resolved, too. */
   readonly recurses: boolean
 }
@@ -83,11 +83,11 @@ export interface Terms {
  * Omits records that do not fit. If answers are missing, the reply is marked as truncated, so that
  * the client can retry over TCP.
  */
-export function writeReply(query: Query, reply: Reply, terms: Terms): Uint8Array {
-  const { ttl, most, recurses } = terms
+export function writeReply(query: Query, reply: Reply, options: ReplyOptions): Uint8Array {
+  const { ttl, maxBytes, recurses } = options
   const { id, opcode, wantsRecursion, question, edns, name } = query
   const { rcode, isAuthoritative, answers = [], authority = [], additional = [] } = reply
-  const writer = new Writer(most - (edns ? OPT_BYTES : 0))
+  const writer = new Writer(maxBytes - (edns ? OPT_BYTES : 0))
   writer.at = HEADER_BYTES
   writer.question(question, name)
   const counts = [answers, authority, additional].map(records => {
@@ -96,9 +96,9 @@ export function writeReply(query: Query, reply: Reply, terms: Terms): Uint8Array
   })
   const code = RCODES[rcode]
   if (edns) {
-    writer.most = most
+    writer.maxBytes = maxBytes
     writer.numbers(1, [0])
-    writer.numbers(2, [41, OWN_UDP_BYTES, (code >> 4) << 8, 0, 0])
+    writer.numbers(2, [41, MAX_UDP_BYTES, (code >> 4) << 8, 0, 0])
   }
   const end = writer.at
   writer.at = 0
@@ -116,16 +116,16 @@ export function writeReply(query: Query, reply: Reply, terms: Terms): Uint8Array
 }
 
 class Writer {
-  most: number
+  maxBytes: number
   at = 0
   #bytes: Uint8Array
   #view: DataView
   /** Offsets of the names written so far, as targets for compression pointers. */
   readonly #names = new Map<string, number>()
 
-  constructor(most: number) {
-    this.most = most
-    this.#bytes = new Uint8Array(Math.min(most + OPT_BYTES, MIN_UDP_BYTES))
+  constructor(maxBytes: number) {
+    this.maxBytes = maxBytes
+    this.#bytes = new Uint8Array(Math.min(maxBytes + OPT_BYTES, MIN_UDP_BYTES))
     this.#view = new DataView(this.#bytes.buffer)
   }
 
@@ -159,7 +159,7 @@ class Writer {
     this.numbers(2, [0])
     const data = this.at
     this.#data(record)
-    if (this.at > this.most) {
+    if (this.at > this.maxBytes) {
       this.at = start
       for (const [name, at] of this.#names) if (at >= start) this.#names.delete(name)
       return false
@@ -221,10 +221,10 @@ class Writer {
 
   #reserve(bytes: number): void {
     if (this.at + bytes <= this.#bytes.length) return
-    const roomier = new Uint8Array(Math.max(this.at + bytes, this.#bytes.length * 2))
-    roomier.set(this.#bytes)
-    this.#bytes = roomier
-    this.#view = new DataView(roomier.buffer)
+    const larger = new Uint8Array(Math.max(this.at + bytes, this.#bytes.length * 2))
+    larger.set(this.#bytes)
+    this.#bytes = larger
+    this.#view = new DataView(larger.buffer)
   }
 }
 

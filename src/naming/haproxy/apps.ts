@@ -49,9 +49,9 @@ const Apps = v.object({ apps: v.array(App) })
  * Parses Marathon's response, one step for each instance. Throws a `ValiError` if it is not a list
  * of apps.
  */
-export function* readApps(said: unknown): Steps<readonly App[]> {
+export function* readApps(json: unknown): Steps<readonly App[]> {
   const apps: App[] = []
-  for (const app of v.parse(Apps, said).apps) {
+  for (const app of v.parse(Apps, json).apps) {
     const tasks: Task[] = []
     for (const task of app.tasks) {
       tasks.push(v.parse(Task, task))
@@ -62,7 +62,7 @@ export function* readApps(said: unknown): Steps<readonly App[]> {
   return apps
 }
 
-export interface Place {
+export interface ServerAddress {
   readonly host: string
   readonly port: number
 }
@@ -86,11 +86,11 @@ export function fixedHostPorts(app: App): readonly number[] {
 }
 
 /** The addresses that serve the port with this index. Instances that fail their health checks are left out, unless all instances fail them. */
-export function placesOf(app: App, index: number): readonly Place[] {
+export function serverAddresses(app: App, index: number): readonly ServerAddress[] {
   const running = app.tasks.filter(({ state }) => state === 'TASK_RUNNING')
   const healthy = running.filter(task => isHealthy(app, task))
   return (healthy.length > 0 ? healthy : running)
-    .flatMap(task => placeOf(app, task, index) ?? [])
+    .flatMap(task => serverAddress(app, task, index) ?? [])
     .sort((a, b) => (a.host === b.host ? a.port - b.port : a.host < b.host ? -1 : 1))
 }
 
@@ -98,7 +98,11 @@ const isHealthy = ({ healthChecks }: App, { healthCheckResults: results }: Task)
   healthChecks.length === 0 || (results.length > 0 && results.every(({ alive }) => alive))
 
 /** The instance's port on its agent if it has one, otherwise the container's own address and port. */
-function placeOf({ container, networks }: App, task: Task, index: number): Place | undefined {
+function serverAddress(
+  { container, networks }: App,
+  task: Task,
+  index: number,
+): ServerAddress | undefined {
   const mapping = container?.portMappings?.[index]
   // For a port that is not mapped to the agent, `task.ports` has the container's port number.
   const isInside = networks[0]?.mode === 'container' && typeof mapping?.hostPort !== 'number'

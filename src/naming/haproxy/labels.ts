@@ -19,7 +19,7 @@ export interface PortSettings {
 }
 
 /** The allowed form of each label. Values go into the configuration verbatim, so each must be validated, and must not contain a line break. */
-const FORMS = {
+const LABEL_PATTERNS = {
   MODE: /^(http|tcp)$/,
   PORT: /^[1-9]\d{0,4}$/,
   BIND_ADDR: /^[\w.:*-]+$/,
@@ -34,7 +34,7 @@ const FORMS = {
   USE_HSTS: /^(true|false)$/i,
   ENABLED: /^(true|false)$/i,
 } as const
-type Label = keyof typeof FORMS
+type Label = keyof typeof LABEL_PATTERNS
 
 /**
  * Undefined if the port is not served. Invalid labels are passed to `report`, and count as absent.
@@ -43,13 +43,13 @@ export function settingsOf(
   app: App,
   index: number,
   servicePort: number,
-  refuse: (problem: string) => void,
+  report: (problem: string) => void,
 ): PortSettings | undefined {
   const read = (label: Label): string | undefined => {
     const name = `HAPROXY_${index}_${label}`
     const value = app.labels[name]?.trim()
-    if (value === undefined || FORMS[label].test(value)) return value
-    refuse(`${app.id}: label ${name} has an invalid value and is ignored`)
+    if (value === undefined || LABEL_PATTERNS[label].test(value)) return value
+    report(`${app.id}: label ${name} has an invalid value and is ignored`)
     return undefined
   }
   const isTrue = (label: Label): boolean => read(label)?.toLowerCase() === 'true'

@@ -37,14 +37,19 @@ export function* routesOf(
   report: (problem: string) => void,
 ): Steps<readonly Route[]> {
   const requests = yield* requestsOf(apps, options.groups, report)
-  const had = claimsIn(options.previous)
+  const previousClaims = claimsIn(options.previous)
   // Without a record, the app that has been unchanged for longer probably had it.
   const since = ({ app }: Request): string => app.versionInfo?.lastConfigChangeAt ?? ''
   const byAge = requests.toSorted((a, b) => compare(since(a), since(b)))
-  const hosts = assignHosts(byAge, had, report)
+  const hosts = assignHosts(byAge, previousClaims, report)
   yield
   const reserved = hosts.size > 0 ? options.virtualHostPorts : []
-  const bound = assignPorts(byAge, apps, { had, reserved, head: options.head }, report)
+  const bound = assignPorts(
+    byAge,
+    apps,
+    { had: previousClaims, reserved, head: options.head },
+    report,
+  )
   return requests
     .map(each => ({ ...each, isBound: bound.has(each), hosts: hosts.get(each) ?? [] }))
     .filter(route => route.isBound || route.hosts.length > 0)
@@ -86,7 +91,7 @@ function claimsIn(text: string): ReadonlySet<string> {
 
 function assignHosts(
   requests: readonly Request[],
-  had: ReadonlySet<string>,
+  previousClaims: ReadonlySet<string>,
   report: (problem: string) => void,
 ): ReadonlyMap<Request, readonly string[]> {
   const keyOf = ({ settings }: Request, host: string): string => `${host}${settings.path ?? ''}`
@@ -94,7 +99,7 @@ function assignHosts(
   for (const isHeld of [true, false]) {
     for (const request of requests) {
       for (const key of request.settings.hosts.map(host => keyOf(request, host))) {
-        if (had.has(`${request.name} ${key}`) !== isHeld) continue
+        if (previousClaims.has(`${request.name} ${key}`) !== isHeld) continue
         const owner = owners.get(key) ?? request
         owners.set(key, owner)
         if (owner !== request)
@@ -124,8 +129,8 @@ function assignPorts(
   { had, reserved, head }: PortFacts,
   report: (problem: string) => void,
 ): ReadonlySet<Request> {
-  const placeOf = ({ settings }: Request): string => `${settings.address}:${settings.port}`
-  const isHeld = (request: Request): boolean => had.has(`${request.name} ${placeOf(request)}`)
+  const bindAddress = ({ settings }: Request): string => `${settings.address}:${settings.port}`
+  const isHeld = (request: Request): boolean => had.has(`${request.name} ${bindAddress(request)}`)
   const onAgents = new Map(apps.flatMap(app => fixedHostPorts(app).map(port => [port, app])))
   const inHead = [...head.matchAll(/^\s*bind\s+(\S*):(\d+)/gm)]
   const owners = new Map<number, readonly Request[]>()
@@ -133,7 +138,7 @@ function assignPorts(
     const { address, port, isExplicit } = request.settings
     if (reserved.includes(port)) return `port ${port} is reserved for virtual hosts`
     const owner = owners.get(port)?.find(({ settings }) => overlap(settings.address, address))
-    if (owner) return `${placeOf(owner)} is already used by ${owner.app.id}`
+    if (owner) return `${bindAddress(owner)} is already used by ${owner.app.id}`
     // The statistics at 127.0.0.1:9090 leave that port of all other addresses to an app.
     const isInHead = inHead.some(
       ([, at = '', number]) =>

@@ -13,14 +13,14 @@ import { type App, servicePorts } from './apps.ts'
 const RETRY_MS = seconds(60)
 
 interface Suspect {
-  readonly wishes: string
+  readonly fingerprint: string
   readonly dueMs: number
   /** Whether a load has failed in which only this app was new. */
   readonly isRefused: boolean
 }
 
 /** The parts of an app that HAProxy may refuse. */
-const wishesOf = (app: App): string =>
+const fingerprint = (app: App): string =>
   JSON.stringify([
     servicePorts(app),
     Object.entries(app.labels).filter(([name]) => name.startsWith('HAPROXY_')),
@@ -35,7 +35,7 @@ export class Trials {
   #hasFailed = false
   /** Whether the last load has failed with no app on trial. */
   #isBroken = false
-  #remediesDueMs = 0
+  #fixesDueMs = 0
   #waiting: readonly App[] = []
 
   /** The ids of apps whose present labels or ports HAProxy refuses. */
@@ -54,15 +54,17 @@ export class Trials {
     if (!loaded) return (this.#chosen = apps)
     const changed = apps.filter(app => {
       const before = loaded.get(app.id)
-      return !before || wishesOf(before) !== wishesOf(app)
+      return !before || fingerprint(before) !== fingerprint(app)
     })
     this.#suspects = new Map(
       changed.flatMap(app => {
         const suspect = this.#suspects.get(app.id)
-        return suspect?.wishes === wishesOf(app) ? [[app.id, suspect] as const] : []
+        return suspect?.fingerprint === fingerprint(app) ? [[app.id, suspect] as const] : []
       }),
     )
-    this.#onTrial = this.#hasFailed ? this.#remedies(changed, nowMs) : this.#next(changed, nowMs)
+    this.#onTrial = this.#hasFailed
+      ? this.#possibleFixes(changed, nowMs)
+      : this.#next(changed, nowMs)
     const held = new Set(changed)
     for (const app of this.#onTrial) held.delete(app)
     this.#waiting = [...held]
@@ -84,19 +86,19 @@ export class Trials {
     if (this.#hasFailed) {
       // A configuration without anything new has failed, too. So no app is to blame.
       this.#suspects.clear()
-      if (!this.#isBroken) this.#remediesDueMs = nowMs + RETRY_MS
+      if (!this.#isBroken) this.#fixesDueMs = nowMs + RETRY_MS
       return
     }
     const isRefused = this.#onTrial.length === 1
     const dueMs = isRefused ? nowMs + RETRY_MS : nowMs
     for (const app of this.#onTrial)
-      this.#suspects.set(app.id, { wishes: wishesOf(app), dueMs, isRefused })
+      this.#suspects.set(app.id, { fingerprint: fingerprint(app), dueMs, isRefused })
     this.#hasFailed = true
   }
 
   /** While loads fail even with no app on trial, all changes to apps that were loaded before are tried together, since one of them may be the fix. */
-  #remedies(changed: readonly App[], nowMs: number): readonly App[] {
-    if (!this.#isBroken || nowMs < this.#remediesDueMs) return []
+  #possibleFixes(changed: readonly App[], nowMs: number): readonly App[] {
+    if (!this.#isBroken || nowMs < this.#fixesDueMs) return []
     return changed.filter(({ id }) => this.#loaded!.has(id))
   }
 

@@ -5,13 +5,13 @@ import type { TaskState, TaskStatus } from '../../messages/status.ts'
 import type { Task } from '../../messages/task.ts'
 
 /** These fields never change. The task's other fields would only cost memory. */
-export type Described = Pick<
+export type TaskDescription = Pick<
   Task,
   'name' | 'task_id' | 'framework_id' | 'agent_id' | 'resources' | 'container' | 'discovery'
 >
 
 export interface Instance {
-  readonly task: Described
+  readonly task: TaskDescription
   readonly state: TaskState
   /** The container's own IP addresses, as the agent reported them. */
   readonly ips: readonly string[]
@@ -22,7 +22,7 @@ export interface Instance {
 
 /** `task`: as the master lists it, with its statuses. */
 export function instanceOf(task: Task): Instance {
-  const { state, healthy, container_status: container } = sumOf(task)
+  const { state, healthy, container_status: container } = mergedStatus(task)
   return {
     task: descriptionOf(task),
     state,
@@ -33,20 +33,20 @@ export function instanceOf(task: Task): Instance {
 }
 
 /** A reduced copy of the task, from which `instanceOf` makes the same instance. */
-export const essentialOf = (task: Task): Task => ({
+export const pruneTask = (task: Task): Task => ({
   ...descriptionOf(task),
   state: task.state,
-  statuses: [sumOf(task)],
+  statuses: [mergedStatus(task)],
   ...(task.health_check && { health_check: {} }),
 })
 
-function descriptionOf(task: Task): Described {
+function descriptionOf(task: Task): TaskDescription {
   const { name, task_id, framework_id, agent_id, resources, container, discovery } = task
   return { name, task_id, framework_id, agent_id, resources, container, discovery }
 }
 
 /** Merges all statuses of a task into one: the latest state, health and container status. */
-function sumOf({ task_id, statuses = [], state: known }: Task): TaskStatus {
+function mergedStatus({ task_id, statuses = [], state: known }: Task): TaskStatus {
   const { state = known } = statuses.at(-1) ?? {}
   const { healthy } = statuses.findLast(each => each.healthy !== undefined) ?? {}
   const { container_status } = statuses.findLast(each => each.container_status) ?? {}
@@ -54,7 +54,7 @@ function sumOf({ task_id, statuses = [], state: known }: Task): TaskStatus {
 }
 
 /** Applies a status update. */
-export function heard(instance: Instance, status: TaskStatus): Instance {
+export function withStatus(instance: Instance, status: TaskStatus): Instance {
   const { state, healthy = instance.healthy, container_status: container } = status
   const ips = container ? ipsIn(container.network_infos) : instance.ips
   return { ...instance, state, ips, healthy }

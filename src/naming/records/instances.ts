@@ -32,26 +32,26 @@ export class Instances {
     const known = this.#all.get(key)
     if (known && known.task.agent_id.value !== on.value) this.remove(key)
     this.#all.set(key, instance)
-    enter(this.#onAgents, on.value, key)
-    enter(this.#ofFrameworks, of.value, key)
+    addTo(this.#onAgents, on.value, key)
+    addTo(this.#ofFrameworks, of.value, key)
   }
 
   remove(key: string): void {
     const known = this.#all.get(key)
     if (!known) return
     this.#all.delete(key)
-    leave(this.#onAgents, known.task.agent_id.value, key)
-    leave(this.#ofFrameworks, known.task.framework_id.value, key)
+    removeFrom(this.#onAgents, known.task.agent_id.value, key)
+    removeFrom(this.#ofFrameworks, known.task.framework_id.value, key)
   }
 }
 
-function enter(sets: Map<string, Set<string>>, id: string, key: string): void {
+function addTo(sets: Map<string, Set<string>>, id: string, key: string): void {
   const set = sets.get(id)
   if (set) set.add(key)
   else sets.set(id, new Set([key]))
 }
 
-function leave(sets: Map<string, Set<string>>, id: string, key: string): void {
+function removeFrom(sets: Map<string, Set<string>>, id: string, key: string): void {
   const set = sets.get(id)
   set?.delete(key)
   if (set?.size === 0) sets.delete(id)

@@ -6,8 +6,8 @@ import { createHash } from 'node:crypto'
 /** `rfc952`: the stricter, older rule (`--enforce_rfc952`): 24 characters, and a letter first. */
 export type LabelRule = 'rfc1123' | 'rfc952'
 
-const MOST = { rfc1123: 63, rfc952: 24 } as const
-const BEFORE = { rfc1123: /^-+/, rfc952: /^[-\d]+/ } as const
+const MAX_LENGTH = { rfc1123: 63, rfc952: 24 } as const
+const INVALID_PREFIX = { rfc1123: /^-+/, rfc952: /^[-\d]+/ } as const
 
 /**
  * Dots and underscores become minus signs; other characters that a host name cannot have are left out. If truncation leaves minus signs at the end,
@@ -18,11 +18,11 @@ export function labelOf(name: string, rule: LabelRule = 'rfc1123'): string {
     .replace(/[^A-Za-z0-9._-]/g, '')
     .replace(/[._]/g, '-')
     .toLowerCase()
-    .replace(BEFORE[rule], '')
-  const most = Math.min(MOST[rule], clean.length)
-  const head = withoutEnd(clean.slice(0, most))
-  const rest = clean.slice(most).replace(/^-+/, '')
-  return withoutEnd(head + rest.slice(0, most - head.length))
+    .replace(INVALID_PREFIX[rule], '')
+  const maxLength = Math.min(MAX_LENGTH[rule], clean.length)
+  const head = trimTrailingHyphens(clean.slice(0, maxLength))
+  const rest = clean.slice(maxLength).replace(/^-+/, '')
+  return trimTrailingHyphens(head + rest.slice(0, maxLength - head.length))
 }
 
 /** As `labelOf`, but dots divide labels: frameworks may have names such as `marathon.prod`. */
@@ -34,7 +34,7 @@ export function domainOf(name: string, rule: LabelRule = 'rfc1123'): string {
     .join('.')
 }
 
-function withoutEnd(label: string): string {
+function trimTrailingHyphens(label: string): string {
   let end = label.length
   while (end > 0 && label[end - 1] === '-') end--
   return label.slice(0, end)
@@ -53,12 +53,12 @@ export function hashOf(taskId: string): string {
 }
 
 /** `s1` for the agent `…-S1`. */
-export function agentTail(agentId: string): string {
+export function agentSuffix(agentId: string): string {
   return labelOf(agentId.slice(agentId.lastIndexOf('-') + 1))
 }
 
 /** Joins a label with what follows it, and shortens the label if both are too long for DNS. */
 export function longLabel(before: string, label: string, after: string): string {
-  const room = MOST.rfc1123 - before.length - after.length
-  return before + withoutEnd(label.slice(0, Math.max(0, room))) + after
+  const room = MAX_LENGTH.rfc1123 - before.length - after.length
+  return before + trimTrailingHyphens(label.slice(0, Math.max(0, room))) + after
 }

@@ -6,7 +6,7 @@ import { AgentID, FrameworkID } from '../../messages/ids.ts'
 import { message, optional, repeated, text } from '../../messages/schema.ts'
 import { TaskState, TaskStatus } from '../../messages/status.ts'
 import { Task } from '../../messages/task.ts'
-import { essentialOf } from './instance.ts'
+import { pruneTask } from './instance.ts'
 
 const AgentInfo = message({ id: optional(AgentID), hostname: optional(text) })
 export const AgentEntry = message({ agent_info: AgentInfo, pid: optional(text) })
@@ -71,7 +71,7 @@ const UNUSED: ReadonlySet<string> = new Set([
  */
 export function prune(value: unknown, name: string): unknown {
   if (UNUSED.has(name)) return undefined
-  return name === 'tasks' && v.is(Task, value) ? essentialOf(value) : value
+  return name === 'tasks' && v.is(Task, value) ? pruneTask(value) : value
 }
 
 interface Subscription {
@@ -82,19 +82,19 @@ interface Subscription {
  * Parses an event, one step for each task in it. Invalid tasks are passed to `report` and omitted;
  * any other invalid part throws a `ValiError`.
  */
-export function* readEvent(said: unknown, refuse: (why: string) => void): Steps<MasterEvent> {
-  const listed = (said as Subscription | null)?.subscribed?.get_state?.get_tasks
+export function* readEvent(json: unknown, report: (why: string) => void): Steps<MasterEvent> {
+  const listed = (json as Subscription | null)?.subscribed?.get_state?.get_tasks
   const all = listed?.tasks
-  if (!listed || !Array.isArray(all)) return v.parse(MasterEvent, said)
+  if (!listed || !Array.isArray(all)) return v.parse(MasterEvent, json)
   const tasks: Task[] = []
   for (const each of all) {
     const parsed = v.safeParse(Task, each)
     if (parsed.success) tasks.push(parsed.output)
-    else refuse(parsed.issues[0].message)
+    else report(parsed.issues[0].message)
     yield
   }
   listed.tasks = []
-  const event = v.parse(MasterEvent, said)
+  const event = v.parse(MasterEvent, json)
   const state = event.subscribed?.get_state
   return { ...event, subscribed: { get_state: { ...state, get_tasks: { tasks } } } }
 }

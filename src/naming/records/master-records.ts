@@ -4,15 +4,15 @@ import type { Address } from '../../actors/pid.ts'
 import { endpointOf } from './endpoint.ts'
 import { address, type NameRecord, service } from './record.ts'
 
-export interface MastersKnown {
+export interface MasterSet {
   readonly leader: Address
   readonly masters: readonly Address[]
   /** Whether the leader reports when a task becomes healthy. Masters of Apache Mesos do not. */
-  readonly tellsHealth: boolean
+  readonly reportsHealth: boolean
 }
 
 export function masterRecords(
-  { leader, masters }: MastersKnown,
+  { leader, masters }: MasterSet,
   domain: string,
 ): readonly NameRecord[] {
   const services = (name: string, target: string, port: number): readonly NameRecord[] =>

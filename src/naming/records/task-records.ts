@@ -1,8 +1,8 @@
 // The records of one running task.
 
 import type { DiscoveryInfo } from '../../messages/discovery.ts'
-import { type Described, type Instance, isRunning } from './instance.ts'
-import { agentTail, domainOf, hashOf, type LabelRule, labelOf, longLabel } from './labels.ts'
+import { type TaskDescription, type Instance, isRunning } from './instance.ts'
+import { agentSuffix, domainOf, hashOf, type LabelRule, labelOf, longLabel } from './labels.ts'
 import { address, type NameRecord, service } from './record.ts'
 
 /**
@@ -12,7 +12,7 @@ import { address, type NameRecord, service } from './record.ts'
 export const IP_SOURCES = ['autoip', 'netinfo', 'host'] as const
 export type IpSource = (typeof IP_SOURCES)[number]
 
-export interface Naming {
+export interface NamingOptions {
   /** The cluster's domain, without leading or trailing dots. */
   readonly domain: string
   readonly rule: LabelRule
@@ -29,7 +29,7 @@ export function taskRecords(
   instance: Instance,
   framework: string,
   agentIp: string | undefined,
-  naming: Naming,
+  naming: NamingOptions,
 ): readonly NameRecord[] {
   const { task } = instance
   if (!isRunning(instance)) return []
@@ -40,10 +40,10 @@ export function taskRecords(
   const owner = domainOf(framework, rule)
   if (label === '' || owner === '') return []
   const [tail, slaveTail] = [`${owner}.${domain}`, `${owner}.slave.${domain}`]
-  const own = longLabel(
+  const taskLabel = longLabel(
     '',
     label,
-    `-${hashOf(task.task_id.value)}-${agentTail(task.agent_id.value)}`,
+    `-${hashOf(task.task_id.value)}-${agentSuffix(task.agent_id.value)}`,
   )
   const ips = addressesOf(instance, agentIp, naming.sources)
   // A discovery name with dots gets two names, as in Mesos-DNS: one with the dots replaced, and one with the dots kept.
@@ -51,10 +51,10 @@ export function taskRecords(
   const records = names.flatMap(each => [
     ...ips.map(ip => address(`${each}.${tail}`, ip)),
     ...(agentIp === undefined ? [] : [address(`${each}.${slaveTail}`, agentIp)]),
-    ...services(task, longLabel('_', each, ''), { own, tail, slaveTail, rule }),
+    ...services(task, longLabel('_', each, ''), { taskLabel, tail, slaveTail, rule }),
   ])
-  for (const ip of ips) records.push(address(`${own}.${tail}`, ip))
-  if (agentIp !== undefined) records.push(address(`${own}.${slaveTail}`, agentIp))
+  for (const ip of ips) records.push(address(`${taskLabel}.${tail}`, ip))
+  if (agentIp !== undefined) records.push(address(`${taskLabel}.${slaveTail}`, agentIp))
   return records
 }
 
@@ -64,24 +64,26 @@ function addressesOf(
   sources: readonly IpSource[],
 ): readonly string[] {
   for (const source of sources) {
-    const isOwn = source === 'netinfo' || (source === 'autoip' && isReachedInside(task))
-    if (isOwn && ips.length > 0) return ips
-    if (source !== 'netinfo' && !isOwn && agentIp !== undefined) return [agentIp]
+    const usesContainerIp =
+      source === 'netinfo' || (source === 'autoip' && usesContainerAddress(task))
+    if (usesContainerIp && ips.length > 0) return ips
+    if (source !== 'netinfo' && !usesContainerIp && agentIp !== undefined) return [agentIp]
   }
   return []
 }
 
 /** Whether the container has an address of its own, and no ports of its agent are mapped to it. */
-function isReachedInside({ container }: Described): boolean {
+function usesContainerAddress({ container }: TaskDescription): boolean {
   if (!container) return false
   const { docker, network_infos: networks = [] } = container
-  const hasOwn = networks.length > 0 || docker?.network === 'BRIDGE' || docker?.network === 'USER'
+  const hasNetwork =
+    networks.length > 0 || docker?.network === 'BRIDGE' || docker?.network === 'USER'
   const mappings = [docker, ...networks].flatMap(each => each?.port_mappings ?? [])
-  return hasOwn && mappings.length === 0
+  return hasNetwork && mappings.length === 0
 }
 
-interface Place {
-  readonly own: string
+interface NameParts {
+  readonly taskLabel: string
   readonly tail: string
   readonly slaveTail: string
   readonly rule: LabelRule
@@ -89,20 +91,20 @@ interface Place {
 
 /** The SRV records of a task. `name` includes the leading underscore. */
 function services(
-  task: Described,
+  task: TaskDescription,
   name: string,
-  { own, tail, slaveTail, rule }: Place,
+  { taskLabel, tail, slaveTail, rule }: NameParts,
 ): NameRecord[] {
   const { discovery } = task
   const onAgent = portsOf(task).flatMap(port =>
     PROTOCOLS.flatMap(protocol => {
-      const at = service(`${name}._${protocol}.${slaveTail}`, `${own}.${slaveTail}`, port)
+      const at = service(`${name}._${protocol}.${slaveTail}`, `${taskLabel}.${slaveTail}`, port)
       return discovery?.name ? [at] : [at, { ...at, name: `${name}._${protocol}.${tail}` }]
     }),
   )
   const named = discoveredPorts(discovery).flatMap(({ number, name: port, protocol }) =>
     (protocol ? protocol.split(',') : PROTOCOLS).flatMap(each => {
-      const at = service(`${name}._${labelOf(each, rule)}.${tail}`, `${own}.${tail}`, number)
+      const at = service(`${name}._${labelOf(each, rule)}.${tail}`, `${taskLabel}.${tail}`, number)
       const label = labelOf(port ?? '', rule)
       return label === '' ? [at] : [at, { ...at, name: `${longLabel('_', label, '')}.${at.name}` }]
     }),
@@ -114,7 +116,7 @@ const discoveredPorts = (discovery: DiscoveryInfo | undefined) =>
   discovery?.name ? (discovery.ports?.ports ?? []).slice(0, MAX_PORTS) : []
 
 /** Ports of the agent that the task holds. */
-function portsOf({ resources = [] }: Described): readonly number[] {
+function portsOf({ resources = [] }: TaskDescription): readonly number[] {
   const ports: number[] = []
   for (const { name, ranges } of resources) {
     if (name !== 'ports') continue

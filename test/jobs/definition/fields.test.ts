@@ -2,7 +2,7 @@
 
 import t from 'tap'
 import { BadRequest } from '../../../src/jobs/definition/fields.ts'
-import { jobOf } from '../desk.ts'
+import { jobOf } from '../fixture.ts'
 
 function refused(json: object): string {
   try {

@@ -2,10 +2,10 @@
 
 import t from 'tap'
 import { bodyText } from '../../../src/actors/http.ts'
-import { JobFixture, LATER } from '../desk.ts'
+import { JobFixture, LATER } from '../fixture.ts'
 
 const post = (fixture: JobFixture, json: object, query = '') =>
-  fixture.ask('POST', `/iso8601${query}`, { name: 'a', schedule: LATER, ...json })
+  fixture.request('POST', `/iso8601${query}`, { name: 'a', schedule: LATER, ...json })
 
 t.test(
   'unknown fields are reported in a header and the log, or rejected with strict=true',
@@ -38,7 +38,7 @@ t.test('a job as the API returns it has no unknown field', async t => {
     catchUp: 'all',
   })
   for (const job of await fixture.post({ name: 'b', parents: ['a'] }).get<object[]>('/jobs'))
-    t.equal((await fixture.ask('POST', '/iso8601?strict=true', job)).status, 204)
+    t.equal((await fixture.request('POST', '/iso8601?strict=true', job)).status, 204)
 })
 
 t.test('a job with a misplaced image is refused', async t => {

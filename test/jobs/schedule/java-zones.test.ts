@@ -1,15 +1,15 @@
 // Java's time zone abbreviations, which old Chronos definitions use.
 
 import t from 'tap'
-import { zoneNamed } from '../../../src/jobs/schedule/zone.ts'
+import { canonicalZone } from '../../../src/jobs/schedule/zone.ts'
 
 const NAMES =
   'ACT AET AGT ART AST BET BST CAT CNT CST CTT EAT ECT EST HST IET IST JST MIT MST NET NST PLT PNT PRT PST SST VST'
 
 t.test('all Java abbreviations are accepted', async t => {
   t.strictSame(
-    NAMES.split(' ').filter(name => zoneNamed(name) === undefined),
+    NAMES.split(' ').filter(name => canonicalZone(name) === undefined),
     [],
   )
-  t.equal(zoneNamed('NST'), 'Pacific/Auckland')
+  t.equal(canonicalZone('NST'), 'Pacific/Auckland')
 })
