@@ -77,8 +77,8 @@ export class Marathon extends Scheduler {
   #demand!: OfferDemand
   #round: Deferred<void> | undefined
   #timer: Timer | undefined
-  /** Resolved when the next offers arrive. */
-  #nextOffers: Deferred<void> | undefined
+  /** Requests that wait for offers, each with the condition that ends its wait. */
+  readonly #offerWaiters = new Map<Deferred<void>, () => boolean>()
 
   constructor(options: MarathonOptions) {
     const { store, master, framework, settings } = options
@@ -114,7 +114,7 @@ export class Marathon extends Scheduler {
       about: () => ({ ...about, leader: addressOf(this.self), masterPage: this.masterPage }),
       commit: () => this.#commit(),
       countAgents: () => this.#countAgents(),
-      refreshOffers: () => this.#refreshOffers(),
+      refreshOffers: isEnough => this.#refreshOffers(isEnough),
       resign,
     })
     this.services = s
@@ -172,7 +172,7 @@ export class Marathon extends Scheduler {
   protected override async offers(offers: readonly Offer[]): Promise<void> {
     const s = this.services
     const spaces = s.agents.offered(offers, s.now())
-    this.#nextOffers?.resolve()
+    for (const [offered, isEnough] of this.#offerWaiters) if (isEnough()) offered.resolve()
     const probes = new Map(spaces.map(space => [space, discoverVolumes(s, space)]))
     for (const value of new Set([...probes.values()].flat()))
       this.reconcile([{ task_id: { value: PROBE_TASK }, agent_id: { value } }])
@@ -254,13 +254,14 @@ export class Marathon extends Scheduler {
     return count && this.resume(count.catch(() => undefined))
   }
 
-  async #refreshOffers(): Promise<void> {
-    const offered = (this.#nextOffers ??= deferred())
+  async #refreshOffers(isEnough = (): boolean => true): Promise<void> {
+    const offered = deferred()
+    this.#offerWaiters.set(offered, isEnough)
     this.#demand.reset()
     this.revive()
     this.delay(OFFERS_TIMEOUT_MS, () => offered.resolve())
     await this.resume(offered.promise)
-    this.#nextOffers = undefined
+    this.#offerWaiters.delete(offered)
   }
 
   // Rounds of reconciliation
@@ -300,7 +301,7 @@ export class Marathon extends Scheduler {
     for (const instance of kills) this.#killInstance(instance)
     for (const event of [...events, ...rollbacks]) s.events.emit(event)
     round.resolve()
-    if (this.isSubscribed) this.#demand.update(this.#nextOffers !== undefined)
+    if (this.isSubscribed) this.#demand.update(this.#offerWaiters.size > 0)
   }
 
   #store(): Promise<void> {

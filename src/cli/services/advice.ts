@@ -15,7 +15,11 @@ export const isChangedBy = (app: App, version: string): boolean =>
   statusOf(app).outdated > 0 || (app.versionInfo?.lastConfigChangeAt ?? app.version) >= version
 
 /** Sentences. A rollback is advised only if a changed definition fails or fits nowhere. */
-export function adviceFor(apps: readonly App[], isChanged: (app: App) => boolean): string[] {
+export function adviceFor(
+  apps: readonly App[],
+  isChanged: (app: App) => boolean,
+  isFirst: boolean,
+): string[] {
   const pending = apps.filter(app => !isReady(app))
   const advice = pending
     .filter(waitsForVolume)
@@ -30,5 +34,8 @@ export function adviceFor(apps: readonly App[], isChanged: (app: App) => boolean
   const group = broken.id.slice(1, broken.id.lastIndexOf('/'))
   const command = group === '' ? `service rollback ${broken.id}` : `rollback ${group}`
   const force = statusOf(broken).state === 'failing' ? '' : " with '--force'"
-  return [...advice, `Deploy a fix${force}, or go back with 'mesos ${command}'.`]
+  const undo = isFirst
+    ? `remove the stack with 'mesos down ${group}'`
+    : `roll back with 'mesos ${command}'`
+  return [...advice, `Deploy a fix${force}, or ${undo}.`]
 }

@@ -127,21 +127,33 @@ export const notesText = (path: string, { notes }: Converted): string =>
     .join('')
 
 /** Rewrites a refusal of the scheduler to name lines of the file instead of app indexes. */
-export function located(error: unknown, path: string, { origins = [] }: Converted): unknown {
+export function located(error: unknown, path: string, converted: Converted): unknown {
   if (!(error instanceof UserError)) return error
   const message = error.message.replaceAll(
-    /^ {2}\/apps\((\d+)\)\/?(\S*) (.*)$/gm,
-    (line: string, index: string, field: string, reason: string) => {
-      const { service, volume } = origins[Number(index)] ?? {}
-      if (volume && reason.includes('persistent volumes') && reason.includes('--mesos_role')) {
-        return `${path}:${volume.line}: ${volume.path} needs a scheduler with a role to reserve disk for: start mesos-marathon with --mesos_role=NAME`
-      }
-      if (!service) return line
-      return `${path}:${service.line}: ${service.path}${field && `: ${field}`} ${reason}`
-    },
+    /^ {2}(\/apps\S*) (.*)$/gm,
+    (line: string, field: string, reason: string) => locate(path, converted, field, reason) ?? line,
   )
   if (message === error.message) return error
   return new UserError(error.code, message.replace(/^.*/, 'Nothing was changed.'))
+}
+
+/** A problem that the scheduler reports at `/apps(N)/…`, with the line and terms of the file. */
+export function locate(
+  path: string,
+  { origins = [] }: Converted,
+  pointer: string,
+  reason: string,
+): string | undefined {
+  const [, index, field = ''] = /^\/apps\((\d+)\)\/?(.*)$/.exec(pointer) ?? []
+  const { service, volume } = origins[Number(index)] ?? {}
+  if (volume && reason.includes('persistent volumes') && reason.includes('--mesos_role')) {
+    return `${path}:${volume.line}: ${volume.path} needs a scheduler with a role to reserve disk for: start mesos-marathon with --mesos_role=NAME`
+  }
+  if (!service) return undefined
+  const prefix = `${path}:${service.line}: ${service.path}`
+  const cause = field === 'upgradeStrategy/minimumHealthCapacity' && /: (with .*)/.exec(reason)?.[1]
+  if (cause) return `${prefix} needs 'deploy.update_config.order: stop-first': ${cause}`
+  return `${prefix}${field && `: ${field}`} ${reason}`
 }
 
 /** Empty if Compose would read no second file. */

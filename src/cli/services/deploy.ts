@@ -11,7 +11,14 @@ import type { Command } from '../shell/main.ts'
 import { jsonFlag, show } from '../shell/output.ts'
 import { clean } from '../shell/table.ts'
 import { type App, change, type Deployment, locked } from './api.ts'
-import { type ComposeFile, composeFile, located, notesText, overrideText } from './compose-file.ts'
+import {
+  type ComposeFile,
+  composeFile,
+  locate,
+  located,
+  notesText,
+  overrideText,
+} from './compose-file.ts'
 import { definitionAt, versionsOf } from './history.ts'
 import {
   appsOf,
@@ -106,7 +113,12 @@ export const deployCommand: Command<typeof flags> = {
     const force = given.force || plan.conflicts.length > 0
     const asked = { method: 'PUT', call: group } as const
     const begun = await change(server, forced(`/v2/groups${id}`, { force }), asked)
-    return follow(server, begun, ids, given)
+    const warnings = begun.warnings.map(warning => {
+      const message = locate(file.path, converted, warning.path, warning.message)
+      return message === undefined ? warning : { path: '', message }
+    })
+    const isFirst = present.size === 0
+    return follow(server, { ...begun, warnings, isFirst }, ids, given)
   },
 }
 

@@ -81,6 +81,8 @@ function printErrors(lines: readonly string[]): void {
 type Followed = Omit<Begun, 'deploymentId'> & {
   readonly deploymentId: string | undefined
   readonly isRestart?: boolean
+  /** The stack had no services before, so a rollback is no remedy. */
+  readonly isFirst?: boolean
 }
 
 /** Resolves to the exit status: 0 only if all services `ids` were seen to run their definitions. */
@@ -91,7 +93,7 @@ export async function follow(
   given: Waiting,
 ): Promise<number> {
   const { deploymentId: id, version } = begun
-  printErrors(begun.warnings.map(({ path, message }) => `note: ${path} ${message}`))
+  printErrors(begun.warnings.map(({ path, message }) => `note: ${path && `${path} `}${message}`))
   if (!given.wait) {
     const running = { deployment_id: id, version, state: 'running' }
     show(given.json, running, () => `Deployment ${id} goes on.\n`)
@@ -169,7 +171,7 @@ function problemOf(id: string, app: App | undefined, version: string): string | 
 async function conclude(
   verdict: Verdict,
   seen: Observation | undefined,
-  { deploymentId: id, version, isRestart = false }: Followed,
+  { deploymentId: id, version, isRestart = false, isFirst = false }: Followed,
   ids: readonly string[],
   given: Waiting,
 ): Promise<number> {
@@ -190,7 +192,9 @@ async function conclude(
   const failed = apps.filter(app => hasFailed(app, version))
   const output = (await Promise.all(failed.map(app => lastOutput(given, app)))).flat()
   const logs = failed[0] && `'mesos service logs ${failed[0].id}' shows more output`
-  const advice = adviceFor(apps, app => id !== undefined && !isRestart && isChangedBy(app, version))
+  const isChanged = (app: App): boolean =>
+    id !== undefined && !isRestart && isChangedBy(app, version)
+  const advice = adviceFor(apps, isChanged, isFirst)
   if (!given.json) printErrors([...failures, ...output])
   const goesOn =
     seen && !seen.deployment ? 'The scheduler keeps trying' : `Deployment ${id} goes on`

@@ -225,6 +225,7 @@ async function removed(
   const endMs = Date.now() + (given.timeout ?? Number.POSITIVE_INFINITY)
   let progress = { state: '', atMs: Date.now() }
   const findAway = awayFinder(given)
+  let allAwaySinceMs = Infinity
   for (;;) {
     const left = await poller.ask(async leader => {
       const { lines, isUnreachable } = await stillRunning(leader, deploymentId, ids)
@@ -232,7 +233,9 @@ async function removed(
       const existing = await destroy(leader, volumes)
       if (existing instanceof UserError) return existing
       const away = await findAway(existing)
-      if (away.length > 0 && away.length === existing.length) return notDeleted(away, lines)
+      if (away.length === 0 || away.length < existing.length) allAwaySinceMs = Infinity
+      else if (Date.now() >= allAwaySinceMs + AWAY_TIMEOUT_MS) return notDeleted(away, lines)
+      else allAwaySinceMs = Math.min(allAwaySinceMs, Date.now())
       const deleting = existing.filter(volume => !away.includes(volume))
       return [
         ...lines,
@@ -257,6 +260,9 @@ async function removed(
     await poller.pause()
   }
 }
+
+/** Agents re-register within this time after a master failover. */
+const AWAY_TIMEOUT_MS = 10_000
 
 const Agents = v.object({ slaves: v.array(v.object({ id: v.string(), active: v.boolean() })) })
 

@@ -210,6 +210,11 @@ async function openArchive(file: string): Promise<AsyncIterable<Uint8Array>> {
     })
   const first = await read()
   if (first.done) throw new UserError('invalid_value', `${name} is empty; nothing was restored.`)
+  if (first.value[0] === 0x1f && first.value[1] === 0x8b) {
+    throw new UserError('invalid_value', `${name} is compressed with gzip; nothing was restored.`, {
+      hint: "Decompress it: 'zcat FILE | mesos volume restore VOLUME'.",
+    })
+  }
   return (async function* () {
     for (let next: IteratorResult<Uint8Array> = first; !next.done; next = await read())
       yield next.value

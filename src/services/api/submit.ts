@@ -2,7 +2,9 @@
 
 import type { HttpRequest } from '../../actors/http.ts'
 import { editContext, type StartedDeployment, startDeployment } from '../deployment/deployments.ts'
-import type { Tree } from '../model/app.ts'
+import type { App, AppId, Operator, Tree } from '../model/app.ts'
+import { unfit } from '../model/constraints.ts'
+import { siteOf } from '../model/site.ts'
 import type { ServiceContext } from '../state/context.ts'
 import type { Change, EditContext } from '../tree/change.ts'
 import { isSet } from './answers.ts'
@@ -20,10 +22,25 @@ export async function withChange<T>(
   const context = (): EditContext => ({ ...editContext(s), strict: isSet(request, 'strict') })
   const change = edit(s.state.tree, context())
   if (!change.needsAgents) return use(change)
-  // Without any agents there is nothing to be learned from their number.
-  const agents = (await s.countAgents()) || Infinity
+  const count = (await s.countAgents()) ?? 0
+  const isFiltered = (id: AppId): boolean =>
+    change.tree.apps.get(id)?.constraints.some(([, operator]) => FILTERS.has(operator)) ?? false
+  if (count > 0 && change.ids.some(isFiltered)) await s.refreshOffers()
+  // Without any suitable agent, the upgrade strategy is not what the app waits for.
+  const agents = (app: App): number => Math.max(0, count - countExcluded(s, app)) || Infinity
   // The tree may have changed meanwhile.
   return use(edit(s.state.tree, { ...context(), agents }))
+}
+
+/** Operators that exclude agents by hostname or attribute. */
+const FILTERS: ReadonlySet<Operator> = new Set(['LIKE', 'UNLIKE', 'IS', 'CLUSTER'])
+
+/** Agents that the app's constraints are known to exclude, and that run none of its instances. */
+function countExcluded(s: ServiceContext, app: App): number {
+  const sites = Array.from(s.agents, space => siteOf(space))
+  const ids = new Set(sites.filter(site => unfit(app, site)).map(({ agentId }) => agentId))
+  for (const { agentId } of s.state.instancesOf(app.id).values()) ids.delete(agentId)
+  return ids.size
 }
 
 export interface SubmitOptions {

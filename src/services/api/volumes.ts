@@ -72,10 +72,11 @@ async function freshOffer(
   role: string,
 ): Promise<Space | undefined> {
   const sinceMs = s.now()
-  // Another framework may hold the agent's resources for a moment.
-  for (let attempt = 0; attempt < OFFER_ATTEMPTS && !s.agents.of(agentId, role, sinceMs); attempt++)
-    await s.refreshOffers()
-  return s.agents.of(agentId, role, sinceMs)
+  const offer = (): Space | undefined => s.agents.of(agentId, role, sinceMs)
+  // An offer that is being declined just now returns only after a second revival.
+  for (let attempt = 0; attempt < OFFER_ATTEMPTS && !offer(); attempt++)
+    await s.refreshOffers(() => offer() !== undefined)
+  return offer()
 }
 
 /** Reads a body, whose `name` becomes absolute. Throws `Invalid`. */

@@ -9,8 +9,14 @@ import { pendingOf } from '../volumes/migration.ts'
 const STALLED_AFTER_MS = 10_000
 
 /** Whether the app gets no further without room that no agent offers. */
-export function isStalled({ decisions, queue, now }: ServiceContext, id: AppId): boolean {
-  const unplacedSinceMs = queue.get(id)?.unplacedSinceMs ?? Infinity
+export function isStalled(
+  { decisions, queue, offerNotes, now }: ServiceContext,
+  id: AppId,
+): boolean {
+  const unplacedSinceMs = Math.max(
+    queue.get(id)?.unplacedSinceMs ?? Infinity,
+    offerNotes.of(id)?.lastUsedAtMs ?? 0,
+  )
   return decisions.get(id)?.decision.isBlocked ?? now() >= unplacedSinceMs + STALLED_AFTER_MS
 }
 

@@ -36,8 +36,11 @@ export function definitionBeforeTurn(
     it => it.version === instance.version && it.goal === 'run' && wasHealthy(last, it),
   )
   const streak = failures.streak(app)
+  const claims = state.volumes.claims(app)
+  const isScaledAway = (it: Instance): boolean =>
+    (state.volumes.replicaOf(claims, it) ?? Infinity) >= app.instances
   const isUnproven = (it: Instance): boolean => {
-    if (it.goal === 'rest') return streak !== undefined
+    if (it.goal === 'rest') return streak !== undefined && !isScaledAway(it)
     // Without health checks, an instance that is about to crash again looks healthy.
     const isRetry = app.healthChecks.length === 0 && it.stagedAtMs >= (streak?.lastAtMs ?? Infinity)
     return isRetry || !wasHealthy(app, it)

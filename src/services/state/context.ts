@@ -60,8 +60,8 @@ export interface Host {
   commit(): Promise<void>
   /** Upper bound of the number of agents; undefined if it is unknown. */
   countAgents(): Promise<number | undefined>
-  /** Asks for offers of all agents. Resolves when the first ones arrive, or after a timeout. */
-  refreshOffers(): Promise<void>
+  /** Revives offers. Resolves on the first offers for which `isEnough` holds, or after a timeout. */
+  refreshOffers(isEnough?: () => boolean): Promise<void>
   /** Ends this process, so that another one leads. */
   resign(): void
 }

@@ -19,8 +19,11 @@ export interface EditContext extends Omit<ReadOptions, 'group'> {
   readonly sites?: (id: AppId, version: Version) => readonly Site[]
   /** Range from which service ports are assigned; 10000 to 20000 if absent. */
   readonly servicePorts?: Range
-  /** Upper bound of the number of agents. If it is given, more upgrades that could never end are refused. */
-  readonly agents?: number
+  /**
+   * Upper bound of the number of agents that can run the app. If it is given, more upgrades that
+   * could never finish are refused.
+   */
+  readonly agents?: (app: App) => number
 }
 
 export interface Change {

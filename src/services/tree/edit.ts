@@ -272,7 +272,7 @@ export class Edit {
     const taken = mistakeInNames(app, this.#apps)
     if (taken !== undefined) this.problems.add(`${place}/container/volumes`, taken)
     this.#needsAgents ||= this.context.agents === undefined && needsAgents(app)
-    const stuck = mistakeInUpgrade(app, this.context.agents)
+    const stuck = mistakeInUpgrade(app, this.context.agents?.(app))
     const path = `${place}/upgradeStrategy/minimumHealthCapacity`
     if (stuck === undefined) return
     const isUpgrade =

@@ -25,7 +25,7 @@ t.test('a first deployment that crashes is a failure, also when it is repeated',
   t.match(await deploy('bad-1'), {
     status: 1,
     out: /^\+ [^\n]+\n$/,
-    err: /web is failing: .*status 3\nLast stderr of \/shop\/web:\n {4}no config\nFailed\./,
+    err: /web is failing: .*status 3\nLast stderr of \/shop\/web:\n {4}no config\nFailed\.[^]*'mesos down shop'/,
   })
   t.match(await deploy('bad-1'), { status: 1, out: /is unchanged, but[^]*web: failing: / })
   t.match(await deploy('bad-1', '', '--no-wait'), { status: 1 })
@@ -145,4 +145,16 @@ t.test('a rollback skips a failed definition also where it had no instances', as
     await outcome(rollbackCommand, 'shop', '--yes').catch(() => undefined)
     t.notMatch(await run(listCommand), /bad-1/, `rollback ${round}`)
   }
+})
+
+t.test('an update that has no room on the suitable agents is refused', async t => {
+  const { deploy, bed } = await shop(t)
+  const [excluded] = bed.cluster.agents[0]!.address.split(':')
+  const placement = `{max_replicas_per_node: 1, constraints: [node.hostname != ${excluded}]}`
+  const more = (order: string) =>
+    `deploy: {placement: ${placement}, update_config: {order: ${order}}}`
+  const advice = /compose\.yaml:3: services\.web needs 'deploy\.update_config\.order: stop-first'/
+  t.match(await deploy('one', more('start-first')), { status: 0, err: advice })
+  await t.rejects(deploy('two', more('start-first')), { message: advice })
+  t.match(await deploy('two', more('stop-first')), { status: 0 })
 })

@@ -141,7 +141,7 @@ t.test('a backup gets its name only when it is complete', async t => {
 
 t.test('restore creates, fills and only then attaches', async t => {
   const { told, changes, script } = await cluster(t)
-  const dir = t.testdir({ full: 'archive', empty: '' })
+  const dir = t.testdir({ full: 'archive', empty: '', gzip: Buffer.of(0x1f, 0x8b, 8) })
   script['POST /v2/volumes'] = script['GET /v2/volumes/n'] = { volume: managed('n', '/x', null) }
   script['POST /volumes/restore'] =
     script['PUT /v2/volumes/n'] =
@@ -154,6 +154,7 @@ t.test('restore creates, fills and only then attaches', async t => {
   t.match(await restore('kept'), /No replica uses/)
   t.match(await restore('typo', '--agent=one'), /no volume 'typo'/)
   t.match(await told(restoreCommand, 'data', `${dir}/empty`), /is empty/)
+  t.match(await told(restoreCommand, 'data', `${dir}/gzip`), /compressed with gzip/)
   t.same(changes(), [])
   t.match(await restore('data'), { status: 0, out: /is kept[^]*attach 'a#1' --replica=0/ })
   const fill = 'POST /volumes/restore?id=n&role=r archive'

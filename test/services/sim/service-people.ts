@@ -69,6 +69,9 @@ export class ServicePerson extends Person<Apps, ServiceOptions> {
   /** Apps whose deployment may have been stopped half way. */
   readonly #stopped = new Set<string>()
   #last: Deployment | undefined
+  /** By deployment id. */
+  readonly #rollbacks = new Map<string, Change<Apps>>()
+  #hasUnknownDeployment = false
   #commands = 0
   protected readonly maxInstances: number = 5
   /** The change that breaks an app. */
@@ -188,12 +191,19 @@ export class ServicePerson extends Person<Apps, ServiceOptions> {
       )
     const answer = await this.change(method, path, body, orBack)
     this.#last = undefined
+    this.#hasUnknownDeployment ||= !answer || this.belief.possible.some(it => this.#mayRollBack(it))
     if (!answer) return false
     const { deploymentId: id } = JSON.parse(answer.text || '{}') as { deploymentId?: string }
     if (id === undefined) return true
     // A request for what a running deployment leads to is answered with that deployment.
-    const isRepeat = isDeepStrictEqual(before, this.belief.possible) && !path.includes('/restart')
-    this.#last = { id, back: isForced || isRepeat ? earlier : () => before }
+    // Its rollback is unknown only if the response that first named it was lost, or it is a rollback.
+    const isRepeat =
+      this.#hasUnknownDeployment &&
+      isDeepStrictEqual(before, this.belief.possible) &&
+      !path.includes('/restart')
+    const back = this.#rollbacks.get(id) ?? (isForced || isRepeat ? earlier : () => before)
+    this.#rollbacks.set(id, back)
+    this.#last = { id, back }
     return true
   }
 
@@ -289,6 +299,7 @@ export class ServicePerson extends Person<Apps, ServiceOptions> {
     if (!this.#last) return
     const { id, back } = this.#last
     this.#last = undefined
+    this.#hasUnknownDeployment = true
     const isForced = this.chance(0.3)
     if (isForced) for (const app of this.#ids) this.#stopped.add(app)
     const path = `/v2/deployments/${id}${isForced ? '?force=true' : ''}`

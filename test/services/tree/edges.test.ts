@@ -200,11 +200,11 @@ t.test('the way back is not refused for an upgrade that would be', async t => {
   const first = treeOf({ apps: [app('a', unique)] })
   const change = putApp(first, '/a', { cmd: 'y' }, at('v2'))
   t.equal(change.needsAgents, true)
-  t.equal(putApp(first, '/a', { cmd: 'y' }, at('v2', { agents: 5 })).needsAgents, false)
+  t.equal(putApp(first, '/a', { cmd: 'y' }, at('v2', { agents: () => 5 })).needsAgents, false)
   t.equal(putApp(first, '/a', { constraints: [] }, at('v2')).needsAgents, false)
-  t.strictSame(warned(putApp(first, '/a', {}, at('v2', { agents: 1 }))), [])
+  t.strictSame(warned(putApp(first, '/a', {}, at('v2', { agents: () => 1 }))), [])
   t.strictSame(
-    warned(revert(change.tree, affected(first, change.tree), at('v3', { agents: 1 }))),
+    warned(revert(change.tree, affected(first, change.tree), at('v3', { agents: () => 1 }))),
     [],
   )
 })

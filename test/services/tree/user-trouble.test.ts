@@ -47,7 +47,7 @@ t.test('UNIQUE or CLUSTER with full health capacity deadlocks an upgrade', async
   const unique = { ...json, constraints: [['hostname', 'UNIQUE']] }
   const tree = treeOf({ apps: [unique] })
   const upgrade = (agents: number, others: object = {}): unknown =>
-    putApp(tree, '/a', { cmd: 'y', ...others }, at('v2', { agents }))
+    putApp(tree, '/a', { cmd: 'y', ...others }, at('v2', { agents: () => agents }))
   const path = '/upgradeStrategy/minimumHealthCapacity'
   t.strictSame(
     refusal(() => upgrade(3)),
@@ -58,7 +58,7 @@ t.test('UNIQUE or CLUSTER with full health capacity deadlocks an upgrade', async
   t.ok(says(t.throws(() => upgrade(3)) as Invalid))
   t.ok(upgrade(3, { upgradeStrategy: { minimumHealthCapacity: 0.66 } }), 'the value works')
   t.ok(upgrade(4), 'a fourth agent has a place')
-  const scaled = putApp(tree, '/a', { instances: 2 }, at('v2', { agents: 2 }))
+  const scaled = putApp(tree, '/a', { instances: 2 }, at('v2', { agents: () => 2 }))
   t.equal(scaled.warnings.length, 1, 'a scaling is only warned of the next upgrade')
 
   const pinned = { id: 'a', cmd: 'x', constraints: [['hostname', 'CLUSTER', 'b']] }

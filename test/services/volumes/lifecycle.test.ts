@@ -354,3 +354,41 @@ t.test('a maintenance window does not turn an update into an outage', async t =>
   t.strictSame(commands.toSorted(), ['new 1', 'old 0'])
   t.match((await bed.app('/shop/web')).waitsFor, /maintenance/)
 })
+
+t.test('a replica that crashed in an update and was scaled away does not block it', async t => {
+  let isBroken = true
+  const bed = await Databases.start(t, {
+    program: command => (command === 'next' && isBroken ? { durationMs: 100, exitCode: 1 } : {}),
+  })
+  const upgradeStrategy = { minimumHealthCapacity: 1, maximumOverCapacity: 0 }
+  const deploy = (cmd: string, instances: number) =>
+    bed.deploy(database('db', { cmd, instances, upgradeStrategy }))
+  await deploy('serve', 3)
+  await deploy('next', 3)
+  await deploy('next', 2)
+  isBroken = false
+  await bed.advance(600_000)
+  t.strictSame(
+    bed.processes.map(({ spec }) => spec.argv.at(-1)),
+    ['next', 'next'],
+  )
+})
+
+t.test('creating a volume waits for an offer of its own agent', async t => {
+  const bed = await Databases.start(t)
+  const [agent] = (await bed.cluster.state()).slaves
+  const call = (type: string) =>
+    void bed.cluster.request('/api/v1', {
+      type,
+      [type.toLowerCase()]: { agent_id: { value: agent!.id } },
+    })
+  call('DEACTIVATE_AGENT')
+  await bed.advance(1_000)
+  bed.cluster.world.clock.delay(3_000, () => call('REACTIVATE_AGENT'))
+  const { status } = await bed.ask('POST', '/v2/volumes', {
+    name: 'x',
+    agentId: agent!.id,
+    size: 10,
+  })
+  t.equal(status, 201)
+})
