@@ -25,7 +25,7 @@ export const COMPONENTS: readonly Component[] = [
   { folder: 'src/master', layer: 5 },
   { folder: 'src/agent', layer: 5 },
   { folder: 'src/framework', layer: 5 },
-  { folder: 'src/naming', layer: 5 },
+  { folder: 'src/discovery', layer: 5 },
   { folder: 'src/log', layer: 4 },
   { folder: 'src/failover', layer: 4, alsoImports: ['src/log'] },
   { folder: 'src/detector', layer: 4 },

@@ -3,7 +3,7 @@
 import { createServer, type Socket } from 'node:net'
 import { seconds } from '../../base/duration.ts'
 import { messageOf, UserError } from '../../base/errors.ts'
-import type { DnsInputs } from '../../naming/dns-service.ts'
+import type { DnsInputs } from '../../discovery/dns-service.ts'
 import { UdpServer } from './udp-server.ts'
 
 export interface Place {

@@ -2,8 +2,8 @@
 
 import { createSocket } from 'node:dgram'
 import { connect } from 'node:net'
-import { RCODES } from '../../naming/dns/reply.ts'
-import type { DnsProtocol, Forward } from '../../naming/dns-service.ts'
+import { RCODES } from '../../discovery/dns/reply.ts'
+import type { DnsProtocol, Forward } from '../../discovery/dns-service.ts'
 import { framed, type Place } from './dns-sockets.ts'
 
 /** Maximum number of concurrent queries. Each needs a socket of its own, so that a forger has to guess its source port. */

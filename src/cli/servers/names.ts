@@ -9,9 +9,9 @@ import { defineFlags, type FlagValues, flag, printableFlags } from '../../base/f
 import { addressFlags, logFlags, whyNoIp } from '../../base/server-flags.ts'
 import { VERSION } from '../../base/version.ts'
 import { masterFlag } from '../../detector/flags.ts'
-import type { DnsServiceOptions } from '../../naming/dns-service.ts'
-import { domainOf } from '../../naming/records/labels.ts'
-import { IP_SOURCES, type IpSource } from '../../naming/records/task-records.ts'
+import type { DnsServiceOptions } from '../../discovery/dns-service.ts'
+import { domainOf } from '../../discovery/records/labels.ts'
+import { IP_SOURCES, type IpSource } from '../../discovery/records/task-records.ts'
 import { callerFlags } from '../client/caller-flags.ts'
 import type { DnsServer, Place } from '../names/dns-sockets.ts'
 import type { Command } from '../shell/main.ts'
@@ -154,7 +154,7 @@ export const namesCommand: Command<typeof flags> = {
     }
     return serve('dns', process, warnings, async ({ runtime, log, hostname }) => {
       const [{ Names: DnsService }, { listenForQuestions }, { followMasters }] = await Promise.all([
-        import('../../naming/dns-service.ts'),
+        import('../../discovery/dns-service.ts'),
         import('../names/dns-sockets.ts'),
         import('../names/master-feed.ts'),
       ])

@@ -2,9 +2,9 @@
 
 import * as v from 'valibot'
 import { atOnce } from '../../src/base/steps.ts'
-import type { Directory } from '../../src/naming/directory.ts'
-import { MasterEvent } from '../../src/naming/records/master-events.ts'
-import type { NamingOptions } from '../../src/naming/records/task-records.ts'
+import type { Directory } from '../../src/discovery/directory.ts'
+import { MasterEvent } from '../../src/discovery/records/master-events.ts'
+import type { NamingOptions } from '../../src/discovery/records/task-records.ts'
 
 export const NAMING: NamingOptions = {
   domain: 'mesos',

@@ -7,9 +7,9 @@ import {
   serverAddresses,
   readApps,
   servicePorts,
-} from '../../../src/naming/haproxy/apps.ts'
-import { isInGroup, settingsOf } from '../../../src/naming/haproxy/labels.ts'
-import { type ProxyOptions, proxyText } from '../../../src/naming/haproxy/config.ts'
+} from '../../../src/discovery/haproxy/apps.ts'
+import { isInGroup, settingsOf } from '../../../src/discovery/haproxy/labels.ts'
+import { type ProxyOptions, proxyText } from '../../../src/discovery/haproxy/config.ts'
 
 const app = (fields: object = {}): App =>
   atOnce(readApps({ apps: [{ id: '/a', ports: [1], ...fields }] }))[0]!

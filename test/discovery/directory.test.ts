@@ -2,9 +2,9 @@
 
 import t from 'tap'
 import { atOnce } from '../../src/base/steps.ts'
-import { Directory } from '../../src/naming/directory.ts'
-import { enumeration } from '../../src/naming/enumerate.ts'
-import { hashOf } from '../../src/naming/records/labels.ts'
+import { Directory } from '../../src/discovery/directory.ts'
+import { enumeration } from '../../src/discovery/enumerate.ts'
+import { hashOf } from '../../src/discovery/records/labels.ts'
 import {
   added,
   agent,

@@ -10,17 +10,17 @@ import { silentLogger } from '../../../src/base/log.ts'
 import { SeededRandom } from '../../../src/base/random.ts'
 import { framed, listenForQuestions } from '../../../src/cli/names/dns-sockets.ts'
 import { forwardTo } from '../../../src/cli/names/resolvers.ts'
-import { answer } from '../../../src/naming/dns/answer.ts'
-import { type Query, readQuery } from '../../../src/naming/dns/query.ts'
-import { groupsOf, writeReply } from '../../../src/naming/dns/reply.ts'
+import { answer } from '../../../src/discovery/dns/answer.ts'
+import { type Query, readQuery } from '../../../src/discovery/dns/query.ts'
+import { groupsOf, writeReply } from '../../../src/discovery/dns/reply.ts'
 import {
   type DnsInputs,
   DnsService,
   type DnsServiceOptions,
-} from '../../../src/naming/dns-service.ts'
-import type { MasterEvent } from '../../../src/naming/records/master-events.ts'
-import { RecordIndex } from '../../../src/naming/records/record-index.ts'
-import { address, service } from '../../../src/naming/records/record.ts'
+} from '../../../src/discovery/dns-service.ts'
+import type { MasterEvent } from '../../../src/discovery/records/master-events.ts'
+import { RecordIndex } from '../../../src/discovery/records/record-index.ts'
+import { address, service } from '../../../src/discovery/records/record.ts'
 import fc from '../../properties.ts'
 import { NAMING, subscribed, task } from '../events.ts'
 

@@ -8,8 +8,12 @@ import t from 'tap'
 import { silentLogger } from '../../../src/base/log.ts'
 import { ProxyFile } from '../../../src/cli/names/proxy-file.ts'
 import { atOnce } from '../../../src/base/steps.ts'
-import { type App, readApps } from '../../../src/naming/haproxy/apps.ts'
-import { DEFAULT_HEAD, type ProxyOptions, proxyText } from '../../../src/naming/haproxy/config.ts'
+import { type App, readApps } from '../../../src/discovery/haproxy/apps.ts'
+import {
+  DEFAULT_HEAD,
+  type ProxyOptions,
+  proxyText,
+} from '../../../src/discovery/haproxy/config.ts'
 import fc from '../../properties.ts'
 
 const ALL = { groups: ['*'], certificates: [] }

@@ -7,7 +7,7 @@ import {
   hashOf,
   labelOf,
   longLabel,
-} from '../../../src/naming/records/labels.ts'
+} from '../../../src/discovery/records/labels.ts'
 import fc from '../../properties.ts'
 
 t.test('a name becomes a label', async t => {

@@ -2,8 +2,8 @@
 
 import t from 'tap'
 import { atOnce } from '../../../src/base/steps.ts'
-import { readApps } from '../../../src/naming/haproxy/apps.ts'
-import { proxyText } from '../../../src/naming/haproxy/config.ts'
+import { readApps } from '../../../src/discovery/haproxy/apps.ts'
+import { proxyText } from '../../../src/discovery/haproxy/config.ts'
 
 const app = (id: string, labels: Record<string, string> = {}, fields: object = {}) => ({
   id,

@@ -6,16 +6,21 @@ import { SeededRandom } from '../../../src/base/random.ts'
 import { atOnce } from '../../../src/base/steps.ts'
 import type { TaskStatus } from '../../../src/messages/status.ts'
 import type { Task } from '../../../src/messages/task.ts'
-import { enumeration } from '../../../src/naming/enumerate.ts'
-import { agentEndpoint, frameworkEndpoint } from '../../../src/naming/records/endpoint.ts'
-import { haveSameRecords, withStatus, instanceOf } from '../../../src/naming/records/instance.ts'
-import { Instances } from '../../../src/naming/records/instances.ts'
-import { hashOf, labelOf, longLabel } from '../../../src/naming/records/labels.ts'
-import { prune, readEvent } from '../../../src/naming/records/master-events.ts'
-import { masterRecords } from '../../../src/naming/records/master-records.ts'
-import { RecordIndex } from '../../../src/naming/records/record-index.ts'
-import { address, contentOf, type NameRecord, service } from '../../../src/naming/records/record.ts'
-import { type IpSource, taskRecords } from '../../../src/naming/records/task-records.ts'
+import { enumeration } from '../../../src/discovery/enumerate.ts'
+import { agentEndpoint, frameworkEndpoint } from '../../../src/discovery/records/endpoint.ts'
+import { haveSameRecords, withStatus, instanceOf } from '../../../src/discovery/records/instance.ts'
+import { Instances } from '../../../src/discovery/records/instances.ts'
+import { hashOf, labelOf, longLabel } from '../../../src/discovery/records/labels.ts'
+import { prune, readEvent } from '../../../src/discovery/records/master-events.ts'
+import { masterRecords } from '../../../src/discovery/records/master-records.ts'
+import { RecordIndex } from '../../../src/discovery/records/record-index.ts'
+import {
+  address,
+  contentOf,
+  type NameRecord,
+  service,
+} from '../../../src/discovery/records/record.ts'
+import { type IpSource, taskRecords } from '../../../src/discovery/records/task-records.ts'
 import { agent, NAMING, task } from '../events.ts'
 
 const statusOf = (more: object = {}) =>

@@ -8,8 +8,8 @@ import {
   type DnsInputs,
   DnsService,
   type DnsServiceOptions,
-} from '../../src/naming/dns-service.ts'
-import type { MasterEvent } from '../../src/naming/records/master-events.ts'
+} from '../../src/discovery/dns-service.ts'
+import type { MasterEvent } from '../../src/discovery/records/master-events.ts'
 import { World } from '../../src/sim/world.ts'
 import { added, agent, event, NAMING, subscribed, task } from './events.ts'
 import { optOf, queryBytes, shorts } from './dns/queries.ts'

@@ -3,9 +3,9 @@
 import t from 'tap'
 import { atOnce } from '../../../src/base/steps.ts'
 import type { Task } from '../../../src/messages/task.ts'
-import { Directory } from '../../../src/naming/directory.ts'
-import { pruneTask, instanceOf } from '../../../src/naming/records/instance.ts'
-import { prune, readEvent } from '../../../src/naming/records/master-events.ts'
+import { Directory } from '../../../src/discovery/directory.ts'
+import { pruneTask, instanceOf } from '../../../src/discovery/records/instance.ts'
+import { prune, readEvent } from '../../../src/discovery/records/master-events.ts'
 import fc from '../../properties.ts'
 import { ipsOf, NAMING, subscribed, take, task } from '../events.ts'
 

@@ -2,11 +2,17 @@
 
 import t from 'tap'
 import { SeededRandom } from '../../../src/base/random.ts'
-import { answer } from '../../../src/naming/dns/answer.ts'
-import { type Query, readQuery } from '../../../src/naming/dns/query.ts'
-import { groupsOf, type Reply, TYPES, udpBytes, writeReply } from '../../../src/naming/dns/reply.ts'
-import { RecordIndex } from '../../../src/naming/records/record-index.ts'
-import { address, service } from '../../../src/naming/records/record.ts'
+import { answer } from '../../../src/discovery/dns/answer.ts'
+import { type Query, readQuery } from '../../../src/discovery/dns/query.ts'
+import {
+  groupsOf,
+  type Reply,
+  TYPES,
+  udpBytes,
+  writeReply,
+} from '../../../src/discovery/dns/reply.ts'
+import { RecordIndex } from '../../../src/discovery/records/record-index.ts'
+import { address, service } from '../../../src/discovery/records/record.ts'
 import { labelsOf, optOf, queryBytes, shorts } from './queries.ts'
 
 const MALFORMED = { id: 0x0707, isMalformed: true }
