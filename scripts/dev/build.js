@@ -1,12 +1,13 @@
-// Two builds by esbuild. `build` makes dist/: the commands, the package's entry points, and the dashboard's page. `prebuild` makes
-// build/: one output a module, for tests and benchmarks, so that coverage and stack traces map to the sources. `declare` adds the
-// type declarations of the entry points to dist/, which takes longer than both builds.
+// The builds. `build` bundles the commands, the package's entry points and the dashboard into dist/. `declare` adds the
+// type declarations, which takes much longer. `prebuild` compiles each module separately into build/, for tests and
+// benchmarks, so that coverage and stack traces map to the sources.
 
 import { spawnSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import {
   chmodSync,
   copyFileSync,
+  existsSync,
   mkdirSync,
   readdirSync,
   readFileSync,
@@ -15,17 +16,38 @@ import {
   writeFileSync,
 } from 'node:fs'
 import { userInfo } from 'node:os'
-import { basename, extname, join } from 'node:path'
+import { basename, extname, join, relative } from 'node:path'
 import { gzipSync } from 'node:zlib'
-import { fewFiles } from './few-files.js'
+import { mergeChunks } from './chunks.js'
 import { Failure, filesBelow, root } from './run.js'
-import { smallPackages, usedParts } from './small-packages.js'
 
 const STAMP = 'dist/.sources'
+const PREBUILD_STAMP = 'build/.sources'
 const DECLARATIONS_STAMP = 'dist/package/.declared'
 
-/** Runs in a clone only. It has a file of its own, since what it shares with commands would otherwise be parted from them in the package. */
+/** Runs only in a clone, so it is built separately and adds no chunks to the package. */
 const DEMO = 'examples/demo/main.ts'
+
+/**
+ * Packages that are loaded from node_modules, on first use. The others are on the start path of a command, where a
+ * bundle loads much faster. msgpackr and protobufjs work without the last two.
+ */
+const EXTERNAL = [
+  'basic-ftp',
+  'js-yaml',
+  'node-zookeeper-client',
+  'nodemailer',
+  're2js',
+  'socks',
+  'yauzl',
+  'msgpackr-extract',
+  'long',
+]
+
+/** Bundled CommonJS packages need `require` for Node's own modules. */
+const BANNER = `#!/usr/bin/env node
+import { createRequire as __createRequire } from 'node:module'
+const require = __createRequire(import.meta.url);`
 
 /** @satisfies {import('esbuild').BuildOptions} */
 const FOR_NODE = {
@@ -40,7 +62,7 @@ const FOR_NODE = {
 
 const startedAtMs = Date.now()
 
-/** Entry points are found, not listed: a new command needs a new file and nothing here. */
+/** The commands and examples. They are discovered, so a new command needs no change here. */
 export function binaries() {
   /** @type {Record<string, string>} from the output's path in dist/, without `.js`, to the source */
   const entries = {}
@@ -61,28 +83,22 @@ function entryPoints() {
   return Object.fromEntries(sources.map(file => [`package/${basename(file, '.ts')}`, file]))
 }
 
-/** Whether dist/ was built from the sources as they are now. */
+/** Whether dist/ was built from the current sources and commit. */
 export function isCurrent() {
-  return isStamped(STAMP, fingerprint())
+  return readStamp(STAMP) === fingerprint()
 }
 
-/**
- * @param {string} file
- * @param {string} stamp
- */
-function isStamped(file, stamp) {
-  try {
-    return readFileSync(join(root, file), 'utf8') === stamp
-  } catch {
-    return false
-  }
+/** @param {string} file */
+function readStamp(file) {
+  return existsSync(join(root, file)) ? readFileSync(join(root, file), 'utf8') : ''
 }
 
-/** Builds dist/. Outputs of an earlier build that have no source any more are removed. */
+/** Builds dist/, and removes stale outputs. */
 export async function build() {
   const started = performance.now()
   const stamp = fingerprint()
   const outputs = await bundling(async () => [...(await buildPrograms()), ...(await buildPage())])
+  checkPinned()
   const keep = new Set([...outputs, writeLicences()])
   for (const file of filesBelow('dist')) if (!keep.has(file)) rmSync(join(root, file))
   mkdirSync(join(root, 'dist'), { recursive: true })
@@ -91,126 +107,76 @@ export async function build() {
   process.stderr.write(`Built dist/ in ${ms} ms\n`)
 }
 
-/** Makes dist/demo.js, beside the commands that it starts. */
+/** Builds dist/demo.js, next to the commands that it starts. */
 export async function buildDemo() {
   const entryPoints = { demo: DEMO }
   await bundling(() => bundle({ ...FOR_NODE, entryPoints, outdir: 'dist', packages: 'external' }))
 }
 
-/** Adds the type declarations of the entry points to dist/, unless those of these sources are there. */
+/** Adds the type declarations of the entry points to dist/, unless they are up to date. */
 export async function declare() {
   const stamp = fingerprint(['scripts/dev/declarations.js', 'scripts/dev/schema-types.js'])
-  if (isStamped(DECLARATIONS_STAMP, stamp)) return
+  if (readStamp(DECLARATIONS_STAMP) === stamp) return
   const { buildDeclarations } = await import('./declarations.js')
   await buildDeclarations(entryPoints())
   writeFileSync(join(root, DECLARATIONS_STAMP), stamp)
 }
 
-/**
- * The licences of the packages that are bundled into dist/ want to be where their code is. Many have the same wording: it stands there
- * once, below the copyright notices of all these packages.
- */
-function writeLicences() {
-  /** @type {Map<string, { readonly wording: string, readonly notices: string[] }>} */
-  const licences = new Map()
-  for (const name of [...bundled].sort()) {
-    const folder = `node_modules/${name}`
-    const { version } = JSON.parse(readFileSync(join(root, folder, 'package.json'), 'utf8'))
-    const file = readdirSync(join(root, folder)).find(it => /^licen[cs]e/i.test(it))
-    if (!file)
-      throw new Failure(`${folder} has no licence: dist/ cannot be given to others with it.`)
-    const text = readFileSync(join(root, folder, file), 'utf8').trim()
-    const start = Math.max(0, text.indexOf('Permission is hereby granted'))
-    const wording = text.slice(start)
-    const key = wording.replaceAll(/\s+/g, ' ')
-    const licence = licences.get(key) ?? { wording, notices: [] }
-    licence.notices.push(`${name} ${version}\n\n${text.slice(0, start)}`.trim())
-    licences.set(key, licence)
+/** @param {string} folder */
+const readManifest = folder => JSON.parse(readFileSync(join(root, folder, 'package.json'), 'utf8'))
+
+/** `npm audit` of an installation must see the very versions that are in dist/. */
+function checkPinned() {
+  const { dependencies } = readManifest('.')
+  for (const [name, folder] of bundled) {
+    const { version } = readManifest(folder)
+    if (dependencies[name] === version) continue
+    throw new Failure(
+      `${name} is bundled into dist/, but not pinned: npm install --save-prod --save-exact ${name}@${version}`,
+    )
   }
-  const texts = [...licences.values()].map(
-    ({ wording, notices }) => `${notices.join('\n\n')}\n\n${wording}\n`,
-  )
+}
+
+/** Writes the licences of the bundled packages, which must accompany their code. */
+function writeLicences() {
+  const texts = [...bundled]
+    .sort(([a], [b]) => (a < b ? -1 : 1))
+    .map(([name, folder]) => {
+      const file = readdirSync(join(root, folder)).find(it => /^licen[cs]e/i.test(it))
+      if (!file) throw new Failure(`${folder} has no licence file, so it cannot be bundled.`)
+      const text = readFileSync(join(root, folder, file), 'utf8').trim()
+      return `${name} ${readManifest(folder).version}\n\n${text}\n`
+    })
   writeFileSync(join(root, 'dist/LICENCES'), texts.join(`\n${'-'.repeat(80)}\n\n`))
   return 'dist/LICENCES'
 }
 
-/** The commands, and what other programs import, with what they share in common files beside the commands. */
+/** Bundles the commands and the entry points. Nothing is minified: the package has no source maps. */
 async function buildPrograms() {
   const commands = binaries()
   /** @satisfies {import('esbuild').BuildOptions} */
   const options = {
+    ...FOR_NODE,
     entryPoints: { ...commands, ...entryPoints() },
     outdir: 'dist',
-    ...FOR_NODE,
-    // What a command imports later stays in files of its own, which `--help` or a refusal never reads. They lie beside
-    // the commands, because modules look for other parts of dist/ relative to their own place.
+    // Dynamic imports become chunks, which `--help` never loads. The chunks lie next to the commands, because modules
+    // find other parts of dist/ relative to their own location.
     splitting: true,
     chunkNames: '[name]-[hash]',
-    minifySyntax: true,
-    // msgpackr's native helper is an optional add-on: found in node_modules it is used, otherwise done without. protobufjs does
-    // without `long` too, whose objects nobody uses here.
-    external: ['msgpackr-extract', 'long'],
   }
-  const { inputs } = await bundle({
-    ...options,
-    write: false,
-    sourcemap: false,
-    packages: 'external',
-  })
+  const graph = await bundle({ ...options, write: false, sourcemap: false, packages: 'external' })
   const { outputs } = await bundle({
     ...options,
-    plugins: [smallPackages, usedParts, fewFiles(inputs)],
+    external: EXTERNAL,
+    banner: { js: BANNER },
+    plugins: [mergeChunks(graph.inputs)],
   })
-  await Promise.all(
-    Object.keys(outputs)
-      .filter(it => extname(it) === '.js')
-      .map(shorten),
-  )
   for (const name of Object.keys(commands)) chmodSync(join(root, `dist/${name}.js`), 0o755)
   return Object.keys(outputs)
 }
 
-const SHEBANG = '#!/usr/bin/env node\n'
-/** pino and ws are CommonJS; inside an ES module they still need a `require` for Node's own modules. */
-const REQUIRE =
-  "import { createRequire as __createRequire } from 'node:module'\n" +
-  'const require = __createRequire(import.meta.url)\n'
-
-/**
- * Makes a file small, and puts `require` in front of it if it is used there.
- * @param {string} output
- */
-async function shorten(output) {
-  const file = join(root, output)
-  const { shortNames } = await import('./short-names.js')
-  const small = await shortNames(readFileSync(file, 'utf8'), readFileSync(`${file}.map`, 'utf8'))
-  const head = SHEBANG + (/\brequire\b/.test(small.code) ? REQUIRE : '')
-  const url = `//# sourceMappingURL=${basename(file)}.map\n`
-  writeFileSync(file, head + small.code + url)
-  const map = JSON.parse(small.map)
-  const above = ';'.repeat(head.split('\n').length - 1)
-  writeFileSync(`${file}.map`, JSON.stringify({ ...map, mappings: above + map.mappings }))
-}
-
-/**
- * The source map of xterm.js would be three times as large as all else of the page. A map without any line takes its place.
- * @type {import('esbuild').Plugin}
- */
-const withoutMap = {
-  name: 'without-map',
-  setup: on =>
-    on.onLoad({ filter: /[/]@xterm[/].*\.m?js$/ }, ({ path }) => {
-      const map = Buffer.from(
-        '{"version":3,"sources":[""],"sourcesContent":[""],"mappings":"A"}',
-      ).toString('base64')
-      const url = `//# sourceMappingURL=data:application/json;base64,${map}`
-      return { contents: `${readFileSync(path, 'utf8')}\n${url}`, loader: 'js' }
-    }),
-}
-
 async function buildPage() {
   const files = filesBelow('src/web/page')
-  if (!files.includes('src/web/page/main.tsx')) return []
   const styles = files.filter(file => extname(file) === '.css')
   const { outputs } = await bundle({
     // Terminals have a page of their own.
@@ -224,19 +190,15 @@ async function buildPage() {
     outdir: 'dist/web',
     platform: 'browser',
     format: 'esm',
-    // The pages have their components in common.
+    // The pages share components.
     splitting: true,
     target: 'es2022',
     bundle: true,
-    minify: true,
-    sourcemap: true,
     jsx: 'automatic',
     jsxImportSource: 'preact',
-    plugins: [withoutMap],
   })
-  // Browsers take these files as they are, and the package is smaller by a tenth.
-  const packed = Object.keys(outputs).map(output => {
-    if (extname(output) === '.map') return output
+  // The servers send these files with `Content-Encoding: gzip`.
+  const compressed = Object.keys(outputs).map(output => {
     const file = join(root, output)
     writeFileSync(`${file}.gz`, gzipSync(readFileSync(file), { level: 9 }))
     return `${output}.gz`
@@ -248,46 +210,64 @@ async function buildPage() {
       copyFileSync(join(root, file), join(root, copy))
       return copy
     })
-  return [...packed, ...copies]
+  return [...compressed, ...copies]
 }
 
-/** Builds every module of src, test, bench and examples into build/, each on its own. */
+/** Compiles each changed module of src, test, bench and examples into build/. */
 export async function prebuild() {
-  const entryPoints = ['src', 'test', 'bench', 'examples']
+  const folders = ['src', 'test', 'bench', 'examples']
+  const sources = folders
     .flatMap(filesBelow)
     .filter(
       file => /\.tsx?$/.test(file) && !file.endsWith('.d.ts') && !file.startsWith('test/types/'),
     )
-  const { outputs } = await bundling(() =>
+  const outputOf = (/** @type {string} */ source) => `build/${source.replace(/\.tsx?$/, '.js')}`
+  const existing = new Set(folders.flatMap(folder => filesBelow(`build/${folder}`)))
+  // Taken before the build, so that a file that is edited meanwhile is compiled again next time.
+  const settings = hashFiles(['scripts/dev/build.js', 'tsconfig.json', 'package-lock.json'])
+  const stamps = new Map(sources.map(file => [file, hashFiles([file], settings)]))
+  const previous = new Set(readStamp(PREBUILD_STAMP).split('\n'))
+  const changed = [...stamps]
+    .filter(([file, stamp]) => !previous.has(stamp) || !existing.has(outputOf(file)))
+    .map(([file]) => file)
+  await bundling(() =>
     bundle({
-      entryPoints,
+      ...FOR_NODE,
+      // version.ts contains the commit and the time of the build.
+      entryPoints: [...new Set([...changed, 'src/base/version.ts'])],
       outdir: 'build',
       outbase: '.',
-      ...FOR_NODE,
       packages: 'external',
-      plugins: [
-        {
-          // esbuild keeps the specifiers of what it does not bundle, and the outputs are named .js
-          name: 'ts-to-js',
-          setup: on =>
-            on.onResolve({ filter: /^\.{1,2}\/.*\.tsx?$/ }, args =>
-              args.kind === 'entry-point'
-                ? undefined
-                : { path: args.path.replace(/\.tsx?$/, '.js'), external: true },
-            ),
-        },
-      ],
+      plugins: [importOutputs],
     }),
   )
-  // A test whose source is gone must not go on passing.
-  for (const folder of ['src', 'test', 'bench', 'examples']) {
-    for (const file of filesBelow(`build/${folder}`))
-      if (!Object.hasOwn(outputs, file)) rmSync(join(root, file))
-  }
+  writeFileSync(join(root, PREBUILD_STAMP), [...stamps.values()].join('\n'))
+  // A test whose source was deleted must not go on passing.
+  const outputs = new Set(sources.map(outputOf))
+  for (const file of existing)
+    if (!outputs.has(file.replace(/\.map$/, ''))) rmSync(join(root, file))
 }
 
 /**
- * Runs `bundle` as often as `work` does, with one service that ends with it: it would keep this process' children alive.
+ * Points the imports among modules at their outputs, instead of bundling them.
+ * @type {import('esbuild').Plugin}
+ */
+const importOutputs = {
+  name: 'import-outputs',
+  setup(on) {
+    on.onResolve({ filter: /^\.{1,2}\/.*\.tsx?$/ }, ({ kind, path }) =>
+      kind === 'entry-point' ? undefined : { path: path.replace(/\.tsx?$/, '.js'), external: true },
+    )
+    // Examples import the package by name. Their tests need the same classes as the rest of build/, not those of dist/.
+    on.onResolve({ filter: /^mesos-ts(\/\w+)?$/ }, ({ path, resolveDir }) => {
+      const entry = join(root, `src/package/${path.split('/')[1] ?? 'index'}.js`)
+      return { path: relative(resolveDir, entry), external: true }
+    })
+  },
+}
+
+/**
+ * Runs `work`, and then stops esbuild's service process, which would otherwise remain a child of this process.
  * @template T
  * @param {() => Promise<T>} work
  * @returns {Promise<T>}
@@ -300,25 +280,28 @@ async function bundling(work) {
   }
 }
 
-/** Packages that are in what was bundled. @type {Set<string>} */
-const bundled = new Set()
+/** The folders of the packages that were bundled, by name. @type {Map<string, string>} */
+const bundled = new Map()
 
-/**
- * When, by whom and from which commit this is built, as `src/base/version.ts` has it. Outside of a git clone the commit is unknown.
- */
+/** The current commit; undefined outside of a git clone. */
+function commit() {
+  const head = spawnSync('git', ['rev-parse', 'HEAD'], { cwd: root, encoding: 'utf8' })
+  return head.status === 0 ? head.stdout.trim() : undefined
+}
+
+/** The value of `BUILD` in src/base/version.ts. */
 function provenance() {
   const now = new Date(startedAtMs)
-  const head = spawnSync('git', ['rev-parse', 'HEAD'], { cwd: root, encoding: 'utf8' })
   return {
     build_date: now.toISOString().slice(0, 19).replace('T', ' '),
     build_time: Math.floor(now.getTime() / 1000),
     build_user: userInfo().username,
-    ...(head.status === 0 && { git_sha: head.stdout.trim() }),
+    git_sha: commit(),
   }
 }
 
 /**
- * Runs esbuild and gives what it read and wrote, by paths relative to the top.
+ * Runs esbuild and returns its inputs and outputs, by paths relative to the root.
  * @param {import('esbuild').BuildOptions} options
  */
 async function bundle(options) {
@@ -332,8 +315,8 @@ async function bundle(options) {
       logLevel: 'warning',
     })
     for (const input of Object.keys(metafile.inputs)) {
-      const name = /.*node_modules\/((?:@[^/]+\/)?[^/]+)\//.exec(input)?.[1]
-      if (name) bundled.add(name)
+      const [folder, name] = /.*node_modules\/((?:@[^/]+\/)?[^/]+)/.exec(input) ?? []
+      if (folder && name) bundled.set(name, folder)
     }
     return metafile
   } catch (error) {
@@ -344,22 +327,29 @@ async function bundle(options) {
 }
 
 /**
- * A hash over path, size and time of change of everything that dist/ is made from.
- * @param {readonly string[]} [more] files
+ * A hash of the commit and of every input of dist/.
+ * @param {readonly string[]} [extraFiles]
  */
-function fingerprint(more = []) {
-  const hash = createHash('sha256')
-  const files = [
-    ...more,
-    ...filesBelow('src'),
-    ...filesBelow('examples'),
+function fingerprint(extraFiles = []) {
+  const settings = [
     'package.json',
     'package-lock.json',
     'scripts/dev/build.js',
-    'scripts/dev/few-files.js',
-    'scripts/dev/short-names.js',
-    'scripts/dev/small-packages.js',
+    'scripts/dev/chunks.js',
   ]
+  return hashFiles(
+    [...extraFiles, ...filesBelow('src'), ...filesBelow('examples'), ...settings],
+    commit(),
+  )
+}
+
+/**
+ * A hash of the files' paths, sizes and modification times.
+ * @param {readonly string[]} files
+ * @param {string} [salt]
+ */
+function hashFiles(files, salt = '') {
+  const hash = createHash('sha256').update(salt)
   for (const file of files) {
     const { size, mtimeMs } = statSync(join(root, file))
     hash.update(`${file} ${size} ${mtimeMs}\n`)

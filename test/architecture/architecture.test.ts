@@ -133,14 +133,25 @@ t.test('every import is declared, every dependency used', async t => {
   const example = fakeProject(
     {
       'src/base/a.ts': "import ws from 'ws'\nimport { h } from 'preact/hooks'\nimport '@scope/x/y'",
-      'src/web/page/main.tsx': "import { render } from 'preact'",
+      'test/a.ts': "import 'preact'\nimport 'pino'\nimport 'tap'",
     },
-    { manifest: { dependencies: { ws: '1', pino: '1' }, devDependencies: { preact: '1' } } },
+    {
+      manifest: {
+        dependencies: { ws: '1', indirect: '1', pino: '1' },
+        devDependencies: { preact: '1', unused: '1' },
+      },
+      lock: { packages: { 'node_modules/ws': { dependencies: { indirect: '1' } } } },
+    },
   )
   t.strictSame(rules.declared(example), [
-    'src/base/a.ts:3: @scope/x is not declared in package.json',
+    'src/base/a.ts:2: preact is not declared in the dependencies of package.json',
+    'src/base/a.ts:3: @scope/x is not declared in the dependencies of package.json',
+    'test/a.ts:3: tap is not declared in package.json',
   ])
-  t.strictSame(rules.used(example), ['package.json: pino is imported nowhere: remove it'])
+  t.strictSame(rules.used(example), [
+    'package.json: pino is in dependencies, but src does not use it',
+    'package.json: unused is imported nowhere: remove it',
+  ])
 })
 
 t.test('every file is imported by something', async t => {

@@ -20,7 +20,10 @@ export interface Manifest {
 
 export interface Lock {
   readonly packages: Readonly<
-    Record<string, { readonly optionalDependencies?: Readonly<Record<string, string>> }>
+    Record<
+      string,
+      Partial<Record<'dependencies' | 'optionalDependencies', Readonly<Record<string, string>>>>
+    >
   >
 }
 
@@ -164,22 +167,38 @@ export const importsResolve: Rule = ({ files }) =>
       .map(it => `${path}:${it.line}: ${it.specifier} does not exist`),
   )
 
-/** What is imported is declared. The product's packages are bundled into dist/, so that most are devDependencies. */
-export const declared: Rule = ({ files, manifest }) => {
-  const names = { ...manifest.dependencies, ...manifest.devDependencies }
-  return [...files].flatMap(([path, text]) =>
-    packagesOf(text)
+/** Every imported package is declared; those of `src` and `examples` as `dependencies`, where `npm audit` sees them. */
+export const declared: Rule = ({ files, manifest }) =>
+  [...files].flatMap(([path, text]) => {
+    const atRunTime = /^(src|examples)\//.test(path)
+    const names = { ...manifest.dependencies, ...(!atRunTime && manifest.devDependencies) }
+    const where = atRunTime ? 'the dependencies of package.json' : 'package.json'
+    return packagesOf(text)
       .filter(({ name }) => !names[name])
-      .map(({ name, line }) => `${path}:${line}: ${name} is not declared in package.json`),
-  )
-}
+      .map(({ name, line }) => `${path}:${line}: ${name} is not declared in ${where}`)
+  })
 
-/** Every dependency is imported, or listed in `TOOLS`. */
-export const used: Rule = ({ files, manifest }) => {
-  const imported = new Set([...files.values()].flatMap(text => packagesOf(text).map(it => it.name)))
-  return Object.keys({ ...manifest.dependencies, ...manifest.devDependencies })
-    .filter(name => !imported.has(name) && !config.TOOLS.includes(name))
-    .map(name => `package.json: ${name} is imported nowhere: remove it`)
+/** Each of `dependencies` is used at run time, and each of `devDependencies` is imported or listed in `TOOLS`. */
+export const used: Rule = ({ files, manifest, lock }) => {
+  const importedBelow = (prefix: string): string[] =>
+    [...files]
+      .filter(([path]) => path.startsWith(prefix))
+      .flatMap(([, text]) => packagesOf(text).map(it => it.name))
+  // The build requires that bundled packages are pinned, indirect ones too.
+  const atRunTime = new Set(importedBelow('src/'))
+  for (const name of atRunTime) {
+    const { dependencies = {} } = lock.packages[`node_modules/${name}`] ?? {}
+    for (const indirect of Object.keys(dependencies)) atRunTime.add(indirect)
+  }
+  const inDevelopment = new Set([...importedBelow(''), ...config.TOOLS])
+  return [
+    ...Object.keys(manifest.dependencies ?? {})
+      .filter(name => !atRunTime.has(name))
+      .map(name => `package.json: ${name} is in dependencies, but src does not use it`),
+    ...Object.keys(manifest.devDependencies ?? {})
+      .filter(name => !inDevelopment.has(name))
+      .map(name => `package.json: ${name} is imported nowhere: remove it`),
+  ]
 }
 
 /** Code that only tests import is dead code, except for the simulator. */
