@@ -1,4 +1,4 @@
-// mesos __autocomplete__: answers a shell's request to complete a command line, in the same format as Mesos' own CLI.
+// mesos __autocomplete__: serves a shell's completion request, in the format of Mesos' own CLI.
 
 import * as v from 'valibot'
 import { withConfig } from './client/settings.ts'
@@ -8,7 +8,6 @@ import { answerOf } from './client/http-answer.ts'
 import type { Entries } from './commands.ts'
 import { isSafe, type List, type Next, nextArgument, nextName } from './shell/complete.ts'
 
-/** Timeout for the completion. A person who waits longer wonders whether the key was pressed. */
 const LIMIT_MS = 400
 const MOST = 100
 

@@ -15,302 +15,301 @@ export type Entries = Readonly<Record<string, Entry>>
 export const TOPICS: Readonly<Record<string, Entries>> = {
   Tasks: {
     'task list': {
-      summary: 'The tasks that run, or all.',
+      summary: 'List tasks.',
       load: async () => (await import('./task/commands.ts')).listCommand,
     },
     'task inspect': {
-      summary: 'All that is known of a task: command, limits, use, statuses.',
+      summary: 'Print the command, limits, usage and statuses of a task.',
       load: async () => (await import('./task/inspect.ts')).inspectCommand,
     },
     'task logs': {
-      summary: 'What a task says, with -f until its end.',
+      summary: 'Print or follow the logs of a task.',
       load: async () => (await import('./task/logs.ts')).logsCommand,
     },
     'task kill': {
-      summary: 'Ends tasks.',
+      summary: 'Kill tasks.',
       load: async () => (await import('./task/kill.ts')).killCommand,
     },
     'task exec': {
-      summary: "A command inside of a task's container.",
+      summary: 'Run a command in the container of a task.',
       load: async () => (await import('./task/commands.ts')).execCommand,
     },
     'task attach': {
-      summary: "A task's output and terminal.",
+      summary: 'Attach to the output and terminal of a task.',
       load: async () => (await import('./task/commands.ts')).attachCommand,
     },
     ps: {
-      summary: 'The tasks that run, with the memory and processor time that they use.',
+      summary: 'List running tasks with their memory and CPU usage.',
       load: async () => (await import('./desk/ps.ts')).psCommand,
     },
     top: {
-      summary: 'The tasks that use most, live.',
+      summary: 'Watch the tasks that use the most CPU or memory.',
       load: async () => (await import('./desk/top.ts')).topCommand,
     },
     ls: {
-      summary: "What is in a task's sandbox.",
+      summary: 'List the files in the sandbox of a task.',
       load: async () => (await import('./desk/ls.ts')).lsCommand,
     },
     cat: {
-      summary: "Files of a task's sandbox.",
+      summary: 'Print files from the sandbox of a task.',
       load: async () => (await import('./desk/cat.ts')).catCommand,
     },
     tail: {
-      summary: 'The end of such files, with -f what is added to them.',
+      summary: 'Print or follow the end of files in the sandbox of a task.',
       load: async () => (await import('./desk/tail.ts')).tailCommand,
     },
     find: {
-      summary: "Files in a task's sandbox, by their names.",
+      summary: 'Find files in the sandbox of a task by name.',
       load: async () => (await import('./desk/find.ts')).findCommand,
     },
   },
   Services: {
     deploy: {
-      summary: 'Makes the services of a Compose file run.',
+      summary: 'Deploy the services of a Compose file as a stack.',
       load: async () => (await import('./services/deploy.ts')).deployCommand,
     },
     rollback: {
-      summary: 'Takes them back to an earlier version.',
+      summary: 'Roll a stack back to an earlier version.',
       load: async () => (await import('./services/rollback.ts')).rollbackCommand,
     },
     down: {
-      summary: 'Removes the services of a stack, and keeps its volumes.',
+      summary: 'Remove the services of a stack, keeping its volumes.',
       load: async () => (await import('./services/remove.ts')).downCommand,
     },
     'service list': {
-      summary: 'The services, and what they wait for.',
+      summary: 'List services and their states.',
       load: async () => (await import('./services/list.ts')).listCommand,
     },
     'service inspect': {
-      summary: 'All that is known of a service.',
+      summary: 'Print the definition and instances of a service.',
       load: async () => (await import('./services/list.ts')).inspectCommand,
     },
     'service logs': {
-      summary: 'What its instances say.',
+      summary: 'Print or follow the logs of a service.',
       load: async () => (await import('./services/logs.ts')).logsCommand,
     },
     'service scale': {
-      summary: 'More instances, or fewer.',
+      summary: 'Change the number of instances of a service.',
       load: async () => (await import('./services/change.ts')).scaleCommand,
     },
     'service restart': {
-      summary: 'Replaces all instances of a service.',
+      summary: 'Restart all instances of a service.',
       load: async () => (await import('./services/change.ts')).restartCommand,
     },
     'service history': {
-      summary: 'The versions of a service, with what each changed.',
+      summary: 'List the versions of a service and their changes.',
       load: async () => (await import('./services/history.ts')).historyCommand,
     },
     'service rollback': {
-      summary: 'Takes one service back to an earlier version.',
+      summary: 'Roll a service back to an earlier version.',
       load: async () => (await import('./services/change.ts')).rollbackCommand,
     },
     'service remove': {
-      summary: 'Removes one service, and keeps its volumes.',
+      summary: 'Remove a service, keeping its volumes.',
       load: async () => (await import('./services/remove.ts')).removeCommand,
     },
   },
   Jobs: {
     'job list': {
-      summary: 'The jobs, and when they run next.',
+      summary: 'List jobs and their next runs.',
       load: async () => (await import('./jobs/jobs.ts')).listCommand,
     },
     'job run': {
-      summary: 'Runs a job now.',
+      summary: 'Run a job now.',
       load: async () => (await import('./jobs/jobs.ts')).runCommand,
     },
     'job history': {
-      summary: 'The runs of a job, and how they ended.',
+      summary: 'List the runs of a job and their results.',
       load: async () => (await import('./jobs/jobs.ts')).historyCommand,
     },
     'job logs': {
-      summary: 'What the last run of a job said.',
+      summary: 'Print or follow the logs of a job.',
       load: async () => (await import('./jobs/logs.ts')).logsCommand,
     },
     'job add': {
-      summary: 'Adds jobs from files with their definitions, or changes them.',
+      summary: 'Create or update jobs from JSON files.',
       load: async () => (await import('./jobs/change.ts')).addCommand,
     },
     'job kill': {
-      summary: 'Ends what runs of a job.',
+      summary: 'Kill the running tasks of a job.',
       load: async () => (await import('./jobs/change.ts')).killCommand,
     },
     'job disable': {
-      summary: 'Lets a job rest.',
+      summary: 'Disable a job.',
       load: async () => (await import('./jobs/change.ts')).disableCommand,
     },
     'job enable': {
-      summary: 'Lets it run again.',
+      summary: 'Enable a job.',
       load: async () => (await import('./jobs/change.ts')).enableCommand,
     },
     'job delete': {
-      summary: 'Deletes a job, and ends its tasks.',
+      summary: 'Delete a job and kill its tasks.',
       load: async () => (await import('./jobs/change.ts')).deleteCommand,
     },
   },
   Frameworks: {
     'framework list': {
-      summary: 'The frameworks that are active, or all.',
+      summary: 'List frameworks.',
       load: async () => (await import('./operator/frameworks.ts')).listCommand,
     },
     'framework inspect': {
-      summary: 'What the master knows of a framework.',
+      summary: 'Print the details of a framework.',
       load: async () => (await import('./operator/frameworks.ts')).inspectCommand,
     },
     'framework teardown': {
-      summary: 'Ends a framework for ever, with its tasks.',
+      summary: 'Remove a framework permanently and kill its tasks.',
       load: async () => (await import('./operator/frameworks.ts')).teardownCommand,
     },
   },
   Agents: {
     'agent list': {
-      summary: 'The agents of the cluster.',
+      summary: 'List agents.',
       load: async () => (await import('./operator/agents.ts')).listCommand,
     },
     'agent inspect': {
-      summary: 'What the master knows of an agent.',
+      summary: 'Print the details of an agent.',
       load: async () => (await import('./operator/agents.ts')).inspectCommand,
     },
     'agent gone': {
-      summary: 'Says that an agent never comes back.',
+      summary: 'Mark an agent as permanently gone.',
       load: async () => (await import('./operator/agents.ts')).goneCommand,
     },
     'agent drain': {
-      summary: "Kills an agent's tasks and offers it no more. Also 'mesos drain'.",
+      summary: 'Kill the tasks of an agent and stop offering its resources.',
       load: async () => (await import('./operator/service.ts')).drainCommand,
     },
     'agent deactivate': {
-      summary: "Offers an agent no more; its tasks go on. Also 'mesos deactivate'.",
+      summary: 'Stop offering the resources of an agent, leaving its tasks running.',
       load: async () => (await import('./operator/service.ts')).deactivateCommand,
     },
     'agent reactivate': {
-      summary: "Offers an agent again. Also 'mesos reactivate'.",
+      summary: 'Resume offering the resources of a drained or deactivated agent.',
       load: async () => (await import('./operator/service.ts')).reactivateCommand,
     },
     drain: {
-      summary: "Kills an agent's tasks and offers it no more.",
+      summary: "Run 'mesos agent drain' (short form).",
       load: async () => (await import('./operator/service.ts')).drainCommand,
     },
     deactivate: {
-      summary: 'Offers an agent no more; its tasks go on.',
+      summary: "Run 'mesos agent deactivate' (short form).",
       load: async () => (await import('./operator/service.ts')).deactivateCommand,
     },
     reactivate: {
-      summary: 'Offers an agent again that was drained, or deactivated.',
+      summary: "Run 'mesos agent reactivate' (short form).",
       load: async () => (await import('./operator/service.ts')).reactivateCommand,
     },
   },
   Maintenance: {
     'maintenance schedule': {
-      summary: 'What is planned, or a plan for some hosts.',
+      summary: 'List, schedule or cancel maintenance windows.',
       load: async () => (await import('./operator/maintenance.ts')).scheduleCommand,
     },
     'maintenance start': {
-      summary: 'Takes hosts down that are in the schedule.',
+      summary: 'Take scheduled hosts down for maintenance.',
       load: async () => (await import('./operator/maintenance.ts')).startCommand,
     },
     'maintenance stop': {
-      summary: 'Lets them come back.',
+      summary: 'Bring hosts back from maintenance.',
       load: async () => (await import('./operator/maintenance.ts')).stopCommand,
     },
     'maintenance status': {
-      summary: 'Which hosts are to go down, or are down.',
+      summary: 'List the hosts that are scheduled for maintenance or down.',
       load: async () => (await import('./operator/maintenance.ts')).statusCommand,
     },
   },
-  Sharing: {
+  'Roles and reservations': {
     'role list': {
-      summary: 'The roles, with what they use and have reserved.',
+      summary: 'List roles with their allocations and reservations.',
       load: async () => (await import('./operator/roles.ts')).rolesCommand,
     },
     quota: {
-      summary: 'What roles are guaranteed, what they may use, and what they do use.',
+      summary: 'List or set the resource guarantees and limits of roles.',
       load: async () => (await import('./operator/sharing.ts')).quotaCommand,
     },
     weight: {
-      summary: 'How the rest of the cluster is shared among roles.',
+      summary: 'List or set the fair-share weights of roles.',
       load: async () => (await import('./operator/sharing.ts')).weightCommand,
     },
     reserve: {
-      summary: 'Reserves resources of an agent for a role.',
+      summary: 'Reserve resources of an agent for a role.',
       load: async () => (await import('./operator/reservations.ts')).reserveCommand,
     },
     unreserve: {
-      summary: 'Ends reservations of a role on an agent.',
+      summary: 'Release the reservations of a role on an agent.',
       load: async () => (await import('./operator/reservations.ts')).unreserveCommand,
     },
     'volume list': {
-      summary: 'Lists persistent volumes, with their agents, usage and services.',
+      summary: 'List persistent volumes with their agents, usage and services.',
       load: async () => (await import('./volumes/list.ts')).listCommand,
     },
     'volume create': {
-      summary: 'A volume of disk that is reserved for a role.',
+      summary: 'Create a persistent volume on reserved disk.',
       load: async () => (await import('./operator/volumes.ts')).createCommand,
     },
     'volume destroy': {
-      summary: 'Destroys a volume with its data.',
+      summary: 'Destroy a volume and its data.',
       load: async () => (await import('./volumes/destroy.ts')).destroyCommand,
     },
     'volume backup': {
-      summary: 'Writes a volume as a tar archive.',
+      summary: 'Back up a volume as a tar archive.',
       load: async () => (await import('./volumes/backup.ts')).backupCommand,
     },
     'volume restore': {
-      summary: 'Fills a volume from a tar archive, also on another agent.',
+      summary: 'Restore a volume from a tar archive, on any agent.',
       load: async () => (await import('./volumes/restore.ts')).restoreCommand,
     },
     'volume attach': {
-      summary: 'Gives a service a kept volume, or gives a volume another name.',
+      summary: 'Attach a volume to a service, or rename it.',
       load: async () => (await import('./volumes/attach.ts')).attachCommand,
     },
     holdings: {
-      summary: 'Reservations and volumes, and whether anybody is left who may use them.',
+      summary: 'List all reservations and volumes, and the frameworks that can use them.',
       load: async () => (await import('./operator/holdings.ts')).holdingsCommand,
     },
     'give-back': {
-      summary: 'Gives back what is reserved for a role, with its volumes.',
+      summary: 'Release all reservations of a role and destroy its volumes.',
       load: async () => (await import('./operator/holdings.ts')).giveBackCommand,
     },
   },
   Cluster: {
     doctor: {
-      summary: 'What is wrong with the cluster, and what to do.',
+      summary: 'Check the cluster for problems and suggest fixes.',
       load: async () => (await import('./operator/doctor.ts')).doctorCommand,
     },
     state: {
-      summary: 'All that the leading master knows, as JSON.',
+      summary: 'Print the state of the cluster as JSON.',
       load: async () => (await import('./desk/state.ts')).stateCommand,
     },
     scp: {
-      summary: 'Copies files of this machine to all agents.',
+      summary: 'Copy local files to all agents.',
       load: async () => (await import('./desk/scp.ts')).scpCommand,
     },
     why: {
-      summary: 'What a framework, role, agent or task is offered, and what keeps the rest from it.',
+      summary: 'Explain why a framework, role, agent or task gets no offers.',
       load: async () => (await import('./operator/why.ts')).whyCommand,
     },
     events: {
-      summary: 'What happens in the cluster, as it happens.',
+      summary: 'Stream the events of the cluster.',
       load: async () => (await import('./operator/events.ts')).eventsCommand,
     },
     resolve: {
-      summary: 'The address of the leading master, of several or by ZooKeeper.',
+      summary: 'Print the address of the leading master.',
       load: async () => (await import('./operator/resolve.ts')).resolveCommand,
     },
     actors: {
-      summary:
-        'The actors of a process: what waits in their mailboxes, what they were served last.',
+      summary: 'List the actors of a process, with their queued and recent messages.',
       load: async () => (await import('./operator/actors.ts')).actorsCommand,
     },
     config: {
-      summary: 'Which master is asked, and where that is set.',
+      summary: 'Print the effective client settings and their sources.',
       load: async () => (await import('./operator/config.ts')).configCommand,
     },
     'config show': {
-      summary: 'The configuration file.',
+      summary: 'Print the configuration file.',
       load: async () => (await import('./operator/config.ts')).showCommand,
     },
     completion: {
-      summary: 'Completion for bash, zsh and fish.',
+      summary: 'Print a completion script for bash, zsh or fish.',
       load: async () => (await import('./shell/completion.ts')).completionCommand,
     },
   },

@@ -1,4 +1,5 @@
-// mesos: one command for all others. Some, such as `mesos actors`, are built in; `mesos master` runs `mesos-master`.
+// The `mesos` command. It dispatches to a built-in subcommand, or to an executable: `mesos master`
+// runs `mesos-master`.
 
 import { nearest } from '../base/nearest.ts'
 import { VERSION } from '../base/version.ts'
@@ -65,13 +66,13 @@ const groupUsage = (
 ): string => `Usage: mesos ${name} <command> [flags] [arguments]
 
 ${rows(group)}
-'mesos ${name} <command> --help' says more.
+Run 'mesos ${name} <command> --help' for details.
 `
 
 function unknownOf(name: string, second: string, group: Entries): string {
   const guess = nearest(second, Object.keys(group))
   const hint = guess === undefined ? '' : ` Did you mean 'mesos ${name} ${guess}'?`
-  return `mesos ${name}: there is no '${second}'.${hint}\n${groupUsage(name, group)}`
+  return `mesos ${name}: unknown command '${second}'.${hint}\n${groupUsage(name, group)}`
 }
 
 function unknown(name: string): string {
@@ -95,6 +96,6 @@ function usage(): string {
     'Usage: mesos <command> [flags]\n',
     ...topics,
     `Programs\n${others.map(name => `  ${name.padEnd(12)}mesos-${name}\n`).join('')}`,
-    "'mesos help <command>' says more.\n",
+    "Run 'mesos help <command>' for details.\n",
   ].join('\n')
 }

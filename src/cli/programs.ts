@@ -1,4 +1,4 @@
-// Programs named `mesos-NAME`, which are commands of `mesos` too.
+// Executables named `mesos-NAME`, which can also be run as `mesos NAME`.
 
 import { readdirSync } from 'node:fs'
 import { delimiter, dirname, join } from 'node:path'
@@ -36,12 +36,12 @@ export async function runProgram(path: string, args: readonly string[]): Promise
   const { spawn } = await import('node:child_process')
   const child = spawn(path, args, { stdio: 'inherit' })
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
-    // Ctrl-C reaches all programs of a terminal. Other signals are sent to this process alone, and passed on.
+    // The terminal sends Ctrl-C to the child too. Other signals are forwarded.
     process.on(signal, () => void (signal === 'SIGINT' || child.kill(signal)))
   }
   return new Promise(resolve => {
     child.once('error', error => {
-      process.stderr.write(`mesos: ${path} cannot be run: ${error.message}\n`)
+      process.stderr.write(`mesos: cannot run ${path}: ${error.message}\n`)
       resolve(1)
     })
     child.once('exit', (code, signal) => resolve(code ?? 128 + (SIGNALS[signal ?? ''] ?? 0)))

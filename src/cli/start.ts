@@ -8,9 +8,13 @@ import { Progress } from './cluster/progress.ts'
 
 const flags = defineFlags({
   ...clusterFlags,
-  num_agents: flag.integer({ help: 'How many agents to start.', default: 3, min: 1, max: 64 }),
-  total_tasks: flag.integer({ help: 'Tasks of the example framework.', default: 40, min: 1 }),
-  task_duration: flag.duration({ help: 'How long each of them takes.', default: 2_000 }),
+  num_agents: flag.integer({ help: 'Number of agents to start.', default: 3, min: 1, max: 64 }),
+  total_tasks: flag.integer({
+    help: 'Number of tasks that the example framework runs.',
+    default: 40,
+    min: 1,
+  }),
+  task_duration: flag.duration({ help: 'Duration of each task.', default: 2_000 }),
 })
 
 /** Minimum time between two lines about the progress, if the output is not a terminal. */
@@ -19,7 +23,7 @@ const FIRST_LINE_MS = 20
 
 await main({
   name: 'npm start --',
-  summary: 'Runs a cluster on this machine, and the example framework on it, until Ctrl-C.',
+  summary: 'Run a local cluster and the example framework until Ctrl-C.',
   flags,
   run: (options, { warnings }) => {
     for (const warning of warnings) say(warning)
@@ -34,12 +38,12 @@ await main({
       if (status === undefined) return 0
       say('')
       say(status === 0 ? 'All tasks have finished.' : 'Not all tasks have finished.')
-      say(`The cluster goes on: http://${cluster.master}   Try in another terminal:`)
+      say(`The cluster is still running: http://${cluster.master}   Try in another terminal:`)
       say(
         `  npx mesos-execute --master=${cluster.master} --name=hello --command='echo hi; sleep 1'`,
       )
       say(`  npx test-framework ${cluster.master}`)
-      say('Ctrl-C ends it.')
+      say('Press Ctrl-C to stop it.')
       return status
     })
   },

@@ -24,7 +24,7 @@ t.test('a command that ended before its input was there is no trouble; a refusal
       })
     })
   t.equal(await end(), undefined)
-  t.equal(await end(), 'The agent answered 400: Container a.b has no terminal')
+  t.equal(await end(), 'The agent returned HTTP 400: Container a.b has no terminal')
 })
 
 t.test('who waits for a silent agent is told so', async t => {
@@ -39,7 +39,7 @@ t.test('who waits for a silent agent is told so', async t => {
     const calls = new AgentCalls({ address, patienceMs: 200, notice: resolve })
     output = calls.output({})
   })
-  t.match(said, `The agent at ${address} has not answered yet`)
+  t.match(said, `The agent at ${address} has not responded yet`)
   answer()
   await output
 })

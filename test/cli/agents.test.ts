@@ -89,7 +89,9 @@ t.test('an agent may be called by its id, its host, or its address', async t => 
   }
   t.equal(await meant('M-S9'), 'M-S9', 'the master may know it')
   await t.rejects(meant('nobody'), { message: "There is no agent 'nobody' in the cluster." })
-  await t.rejects(meant('two'), { message: "'two' may mean 2 agents:\n  M-S2  two\n  M-S3  two" })
+  await t.rejects(meant('two'), {
+    message: "'two' is ambiguous; it matches 2 agents:\n  M-S2  two\n  M-S3  two",
+  })
 })
 
 t.test('agents are listed', async t => {
@@ -123,7 +125,7 @@ t.test('a drain is asked for as the flags say, and waited for', async t => {
   t.equal(err(), 'GONE\n')
   t.equal(await run(drainCommand, '--no-wait', 'M-S3'), 0)
   t.equal(err(), '')
-  await t.rejects(run(drainCommand, 'M-S3'), { message: /was put back into service/ })
+  await t.rejects(run(drainCommand, 'M-S3'), { message: /was reactivated/ })
   const of = (value: string, more = {}) => ({
     type: 'DRAIN_AGENT',
     drain_agent: { agent_id: { value }, mark_gone: false, ...more },
@@ -148,7 +150,7 @@ t.test('other calls name the agent, and a refusal is told with what to do', asyn
   ])
   answers.refusal = [400, 'Unknown agent\n']
   await t.rejects(run(deactivateCommand, 'one'), {
-    message: `The master at ${address} refuses: Unknown agent`,
+    message: `The master at ${address} rejected the request: Unknown agent`,
     hint: /'mesos agent list' shows the ids/,
   })
   answers.refusal = [409, '']

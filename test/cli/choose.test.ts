@@ -46,12 +46,12 @@ t.test('several that fit as well are listed, unless one of them is alive', async
     { id: 'A-2', name: 'web' },
   ]
   t.throws(() => chosen('web', two, THINGS), {
-    message: "'web' may mean 2 things:\n  A-1  web\n  A-2  web",
+    message: "'web' is ambiguous; it matches 2 things:\n  A-1  web\n  A-2  web",
     hint: 'Say more.',
   })
   const ended = two.map(thing => ({ ...thing, alive: false }))
   t.equal(chosen('web', [...ended, { id: 'A-3', name: 'web' }], THINGS)?.id, 'A-3')
-  t.throws(() => chosen('web', ended, THINGS), { message: /may mean 2/ })
+  t.throws(() => chosen('web', ended, THINGS), { message: /matches 2/ })
   const many = Array.from({ length: 12 }, (_, i) => ({ id: `B-${i}`, name: 'x' }))
   t.throws(() => chosen('x', many, THINGS), { message: /12 things[^]*B-9 {2}x\n {2}and 2 more$/ })
 })
@@ -73,7 +73,7 @@ t.test('of things with one name that have all ended the last is meant', async t 
   const naming = { ...THINGS, endedAt: ({ id }: Thing) => ends.get(id) }
   const ended = [...ends.keys()].map(id => ({ id, name: 'web', alive: false }))
   t.equal(chosen('WEB', ended, naming)?.id, 'B')
-  t.throws(() => chosen('we', ended, naming), { message: /may mean 3/ }, 'not by a part')
+  t.throws(() => chosen('we', ended, naming), { message: /matches 3/ }, 'not by a part')
   const two = ended.map(thing => ({ ...thing, alive: true }))
-  t.throws(() => chosen('web', two, naming), { message: /may mean 3/ }, 'those that run differ')
+  t.throws(() => chosen('web', two, naming), { message: /matches 3/ }, 'those that run differ')
 })

@@ -60,7 +60,7 @@ t.test('things that fit as well are found together, in their order', async t => 
   t.strictSame(of(''), [])
   t.strictSame(of('z'), [])
   const ten = Array.from({ length: 10 }, (_, i) => `n${i}`)
-  t.throws(() => chosen('n', ten, naming), { message: /may mean 10 words:\n(  n\d.*\n?){10}$/ })
+  t.throws(() => chosen('n', ten, naming), { message: /matches 10 words:\n(  n\d.*\n?){10}$/ })
 })
 
 t.test('agents, as a master lists them or knows them', async t => {
@@ -95,7 +95,7 @@ t.test('agents, as a master lists them or knows them', async t => {
   answers['/list/agents'] = { total: 4, rows }
   t.equal((await agentMeant(master, 'web')).id, 'M-S5', 'rather one that is there')
   t.equal((await agentMeant(master, 'web:1')).id, 'M-S4')
-  await t.rejects(agentMeant(master, 'db'), { message: /may mean 2 agents/ })
+  await t.rejects(agentMeant(master, 'db'), { message: /matches 2 agents/ })
   t.equal((await agentMeant(master, '10.0.0.1')).id, 'M-S1', 'by the address of its pid')
   t.strictSame(await agentMeant(master, 'other-S99'), { id: 'other-S99' })
   await t.rejects(agentMeant(master, 'S99x'), { code: 'not_found' })
@@ -169,7 +169,7 @@ t.test('tasks by id, by name, and as they are now', async t => {
 t.test('a list that is refused is no old list', async t => {
   const master = await answeringMaster(t, { '/list/tasks': new Refused(403, 'no') })
   const Row = v.object({ id: v.string() })
-  await t.rejects(listed(master, 'tasks', '', Row), { message: /answered 403: no$/ })
+  await t.rejects(listed(master, 'tasks', '', Row), { message: /returned HTTP 403: no$/ })
 })
 
 t.test('what a master says of the leader', async t => {
@@ -221,7 +221,7 @@ t.test('a file is read in parts, in their order', async t => {
     message: "There is no file 'x' in the sandbox of task 'a'.",
     hint: /mesos ls a$/,
   })
-  t.equal(gone.missing('').message, "Task 'a' has no sandbox any more.")
+  t.equal(gone.missing('').message, "Task 'a' no longer has a sandbox.")
 })
 
 t.test('what a configuration file says takes the place of variables', async t => {
@@ -248,14 +248,14 @@ t.test('more mistakes in a configuration file', async t => {
   const read = (...lines: string[]) => readConfig(lines.join('\n'), 'F')
   for (const [lines, message] of [
     [['[master]', 'secret = "x"'], "F, line 1: 'master.principal' is missing."],
-    [['[agent]', 'timeout = 0'], /^F, line 2: 'agent.timeout' has to be a number/],
-    [['[agent]', '', 'ssl = "no"'], "F, line 3: 'agent.ssl' has to be true or false."],
-    [['master = []'], /^F, line 1: 'master' has to be a table/],
-    [['[ "master" ]', '"adress" = 1'], /^F, line 2: 'master.adress' is no key/],
-    [['[master.zookeeper]', 'addresses = []', 'path = "/m"'], /addresses' has to be a list/],
-    [['[master.zookeeper]', 'addresses = ["a:1", 1]', 'path = "/m"'], /has to be a list/],
-    [['[master.zookeeper]', 'addresses = ["a b"]', 'path = "/m"'], /^F, line 2: .* is wrong: /],
-    [['[master.zookeeper]', 'addresses = ["a"]', 'path = "m"'], /^F, line 3: .*to be a path/],
+    [['[agent]', 'timeout = 0'], /^F, line 2: 'agent.timeout' must be a number/],
+    [['[agent]', '', 'ssl = "no"'], "F, line 3: 'agent.ssl' must be true or false."],
+    [['master = []'], /^F, line 1: 'master' must be a table/],
+    [['[ "master" ]', '"adress" = 1'], /^F, line 2: 'master.adress' is not a key/],
+    [['[master.zookeeper]', 'addresses = []', 'path = "/m"'], /addresses' must be a list/],
+    [['[master.zookeeper]', 'addresses = ["a:1", 1]', 'path = "/m"'], /must be a list/],
+    [['[master.zookeeper]', 'addresses = ["a b"]', 'path = "/m"'], /^F, line 2: .* is invalid: /],
+    [['[master.zookeeper]', 'addresses = ["a"]', 'path = "m"'], /^F, line 3: .*must be a path/],
   ] as const) {
     t.throws(() => read(...lines), { code: 'invalid_flags', message }, lines.join())
   }

@@ -107,7 +107,7 @@ t.test('a cluster that cannot start leaves nothing behind', async t => {
   const [unused] = await freePorts(1)
   await t.rejects(begin({ workDir, port: unused }), {
     code: 'internal',
-    message: /^The process (master|agent-0) has ended at once:$/,
+    message: /^The process (master|agent-0) exited during startup:$/,
     hint: /Cannot find module .*\/mesos-(master|agent)\.js/,
   })
   t.strictSame(readdirSync(workDir).toSorted(), ['agent-0.log', 'agents', 'master', 'master.log'])

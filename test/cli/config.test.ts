@@ -31,41 +31,41 @@ t.test('masters, credentials and the time limit are read', async t => {
 
 t.test('a mistake is told with file, line and key', async t => {
   for (const [lines, message] of [
-    [['', 'address = 10.0.0.1'], 'line 2: no TOML: '],
+    [['', 'address = 10.0.0.1'], 'line 2: invalid TOML: '],
     [
       ['[master]', '', 'adress = "x:1"'],
-      "line 3: 'master.adress' is no key of [master]; is 'address' meant?",
+      "line 3: 'master.adress' is not a key of [master]; did you mean 'address'?",
     ],
-    [['[master]', 'port = 1'], "line 2: 'master.port' is no key of [master]; known are address, "],
+    [
+      ['[master]', 'port = 1'],
+      "line 2: 'master.port' is not a key of [master]; valid keys: address, ",
+    ],
     [
       ['[master]', 'address = "a b"'],
-      "line 2: 'master.address' is wrong: 'a b' is not the address",
+      "line 2: 'master.address' is invalid: 'a b' is not the address",
     ],
-    [['[master]', 'address = 5050'], "line 2: 'master.address' has to be a text."],
+    [['[master]', 'address = 5050'], "line 2: 'master.address' must be a string."],
+    [['[master]', 'address = "https://x"'], "line 2: 'master.address' must be host:port: masters"],
+    [['[marathon]', 'address = 1'], "line 2: 'marathon.address' must be a string."],
     [
-      ['[master]', 'address = "https://x"'],
-      "line 2: 'master.address' has to be host:port: masters",
+      ['[chronos]', 'address = "a b"'],
+      "line 2: 'chronos.address' is invalid: 'a b' is not host:port",
     ],
-    [['[marathon]', 'address = 1'], "line 2: 'marathon.address' has to be a text."],
-    [['[chronos]', 'address = "a b"'], "line 2: 'chronos.address' is wrong: 'a b' is no host:port"],
-    [['# me', 'master = "x:5050"'], "line 2: 'master' has to be a table: write [master] on"],
-    [['[agent]', 'ssl = true'], "line 2: 'agent.ssl' has to be false"],
-    [['[agent]', 'ssl_verify = 1'], "line 2: 'agent.ssl_verify' has to be true or false"],
-    [['[agent]', 'timeout = "5s"'], "line 2: 'agent.timeout' has to be a number"],
+    [['# me', 'master = "x:5050"'], "line 2: 'master' must be a table: write [master] on"],
+    [['[agent]', 'ssl = true'], "line 2: 'agent.ssl' must be false"],
+    [['[agent]', 'ssl_verify = 1'], "line 2: 'agent.ssl_verify' must be true or false"],
+    [['[agent]', 'timeout = "5s"'], "line 2: 'agent.timeout' must be a number"],
     [['[x]', '[master]', 'principal = "ops"'], "line 2: 'master.secret' is missing."],
-    [['[master]', 'principal = "ops"', 'secret = 1'], "line 3: 'master.secret' has to be a text."],
-    [['secret = "x"'], "line 1: 'secret' belongs into [master]."],
-    [
-      ['[master.zookeeper]', 'path = "/m"'],
-      "line 1: 'master.zookeeper.addresses' has to be a list",
-    ],
+    [['[master]', 'principal = "ops"', 'secret = 1'], "line 3: 'master.secret' must be a string."],
+    [['secret = "x"'], "line 1: 'secret' belongs in [master]."],
+    [['[master.zookeeper]', 'path = "/m"'], "line 1: 'master.zookeeper.addresses' must be a list"],
     [
       ['[master.zookeeper]', 'addresses = ["a:1"]', 'path = "/"'],
-      "line 3: 'master.zookeeper.path' has to be a path",
+      "line 3: 'master.zookeeper.path' must be a path",
     ],
     [
       ['[master]', 'address = "a:1"', '[master.zookeeper]'],
-      "line 2: 'master.address' and [master.zookeeper] exclude each other.",
+      "line 2: 'master.address' and [master.zookeeper] are mutually exclusive.",
     ],
   ] as const) {
     try {

@@ -162,7 +162,7 @@ t.test('a terminal is asked for only from a terminal', async t => {
   standardInput(t)
   const { master, calls } = await cluster(t, {})
   await t.rejects(master.run(execCommand, '--tty', 'web', 'sh'), {
-    message: /^This is no terminal/,
+    message: /^Flag '--tty' requires/,
   })
   t.strictSame(calls, [])
 })
@@ -194,7 +194,7 @@ t.test('a task without a terminal can be looked at', async t => {
   const input = [400, 'Container C1 has no terminal\n'] as const
   const { master } = await cluster(t, { input, isEndless: true })
   await t.rejects(master.run(attachCommand, 'web'), {
-    message: 'The agent answered 400: Container C1 has no terminal',
+    message: 'The agent returned HTTP 400: Container C1 has no terminal',
     hint: /--no-stdin/,
   })
 })

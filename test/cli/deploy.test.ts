@@ -107,7 +107,7 @@ t.test('a plan has a sentence for each kind of step, and the question counts the
   const what = `starts 2 services, replaces 3 services, scales 1 service, changes 1 service, stops 1 service in /shop at ${address}`
   t.equal(
     await told(deployCommand),
-    `invalid_flags: Nothing was done, since nobody can be asked. This ${what}.`,
+    `invalid_flags: Nothing was changed: confirmation is required, but there is no terminal. This ${what}.`,
   )
   answerWith(t, 'n')
   t.match(await told(deployCommand), { status: 1, err: 'Nothing was changed.' })
@@ -170,7 +170,7 @@ t.test('a scheduler that refuses the group or its plan is told, and nothing chan
   script['PUT /v2/groups/shop?dryRun=true'] = { steps: [{ actions: [{}] }], apps: [] }
   t.equal(
     await told(deployCommand, '--yes'),
-    `invalid_value: What ${address} answers is not what mesos-marathon does.`,
+    `invalid_value: Unexpected response from ${address}: expected mesos-marathon.`,
   )
   script['GET /v2/groups/shop/'] = refusal(400, { message: 'No group' })
   t.equal(await told(deployCommand, '--yes'), 'unavailable: No group')

@@ -42,10 +42,10 @@ t.test('top goes on in a terminal, also while the master is away', async t => {
     screens[1],
     /1 task uses 0\.0 CPUs and 0 B\n\nCPU[^\n]+\n- +1 +- +64\.0 MB +- +web +f +host$/,
   )
-  t.equal(screens[2], `${master.address} answered 503: soon Trying again.`.slice(0, 71))
+  t.equal(screens[2], `${master.address} returned HTTP 503: soon Retrying.`.slice(0, 71))
   t.match(screens[3], /0 tasks use 0\.0 CPUs[^]*\u001B\[\?25h\u001B\[\?1049l$/)
   const first = await answeringMaster(t, { '/list/tasks': new Refused(503, 'soon') })
-  await t.rejects(first.run(topCommand, '--rounds=1'), { message: /answered 503/ })
+  await t.rejects(first.run(topCommand, '--rounds=1'), { message: /returned HTTP 503/ })
 })
 
 t.test('an agent that is slow to answer is named', async t => {
@@ -65,7 +65,7 @@ t.test('an agent that is slow to answer is named', async t => {
   t.strictSame(await master.outcome(lsCommand, 'web'), {
     status: 0,
     out: '',
-    err: 'mesos ls: agent S1 has not answered yet\n',
+    err: 'mesos ls: agent S1 has not responded yet\n',
   })
 })
 
@@ -110,5 +110,7 @@ two: uploaded
   t.match(await copy(), { status: 1, out: /^bad: failed: spawn scp ENOENT\n/ })
   answers['/slaves'] = { slaves: [] }
   await t.rejects(copy(), { message: 'The cluster has no agents.' })
-  t.strictSame(await master.outcome(scpCommand, 'a'), ['Give files, and a directory.'])
+  t.strictSame(await master.outcome(scpCommand, 'a'), [
+    'Specify at least one file and a target directory.',
+  ])
 })

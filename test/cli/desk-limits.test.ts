@@ -137,7 +137,7 @@ t.test('ps asks for tasks that may run, and names each silent agent once', async
   })
   t.match(await told(psCommand), {
     out: /^USER +FRAMEWORK +TASK +SLAVE +MEM +TIME +CPU \(allocated\)\nu +f +a +S1 /,
-    err: 'No figures from one (late), S2 (out of reach).\n',
+    err: 'No usage data from one (late), S2 (out of reach).\n',
   })
   t.match(asked.join(), 'state=active%2Cunreachable')
   script['GET /list/tasks'] = { total: 0, rows: [] }
@@ -200,7 +200,7 @@ t.test('find looks into eight directories at a time, and into 5,000 at most', as
     open.now--
     return list(path)
   })
-  const more = 'mesos find: there are more directories than are looked into\n'
+  const more = 'mesos find: too many directories; the results are incomplete\n'
   t.strictSame(await told(findCommand, 'web', 'note'), printed('note\n', more))
   t.strictSame(open, { now: 0, most: 8, all: 5_001 })
   const failing = (code: 'not_found' | 'forbidden', at: string) => (path: string) => {
@@ -320,7 +320,7 @@ t.test('a kill and an inspection name their task exactly', async t => {
   t.strictSame(await told(killCommand, 'web'), {
     status: 1,
     out: '',
-    err: `mesos task kill: The master at ${address} answered 500: broken\n`,
+    err: `mesos task kill: The master at ${address} returned HTTP 500: broken\n`,
   })
 })
 
@@ -353,21 +353,24 @@ t.test('an agent that refuses, breaks off or never ends its answer is told as su
     { 'content-type': stream, 'message-content-type': json },
   ])
   answer = response => response.writeHead(403).end('Not you')
-  t.equal(await output().catch(failureOf), 'unavailable: The agent answered 403: Not you')
+  t.equal(await output().catch(failureOf), 'unavailable: The agent returned HTTP 403: Not you')
   answer = response => response.end(encodeRecord('{}'))
-  t.match(await output().catch(failureOf), /^unavailable: The agent broke off: /)
+  t.match(await output().catch(failureOf), /^unavailable: Failed to read from the agent: /)
   answer = response => response.end('x'.repeat(MB))
   t.equal((await calls.call({})).length, MB)
   answer = response => response.end('x'.repeat(MB + 1))
-  t.equal(await calls.call({}).catch(failureOf), 'unavailable: The answer has no end.')
+  t.equal(
+    await calls.call({}).catch(failureOf),
+    'unavailable: The response of the agent is too large.',
+  )
   answer = response => response.destroy()
-  t.match(await calls.call({}).catch(failureOf), `unreachable: No answer from ${address}: `)
+  t.match(await calls.call({}).catch(failureOf), `unreachable: No response from ${address}: `)
   t.type(await input(), 'string')
   const nextPause = heldPauses(t, ms => ms === 5_000)
   const said = t.capture(process.stderr, 'write', () => true)
   answer = response => nextPause().then(({ end }) => (end(), response.end()))
   await output()
-  t.match(said(), [{ args: [`The agent at ${address} has not answered yet`] }])
+  t.match(said(), [{ args: [`The agent at ${address} has not responded yet`] }])
 })
 
 t.test(
@@ -429,7 +432,7 @@ t.test(
 )
 
 t.test(
-  'a terminal has to be both input and output, and has a usual size if it tells none',
+  'a terminal must be both input and output, and has a usual size if it tells none',
   async t => {
     const { stdin } = terminal(t)
     t.doesNotThrow(requireTerminal)

@@ -24,7 +24,7 @@ t.test('wildcards', t => {
   t.equal(found('[!a-b].log'), 'logs/old/c.log')
   t.equal(found('a+log'), 'a+log')
   t.equal(found('*].txt'), 'logs/[x].txt')
-  t.throws(() => globber('[z-a]'), { message: /is no pattern/ })
+  t.throws(() => globber('[z-a]'), { message: /is not a valid glob/ })
   t.end()
 })
 
@@ -91,7 +91,7 @@ t.test('top shows the largest first, and who is silent', t => {
   t.strictSame(idsBy('cpu', 3), ['large'], 'one is always shown')
   t.strictSame(idsBy('cpu', 7), ['large', 'small'])
   const text = topText({ tasks, silent, now: 0, sort: 'cpu' })
-  t.match(text, /3 tasks use 0\.6 CPUs and 32\.5 MB\nNo figures from far \(not connected\)\n/)
+  t.match(text, /3 tasks use 0\.6 CPUs and 32\.5 MB\nNo usage data from far \(not connected\)\n/)
   t.match(text, /small +web +host/)
   t.end()
 })

@@ -25,14 +25,14 @@ t.test('each owner has its own count', async t => {
     {
       level: 'note',
       where: 'job dump',
-      what: '1 task failed or was lost within 15 minutes, the last for: TASK_LOST',
-      todo: 'Its framework should start it again elsewhere.',
+      what: '1 task failed or was lost within 15 minutes; latest reason: TASK_LOST',
+      todo: 'Its framework should restart it on another agent.',
     },
     {
       level: 'note',
       where: 'web',
-      what: '2 tasks failed or were lost within 15 minutes, the last for: exited',
-      todo: String.raw`Read its output: mesos task logs 'web'\''s'`,
+      what: '2 tasks failed or were lost within 15 minutes; latest reason: exited',
+      todo: String.raw`Check its logs: mesos task logs 'web'\''s'`,
     },
   ])
   const batch = ['t1', 't2'].map(name =>
@@ -79,7 +79,9 @@ t.test('only tasks of the same definition are compared', async t => {
 
 t.test('an agent is blamed if several owners fail only there, and nothing works', async t => {
   const two = [task('web', 'a'), task('db', 'a')]
-  t.match(findings(two), [{ where: 'a:5051', what: /^2 tasks of 2 owners failed on this agent/ }])
+  t.match(findings(two), [
+    { where: 'a:5051', what: /^2 tasks of 2 different workloads failed on this agent/ },
+  ])
   t.strictSame(blamed(two, [running('cache', 'a')]), ['web', 'db'])
   t.strictSame(blamed(two, [], 1), ['web', 'db'])
   t.strictSame(blamed([...two, task('db', 'b')]), ['web', 'db'])

@@ -40,7 +40,7 @@ t.test('masters that do not vote are counted, unless their silence is told alrea
   const recovered = (address: string, is: number) =>
     master(address, { metrics: { 'registrar/log/recovered': is } })
   const away = { address: 'z:1', silent: { why: 'no', isRefused: true } }
-  const silence = 'z:1: the master does not answer: no'
+  const silence = 'z:1: the master does not respond: no'
   t.strictSame(find(recovered('b:1', 0), votes(3, 3)), [])
   t.strictSame(find(votes(null, 3)), [])
   t.strictSame(find(votes(-1, null)), [])
@@ -66,12 +66,12 @@ t.test('masters that do not vote are counted, unless their silence is told alrea
 t.test('only masters that answer as such are said to lead, or not to', async t => {
   const stranger = master('x:1', { said: undefined })
   t.strictSame(find(master('a:1'), stranger, master('b:1')), [
-    'x:1: the process there is no master',
-    'a:1, b:1: no master leads',
+    'x:1: this process is not a master',
+    'a:1, b:1: no leader is elected',
   ])
   const other = { ...leader('c:1'), said: { leading: true, masters: [] } }
   t.strictSame(find(leader('a:1'), master('b:1'), other), [
-    'a:1, c:1: each of them leads a cluster of its own',
+    'a:1, c:1: each of these masters leads a separate cluster',
   ])
   t.strictSame(find(leader('a:1'), leader('alias:1')), [], 'one master may have two addresses')
   t.equal(
@@ -80,7 +80,7 @@ t.test('only masters that answer as such are said to lead, or not to', async t =
   )
   t.match(find(leader('10.0.0.1:1', {}, '127.0.0.1:1')), {
     length: 1,
-    0: 'gives out the address 127.0.0.1:1',
+    0: 'advertises the loopback address 127.0.0.1:1',
   })
 })
 
@@ -91,7 +91,7 @@ t.test('texts of findings at their limits', async t => {
     'a, b, c: ill. Mend it.\nnote: d: ill. Mend it.\n',
   )
   t.strictSame(lines(versionFindings('a', 'mesos-ts-11.0.0', '10.0.0')), [
-    'a: it has version 11.0.0, which does not fit to 10.0.0 here',
+    'a: version 11.0.0 is incompatible with the local version 10.0.0',
   ])
   t.match(lines(versionFindings('a', 'not-mesos-ts-10.0.0', '10.0.0')), ['another program'])
   const disk = (total: number, kind: 'master' | 'agent') =>
@@ -145,7 +145,7 @@ t.test('this machine knows its addresses, its files, and its settings', async t 
   }
   t.strictSame(
     [disk(0, -1), disk(100, 5), disk(100, 4)],
-    [[], [], ['a: the disk with /w has room for only 4 more files']],
+    [[], [], ['a: the disk with /w has only 4 free inodes']],
   )
   const setting = `MESOS_WORK_DIR="${t.testdir()}/none"`
   const count = (text: string) =>
@@ -262,7 +262,7 @@ t.test('agents are asked without credentials, and told of in the order of their 
   script['GET /slaves'] = new Refused(500, 'It broke. Badly.')
   t.equal(
     (await found()).at(-1),
-    `${address}: its agents, frameworks and tasks could not be looked at: ${address} answered 500: It broke. Badly`,
+    `${address}: cannot list agents, frameworks and tasks: ${address} returned HTTP 500: It broke. Badly`,
   )
 })
 
@@ -270,14 +270,14 @@ t.test('an agent of another machine that gives out its loopback is not asked', a
   const { found, givesOut, agent, script, address } = await cluster(t, {}, 'a')
   givesOut('192.0.2.1:1')
   t.strictSame(await found(), [
-    `a:1: the agent gives out the address ${agent.address}, where no other machine finds it`,
+    `a:1: the agent advertises the loopback address ${agent.address}, which other machines cannot reach`,
   ])
   t.strictSame(agent.asked, [])
   givesOut('127.0.1.1:1')
   t.strictSame(await found(), [], 'a cluster on one machine')
   script['GET /slaves'] = { slaves: [] }
   t.strictSame(await found(), [
-    `${address}: the master gives out the address 127.0.1.1:1, where no other machine finds it`,
+    `${address}: the master advertises the loopback address 127.0.1.1:1, which other machines cannot reach`,
   ])
 })
 
@@ -294,13 +294,13 @@ t.test('a clock and services of this machine are part of the examination', async
     (path: string) => path.startsWith('/etc/default/mesos-') || existsSync(path),
   )
   const services = async () =>
-    (await found()).flatMap(line => /but no (\w+) that/.exec(line)?.[1] ?? [])
+    (await found()).flatMap(line => /but no (\w+) on this/.exec(line)?.[1] ?? [])
   t.strictSame(await services(), ['agent'])
   script['GET /slaves'] = {
     slaves: [{ hostname: 'a', port: 1, pid: `slave(1)@${new URL(late).host}`, active: true }],
   }
   t.match(await found(), { length: 1, 0: /^a:1: its clock is \d+ days behind this machine's$/ })
   script['GET /leader'] = {}
-  t.equal((await found())[0], `${address}: the process there is no master`)
+  t.equal((await found())[0], `${address}: this process is not a master`)
   t.strictSame(await services(), ['master'])
 })

@@ -52,7 +52,7 @@ t.test('an unused volume is information', async t => {
     t.match(volumeFinding({ ...volume, ...more }), {
       level: 'note',
       where: 'volume /db on a',
-      todo: /^Nothing needs.*destroy 'db#1'$/,
+      todo: /^No action.*destroy 'db#1'$/,
     })
   }
 })

@@ -2,7 +2,7 @@
 
 import t from 'tap'
 import { clockFindings } from '../../src/cli/doctor/clocks.ts'
-import { findingsText, note, plural, spanText, wrong } from '../../src/cli/doctor/finding.ts'
+import { findingsText, note, spanText, wrong } from '../../src/cli/doctor/finding.ts'
 import { ahead } from '../../src/cli/doctor/look.ts'
 import { masterFindings, type SeenMaster } from '../../src/cli/doctor/masters.ts'
 import { agentFinding, frameworkFinding, overviewFindings } from '../../src/cli/doctor/members.ts'
@@ -48,7 +48,7 @@ t.test('a clock differs only by what seconds and a slow answer cannot explain', 
     level: 'wrong',
     where: address,
     what: `its clock is ${s} seconds behind this machine's`,
-    todo: "Set it by NTP: 'timedatectl set-ntp true' on that machine.",
+    todo: "Enable NTP on that machine: 'timedatectl set-ntp true'.",
   })
   t.strictSame(clockFindings(seen(-60_000)), [behind('m0', 60)], 'who is right, nobody knows')
   t.strictSame(clockFindings(seen(-60_000, 0)), [behind('m0', 60)])
@@ -58,7 +58,9 @@ t.test('a clock differs only by what seconds and a slow answer cannot explain', 
 
 t.test('versions, disks and rights', async t => {
   t.same(versionFindings(where, 'mesos-ts-0.9.1', '0.1.0'), [])
-  t.match(whats(versionFindings(where, 'mesos-ts-1.0.0', '0.1.0')), [/version 1.0.0.*0.1.0 here/])
+  t.match(whats(versionFindings(where, 'mesos-ts-1.0.0', '0.1.0')), [
+    /version 1.0.0.*version 0.1.0/,
+  ])
   t.match(whats(versionFindings(where, undefined, '0.1.0')), [/another program/])
   const disk = (free: number | null) =>
     diskFindings(
@@ -70,10 +72,10 @@ t.test('versions, disks and rights', async t => {
       'agent',
     )
   t.same([disk(1e8), disk(null)], [[], []])
-  t.match(whats(disk(99e6)), [/full but for 99 MB/])
+  t.match(whats(disk(99e6)), [/only 99 MB free/])
   const rights = (flags: Record<string, string>) =>
     whats(rightsFindings(where, { address: where, flags }))
-  t.match(rights({ launcher: 'posix' }), [/no control groups/])
+  t.match(rights({ launcher: 'posix' }), [/not use cgroups/])
   t.match(rights({ launcher: 'linux', isolation: 'posix/mem' }), [/more memory/])
   const flags = { isolation: 'posix/cpu,posix/mem,disk/du' }
   t.match(rightsFindings(where, { address: where, flags }), [
@@ -98,11 +100,11 @@ t.test('masters: who leads, where, and who votes', async t => {
   const find = (masters: readonly SeenMaster[], hasAgents = false) =>
     whats(masterFindings(masters, { ...facts, hasAgents }))
   t.same(find([leading('10.0.0.1:5050'), master('10.0.0.2:5050')]), [])
-  t.match(find([leading('10.0.0.1:5050', '127.0.1.1:5050')]), [/gives out .*127.0.1.1:5050/])
-  t.match(find([leading('127.0.0.1:5050', '127.0.1.1:5050')]), [/gives out/])
+  t.match(find([leading('10.0.0.1:5050', '127.0.1.1:5050')]), [/advertises .*127.0.1.1:5050/])
+  t.match(find([leading('127.0.0.1:5050', '127.0.1.1:5050')]), [/advertises/])
   t.same(find([leading('127.0.0.1:5050', '127.0.1.1:5050')], true), [], 'all on one machine')
-  t.match(find([leading('a:1'), leading('b:1', 'b:1', 'M')]), [/a cluster of its own/])
-  t.match(find([master('a:1')]), [/no master leads/])
+  t.match(find([leading('a:1'), leading('b:1', 'b:1', 'M')]), [/a separate cluster/])
+  t.match(find([master('a:1')]), [/no leader is elected/])
   const unhealthy = '1 of 3 masters vote on the registry.\nStart them.\n'
   t.match(masterFindings([master('a:1', { unhealthy })], facts), [
     { what: '1 of 3 masters vote on the registry', todo: 'Start them.' },
@@ -113,8 +115,8 @@ t.test('masters: who leads, where, and who votes', async t => {
   })
   const empty = master('b:1', { metrics: { 'registrar/log/recovered': 0 } })
   t.match(masterFindings([votes(2), empty], facts), [{ where: 'b:1', what: /1 master of 3 does/ }])
-  const away = { address: 'c:1', silent: { why: 'nothing listens there', isRefused: true } }
-  t.match(find([votes(2), master('b:1'), away]), [/does not answer: nothing listens/])
+  const away = { address: 'c:1', silent: { why: 'connection refused', isRefused: true } }
+  t.match(find([votes(2), master('b:1'), away]), [/does not respond: connection refused/])
 })
 
 const none = { cpus: 0, gpus: 0, mem: 0, disk: 0 }
@@ -122,9 +124,9 @@ const amounts = { resources: none, used_resources: none, offered_resources: none
 
 t.test('agents that offer nothing, and how long they do not', async t => {
   const agent = { id: 'S0', hostname: 'h', port: 5051, tasks: 0, attributes: {}, ...amounts }
-  const start = "Start its machine, or there 'systemctl start mesos-agent'."
-  const gone = `${start} If it never comes back, give up its tasks (no data is deleted, and services wait for their volumes): mesos agent gone S0`
-  const again = 'If it is to work again: mesos reactivate h:5051'
+  const start = "Start its machine, or run 'systemctl start mesos-agent' on it."
+  const gone = `${start} If the agent is permanently lost, mark it gone (no data is deleted, and services wait for their volumes): mesos agent gone S0`
+  const again = 'To put it back into service: mesos reactivate h:5051'
   for (const [state, level, what, todo] of [
     ['active'],
     ['draining'],
@@ -132,14 +134,14 @@ t.test('agents that offer nothing, and how long they do not', async t => {
     [
       'unfit',
       'wrong',
-      'the agent can launch nothing: no disk',
-      'Fix that on its machine; it is offered again within a minute.',
+      'the agent cannot launch tasks: no disk',
+      'Fix this on its machine; its resources are offered again within a minute.',
     ],
-    ['disconnected', 'wrong', 'the agent has lost its connection', gone],
+    ['disconnected', 'wrong', 'the agent is disconnected', gone],
     ['unreachable', 'wrong', 'the agent is unreachable for 2 h', gone],
-    ['awaited', 'wrong', 'the agent has not come back since this master was elected', gone],
-    ['drained', 'note', 'the agent is drained, and offered to nobody', again],
-    ['deactivated', 'note', 'the agent is deactivated, and offered to nobody', again],
+    ['awaited', 'wrong', 'the agent has not reregistered since this master was elected', gone],
+    ['drained', 'note', 'the agent is drained, so its resources are not offered', again],
+    ['deactivated', 'note', 'the agent is deactivated, so its resources are not offered', again],
   ] as const) {
     t.strictSame(
       agentFinding({ ...agent, state, unfit: 'no disk', since: 0 }, 7_200_000),
@@ -184,7 +186,7 @@ t.test('frameworks whose tasks are in danger', async t => {
     level: 'note',
     where: 'web',
     what: 'its tasks are killed as soon as its scheduler fails, or is restarted',
-    todo: "If they should not be, set the framework's failover_timeout.",
+    todo: "To keep them running, set the framework's failover_timeout.",
   })
   t.equal(of({ failover_timeout: 60 }), undefined)
   t.equal(of({ state: 'recovered', tasks: 0 }), undefined)
@@ -193,19 +195,19 @@ t.test('frameworks whose tasks are in danger', async t => {
     level: 'wrong',
     todo: /may lose the data in their volumes: mesos framework teardown F$/,
   })
-  t.match(of({ ...away, name: 'chronos' }), { what: /^the scheduler of jobs is away/ })
+  t.match(of({ ...away, name: 'chronos' }), { what: /^the scheduler of jobs is disconnected/ })
   t.equal(frameworkFinding(away, [{ ...away, state: 'active' }]), undefined)
   for (const state of ['disconnected', 'recovered'] as const) {
     t.strictSame(of({ state, failover_timeout: 3_600 }), {
       level: 'wrong',
       where: 'web (F)',
-      what: 'its scheduler is away, and 2 tasks will be killed 60 minutes after it left',
-      todo: 'Start the scheduler again; or end its tasks: mesos framework teardown F',
+      what: 'its scheduler is disconnected, and 2 tasks will be killed 60 minutes after the disconnection',
+      todo: 'Restart the scheduler, or kill its tasks: mesos framework teardown F',
     })
   }
 })
 
-t.test('what the master knows of the whole cluster', async t => {
+t.test('discovered through the master of the whole cluster', async t => {
   const overview = {
     version: '',
     id: 'M',
@@ -227,7 +229,7 @@ t.test('what the master knows of the whole cluster', async t => {
     level: 'wrong',
     where: 'm:1',
     what: 'no agent is registered, so nothing can run',
-    todo: "Start agents with '--master=m:1'; their logs say why they cannot register.",
+    todo: "Start agents with '--master=m:1'; if they do not register, check their logs.",
   }
   t.strictSame(of({ agents: {} }), [alone])
   t.strictSame(of({ agents: { gone: 3, active: 0 } }), [alone])
@@ -236,13 +238,13 @@ t.test('what the master knows of the whole cluster', async t => {
     {
       level: 'wrong',
       where: 'x:1',
-      what: 'the master refuses this process: old',
+      what: 'the master rejects this process: old',
       todo: "Start it with the cluster's secret ('--cluster_secret').",
     },
   ])
 })
 
-t.test('spans of time, and numbers of things', async t => {
+t.test('time spans use the largest fitting unit', async t => {
   const [minute, hour, day] = [60_000, 3_600_000, 86_400_000]
   for (const [ms, text] of [
     [0, '0 seconds'],
@@ -254,24 +256,20 @@ t.test('spans of time, and numbers of things', async t => {
   ] as const) {
     t.equal(spanText(ms), text)
   }
-  t.strictSame(
-    [0, 1, 2].map(n => plural(n, 'agent')),
-    ['0 agents', '1 agent', '2 agents'],
-  )
 })
 
 t.test('why a process does not answer', async t => {
   const of = (isRefused: boolean) =>
     silentFinding('a:1', { address: 'a:1', silent: { why: 'w', isRefused } }, 'agent')
   t.equal(silentFinding('a:1', { address: 'a:1' }, 'agent'), undefined)
-  const what = 'the agent does not answer: w'
+  const what = 'the agent does not respond: w'
   t.match(of(true), {
     level: 'wrong',
     where: 'a:1',
     what,
-    todo: /^Start it: 'systemctl start mesos-a/,
+    todo: /^Start it: run 'systemctl start mesos-a/,
   })
-  t.match(of(false), { what, todo: /^Look whether its machine runs/ })
+  t.match(of(false), { what, todo: /^Check that its machine is up/ })
   const addresses = ['127.0.0.1:1', 'localhost', 'localhost:1', '[::1]:1', '::1', 'localhosts:1']
   t.strictSame(addresses.map(isLoopback), [true, true, true, true, true, false])
   t.equal(isLoopback('10.127.0.1:1'), false)

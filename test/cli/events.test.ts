@@ -31,7 +31,7 @@ t.test('the next master is looked for, until somebody has to do something', asyn
       .join('')
   await t.rejects(master.run(eventsCommand), { code: 'unauthenticated' })
   t.equal(textOf(written).match(/task t {2}TASK_LOST {2}of F\n/g)?.length, 2)
-  const lost = 'The master has ended the connection. Looking for the next one.\n'
+  const lost = 'The master closed the connection. Reconnecting.\n'
   t.equal(textOf(said), lost.repeat(2))
   t.equal(asked, 4)
 })
@@ -42,7 +42,7 @@ t.test('an error of the first question, or of the only one, is told at once', as
   master.refusal = [503, 'soon']
   await t.rejects(master.run(eventsCommand), {
     code: 'unavailable',
-    message: `The master at ${master.address} answered 503: soon`,
+    message: `The master at ${master.address} returned HTTP 503: soon`,
   })
   master.refusal = undefined
   answers['/api/v1'] = 'no length'
@@ -53,7 +53,7 @@ t.test('an error of the first question, or of the only one, is told at once', as
   t.strictSame(master.calls, [{ type: 'SUBSCRIBE' }, { type: 'SUBSCRIBE' }])
   delete answers['/master/health']
   master.refusal = [404, '']
-  await t.rejects(master.run(eventsCommand), { message: /^A server that is no master/ })
+  await t.rejects(master.run(eventsCommand), { message: /is not a Mesos master/ })
 })
 
 t.test('in a terminal, ends of tasks have colours', async t => {
@@ -84,6 +84,6 @@ t.test('a master that hangs up is one that does not answer', async t => {
   const master = `--master=127.0.0.1:${await listen(t, server)}`
   await t.rejects(commandsHere(t, master).outcome(eventsCommand), {
     code: 'unreachable',
-    message: /^No answer from 127\.0\.0\.1:\d+: socket hang up\.$/,
+    message: /^No response from 127\.0\.0\.1:\d+: socket hang up\.$/,
   })
 })

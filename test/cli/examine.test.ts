@@ -66,7 +66,7 @@ t.test('a cluster that is well', async t => {
   const { master } = await cluster(t)
   t.strictSame(await master.outcome(doctorCommand), {
     status: 0,
-    out: 'All is well: 1 master and 1 agent were asked.\n',
+    out: 'No problems found. Checked 1 master and 1 agent.\n',
     err: '',
   })
   t.equal(
@@ -101,16 +101,16 @@ t.test('all troubles of masters, agents and machines are told at once', async t 
   t.equal(status, 1)
   const lines = out.split('\n').map(line => /^(note: )?([^:]+(:\d+)?): ([^.]+)/.exec(line)?.[0])
   t.strictSame(lines, [
-    `${away}: the master does not answer: socket hang up`,
-    'host-4:5051: the agent can launch nothing: no disk',
-    `host-2:5051: the master has this agent, but ${other.replace(/\..*/, '')}`,
-    'note: host-5: the machine is down for maintenance, and its agent is refused',
-    'note: 10.0.0.6: the machine is down for maintenance, and its agent is refused',
-    'note: host-1:5051: the agent has no control groups: tasks are held to nothing',
+    `${away}: the master does not respond: socket hang up`,
+    'host-4:5051: the agent cannot launch tasks: no disk',
+    `host-2:5051: the agent is registered, but ${other.replace(/\..*/, '')}`,
+    'note: host-5: the machine is down for maintenance, so its agent cannot register',
+    'note: 10.0.0.6: the machine is down for maintenance, so its agent cannot register',
+    'note: host-1:5051: the agent does not use cgroups, so resource limits are not enforced',
     undefined,
     undefined,
   ])
-  t.match(out, /\n2 masters and 2 agents were asked\.\n$/)
+  t.match(out, /\nChecked 2 masters and 2 agents\.\n$/)
 })
 
 t.test('schedulers are asked about their services and jobs', async t => {
@@ -130,23 +130,26 @@ t.test('schedulers are asked about their services and jobs', async t => {
   }
   const doctor = (...argv: string[]) => master.outcome(doctorCommand, ...argv)
   register(`http://${address}`)
-  t.match(await doctor(), { status: 0, out: /^All is well/ })
+  t.match(await doctor(), { status: 0, out: /^No problems found/ })
   const volume = { id: 'old#1', name: '/old', agentId: 'lost', host: 'host-9', appId: null }
   workloads['/v2/volumes'] = { volumes: [{ ...volume, state: 'destroying' }] }
   t.match(await doctor(), { status: 1, out: /^volume \/old on host-9: .*'old#1' --force\n/ })
   workloads['/v2/volumes'] = { volumes: [{ ...volume, state: 'available' }] }
-  t.match(await doctor(), { status: 0, out: /^note: volume \/old on host-9: .*\nAll is well/ })
+  t.match(await doctor(), {
+    status: 0,
+    out: /^note: volume \/old on host-9: .*\nNo problems found/,
+  })
   workloads['/v2/apps'] = { apps: [{ id: '/web', instances: 1, status: { state: 'failing' } }] }
   workloads['/v1/scheduler/jobs/summary'] = { jobs: [{ ...job, status: 'failure' }] }
   const both = /^service \/web: it is failing .*\njob dump: its last run failed/
   t.match(await doctor(), { status: 1, out: both })
   register(`http://${await silent(t)}`)
-  t.match(await doctor(), { status: 1, out: /its services could not be checked: No answer/ })
+  t.match(await doctor(), { status: 1, out: /its services could not be checked: No response/ })
   register('')
   t.match(await doctor(), { status: 1, out: /its jobs could not be checked: it advertises no/ })
   t.match(await doctor(`--marathon=${address}`, `--chronos=${address}`), { out: both })
   workloads['/v2/apps'] = new Refused(401)
-  t.match(await doctor(`--marathon=${address}`), { status: 1, out: /Give valid credentials/ })
+  t.match(await doctor(`--marathon=${address}`), { status: 1, out: /Pass valid credentials/ })
 })
 
 t.test('a master that shows nothing', async t => {
@@ -158,24 +161,21 @@ t.test('a master that shows nothing', async t => {
   }
   answers['/list/overview'] = new Refused(401)
   t.match(await found(), [
-    [
-      'its agents, frameworks and tasks could not be looked at: 127.0.0.1',
-      /^Give '--principal' and/,
-    ],
+    ['cannot list agents, frameworks and tasks: 127.0.0.1', /^Pass '--principal' and/],
   ])
   t.match(await found('--principal=ann', '--secret=x'), [
-    ['it refuses these credentials', /^Correct '--principal'/],
+    ['the master rejects these credentials', /^Correct '--principal'/],
   ])
   answers['/list/overview'] = overview
   answers['/replicated-log/health'] = new Refused(503, '1 of 3 masters vote.\nStart them.\n')
   t.strictSame(await found(), [['1 of 3 masters vote', 'Start them.']])
   answers['/leader'] = { leading: false }
   answers['/replicated-log/health'] = 'ok'
-  t.match(await found(), [['no master leads', /^Start those that are missing/]])
+  t.match(await found(), [['no leader is elected', /^Start the missing masters/]])
   answers['/leader'] = {}
-  t.match(await found(), [['the process there is no master', /^Correct '--master'/]])
+  t.match(await found(), [['this process is not a master', /^Correct '--master'/]])
   delete answers['/version']
-  t.match(await found(), [[/^another program answers there/, /^Look at the address/]])
+  t.match(await found(), [[/^another program listens/, /^Check the address/]])
 })
 
 t.test('what only the machine itself can tell', async t => {
@@ -191,7 +191,7 @@ t.test('what only the machine itself can tell', async t => {
     ownDiskFindings('a', { address: '', ...(work_dir !== undefined && { flags: { work_dir } }) })
   t.strictSame(disk(), [])
   t.match(disk(`${dir}/none`), [
-    { level: 'note', where: 'a', what: /^its --work_dir cannot be looked at: ENOENT/ },
+    { level: 'note', where: 'a', what: /^cannot inspect its --work_dir: ENOENT/ },
   ])
   const services = (running: readonly string[]) => serviceFindings('agent', running, dir)
   t.strictSame(services([]), [], 'it has no service')
@@ -202,8 +202,8 @@ t.test('what only the machine itself can tell', async t => {
   const missing = {
     level: 'wrong',
     where: 'this machine',
-    what: `this machine has the settings ${dir}/mesos-agent, but no agent that the cluster knows`,
-    todo: "'systemctl status mesos-agent' and 'journalctl -u mesos-agent' say why.",
+    what: `${dir}/mesos-agent exists, but no agent on this machine is in the cluster`,
+    todo: "Check 'systemctl status mesos-agent' and 'journalctl -u mesos-agent'.",
   }
   t.strictSame(services(['192.0.2.1:1']), [missing])
   t.strictSame(services(['192.0.2.1:1', '127.0.0.1:1']), [])

@@ -34,7 +34,8 @@ t.test('which flags go together', async t => {
     "Flag '--command' is required, for example '--command=echo hello' (or give '--task')."
   const whole = (flag: string, what: string) =>
     `Flag '--${flag}' describes the whole ${what}: leave out '--name', '--command' and '--docker_image'.`
-  const TTY = "Flag '--tty' is for a task of flags: others say their own (tty_info)."
+  const TTY =
+    "Flag '--tty' cannot be used with '--task' or '--task_group': set tty_info in the TaskInfo."
   const named = ['--name=a', '--command=x']
   const docker = ['--name=a', '--containerizer=docker']
   for (const [argv, ...errors] of [
@@ -46,23 +47,20 @@ t.test('which flags go together', async t => {
     [['--name=a', '--docker_image=b', '--no-shell']],
     [['--name=a', '--no-shell'], COMMAND],
     [[...docker, '--docker_image=b', '--networks=x']],
-    [[...docker], COMMAND, "'--containerizer=docker' needs '--docker_image'."],
+    [[...docker], COMMAND, "'--containerizer=docker' requires '--docker_image'."],
     [
       [...docker, '--docker_image=b', '--networks=x,y', '--tty'],
-      "'--containerizer=docker' takes one network.",
-      "'--containerizer=docker' has no '--tty'.",
+      "'--containerizer=docker' supports only one network.",
+      "'--containerizer=docker' does not support '--tty'.",
     ],
     [[...named, '--networks=x,y', '--tty']],
     [[TASK]],
     [[GROUP]],
     [[GROUP, '--networks=x']],
-    [
-      [TASK, GROUP],
-      "Flags '--task' and '--task_group' are two ways to say what to run: leave out one.",
-    ],
+    [[TASK, GROUP], "Flags '--task' and '--task_group' are mutually exclusive."],
     [
       [TASK, '--networks=x'],
-      "Flag '--networks' is for a task of flags, or a group: '--task' says its own.",
+      "Flag '--networks' cannot be used with '--task': set the networks in the TaskInfo.",
     ],
     [[TASK, '--tty'], TTY],
     [[GROUP, '--tty'], TTY],
@@ -170,11 +168,11 @@ t.test('which values are refused', async t => {
     ['--task_group={"tasks":[]}', "it is not a TaskGroupInfo: it has no list 'tasks'"],
     ['--task=1', 'it is not a TaskInfo'],
     [`--task=${JSON.stringify(given('x', { resources: [] }))}`, "the task has no 'resources'"],
-    ['--env=["a"]', 'it is not an object of names and texts'],
-    ['--env=null', 'it is not an object of names and texts'],
-    ['--env={"PORT":80}', 'it is not an object of names and texts: PORT: Invalid type'],
-    ['--env={"variables":[{"value":"b"}]}', 'names and texts: variables.0.name: Invalid'],
-    ['--resources=', 'there is nothing in it'],
+    ['--env=["a"]', 'it is not an object of names and strings'],
+    ['--env=null', 'it is not an object of names and strings'],
+    ['--env={"PORT":80}', 'it is not an object of names and strings: PORT: Invalid type'],
+    ['--env={"variables":[{"value":"b"}]}', 'names and strings: variables.0.name: Invalid'],
+    ['--resources=', 'no resources are specified'],
     ['--resources=cpus:many', 'cpus:many'],
     ['--master=nowhere:none', 'host:port'],
     ['--name=', "'--name': a task's id cannot be '': it is empty"],

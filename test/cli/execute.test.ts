@@ -151,7 +151,7 @@ t.test('a task whose offer was taken back is launched with the next one', async 
   master.offer(offerOf('O1', 'S1', 2, 256))
   await world.advance(10)
   await say('TASK_DROPPED', { reason: 'REASON_INVALID_OFFERS', uuid: undefined })
-  t.equal(heard.at(-1), '! The offer was taken back meanwhile; waiting for another one.')
+  t.equal(heard.at(-1), '! The offer was rescinded; waiting for another one.')
   t.equal(master.of('REVIVE').length, 1)
   master.offer(offerOf('O2', 'S1', 2, 256))
   await world.advance(10)
@@ -187,7 +187,7 @@ t.test('the reason of a wait for an offer is told again when it is another one',
   why.reason = '  2 agents: nothing is free'
   await world.advance(40_000)
   const said = () => heard.filter(text => text.startsWith('! Waiting'))
-  const waiting = 'Waiting for an offer with cpus:1;mem:128. There was no offer at all yet.'
+  const waiting = 'Waiting for an offer with cpus:1;mem:128. No offer has been received yet.'
   t.same(said(), [`! ${waiting}\n  2 agents: nothing is free`])
   why.reason = '  3 agents: nothing is free'
   await world.advance(20_000)
@@ -211,10 +211,7 @@ t.test('who cancels a task whose agent is gone does not wait for its end', async
   known.scheduler.interrupted()
   await known.world.advance(10)
   t.ok(await known.ended)
-  t.match(
-    known.heard.at(-1),
-    /^! The agent S1 is unreachable\. Nobody knows what became of the task/,
-  )
+  t.match(known.heard.at(-1), /^! The agent S1 is unreachable\. The task's state is unknown/)
   t.equal(known.master.of('TEARDOWN').length, 1)
   await known.world.stop()
 
@@ -237,7 +234,7 @@ t.test('who cancels a task whose agent is gone does not wait for its end', async
     if (argv.length === 0) silent.scheduler.interrupted()
     await silent.world.advance(12_000)
     t.ok(await silent.ended)
-    t.match(silent.heard.at(-1), /^! Nobody has reported the task's end within 10secs/)
+    t.match(silent.heard.at(-1), /^! No terminal status update arrived within 10secs/)
     await silent.world.stop()
   }
 })
@@ -279,7 +276,7 @@ t.test('a master that comes back is asked what became of the task', async t => {
   await world.advance(10)
   world.crash(MASTER)
   await world.advance(100)
-  t.match(heard.at(-1), /connection to the master is lost/)
+  t.match(heard.at(-1), /Lost the connection to the master/)
   const successor = new ScriptedMaster()
   world.start(MASTER).spawn(successor, 'master')
   await world.until(() => scheduler.isSubscribed, 'subscribed again')
@@ -392,7 +389,7 @@ t.test('a group that ends well, and one that is killed', async t => {
     [{ task_id: { value: 'a' }, agent_id: { value: 'S1' } }],
     'only what runs is killed',
   )
-  t.equal(killed.heard.at(-1), '! Killing the task; press Ctrl-C again to leave at once.')
+  t.equal(killed.heard.at(-1), '! Killing the task; press Ctrl-C again to exit immediately.')
   await killed.world.advance(39_000)
   t.equal(killed.master.of('TEARDOWN').length, 0, 'it may take as long as its policy says')
   killed.scheduler.interrupted()

@@ -42,7 +42,7 @@ t.test('a task is found by id or by name, also when an earlier one has ended', a
   t.equal(await containerOf('web.1'), 'C3')
   t.equal(await containerOf('web'), 'C3', 'by its name')
   await t.rejects(runningTask(master, 'F2/hello'), {
-    message: "Task 'hello' does not run: it is TASK_FINISHED.",
+    message: "Task 'hello' is not running: it is TASK_FINISHED.",
   })
   await t.rejects(runningTask(master, 'F3/hello'), { message: /^There is no task 'F3\/hello'/ })
 })
@@ -53,7 +53,7 @@ t.test('several running tasks of one name: each is listed, and may be chosen', a
     ['hello', 'hello', 'TASK_RUNNING'],
   ])
   await t.rejects(runningTask(master, 'hello'), {
-    message: "'hello' may mean 2 tasks:\n  F1/hello\n  F2/hello",
+    message: "'hello' is ambiguous; it matches 2 tasks:\n  F1/hello\n  F2/hello",
   })
   t.equal((await runningTask(master, 'F2/hello')).containerId.value, 'C2')
 

@@ -80,8 +80,8 @@ t.test('a master that is away for a while is waited for', async t => {
   const ended = await outcome(tailCommand, 'web', 'stdout', '--follow', '--lines=1')
   t.match(ended, { status: 0, out: 'one\ntwo\n' })
   t.match((ended as { err: string }).err.split('\n'), [
-    /^mesos tail: What 127\.0\.0\.1:\d+ answers is not what a master does\. Trying again\.$/,
-    'mesos tail: The connection is back.',
+    /^mesos tail: Unexpected response from 127\.0\.0\.1:\d+: expected a Mesos master\. Retrying\.$/,
+    'mesos tail: Reconnected.',
     "mesos tail: Task 'web' is TASK_FAILED: exited",
     '',
   ])
@@ -92,7 +92,7 @@ t.test('a task that the master has forgotten is not waited for', async t => {
   const { outcome } = await changingTask(t, changes, 20_000)
   await t.rejects(outcome(logsCommand, 'web', '--follow'), {
     code: 'conflict',
-    message: "The master does not know the task 'web' any more.",
+    message: "The master no longer knows task 'web'.",
   })
 })
 
@@ -110,8 +110,8 @@ t.test('of a failed task whose sandbox is gone, the last output is shown', async
       return kept
     }
   }
-  const gone = "Task 'web' has no sandbox any more."
-  const rest = 'This is the end of the output, which the master has kept'
+  const gone = "Task 'web' no longer has a sandbox."
+  const rest = 'Showing the end of the output as saved by the master'
   const failed = "mesos task logs: Task 'web' is TASK_FAILED: exited\n"
   keep({ stdout: end('one\ntwo\n', 5_000), stderr: end('loud\n') })
   t.strictSame(await outcome(logsCommand, 'web', '--lines=1'), {
@@ -170,11 +170,11 @@ t.test('what a drain waits for', async t => {
     left: [],
   }
   t.equal(drainText(drain), '')
-  t.equal(drainText({ ...drain, tasks: 2, left: ['a', 'b'].map(task) }), 'left: a, b')
+  t.equal(drainText({ ...drain, tasks: 2, left: ['a', 'b'].map(task) }), 'remaining: a, b')
   const ended = { ...task('b'), state: 'TASK_KILLED' }
-  t.equal(drainText({ ...drain, tasks: 3, left: [ended, task('a')] }), 'left: a, 1 more')
-  t.equal(drainText({ ...drain, tasks: 2, left: [ended, task('a')] }), 'left: a')
-  t.equal(drainText({ ...drain, tasks: 1, left: [ended] }), 'left: b')
+  t.equal(drainText({ ...drain, tasks: 3, left: [ended, task('a')] }), 'remaining: a, 1 more')
+  t.equal(drainText({ ...drain, tasks: 2, left: [ended, task('a')] }), 'remaining: a')
+  t.equal(drainText({ ...drain, tasks: 1, left: [ended] }), 'remaining: b')
   t.equal(
     drainText({
       ...drain,
@@ -183,7 +183,7 @@ t.test('what a drain waits for', async t => {
       tasks: 9,
       left: ['a', 'b', 'c', 'd', 'e', 'f'].map(task),
     }),
-    `Tasks end?; left: a, b, c, d, e, 4 more; killed for good by ${localTime(1_001_000)}`,
+    `Tasks end?; remaining: a, b, c, d, e, 4 more; will be force-killed by ${localTime(1_001_000)}`,
   )
 })
 
@@ -223,28 +223,28 @@ t.test('mesos drain says what the agent waits for, each thing once', async t => 
     err: `DRAINING
   one
   two
-The agent is away; it is drained when it is back.
-  If it never comes back, give up its tasks (no data is deleted, and services wait for their volumes): mesos agent gone M-S1
+The agent is disconnected; it will be drained when it reconnects.
+  If the agent is permanently lost, mark it gone (no data is deleted, and services wait for their volumes): mesos agent gone M-S1
 DRAINED
 `,
   })
   asked = -1
   delete answers['/drains']
   t.match(await master.outcome(drainCommand, 'host'), {
-    err: /^DRAINING\nThe agent is away[^\n]+\n {2}If it[^\n]+\nDRAINED\n$/,
+    err: /^DRAINING\nThe agent is disconnected[^\n]+\n {2}If the agent[^\n]+\nDRAINED\n$/,
   })
   asked = -1
   answers['/registrar(1)/registry'] = { gone: [], unreachable: [{ id: { value: 'M-S1' } }] }
   t.match(await master.outcome(drainCommand, 'host'), { status: 0 }, 'it may come back')
   asked = -1
   await t.rejects(master.outcome(drainCommand, 'host', '--mark_gone'), {
-    message: 'Agent M-S1 is unreachable. It is drained and marked gone when it is back.',
-    hint: 'If it never comes back, give up its tasks (no data is deleted, and services wait for their volumes): mesos agent gone M-S1',
+    message: 'Agent M-S1 is unreachable. It will be drained and marked gone when it reconnects.',
+    hint: 'If the agent is permanently lost, mark it gone (no data is deleted, and services wait for their volumes): mesos agent gone M-S1',
   })
   asked = -1
   looks.splice(1)
   await t.rejects(master.outcome(drainCommand, 'host', '--timeout=0ms'), {
     code: 'timeout',
-    message: 'Agent M-S1 is not drained yet. The master goes on with it.',
+    message: 'Agent M-S1 is not drained yet. The drain continues in the background.',
   })
 })

@@ -22,12 +22,12 @@ t.test('age and maker are shown as far as they are known', t => {
   ]
   t.equal(
     holdingsText(rows, now),
-    `ROLE  AGENT   RESOURCES  VOLUME  PRINCIPAL  AGE   MADE BY                 FOR      IN USE  KIND
-db    host-1  disk:5     -       -          59 s  an operator             mariadb  no      dynamic
-db    host-1  disk:5     -       -          0 s   operator ops            nobody   no      dynamic
-db    host-1  disk:5     v1      -          2 h   mysql, which has ended  nobody   no      dynamic
-db    host-1  disk:5     -       -          2 d   F1                      nobody   no      dynamic
-db    host-1  cpus:1     -       -          -     -                       nobody   yes     static
+    `ROLE  AGENT   RESOURCES  VOLUME  PRINCIPAL  AGE   CREATED BY       FOR      IN USE  KIND
+db    host-1  disk:5     -       -          59 s  an operator      mariadb  no      dynamic
+db    host-1  disk:5     -       -          0 s   operator ops     nobody   no      dynamic
+db    host-1  disk:5     v1      -          2 h   mysql (removed)  nobody   no      dynamic
+db    host-1  disk:5     -       -          2 d   F1               nobody   no      dynamic
+db    host-1  cpus:1     -       -          -     -                nobody   yes     static
 `,
   )
   t.end()

@@ -54,37 +54,37 @@ t.test(
 
 t.test('no answer, and a refusal, say why', async t => {
   const why = (error: object) => noAnswer('h:1', error).message
-  t.equal(why({ code: 'ECONNREFUSED' }), 'No answer from h:1: nothing listens there.')
-  t.equal(why({ code: 'ENOTFOUND' }), 'No answer from h:1: there is no host of this name.')
-  t.equal(why(new DOMException('', 'TimeoutError')), 'No answer from h:1: it takes too long.')
-  t.equal(why(new Error('socket hang up')), 'No answer from h:1: socket hang up.')
-  t.equal(why(new Error('')), 'No answer from h:1: no connection.')
+  t.equal(why({ code: 'ECONNREFUSED' }), 'No response from h:1: connection refused.')
+  t.equal(why({ code: 'ENOTFOUND' }), 'No response from h:1: unknown host.')
+  t.equal(why(new DOMException('', 'TimeoutError')), 'No response from h:1: request timed out.')
+  t.equal(why(new Error('socket hang up')), 'No response from h:1: socket hang up.')
+  t.equal(why(new Error('')), 'No response from h:1: no connection.')
   t.match(noAnswer('h:1', {}, 'Look there.'), { code: 'unreachable', hint: 'Look there.' })
   t.match(refusal('It', { status: 401, text: 'x' }), {
     code: 'unauthenticated',
-    message: 'It wants to know who asks.',
+    message: 'It requires authentication.',
     hint: /--principal/,
   })
   t.match(refusal('It', { status: 500, text: ' down\n' }), {
     code: 'unavailable',
-    message: 'It answered 500: down',
+    message: 'It returned HTTP 500: down',
   })
-  t.equal(refusal('It', { status: 503, text: '\n' }).message, 'It answered 503')
+  t.equal(refusal('It', { status: 503, text: '\n' }).message, 'It returned HTTP 503')
 })
 
-t.test('an answer has to be understood', async t => {
+t.test('an answer must be understood', async t => {
   const answers: Answers = { '/a': { n: 1 }, '/b': { n: 'x' }, '/c': 'no JSON' }
   const server = await answeringMaster(t, answers)
   const read = (path: string) =>
-    readFrom(server, path, v.object({ n: v.number() }), { what: 'no number', hint: 'Look.' })
+    readFrom(server, path, v.object({ n: v.number() }), { expected: 'a number', hint: 'Look.' })
   t.strictSame(await read('/a'), { n: 1 })
   for (const path of ['/b', '/c']) {
     await t.rejects(read(path), {
       code: 'invalid_value',
-      message: `What ${server.address} answers is no number.`,
+      message: `Unexpected response from ${server.address}: expected a number.`,
     })
   }
-  await t.rejects(read('/d'), { message: `${server.address} answered 404` })
+  await t.rejects(read('/d'), { message: `${server.address} returned HTTP 404` })
 })
 
 t.test('what an agent says about a file that it does not show', async t => {
@@ -116,9 +116,9 @@ t.test('what an agent says about a file that it does not show', async t => {
   for (const [status, text, error] of [
     [404, "Agent 'S1' is not known.\n", ['unreachable', "Agent 'S1' is not known."]],
     [502, 'It does not answer.', ['unreachable', 'It does not answer.']],
-    [403, 'x', ['forbidden', 'The agent may not read this file.']],
+    [403, 'x', ['forbidden', 'The agent has no permission to read this file.']],
     [400, 'Not a number.', ['invalid_value', 'Not a number.']],
-    [500, 'x', ['unavailable', `${master.address} answered 500: x`]],
+    [500, 'x', ['unavailable', `${master.address} returned HTTP 500: x`]],
   ] as const) {
     answer(status, text)
     const [code, message] = error
@@ -141,10 +141,14 @@ t.test('a call is accepted, or refused in the words of the master', async t => {
   }
   const at = `The master at ${master.address}`
   for (const [status, text, error] of [
-    [400, 'wrong\n', { code: 'conflict', message: `${at} refuses: wrong`, hint: 'Mend it.' }],
-    [403, 'no', { code: 'conflict', message: `${at} refuses: no`, hint: undefined }],
-    [404, '', { code: 'conflict', message: `${at} refuses: 404`, hint: undefined }],
-    [401, '', { code: 'unauthenticated', message: `${at} wants to know who asks.` }],
+    [
+      400,
+      'wrong\n',
+      { code: 'conflict', message: `${at} rejected the request: wrong`, hint: 'Mend it.' },
+    ],
+    [403, 'no', { code: 'conflict', message: `${at} rejected the request: no`, hint: undefined }],
+    [404, '', { code: 'conflict', message: `${at} rejected the request: 404`, hint: undefined }],
+    [401, '', { code: 'unauthenticated', message: `${at} requires authentication.` }],
   ] as const) {
     master.refusal = [status, text]
     await t.rejects(tell(), error, String(status))
@@ -152,6 +156,6 @@ t.test('a call is accepted, or refused in the words of the master', async t => {
   t.strictSame(hints, ['wrong\n'])
   delete answers['/master/health']
   master.refusal = [404, '']
-  await t.rejects(tell(), { message: /^A server that is no master answers at/ })
+  await t.rejects(tell(), { message: /is not a Mesos master/ })
   t.equal(master.calls.length, 7)
 })

@@ -72,14 +72,17 @@ t.test('the list says when each job runs next, and why one waits', async t => {
   const { told, script, address } = await chronos(t, { [JOBS]: jobs(...all) })
   t.strictSame(
     await told(listCommand),
-    printed(`JOB     STATE   LAST RUN  NEXT RUN                   SCHEDULE  WAITS BECAUSE
+    printed(`JOB     STATE   LAST RUN  NEXT RUN                   SCHEDULE  WAITING FOR
 tidy    queued  fresh     2026-12-22 02:15:00+01:00  R//P1D    no offer
 report  idle    success   after tidy, other          -
 other   idle    fresh     -                          -
 `),
   )
   t.strictSame(await told(listCommand, '--json'), printed(jsonLines(all)))
-  t.equal(await told(killCommand, 'e'), "invalid_value: 'e' may mean 2 jobs:\n  report\n  other")
+  t.equal(
+    await told(killCommand, 'e'),
+    "invalid_value: 'e' is ambiguous; it matches 2 jobs:\n  report\n  other",
+  )
   replace(t, process, 'env', { MESOS_CLI_CONFIG: '/dev/null', MESOS_MASTER: address })
   t.strictSame(await candidates('t', ['job', 'run', `--chronos=${address}`], COMMANDS, []), [
     'tidy',
@@ -92,12 +95,12 @@ other   idle    fresh     -                          -
   script[JOBS] = jobs({ name: 'half' })
   t.equal(
     await told(listCommand),
-    `invalid_value: What ${address} answers is not what mesos-chronos does.`,
+    `invalid_value: Unexpected response from ${address}: expected mesos-chronos.`,
   )
   script[JOBS] = refusal(300, { message: 'Elsewhere' })
   t.equal(await told(listCommand), 'invalid_request: Elsewhere')
   script[JOBS] = refusal(500, {})
-  t.equal(await told(listCommand), `unavailable: ${address} answered 500: {}`)
+  t.equal(await told(listCommand), `unavailable: ${address} returned HTTP 500: {}`)
 })
 
 t.test('a command for one job does not run without its name', async t => {
@@ -134,7 +137,7 @@ t.test('the history has a line for each attempt', async t => {
 
 t.test('a run is asked for with its arguments, and need not be waited for', async t => {
   const { told, changes } = await chronos(t)
-  t.strictSame(await told(runCommand, 'tidy', '--no-wait'), printed('tidy is to run.\n'))
+  t.strictSame(await told(runCommand, 'tidy', '--no-wait'), printed('tidy is queued.\n'))
   t.strictSame(
     await told(runCommand, 'tidy', '--no-wait', '--json', '--arguments=a&b'),
     printed(jsonLines({ name: 'tidy', status: 'Queued' })),
@@ -148,7 +151,7 @@ t.test('a run is asked for with its arguments, and need not be waited for', asyn
 t.test('the end of a run is the exit status, and a failure says why', async t => {
   const { told, script } = await chronos(t)
   countedPauses(t)
-  const err = "'mesos job logs tidy' shows what it said.\n"
+  const err = 'To see its logs: mesos job logs tidy\n'
   for (const [ended, argv, expected] of [
     [run('t', 'Success', { message: 'status 0' }), [], printed('tidy: Success after 2s\n')],
     [
@@ -233,14 +236,14 @@ t.test(
       'POST /v1/scheduler/dependency {"name":"b","parents":["a"]}',
     ])
     script['POST /v1/scheduler/iso8601'] = new Refused(503)
-    t.equal(await told(addCommand, path), `unavailable: ${address} answered 503`)
+    t.equal(await told(addCommand, path), `unavailable: ${address} returned HTTP 503`)
     t.equal(changes().length, 1, 'a scheduler that is away is not asked for the rest')
     for (const wrong of ['text', 'number'].map(name => join(directory, name)))
       t.equal(
         await told(addCommand, wrong),
-        `invalid_value: '${wrong}' has something that is no job with a name.`,
+        `invalid_value: '${wrong}' contains an entry that is not a job definition with a 'name'.`,
       )
-    t.match(await told(addCommand, join(directory, 'half')), /half' cannot be read: /)
+    t.match(await told(addCommand, join(directory, 'half')), /Cannot read '.*half': /)
   },
 )
 
@@ -250,7 +253,7 @@ t.test('a job is killed, disabled and enabled under its whole name', async t => 
     'DELETE /v1/scheduler/task/kill/a%20b': '',
     'GET /v1/scheduler/job/a%20b': { name: 'a b', disabled: false, command: 'c' },
   })
-  t.strictSame(await told(killCommand, 'a'), printed('Nothing runs of a b.\n'))
+  t.strictSame(await told(killCommand, 'a'), printed('a b is not running.\n'))
   t.strictSame(
     await told(killCommand, 'a', '--json'),
     printed(jsonLines({ name: 'a b', state: 'idle' })),
@@ -279,13 +282,13 @@ t.test('who deletes a job is told which jobs take over its schedule or its paren
     'DELETE /v1/scheduler/job/root': '',
   })
   for (const [name, rest] of [
-    ['root', '; only will have its schedule'],
-    ['only', '; x, y will have its parents'],
+    ['root', '; only will inherit its schedule'],
+    ['only', '; x, y will inherit its parents'],
     ['other', ''],
   ] as const) {
     t.equal(
       await told(deleteCommand, name),
-      `invalid_flags: Nothing was done, since nobody can be asked. This deletes the job ${name} with its history${rest}.`,
+      `invalid_flags: Nothing was changed: confirmation is required, but there is no terminal. This deletes the job ${name} with its history${rest}.`,
     )
   }
   answerWith(t, 'no')

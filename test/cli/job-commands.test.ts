@@ -119,10 +119,10 @@ t.test('jobs are added in an order that works, killed and deleted', async t => {
   }
   t.equal(
     await master.run(change.killCommand, chronos, 'tidy'),
-    'tidy: 1 running, and is to end.\n',
+    'tidy: 1 running; kill requested.\n',
   )
   await t.rejects(master.run(change.deleteCommand, chronos, 'tidy'), {
-    message: /with its history; after will have its schedule/,
+    message: /with its history; after will inherit its schedule/,
   })
   t.equal(
     await master.run(change.deleteCommand, chronos, 'tidy', '--yes'),
@@ -158,12 +158,12 @@ t.test('the master says where a scheduler is, but gets it no credentials', async
   t.match(await master.run(listCommand, '--principal=ops', '--secret=x'), 'There are no services.')
   known(framework('other', `http://${master.address}`))
   await t.rejects(master.run(listCommand), {
-    message: /knows no mesos-marathon/,
+    message: /No active mesos-marathon/,
     hint: /--marathon=HOST:PORT/,
   })
   known(framework('marathon', 'http://127.0.0.1:1'), framework('marathon-2', 'http://127.0.0.1:2'))
   await t.rejects(master.run(listCommand), {
-    message: 'There are several: 127.0.0.1:1, 127.0.0.1:2.',
+    message: 'Several mesos-marathon schedulers are registered: 127.0.0.1:1, 127.0.0.1:2.',
   })
 })
 

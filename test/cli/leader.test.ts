@@ -79,14 +79,11 @@ t.test('ZooKeeper knows the leader, or why there is none is told', async t => {
   await t.rejects(find(), why(`there is no /mesos in ZooKeeper at ${address}`))
   put('/mesos', '')
   put('/mesos/log_replicas', '')
-  await t.rejects(find(), why('no master leads'))
+  await t.rejects(find(), why('no leader is elected'))
   put('/mesos/json.info_0000000007', info('b', '10.0.0.7'))
   put('/mesos/json.info_0000000003', info('a', '10.0.0.3'))
   t.equal(await find(), '10.0.0.3:5050')
   put('/mesos/json.info_0000000002', 'no JSON')
-  await t.rejects(
-    find(),
-    why('what json.info_0000000002 says of the leading master is not understood'),
-  )
+  await t.rejects(find(), why('cannot parse the leader information in json.info_0000000002'))
   t.equal(asked.filter(kind => kind === -11).length, 1, 'the session that found it is closed')
 })

@@ -122,7 +122,7 @@ t.test('agents get free ports, directories and resources of their own', async t 
   await until(() => lines.length > 0)
   await cluster.stop()
   t.strictSame(sent, ['framework SIGTERM', 'mesos-agent SIGTERM', 'mesos-master SIGTERM'])
-  t.strictSame(heard, [`agent-1 has ended (3). Its log: ${join(workDir, 'agent-1.log')}`])
+  t.strictSame(heard, [`agent-1 exited (3). See its log: ${join(workDir, 'agent-1.log')}`])
   t.ok(existsSync(join(workDir, 'agents/1/run')), 'a directory that was named stays')
 
   let authorization: unknown
@@ -146,7 +146,7 @@ t.test('agents of a temporary cluster end their tasks before their directories g
   programs[0]!.exit(2)
   t.equal(
     await cluster.lost,
-    'The master has ended (2). The end of its log:\n1\n2\n3\nmesos-master says',
+    'The master exited (2). Last lines of its log:\n1\n2\n3\nmesos-master says',
   )
   await cluster.stop()
   t.strictSame([sent, heard, existsSync(cluster.workDir)], [['mesos-agent SIGUSR1'], [], false])
@@ -157,7 +157,7 @@ t.test('agents that do not register in time are given up, with the last words of
   t.capture(performance, 'now', () => 15_000 * asked.length)
   await t.rejects(start({ agents: 1 }), {
     code: 'timeout',
-    message: 'Not all of 1 agents have registered in time.',
+    message: 'Timed out waiting for 1 agent to register.',
     hint: /^master:\n2\n3\nmesos-master says\nagent-0:\n2\n3\nmesos-agent says$/,
   })
   t.equal(asked.length, 3)
@@ -178,11 +178,11 @@ t.test(
     const write = process.stdout.write.bind(process.stdout)
     let ready = (): void => {}
     replace(t, process.stdout, 'write', (text: string) => {
-      if (text === 'Ctrl-C ends it.\n') setImmediate(ready)
+      if (text === 'Press Ctrl-C to stop it.\n') setImmediate(ready)
       return write(text)
     })
     const greeting = (size: string) =>
-      `A cluster of ${size} is running.\nDashboard: http://${address}\nLogs: ${workDir}/*.log\nCtrl-C ends it.\n`
+      `A cluster of ${size} is running.\nDashboard: http://${address}\nLogs: ${workDir}/*.log\nPress Ctrl-C to stop it.\n`
     const flags = ['--port=0', `--work_dir=${workDir}`]
     for (const signal of ['SIGINT', 'SIGHUP'] as const) {
       ready = signals(t, signal)
@@ -193,7 +193,7 @@ t.test(
     ready = () => programs[0]!.exit(9)
     t.match(await told(localCommand, ...flags, '--num_agents=2'), {
       status: 1,
-      out: `${greeting('2 agents')}The master has ended (9).`,
+      out: `${greeting('2 agents')}The master exited (9).`,
     })
     t.equal(asked.length, 3)
     for (const wrong of ['--ip=here', '--num_agents=0', '--port=65001', '--resources=cpus'])
@@ -253,14 +253,14 @@ The example framework runs 2 tasks (examples/test-framework):
   /** Ends the framework, and the cluster when that is told. */
   const end = async (status: number) => {
     framework.exit(status)
-    await until(() => said.out.endsWith('Ctrl-C ends it.\n'))
+    await until(() => said.out.endsWith('Press Ctrl-C to stop it.\n'))
     interrupt()
     return ended
   }
-  const advice = `The cluster goes on: http://${address}   Try in another terminal:
+  const advice = `The cluster is still running: http://${address}   Try in another terminal:
   npx mesos-execute --master=${address} --name=hello --command='echo hi; sleep 1'
   npx test-framework ${address}
-Ctrl-C ends it.
+Press Ctrl-C to stop it.
 `
   return { framework, address, say, nextPause, greeting, advice, end, interrupt, ended }
 }

@@ -36,7 +36,7 @@ t.test('the list of all commands', async t => {
       t.match(out, new RegExp(`\n  ${name} {2,${width}}${summary.replace(/[.()[\]/?*+]/g, '.')}\n`))
     }
   }
-  const programs = /\nPrograms\n((?: {2}.*\n)+)\n'mesos help <command>' says more\.\n$/.exec(
+  const programs = /\nPrograms\n((?: {2}.*\n)+)\nRun 'mesos help <command>' for details\.\n$/.exec(
     out,
   )?.[1]
   t.equal(
@@ -54,7 +54,7 @@ t.test('commands of two words have a list of their own', async t => {
   const usage = `Usage: mesos agent <command> [flags] [arguments]
 
 ${rows.join('')}
-'mesos agent <command> --help' says more.
+Run 'mesos agent <command> --help' for details.
 `
   t.strictSame(await mesos('agent', '--help'), printed(usage))
   t.strictSame(await mesos('help', 'agent'), printed(usage))
@@ -62,11 +62,11 @@ ${rows.join('')}
   t.strictSame(await mesos('agent'), refused(usage))
   t.strictSame(
     await mesos('agent', 'lst'),
-    refused(`mesos agent: there is no 'lst'. Did you mean 'mesos agent list'?\n${usage}`),
+    refused(`mesos agent: unknown command 'lst'. Did you mean 'mesos agent list'?\n${usage}`),
   )
   t.strictSame(
     await mesos('agent', '--master=x:1'),
-    refused(`mesos agent: there is no '--master=x:1'.\n${usage}`),
+    refused(`mesos agent: unknown command '--master=x:1'.\n${usage}`),
   )
 })
 
@@ -89,14 +89,14 @@ t.test('programs on the PATH are commands', async t => {
   t.strictSame(await mesos('task'), ended(7), 'a program may have the name of a group')
   const { status, out } = await mesos('task', '--help')
   t.equal(status, 7)
-  t.match(out, /^Usage: mesos task <command>[^]*says more\.\n\nThe program mesos-task:\n\n$/)
-  t.match(await mesos('task', 'lst'), refused("mesos task: there is no 'lst'"))
+  t.match(out, /^Usage: mesos task <command>[^]*for details\.\n\nThe program mesos-task:\n\n$/)
+  t.match(await mesos('task', 'lst'), refused("mesos task: unknown command 'lst'"))
 })
 
 t.test('a command says its version and its help, and all that is wrong with its flags', async t => {
   t.strictSame(await mesos('config', '--version'), printed(`mesos config ${VERSION}\n`))
   const help = await mesos('config', 'show', '--help')
-  t.match(help, { status: 0, out: /^Usage: mesos config show \[flags\]\n\nPrints the /, err: /^$/ })
+  t.match(help, { status: 0, out: /^Usage: mesos config show \[flags\]\n\nPrint the /, err: /^$/ })
   t.strictSame(await mesos('help', 'config', 'show'), help)
   t.strictSame(
     await mesos('config', '--one', '--two'),
@@ -110,7 +110,7 @@ Try 'mesos config --help'.
   t.strictSame(
     await mesos('completion', 'bsh'),
     refused(
-      `mesos completion: There is no completion for 'bsh', only for bash, zsh, fish.
+      `mesos completion: Unsupported shell 'bsh'; expected one of bash, zsh, fish.
 Try 'mesos completion --help'.
 `,
     ),
@@ -123,7 +123,7 @@ Try 'mesos completion --help'.
 })
 
 t.test('a shell is told what may come next', async t => {
-  // The answer has to be quick, and a command is loaded only once.
+  // The answer must be quick, and a command is loaded only once.
   await mesos('role', 'list', '--help')
   const next = async (...words: string[]) => (await mesos('__autocomplete__', ...words)).out
   t.equal(await next('wei', 'wei'), 'default\nweight\n')
@@ -159,12 +159,12 @@ principal  bob                    MESOS_PRINCIPAL
   )
   other.close()
   writeFileSync(path, '[mastr')
-  t.match(await mesos('ps'), { status: 1, err: /^mesos ps: .*config, line 1: no TOML: / })
+  t.match(await mesos('ps'), { status: 1, err: /^mesos ps: .*config, line 1: invalid TOML: / })
   rmSync(path)
   t.strictSame(
     await mesos('config', 'show'),
     refused(`mesos config show: Unable to show the config file, '${path}' does not exist.
-To make it: [master] on one line, address = "127.0.0.1:5050" on the next.
+Create it with two lines: [master] and address = "127.0.0.1:5050".
 `),
   )
 })

@@ -34,15 +34,18 @@ t.test('which flags of mesos-dns are refused', async t => {
     t.strictSame(errors(...right.split(' ')), [], right)
   }
   for (const [wrong, said] of [
-    ['--domain=Mesos', "'Mesos' is not a domain in lower case"],
+    ['--domain=Mesos', "'Mesos' is not a lower-case domain name"],
     ['--domain=', '--domain'],
-    ['--ip_sources=host,docker', "'docker' is none of"],
-    ['--resolvers=10.0.0.2,dns.example', "'dns.example' is no address of a DNS server"],
-    ['--resolvers=dns.example:53', 'is no address of a DNS server'],
-    ['--resolvers=10.0.0.2:0', 'is no address of a DNS server'],
+    ['--ip_sources=host,docker', "'docker' is not one of"],
+    ['--resolvers=10.0.0.2,dns.example', "'dns.example' is not an IP address or IP:port"],
+    ['--resolvers=dns.example:53', 'is not an IP address or IP:port'],
+    ['--resolvers=10.0.0.2:0', 'is not an IP address or IP:port'],
     ['--marathon=m', "'m' is not host:port"],
-    ['--haproxy_certs=/a,/b c', 'such a path cannot be written there'],
-    ['--reload=true', "Flag '--reload' needs '--haproxy'."],
+    [
+      '--haproxy_certs=/a,/b c',
+      'paths may contain only letters, digits and the characters _ . / -',
+    ],
+    ['--reload=true', "Flag '--reload' requires '--haproxy'."],
     ['--ttl=86401', '--ttl'],
     ['--timeout=0', '--timeout'],
     ['--port=65536', '--port'],
@@ -119,7 +122,7 @@ t.test(
     t.match(warnings(), {
       length: 2,
       0: { reason: /5/ },
-      1: { reason: 'the leading master has ended the connection' },
+      1: { reason: 'the leading master closed the connection' },
     })
 
     leader.status = 401
@@ -130,7 +133,7 @@ t.test(
     pause.end()
     pause = await leader.nextPause()
     t.strictSame(warnings(), [
-      { reason: `The master at ${address} wants to know who asks.`, suppressed: 1 },
+      { reason: `The master at ${address} requires authentication.`, suppressed: 1 },
     ])
 
     const port = Number(address.split(':')[1])
@@ -241,7 +244,7 @@ t.test('the flags of mesos-dns decide about names, other servers and Marathon', 
   ]
   t.equal(
     await begin(namesCommand, `--ip=${ip}`, '--quiet', ...own).catch(failureOf),
-    "invalid_value: One of '--resolvers' is this server: it would ask itself.",
+    "invalid_value: Flag '--resolvers' includes this server, which would forward queries to itself.",
   )
 })
 
@@ -314,7 +317,7 @@ t.test('no more than 500 questions are passed on at once', async t => {
   const forward = forwardTo([silent], 1)
   const ask = () => forward(message(1, 2), 'udp').catch((error: Error) => error.message)
   const ends = await Promise.all(Array.from({ length: 501 }, ask))
-  t.strictSame(ends.slice(499), ['no answer', 'too many questions at once'])
+  t.strictSame(ends.slice(499), ['no answer', 'too many concurrent queries'])
   t.equal(await ask(), 'no answer')
 })
 
@@ -343,14 +346,14 @@ t.test('questions that are too long get no answer', async t => {
 t.test('a port that cannot be had is refused with the reason', async t => {
   const taken = await byDatagrams(t, () => [])
   const refusal = () => listenForQuestions(taken, () => {}).catch(failureOf)
-  t.equal(await refusal(), `conflict: Another DNS server listens at ${ip}:${taken.port}.`)
+  t.equal(await refusal(), `conflict: Another DNS server is listening on ${ip}:${taken.port}.`)
   let code = 'EACCES'
   replace(t, Datagrams.prototype, 'bind', function (this: Datagrams) {
     this.emit('error', Object.assign(new Error('no'), { code }))
   })
-  t.equal(await refusal(), `forbidden: This user may not listen at port ${taken.port}.`)
+  t.equal(await refusal(), `forbidden: No permission to listen on port ${taken.port}.`)
   code = 'EADDRNOTAVAIL'
-  t.equal(await refusal(), `unavailable: Cannot listen at ${ip}:${taken.port}: no`)
+  t.equal(await refusal(), `unavailable: Cannot listen on ${ip}:${taken.port}: no`)
 })
 
 t.test('HAProxy is reloaded once for each change, and again if that failed', async t => {
@@ -406,7 +409,7 @@ t.test('HAProxy is reloaded once for each change, and again if that failed', asy
   t.strictSame(await look({ takesMs: 0, status: 503 }), [
     1_000,
     1,
-    { path, reason: `Marathon at ${host} answered 503` },
+    { path, reason: `Marathon at ${host} returned HTTP 503` },
   ])
   t.strictSame(await look({}, false), [1_000, 1])
 
@@ -423,7 +426,7 @@ t.test('HAProxy is reloaded once for each change, and again if that failed', asy
   t.match(await look({}, false), [
     1_000,
     1,
-    { problems: '/new: HAProxy refuses its labels or ports' },
+    { problems: '/new: HAProxy rejects its labels or ports' },
     { reason: /^'--reload' failed: Command failed/ },
   ])
   rmSync(join(dir, 'broken'))

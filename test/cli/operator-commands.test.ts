@@ -40,7 +40,10 @@ t.test('what nobody may use any more is listed alone, with who is away', async t
   })
   const all = await master.run(holdingsCommand)
   t.match(all, /^db .* mariadb +no +dynamic\nold .* nobody +no +dynamic\n/m)
-  t.match(all, 'M-S2 is away, and gives back: old, older\nhost-9 is away, and gives back: old\n')
+  t.match(
+    all,
+    'M-S2 is disconnected; pending release of roles: old, older\nhost-9 is disconnected; pending release of roles: old\n',
+  )
   const unused = await master.run(holdingsCommand, '--unused')
   t.match(unused, /^old /m)
   t.notMatch(unused, /^db /m)
@@ -71,7 +74,7 @@ t.test('no data is destroyed that was not named', async t => {
     { role: 'db', agent: 'M-S9', keep_data: 'true' },
   ])
   master.refusal = [409, 'not now']
-  await t.rejects(master.run(giveBackCommand, 'eng'), { message: /answered 409: not now/ })
+  await t.rejects(master.run(giveBackCommand, 'eng'), { message: /returned HTTP 409: not now/ })
 })
 
 const reserved = (name: string, value: number, more: object = {}) => ({
@@ -123,7 +126,7 @@ t.test('resources are reserved and given free as they are named', async t => {
   await t.rejects(master.run(unreserveCommand, 'host', 'db'), {
     message: "Nothing can be unreserved for role 'db' on host-7.",
   })
-  t.match(await master.run(reserveCommand, 'host', '*', 'cpus:1'), [/'\*' is no role/])
+  t.match(await master.run(reserveCommand, 'host', '*', 'cpus:1'), [/'\*' is not a valid role/])
   t.match(await master.run(reserveCommand, 'host', 'a b', 'cpus'), [/role/i, /'cpus'/])
 })
 
@@ -139,7 +142,7 @@ t.test('a volume is made where there is room', async t => {
   await master.run(volumes.createCommand, 'host', 'eng', 'new', '1GB')
   await master.run(volumes.createCommand, 'host', 'eng', 'new', '1GB', '--path=data')
   await t.rejects(master.run(volumes.createCommand, 'host', 'eng', 'new', '1025MB'), {
-    message: "host-7 has no 1025MB of disk reserved for 'eng'.",
+    message: "host-7 has less than 1025MB of unused disk reserved for 'eng'.",
     hint: 'To reserve it: mesos reserve host-7 eng disk:1025',
   })
   t.match(await master.run(volumes.createCommand, 'host', 'eng', 'new', 'much'), [/much/])
@@ -184,7 +187,7 @@ t.test('maintenance is planned for the hosts that are meant, and other plans sta
   t.match(await master.run(scheduleCommand), /until it is stopped: HOST-7\n.*: host-8\n$/)
   t.equal(
     await master.run(statusCommand),
-    `HOST      STATE    ANSWERS OF FRAMEWORKS
+    `HOST      STATE    FRAMEWORK RESPONSES
 host-7    planned  F1: ACCEPT, F2: DECLINE
 10.0.0.9  planned  -
 host-8    down     -
@@ -193,9 +196,9 @@ host-8    down     -
   const at = '--from=2026-12-24 22:00 UTC'
   t.match(await master.run(scheduleCommand, 'host-7', at, '--for=2h'), / for 2hrs: HOST-7\n$/)
   t.match(await master.run(scheduleCommand, 'host-7', at), / until it is stopped: HOST-7\n$/)
-  t.match(await master.run(scheduleCommand, 'host-7', '--cancel'), /any more for HOST-7\.\n$/)
-  t.strictSame(await master.outcome(scheduleCommand, '--cancel'), ['Which hosts? Give HOST.'])
-  t.strictSame(await master.outcome(scheduleCommand, '--for=2h'), ['Which hosts? Give HOST.'])
+  t.match(await master.run(scheduleCommand, 'host-7', '--cancel'), /maintenance of HOST-7\.\n$/)
+  t.strictSame(await master.outcome(scheduleCommand, '--cancel'), ['Missing argument HOST.'])
+  t.strictSame(await master.outcome(scheduleCommand, '--for=2h'), ['Missing argument HOST.'])
   t.match(await master.run(startCommand, 'host-8'), 'Down for maintenance: host-8\n')
   t.match(await master.run(stopCommand, 'host-8'), 'Back from maintenance: host-8\n')
   const start = { nanoseconds: Date.UTC(2026, 11, 24, 22) * 1e6 }
@@ -216,7 +219,7 @@ host-8    down     -
   master.refusal = [400, "Machine 'x' is not part of a maintenance schedule"]
   await t.rejects(master.run(startCommand, 'host-7', 'x'), {
     code: 'conflict',
-    hint: 'First: mesos maintenance schedule host-7 x --from=now',
+    hint: 'Schedule it first: mesos maintenance schedule host-7 x --from=now',
   })
   master.refusal = [400, 'down already']
   await t.rejects(master.run(startCommand, 'host-7'), { code: 'conflict', hint: undefined })
@@ -228,7 +231,7 @@ host-8    down     -
     '/maintenance/schedule': {},
     '/maintenance/status': {},
   })
-  t.equal(await idle.run(scheduleCommand), 'No maintenance is planned.\n')
+  t.equal(await idle.run(scheduleCommand), 'No maintenance is scheduled.\n')
   t.equal(await idle.run(statusCommand), 'No host is under maintenance.\n')
 })
 
@@ -280,12 +283,12 @@ t.test('frameworks are listed, shown and ended, also at an old master', async t 
   t.strictSame(JSON.parse(String(await master.run(inspectCommand, 'f1'))), framework('F1', true))
   t.match(JSON.parse(String(await master.run(inspectCommand, 'f3'))), { id: 'F3' })
   await t.rejects(master.run(teardownCommand, 'F1'), {
-    message: /This ends framework 'name-F1' \(F1\) and its 2 tasks at/,
+    message: /This removes framework 'name-F1' \(F1\) and its 2 tasks at/,
   })
   await t.rejects(master.run(teardownCommand, 'F2'), { message: /'name-F2' \(F2\) at/ })
-  await t.rejects(master.run(teardownCommand, 'F3', '--yes'), { message: /has ended already/ })
+  await t.rejects(master.run(teardownCommand, 'F3', '--yes'), { message: /was already removed/ })
   t.strictSame(master.calls, [])
-  t.match(await master.run(teardownCommand, 'F1', '--yes'), "'name-F1' (F1) has ended")
+  t.match(await master.run(teardownCommand, 'F1', '--yes'), "'name-F1' (F1) was removed")
   t.strictSame(master.calls, [{ type: 'TEARDOWN', teardown: { framework_id: { value: 'F1' } } }])
 })
 
@@ -323,7 +326,7 @@ M-S2      host-8    False   unreachable  2      3.3/4      32/64    100/100
   answers['/list/overview'] = { agents: { active: 1, gone: 2, draining: 1, unreachable: 3 } }
   t.match(await master.outcome(agents.listCommand), {
     out: short,
-    err: "Not active: 1 draining, 3 unreachable. 'mesos agent list --all' shows which.\n",
+    err: "Not active: 1 draining, 3 unreachable. 'mesos agent list --all' lists them.\n",
   })
   const inspect = async (said: string) =>
     JSON.parse(String(await master.run(agents.inspectCommand, said)))
@@ -364,12 +367,12 @@ Offered now:
 FRAMEWORK  ROLE  AGENTS  RESOURCES
 web        eng   1       cpus:1;mem:5
 
-What keeps the rest away, the most important reason first:
+Why the rest is not offered (most important first):
   - Declined (web in role eng, 2 of 3 agents, cpus:3, until 01:01:01 UTC)
-    What helps: Revive
+    Fix: Revive
   - Full (web in role eng)
 
-2 more frameworks were not looked at.
+2 more frameworks were not examined.
 `,
   )
   answers['/why?role=eng'] = {
@@ -389,9 +392,9 @@ What keeps the rest away, the most important reason first:
   t.equal(await master.run(whyCommand, '--task=db'), 'Task db.1\n\nOffered now: nothing\n')
   await t.rejects(master.run(whyCommand, '--task=x'), { code: 'not_found' })
   const noRole = master.run(whyCommand, '--role=x')
-  await t.rejects(noRole, { message: /^A server that is no master answers/ })
-  t.match(await master.run(whyCommand), [/Say what is meant/])
-  t.match(await master.run(whyCommand, '--task=x', '--role=y'), [/Say what is meant/])
+  await t.rejects(noRole, { message: /is not a Mesos master/ })
+  t.match(await master.run(whyCommand), [/Specify exactly one/])
+  t.match(await master.run(whyCommand, '--task=x', '--role=y'), [/Specify exactly one/])
 })
 
 t.test('the leading master is that of all commands, or the one that is named', async t => {
@@ -470,17 +473,14 @@ t.test('events are told in words, with the names of agents and frameworks', asyn
       { framework_added: { framework: framework('b\n', true, true) } },
       "framework 'b?'  subscribed",
     ],
-    [
-      { framework_updated: { framework: framework('b', false, true) } },
-      "framework 'b'  takes no offers",
-    ],
+    [{ framework_updated: { framework: framework('b', false, true) } }, "framework 'b'  inactive"],
     [
       { framework_updated: { framework: framework('', true, false) } },
       'framework F2  disconnected',
     ],
     [
       { framework_removed: { framework_info: { id: id('F2'), name: 'b' } } },
-      "framework 'b'  ended",
+      "framework 'b'  removed",
     ],
     [{}, 'NEW'],
   ] as const) {
@@ -505,5 +505,5 @@ t.test('only events with all the words are printed', async t => {
   )
   t.strictSame(master.calls[0], { type: 'SUBSCRIBE' })
   master.refusal = [403, 'no']
-  await t.rejects(master.run(eventsCommand), { message: /answered 403: no/ })
+  await t.rejects(master.run(eventsCommand), { message: /returned HTTP 403: no/ })
 })

@@ -45,7 +45,7 @@ t.test('each command says which arguments it cannot do without', async t => {
   for (const [names, ...needed] of [
     ['task inspect,task kill,task attach', 'TASK'],
     ['task exec', 'TASK', 'COMMAND'],
-    ['task logs,ls,cat,tail,find', 'Which task?'],
+    ['task logs,ls,cat,tail,find', 'Missing argument TASK'],
     ['framework inspect,framework teardown', 'FRAMEWORK'],
     ['agent inspect,agent gone,drain,deactivate,reactivate', 'AGENT'],
     ['maintenance start,maintenance stop', 'HOST'],
@@ -69,8 +69,8 @@ t.test('each command says which arguments it cannot do without', async t => {
   }
   t.strictSame(await candidates('', ['completion'], COMMANDS, []), ['bash', 'zsh', 'fish'])
   for (const argv of ['--remove', '--force', '--lend=no'])
-    t.strictSame(errorsOf(quotaCommand, argv), ['Say which role is meant.'])
-  t.match(errorsOf(weightCommand, 'eng', 'Infinity'), ['is no weight'])
+    t.strictSame(errorsOf(quotaCommand, argv), ['Missing argument ROLE.'])
+  t.match(errorsOf(weightCommand, 'eng', 'Infinity'), ['is not a valid weight'])
 })
 
 const SLAVE = { id: 'M-S1', hostname: 'host', pid: 'slave(1)@10.0.0.1:5051', active: true }
@@ -118,7 +118,7 @@ t.test('nothing is destroyed if a person says no', async t => {
   const { told, changes, address } = await master(t)
   for (const [command, said, what] of [
     [goneCommand, 'M-S9', `marks agent M-S9 of the master ${address} gone`],
-    [teardownCommand, 'web', `ends framework 'web' (F1) and its task at ${address}`],
+    [teardownCommand, 'web', `removes framework 'web' (F1) and its task at ${address}`],
     [destroyCommand, 'db-old', "destroys volume 'db-old' on host"],
   ] as const) {
     answerWith(t, 'n')
@@ -191,7 +191,7 @@ t.test('programs hear each state of a drain once, also while no master answers',
   const seen = [
     ['DRAINING', 'one'],
     ['DRAINING', 'two'],
-    [`${address} answered 503`, ''],
+    [`${address} returned HTTP 503`, ''],
     ['DRAINED', ''],
   ]
   t.strictSame(
@@ -239,19 +239,19 @@ t.test('a terminal is told when events begin, and when they go on', async t => {
     out.split('\n').map(line => line.slice(10)),
     [
       'framework F  subscribed',
-      'framework ?  ended',
+      'framework ?  removed',
       'agent S  registered',
       'agent host  registered',
       'task t  X  on S, of F',
       '',
     ],
   )
-  t.equal(err, `Waiting for events of ${address}.\n`)
+  t.equal(err, `Waiting for events from ${address}.\n`)
   countedPauses(t)
   script['POST /api/v1'] = inTurn('', '', new Refused(401))
   const said = t.capture(process.stderr, 'write', () => true)
   await told(eventsCommand)
-  t.equal(said()[2]!.args[0], `Connected again of ${address}.\n`)
+  t.equal(said()[2]!.args[0], `Reconnected to ${address}.\n`)
 })
 
 t.test('a machine is meant by its address, and is the same only with the same one', async t => {
@@ -289,7 +289,7 @@ t.test('actors, the leader and reasons are shown as the master gives them', asyn
   t.equal(await told(whyCommand, '--role=x'), 'not_found: No such role.')
   t.equal(
     await told(whyCommand, '--role=closed', '--json'),
-    `unavailable: ${address} answered 403: No`,
+    `unavailable: ${address} returned HTTP 403: No`,
   )
 })
 
@@ -361,7 +361,9 @@ t.test(
     })
     const path = join(home, '.mesos', 'config.toml')
     t.equal(readText(join(path, 'below')), undefined)
-    t.throws(() => readText(home), { message: `The configuration ${home} cannot be read: EISDIR` })
+    t.throws(() => readText(home), {
+      message: `Cannot read the configuration file ${home}: EISDIR`,
+    })
     replaceBuiltin(t, os, 'homedir', () => home)
     const said = t.capture(process.stderr, 'write', () => true)
     const warns = async (file: string, mode: number, isTTY: boolean) => {
@@ -371,7 +373,7 @@ t.test(
       return said().map(({ args }) => args[0])
     }
     t.strictSame(await warns(path, 0o644, true), [
-      `${path} has a secret, and everybody can read it; chmod go= it.\n`,
+      `${path} contains a secret and is world-readable; restrict it with chmod go=.\n`,
     ])
     t.strictSame(
       [

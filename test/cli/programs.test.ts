@@ -207,7 +207,7 @@ t.test(
     t.equal(await endedBy('error', new Error('denied')), 1)
     t.strictSame(
       said().map(({ args }) => args[0]),
-      ['mesos: /tool cannot be run: denied\n'],
+      ['mesos: cannot run /tool: denied\n'],
     )
   },
 )

@@ -13,7 +13,7 @@ t.test('flags of Mesos that a master does not have are told', async t => {
   t.match(await master.run('--acls=x', '--rate_limits=y'), {
     status: 1,
     out: /^$/,
-    err: /^mesos-master: Flag '--acls': Nobody would check these rules[^\n]+\nTry 'mesos-master --help'\.\n$/,
+    err: /^mesos-master: Flag '--acls': ACLs are not supported[^\n]+\nTry 'mesos-master --help'\.\n$/,
   })
   t.match(
     await master.run(

@@ -179,7 +179,7 @@ t.test('values that no command can use are refused before it asks anybody', asyn
     [topCommand, ['--rounds=0'], 'expected'],
     [topCommand, ['--sort=disk'], "'disk'"],
     [actorsCommand, ['--address=x'], address],
-    [scheduleCommand, ['--from=soon', 'h'], "'soon' is no time."],
+    [scheduleCommand, ['--from=soon', 'h'], "'soon' is not a valid time."],
     [scheduleCommand, ['--for=soon', 'h'], "'soon' is not a duration"],
     [quotaCommand, ['eng', '--lend=perhaps'], "'perhaps'"],
     [restoreCommand, ['--from=/x', '--work_dir=/x', '--self=a:1,b:1'], 'expected one address'],

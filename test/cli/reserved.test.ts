@@ -29,7 +29,9 @@ t.test('an amount is taken from as many reservations as it needs', async t => {
   t.strictSame(toUnreserve(all, want(0.5)), [all[0]])
   t.strictSame(toUnreserve(all, want(1.7)), [all[0], reserved('cpus', 1.2, { ...ops })])
   t.strictSame(toUnreserve([reserved('mem', 64), ...all], want(0.5)), [all[0]], 'of one kind')
-  t.throws(() => toUnreserve(all, want(3)), { message: /^Only cpus:2\.5 is reserved there/ })
+  t.throws(() => toUnreserve(all, want(3)), {
+    message: /^Only cpus:2\.5 is reserved on this agent/,
+  })
 })
 
 t.test('a volume keeps the reservation of its disk', async t => {
@@ -58,7 +60,7 @@ t.test('machines are meant by parts of their names', async t => {
   })
   t.strictSame(machineMeant('new', agents, []), { hostname: 'new' })
   t.strictSame(machineMeant('10.0.0.9', agents, []), { ip: '10.0.0.9' })
-  t.throws(() => machineMeant('host', agents, []), { message: /may mean 2 machines/ })
+  t.throws(() => machineMeant('host', agents, []), { message: /matches 2 machines/ })
   const unavailability = { start: { nanoseconds: 1 } }
   const windows = [
     { machine_ids: [seven, { hostname: 'x' }], unavailability },

@@ -204,7 +204,7 @@ t.test('which flags of a scheduler go together', async t => {
     [[zk], "'--quorum' is required with '--zk'"],
     [[zk, '--quorum=0'], '--quorum'],
     [['--zk_session_timeout=999'], '--zk_session_timeout'],
-    [[zk, '--quorum=1', '--members=a:1'], "'--zk' and '--members' are two ways"],
+    [[zk, '--quorum=1', '--members=a:1'], "'--zk' and '--members' are mutually exclusive"],
   ] as const) {
     t.match(errors(...argv), { length: 1, 0: said })
   }
@@ -237,7 +237,7 @@ t.test('a server has the name of its address only if it asks for it', async t =>
   for (name of [undefined, '127.0.0.1']) {
     t.equal(
       await running(t, masterCommand, ...flags).catch(failureOf),
-      "not_found: The address 127.0.0.1 has no name ('--hostname_lookup').",
+      "not_found: Reverse DNS lookup of 127.0.0.1 failed ('--hostname_lookup').",
     )
   }
 })
@@ -317,22 +317,19 @@ t.test('the advice for a directory depends on what the system refuses', async t 
       refusals = {}
     }
   }
-  const chown = (name: unknown) => `Give it to this user: sudo chown -R ${String(name)} ${work}`
-  t.equal(
-    advice({ [`statSync ${work}`]: 'EACCES' }),
-    `cannot be looked at (EACCES). ${chown('ann')}`,
-  )
+  const chown = (name: unknown) => `Change its owner: sudo chown -R ${String(name)} ${work}`
+  t.equal(advice({ [`statSync ${work}`]: 'EACCES' }), `is not accessible (EACCES). ${chown('ann')}`)
   t.equal(
     advice({ [`accessSync ${work}`]: 'EACCES' }),
-    `may not be written by the user ann. ${chown('ann')}`,
+    `is not writable by user ann. ${chown('ann')}`,
   )
   t.equal(
     advice({ [`accessSync ${work}`]: 'EROFS' }),
-    `is on a file system that is mounted read-only. Name another directory, or mount it anew: sudo mount -o remount,rw ${top}/mount`,
+    `is on a file system that is mounted read-only. Choose another directory, or remount it: sudo mount -o remount,rw ${top}/mount`,
   )
   t.equal(
     advice({ [`writeFileSync ${work}`]: 'EIO' }),
-    'cannot hold files (EIO). Name a directory on a disk.',
+    'cannot hold files (EIO). Choose a directory on a disk.',
   )
   for (const code of ['ENOSPC', 'EDQUOT'])
     t.equal(advice({ [`writeFileSync ${work}`]: code }), undefined, 'there may be room again')
@@ -340,15 +337,18 @@ t.test('the advice for a directory depends on what the system refuses', async t 
     advice({ [`accessSync ${work}`]: 'EACCES' }, `${work}/a/b`),
     `does not exist. Create it: sudo mkdir -p ${work}/a/b\nIf its disk is not mounted, mount that instead: a new directory has none of the data.`,
   )
-  t.equal(advice({}, `${top}/file`), 'is not a directory. Name a directory, or move the file away.')
+  t.equal(
+    advice({}, `${top}/file`),
+    'is not a directory. Choose a directory, or move the file away.',
+  )
   t.equal(
     advice({}, `${top}/file/in`),
-    'does not exist: a part of it is a file. Name another directory.',
+    'does not exist: a component of the path is a file. Choose another directory.',
   )
   user = undefined
   t.equal(
     advice({ [`statSync ${work}`]: 'EACCES' }),
-    `cannot be looked at (EACCES). ${chown(process.getuid!())}`,
+    `is not accessible (EACCES). ${chown(process.getuid!())}`,
   )
   t.strictSame(readdirSync(work), [], 'no probe stays')
 })

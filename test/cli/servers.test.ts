@@ -25,8 +25,8 @@ t.test('which flags of a master go together', async t => {
   const three = '--masters=a:1,b:1,c:1'
   const zk = '--zk=zk://z:1/m'
   const quorum = (said: number, size: number, majority: number) =>
-    `Flag '--quorum': ${said} of ${size} masters cannot be; it must be from ${majority} to ${size}, and ${majority} is what is used without it.`
-  const both = "Flags '--zk' and '--masters' are two ways to the same: leave out one of them."
+    `Flag '--quorum': ${said} is invalid for ${size} masters; it must be from ${majority} (the default) to ${size}.`
+  const both = "Flags '--zk' and '--masters' are mutually exclusive."
   const needed =
     "Flag '--quorum' is required with '--zk': more than half of all masters, for example '--quorum=2' for three."
   for (const [argv, ...expected] of [
@@ -46,7 +46,9 @@ t.test('which flags of a master go together', async t => {
     t.strictSame(errors(...argv), expected, argv.join(' '))
   }
   t.match(errors(), [/^Flag '--work_dir' is required/])
-  t.match(errors('--registry=in_memory', three), [/'--masters' needs '--registry=replicated_log'/])
+  t.match(errors('--registry=in_memory', three), [
+    /'--masters' requires '--registry=replicated_log'/,
+  ])
 })
 
 t.test('who may call, by the flags of a server', async t => {
@@ -72,7 +74,8 @@ t.test('who may call, by the flags of a server', async t => {
   const withFile = { ...readonly, credentials: path }
   t.strictSame(trust('master', withFile), { ...open, closed: ['readonly'], ann: 'ann' })
   t.throws(() => trust('agent', withFile), {
-    message: "Flag '--authenticate_http_readonly' would let nobody in: there are no credentials.",
+    message:
+      "Flag '--authenticate_http_readonly' would reject every request: no credentials are configured.",
     hint: /'--http_credentials'/,
   })
   chmodSync(path, 0o604)
@@ -80,7 +83,9 @@ t.test('who may call, by the flags of a server', async t => {
     ...open,
     server: 'mesos-agent',
     ann: 'ann',
-    warnings: ["Flag '--http_credentials': others can use that file; chmod o= it."],
+    warnings: [
+      "Flag '--http_credentials': the file is accessible to other users; restrict it with chmod o=.",
+    ],
   })
   keep('{}')
   t.throws(() => trust('master', withFile), { message: `Flag '--credentials': ${path}: ` })
@@ -95,11 +100,13 @@ t.test('where a server listens, and what it advertises', async t => {
   t.strictSame(await of({ advertise_ip }), { listen: '0.0.0.0', advertise: advertise_ip })
   const found = { ip_discovery_command: `echo ' ${ip}'` }
   t.strictSame(await of(found), { listen: ip, advertise: ip })
-  await t.rejects(of({ ...found, ip }), { message: /both say where to listen/ })
+  await t.rejects(of({ ...found, ip }), { message: /mutually exclusive/ })
   await t.rejects(of({ ip_discovery_command: 'echo here' }), {
-    message: /^'--ip_discovery_command' gives no address: 'here'/,
+    message: /^'--ip_discovery_command' did not print an IP address: 'here'/,
   })
-  await t.rejects(of({ ip_discovery_command: 'exit 3' }), { message: /gives no address: Command/ })
+  await t.rejects(of({ ip_discovery_command: 'exit 3' }), {
+    message: /did not print an IP address: Command/,
+  })
 })
 
 t.test('names by which a browser may call a server', async t => {
@@ -143,7 +150,7 @@ t.test('a server ends in order, and its exit status says who wanted that', async
   await t.rejects(
     served({ old_cluster_secret: 'x' }, () => {}),
     {
-      message: /^Flag '--old_cluster_secret' is only for a cluster that has a new one/,
+      message: /^Flag '--old_cluster_secret' requires the new secret/,
     },
   )
 })

@@ -93,7 +93,7 @@ t.test('a service goes back only to one earlier version that is clearly meant', 
   t.equal(await told(rollbackCommand, 'web', V2), `not_found: There is no earlier version '${V2}'.`)
   t.equal(
     await told(rollbackCommand, 'web', '2026'),
-    `invalid_value: '2026' may mean 2 versions:\n  ${V1}\n  ${V0}`,
+    `invalid_value: '2026' is ambiguous; it matches 2 versions:\n  ${V1}\n  ${V0}`,
   )
   script['GET /v2/apps/shop/web/versions'] = { versions: [V2] }
   t.equal(await told(rollbackCommand, 'web'), 'not_found: /shop/web has no earlier version.')
@@ -113,7 +113,10 @@ t.test('a service is meant by its last name, or by its id without the first slas
     await told(inspectCommand, 'old'),
     printed('{\n    "id": "/old/shop/web-admin",\n    "more": 1\n}\n'),
   )
-  t.match(await told(inspectCommand, 'web-admin'), "'web-admin' may mean 2 services")
+  t.match(
+    await told(inspectCommand, 'web-admin'),
+    "'web-admin' is ambiguous; it matches 2 services",
+  )
   replace(t, process, 'env', { MESOS_CLI_CONFIG: '/dev/null', MESOS_MASTER: address })
   const words = ['service', 'inspect', `--marathon=${address}`]
   t.strictSame(await candidates('w', words, COMMANDS, []), ['web', 'web-admin'])
@@ -155,10 +158,13 @@ t.test('a refusal of the scheduler is told with all its reasons', async t => {
     [refusal(409, { message: 'It exists' }), 'conflict: It exists'],
     [refusal(503, { message: 'The disk is locked' }), 'unavailable: The disk is locked'],
     [refusal(300, { message: 'Elsewhere' }), 'unavailable: Elsewhere'],
-    [refusal(401, { message: 'Who?' }), `unauthenticated: ${address} wants to know who asks.`],
-    [refusal(500, { error: 1 }), `unavailable: ${address} answered 500: {"error":1}`],
-    [new Refused(502, 'proxy'), `unavailable: ${address} answered 502: proxy`],
-    [{ version: V2 }, `invalid_value: What ${address} answers is not what mesos-marathon does.`],
+    [refusal(401, { message: 'Who?' }), `unauthenticated: ${address} requires authentication.`],
+    [refusal(500, { error: 1 }), `unavailable: ${address} returned HTTP 500: {"error":1}`],
+    [new Refused(502, 'proxy'), `unavailable: ${address} returned HTTP 502: proxy`],
+    [
+      { version: V2 },
+      `invalid_value: Unexpected response from ${address}: expected mesos-marathon.`,
+    ],
   ] as const) {
     script['PUT /v2/apps/shop/web'] = answer
     t.equal(await told(scaleCommand, 'web', '3'), expected)

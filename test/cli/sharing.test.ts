@@ -59,7 +59,7 @@ t.test('a refusal says what can be done', async t => {
   const real = await master(t, { '/quota': {} })
   real.refusal = [400, refusal]
   await t.rejects(real.run(quotaCommand, 'eng', '--limit=cpus:1'), {
-    message: /refuses: Role 'eng' is already consuming 'cpus:2'/,
+    message: /rejected the request: Role 'eng' is already consuming 'cpus:2'/,
     hint: /'--force'/,
   })
 })
@@ -67,15 +67,15 @@ t.test('a refusal says what can be done', async t => {
 t.test('a command line that says too little, or too much, is refused', async t => {
   const { calls, run } = await master(t, { '/quota': {} })
   for (const [command, argv, error] of [
-    [quotaCommand, ['--limit=cpus:1'], /Say which role/],
-    [quotaCommand, ['eng'], /Say what to change/],
-    [quotaCommand, ['eng', '--remove', '--limit=cpus:1'], /goes alone/],
+    [quotaCommand, ['--limit=cpus:1'], /Missing argument ROLE/],
+    [quotaCommand, ['eng'], /Specify what to change/],
+    [quotaCommand, ['eng', '--remove', '--limit=cpus:1'], /cannot be combined/],
     [quotaCommand, ['eng', '--limit=cpus'], /'cpus': missing or extra ':'/],
-    [quotaCommand, ['eng/dev', '--limit=cpus:1'], /set for 'eng', and holds for 'eng\/dev'/],
+    [quotaCommand, ['eng/dev', '--limit=cpus:1'], /use 'eng', which also covers 'eng\/dev'/],
     [quotaCommand, ['eng', '--limit=cpus:1;ports:2'], /Ports have no quota/],
-    [weightCommand, ['eng'], /Say which weight/],
-    [weightCommand, ['eng', '0'], /no weight/],
-    [weightCommand, ['eng', 'much'], /no weight/],
+    [weightCommand, ['eng'], /Missing argument WEIGHT/],
+    [weightCommand, ['eng', '0'], /not a valid weight/],
+    [weightCommand, ['eng', 'much'], /not a valid weight/],
   ] as const) {
     t.match(await run<Flags>(command, ...argv), [error], argv.join(' '))
   }

@@ -115,14 +115,14 @@ t.test('files of a sandbox are listed, found and printed', async t => {
   t.equal(await master.run(catCommand, 'web', 'stderr', 'stdout'), 'loud\none\ntwo\n')
   t.equal(await master.run(catCommand, '--task=web', '--file=stderr'), 'loud\n')
   t.equal(await master.run(catCommand, '--task=web', 'stderr'), 'loud\n')
-  t.match(await master.run(catCommand), ['Which task? Give TASK.'])
+  t.match(await master.run(catCommand), ['Missing argument TASK.'])
   t.equal(
     await master.run(tailCommand, 'web', '--lines=1'),
     '==> stdout <==\ntwo\n\n==> stderr <==\nloud\n',
   )
   t.equal(await master.run(tailCommand, 'web', 'stdout', '--lines=1'), 'two\n')
   t.equal(await master.run(logsCommand, 'web', '--lines=1', '--only=stdout'), 'two\n')
-  t.match(await master.run(logsCommand, 'web', '--exit_status'), [/needs '--follow'/])
+  t.match(await master.run(logsCommand, 'web', '--exit_status'), [/requires '--follow'/])
   const file = { path: 'a', mode: '-rw', nlink: 1, uid: 'u', gid: 'g', size: 5, mtime: 0 }
   const text = listing([file, { ...file, path: 'd/b', mode: 'drw', size: 100 }])
   t.match(text, /^-rw {2}1 {2}u {2}g {4}5 .* a\ndrw {2}1 {2}u {2}g {2}100 .* b\/\n$/)
@@ -145,7 +145,7 @@ t.test('a directory that leads back to itself is searched to some depth', async 
   t.match(await master.outcome(findCommand, 'web'), {
     status: 0,
     out: /^loop\nloop\/loop\n/,
-    err: /more directories than are looked into/,
+    err: /too many directories/,
   })
 })
 
@@ -155,7 +155,7 @@ t.test('a task of a framework, if others have one of the same name', async t => 
     ...answersWith(tasks, FILES),
     '/frameworks': { frameworks: ['F1', 'F2'].map(id => ({ id, name: `name-${id}` })) },
   })
-  await t.rejects(master.run(inspectCommand, 'web'), { message: /may mean 2 tasks/ })
+  await t.rejects(master.run(inspectCommand, 'web'), { message: /matches 2 tasks/ })
   t.equal(await master.run(catCommand, 'web', '--framework=name-F2'), 'one\ntwo\n')
   await t.rejects(master.run(catCommand, 'web', '--framework=none'), { code: 'not_found' })
 })
@@ -208,7 +208,7 @@ t.test('tasks are listed and killed, each by itself', async t => {
   master.refusal = [202, '']
   t.match(await master.outcome(killCommand, 'web', '--grace=1500ms'), {
     status: 0,
-    out: 'web: told to end\n',
+    out: 'web: kill requested\n',
   })
   t.strictSame(master.calls, [{ framework: 'F1', task: 'web', grace: '1.5' }])
   t.match(await master.run(killCommand, 'db', '--wait'), "Task 'db' is TASK_FAILED")
@@ -265,7 +265,7 @@ t.test('ps and state', async t => {
   })
   t.match(await master.outcome(psCommand), {
     out: /^ann +f +web +host +1\.0 MB\/64\.0 MB +00:01:01\.000000 +0\.5\nann +f +x +host +-\/64\.0 MB +- +0\.5\n$/m,
-    err: 'No figures from far (away).\n',
+    err: 'No usage data from far (away).\n',
   })
   t.match(JSON.parse(String(await master.run(psCommand, '--json'))), {
     tasks: [{ id: 'web', mem_used: 2 ** 20 }, { id: 'x' }],
@@ -315,7 +315,7 @@ t.test('what answers is named if it is no master', async t => {
   const answers: Answers = {}
   const server = await answeringMaster(t, answers)
   const ask = () => readFromMaster(server, '/x', v.object({ a: v.number() }))
-  await t.rejects(ask(), { message: /^A server that is no master answers/ })
+  await t.rejects(ask(), { message: /is not a Mesos master/ })
   answers['/slave(1)/state'] = { master_hostname: 'host-1' }
   await t.rejects(ask(), { message: /is an agent; its master is at host-1\.$/ })
   const flags = { master: 'zk://ada:engine@host-2:2181/mesos' }
@@ -324,9 +324,9 @@ t.test('what answers is named if it is no master', async t => {
   answers['/slave(1)/state'] = {}
   await t.rejects(ask(), { message: /its master is at another address\.$/ })
   answers['/master/health'] = 'ok'
-  await t.rejects(ask(), { message: /answered 404$/ })
+  await t.rejects(ask(), { message: /returned HTTP 404$/ })
   answers['/x'] = { a: 'b' }
-  await t.rejects(ask(), { message: /is not what a master does\.$/ })
+  await t.rejects(ask(), { message: /expected a Mesos master\.$/ })
   answers['/x'] = { a: 1 }
   t.strictSame(await ask(), { a: 1 })
   server.refusal = [401, '']
@@ -371,7 +371,7 @@ t.test('who asks: the command line, the environment, the configuration file', as
   t.equal(authorizationOf({ principal: 'a', secret: 'b' }), `Basic ${btoa('a:b')}`)
   t.match(authorizationOf({ cluster_secret: 'x' }), /^Bearer /)
   t.match(authorizationOf({ cluster_secret: 'x', principal: 'a', secret: 'b' }), /^Basic /)
-  t.throws(() => authorizationOf({ secret: 'b' }), /is the secret of '--principal'/)
+  t.throws(() => authorizationOf({ secret: 'b' }), /requires '--principal'/)
 
   const dir = t.testdir({ secret: 's2\n' })
   const path = join(dir, 'config.toml')
@@ -394,7 +394,7 @@ t.test('who asks: the command line, the environment, the configuration file', as
   t.equal(authorizationAtAgents({ principal: 'eve', secret: 's' }), `Basic ${btoa('eve:s')}`)
   t.match(authorizationAtAgents({ cluster_secret: 'x' }), /^Bearer /)
   await t.rejects(withConfig({ MESOS_CLI_CONFIG: join(dir, 'none') }, []), {
-    message: /which MESOS_CLI_CONFIG names, cannot be read: there is no such file/,
+    message: /\(set by MESOS_CLI_CONFIG\): no such file/,
   })
   t.match(configPath({}), /\/\.mesos\/config\.toml$/)
 })
@@ -429,11 +429,11 @@ t.test('only a yes is a yes', async t => {
     stdin!.write(`${typed}\n`)
     const streams = { stdin, stderr } as never
     const isYes = await isSure({ yes: false }, 'destroys \u001B[2Jit', streams)
-    return [isYes, /This destroys \?\[2Jit\. Go on\?/.test(said.join(''))]
+    return [isYes, /This destroys \?\[2Jit\. Continue\?/.test(said.join(''))]
   }
   for (const yes of ['y', ' YES ', 'yes']) t.strictSame(await ask(yes), [true, true], yes)
   for (const no of ['', 'n', 'yet', 'oh yes']) t.strictSame(await ask(no), [false, true], no)
-  await t.rejects(ask('y', [false, true]), { message: /nobody can be asked\. This destroys/ })
-  await t.rejects(ask('y', [true, false]), { message: /nobody can be asked/ })
+  await t.rejects(ask('y', [false, true]), { message: /there is no terminal\. This destroys/ })
+  await t.rejects(ask('y', [true, false]), { message: /there is no terminal/ })
   t.equal(await isSure({ yes: true }, 'x', {} as never), true)
 })

@@ -109,7 +109,7 @@ t.test('an end of the output that cannot be read is told', async t => {
   }
   t.strictSame(await printed(master, run), { status: 0, out: '', err: '' }, 'there is no file')
   const broken = await answeringMaster(t, { '/files/read': 'no JSON' })
-  t.match(await printed(broken, run), { err: /^The end of the output could not be read: .+\n$/ })
+  t.match(await printed(broken, run), { err: /^Failed to read the end of the output: .+\n$/ })
 })
 
 t.test('why there is no offer, as far as the master knows', async t => {

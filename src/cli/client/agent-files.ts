@@ -19,7 +19,7 @@ export function readThrough(master: () => Server, agentId: string): ReadFile {
   }
 }
 
-/** The entries of a directory; none if `path` is a file, and undefined if there is nothing of this name. */
+/** The entries of a directory: empty if `path` is a file, undefined if it does not exist. */
 export async function browseThrough(
   master: Server,
   agentId: string,
@@ -39,7 +39,8 @@ function isThere({ address }: Server, answer: HttpAnswer): boolean {
   // A 404 for a missing file has no body. The master's 404 for an unknown agent has a text that begins with "Agent".
   if (status === 404 && !text.startsWith('Agent ')) return false
   if (status === 404 || status === 502) throw new UserError('unreachable', text)
-  if (status === 403) throw new UserError('forbidden', 'The agent may not read this file.')
+  if (status === 403)
+    throw new UserError('forbidden', 'The agent has no permission to read this file.')
   if (status === 400) throw new UserError('invalid_value', text)
   throw refusal(address, answer)
 }

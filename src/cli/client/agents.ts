@@ -25,7 +25,10 @@ export async function agentsAt(master: Server, id?: string): Promise<readonly Li
   return slaves
 }
 
-/** All that the master knows of an agent. For an agent that `/slaves` omits, such as an unreachable one, returns its row of `/list/agents`. */
+/**
+ * The agent's entry in `/slaves`, or its row of `/list/agents` if `/slaves` omits it (an
+ * unreachable agent).
+ */
 export async function wholeAgent(master: Server, id: string): Promise<object> {
   const schema = v.object({ slaves: v.array(v.looseObject({ id: v.string() })) })
   const path = `/slaves?slave_id=${encodeURIComponent(id)}`
@@ -35,6 +38,6 @@ export async function wholeAgent(master: Server, id: string): Promise<object> {
   return rows.find(row => row.id === id) ?? { id }
 }
 
-/** Advice for an agent that is away. It names the id, since a host name may get a new agent. */
+/** Advice for a disconnected agent. It uses the id, since the host may get a new agent. */
 export const goneAdvice = (id: string): string =>
-  `If it never comes back, give up its tasks (no data is deleted, and services wait for their volumes): mesos agent gone ${id}`
+  `If the agent is permanently lost, mark it gone (no data is deleted, and services wait for their volumes): mesos agent gone ${id}`

@@ -8,8 +8,8 @@ import { agentCredentials } from './settings.ts'
 /** The header `Authorization` of a command's requests. A principal takes precedence over the cluster's secret. */
 export function authorizationOf({ cluster_secret, principal, secret }: Caller): string | undefined {
   if (secret !== undefined && principal === undefined) {
-    throw new UserError('invalid_value', "Flag '--secret' is the secret of '--principal'.", {
-      hint: "The secret of the whole cluster is '--cluster_secret'.",
+    throw new UserError('invalid_value', "Flag '--secret' requires '--principal'.", {
+      hint: "For the cluster-wide secret, use '--cluster_secret'.",
     })
   }
   if (secret !== undefined) {

@@ -1,18 +1,18 @@
-// Finds the thing that a person means by a part of its id or name. Pure.
+// Resolves a partial id or name to one object. Pure.
 
 import { UserError } from '../../base/errors.ts'
 
-/** How to identify one kind of thing, such as tasks or agents. */
+/** How to identify one kind of object, such as tasks or agents. */
 export interface Naming<T> {
   /** The singular noun for messages: `agent`. */
   readonly kind: string
-  /** The id that selects exactly this thing. */
+  /** A unique id. */
   readonly idOf: (thing: T) => string
   /** Names, host names and addresses. */
   readonly namesOf: (thing: T) => readonly string[]
-  /** Whether the thing still runs. Running things are preferred among several matches. */
+  /** Live objects are preferred among several matches. */
   readonly isAlive: (thing: T) => boolean
-  /** When a thing ended. If all matches have exactly the given name and have ended, the one that ended last is chosen. */
+  /** If all matches have exactly the given name and have terminated, the latest one is chosen. */
   readonly endedAt?: (thing: T) => number | undefined
   readonly hint: string
 }
@@ -24,7 +24,10 @@ const keyed =
   (thing: T) =>
     [idOf(thing), thing] as const
 
-/** Things that fit best: by the whole id, a whole name, the end of an id after a `-`, the beginning of an id or name, or any part. */
+/**
+ * The best matches: by full id, full name, id suffix after a `-`, prefix, or substring, in that
+ * order.
+ */
 export function matching<T>(said: string, things: readonly T[], naming: Naming<T>): readonly T[] {
   const { idOf, namesOf } = naming
   const exact = things.filter(thing => idOf(thing) === said)
@@ -62,7 +65,10 @@ function lastOf<T>(
   return last !== undefined && endedAt(last) !== undefined ? last : undefined
 }
 
-/** The thing that `said` means, or undefined. Throws a `UserError` with a list if there are several. */
+/**
+ * The only match of `query`, or undefined. Throws a `UserError` that lists the matches if there are
+ * several.
+ */
 export function chosen<T>(said: string, things: readonly T[], naming: Naming<T>): T | undefined {
   // A task's id may be used again. The newest comes first.
   const found = [
@@ -81,7 +87,7 @@ export function chosen<T>(said: string, things: readonly T[], naming: Naming<T>)
   if (others.length >= SHOWN) lines.push(`  and ${others.length + 1 - SHOWN} more`)
   throw new UserError(
     'invalid_value',
-    `'${said}' may mean ${others.length + 1} ${naming.kind}s:\n${lines.join('\n')}`,
+    `'${said}' is ambiguous; it matches ${others.length + 1} ${naming.kind}s:\n${lines.join('\n')}`,
     { hint: naming.hint },
   )
 }

@@ -1,13 +1,13 @@
-// Flags and arguments of many commands that ask masters.
+// Flags and arguments shared by the commands that query a master.
 
 import { callerFlags } from './caller-flags.ts'
 import { masterFlag } from './master-flag.ts'
 
 export const clientFlags = { master: masterFlag, ...callerFlags }
 
-/** An argument that `agentMeant` understands. */
+/** An argument for `resolveAgent`. */
 export const AGENT = {
   name: 'AGENT',
   required: true,
-  help: "Any part of the agent's id or host name that no other one has, or its address.",
+  help: 'Agent ID, host name or address, or a unique part of the ID or host name.',
 }

@@ -22,19 +22,21 @@ export interface Config {
   readonly credentials?: Credentials
   /** Separate credentials for requests to agents. */
   readonly agentCredentials?: Credentials
-  /** How long to wait for an answer. */
+  /** Request timeout. */
   readonly limitMs?: number
 }
 
 type Table = Readonly<Record<string, unknown>>
 
-/** Throws a `UserError` with file, line and key if something is wrong. Tables and keys outside of `[master]` and `[agent]` are left alone. */
+/**
+ * Throws a `UserError` with file, line and key for an invalid setting. Unknown tables are ignored.
+ */
 export function readConfig(text: string, path: string): Config {
   const file = new ConfigFile(text, path)
   const master = file.table('master', ['address', 'zookeeper', 'principal', 'secret'])
   const agent = file.table('agent', ['ssl', 'ssl_verify', 'timeout', 'principal', 'secret'])
   for (const key of ['address', 'principal', 'secret', 'zookeeper']) {
-    if (key in file.top) throw file.wrong([key], 'belongs into [master].')
+    if (key in file.top) throw file.wrong([key], 'belongs in [master].')
   }
   const place = masterPlace(file, master)
   const marathon = addressIn(file, 'marathon')
@@ -42,13 +44,13 @@ export function readConfig(text: string, path: string): Config {
   const credentials = credentialsIn(file, 'master', master)
   const agentCredentials = credentialsIn(file, 'agent', agent)
   const { ssl = false, ssl_verify: verify = false, timeout } = agent
-  if (typeof ssl !== 'boolean') throw file.wrong(['agent', 'ssl'], 'has to be true or false.')
+  if (typeof ssl !== 'boolean') throw file.wrong(['agent', 'ssl'], 'must be true or false.')
   if (typeof verify !== 'boolean') {
-    throw file.wrong(['agent', 'ssl_verify'], 'has to be true or false.')
+    throw file.wrong(['agent', 'ssl_verify'], 'must be true or false.')
   }
-  if (ssl) throw file.wrong(['agent', 'ssl'], 'has to be false: agents answer without TLS.')
+  if (ssl) throw file.wrong(['agent', 'ssl'], 'must be false: agents do not support TLS.')
   if (timeout !== undefined && !(typeof timeout === 'number' && timeout > 0)) {
-    throw file.wrong(['agent', 'timeout'], 'has to be a number of seconds above 0.')
+    throw file.wrong(['agent', 'timeout'], 'must be a number of seconds above 0.')
   }
   return {
     ...(place !== undefined && { master: place }),
@@ -63,25 +65,25 @@ export function readConfig(text: string, path: string): Config {
 function addressIn(file: ConfigFile, name: 'marathon' | 'chronos'): string | undefined {
   const { address } = file.table(name, ['address'])
   if (address === undefined) return undefined
-  if (typeof address !== 'string') throw file.wrong([name, 'address'], 'has to be a text.')
+  if (typeof address !== 'string') throw file.wrong([name, 'address'], 'must be a string.')
   const problem = whyNoScheduler(address)
-  if (problem !== undefined) throw file.wrong([name, 'address'], `is wrong: ${problem}.`)
+  if (problem !== undefined) throw file.wrong([name, 'address'], `is invalid: ${problem}.`)
   return address
 }
 
 function masterPlace(file: ConfigFile, { address, zookeeper }: Table): string | undefined {
   if (address !== undefined && zookeeper !== undefined) {
-    throw file.wrong(['master', 'address'], 'and [master.zookeeper] exclude each other.')
+    throw file.wrong(['master', 'address'], 'and [master.zookeeper] are mutually exclusive.')
   }
   if (zookeeper !== undefined) return zooKeeperUrl(file)
   if (address === undefined) return undefined
-  if (typeof address !== 'string') throw file.wrong(['master', 'address'], 'has to be a text.')
+  if (typeof address !== 'string') throw file.wrong(['master', 'address'], 'must be a string.')
   if (address.startsWith('https:')) {
-    throw file.wrong(['master', 'address'], 'has to be host:port: masters answer without TLS.')
+    throw file.wrong(['master', 'address'], 'must be host:port: masters do not support TLS.')
   }
   const plain = address.replace(/^(http:)?\/\//, '').replace(/\/$/, '')
   const problem = whyNoMasters(plain)
-  if (problem !== undefined) throw file.wrong(['master', 'address'], `is wrong: ${problem}.`)
+  if (problem !== undefined) throw file.wrong(['master', 'address'], `is invalid: ${problem}.`)
   return plain
 }
 
@@ -90,15 +92,15 @@ function zooKeeperUrl(file: ConfigFile): string {
   const isList = Array.isArray(addresses) && addresses.every(each => typeof each === 'string')
   if (!isList || addresses.length === 0) {
     const key = ['master', 'zookeeper', 'addresses']
-    throw file.wrong(key, 'has to be a list of host:port, such as ["10.0.0.1:2181"].')
+    throw file.wrong(key, 'must be a list of host:port, such as ["10.0.0.1:2181"].')
   }
   if (typeof path !== 'string' || !/^\/./.test(path)) {
-    throw file.wrong(['master', 'zookeeper', 'path'], 'has to be a path, such as "/mesos".')
+    throw file.wrong(['master', 'zookeeper', 'path'], 'must be a path, such as "/mesos".')
   }
   const url = `zk://${addresses.join()}${path}`
   const problem = whyNoMasters(url)
   if (problem === undefined) return url
-  throw file.wrong(['master', 'zookeeper', 'addresses'], `is wrong: ${problem}.`)
+  throw file.wrong(['master', 'zookeeper', 'addresses'], `is invalid: ${problem}.`)
 }
 
 function credentialsIn(file: ConfigFile, name: string, table: Table): Credentials | undefined {
@@ -106,7 +108,7 @@ function credentialsIn(file: ConfigFile, name: string, table: Table): Credential
   if (principal === undefined && secret === undefined) return undefined
   for (const key of ['principal', 'secret']) {
     if (table[key] === undefined) throw file.wrong([name, key], 'is missing.')
-    if (typeof table[key] !== 'string') throw file.wrong([name, key], 'has to be a text.')
+    if (typeof table[key] !== 'string') throw file.wrong([name, key], 'must be a string.')
   }
   return { principal: String(principal), secret: String(secret) }
 }
@@ -126,8 +128,8 @@ class ConfigFile {
       const why = messageOf(error)
         .split('\n')[0]!
         .replace(/^Invalid TOML document: /, '')
-      throw new UserError('invalid_flags', `${path}, line ${error.line}: no TOML: ${why}.`, {
-        hint: 'Texts stand in quotes: address = "127.0.0.1:5050"',
+      throw new UserError('invalid_flags', `${path}, line ${error.line}: invalid TOML: ${why}.`, {
+        hint: 'Strings must be quoted: address = "127.0.0.1:5050"',
       })
     }
   }
@@ -138,13 +140,14 @@ class ConfigFile {
     let found: unknown = this.top
     for (const key of keys) found = (found as Table)[key] ?? {}
     if (typeof found !== 'object' || found === null || Array.isArray(found)) {
-      throw this.wrong(keys, `has to be a table: write [${name}] on a line of its own.`)
+      throw this.wrong(keys, `must be a table: write [${name}] on a line of its own.`)
     }
     for (const key of Object.keys(found)) {
       if (known.includes(key)) continue
       const guess = nearest(key, known)
-      const advice = guess === undefined ? `known are ${known.join(', ')}` : `is '${guess}' meant?`
-      throw this.wrong([...keys, key], `is no key of [${name}]; ${advice}`)
+      const advice =
+        guess === undefined ? `valid keys: ${known.join(', ')}` : `did you mean '${guess}'?`
+      throw this.wrong([...keys, key], `is not a key of [${name}]; ${advice}`)
     }
     return found as Table
   }

@@ -48,7 +48,7 @@ export async function followEvents(
       resolve,
     )
     sent.once('error', error => reject(noAnswer(address, error)))
-    sent.setTimeout(SILENCE_MS, () => sent.destroy(new Error('the master has fallen silent')))
+    sent.setTimeout(SILENCE_MS, () => sent.destroy(new Error('no heartbeat from the master')))
     sent.end(JSON.stringify({ type: 'SUBSCRIBE' }))
   })
   if (response.statusCode !== 200) {
@@ -65,7 +65,7 @@ export async function followEvents(
       }
     }
   } catch (error) {
-    const why = `The connection to the master at ${address} broke: ${messageOf(error)}.`
+    const why = `Lost the connection to the master at ${address}: ${messageOf(error)}.`
     throw new UserError('connection_lost', why, { cause: error })
   }
 }

@@ -1,5 +1,6 @@
 // Follows files of a task's sandbox until the task has ended, even across the loss of its agent or of the leading master.
 
+import { Backoff } from '../../base/backoff.ts'
 import { seconds } from '../../base/duration.ts'
 import { UserError } from '../../base/errors.ts'
 import { leaderOf, type Masters } from './caller.ts'
@@ -8,14 +9,13 @@ import { hasEnded } from './meant.ts'
 import { Sandbox } from './sandbox.ts'
 import { taskNow, type WholeTask } from './whole-task.ts'
 
-/** The polling interval: short after new output, then longer and longer. */
-const SOON_MS = 100
-const LATE_MS = 1_000
-/** How often the master is asked about the task. */
+/** The polling interval restarts at its minimum after new output. */
+const POLL_BACKOFF = { firstMs: 100, maxMs: 1_000 }
+/** Interval for polling the task's state. */
 const ASK_MS = 1_000
 /** How long the task may be unknown to the master. A new leader does not know the task until its agent has reregistered. */
 const UNKNOWN_MS = seconds(60)
-/** Most attempts to read the output of a task that has ended. */
+/** Maximum number of attempts to read the output of a terminated task. */
 const LAST_TRIES = 3
 
 export interface Followed {
@@ -40,9 +40,11 @@ export async function followTask(options: FollowOptions): Promise<WholeTask> {
   let { task } = sandbox
   let master = await leaderOf(masters)
   let files: FollowedFiles | undefined
-  let [pauseMs, askedAtMs, seenAtMs] = [SOON_MS, Date.now(), Date.now()]
+  let [askedAtMs, seenAtMs] = [Date.now(), Date.now()]
+  const backoff = new Backoff(POLL_BACKOFF)
   let trouble = ''
   for (let tries = 0; ; ) {
+    let pauseMs = POLL_BACKOFF.maxMs
     try {
       // Files that are read after the task's end are complete.
       const isLast = hasEnded(task)
@@ -54,7 +56,7 @@ export async function followTask(options: FollowOptions): Promise<WholeTask> {
       }
       const isNew = (await files?.catchUp()) ?? false
       if (isLast) return task
-      pauseMs = isNew ? SOON_MS : Math.min(pauseMs * 2, LATE_MS)
+      if (isNew) backoff.reset()
       if (Date.now() - askedAtMs >= ASK_MS) {
         askedAtMs = Date.now()
         const now = await taskNow(master, task)
@@ -63,17 +65,17 @@ export async function followTask(options: FollowOptions): Promise<WholeTask> {
           seenAtMs = askedAtMs
         } else if (askedAtMs - seenAtMs > UNKNOWN_MS) throw forgotten(task)
       }
-      if (trouble !== '') notice('The connection is back.')
+      if (trouble !== '') notice('Reconnected.')
       trouble = ''
+      pauseMs = backoff.nextMs()
     } catch (error) {
       if (!(error instanceof UserError) || error.code === 'conflict' || tries === LAST_TRIES) {
         throw error
       }
-      if (error.message !== trouble) notice(`${error.message} Trying again.`)
+      if (error.message !== trouble) notice(`${error.message} Retrying.`)
       trouble = error.message
-      pauseMs = LATE_MS
       master = await leaderOf(masters).catch(() => master)
-      // The task may end while its agent is away.
+      // The task may terminate while its agent is disconnected.
       task = (await taskNow(master, task).catch(() => undefined)) ?? task
     }
     await new Promise(resolve => setTimeout(resolve, pauseMs))
@@ -81,7 +83,7 @@ export async function followTask(options: FollowOptions): Promise<WholeTask> {
 }
 
 const forgotten = ({ id }: WholeTask): UserError =>
-  new UserError('conflict', `The master does not know the task '${id}' any more.`)
+  new UserError('conflict', `The master no longer knows task '${id}'.`)
 
 class FollowedFiles {
   readonly #followers: readonly Follower[]

@@ -17,7 +17,7 @@ export type Print = (bytes: Uint8Array) => unknown
 /** Maximum size of one read. */
 export const STEP_BYTES = 64 * 1024
 const MARK_BYTES = 4 * 1024
-/** As many as an agent can be told to keep. */
+/** The most that an agent can be configured to retain. */
 const MAX_ROTATED_FILES = 1_000
 const MAX_SEEK_ATTEMPTS = 5
 const NEWLINE = 0x0a

@@ -1,4 +1,4 @@
-// HTTP requests of commands to running processes. A missing answer or a refusal becomes a `UserError` with the reason.
+// HTTP requests of commands. Connection failures and error statuses become `UserError`s.
 
 import * as v from 'valibot'
 import { seconds } from '../../base/duration.ts'
@@ -8,7 +8,7 @@ import type { Server } from './caller.ts'
 import { httpRequest, parseJson } from './http.ts'
 import { answerLimitMs } from './settings.ts'
 
-/** Timeout of calls that change something. Such a call is answered after the change is written to disk. */
+/** Timeout of mutating calls, which return only after the change is persisted. */
 const CALL_LIMIT_MS = seconds(30)
 const UNAUTHORIZED = 401
 
@@ -25,11 +25,11 @@ export interface Asked {
   readonly call?: object
   /** The fields of a form, which is posted. */
   readonly form?: Readonly<Record<string, string>>
-  /** Advice for the user, added to the error if the server does not answer. */
+  /** Added to the error if the server does not respond. */
   readonly hint?: string
 }
 
-/** Resolves with an answer of any status. Rejects if there is none. */
+/** Resolves with the response, whatever its status. */
 export async function answerOf(
   { address, authorization }: Server,
   path: string,
@@ -53,61 +53,64 @@ export async function answerOf(
 }
 
 const WORDS: Readonly<Record<string, string>> = {
-  ECONNREFUSED: 'nothing listens there',
-  ENOTFOUND: 'there is no host of this name',
-  TimeoutError: 'it takes too long',
+  ECONNREFUSED: 'connection refused',
+  ENOTFOUND: 'unknown host',
+  TimeoutError: 'request timed out',
 }
 
-/** The error of a request that failed without an answer. */
 export function noAnswer(address: string, error: unknown, hint?: string): UserError {
   const { code = '', name } = error as NodeJS.ErrnoException
   const why = WORDS[code] ?? WORDS[name] ?? (messageOf(error) || 'no connection')
-  return new UserError('unreachable', `No answer from ${address}: ${why}.`, {
+  return new UserError('unreachable', `No response from ${address}: ${why}.`, {
     cause: error,
     ...(hint !== undefined && { hint }),
   })
 }
 
-/** The error of a request whose answer does not have the status 200. */
+/** The error for a response whose status is not 200. */
 export function refusal(who: string, { status, text }: HttpAnswer): UserError {
   const said = text.trim()
   if (status === UNAUTHORIZED) {
-    return new UserError('unauthenticated', `${who} wants to know who asks.`, {
-      hint: "Give '--principal' and '--secret', or '--cluster_secret' (or MESOS_PRINCIPAL, …).",
+    return new UserError('unauthenticated', `${who} requires authentication.`, {
+      hint: "Pass '--principal' and '--secret', or '--cluster_secret' (or set MESOS_PRINCIPAL, …).",
     })
   }
-  return new UserError('unavailable', `${who} answered ${status}${said && `: ${said}`}`)
+  return new UserError('unavailable', `${who} returned HTTP ${status}${said && `: ${said}`}`)
 }
 
-/** Reads a path's JSON, which has to fit `schema`. `what` describes any other answer in the error message. */
+/** Reads a path's JSON, which has to fit `schema`. `expected` appears in the error message otherwise. */
 export async function readFrom<T>(
   server: Server,
   path: string,
   schema: v.GenericSchema<unknown, T>,
-  { what, hint }: { readonly what: string; readonly hint?: string },
+  { expected, hint }: { readonly expected: string; readonly hint?: string },
 ): Promise<T> {
   const answer = await answerOf(server, path, hint === undefined ? {} : { hint })
-  return understood(server, answer, schema, what)
+  return understood(server, answer, schema, expected)
 }
 
-/** The value in an answer, or a `UserError` with the reason why there is none. */
+/** The parsed body. Throws a `UserError` for an error status or an unexpected body. */
 export function understood<T>(
   { address }: Server,
   answer: HttpAnswer,
   schema: v.GenericSchema<unknown, T>,
-  what: string,
+  expected: string,
 ): T {
   if (answer.status !== 200) throw refusal(address, answer)
   const parsed = v.safeParse(schema, parseJson(answer.text))
   if (parsed.success) return parsed.output
-  throw new UserError('invalid_value', `What ${address} answers is ${what}.`, {
-    hint: 'Is it a process of Mesos, and of this version?',
-  })
+  throw new UserError(
+    'invalid_value',
+    `Unexpected response from ${address}: expected ${expected}.`,
+    {
+      hint: 'Check the address, and that the server runs a compatible version.',
+    },
+  )
 }
 
-export const NO_MASTER = 'not what a master does'
+export const NO_MASTER = 'a Mesos master'
 
-const WHERE = "'--master', MESOS_MASTER or the configuration file says where the masters are."
+const WHERE = "Set the master's address with '--master', MESOS_MASTER or the configuration file."
 
 /** As `readFrom`, for a master. If an agent or another server answers, the error says so. */
 export async function readFromMaster<T>(
@@ -147,7 +150,7 @@ export async function strangerAt(
       hint: WHERE,
     })
   }
-  return new UserError('invalid_value', `A server that is no master answers at ${address}.`, {
+  return new UserError('invalid_value', `The server at ${address} is not a Mesos master.`, {
     hint: WHERE,
   })
 }

@@ -1,4 +1,5 @@
-// One HTTP request of a command. `fetch` would do the same, but loading it costs more processor time than all else that a command does.
+// A minimal HTTP client. Loading `fetch` costs more CPU time than everything else that a command
+// does.
 
 import { type IncomingMessage, request } from 'node:http'
 
@@ -58,7 +59,7 @@ function once(url: URL, { headers, body, signal, ...options }: HttpOptions): Pro
   })
 }
 
-/** Undefined if the text is no JSON. */
+/** Undefined if the text is not JSON. */
 export function parseJson(text: string): unknown {
   try {
     return JSON.parse(text)

@@ -1,4 +1,4 @@
-// The last output of a failed task, which the master has kept, in place of a sandbox that is gone.
+// The master's saved copy of a failed task's last output, used when its sandbox is unavailable.
 
 import * as v from 'valibot'
 import { UserError } from '../../base/errors.ts'
@@ -16,7 +16,10 @@ type Kept = v.InferOutput<typeof Kept>
 
 const STREAMS = ['stdout', 'stderr'] as const
 
-/** Returns the sandbox or, if it is gone, a stand-in with the output that the master has kept. `notice` then tells the user. */
+/**
+ * The sandbox or, if it is unavailable, a substitute with the saved output. `notice` then informs
+ * the user.
+ */
 export async function sandboxOrRest(
   sandbox: Sandbox,
   master: Server,
@@ -27,7 +30,7 @@ export async function sandboxOrRest(
   const why = await whyGone(sandbox)
   const kept = why === undefined ? undefined : await keptOf(master, task)
   if (why === undefined || !kept || !(kept.stdout || kept.stderr)) return sandbox
-  notice(`${why} This is the end of the output, which the master has kept${partOf(kept)}.`)
+  notice(`${why} Showing the end of the output as saved by the master${partOf(kept)}.`)
   return new Sandbox(() => master, task, readerOf(kept))
 }
 
@@ -43,7 +46,7 @@ async function whyGone(sandbox: Sandbox): Promise<string | undefined> {
   }
 }
 
-/** Undefined if nothing is kept, or the master is of a version that keeps nothing. */
+/** Undefined if the master has no saved output, or is too old to save any. */
 async function keptOf(master: Server, { framework_id, id }: WholeTask): Promise<Kept | undefined> {
   const query = new URLSearchParams({ framework: framework_id, task: id, encoding: 'base64' })
   const answer = await answerOf(master, `/task/output?${query.toString()}`)
@@ -55,7 +58,7 @@ const kilobytes = (bytes: number): string => `${Math.ceil(bytes / 1024)} KB`
 
 const lengthOf = (data: string): number => Buffer.byteLength(data, 'base64')
 
-/** A text that names the streams of which only the end is kept; empty if there are none. */
+/** Describes the truncated streams; empty if there are none. */
 function partOf(kept: Kept): string {
   const cut = STREAMS.flatMap(name => {
     const end = kept[name]

@@ -51,7 +51,7 @@ async function tried(
     try {
       const found = await find()
       if (found !== undefined) return found
-      why = 'no master leads'
+      why = 'no leader is elected'
     } catch (error) {
       // An error that the time limit caused is reported only if there was no earlier one.
       why = limit.aborted ? (why ?? messageOf(error)) : messageOf(error)
@@ -60,7 +60,7 @@ async function tried(
   }
   throw new UserError(
     'timeout',
-    `Failed to detect master from '${hidePassword(text)}' within ${formatDuration(limitMs)}: ${why ?? 'no time'}.`,
+    `Failed to detect master from '${hidePassword(text)}' within ${formatDuration(limitMs)}: ${why ?? 'timed out'}.`,
   )
 }
 
@@ -76,7 +76,8 @@ async function askMasters(
     for (const each of [...(answer?.leader ?? []), ...(answer?.masters ?? [])]) learned.add(each)
   }
   if (leader !== undefined) return leader
-  // If nothing listens at the only address, the caller's own request fails at once, and says why.
+  // If nothing listens at the only address, the caller's own request fails immediately with the
+  // reason.
   if (isOnly && !limit.aborted && said.get(all[0]!) === undefined) return all[0]!
   throw new Error(whyNoLeader(said))
 }
@@ -91,7 +92,7 @@ async function lookInto(
     const { data } = await session.read(`${path}/${oldest.name}`)
     const info = masterInfoIn({ ...oldest, data, isOwn: false })
     const leader = info && leaderPid(info)
-    if (!leader) throw new Error(`what ${oldest.name} says of the leading master is not understood`)
+    if (!leader) throw new Error(`cannot parse the leader information in ${oldest.name}`)
     return addressOf(leader)
   } catch (error) {
     if (!(error instanceof ZooKeeperError)) throw error
@@ -102,5 +103,7 @@ async function lookInto(
 
 function whyNone(error: ZooKeeperError, path: string, where: string): string {
   if (error.code === 'NO_NODE') return `there is no ${path} in ${where}`
-  return error.isAnswer ? `${where} refuses: ${error.message}` : `${where} does not answer`
+  return error.isAnswer
+    ? `${where} rejected the request: ${error.message}`
+    : `${where} does not respond`
 }

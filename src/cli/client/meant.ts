@@ -46,12 +46,12 @@ const TASKS: Naming<MeantTask> = {
   namesOf: ({ id, name }) => [id, name],
   isAlive: task => !hasEnded(task),
   endedAt: ({ ended }) => ended,
-  hint: 'Give more of its id, or the whole as it is listed here.',
+  hint: 'Use more of the ID, or the full ID as listed.',
 }
 
 /**
- * The task that is meant by a part of its id or name, or by FRAMEWORK_ID/TASK_ID. A running task is preferred; among ended tasks of the same
- * name, the one that ended last.
+ * Resolves a partial id or name, or FRAMEWORK_ID/TASK_ID. A running task is preferred; among
+ * terminated tasks of the same name, the latest.
  */
 export async function taskMeant(master: Server, said: string): Promise<MeantTask> {
   const id = said.slice(said.lastIndexOf('/') + 1)
@@ -106,10 +106,10 @@ const AGENTS: Naming<MeantAgent> = {
     return [hostname, `${hostname}:${port}`, at, at.split(':')[0]!]
   },
   isAlive: ({ state = '' }) => !['gone', 'unreachable', 'awaited'].includes(state),
-  hint: 'Give more of its id.',
+  hint: 'Use more of the ID.',
 }
 
-/** The agent that is meant by a part of its id or host name, or by its address. */
+/** Resolves a partial id or host name, or an address. */
 export async function agentMeant(master: Server, said: string): Promise<MeantAgent> {
   const found =
     chosen(said, (await listed(master, 'agents', said, Agent)) ?? [], AGENTS) ??
@@ -127,10 +127,10 @@ const FRAMEWORKS: Naming<MeantFramework> = {
   idOf: ({ id }) => id,
   namesOf: ({ name }) => [name],
   isAlive: ({ state }) => state !== 'completed',
-  hint: 'Give more of its id.',
+  hint: 'Use more of the ID.',
 }
 
-/** The framework that is meant by a part of its id or name. */
+/** Resolves a partial id or name. */
 export async function frameworkMeant(master: Server, said: string): Promise<MeantFramework> {
   const rows = await listed(master, 'frameworks', said, Framework)
   const found = chosen(said, rows ?? (await everyFramework(master)), FRAMEWORKS)

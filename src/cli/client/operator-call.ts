@@ -23,7 +23,11 @@ export async function tellMaster(
   const stranger = status === 404 ? await strangerAt(leader, answer) : undefined
   if (stranger) throw stranger
   const hint = status === 400 ? hintFor?.(text) : undefined
-  throw new UserError('conflict', `The master at ${address} refuses: ${text.trim() || status}`, {
-    ...(hint !== undefined && { hint }),
-  })
+  throw new UserError(
+    'conflict',
+    `The master at ${address} rejected the request: ${text.trim() || status}`,
+    {
+      ...(hint !== undefined && { hint }),
+    },
+  )
 }

@@ -19,16 +19,16 @@ export class Sandbox {
   readonly #top: string
 
   /**
-   * `master` returns the leading master, which may change while a file is followed. `rest` replaces `read` if the sandbox is gone: it reads
-   * the output that the master has kept.
+   * `master` returns the leading master, which may change while a file is followed. `readSaved`
+   * replaces `read` if the sandbox is unavailable.
    */
-  constructor(master: () => Server, task: WholeTask, rest?: ReadFile) {
+  constructor(master: () => Server, task: WholeTask, readSaved?: ReadFile) {
     this.task = task
     this.#master = master
     this.#top = directoryOf(task)
     const read = readThrough(master, task.slave_id)
     this.read =
-      rest ?? ((path, offset, lengthBytes) => read(this.#pathOf(path), offset, lengthBytes))
+      readSaved ?? ((path, offset, lengthBytes) => read(this.#pathOf(path), offset, lengthBytes))
   }
 
   /** The entries of a directory, by their paths in the sandbox; none if `path` is a file. Throws a `UserError` if it does not exist. */
@@ -72,14 +72,14 @@ export class Sandbox {
   missing(path: string): UserError {
     const { id, state } = this.task
     if (path === '' || state === 'TASK_STAGING') {
-      const why = state === 'TASK_STAGING' ? 'has not started yet' : 'has no sandbox any more'
+      const why = state === 'TASK_STAGING' ? 'has not started yet' : 'no longer has a sandbox'
       return new UserError('not_found', `Task '${id}' ${why}.`)
     }
     return new UserError(
       'not_found',
       `There is no file '${path}' in the sandbox of task '${id}'.`,
       {
-        hint: `See what there is: mesos ls ${id}`,
+        hint: `To list its files: mesos ls ${id}`,
       },
     )
   }

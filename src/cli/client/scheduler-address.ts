@@ -1,4 +1,4 @@
-// Addresses of schedulers, as people write them down and as frameworks advertise them. Pure.
+// Parses scheduler addresses from flags and from the URLs that frameworks advertise. Pure.
 
 import { parseAddress } from '../../actors/pid.ts'
 
@@ -10,4 +10,4 @@ export function schedulerAddress(text: string): string | undefined {
 }
 
 export const whyNoScheduler = (text: string): string | undefined =>
-  schedulerAddress(text) === undefined ? `'${text}' is no host:port` : undefined
+  schedulerAddress(text) === undefined ? `'${text}' is not host:port` : undefined

@@ -12,9 +12,9 @@ type Kind = 'marathon' | 'chronos'
 
 const flagFor = (name: Kind, port: number) =>
   flag.string({
-    help: `Address of mesos-${name}. Without it the master is asked.`,
+    help: `Address of mesos-${name}.`,
     example: `10.0.0.1:${port}`,
-    defaultText: 'what the master knows',
+    defaultText: 'discovered through the master',
     validate: whyNoScheduler,
   })
 
@@ -46,17 +46,21 @@ async function schedulerOf(
   const known = frameworks.filter(({ name, active }) => active && name.toLowerCase().includes(kind))
   const addresses = new Set(known.flatMap(({ webui_url }) => schedulerAddress(webui_url) ?? []))
   const [address, ...others] = addresses
-  const hint = `'--${kind}=HOST:PORT', MESOS_${kind.toUpperCase()} or the configuration file says where it is.`
+  const hint = `Set its address with '--${kind}=HOST:PORT', MESOS_${kind.toUpperCase()} or the configuration file.`
   if (address === undefined) {
-    const message = `The master at ${leader.address} knows no mesos-${kind} that runs.`
+    const message = `No active mesos-${kind} is registered with the master at ${leader.address}.`
     throw new UserError('not_found', message, {
       hint: `${hint} To start one: mesos-${kind} --master=${leader.address}`,
     })
   }
   if (others.length > 0) {
-    throw new UserError('invalid_value', `There are several: ${[...addresses].join(', ')}.`, {
-      hint,
-    })
+    throw new UserError(
+      'invalid_value',
+      `Several mesos-${kind} schedulers are registered: ${[...addresses].join(', ')}.`,
+      {
+        hint,
+      },
+    )
   }
   // Any framework can register under this name. So credentials are sent only to an address that the user gave.
   return { address }

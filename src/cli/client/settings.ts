@@ -4,7 +4,7 @@ import { readFileSync, statSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { join } from 'node:path'
 import { seconds } from '../../base/duration.ts'
-import { messageOf, UserError } from '../../base/errors.ts'
+import { codeOf, messageOf, UserError } from '../../base/errors.ts'
 import type { Config } from './config.ts'
 
 type Environment = Readonly<Record<string, string | undefined>>
@@ -53,7 +53,9 @@ export async function loadConfig(env: Environment): Promise<Config | undefined> 
   const read = readConfig(text, path)
   const hasSecret = read.credentials ?? read.agentCredentials
   if (hasSecret && (statSync(path).mode & 0o004) !== 0 && process.stderr.isTTY) {
-    process.stderr.write(`${path} has a secret, and everybody can read it; chmod go= it.\n`)
+    process.stderr.write(
+      `${path} contains a secret and is world-readable; restrict it with chmod go=.\n`,
+    )
   }
   return read
 }
@@ -63,11 +65,14 @@ export function readText(path: string, variable?: string): string | undefined {
   try {
     return readFileSync(path, 'utf8')
   } catch (error) {
-    const { code } = error as NodeJS.ErrnoException
+    const code = codeOf(error)
     if (variable === undefined && (code === 'ENOENT' || code === 'ENOTDIR')) return undefined
-    const why = code === 'ENOENT' ? 'there is no such file' : messageOf(error)
-    const said = variable === undefined ? '' : `, which ${variable} names,`
-    throw new UserError('path_missing', `The configuration ${path}${said} cannot be read: ${why}.`)
+    const why = code === 'ENOENT' ? 'no such file' : messageOf(error)
+    const said = variable === undefined ? '' : ` (set by ${variable})`
+    throw new UserError(
+      'path_missing',
+      `Cannot read the configuration file ${path}${said}: ${why}.`,
+    )
   }
 }
 

@@ -39,7 +39,7 @@ export async function taskNow(
   return tasks.find(task => task.id === id && task.framework_id === framework_id)
 }
 
-/** The task that is meant by `task`, of the framework that is meant by `framework` if one is given. */
+/** Resolves `task`, within `framework` if one is given. */
 export async function wholeTask(
   master: Server,
   { task, framework }: { readonly task: string; readonly framework?: string | undefined },
@@ -48,5 +48,5 @@ export async function wholeTask(
     framework === undefined ? task : `${(await frameworkMeant(master, framework)).id}/${task}`
   const found = await taskNow(master, await taskMeant(master, said))
   if (found) return found
-  throw new UserError('not_found', `The master has just forgotten the task '${task}'.`)
+  throw new UserError('not_found', `The master no longer knows task '${task}'.`)
 }

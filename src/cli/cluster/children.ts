@@ -1,7 +1,5 @@
-// Child processes that end with their parent, however the parent ends.
-//
-// If this process dies, its children notice it and end in an orderly way (src/framework/process/parent.ts). `stop` sends a signal, and after a
-// while SIGKILL to the rest of the child's process group.
+// Child processes that exit with their parent, even if it crashes: they notice its exit
+// (src/framework/process/parent.ts).
 
 import { type ChildProcess, spawn } from 'node:child_process'
 import { closeSync, openSync, readFileSync } from 'node:fs'
@@ -24,7 +22,7 @@ export interface ChildOptions {
 export class Child {
   readonly name: string
   readonly logFile: string
-  /** Resolves at the end of the child with its exit status, or the name of the signal that ended it. */
+  /** Resolves with the exit status, or the name of the terminating signal. */
   readonly ended: Promise<number | NodeJS.Signals>
   readonly #process: ChildProcess
   #running = true

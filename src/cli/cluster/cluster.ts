@@ -7,6 +7,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { AGENTS_ON_MACHINE } from '../../agent/machine/default-resources.ts'
 import { UserError } from '../../base/errors.ts'
+import { plural } from '../../base/plural.ts'
 import { agentsAt } from '../client/agents.ts'
 import type { Server } from '../client/caller.ts'
 import { Child } from './children.ts'
@@ -35,7 +36,6 @@ export interface Cluster {
   readonly lost: Promise<string>
   /** Starts another program. `stop` ends it before the agents and the master. */
   run(name: string, program: string, args: readonly string[], onLine: (line: string) => void): Child
-  /** Ends all processes. */
   stop(): Promise<void>
 }
 
@@ -67,7 +67,7 @@ export async function startCluster(
   const stop = async (): Promise<void> => {
     stopping = true
     const [master, ...rest] = children
-    // Frameworks first, so that they tear down; the master last, so that it hears of everything.
+    // Frameworks first, so that they tear down; the master last, so that it receives all updates.
     await Promise.all(programs.map(child => child.stop()))
     // Tasks of checkpointing frameworks would outlive an agent that gets SIGTERM, and then lose their directories. An agent that is not ready yet
     // does not handle SIGUSR1, but has no tasks either.
@@ -121,11 +121,11 @@ export async function startCluster(
     const lost = children[0]!.ended.then(
       // The message quotes the log, because a temporary directory is removed together with its logs.
       status =>
-        `The master has ended (${status}). The end of its log:\n${children[0]!.lastWords()}`,
+        `The master exited (${status}). Last lines of its log:\n${children[0]!.lastWords()}`,
     )
     for (const child of children.slice(1)) {
       void child.ended.then(status => {
-        if (!stopping) tell(`${child.name} has ended (${status}). Its log: ${child.logFile}`)
+        if (!stopping) tell(`${child.name} exited (${status}). See its log: ${child.logFile}`)
       })
     }
     const run: Cluster['run'] = (name, program, args, onLine) => {
@@ -164,16 +164,20 @@ async function registered(
     signal.throwIfAborted()
     const failed = children.find(child => !child.running)
     if (failed) {
-      throw new UserError('internal', `The process ${failed.name} has ended at once:`, {
+      throw new UserError('internal', `The process ${failed.name} exited during startup:`, {
         hint: failed.lastWords(),
       })
     }
     if ((await countAgents(master)) >= agents) return
     if (performance.now() > end) {
       const said = children.map(child => `${child.name}:\n${child.lastWords(3)}`).join('\n')
-      throw new UserError('timeout', `Not all of ${agents} agents have registered in time.`, {
-        hint: said,
-      })
+      throw new UserError(
+        'timeout',
+        `Timed out waiting for ${plural(agents, 'agent')} to register.`,
+        {
+          hint: said,
+        },
+      )
     }
     await new Promise(resolve => setTimeout(resolve, POLL_MS))
   }
@@ -191,7 +195,7 @@ async function nextFree(ip: string, from: number): Promise<number> {
   }
 }
 
-/** The wanted port, or any free one for 0. Rejects with advice if it is taken. */
+/** The requested port, or any free one for 0. Rejects with a hint if it is in use. */
 export async function claim(ip: string, port: number): Promise<number> {
   const found = await tryListen(ip, port)
   if (typeof found === 'number') return found

@@ -9,11 +9,10 @@ import { authorizationOf } from '../client/authorization.ts'
 import { type Cluster, type ClusterOptions, startCluster } from './cluster.ts'
 import type { Command } from '../shell/main.ts'
 
-/** Flags of a cluster on this machine. */
 export const clusterFlags = defineFlags({
   ...callerFlags,
   num_agents: flag.integer({
-    help: 'How many agents to start.',
+    help: 'Number of agents to start.',
     default: 1,
     min: 1,
     max: 64,
@@ -21,19 +20,19 @@ export const clusterFlags = defineFlags({
   }),
   ip: flag.string({ help: 'Address to listen on.', default: '127.0.0.1', validate: whyNoIp }),
   port: flag.integer({
-    help: 'Port of the master; agents take the next free ones. 0: any.',
+    help: 'Port of the master; agents use the next free ports. 0 picks any free port.',
     default: 5050,
     min: 0,
     max: 65_000,
   }),
   work_dir: flag.path({
-    help: 'Where master and agents keep their files, and their logs.',
-    defaultText: 'a temporary directory, removed at the end',
+    help: 'Directory for the state and logs of the master and the agents.',
+    defaultText: 'a temporary directory, removed on exit',
     example: '/tmp/cluster',
   }),
   resources: flag.string({
-    help: 'What each agent offers.',
-    defaultText: 'its share of the machine',
+    help: 'Resources of each agent.',
+    defaultText: 'an equal share of the machine',
     example: 'cpus:2;mem:1024',
     validate: whyNoResources,
   }),
@@ -41,7 +40,8 @@ export const clusterFlags = defineFlags({
 
 export const localCommand: Command<typeof clusterFlags> = {
   name: 'mesos-local',
-  summary: 'Runs a master and some agents on this machine, each its own process, until Ctrl-C.',
+  summary:
+    'Run a local cluster of one master and several agents, each in its own process, until Ctrl-C.',
   flags: clusterFlags,
   examples: ['mesos-local --num_agents=3'],
   run: (flags, { warnings }) => {
@@ -51,13 +51,12 @@ export const localCommand: Command<typeof clusterFlags> = {
       say(`A cluster of ${num_agents === 1 ? 'one agent' : `${num_agents} agents`} is running.`)
       say(`Dashboard: http://${cluster.master}`)
       say(`Logs: ${cluster.workDir}/*.log`)
-      say('Ctrl-C ends it.')
+      say('Press Ctrl-C to stop it.')
       return 0
     })
   },
 }
 
-/** The cluster that these flags describe. */
 export function clusterOptions(flags: FlagValues<typeof clusterFlags>): ClusterOptions {
   const { num_agents, ip, port, work_dir, resources, cluster_secret } = flags
   return {
@@ -76,8 +75,8 @@ export function say(text: string): void {
 }
 
 /**
- * Starts a cluster, calls `use`, and serves until a signal comes. Then it ends every process. Resolves to the exit status: the result of `use`, or
- * 1 if the master was lost.
+ * Starts a cluster, calls `use`, and stops the cluster on a signal. Resolves to the exit status:
+ * the result of `use`, or 1 if the master exited.
  */
 export async function withCluster(
   options: ClusterOptions,

@@ -9,7 +9,7 @@ const flags = defineFlags({ ...taskFlags, ...fileFlag })
 
 export const catCommand: Command<typeof flags> = {
   name: 'mesos cat',
-  summary: "Prints files of a task's sandbox, as they are.",
+  summary: 'Print files from the sandbox of a task.',
   flags,
   positionals: [
     TASK,

@@ -1,4 +1,4 @@
-// mesos find: files of a task's sandbox by their names, in all its directories.
+// mesos find: searches a task's sandbox recursively by file name.
 
 import { UserError } from '../../base/errors.ts'
 import { defineFlags } from '../../base/flags.ts'
@@ -13,7 +13,6 @@ import { checkTask, pathsOf, sandboxMeant, TASK, taskFlags } from './task-flags.
 
 const flags = defineFlags({ ...taskFlags, ...jsonFlag })
 
-/** Maximum number of directories that are listed concurrently. */
 const AT_ONCE = 8
 /** Limits of the search: a symbolic link to a parent directory would make it endless. */
 const MAX_DIRECTORIES = 5_000
@@ -21,13 +20,13 @@ const MAX_LEVELS = 20
 
 export const findCommand: Command<typeof flags> = {
   name: 'mesos find',
-  summary: "Finds files in a task's sandbox. Exits with 1 if there is none.",
+  summary: 'Find files in the sandbox of a task. Exits with 1 if none matches.',
   flags,
   positionals: [
     TASK,
     {
       name: 'PATTERN',
-      help: "What the name is like, in quotes: '*.log'; with a slash, what the path is like. Default: all.",
+      help: "Quoted glob for the file name ('*.log'), or for the path if it contains a slash. Default: all files.",
     },
   ],
   examples: ["mesos find web.1 '*.log'", "mesos find web.1 'data/**/*.json'"],
@@ -43,7 +42,7 @@ export const findCommand: Command<typeof flags> = {
       process.stdout.write(`${values.json ? JSON.stringify(file) : clean(file.path)}\n`)
     })
     if (!isAll)
-      process.stderr.write('mesos find: there are more directories than are looked into\n')
+      process.stderr.write('mesos find: too many directories; the results are incomplete\n')
     return isFound ? 0 : 1
   },
 }

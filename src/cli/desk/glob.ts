@@ -1,4 +1,4 @@
-// Names of files with wildcards. Pure.
+// Glob matching of file names. Pure.
 
 import { UserError } from '../../base/errors.ts'
 
@@ -14,8 +14,8 @@ export function globber(pattern: string): (path: string) => boolean {
   try {
     compiled = new RegExp(`^${written}$`, 's')
   } catch {
-    throw new UserError('invalid_value', `'${pattern}' is no pattern for names.`, {
-      hint: "Write for example '*.log'.",
+    throw new UserError('invalid_value', `'${pattern}' is not a valid glob pattern.`, {
+      hint: "Example: '*.log'.",
     })
   }
   const isPath = pattern.includes('/')

@@ -1,4 +1,4 @@
-// Output of tasks for programs: one object for each line.
+// Task output for `--json`: one object per line.
 
 import { show } from '../shell/output.ts'
 import type { Print } from '../client/follower.ts'

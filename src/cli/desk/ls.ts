@@ -1,4 +1,4 @@
-// mesos ls: what is in a task's sandbox.
+// mesos ls: lists the files in a task's sandbox.
 
 import { defineFlags } from '../../base/flags.ts'
 import type { FileInfo } from '../../messages/files.ts'
@@ -14,7 +14,7 @@ const flags = defineFlags({ ...taskFlags, ...fileFlag, ...jsonFlag })
 
 export const lsCommand: Command<typeof flags> = {
   name: 'mesos ls',
-  summary: "Lists what is in a task's sandbox.",
+  summary: 'List the files in the sandbox of a task.',
   flags,
   positionals: [TASK, { name: 'PATH', help: 'A directory or file in the sandbox.' }],
   examples: ['mesos ls web.1', 'mesos ls web.1 data'],
@@ -23,7 +23,7 @@ export const lsCommand: Command<typeof flags> = {
     const [path = ''] = pathsOf(values, positional)
     const sandbox = await sandboxMeant(values, positional)
     const impatience = setTimeout(() => {
-      process.stderr.write(`mesos ls: agent ${sandbox.task.slave_id} has not answered yet\n`)
+      process.stderr.write(`mesos ls: agent ${sandbox.task.slave_id} has not responded yet\n`)
     }, TIMEOUT_MS)
     let files = await sandbox.list(path).finally(() => clearTimeout(impatience))
     if (files.length === 0 && path !== '') {
@@ -41,7 +41,7 @@ export const lsCommand: Command<typeof flags> = {
 
 export const isDirectory = ({ mode }: FileInfo): boolean => mode.startsWith('d')
 
-/** As `ls -l` has it. */
+/** Formats like `ls -l`. */
 export function listing(files: readonly FileInfo[]): string {
   const sizes = files.map(({ size }) => String(size))
   const width = Math.max(0, ...sizes.map(({ length }) => length))

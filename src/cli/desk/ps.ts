@@ -1,4 +1,4 @@
-// mesos ps: the tasks that run, with what they use.
+// mesos ps: lists running tasks with their resource usage.
 
 import { defineFlags } from '../../base/flags.ts'
 import { clientFlags } from '../client/client-flags.ts'
@@ -14,7 +14,7 @@ const flags = defineFlags({ ...clientFlags, ...jsonFlag })
 export const psCommand: Command<typeof flags> = {
   name: 'mesos ps',
   summary:
-    "Lists the tasks that run: memory that they use and may use, processor time since their start, and processors that are theirs. An agent that does not answer leaves its tasks' figures out.",
+    'List running tasks with their memory usage and limit, CPU time, and allocated CPUs. Usage is omitted for agents that do not respond.',
   flags,
   examples: ['mesos ps', 'mesos ps --json | jq .tasks[].id'],
   run: async values => {

@@ -70,12 +70,12 @@ export async function runningTasks(
 /** A task with its resource usage, for `--json`. */
 export const wholeOf = ({ task, used }: Running): object => ({ ...used, ...task })
 
-/** A line for people about the agents that did not say what their tasks use. */
+/** A warning about the agents that did not report usage. */
 export function silenceText(silent: Usage['silent']): string {
   if (silent.length === 0) return ''
   const shown = silent.slice(0, 5).map(({ hostname, why }) => `${hostname} (${why})`)
   const more = silent.length > shown.length ? ` and ${silent.length - shown.length} more` : ''
-  return `No figures from ${shown.join(', ')}${more}`
+  return `No usage data from ${shown.join(', ')}${more}`
 }
 
 /** The memory usage of a task and its limit, in bytes. */

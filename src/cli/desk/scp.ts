@@ -17,25 +17,26 @@ const flags = defineFlags({
     min: 1,
     max: 256,
     default: 16,
-    help: 'Number of agents to copy to at a time.',
+    help: 'Number of agents to copy to concurrently.',
   }),
 })
 
 export const scpCommand: Command<typeof flags> = {
   name: 'mesos scp',
   summary:
-    'Copies files of this machine to a directory on every agent, by scp(1), which must not need a password. Exits with 1 if one failed.',
+    'Copy local files to a directory on every agent with scp(1), which must not prompt for a password. Exits with 1 if any copy fails.',
   flags,
   positionals: [
     {
       name: 'FILE… DIRECTORY',
       required: true,
       rest: true,
-      help: 'Files and directories of this machine; last the directory on the agents.',
+      help: 'Local files and directories, followed by the target directory on the agents.',
     },
   ],
   examples: ['mesos scp app.conf /etc/app'],
-  check: (_, positional) => (positional.length < 2 ? ['Give files, and a directory.'] : []),
+  check: (_, positional) =>
+    positional.length < 2 ? ['Specify at least one file and a target directory.'] : [],
   run: async (values, { positional }) => {
     const agents = await agentsAt(await leaderOf(values))
     const hosts = [...new Set(agents.map(({ hostname }) => hostname))]

@@ -1,4 +1,4 @@
-// mesos state: all that the leading master knows, or what it knows of one agent.
+// mesos state: prints the master's state of the cluster or of one agent.
 
 import * as v from 'valibot'
 import { defineFlags } from '../../base/flags.ts'
@@ -16,9 +16,9 @@ const Anything = v.record(v.string(), v.unknown())
 
 export const stateCommand: Command<typeof flags> = {
   name: 'mesos state',
-  summary: 'Prints what the leading master knows as JSON: of the whole cluster, or of one agent.',
+  summary: 'Print the state of the cluster, or of one agent, as JSON.',
   flags,
-  positionals: [{ name: 'AGENT', help: 'Any part of its id or host name.' }],
+  positionals: [{ name: 'AGENT', help: 'Agent ID or host name, or a unique part of either.' }],
   examples: ['mesos state | jq .activated_slaves', 'mesos state S2'],
   run: async (values, { positional: [said] }) => {
     const master = await leaderOf(values)

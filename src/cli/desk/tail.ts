@@ -15,13 +15,17 @@ const flags = defineFlags({
   ...taskFlags,
   ...fileFlag,
   ...jsonFlag,
-  follow: flag.boolean({ help: 'Go on until the task has ended.' }),
-  lines: flag.integer({ min: 0, default: 10, help: 'Number of last lines of each file.' }),
+  follow: flag.boolean({ help: 'Follow the files until the task terminates.' }),
+  lines: flag.integer({
+    min: 0,
+    default: 10,
+    help: 'Number of lines to print from the end of each file.',
+  }),
 })
 
 export const tailCommand: Command<typeof flags> = {
   name: 'mesos tail',
-  summary: "Prints the end of files in a task's sandbox, and with -f what is added to them.",
+  summary: 'Print or follow the end of files in the sandbox of a task.',
   flags,
   short: { f: 'follow', n: 'lines' },
   positionals: [
@@ -36,7 +40,7 @@ export const tailCommand: Command<typeof flags> = {
     const notice = (text: string): void => void process.stderr.write(`mesos tail: ${clean(text)}\n`)
     const sandbox = await outputMeant(values, positional, notice)
     let last: string | undefined
-    // As tail(1) does, a line names the file where the output changes over to another one.
+    // Like tail(1), print a header whenever the output switches to another file.
     const textPrinter = (path: string) => async (bytes: Uint8Array) => {
       if (paths.length > 1 && last !== path) {
         await write(process.stdout, `${last === undefined ? '' : '\n'}==> ${path} <==\n`)

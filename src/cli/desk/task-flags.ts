@@ -7,13 +7,13 @@ import { sandboxOrRest } from '../client/kept-output.ts'
 import { Sandbox } from '../client/sandbox.ts'
 import { wholeTask } from '../client/whole-task.ts'
 
-const group = "As for Mesos' scripts"
+const group = "Compatibility with Mesos' scripts"
 
 export const taskFlags = {
   ...clientFlags,
   framework: flag.string({
     group,
-    help: 'The framework of the task, if others have tasks of the same name.',
+    help: 'Framework of the task, if several have a task of this name.',
     example: 'marathon',
   }),
   task: flag.string({ group, help: 'The task, instead of the first argument.', example: 'web.1' }),
@@ -25,7 +25,7 @@ export const fileFlag = {
 
 export const TASK = {
   name: 'TASK',
-  help: 'Any part of its id or name that no other task has, or FRAMEWORK_ID/TASK_ID.',
+  help: 'Task ID or name, a unique part of either, FRAMEWORK_ID/TASK_ID, or a service with one running instance.',
 }
 
 type Said = Masters & {
@@ -41,9 +41,12 @@ export const pathsOf = ({ task, file }: Said, positional: readonly string[]): re
 ]
 
 export const checkTask = ({ task }: Said, positional: readonly string[]): readonly string[] =>
-  task === undefined && positional.length === 0 ? ['Which task? Give TASK.'] : []
+  task === undefined && positional.length === 0 ? ['Missing argument TASK.'] : []
 
-/** As `sandboxMeant`. If a failed task's sandbox is gone, reads the output that the master has kept, and tells the user by `notice`. */
+/**
+ * As `resolveSandbox`, but falls back to the output saved by the master, and reports that by
+ * `notice`.
+ */
 export async function outputMeant(
   flags: Said,
   positional: readonly string[],

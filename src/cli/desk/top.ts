@@ -12,11 +12,11 @@ import { SORTS, topText } from './top-text.ts'
 const flags = defineFlags({
   ...clientFlags,
   ...jsonFlag,
-  sort: flag.choice(SORTS, { default: 'cpu', help: 'What the first tasks use most of.' }),
-  interval: flag.duration({ default: 2_000, help: 'Time between two looks.' }),
+  sort: flag.choice(SORTS, { default: 'cpu', help: 'Resource to sort by.' }),
+  interval: flag.duration({ default: 2_000, help: 'Refresh interval.' }),
   rounds: flag.integer({
     min: 1,
-    help: 'Number of looks before the end. Default: no end in a terminal, and otherwise 1.',
+    help: 'Number of refreshes before exiting. Default: unlimited in a terminal, otherwise 1.',
   }),
 })
 
@@ -31,7 +31,7 @@ const LEAVE = '\u001B[?25h\u001B[?1049l'
 export const topCommand: Command<typeof flags> = {
   name: 'mesos top',
   summary:
-    'Shows which tasks use most processors or memory: live in a terminal, and once if the output is a file or pipe. Ctrl-C ends it.',
+    'Watch the tasks that use the most CPU or memory. Refreshes until Ctrl-C in a terminal, and prints once to a file or pipe.',
   flags,
   examples: ['mesos top', 'mesos top --sort=mem | head'],
   run: async values => {
@@ -55,7 +55,10 @@ export const topCommand: Command<typeof flags> = {
 
 type Values = Parameters<typeof topCommand.run>[0]
 
-/** Returns the text of one refresh. `isPatient`: an unavailable master gives a message, and does not end the command. */
+/**
+ * The text of one refresh. With `toleratesErrors`, an unavailable master yields a message instead
+ * of an error.
+ */
 async function look(values: Values, rows: number | undefined, isPatient: boolean): Promise<string> {
   try {
     const { tasks, silent } = await runningTasks(await leaderOf(values))
@@ -66,7 +69,7 @@ async function look(values: Values, rows: number | undefined, isPatient: boolean
     return topText({ tasks, silent, now, sort: values.sort, rows })
   } catch (error) {
     if (!isPatient || !(error instanceof UserError)) throw error
-    return `${messageOf(error)} Trying again.\n`
+    return `${messageOf(error)} Retrying.\n`
   }
 }
 

@@ -1,4 +1,4 @@
-// Bytes and processor time as people read them. Pure.
+// Formats byte counts and CPU time. Pure.
 
 const UNITS = ['B', 'KB', 'MB', 'GB', 'TB', 'PB'] as const
 const STEP = 1_024
@@ -14,7 +14,7 @@ export function bytesText(bytes: number): string {
 
 const two = (n: number): string => String(n).padStart(2, '0')
 
-/** `01:02:03.456000`: processor time, as in Mesos' `ps`. Hours may exceed 24. */
+/** `01:02:03.456000`: CPU time, as in Mesos' `ps`. Hours may exceed 24. */
 export function timeText(seconds: number): string {
   const all = Math.round(seconds * 1e6)
   const whole = Math.floor(all / 1e6)

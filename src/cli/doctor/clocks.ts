@@ -4,7 +4,7 @@ import { type Finding, spanText, wrong } from './finding.ts'
 import type { Seen } from './look.ts'
 
 const MAX_MS = 5_000
-const TODO = "Set it by NTP: 'timedatectl set-ntp true' on that machine."
+const TODO = "Enable NTP on that machine: 'timedatectl set-ntp true'."
 
 export function clockFindings(seen: readonly Seen[]): readonly Finding[] {
   const known = seen.flatMap(({ address, aheadMs }) =>

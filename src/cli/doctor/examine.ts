@@ -1,4 +1,4 @@
-// Asks all masters and agents of a cluster, and collects what is wrong.
+// Queries all masters and agents of a cluster, and collects findings.
 
 import * as v from 'valibot'
 import { addressOf, parsePid } from '../../actors/pid.ts'
@@ -30,7 +30,6 @@ export interface Examined {
   readonly agents: number
 }
 
-/** Maximum number of agents that are queried concurrently. */
 const AT_ONCE = 64
 const MAX_MASTERS = 64
 /** Maximum number of failed tasks, and of others, that are compared. */
@@ -135,8 +134,8 @@ async function askLeader(leader: Server): Promise<Cluster> {
         const host = hostname ?? ip ?? ''
         return note(
           host,
-          'the machine is down for maintenance, and its agent is refused',
-          `When that is over: mesos maintenance stop ${host}`,
+          'the machine is down for maintenance, so its agent cannot register',
+          `To end the maintenance: mesos maintenance stop ${host}`,
         )
       }),
     ]
@@ -150,14 +149,14 @@ async function askLeader(leader: Server): Promise<Cluster> {
     if (!(error instanceof UserError)) throw error
     if (error.code === 'unauthenticated' && leader.authorization !== undefined) {
       const todo =
-        "Correct '--principal' and '--secret', or '--cluster_secret'; 'mesos config' says who set them."
+        "Correct '--principal' and '--secret', or '--cluster_secret'; 'mesos config' shows where they are set."
       return {
-        findings: [wrong(leader.address, 'it refuses these credentials', todo)],
+        findings: [wrong(leader.address, 'the master rejects these credentials', todo)],
         pids: new Map(),
       }
     }
-    const todo = error.hint ?? 'Look into its log.'
-    const what = `its agents, frameworks and tasks could not be looked at: ${error.message.replace(/\.$/, '')}`
+    const todo = error.hint ?? "Check the master's log."
+    const what = `cannot list agents, frameworks and tasks: ${error.message.replace(/\.$/, '')}`
     return { findings: [wrong(leader.address, what, todo)], pids: new Map() }
   }
 }
@@ -207,24 +206,18 @@ async function askAgents(
 function aboutAgent({ where, seen }: SeenAgent): readonly Finding[] {
   const { address, silent, version } = seen
   if (silent) {
-    const what = `the master has this agent, but ${address} cannot be reached from here: ${silent.why}`
+    const what = `the agent is registered, but ${address} cannot be reached from here: ${silent.why}`
     return [
       wrong(
         where,
         what,
-        "Let its port through the firewall, or start it with an '--advertise_ip' that others reach.",
+        "Open its port in the firewall, or start it with a reachable '--advertise_ip'.",
       ),
     ]
   }
   if (version === undefined && isLoopback(address)) {
-    const what = `the agent gives out the address ${address}, where no other machine finds it`
-    return [
-      wrong(
-        where,
-        what,
-        "Start it with '--ip' or '--advertise_ip', and an address that others reach.",
-      ),
-    ]
+    const what = `the agent advertises the loopback address ${address}, which other machines cannot reach`
+    return [wrong(where, what, "Start it with a reachable address in '--ip' or '--advertise_ip'.")]
   }
   return [
     ...versionFindings(where, version, VERSION),

@@ -4,11 +4,12 @@
 // evidence against the agent. All findings are notes: the failures may be over, and schedulers
 // report what is failing now.
 
+import { plural } from '../../base/plural.ts'
 import { addressText } from '../../lists/address.ts'
 import { type ListedTask, RECENT_SECONDS } from '../../messages/list.ts'
 import { quote } from '../servers/work-dir.ts'
 import { whyEnded } from '../shell/task-end.ts'
-import { type Finding, note, plural, spanText } from './finding.ts'
+import { type Finding, note, spanText } from './finding.ts'
 import { schedulerKind } from './members.ts'
 
 /** A task that has run for this long works. A crashing task is running, too, for a moment. */
@@ -24,7 +25,7 @@ export interface RecentTasks {
   readonly others: readonly ListedTask[]
   readonly activeAgents: number
   readonly nowSeconds: number
-  /** By the name of a service's tasks: since when its definition is in force, in seconds. */
+  /** When each service's current definition took effect, in seconds, keyed by task name. */
   readonly inForceSince?: ReadonlyMap<string, number>
 }
 
@@ -72,26 +73,26 @@ function blameAgent(
   )
   const blame = (tasks: readonly ListedTask[], evidence: string) => {
     const latest = tasks[0]!
-    const what = `${plural(tasks.length, 'task')} ${evidence} failed on this agent ${RECENTLY}, the last for: ${reasonOf(latest)}`
-    const todo = `Check the agent's log and its machine, and read the task's output: mesos task logs ${quote(latest.id)}`
+    const what = `${plural(tasks.length, 'task')} ${evidence} failed on this agent ${RECENTLY}; latest reason: ${reasonOf(latest)}`
+    const todo = `Check the agent's log and its machine, and the task's logs: mesos task logs ${quote(latest.id)}`
     return { tasks, finding: note(addressText(latest) || latest.slave_id, what, todo) }
   }
   if (workElsewhere.length > 1) return blame(workElsewhere, 'that work on other agents')
   // On the only agent of a cluster, all tasks that fail do so there.
   const owners = new Set(onlyHere.map(ownerOf)).size
   if (owners < 2 || workHere.size > 0 || activeAgents < 2) return undefined
-  return blame(onlyHere, `of ${owners} owners`)
+  return blame(onlyHere, `of ${owners} different workloads`)
 }
 
 function ownerFinding(tasks: readonly ListedTask[]): Finding {
   const latest = tasks[0]!
   const isOneProgram = tasks.every(({ name }) => name === latest.name)
   const where = isOneProgram ? latest.name.replace(/^ChronosTask:/, 'job ') : latest.framework
-  const what = `${plural(tasks.length, 'task')} failed or ${tasks.length === 1 ? 'was' : 'were'} lost ${RECENTLY}, the last for: ${reasonOf(latest)}`
+  const what = `${plural(tasks.length, 'task')} failed or ${tasks.length === 1 ? 'was' : 'were'} lost ${RECENTLY}; latest reason: ${reasonOf(latest)}`
   const todo =
     latest.state === 'TASK_FAILED'
-      ? `Read its output: mesos task logs ${quote(latest.id)}`
-      : 'Its framework should start it again elsewhere.'
+      ? `Check its logs: mesos task logs ${quote(latest.id)}`
+      : 'Its framework should restart it on another agent.'
   return note(where, what, todo)
 }
 

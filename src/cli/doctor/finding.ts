@@ -5,7 +5,7 @@ import { clean } from '../shell/table.ts'
 export interface Finding {
   /** `note`: nothing is wrong now, but it may surprise somebody. */
   readonly level: 'wrong' | 'note'
-  /** A process, an agent, a framework or a machine, by a name that commands take. */
+  /** The affected process, agent, framework or machine, by a name that commands accept. */
   readonly where: string
   readonly what: string
   readonly todo: string
@@ -17,7 +17,7 @@ export const note: Maker = (where, what, todo) => ({ level: 'note', where, what,
 
 const NAMED = 3
 
-/** One line for each finding. Places with the same trouble share a line. */
+/** One line per problem, shared by all subjects that have it. */
 export function findingsText(findings: readonly Finding[]): string {
   const alike = new Map<string, Finding[]>()
   for (const finding of findings) {
@@ -50,6 +50,3 @@ export function spanText(ms: number): string {
   const [name, size] = UNITS.find(([, each]) => ms >= 2 * each) ?? ['seconds', 1_000]
   return `${Math.round(ms / size)} ${name}`
 }
-
-export const plural = (count: number, one: string): string =>
-  `${count} ${one}${count === 1 ? '' : 's'}`

@@ -26,18 +26,18 @@ export function ownDiskFindings(where: string, { flags }: Seen): readonly Findin
   try {
     const { files, ffree } = statfsSync(path)
     if (files > 0 && ffree / files < MIN_FILES) {
-      const what = `the disk with ${path} has room for only ${ffree} more files`
+      const what = `the disk with ${path} has only ${ffree} free inodes`
       found.push(
         wrong(
           where,
           what,
-          "Find them: 'du --inodes -x WORK_DIR'. Delete nothing in its 'volumes', 'meta' or 'replicated_log': those hold the data of services and of the cluster.",
+          "Find directories with many files: 'du --inodes -x WORK_DIR'. Do not delete anything in 'volumes', 'meta' or 'replicated_log': they hold service data and cluster state.",
         ),
       )
     }
   } catch (error) {
-    const what = `its --work_dir cannot be looked at: ${messageOf(error)}`
-    found.push(note(where, what, 'Call this command as the user that runs it, or as root.'))
+    const what = `cannot inspect its --work_dir: ${messageOf(error)}`
+    found.push(note(where, what, 'Run this command as root or as the user of that process.'))
   }
   return found
 }
@@ -53,8 +53,8 @@ export function serviceFindings(
 ): readonly Finding[] {
   const path = join(etc, `mesos-${kind}`)
   if (running.some(isHere) || !existsSync(path)) return []
-  const why = `'systemctl status mesos-${kind}' and 'journalctl -u mesos-${kind}' say why.`
-  const what = `this machine has the settings ${path}, but no ${kind} that the cluster knows`
+  const why = `Check 'systemctl status mesos-${kind}' and 'journalctl -u mesos-${kind}'.`
+  const what = `${path} exists, but no ${kind} on this machine is in the cluster`
   return [wrong('this machine', what, why), ...directoryFindings(path)]
 }
 
@@ -74,7 +74,7 @@ function directoryFindings(path: string): readonly Finding[] {
       note(
         'this machine',
         `${path} cannot be read: ${messageOf(error)}`,
-        'Call this command as root.',
+        'Run this command as root.',
       ),
     ]
   }

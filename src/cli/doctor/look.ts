@@ -1,13 +1,14 @@
-// Asks one process for its version, its clock, its metrics and its flags.
+// Probes one process for its version, clock, metrics and flags.
 
 import * as v from 'valibot'
+import { codeOf } from '../../base/errors.ts'
 import { type Got, httpRequest, parseJson } from '../client/http.ts'
 import { noAnswer } from '../client/http-answer.ts'
 import type { Server } from '../client/caller.ts'
 
 export interface Seen {
   readonly address: string
-  /** Why there is no answer. The fields below are then absent. */
+  /** Set if the process did not respond. The fields below are then absent. */
   readonly silent?: { readonly why: string; readonly isRefused: boolean }
   /** Version of this program; absent if another program answers. */
   readonly version?: string | undefined
@@ -24,7 +25,7 @@ const Version = v.object({ git_tag: v.string() })
 const Metrics = v.record(v.string(), v.nullable(v.number()))
 const Flags = v.object({ flags: v.record(v.string(), v.string()) })
 
-/** Never follows a redirection: the answer has to be this process' own. */
+/** Never follows a redirect: the response must come from this process. */
 export function get({ address, authorization }: Server, path: string): Promise<Got> {
   return httpRequest(`http://${address}${path}`, {
     ...(authorization !== undefined && { headers: { authorization } }),
@@ -49,8 +50,8 @@ export async function look(server: Server): Promise<Seen> {
   try {
     first = await get({ address }, '/version')
   } catch (error) {
-    const isRefused = (error as NodeJS.ErrnoException).code === 'ECONNREFUSED'
-    const why = noAnswer(address, error).message.replace(/^No answer from [^ ]*: |\.$/g, '')
+    const isRefused = codeOf(error) === 'ECONNREFUSED'
+    const why = noAnswer(address, error).message.replace(/^No response from [^ ]*: |\.$/g, '')
     return { address, silent: { why, isRefused } }
   }
   const answeredAt = Date.now()

@@ -1,9 +1,10 @@
 // Problems of masters: leader election, the advertised address, and votes on the registry. Pure.
 
+import { plural } from '../../base/plural.ts'
 import type { InferOutput } from 'valibot'
 import { addressOf, parsePid } from '../../actors/pid.ts'
 import type { LeaderAnswer } from '../client/ask-master.ts'
-import { type Finding, plural, wrong } from './finding.ts'
+import { type Finding, wrong } from './finding.ts'
 import type { Seen } from './look.ts'
 import { diskFindings, isLoopback, silentFinding, versionFindings } from './servers.ts'
 
@@ -43,7 +44,7 @@ export function masterFindings(
 
 function strange({ address, said }: SeenMaster): readonly Finding[] {
   if (said) return []
-  const what = 'the process there is no master'
+  const what = 'this process is not a master'
   return [wrong(address, what, "Correct '--master', MESOS_MASTER or the configuration file.")]
 }
 
@@ -52,13 +53,9 @@ function loopback(master: SeenMaster, hasAgents: boolean): readonly Finding[] {
   if (given === undefined || !isLoopback(given)) return []
   // A cluster on one machine may use loopback addresses.
   if (isLoopback(master.address) && (hasAgents || given === master.address)) return []
-  const what = `the master gives out the address ${given}, where no other machine finds it`
+  const what = `the master advertises the loopback address ${given}, which other machines cannot reach`
   return [
-    wrong(
-      master.address,
-      what,
-      "Start it with '--ip' or '--advertise_ip', and an address that others reach.",
-    ),
+    wrong(master.address, what, "Start it with a reachable address in '--ip' or '--advertise_ip'."),
   ]
 }
 
@@ -67,21 +64,21 @@ function leaders(masters: readonly SeenMaster[]): readonly Finding[] {
   const names = leading.map(({ address }) => address).join(', ')
   const ids = new Set(leading.map(({ said }) => said?.leader?.id))
   if (ids.size > 1) {
-    const what = 'each of them leads a cluster of its own'
+    const what = 'each of these masters leads a separate cluster'
     return [
       wrong(
         names,
         what,
-        "Start all masters with the same list '--masters', those that have no agents with new, empty work_dirs. Those lose their registry, with its quotas, weights and maintenance schedule: keep the old directories.",
+        "Restart all masters with the same '--masters' list, giving those without agents a new, empty work_dir. They lose their registry (quotas, weights, maintenance schedule), so keep the old directories.",
       ),
     ]
   }
   const alive = masters.filter(({ said }) => said)
   if (leading.length > 0 || alive.length === 0 || masters.some(({ unhealthy }) => unhealthy))
     return []
-  const what = 'no master leads'
+  const what = 'no leader is elected'
   const todo =
-    'Start those that are missing. If none is, look again in a few seconds: an election takes no longer.'
+    'Start the missing masters. If all are running, check again in a few seconds, after the election.'
   return [wrong(alive.map(({ address }) => address).join(', '), what, todo)]
 }
 
@@ -101,6 +98,6 @@ function voters(masters: readonly SeenMaster[]): readonly Finding[] {
   const where = mute.map(({ address }) => address).join(', ') || 'the registry'
   const what = `${plural(all - voting, 'master')} of ${all} ${all - voting === 1 ? 'does' : 'do'} not vote on the registry`
   const todo =
-    "A master that was started empty votes after some 15 seconds. 'mesos-log members' lists those that must vote; '--remove' takes one out that never comes back."
+    "A master that started with an empty log votes after about 15 seconds. 'mesos-log members' lists the voters, and its '--remove' removes a permanently lost one."
   return [wrong(where, what, todo)]
 }

@@ -1,11 +1,12 @@
 // Problems that the leading master knows of: agents and frameworks. Pure.
 
+import { plural } from '../../base/plural.ts'
 import { seconds } from '../../base/duration.ts'
 import type { ListedAgent, ListedFramework, Overview } from '../../messages/list.ts'
 import { addressText } from '../../lists/address.ts'
 import { goneAdvice } from '../client/agents.ts'
 import { ageText } from '../shell/age.ts'
-import { type Finding, note, plural, spanText, wrong } from './finding.ts'
+import { type Finding, note, spanText, wrong } from './finding.ts'
 
 /** The schedulers that report on their workloads, and what they run. */
 export const SCHEDULERS = { marathon: 'services', chronos: 'jobs' } as const
@@ -34,33 +35,33 @@ export function agentFinding(
     return note(
       where,
       `the agent ${id} is back under the new id ${successor.id}`,
-      'With the same work_dir it has kept its volumes. The master forgets the old id by itself; do not mark it gone, since frameworks may then delete those volumes.',
+      'With the same work_dir it still has its volumes. The master removes the old ID automatically; do not mark it gone, since frameworks may then delete those volumes.',
     )
   }
   const start = neighbours[0]
-    ? `Its machine runs the agent ${addressText(neighbours[0])}: if that one has its work_dir, it has its volumes, and nothing needs to be done. Otherwise start it.`
-    : "Start its machine, or there 'systemctl start mesos-agent'."
+    ? `Its machine runs the agent ${addressText(neighbours[0])}: if that agent uses the same work_dir, it has the volumes and no action is needed. Otherwise start this agent.`
+    : "Start its machine, or run 'systemctl start mesos-agent' on it."
   const gone = `${start} ${goneAdvice(id)}`
   const ago = since === undefined ? '' : ` for ${ageText(since, nowMs / 1000)}`
   switch (state) {
     case 'unfit':
       return wrong(
         where,
-        `the agent can launch nothing: ${unfit}`,
-        'Fix that on its machine; it is offered again within a minute.',
+        `the agent cannot launch tasks: ${unfit}`,
+        'Fix this on its machine; its resources are offered again within a minute.',
       )
     case 'disconnected':
-      return wrong(where, 'the agent has lost its connection', gone)
+      return wrong(where, 'the agent is disconnected', gone)
     case 'unreachable':
       return wrong(where, `the agent is unreachable${ago}`, gone)
     case 'awaited':
-      return wrong(where, 'the agent has not come back since this master was elected', gone)
+      return wrong(where, 'the agent has not reregistered since this master was elected', gone)
     case 'drained':
     case 'deactivated':
       return note(
         where,
-        `the agent is ${state}, and offered to nobody`,
-        `If it is to work again: mesos reactivate ${where}`,
+        `the agent is ${state}, so its resources are not offered`,
+        `To put it back into service: mesos reactivate ${where}`,
       )
     case 'active':
     case 'draining':
@@ -77,29 +78,29 @@ export function frameworkFinding(
   const { id, name, state, tasks, failover_timeout: timeout } = framework
   const isDisconnected = state === 'disconnected' || state === 'recovered'
   const kind = schedulerKind(name)
-  const killed = `${plural(tasks, 'task')} will be killed ${spanText(seconds(timeout))} after it left`
+  const killed = `${plural(tasks, 'task')} will be killed ${spanText(seconds(timeout))} after the disconnection`
   if (kind && isDisconnected) {
     const isReplaced = all.some(other => other.name === name && other.state === 'active')
     if (isReplaced && tasks === 0) return undefined
     const risk = kind === 'marathon' ? ' and may lose the data in their volumes' : ''
     return wrong(
       `${name} (${id})`,
-      `the scheduler of ${SCHEDULERS[kind]} is away: it starts nothing${tasks > 0 ? `, and ${killed}` : ''}`,
-      `Start mesos-${kind} again, with its work_dir. To retire it, which ends all its ${SCHEDULERS[kind]}${risk}: mesos framework teardown ${id}`,
+      `the scheduler of ${SCHEDULERS[kind]} is disconnected, so no tasks are started${tasks > 0 ? `, and ${killed}` : ''}`,
+      `Restart mesos-${kind} with the same work_dir. To remove it, which stops all its ${SCHEDULERS[kind]}${risk}: mesos framework teardown ${id}`,
     )
   }
   if (tasks === 0) return undefined
   if (isDisconnected) {
-    const what = `its scheduler is away, and ${killed}`
+    const what = `its scheduler is disconnected, and ${killed}`
     return wrong(
       `${name} (${id})`,
       what,
-      `Start the scheduler again; or end its tasks: mesos framework teardown ${id}`,
+      `Restart the scheduler, or kill its tasks: mesos framework teardown ${id}`,
     )
   }
   if (timeout > 0) return undefined
   const what = 'its tasks are killed as soon as its scheduler fails, or is restarted'
-  return note(name, what, "If they should not be, set the framework's failover_timeout.")
+  return note(name, what, "To keep them running, set the framework's failover_timeout.")
 }
 
 export function overviewFindings(
@@ -109,7 +110,7 @@ export function overviewFindings(
   const found = refused.map(({ address, reason }) =>
     wrong(
       address,
-      `the master refuses this process: ${reason}`,
+      `the master rejects this process: ${reason}`,
       "Start it with the cluster's secret ('--cluster_secret').",
     ),
   )
@@ -119,7 +120,7 @@ export function overviewFindings(
       wrong(
         leader,
         'no agent is registered, so nothing can run',
-        `Start agents with '--master=${leader}'; their logs say why they cannot register.`,
+        `Start agents with '--master=${leader}'; if they do not register, check their logs.`,
       ),
     )
   return found

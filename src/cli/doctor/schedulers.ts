@@ -38,7 +38,7 @@ export interface SchedulerReport {
 }
 
 const NOT_FOUND = 404
-const UNEXPECTED = 'not what mesos-marathon does'
+const UNEXPECTED = 'mesos-marathon'
 
 /** Asks the scheduler that a flag names, or else all that are connected to the master. */
 export async function askSchedulers(
@@ -59,7 +59,7 @@ export async function askSchedulers(
         // Any framework can register under this name, so it gets no credentials.
         if (advertised !== undefined) return ask(kind, { address: advertised }, cluster)
         const what = `its ${SCHEDULERS[kind]} could not be checked: it advertises no HTTP address`
-        return { findings: [wrong(name, what, `Give its address with '--${kind}=HOST:PORT'.`)] }
+        return { findings: [wrong(name, what, `Set its address with '--${kind}=HOST:PORT'.`)] }
       })
   })
   return Promise.all(asked)
@@ -78,8 +78,8 @@ async function ask(
     const what = `its ${SCHEDULERS[kind]} could not be checked: ${error.message.replace(/\.$/, '')}`
     const todo =
       error.code === 'unauthenticated'
-        ? `Give valid credentials, and '--${kind}=${server.address}': they are sent only to an address that you name.`
-        : `Check its log, and that its port can be reached; '--${kind}=HOST:PORT' names another address.`
+        ? `Pass valid credentials and '--${kind}=${server.address}': credentials are sent only to an explicitly given address.`
+        : `Check its log and that its port is reachable, or set another address with '--${kind}=HOST:PORT'.`
     return { findings: [wrong(`mesos-${kind}`, what, todo)] }
   }
 }
@@ -88,7 +88,7 @@ async function askServices(server: Server, cluster?: ClusterView): Promise<Sched
   const { master, agents } = cluster ?? {}
   const path = '/v2/apps?embed=apps.status&embed=apps.counts&embed=apps.lastTaskFailure'
   const [{ apps }, answer] = await Promise.all([
-    readFrom(server, path, v.object({ apps: v.array(Service) }), { what: UNEXPECTED }),
+    readFrom(server, path, v.object({ apps: v.array(Service) }), { expected: UNEXPECTED }),
     answerOf(server, '/v2/volumes'),
   ])
   // Older schedulers do not list volumes.

@@ -14,11 +14,11 @@ export const isLoopback = (address: string): boolean =>
 /** The finding for a server that does not answer. */
 export function silentFinding(where: string, { silent }: Seen, kind: Kind): Finding | undefined {
   if (!silent) return undefined
-  const start = `'systemctl start mesos-${kind}' there; 'journalctl -u mesos-${kind}' says why it ended`
+  const start = `run 'systemctl start mesos-${kind}' on its machine; 'journalctl -u mesos-${kind}' shows why it exited`
   const todo = silent.isRefused
     ? `Start it: ${start}.`
-    : 'Look whether its machine runs, its name is right, and a firewall lets its port through.'
-  return wrong(where, `the ${kind} does not answer: ${silent.why}`, todo)
+    : 'Check that its machine is up, its host name is correct, and no firewall blocks its port.'
+  return wrong(where, `the ${kind} does not respond: ${silent.why}`, todo)
 }
 
 /** Different major versions are incompatible. `own`: the version of this command. */
@@ -30,11 +30,11 @@ export function versionFindings(
   const major = PROGRAM.exec(version ?? '')?.[1]
   if (major === undefined) {
     const what =
-      'another program answers there, or Apache Mesos itself, which speaks another protocol'
-    return [wrong(where, what, 'Look at the address, or install this program there.')]
+      'another program listens at this address, or Apache Mesos, whose protocol is incompatible'
+    return [wrong(where, what, 'Check the address, or install mesos-ts on that machine.')]
   }
   if (major === own.split('.')[0]) return []
-  const what = `it has version ${version!.slice('mesos-ts-'.length)}, which does not fit to ${own} here`
+  const what = `version ${version!.slice('mesos-ts-'.length)} is incompatible with the local version ${own}`
   return [wrong(where, what, 'Install the same version everywhere; masters first.')]
 }
 
@@ -42,11 +42,11 @@ export function diskFindings(where: string, { metrics }: Seen, kind: Kind): read
   const free = metrics?.['system/work_dir_free_bytes']
   const total = metrics?.['system/work_dir_total_bytes']
   if (typeof free !== 'number' || !total || free / total >= MIN_FREE) return []
-  const what = `the disk with its --work_dir is full but for ${Math.round(free / 1e6)} MB`
+  const what = `the disk with its --work_dir has only ${Math.round(free / 1e6)} MB free`
   const todo =
     kind === 'agent'
-      ? "Find large sandboxes: 'du -xsh WORK_DIR/slaves/*/frameworks/*/executors/*'; a shorter --gc_delay deletes those of ended tasks sooner, with their logs. WORK_DIR/volumes holds the data of services: delete nothing there."
-      : "Free space there, but delete nothing in the work_dir, which holds the registry: without space the master ends. The metric 'log/size_bytes' says how much its log has."
+      ? "Find large sandboxes: 'du -xsh WORK_DIR/slaves/*/frameworks/*/executors/*'; a shorter --gc_delay deletes the sandboxes and logs of terminated tasks sooner. Do not delete anything in WORK_DIR/volumes, which holds service data."
+      : "Free space on that disk, or the master will exit. Do not delete anything in the work_dir, which holds the registry; the metric 'log/size_bytes' shows its size."
   return [wrong(where, what, todo)]
 }
 
@@ -54,15 +54,15 @@ export function diskFindings(where: string, { metrics }: Seen, kind: Kind): read
 export function rightsFindings(where: string, { flags }: Seen): readonly Finding[] {
   const { launcher, isolation } = flags ?? {}
   if (launcher === 'posix') {
-    const what = 'the agent has no control groups: tasks are held to nothing'
-    return [note(where, what, 'Run it as root, on a machine that has them.')]
+    const what = 'the agent does not use cgroups, so resource limits are not enforced'
+    return [note(where, what, 'Run it as root on a machine with cgroups.')]
   }
   if (isolation === undefined || /cgroups\/(mem|all)/.test(isolation)) return []
-  const what = 'tasks may use more memory than they asked for'
+  const what = 'tasks can use more memory than they requested'
   const present = isolation.split(',').filter(Boolean)
   const missing = ['cgroups/cpu', 'cgroups/mem'].filter(name => !present.includes(name))
   // The cgroups isolators replace the posix ones, which only measure.
   const all = [...present.filter(name => !/^posix\/(cpu|mem)$/.test(name)), ...missing]
-  const todo = `Add ${missing.join(' and ')} to its present isolators, and restart it: --isolation=${all.join(',')}`
+  const todo = `Add ${missing.join(' and ')} to its isolators, and restart it: --isolation=${all.join(',')}`
   return [note(where, what, todo)]
 }

@@ -1,5 +1,6 @@
 // Problems of services, their volumes, and jobs, as their schedulers report them. Pure.
 
+import { plural } from '../../base/plural.ts'
 import * as v from 'valibot'
 import { seconds } from '../../base/duration.ts'
 import { type ListedAgent, RECENT_SECONDS } from '../../messages/list.ts'
@@ -7,7 +8,7 @@ import type { Job } from '../jobs/api.ts'
 import { quote } from '../servers/work-dir.ts'
 import { hasFailed, type Run } from '../services/runs.ts'
 import { whyEnded } from '../shell/task-end.ts'
-import { type Finding, note, plural, wrong } from './finding.ts'
+import { type Finding, note, wrong } from './finding.ts'
 
 /** With a scheduler that reports no `status`, a service is failing for this long after a failure. */
 const FAILING_WINDOW_MS = seconds(30)
@@ -33,7 +34,7 @@ export const Service = v.object({
 export type Service = v.InferOutput<typeof Service>
 
 /**
- * The time from which all new tasks have the wanted definition. A rollback restores the old
+ * The time from which all new tasks have the desired definition. A rollback restores the old
  * `lastConfigChangeAt`, and shows only in `lastScalingAt`.
  */
 export function inForceSinceSeconds({ versionInfo }: Service): number {
@@ -53,7 +54,7 @@ export function appFinding(
   const isChecked = app.healthChecks.length > 0
   const available = isChecked ? app.tasksHealthy : app.tasksRunning
   const count = `${available} of ${plural(instances, 'instance')} ${isChecked ? 'healthy' : 'running'}`
-  const logs = `Read its output: mesos service logs ${quote(id)}`
+  const logs = `Check its logs: mesos service logs ${quote(id)}`
   const inspect = `Show the details: mesos service inspect ${quote(id)}`
   const problem = (what: string, why: string, todo: string): Finding =>
     wrong(`service ${id}`, `${what} (${count})${why && `: ${why.replace(/\.$/, '')}`}`, todo)
@@ -62,7 +63,7 @@ export function appFinding(
   if (state === 'failing') return problem('it is failing', waitsAnd(whyEnded(failure ?? {})), logs)
   const crashes = repeatedCrashes(app, runs, nowMs / 1000)
   if (crashes > 0) {
-    const why = waitsAnd(`${crashes} recent crashes, the last for: ${whyEnded(failure ?? {})}`)
+    const why = waitsAnd(`${crashes} recent crashes; latest reason: ${whyEnded(failure ?? {})}`)
     const isWaiting = state === 'waiting' && waitsFor !== ''
     return problem(isWaiting ? 'it is waiting' : 'it crashes repeatedly', why, logs)
   }
@@ -128,7 +129,7 @@ export function volumeFinding(
     return wrong(
       where,
       `it cannot be destroyed while its agent is ${agentState}`,
-      `Put the agent back in service. If it never returns, forget the volume (the data may stay on that machine): ${destroy} --force`,
+      `Put the agent back into service. If it is permanently lost, remove the volume's record (the data may stay on that machine): ${destroy} --force`,
     )
   }
   if (state !== 'available' || (appId && typeof replica === 'number')) return undefined
@@ -136,24 +137,24 @@ export function volumeFinding(
     return note(
       where,
       `no service uses it, and its data is not available: its agent is ${agentState}`,
-      `If that machine never returns, forget the volume: ${destroy} --force`,
+      `If that machine is permanently lost, remove the volume's record: ${destroy} --force`,
     )
   }
   return note(
     where,
-    'no service uses it, and its data is kept',
-    `Nothing needs to be done. To delete its data: ${destroy}`,
+    'no service uses it, and its data is retained',
+    `No action is needed. To delete its data: ${destroy}`,
   )
 }
 
 export function jobFinding({ name, status, reason, missedRuns = 0 }: Job): Finding | undefined {
   if (missedRuns >= MIN_MISSED_RUNS) {
     const why = reason === undefined ? '' : `: ${reason.replace(/\.$/, '')}`
-    const todo = `Look for a run that hangs, or why none starts: mesos job history ${quote(name)}`
+    const todo = `Check for a hanging run, or the reason why none starts: mesos job history ${quote(name)}`
     return wrong(`job ${name}`, `its last ${missedRuns} runs did not start${why}`, todo)
   }
   if (status === 'failure') {
-    const todo = `Read its output: mesos job logs ${quote(name)}`
+    const todo = `Check its logs: mesos job logs ${quote(name)}`
     return wrong(`job ${name}`, 'its last run failed', todo)
   }
   if (reason === undefined) return undefined

@@ -9,19 +9,19 @@ import type { ContainerInfo } from '../../messages/container.ts'
 export const containerFlags = defineFlags({
   containerizer: flag.choice(['mesos', 'docker'] as const, {
     default: 'mesos',
-    help: 'Who runs the container on the agent. docker needs --docker_image.',
+    help: 'Containerizer that runs the task. docker requires --docker_image.',
   }),
   docker_image: flag.string({
-    help: 'Image to run the command in. With --no-shell, or --containerizer=docker, the command may be left out: then the image says what runs.',
+    help: "Image to run the command in. With --no-shell or --containerizer=docker, --command may be omitted to run the image's default command.",
     example: 'busybox:1.36',
     validate: problemWithImage,
   }),
   networks: flag.list({
-    help: 'Networks that the container joins. With --containerizer=docker one: host, bridge, none, or the name of one of its own.',
+    help: 'Networks that the container joins. With --containerizer=docker, only one: host, bridge, none or a user-defined network.',
     example: 'bridge',
   }),
   tty: flag.boolean({
-    help: "Give the command a terminal, to which 'mesos task attach' leads.",
+    help: "Allocate a terminal, which 'mesos task attach' can connect to.",
   }),
 })
 
@@ -36,9 +36,9 @@ export function containerErrors({
 }: ContainerFlags) {
   if (containerizer === 'mesos') return []
   const errors: string[] = []
-  if (docker_image === undefined) errors.push("'--containerizer=docker' needs '--docker_image'.")
-  if (networks.length > 1) errors.push("'--containerizer=docker' takes one network.")
-  if (tty) errors.push("'--containerizer=docker' has no '--tty'.")
+  if (docker_image === undefined) errors.push("'--containerizer=docker' requires '--docker_image'.")
+  if (networks.length > 1) errors.push("'--containerizer=docker' supports only one network.")
+  if (tty) errors.push("'--containerizer=docker' does not support '--tty'.")
   return errors
 }
 

@@ -9,7 +9,7 @@ import { taskExitStatus } from '../shell/task-end.ts'
 export const executeCommand: Command<typeof executeFlags> = {
   name: 'mesos-execute',
   summary:
-    'Runs a command on the cluster, prints its output, and exits with 0 if it finished well, otherwise with 1. Ctrl-C kills it.',
+    'Run a command on the cluster and print its output. Exits with 0 if the task succeeds, otherwise with 1. Ctrl-C kills the task.',
   flags: executeFlags,
   isClient: true,
   examples: [

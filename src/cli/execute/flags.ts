@@ -18,7 +18,7 @@ export const executeFlags = defineFlags({
   master: masterFlag(),
   ...callerFlags,
   name: flag.string({
-    help: 'Name of the task. Its id begins with the name.',
+    help: 'Name of the task, and prefix of its ID.',
     example: 'hello',
     validate: text => {
       const why = whyNoPathSegment(text)
@@ -27,49 +27,49 @@ export const executeFlags = defineFlags({
   }),
   command: flag.string({ help: 'The command to run.', example: 'echo hello' }),
   shell: flag.boolean({
-    help: 'Run the command by /bin/sh -c. Otherwise its first word is a program, the others are its arguments.',
+    help: 'Run the command with /bin/sh -c. With --no-shell it is split into an executable and its arguments.',
     default: true,
   }),
   env: flag.json(readEnvironment, {
-    help: 'Environment of the command: an object of names and values.',
+    help: 'Environment variables, as a JSON object.',
     example: '{"GREETING":"hello"}',
   }),
   resources: flag.string({
-    help: 'What the task needs; mem and disk in MB.',
+    help: 'Resources of the task; mem and disk are in MB.',
     default: 'cpus:1;mem:128',
     validate: problemWithResources,
   }),
   task: flag.json(readTask, {
-    help: 'The whole task as a TaskInfo of the v1 API, instead of --name, --command, --env and --resources.',
+    help: 'Complete task as a v1 TaskInfo, instead of --name, --command, --env and --resources.',
     example: '/path/to/task.json',
   }),
   task_group: flag.json(readTaskGroup, {
-    help: 'A task group as a TaskGroupInfo of the v1 API: its tasks run together, and if one of them fails the others are killed.',
+    help: 'Task group as a v1 TaskGroupInfo. Its tasks run together, and if one fails the others are killed.',
     example: '/path/to/task_group.json',
   }),
   ...containerFlags,
-  role: flag.string({ help: 'Role to get offers for.', default: '*' }),
+  role: flag.string({ help: 'Role to receive offers for.', default: '*' }),
   principal: flag.string({
-    help: "Principal of the framework. With --secret also who asks the master for the task's output.",
+    help: "Principal of the framework. With --secret it also authenticates the requests for the task's output.",
     example: 'ops',
   }),
   checkpoint: flag.boolean({
-    help: 'Give the agent, after a broken connection, the time of its pings to come back before the task counts as lost.',
+    help: 'Enable checkpointing: if the agent disconnects, it has until the ping timeout to reconnect before the task is lost.',
   }),
   framework_capabilities: flag.list({
     help: 'Capabilities of the framework, such as GPU_RESOURCES.',
     example: 'GPU_RESOURCES',
   }),
   partition_aware: flag.boolean({
-    help: 'Go on waiting for a task whose agent is unreachable; otherwise it counts as lost.',
+    help: 'Keep waiting for a task whose agent is unreachable, instead of treating it as lost.',
     default: true,
   }),
-  kill_after: flag.duration({ help: 'Kill the task when it has run for so long.' }),
+  kill_after: flag.duration({ help: 'Kill the task after it has run for this long.' }),
   exit_status: flag.boolean({
-    help: 'Exit with the status of the task, as a shell has it: 128 and its number for a signal; 125 if the task did not run. Of a group, that of the first task that failed.',
+    help: "Exit with the task's exit status: 128+N for signal N, 125 if it did not run. For a group, that of the first failed task.",
   }),
   follow: flag.boolean({
-    help: "Print the task's standard output and error here, while it runs.",
+    help: "Print the task's standard output and error while it runs.",
     default: true,
   }),
 })
@@ -80,14 +80,17 @@ export type ExecuteFlags = FlagValues<typeof executeFlags>
 export function checkExecuteFlags(flags: ExecuteFlags): string[] {
   const { task, task_group: group, name, command, docker_image: image, shell, networks } = flags
   if (task !== undefined && group !== undefined) {
-    return ["Flags '--task' and '--task_group' are two ways to say what to run: leave out one."]
+    return ["Flags '--task' and '--task_group' are mutually exclusive."]
   }
   const whole = task !== undefined ? 'task' : group !== undefined ? 'task_group' : undefined
   if (whole !== undefined) {
     if (task !== undefined && networks !== undefined) {
-      return ["Flag '--networks' is for a task of flags, or a group: '--task' says its own."]
+      return ["Flag '--networks' cannot be used with '--task': set the networks in the TaskInfo."]
     }
-    if (flags.tty) return ["Flag '--tty' is for a task of flags: others say their own (tty_info)."]
+    if (flags.tty)
+      return [
+        "Flag '--tty' cannot be used with '--task' or '--task_group': set tty_info in the TaskInfo.",
+      ]
     return name === undefined && command === undefined && image === undefined
       ? []
       : [
@@ -134,7 +137,9 @@ export function wantedOf(flags: ExecuteFlags, run: string): Wanted {
   return { tasks: flags.task_group, executor }
 }
 
-/** Where the output of each task is: its executor, and a path below that executor's sandbox. See `outputPath`. */
+/**
+ * The executor of each task, and the task's directory in that executor's sandbox. See `outputPath`.
+ */
 export function outputsOf({ tasks, executor }: Wanted): { executorId: string; below: string }[] {
   return tasks.map(task => {
     const taskId = task.task_id.value
@@ -172,7 +177,7 @@ export function frameworkOf(flags: ExecuteFlags): FrameworkDescription {
 
 function problemWithResources(text: string): string | undefined {
   try {
-    return parseResources(text).isEmpty ? 'there is nothing in it' : undefined
+    return parseResources(text).isEmpty ? 'no resources are specified' : undefined
   } catch (error) {
     return error instanceof Error ? error.message : String(error)
   }
@@ -180,7 +185,7 @@ function problemWithResources(text: string): string | undefined {
 
 /** `{"A":"b"}`, or an Environment of the v1 API. */
 function readEnvironment(json: unknown): Environment {
-  const what = 'an object of names and texts'
+  const what = 'an object of names and strings'
   if (Array.isArray((json as Environment | null)?.variables)) return read(Environment, json, what)
   const texts = v.record(v.string(), v.string())
   const plain = read(texts, Array.isArray(json) ? undefined : json, what)

@@ -18,18 +18,18 @@ type WantedResources = Pick<ExecutorInfo, 'resources'>
 export interface Watcher {
   /** A line that Mesos' own mesos-execute prints too. */
   line(text: string): void
-  /** Other news for the user. */
+  /** Any other message for the user. */
   notice(text: string): void
   launched(frameworkId: string, agentId: string): void
-  /** Why the framework gets no offer, as the master says; undefined if it does not say. Never rejects. */
+  /** The master's explanation of why the framework gets no offer, if it has one. Never rejects. */
   whyNoOffer(frameworkId: string): Promise<string | undefined>
   /** Called after the last task's end. The framework ends when the promise resolves, and with it the access to the output. */
   ended(): Promise<void>
 }
 
-/** Time without a suitable offer after which the user is told. */
+/** Time without a suitable offer before the reason is printed. */
 const TIMEOUT_MS = seconds(5)
-/** How often the master is asked whether the reason is still the same. */
+/** Interval for checking whether that reason has changed. */
 const ASK_WHY_MS = seconds(10)
 /** Time for a killed task to end, in addition to its own grace period. After that the framework stops waiting. */
 const KILL_LIMIT_MS = seconds(10)
@@ -39,7 +39,7 @@ const DECLINE = { refuse_seconds: 5 }
 const ASK_RETRY_MS = seconds(10)
 
 const NOT_KNOWN =
-  'Nobody knows what became of the task; if it still runs, the master ends it when its agent is back.'
+  "The task's state is unknown; if it is still running, the master kills it when its agent reconnects."
 
 export class ExecuteScheduler extends Scheduler {
   readonly #wanted: Wanted
@@ -50,7 +50,6 @@ export class ExecuteScheduler extends Scheduler {
   #impatience: Timer | undefined
   /** The latest status of each task. Empty before the launch. */
   readonly #launched = new Map<string, TaskStatus>()
-  /** Whether tasks were told to end. */
   #killing = false
   #interrupted = false
   /** The last explanation that the user got for the lack of a suitable offer. */
@@ -111,7 +110,7 @@ export class ExecuteScheduler extends Scheduler {
   }
 
   protected override disconnected(): void {
-    this.#watcher.notice('The connection to the master is lost; trying to come back.')
+    this.#watcher.notice('Lost the connection to the master; reconnecting.')
   }
 
   protected override offers(offers: readonly Offer[]): void {
@@ -173,7 +172,7 @@ export class ExecuteScheduler extends Scheduler {
     const why = await this.resume(this.#watcher.whyNoOffer(this.frameworkId?.value ?? ''))
     if (this.#launched.size > 0 || this.ended) return
     const seen = this.#largest.isEmpty
-      ? 'There was no offer at all yet'
+      ? 'No offer has been received yet'
       : `The largest offer so far: ${formatResources(this.#largest)}`
     const text = `Waiting for an offer with ${formatResources(this.#needs)}. ${seen}.${why === undefined ? '' : `\n${why}`}`
     // Agent counts change all the time, so a change in them alone is not reported.
@@ -217,7 +216,7 @@ export class ExecuteScheduler extends Scheduler {
    */
   #launchAgain(): void {
     this.#launched.clear()
-    this.#watcher.notice('The offer was taken back meanwhile; waiting for another one.')
+    this.#watcher.notice('The offer was rescinded; waiting for another one.')
     this.revive()
     this.#impatience = this.delay(TIMEOUT_MS, () => this.#explain())
   }
@@ -232,7 +231,7 @@ export class ExecuteScheduler extends Scheduler {
     this.#interrupted = true
     this.#killing = true
     if (this.#leaveLost()) return
-    this.#watcher.notice('Killing the task; press Ctrl-C again to leave at once.')
+    this.#watcher.notice('Killing the task; press Ctrl-C again to exit immediately.')
     this.#kill(this.#open)
   }
 
@@ -252,7 +251,7 @@ export class ExecuteScheduler extends Scheduler {
       const open = new Set(this.#open.map(({ task_id }) => task_id.value))
       if (!tasks.some(({ task_id }) => open.has(task_id.value))) return
       const limit = formatDuration(limitMs)
-      this.#watcher.notice(`Nobody has reported the task's end within ${limit}. ${NOT_KNOWN}`)
+      this.#watcher.notice(`No terminal status update arrived within ${limit}. ${NOT_KNOWN}`)
       this.teardown()
     })
   }

@@ -86,12 +86,12 @@ export class Terminal implements Watcher {
     const last = Promise.all(this.#followers.map(follower => follower.catchUp()))
     let limit: NodeJS.Timeout | undefined
     const late = new Promise<void>((_, reject) => {
-      limit = setTimeout(() => reject(new Error('no answer in time')), LAST_READ_LIMIT_MS)
+      limit = setTimeout(() => reject(new Error('timed out')), LAST_READ_LIMIT_MS)
     })
     try {
       await Promise.race([last, late])
     } catch (error) {
-      this.notice(`The end of the output could not be read: ${(error as Error).message}`)
+      this.notice(`Failed to read the end of the output: ${(error as Error).message}`)
     } finally {
       clearTimeout(limit)
     }

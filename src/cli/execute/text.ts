@@ -1,6 +1,7 @@
 // The lines that mesos-execute prints for a status. They are the same as in Mesos.
 
 import * as v from 'valibot'
+import { plural } from '../../base/plural.ts'
 import { formatResources } from '../../resources/format.ts'
 import { Resources } from '../../resources/resources.ts'
 import type { TaskStatus } from '../../messages/status.ts'
@@ -34,6 +35,6 @@ export function whyText({ agents, reasons }: v.InferOutput<typeof WhyNoOffer>): 
   if (agents === 0) return 'The cluster has no agents.'
   return reasons
     .slice(0, MAX_REASONS)
-    .map(({ reason, agents: some }) => `  ${some} ${some === 1 ? 'agent' : 'agents'}: ${reason}`)
+    .map(({ reason, agents: some }) => `  ${plural(some, 'agent')}: ${reason}`)
     .join('\n')
 }

@@ -50,7 +50,7 @@ export async function read<T>(
   path: string,
   schema: v.GenericSchema<unknown, T>,
 ): Promise<T> {
-  return understood(server, await ask(server, path), schema, 'not what mesos-chronos does')
+  return understood(server, await ask(server, path), schema, 'mesos-chronos')
 }
 
 export const jobsAt = async (server: Server): Promise<readonly Job[]> =>
@@ -64,7 +64,7 @@ export async function jobNames(given: Parameters<typeof chronosOf>[0]): Promise<
 export const JOB = {
   name: 'JOB',
   required: true,
-  help: "Any part of the job's name that no other one has.",
+  help: 'Job name, or a unique part of it.',
 }
 
 export async function jobMeant(server: Server, said: string): Promise<Job> {
@@ -73,7 +73,7 @@ export async function jobMeant(server: Server, said: string): Promise<Job> {
     idOf: ({ name }) => name,
     namesOf: () => [],
     isAlive: () => true,
-    hint: 'Give more of its name.',
+    hint: 'Use more of the name.',
   })
   if (found) return found
   throw new UserError('not_found', `There is no job '${said}'.`, {

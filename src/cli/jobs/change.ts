@@ -30,7 +30,7 @@ function definitionsIn(path: string): Definition[] {
   try {
     found = JSON.parse(decodeText(readFileSync(path)))
   } catch (error) {
-    throw new UserError('invalid_value', `'${path}' cannot be read: ${messageOf(error)}`)
+    throw new UserError('invalid_value', `Cannot read '${path}': ${messageOf(error)}`)
   }
   return (Array.isArray(found) ? (found as unknown[]) : [found]).map(json => {
     const { name, parents, disabled } = (json ?? {}) as {
@@ -39,7 +39,10 @@ function definitionsIn(path: string): Definition[] {
       readonly disabled?: unknown
     }
     if (typeof json !== 'object' || json === null || typeof name !== 'string') {
-      throw new UserError('invalid_value', `'${path}' has something that is no job with a name.`)
+      throw new UserError(
+        'invalid_value',
+        `'${path}' contains an entry that is not a job definition with a 'name'.`,
+      )
     }
     const isDisabled = disabled === true
     return { name, json, isDisabled, parents: Array.isArray(parents) ? parents.map(String) : [] }
@@ -64,14 +67,14 @@ function inOrder(jobs: readonly Definition[]): Definition[] {
 export const addCommand: Command<typeof flags> = {
   name: 'mesos job add',
   summary:
-    'Adds jobs, or changes those of the same name. A job whose schedule stays as it is goes on where it was.',
+    'Create jobs, or update those with the same name. A job whose schedule is unchanged keeps its next run time.',
   flags,
   positionals: [
     {
       name: 'FILE',
       required: true,
       rest: true,
-      help: 'JSON: the definition of a job, or a list of them. Parents are added before their children.',
+      help: 'JSON file with a job definition or a list of them. Parents are added before their children.',
     },
   ],
   examples: ['mesos job add nightly-report.json', 'mesos job add jobs/*.json'],
@@ -107,7 +110,8 @@ export const addCommand: Command<typeof flags> = {
 
 export const killCommand: Command<typeof flags> = {
   name: 'mesos job kill',
-  summary: 'Ends what runs of a job. It is not tried again, and runs at its next time.',
+  summary:
+    'Kill the running tasks of a job. They are not retried; the job runs again at its next scheduled time.',
   flags,
   positionals: [JOB],
   examples: ['mesos job kill nightly-report'],
@@ -117,7 +121,7 @@ export const killCommand: Command<typeof flags> = {
     await ask(server, `/task/kill/${encodeURIComponent(name)}`, { method: 'DELETE' })
     const isRunning = state.endsWith('running')
     show(given.json, { name, state }, () =>
-      isRunning ? `${name}: ${state}, and is to end.\n` : `Nothing runs of ${name}.\n`,
+      isRunning ? `${name}: ${state}; kill requested.\n` : `${name} is not running.\n`,
     )
     return 0
   },
@@ -145,18 +149,18 @@ const switching = (word: 'enable' | 'disable', summary: string): Command<typeof 
 
 export const disableCommand = switching(
   'disable',
-  'Lets a job rest: it does not run until it is enabled again. What runs of it goes on.',
+  'Disable a job until it is enabled again. Running tasks continue.',
 )
 export const enableCommand = switching(
   'enable',
-  'Lets a job run again at its next time. Runs that were due meanwhile are not made up for.',
+  'Enable a job from its next scheduled time. Runs missed while it was disabled are skipped.',
 )
 
 const deleteFlags = defineFlags({ ...flags, ...yesFlag })
 
 export const deleteCommand: Command<typeof deleteFlags> = {
   name: 'mesos job delete',
-  summary: 'Deletes a job with its history, and ends its tasks.',
+  summary: 'Delete a job and its history, and kill its tasks.',
   flags: deleteFlags,
   positionals: [JOB],
   examples: ['mesos job delete nightly-report --yes'],
@@ -167,7 +171,7 @@ export const deleteCommand: Command<typeof deleteFlags> = {
     const heirs = children.filter(child => parents.length > 0 || child.parents.length === 1)
     const legacy = parents.length > 0 ? 'parents' : 'schedule'
     const names = heirs.map(child => child.name).join(', ')
-    const rest = names === '' ? '' : `; ${names} will have its ${legacy}`
+    const rest = names === '' ? '' : `; ${names} will inherit its ${legacy}`
     if (!(await isSure(given, `deletes the job ${name} with its history${rest}`))) return 1
     await ask(server, `/job/${encodeURIComponent(name)}`, { method: 'DELETE' })
     show(

@@ -35,20 +35,20 @@ export const historyOf = (server: Server, name: string): Promise<readonly Run[]>
 /** `2026-03-29 03:15:00+02:00`: a time of the scheduler, in the job's time zone. */
 const shortTime = (text: string): string => text.replace('T', ' ').replace(/\.\d+/, '')
 
-/** When a job runs next, as the list says it. A job whose runs are all done is disabled too. */
+/** The NEXT RUN column. A job that has completed all its runs is disabled too. */
 function nextOf({ schedule, parents, disabled, nextRun }: Job): string {
   if (disabled) return schedule.startsWith('R0/') ? '-' : 'disabled'
   if (nextRun !== undefined) return shortTime(nextRun)
   return parents.length > 0 ? `after ${parents.join(', ')}` : '-'
 }
 
-const HEAD = ['JOB', 'STATE', 'LAST RUN', 'NEXT RUN', 'SCHEDULE', 'WAITS BECAUSE']
+const HEAD = ['JOB', 'STATE', 'LAST RUN', 'NEXT RUN', 'SCHEDULE', 'WAITING FOR']
 
 const listFlags = defineFlags({ ...jobsFlags, ...jsonFlag })
 
 export const listCommand: Command<typeof listFlags> = {
   name: 'mesos job list',
-  summary: 'Lists the jobs: when they run, how the last run ended, and what they wait for.',
+  summary: 'List jobs with their state, last result and next run.',
   flags: listFlags,
   examples: ['mesos job list'],
   run: async given => {
@@ -73,16 +73,16 @@ export const listCommand: Command<typeof listFlags> = {
 const runFlags = defineFlags({
   ...jobsFlags,
   ...jsonFlag,
-  arguments: flag.string({ help: "Text that is added to the job's command.", example: '--full' }),
+  arguments: flag.string({ help: "Arguments to append to the job's command.", example: '--full' }),
   wait: flag.boolean({
-    help: 'Wait until the run has ended, and exit with 1 if it failed.',
+    help: 'Wait for the run to finish, and exit with 1 if it failed.',
     default: true,
   }),
 })
 
 export const runCommand: Command<typeof runFlags> = {
   name: 'mesos job run',
-  summary: 'Runs a job now, beside its schedule, and waits for its end.',
+  summary: 'Run a job now, in addition to its schedule, and wait for the result.',
   flags: runFlags,
   positionals: [JOB],
   examples: [
@@ -93,8 +93,8 @@ export const runCommand: Command<typeof runFlags> = {
     const server = await chronosOf(given)
     const { name, disabled } = await jobMeant(server, said)
     if (disabled) {
-      throw new UserError('conflict', `Job '${name}' is disabled, and does not run.`, {
-        hint: `'mesos job enable ${name}' lets it run again.`,
+      throw new UserError('conflict', `Job '${name}' is disabled.`, {
+        hint: `To enable it: mesos job enable ${name}`,
       })
     }
     const before = new Set((await historyOf(server, name)).map(({ taskId }) => taskId))
@@ -104,7 +104,7 @@ export const runCommand: Command<typeof runFlags> = {
         : `?${new URLSearchParams({ arguments: given.arguments }).toString()}`
     await ask(server, `/job/${encodeURIComponent(name)}${query}`, { method: 'PUT' })
     if (!given.wait) {
-      show(given.json, { name, status: 'Queued' }, () => `${name} is to run.\n`)
+      show(given.json, { name, status: 'Queued' }, () => `${name} is queued.\n`)
       return 0
     }
     const run = await endOf(
@@ -118,7 +118,7 @@ export const runCommand: Command<typeof runFlags> = {
     const time = run.duration === 'N/A' ? '' : ` after ${run.duration}`
     show(given.json, run, () => clean(`${name}: ${run.status}${time}${why}`) + '\n')
     if (!isGood && !given.json) {
-      process.stderr.write(clean(`'mesos job logs ${name}' shows what it said.`) + '\n')
+      process.stderr.write(clean(`To see its logs: mesos job logs ${name}`) + '\n')
     }
     return isGood ? 0 : 1
   },
@@ -166,7 +166,7 @@ const historyFlags = defineFlags({ ...jobsFlags, ...jsonFlag })
 
 export const historyCommand: Command<typeof historyFlags> = {
   name: 'mesos job history',
-  summary: "Lists the runs of a job, the newest first. 'mesos task logs TASK' shows what one said.",
+  summary: "List the runs of a job, newest first. 'mesos task logs TASK' prints the logs of one.",
   flags: historyFlags,
   positionals: [JOB],
   examples: ['mesos job history nightly-report'],

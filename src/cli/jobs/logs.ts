@@ -13,9 +13,9 @@ import { historyOf } from './jobs.ts'
 type Attempt = Awaited<ReturnType<typeof historyOf>>[number]
 
 const POLL_INTERVAL_MS = 500
-/** For each run, of the attempts that have been made already. */
+/** Maximum number of past attempts to print for each run. */
 const MAX_ATTEMPTS = 5
-/** How often the scheduler or the master may fail to answer in a row: a minute or longer. */
+/** Maximum number of consecutive failed requests: at least a minute. */
 const MAX_RETRIES = 120
 
 // The job determines the task, so `--task` and `--framework` are left out.
@@ -23,8 +23,10 @@ const { task: _, framework: __, ...shared } = taskLogs.flags
 const flags = defineFlags({
   ...shared,
   chronos: jobsFlags.chronos,
-  follow: flag.boolean({ help: 'Go on until the run has ended, also through its retries.' }),
-  runs: flag.integer({ min: 1, default: 1, help: 'Print this many of the last runs.' }),
+  follow: flag.boolean({
+    help: 'Follow the logs until the run has finished, including its retries.',
+  }),
+  runs: flag.integer({ min: 1, default: 1, help: 'Number of most recent runs to print.' }),
 })
 
 const notice = (text: string): void => void process.stderr.write(`mesos job logs: ${clean(text)}\n`)
@@ -35,7 +37,7 @@ const hasTask = ({ host }: Attempt): boolean => host !== undefined
 
 export const logsCommand: Command<typeof flags> = {
   name: 'mesos job logs',
-  summary: "Prints the output of a job's last run, also of its attempts that failed.",
+  summary: 'Print or follow the logs of the last run of a job, including failed attempts.',
   flags,
   ...(taskLogs.short && { short: taskLogs.short }),
   positionals: [JOB],

@@ -2,7 +2,7 @@
 
 import { createServer, type Socket } from 'node:net'
 import { seconds } from '../../base/duration.ts'
-import { messageOf, UserError } from '../../base/errors.ts'
+import { codeOf, messageOf, UserError } from '../../base/errors.ts'
 import type { DnsInputs } from '../../discovery/dns-service.ts'
 import { UdpServer } from './udp-server.ts'
 
@@ -53,19 +53,19 @@ export async function listenForQuestions(
 }
 
 function refused({ ip, port }: Place, error: unknown): UserError {
-  const { code } = error as NodeJS.ErrnoException
+  const code = codeOf(error)
   const at = `${ip}:${port}`
   if (code === 'EACCES') {
-    return new UserError('forbidden', `This user may not listen at port ${port}.`, {
-      hint: `Run as root, or let systemd give the right (AmbientCapabilities=CAP_NET_BIND_SERVICE), or take another port: --port=8053.`,
+    return new UserError('forbidden', `No permission to listen on port ${port}.`, {
+      hint: 'Run as root, grant the capability in systemd (AmbientCapabilities=CAP_NET_BIND_SERVICE), or use another port: --port=8053.',
     })
   }
   if (code === 'EADDRINUSE') {
-    return new UserError('conflict', `Another DNS server listens at ${at}.`, {
-      hint: 'Take one address of the machine (--ip) or another port (--port).',
+    return new UserError('conflict', `Another DNS server is listening on ${at}.`, {
+      hint: 'Choose a specific address with --ip, or another port with --port.',
     })
   }
-  return new UserError('unavailable', `Cannot listen at ${at}: ${messageOf(error)}`)
+  return new UserError('unavailable', `Cannot listen on ${at}: ${messageOf(error)}`)
 }
 
 /** Over TCP each message is prefixed with its length. A client may send several queries on one connection. */

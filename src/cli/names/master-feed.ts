@@ -26,17 +26,16 @@ export interface FeedOptions {
   readonly inlets: Pick<DnsInputs, 'led' | 'heard'>
 }
 
-/** Goes on until the process ends. */
 export async function followMasters({ master, caller, log, inlets }: FeedOptions): Promise<never> {
   const learned = new Set<Address>()
   const complain = onceAWhile(() => Date.now(), COMPLAINT_MS)
   const strange = onceAWhile(() => Date.now(), COMPLAINT_MS)
   const report = (reason: string): void =>
     complain(repeats =>
-      log.warn({ reason, ...repeats }, 'no master is heard; names stay as they are'),
+      log.warn({ reason, ...repeats }, 'no connection to a master; serving the last known records'),
     )
   const refuse = (reason: string): void =>
-    strange(repeats => log.warn({ reason, ...repeats }, 'news of the master is not understood'))
+    strange(repeats => log.warn({ reason, ...repeats }, 'failed to parse an event from the master'))
   const take = async (said: unknown): Promise<void> => {
     try {
       inlets.masterEvent(await paced(systemClock, readEvent(said, refuse)))
@@ -49,7 +48,7 @@ export async function followMasters({ master, caller, log, inlets }: FeedOptions
       const leader = await leaderAddress(master, SEARCH_MS, learned)
       const said = await askMaster(leader, AbortSignal.timeout(ASK_MS), true)
       const connected = (): void => {
-        log.info({ master: leader }, 'follows the leading master')
+        log.info({ master: leader }, 'subscribed to the leading master')
         const { leader: places = [leader], masters = [] } = said ?? {}
         // A master of Apache Mesos has no `/leader`, so it reports no address of its own.
         inlets.leaderChanged({
@@ -59,7 +58,7 @@ export async function followMasters({ master, caller, log, inlets }: FeedOptions
         })
       }
       await followEvents(await serverAt(leader, caller), take, connected, { health: true, prune })
-      report('the leading master has ended the connection')
+      report('the leading master closed the connection')
     } catch (error) {
       report(messageOf(error))
     }

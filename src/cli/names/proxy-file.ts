@@ -121,7 +121,7 @@ export class ProxyFile {
         this.#complain(repeats =>
           log.warn(
             { path, reason: messageOf(error), ...repeats },
-            'the configuration of HAProxy stays as it is',
+            'failed to update the HAProxy configuration',
           ),
         )
       }
@@ -141,14 +141,15 @@ export class ProxyFile {
         signal: AbortSignal.timeout(ANSWER_MS),
       },
     )
-    if (status !== 200) throw new Error(`Marathon at ${address} answered ${status}`)
+    if (status !== 200) throw new Error(`Marathon at ${address} returned HTTP ${status}`)
     const apps = this.#trials.choose(await paced(systemClock, appsIn(answer)), Date.now())
     const before = await readFile(path, 'utf8').catch(() => undefined)
     this.#loadedText ??= before
     const { text, problems } = await paced(systemClock, proxyText(apps, proxy, this.#loadedText))
-    const refused = this.#trials.refused.map(id => `${id}: HAProxy refuses its labels or ports`)
+    const refused = this.#trials.refused.map(id => `${id}: HAProxy rejects its labels or ports`)
     const told = [...problems, ...refused].join('; ')
-    if (told !== '' && told !== this.#problems) log.warn({ problems: told }, 'not all is served')
+    if (told !== '' && told !== this.#problems)
+      log.warn({ problems: told }, 'some apps are not served by HAProxy')
     this.#problems = told
     if (before !== text) {
       await writeFile(`${path}.new`, text)
@@ -166,7 +167,7 @@ export class ProxyFile {
     this.#loadedText = text
     if (!isNews) return false
     this.#isLoaded = true
-    log.info({ path }, 'HAProxy has a new configuration')
+    log.info({ path }, 'updated the HAProxy configuration')
     return true
   }
 }

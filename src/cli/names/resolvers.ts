@@ -6,7 +6,7 @@ import { RCODES } from '../../discovery/dns/reply.ts'
 import type { DnsProtocol, Forward } from '../../discovery/dns-service.ts'
 import { framed, type Place } from './dns-sockets.ts'
 
-/** Maximum number of concurrent queries. Each needs a socket of its own, so that a forger has to guess its source port. */
+/** Each query has its own socket, so that a forger has to guess the source port. */
 const MAX_AT_ONCE = 500
 /** After this time without an answer, the next resolver is asked as well. */
 const HEDGE_DELAY_MS = 250
@@ -22,7 +22,7 @@ export function forwardTo(resolvers: readonly Place[], limitMs: number): Forward
   const probed = new Set<Place>()
   let open = 0
   return async (message, by) => {
-    if (open >= MAX_AT_ONCE) throw new Error('too many questions at once')
+    if (open >= MAX_AT_ONCE) throw new Error('too many concurrent queries')
     const attempt = async (resolver: Place, signal?: AbortSignal): Promise<Uint8Array> => {
       const answer = await ask(resolver, message, by, limitMs, signal)
       silent.delete(resolver)

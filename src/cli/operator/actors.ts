@@ -73,7 +73,7 @@ const Processes = v.array(
 function ask(server: Server, id: string | undefined): Promise<readonly ActorView[]> {
   const query = id === undefined ? '' : `?id=${encodeURIComponent(id)}`
   return readFrom(server, `/__processes__${query}`, Processes, {
-    what: 'no list of actors',
+    expected: 'a list of actors',
     hint: 'Give the host:port of a running master with --master, or of another process with --address.',
   })
 }

@@ -23,7 +23,7 @@ const listFlags = defineFlags({
   ...clientFlags,
   ...jsonFlag,
   all: flag.boolean({
-    help: 'List also agents that are away or gone, and show state, tasks and free resources.',
+    help: 'Include disconnected and gone agents, and show state, tasks and free resources.',
     default: false,
   }),
 })
@@ -33,8 +33,7 @@ const NONE = 'The cluster does not have any agents.\n'
 
 export const listCommand: Command<typeof listFlags> = {
   name: 'mesos agent list',
-  summary:
-    'Lists the agents of the cluster. Those that were drained or deactivated are not active.',
+  summary: 'List agents. Drained and deactivated agents are shown as not active.',
   flags: listFlags,
   short: { a: 'all' },
   examples: ['mesos agent list', 'mesos agent list --all'],
@@ -55,10 +54,10 @@ export const listCommand: Command<typeof listFlags> = {
 }
 
 const Counts = message({ agents: v.record(v.string(), v.number()) })
-/** States that need no notice. An agent that is gone is never listed again, and nobody has to look for it. */
+/** States that need no notice. */
 const EXPECTED = ['active', 'gone']
 
-/** A line that counts the agents that are not active, by state. The short list omits agents that are away, such as unreachable ones. */
+/** A line that counts the agents that are not active, by state. The short list omits disconnected agents, such as unreachable ones. */
 async function quietAt(leader: Server): Promise<string> {
   const answer = await answerOf(leader, '/list/overview').catch(() => undefined)
   const counts = v.safeParse(Counts, parseJson(answer?.text ?? ''))
@@ -66,7 +65,7 @@ async function quietAt(leader: Server): Promise<string> {
   const quiet = Object.entries(counts.output.agents).filter(([state]) => !EXPECTED.includes(state))
   if (quiet.length === 0) return ''
   const said = quiet.map(([state, count]) => `${count} ${state}`).join(', ')
-  return `Not active: ${said}. 'mesos agent list --all' shows which.\n`
+  return `Not active: ${said}. 'mesos agent list --all' lists them.\n`
 }
 
 function longTable(agents: readonly ListedAgent[]): string {
@@ -86,7 +85,7 @@ const inspectFlags = defineFlags({ ...clientFlags, ...oneLineFlag })
 
 export const inspectCommand: Command<typeof inspectFlags> = {
   name: 'mesos agent inspect',
-  summary: 'What the master knows of an agent, as JSON.',
+  summary: 'Print the details of an agent as JSON.',
   flags: inspectFlags,
   positionals: [AGENT],
   examples: ['mesos agent inspect host-7'],
@@ -103,7 +102,7 @@ const goneFlags = defineFlags({ ...servicesFlags, ...yesFlag, ...jsonFlag })
 export const goneCommand: Command<typeof goneFlags> = {
   name: 'mesos agent gone',
   summary:
-    'Tells the cluster that an agent never comes back: its tasks are gone, and may run elsewhere. If it does come back, it is shut down.',
+    'Mark an agent as permanently gone, so that its tasks can be restarted elsewhere. If it reconnects, it is shut down.',
   flags: goneFlags,
   positionals: [AGENT],
   examples: ['mesos agent gone host-7'],
@@ -117,7 +116,7 @@ export const goneCommand: Command<typeof goneFlags> = {
     )
     process.stderr.write(notice)
     const name = hostname === undefined ? id : `'${hostname}' (${id})`
-    const what = `marks agent ${name} of the master ${leader.address} gone for ever: its tasks end, and its reservations and volumes are no longer offered. No data is deleted`
+    const what = `marks agent ${name} of the master ${leader.address} gone permanently: its tasks are terminated, and its reservations and volumes are no longer offered. No data is deleted`
     if (!(await isSure(given, what))) return 1
     const agent_id = { value: id }
     await tellMaster(given, { type: 'MARK_AGENT_GONE', mark_agent_gone: { agent_id } })
@@ -139,7 +138,7 @@ function volumesNotice(volumes: readonly Volume[]): string {
     'Their data is not deleted. A service that uses one waits until one of these happens:',
     '  - an agent starts in the same work directory, and offers the volume again',
     "  - a backup is restored: 'mesos volume restore VOLUME FILE --agent=HOST'",
-    "  - the volume is given up, and the service starts empty: 'mesos volume destroy VOLUME --force'",
+    "  - the volume is destroyed, and the service starts with an empty one: 'mesos volume destroy VOLUME --force'",
   ]
     .map(line => `${clean(line)}\n`)
     .join('')

@@ -13,7 +13,7 @@ const flags = defineFlags(jsonFlag)
 
 export const showCommand: Command<typeof flags> = {
   name: 'mesos config show',
-  summary: 'Prints the configuration file, without secrets.',
+  summary: 'Print the configuration file, with secrets hidden.',
   flags,
   examples: ['mesos config show'],
   run: async ({ json }) => {
@@ -23,7 +23,7 @@ export const showCommand: Command<typeof flags> = {
       throw new UserError(
         'path_missing',
         `Unable to show the config file, '${path}' does not exist.`,
-        { hint: 'To make it: [master] on one line, address = "127.0.0.1:5050" on the next.' },
+        { hint: 'Create it with two lines: [master] and address = "127.0.0.1:5050".' },
       )
     }
     const shown = text.replaceAll(/^(\s*["']?secret["']?\s*=\s*).*$/gm, '$1"(hidden)"')
@@ -36,7 +36,7 @@ export const showCommand: Command<typeof flags> = {
 export const configCommand: Command<typeof flags> = {
   name: 'mesos config',
   summary:
-    'Says which master commands ask, as whom, and where that is set: in the environment, or in the configuration file.',
+    'Print the master, principal and schedulers that commands use, and the source of each setting: environment, configuration file or default.',
   flags,
   examples: ['mesos config'],
   run: async ({ json }) => {
@@ -51,7 +51,7 @@ export const configCommand: Command<typeof flags> = {
     const rows = [
       setting('master', 'MESOS_MASTER', config.master, String(masterFlag.default)),
       setting('principal', 'MESOS_PRINCIPAL', config.credentials?.principal, '-'),
-      // Without a setting the master says where schedulers are.
+      // By default the schedulers are discovered through the master.
       setting('marathon', 'MESOS_MARATHON', config.marathon, ''),
       setting('chronos', 'MESOS_CHRONOS', config.chronos, ''),
     ]

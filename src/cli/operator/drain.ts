@@ -23,7 +23,10 @@ export interface Waiting {
   readonly json: boolean
 }
 
-/** Goes on across changes of the leading master. Rejects if the agent is to be marked gone and is unreachable: it may never come back. */
+/**
+ * Survives master failovers. Rejects if the agent is to be marked gone and is unreachable, since it
+ * may never reconnect.
+ */
 export async function drained(
   masters: Masters,
   id: string,
@@ -43,7 +46,7 @@ export async function drained(
     if (mark_gone && seen.isUnreachable) {
       throw new UserError(
         'unreachable',
-        `Agent ${id} is unreachable. It is drained and marked gone when it is back.`,
+        `Agent ${id} is unreachable. It will be drained and marked gone when it reconnects.`,
         {
           hint: goneAdvice(id),
         },
@@ -71,7 +74,10 @@ export async function drained(
     toldState = state
     told = details
     if (Date.now() > end) {
-      throw new UserError('timeout', `Agent ${id} is not drained yet. The master goes on with it.`)
+      throw new UserError(
+        'timeout',
+        `Agent ${id} is not drained yet. The drain continues in the background.`,
+      )
     }
   }
 }
@@ -92,13 +98,13 @@ async function look(masters: Masters, id: string): Promise<Seen> {
     const { state } = agent.drain_info
     return { state, details: state === 'DRAINING' ? await detailsOf(leader, id) : '' }
   }
-  if (agent) throw new UserError('conflict', `Agent ${id} was put back into service meanwhile.`)
+  if (agent) throw new UserError('conflict', `Agent ${id} was reactivated during the drain.`)
   const registry = await readFromMaster(leader, '/registrar(1)/registry', Registry)
   const isIn = (agents: v.InferOutput<typeof Departed>): boolean =>
     agents.some(({ id: { value } }) => value === id)
   if (isIn(registry.gone)) return { state: 'GONE' }
   return {
-    state: 'The agent is away; it is drained when it is back.',
+    state: 'The agent is disconnected; it will be drained when it reconnects.',
     details: goneAdvice(id),
     isUnreachable: isIn(registry.unreachable),
   }
@@ -120,8 +126,10 @@ export function drainText({ waits_for: why, tasks, left, until }: AgentDrain): s
   if (more > 0) names.push(`${more} more`)
   const parts = [
     ...(why === undefined ? [] : [why]),
-    ...(names.length > 0 ? [`left: ${names.join(', ')}`] : []),
-    ...(until === undefined ? [] : [`killed for good by ${localTime(Math.ceil(until) * 1000)}`]),
+    ...(names.length > 0 ? [`remaining: ${names.join(', ')}`] : []),
+    ...(until === undefined
+      ? []
+      : [`will be force-killed by ${localTime(Math.ceil(until) * 1000)}`]),
   ]
   return clean(parts.join('; '))
 }

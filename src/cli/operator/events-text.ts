@@ -1,4 +1,4 @@
-// Events of a cluster as lines for people. Pure.
+// Formats cluster events as lines of text. Pure.
 
 import * as v from 'valibot'
 import { clean } from '../shell/table.ts'
@@ -83,12 +83,12 @@ export class EventLines {
     if (event.agent_removed) return `agent ${this.#name(event.agent_removed.agent_id)}  removed`
     if (event.framework_removed) {
       const { framework_info: info } = event.framework_removed
-      return `framework ${this.#framework({ framework_info: info })}  ended`
+      return `framework ${this.#framework({ framework_info: info })}  removed`
     }
     const changed = event.framework_added ?? event.framework_updated
     if (!changed) return type === 'HEARTBEAT' ? undefined : type
     const { active, connected } = changed.framework
-    const state = connected ? (active ? 'subscribed' : 'takes no offers') : 'disconnected'
+    const state = connected ? (active ? 'subscribed' : 'inactive') : 'disconnected'
     return `framework ${this.#framework(changed.framework)}  ${state}`
   }
 

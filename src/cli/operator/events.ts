@@ -1,4 +1,4 @@
-// mesos events: what happens in the cluster, as it happens.
+// mesos events: streams the events of the cluster.
 
 import * as v from 'valibot'
 import { UserError } from '../../base/errors.ts'
@@ -15,7 +15,7 @@ const flags = defineFlags({
   ...clientFlags,
   ...jsonFlag,
   once: flag.boolean({
-    help: 'End when the connection ends, instead of looking for the next master.',
+    help: 'Exit when the connection closes, instead of reconnecting to the next leader.',
     default: false,
   }),
 })
@@ -25,10 +25,10 @@ const PAUSE_MS = 1_000
 export const eventsCommand: Command<typeof flags> = {
   name: 'mesos events',
   summary:
-    'Prints what happens in the cluster from now on, one line an event, until Ctrl-C. Also after another master has taken over.',
+    'Stream the events of the cluster, one per line, until Ctrl-C. Reconnects after a master failover.',
   flags,
   positionals: [
-    { name: 'WORDS', rest: true, help: 'Only events that have all these words in them.' },
+    { name: 'WORDS', rest: true, help: 'Print only events that contain all these words.' },
   ],
   examples: ['mesos events', 'mesos events web TASK_FAILED', 'mesos events --json'],
   run: async (given, { positional: words }) => {
@@ -48,12 +48,12 @@ export const eventsCommand: Command<typeof flags> = {
           leader,
           event => print(v.parse(MasterEvent, event)),
           () => {
-            const again = isFirst ? 'Waiting for events' : 'Connected again'
-            if (isLively(process.stderr)) process.stderr.write(`${again} of ${leader.address}.\n`)
+            const again = isFirst ? 'Waiting for events from' : 'Reconnected to'
+            if (isLively(process.stderr)) process.stderr.write(`${again} ${leader.address}.\n`)
           },
         )
         if (given.once) return 0
-        process.stderr.write('The master has ended the connection. Looking for the next one.\n')
+        process.stderr.write('The master closed the connection. Reconnecting.\n')
       } catch (error) {
         const isAway = error instanceof UserError && !FINAL.has(error.code)
         if (isFirst || given.once || !isAway) throw error

@@ -17,7 +17,7 @@ import { clean, table } from '../shell/table.ts'
 const listFlags = defineFlags({
   ...clientFlags,
   ...jsonFlag,
-  all: flag.boolean({ help: 'Also those that are not active, or have ended.', default: false }),
+  all: flag.boolean({ help: 'Include inactive and completed frameworks.', default: false }),
 })
 
 const Row = v.looseObject({
@@ -30,7 +30,7 @@ type Row = v.InferOutput<typeof Row>
 
 export const listCommand: Command<typeof listFlags> = {
   name: 'mesos framework list',
-  summary: 'Lists the frameworks that are active, or all.',
+  summary: 'List active frameworks, or all with --all.',
   flags: listFlags,
   short: { a: 'all' },
   examples: ['mesos framework list --all'],
@@ -68,14 +68,14 @@ async function ofOldMaster(leader: Server): Promise<readonly Row[]> {
 const FRAMEWORK = {
   name: 'FRAMEWORK',
   required: true,
-  help: "Any part of the framework's id or name that no other one has.",
+  help: 'Framework ID or name, or a unique part of either.',
 }
 
 const inspectFlags = defineFlags({ ...clientFlags, ...oneLineFlag })
 
 export const inspectCommand: Command<typeof inspectFlags> = {
   name: 'mesos framework inspect',
-  summary: 'What the master knows of a framework, without its tasks, as JSON.',
+  summary: 'Print the details of a framework, without its tasks, as JSON.',
   flags: inspectFlags,
   positionals: [FRAMEWORK],
   examples: ['mesos framework inspect marathon'],
@@ -103,14 +103,14 @@ async function whole(leader: Server, id: string): Promise<v.InferOutput<typeof W
   const { frameworks, completed_frameworks: ended } = await readFromMaster(leader, path, schema)
   const found = [...frameworks, ...ended].find(each => each.id === id)
   if (found) return found
-  throw new UserError('not_found', `The master knows no more than the id of framework ${id}.`)
+  throw new UserError('not_found', `The master knows only the ID of framework ${id}.`)
 }
 
 const teardownFlags = defineFlags({ ...clientFlags, ...yesFlag, ...jsonFlag })
 
 export const teardownCommand: Command<typeof teardownFlags> = {
   name: 'mesos framework teardown',
-  summary: 'Ends a framework for ever, and kills all its tasks.',
+  summary: 'Remove a framework permanently and kill all its tasks.',
   flags: teardownFlags,
   positionals: [FRAMEWORK],
   examples: ['mesos framework teardown old-batch'],
@@ -118,15 +118,15 @@ export const teardownCommand: Command<typeof teardownFlags> = {
     const leader = await leaderOf(given)
     const { id, name, state } = await frameworkMeant(leader, said)
     if (state === 'completed') {
-      throw new UserError('conflict', `Framework '${name}' (${id}) has ended already.`)
+      throw new UserError('conflict', `Framework '${name}' (${id}) was already removed.`)
     }
     const { length } = (await whole(leader, id)).tasks
     const tasks = length === 0 ? '' : length === 1 ? ' and its task' : ` and its ${length} tasks`
-    const what = `ends framework '${name}' (${id})${tasks} at ${leader.address} for ever; its reservations and volumes stay`
+    const what = `removes framework '${name}' (${id})${tasks} at ${leader.address} permanently; its reservations and volumes remain`
     if (!(await isSure(given, what))) return 1
     await tellMaster(given, { type: 'TEARDOWN', teardown: { framework_id: { value: id } } })
     const done = { framework_id: id, name, state: 'completed' }
-    show(given.json, done, () => `Framework '${clean(name)}' (${id}) has ended.\n`)
+    show(given.json, done, () => `Framework '${clean(name)}' (${id}) was removed.\n`)
     return 0
   },
 }

@@ -17,7 +17,7 @@ const listFlags = defineFlags({
   ...clientFlags,
   ...jsonFlag,
   unused: flag.boolean({
-    help: 'Only what no framework may use any more.',
+    help: 'List only what no framework can use any more.',
     default: false,
   }),
 })
@@ -25,7 +25,7 @@ const listFlags = defineFlags({
 export const holdingsCommand: Command<typeof listFlags> = {
   name: 'mesos holdings',
   summary:
-    "Lists reservations and volumes with those who may use them. 'mesos give-back' ends them.",
+    "List all reservations and volumes, and the frameworks that can use them. 'mesos give-back' releases them.",
   flags: listFlags,
   examples: ['mesos holdings --unused'],
   run: async given => {
@@ -38,7 +38,7 @@ export const holdingsCommand: Command<typeof listFlags> = {
         rows.length > 0 ? holdingsText(rows, Date.now() / 1000) : 'Nothing is reserved.\n',
         ...found.giving_back.map(
           ({ agent_id, hostname = agent_id, roles }) =>
-            `${clean(hostname)} is away, and gives back: ${clean(roles.join(', '))}\n`,
+            `${clean(hostname)} is disconnected; pending release of roles: ${clean(roles.join(', '))}\n`,
         ),
       ].join(''),
     )
@@ -66,7 +66,7 @@ export function holdingsText(rows: readonly Holding[], nowSeconds: number): stri
     'VOLUME',
     'PRINCIPAL',
     'AGE',
-    'MADE BY',
+    'CREATED BY',
     'FOR',
     'IN USE',
     'KIND',
@@ -78,18 +78,18 @@ function makerText(maker: Holding['maker']): string {
   if (!maker) return '-'
   const { exists, framework_id: id, name } = maker
   if (id === undefined) return name === undefined ? 'an operator' : `operator ${name}`
-  return exists === false ? `${name ?? id}, which has ended` : (name ?? id)
+  return exists === false ? `${name ?? id} (removed)` : (name ?? id)
 }
 
 const giveBackFlags = defineFlags({
   ...clientFlags,
   ...jsonFlag,
   agent: flag.string({
-    help: 'Only on this agent: its id, host name or address. Without this flag on all, and on those that are away when they return.',
+    help: 'Release only on this agent (ID, host name or address). Default: all agents, including disconnected ones when they reconnect.',
     example: 'host-7',
   }),
   destroy_data: flag.boolean({
-    help: 'Volumes are destroyed with their data. Say that you know.',
+    help: "Confirm that the role's volumes are destroyed with their data.",
     default: false,
   }),
 })
@@ -97,9 +97,9 @@ const giveBackFlags = defineFlags({
 export const giveBackCommand: Command<typeof giveBackFlags> = {
   name: 'mesos give-back',
   summary:
-    'Unreserves what is reserved for a role and the roles below it, and destroys the volumes there with their data.',
+    'Release all reservations of a role and its descendants, and destroy their volumes with the data.',
   flags: giveBackFlags,
-  positionals: [{ name: 'ROLE', required: true, help: "As 'mesos holdings' lists it." }],
+  positionals: [{ name: 'ROLE', required: true, help: "Role, as listed by 'mesos holdings'." }],
   examples: ['mesos give-back old-team --destroy_data'],
   run: async (given, { positional: [role = ''] }) => {
     const leader = await leaderOf(given)
@@ -118,7 +118,7 @@ export const giveBackCommand: Command<typeof giveBackFlags> = {
         'conflict',
         `There is data in volumes of role '${role}': ${ids.join(', ')}.`,
         {
-          hint: "'--destroy_data' destroys it.",
+          hint: "Pass '--destroy_data' to destroy these volumes.",
         },
       )
     }

@@ -13,10 +13,13 @@ const MACHINES: Naming<MachineID> = {
   idOf: ({ hostname = '', ip = '' }) => `${hostname}/${ip}`,
   namesOf: ({ hostname = '', ip = '' }) => [hostname, ip].filter(name => name !== ''),
   isAlive: () => true,
-  hint: 'Give the whole host name.',
+  hint: 'Use the full host name.',
 }
 
-/** The scheduled machine, or the agent's machine, that `said` names. Unknown names are taken as they are: the agent may not have registered yet. */
+/**
+ * Resolves a name to a scheduled machine or an agent's machine. Unknown names are accepted: the
+ * agent may not have registered yet.
+ */
 export function machineMeant(
   said: string,
   agents: readonly Pick<ListedAgent, 'hostname' | 'pid'>[],

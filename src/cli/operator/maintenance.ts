@@ -20,7 +20,7 @@ const HOSTS = {
   name: 'HOST',
   required: true,
   rest: true,
-  help: 'Any part of the host name of an agent that no other one has, or an address.',
+  help: 'Host name of an agent, a unique part of it, or an IP address.',
 }
 
 const scheduleAt = (leader: Server) =>
@@ -37,25 +37,25 @@ const scheduleFlags = defineFlags({
   ...clientFlags,
   ...jsonFlag,
   from: flag.string({
-    help: "When it begins: 'now', 'in 2h', '22:00', 'tomorrow 22:00', 'friday 6pm', '2026-12-24 22:00'. Without a zone, in that of this machine.",
+    help: "Start of the window: 'now', 'in 2h', '22:00', 'tomorrow 22:00', 'friday 6pm' or '2026-12-24 22:00'. Local time, unless a zone is given.",
     default: 'now',
     expected: 'a time',
     example: 'tomorrow 22:00',
     validate: problemWith(text => parseWhen(text, Date.now())),
   }),
   for: flag.string({
-    help: 'How long it takes. Without this flag until it is stopped.',
+    help: "Duration of the window. Default: until 'mesos maintenance stop'.",
     expected: 'a duration',
     example: '2h',
     validate: problemWith(parseShortDuration),
   }),
-  cancel: flag.boolean({ help: 'Take the hosts out of the schedule.', default: false }),
+  cancel: flag.boolean({ help: 'Remove the hosts from the schedule.', default: false }),
 })
 
 export const scheduleCommand: Command<typeof scheduleFlags> = {
   name: 'mesos maintenance schedule',
   summary:
-    "Lists planned maintenance. With hosts, plans it for them: frameworks are asked to leave them in time. 'mesos maintenance start' takes them down.",
+    "List maintenance windows, or schedule one for the given hosts. Frameworks are asked to vacate the hosts in time; 'mesos maintenance start' takes them down.",
   flags: scheduleFlags,
   positionals: [{ ...HOSTS, required: false }],
   examples: [
@@ -64,12 +64,12 @@ export const scheduleCommand: Command<typeof scheduleFlags> = {
     'mesos maintenance schedule host-7 --cancel',
   ],
   check: ({ cancel, for: duration }, hosts) =>
-    hosts.length === 0 && (cancel || duration !== undefined) ? ['Which hosts? Give HOST.'] : [],
+    hosts.length === 0 && (cancel || duration !== undefined) ? ['Missing argument HOST.'] : [],
   run: async (given, { positional: hosts }) => {
     const leader = await leaderOf(given)
     const { windows = [] } = await scheduleAt(leader)
     if (hosts.length === 0) {
-      const text = () => windows.map(windowText).join('') || 'No maintenance is planned.\n'
+      const text = () => windows.map(windowText).join('') || 'No maintenance is scheduled.\n'
       show(given.json, windows, text)
       return 0
     }
@@ -88,7 +88,7 @@ export const scheduleCommand: Command<typeof scheduleFlags> = {
     })
     const names = clean(machines.map(nameOf).join(', '))
     show(given.json, schedule.windows, () =>
-      given.cancel ? `No maintenance is planned any more for ${names}.\n` : windowText(added),
+      given.cancel ? `Cancelled the maintenance of ${names}.\n` : windowText(added),
     )
     return 0
   },
@@ -98,7 +98,8 @@ const flags = defineFlags({ ...clientFlags, ...jsonFlag })
 
 export const startCommand: Command<typeof flags> = {
   name: 'mesos maintenance start',
-  summary: 'Takes hosts down that are in the schedule: their agents end, with all tasks.',
+  summary:
+    'Take scheduled hosts down for maintenance. Their agents shut down, and all their tasks are killed.',
   flags,
   positionals: [HOSTS],
   examples: ['mesos maintenance start host-7'],
@@ -106,7 +107,7 @@ export const startCommand: Command<typeof flags> = {
     const machines = await machinesMeant(await leaderOf(given), hosts)
     await tellMaster(given, { type: 'START_MAINTENANCE', start_maintenance: { machines } }, why =>
       why.includes('not part of')
-        ? `First: mesos maintenance schedule ${hosts.join(' ')} --from=now`
+        ? `Schedule it first: mesos maintenance schedule ${hosts.join(' ')} --from=now`
         : undefined,
     )
     const names = clean(machines.map(nameOf).join(', '))
@@ -117,7 +118,7 @@ export const startCommand: Command<typeof flags> = {
 
 export const stopCommand: Command<typeof flags> = {
   name: 'mesos maintenance stop',
-  summary: 'Ends the maintenance of hosts that are down. Their agents may register again.',
+  summary: 'Bring hosts back from maintenance, so that their agents can register again.',
   flags,
   positionals: [HOSTS],
   examples: ['mesos maintenance stop host-7'],
@@ -154,7 +155,8 @@ const statusFlags = defineFlags({ ...clientFlags, ...jsonFlag })
 
 export const statusCommand: Command<typeof statusFlags> = {
   name: 'mesos maintenance status',
-  summary: 'Which hosts are to go down or are down, and what frameworks answered to that.',
+  summary:
+    'List the hosts that are scheduled for maintenance or down, with the responses of frameworks.',
   flags: statusFlags,
   examples: ['mesos maintenance status'],
   run: async given => {
@@ -169,7 +171,7 @@ export const statusCommand: Command<typeof statusFlags> = {
     ]
     show(given.json, status, () =>
       rows.length > 0
-        ? table([['HOST', 'STATE', 'ANSWERS OF FRAMEWORKS'], ...rows])
+        ? table([['HOST', 'STATE', 'FRAMEWORK RESPONSES'], ...rows])
         : 'No host is under maintenance.\n',
     )
     return 0

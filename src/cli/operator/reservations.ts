@@ -19,26 +19,33 @@ import { jsonFlag, show } from '../shell/output.ts'
 import { clean } from '../shell/table.ts'
 import { toUnreserve } from './reserved.ts'
 
-export const ROLE = { name: 'ROLE', required: true, help: 'For whom, such as eng or eng/dev.' }
+export const ROLE = { name: 'ROLE', required: true, help: 'Role, such as eng or eng/dev.' }
 
 const flags = defineFlags({ ...clientFlags, ...jsonFlag })
 const problem = problemWith(parseResourceList)
 
 const wrongWords = (role = '', amounts?: string): readonly string[] => {
   const why =
-    role === '*' ? "'*' is no role: it stands for what nobody has reserved." : validateRole(role)
+    role === '*'
+      ? "'*' is not a valid role here: it denotes unreserved resources."
+      : validateRole(role)
   const wrong = amounts === undefined ? undefined : problem(amounts)
   return [why, wrong].filter(each => each !== undefined)
 }
 
 export const reserveCommand: Command<typeof flags> = {
   name: 'mesos reserve',
-  summary: 'Reserves free resources of an agent for a role. Only its frameworks are offered them.',
+  summary:
+    'Reserve free resources of an agent for a role. They are then offered only to frameworks in that role.',
   flags,
   positionals: [
     AGENT,
     ROLE,
-    { name: 'RESOURCES', required: true, help: "Such as 'cpus:4;mem:8192;disk:10240', in MB." },
+    {
+      name: 'RESOURCES',
+      required: true,
+      help: "Resources, such as 'cpus:4;mem:8192;disk:10240'; mem and disk are in MB.",
+    },
   ],
   examples: ["mesos reserve host-7 eng 'cpus:4;mem:8192'"],
   check: (_, [, role, amounts]) => wrongWords(role, amounts),
@@ -70,12 +77,12 @@ export const reserveCommand: Command<typeof flags> = {
 export const unreserveCommand: Command<typeof flags> = {
   name: 'mesos unreserve',
   summary:
-    "Ends reservations of a role on an agent: all that have no volumes, or some. 'mesos give-back' ends those of a role on all agents.",
+    "Release the reservations of a role on an agent, except for its volumes. 'mesos give-back' releases them on all agents.",
   flags,
   positionals: [
     AGENT,
     ROLE,
-    { name: 'RESOURCES', help: "How much of them, such as 'cpus:2'. By default all." },
+    { name: 'RESOURCES', help: "Resources to release, such as 'cpus:2'. Default: all." },
   ],
   examples: ['mesos unreserve host-7 eng', "mesos unreserve host-7 eng 'cpus:2'"],
   check: (_, [, role, amounts]) => wrongWords(role, amounts),
@@ -89,7 +96,7 @@ export const unreserveCommand: Command<typeof flags> = {
         'not_found',
         `Nothing can be unreserved for role '${role}' on ${hostname}.`,
         {
-          hint: "'mesos holdings' lists reservations. Static ones are in the agent's --resources.",
+          hint: "'mesos holdings' lists reservations. Static reservations are set by the agent's --resources.",
         },
       )
     }

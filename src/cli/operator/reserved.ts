@@ -12,8 +12,8 @@ export const isVolume = ({ disk }: Resource): boolean => disk?.persistence !== u
 const amountOf = ({ scalar }: Resource): number => toMilli(scalar?.value ?? 0)
 
 /**
- * The reservations to end: all that are free of volumes, or as much as `wanted` says, taken from as many reservations as it needs. Throws a
- * `UserError` if there is not that much.
+ * The reservations to release: all without volumes, or the `requested` amounts, taken from as many
+ * reservations as needed. Throws a `UserError` if too little is reserved.
  */
 export function toUnreserve(
   reserved: readonly Resource[],
@@ -35,7 +35,10 @@ export function toUnreserve(
     })
     if (missing === 0) return taken
     const had = fromMilli(amountOf(want) - missing)
-    throw new UserError('conflict', `Only ${want.name}:${had} is reserved there, beside volumes.`)
+    throw new UserError(
+      'conflict',
+      `Only ${want.name}:${had} is reserved on this agent, excluding volumes.`,
+    )
   })
 }
 

@@ -16,18 +16,18 @@ export const resolveFlags = defineFlags({
   timeout: flag.duration({
     default: DEFAULT_LIMIT_MS,
     min: 1,
-    help: 'How long to look for it.',
+    help: 'Timeout for finding the leader.',
   }),
 })
 
 export const resolveCommand: Command<typeof resolveFlags> = {
   name: 'mesos resolve',
-  summary: 'Prints host:port of the leading master.',
+  summary: 'Print the address (host:port) of the leading master.',
   flags: resolveFlags,
   positionals: [
     {
       name: 'MASTER',
-      help: "Instead of '--master': host:port of any master; or several, with commas between; or zk://host:port/path.",
+      help: "Overrides '--master', and has the same format.",
     },
   ],
   examples: ['mesos resolve', 'mesos resolve zk://10.0.0.7:2181/mesos'],

@@ -27,7 +27,7 @@ const Roles = v.object({ roles: v.array(Role) })
 export const rolesCommand: Command<typeof flags> = {
   name: 'mesos role list',
   summary:
-    "Lists the roles with what they use, are offered and have reserved. 'mesos quota' and 'mesos weight' change their shares.",
+    "List roles with their allocated, offered and reserved resources. 'mesos quota' and 'mesos weight' change their shares.",
   flags,
   examples: ['mesos role list'],
   run: async given => {

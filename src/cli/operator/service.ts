@@ -16,20 +16,20 @@ const drainFlags = defineFlags({
   ...servicesFlags,
   ...jsonFlag,
   max_grace_period: flag.duration({
-    help: 'Limit the time for each task to be replaced and to end. Without this flag the kill policy of each task decides.',
+    help: 'Maximum time for each task to be replaced and to terminate. Default: the kill policy of the task.',
     min: 0,
     example: '10mins',
   }),
   mark_gone: flag.boolean({
-    help: 'Remove the agent for ever as soon as it is drained. Its process ends, and its data is lost to the cluster.',
+    help: 'Mark the agent gone once it is drained. Its process exits, and its data is lost to the cluster.',
     default: false,
   }),
   wait: flag.boolean({
-    help: 'Wait until the agent is drained or gone. With --no-wait return as soon as the master has accepted the request.',
+    help: 'Wait until the agent is drained or gone. With --no-wait, return once the master has accepted the request.',
     default: true,
   }),
   timeout: flag.duration({
-    help: 'How long to wait. Afterwards the exit status is 1, and the master goes on. Without this flag as long as it takes.',
+    help: 'Maximum time to wait. After it the command exits with 1, and the drain continues. Default: no limit.',
     min: 0,
     example: '30mins',
   }),
@@ -54,7 +54,7 @@ function command<const F extends Flags>(
 
 export const drainCommand = command('drain', {
   summary:
-    "Kills all tasks of an agent and offers it no more; services start their replacements first. 'mesos reactivate' puts it back into service once it is drained.",
+    "Kill all tasks of an agent and stop offering its resources; services start their replacements first. 'mesos reactivate' puts a drained agent back into service.",
   flags: drainFlags,
   run: async (given, { positional }) => {
     const { max_grace_period: grace, mark_gone, wait } = given
@@ -75,7 +75,7 @@ export const drainCommand = command('drain', {
 const nanoseconds = (ms: number) => ({ nanoseconds: Math.round(ms * 1e6) })
 
 export const deactivateCommand = command('deactivate', {
-  summary: 'Offers an agent no more. What it runs goes on.',
+  summary: 'Stop offering the resources of an agent. Its tasks keep running.',
   flags,
   run: async (given, { positional: [said = ''] }) => {
     const { id: value } = await agentMeant(await leaderOf(given), said)
@@ -86,7 +86,7 @@ export const deactivateCommand = command('deactivate', {
 })
 
 export const reactivateCommand = command('reactivate', {
-  summary: 'Offers an agent again that was deactivated, or drained.',
+  summary: 'Resume offering the resources of a drained or deactivated agent.',
   flags,
   run: async (given, { positional: [said = ''] }) => {
     const { id: value } = await agentMeant(await leaderOf(given), said)

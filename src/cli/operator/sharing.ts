@@ -18,7 +18,7 @@ type Amounts = NonNullable<QuotaConfig['limits']>
 
 const amounts = (help: string) =>
   flag.string({
-    help: `${help} '' for none. Without this flag it stays as it is.`,
+    help: `${help} '' removes it. Default: unchanged.`,
     example: 'cpus:8;mem:16384',
     validate: problemWith(parseLimits),
   })
@@ -26,14 +26,14 @@ const amounts = (help: string) =>
 const quotaFlags = defineFlags({
   ...clientFlags,
   ...jsonFlag,
-  guarantee: amounts('What the role gets before all others.'),
-  limit: amounts('What the role may have at most.'),
+  guarantee: amounts('Resources guaranteed to the role.'),
+  limit: amounts('Maximum resources that the role may use.'),
   lend: flag.choice(['yes', 'no'], {
-    help: 'Whether others may use what is guaranteed while the role does not; their tasks end when it does. A new quota is lent.',
+    help: 'Lend idle guaranteed resources to other roles, whose tasks are killed when the role needs them. A new quota is lent by default.',
   }),
   remove: flag.boolean({ help: 'Remove guarantees and limits of the role.', default: false }),
   force: flag.boolean({
-    help: 'Set a quota even if the cluster is too small for it, or the role uses more already.',
+    help: 'Set the quota even if the cluster is too small for it or the role already uses more.',
     default: false,
   }),
 })
@@ -47,9 +47,9 @@ const Roles = v.object({
 export const quotaCommand: Command<typeof quotaFlags> = {
   name: 'mesos quota',
   summary:
-    'Lists the quota of all roles. With a role, sets its guarantees and limits, which hold for the roles below it, too.',
+    "List the quotas of all roles, or set the guarantee and limit of a role. A quota also covers the role's descendants.",
   flags: quotaFlags,
-  positionals: [{ name: 'ROLE', help: 'A role at the top of the hierarchy, such as eng.' }],
+  positionals: [{ name: 'ROLE', help: 'Top-level role, such as eng.' }],
   examples: [
     'mesos quota',
     "mesos quota eng --guarantee='cpus:8;mem:16384' --limit=cpus:32",
@@ -57,17 +57,18 @@ export const quotaCommand: Command<typeof quotaFlags> = {
   ],
   check: ({ guarantee, limit, lend, remove, force }, [role]) => {
     const changes = [guarantee, limit, lend].some(value => value !== undefined)
-    if (role === undefined && (changes || remove || force)) return ['Say which role is meant.']
-    if (remove && changes) return ["'--remove' goes alone."]
+    if (role === undefined && (changes || remove || force)) return ['Missing argument ROLE.']
+    if (remove && changes)
+      return ["'--remove' cannot be combined with '--guarantee', '--limit' or '--lend'."]
     if (role?.includes('/')) {
       const [top] = role.split('/')
-      return [`A quota is set for '${top}', and holds for '${role}' and all other roles below it.`]
+      return [`Quotas are set on top-level roles: use '${top}', which also covers '${role}'.`]
     }
     if ([guarantee, limit].some(amounts => amounts?.includes('ports'))) {
-      return ['Ports have no quota, only amounts such as cpus, mem and disk.']
+      return ['Ports have no quota; use scalar resources such as cpus, mem and disk.']
     }
     return role !== undefined && !changes && !remove
-      ? ["Say what to change: '--guarantee', '--limit', '--lend' or '--remove'."]
+      ? ["Specify what to change: '--guarantee', '--limit', '--lend' or '--remove'."]
       : []
   },
   run: async (given, { positional: [role] }) => {
@@ -98,7 +99,7 @@ export const quotaCommand: Command<typeof quotaFlags> = {
       { type: 'UPDATE_QUOTA', update_quota: { force, quota_configs: [config] } },
       refusal =>
         refusal.includes("'force' flag")
-          ? "'--force' sets a quota that cannot be kept at present."
+          ? "Pass '--force' to set a quota that cannot currently be met."
           : undefined,
     )
     return 0
@@ -137,19 +138,19 @@ const Weights = v.array(v.object({ role: v.string(), weight: v.number() }))
 export const weightCommand: Command<typeof weightFlags> = {
   name: 'mesos weight',
   summary:
-    'Lists the weights of roles. With a role and a number, sets one: 2 is twice the share of 1, which roles have by default.',
+    'List the fair-share weights of roles, or set one. The default weight is 1; a role with weight 2 gets twice the share.',
   flags: weightFlags,
   positionals: [
-    { name: 'ROLE', help: 'A role, such as eng or eng/dev. It is compared with its siblings.' },
+    { name: 'ROLE', help: 'Role, such as eng or eng/dev. Its weight is relative to its siblings.' },
     { name: 'WEIGHT', help: 'A number above 0.' },
   ],
   examples: ['mesos weight', 'mesos weight eng 2'],
   check: (_, [role, weight]) => {
     if (role === undefined) return []
-    if (weight === undefined) return [`Say which weight '${role}' gets.`]
+    if (weight === undefined) return [`Missing argument WEIGHT for role '${role}'.`]
     return Number(weight) > 0 && Number.isFinite(Number(weight))
       ? []
-      : [`'${weight}' is no weight: write a number above 0.`]
+      : [`'${weight}' is not a valid weight: expected a number above 0.`]
   },
   run: async (given, { positional: [role, weight] }) => {
     if (role === undefined) {

@@ -19,7 +19,7 @@ const createFlags = defineFlags({
   ...clientFlags,
   ...jsonFlag,
   path: flag.string({
-    help: "Where the sandboxes of tasks that use it have it. By default the volume's id.",
+    help: "Path of the volume in the sandbox of a task. Default: the volume's ID.",
     example: 'data',
   }),
 })
@@ -29,14 +29,13 @@ const sizeProblem = problemWith(parseBytes)
 
 export const createCommand: Command<typeof createFlags> = {
   name: 'mesos volume create',
-  summary:
-    "Makes a persistent volume of disk that is reserved for a role. 'mesos reserve' reserves it.",
+  summary: "Create a persistent volume on disk that is reserved for a role (see 'mesos reserve').",
   flags: createFlags,
   positionals: [
     AGENT,
     ROLE,
     { name: 'ID', required: true, help: "The volume's name, unique on the agent." },
-    { name: 'SIZE', required: true, help: 'Such as 10GB.' },
+    { name: 'SIZE', required: true, help: 'Size, such as 10GB.' },
   ],
   examples: ['mesos volume create host-7 eng db-1 10GB'],
   check: (_, [, , , size]) => {
@@ -53,7 +52,7 @@ export const createCommand: Command<typeof createFlags> = {
     if (!resource) {
       throw new UserError(
         'conflict',
-        `${hostname} has no ${size} of disk reserved for '${role}'.`,
+        `${hostname} has less than ${size} of unused disk reserved for '${role}'.`,
         {
           hint: `To reserve it: mesos reserve ${hostname} ${role} disk:${sizeMb}`,
         },

@@ -13,27 +13,33 @@ import { clean, table } from '../shell/table.ts'
 
 const whyFlags = defineFlags({
   ...clientFlags,
-  framework: flag.string({ help: "Any part of a framework's id or name.", example: 'batch' }),
-  role: flag.string({ help: 'A role, with all roles below it.', example: 'eng' }),
-  agent: flag.string({ help: "Any part of an agent's id or host name.", example: 'host-7' }),
-  task: flag.string({ help: "Any part of a task's id or name.", example: 'web.1' }),
-  json: flag.boolean({ help: 'The JSON of /why.', default: false }),
+  framework: flag.string({
+    help: 'Framework ID or name, or a unique part of either.',
+    example: 'batch',
+  }),
+  role: flag.string({ help: 'Role, including its descendants.', example: 'eng' }),
+  agent: flag.string({
+    help: 'Agent ID or host name, or a unique part of either.',
+    example: 'host-7',
+  }),
+  task: flag.string({ help: 'Task ID or name, or a unique part of either.', example: 'web.1' }),
+  json: flag.boolean({ help: 'Print the JSON response of /why.', default: false }),
 })
 
 const SUBJECTS = ['framework', 'role', 'agent', 'task'] as const
-/** The master takes whole ids and names only. */
+/** The master accepts only full ids and names. */
 const MEANT = { framework: frameworkMeant, agent: agentMeant, task: taskMeant }
 
 export const whyCommand: Command<typeof whyFlags> = {
   name: 'mesos why',
   summary:
-    'Says what a framework, role, agent or task is offered, what keeps the rest from it, and what would change that.',
+    'Explain the current offers for a framework, role, agent or task: what is offered, why the rest is not, and how to change that.',
   flags: whyFlags,
   examples: ['mesos why --framework=batch', 'mesos why --role=eng'],
   check: given =>
     SUBJECTS.filter(name => given[name] !== undefined).length === 1
       ? []
-      : ["Say what is meant: '--framework', '--role', '--agent' or '--task'."],
+      : ["Specify exactly one of '--framework', '--role', '--agent' and '--task'."],
   run: async given => {
     const leader = await leaderOf(given)
     const subject = SUBJECTS.find(name => given[name] !== undefined)!
@@ -71,9 +77,9 @@ export function whyText({ about, agents, offered, reasons, more_frameworks: more
     const [first] = reasons
     const isOfSeveral = reasons.some(({ framework_id: id }) => id !== first?.framework_id)
     const rows = reasons.map(reason => reasonRow(reason, agents, isOfSeveral))
-    parts.push('\nWhat keeps the rest away, the most important reason first:\n', ...rows)
+    parts.push('\nWhy the rest is not offered (most important first):\n', ...rows)
   }
-  if (more !== undefined) parts.push(`\n${more} more frameworks were not looked at.\n`)
+  if (more !== undefined) parts.push(`\n${more} more frameworks were not examined.\n`)
   return parts.join('')
 }
 
@@ -89,6 +95,6 @@ function reasonRow(row: WhyReason, agents: number, isOfSeveral: boolean): string
       : []),
   ]
   const what = details.length > 0 ? ` (${details.join(', ')})` : ''
-  const help = remedy === undefined ? '' : `\n    What helps: ${clean(remedy)}`
+  const help = remedy === undefined ? '' : `\n    Fix: ${clean(remedy)}`
   return `  - ${clean(reason + what)}${help}\n`
 }

@@ -9,7 +9,8 @@ const flags = { ...schedulerFlags('chronos', 4400), ...chronosFlags }
 
 export const chronosCommand: Command<typeof flags> = {
   name: 'mesos-chronos',
-  summary: 'Runs jobs by schedule and by what they depend on: job definitions and API of Chronos.',
+  summary:
+    'Run jobs on a schedule or after other jobs, with the job definitions and API of Chronos.',
   flags,
   foreign: foreignToChronos,
   examples: [
@@ -19,9 +20,9 @@ export const chronosCommand: Command<typeof flags> = {
   check: values => {
     const { zk, zk_hosts, zk_path } = values
     if (zk !== undefined && zk_hosts !== undefined)
-      return ["Flags '--zk' and '--zk_hosts' are two ways to the same: leave out one of them."]
+      return ["Flags '--zk' and '--zk_hosts' are mutually exclusive."]
     if (zk_hosts === undefined && zk_path !== undefined)
-      return ["Flag '--zk_path' needs '--zk_hosts', the servers of ZooKeeper."]
+      return ["Flag '--zk_path' requires '--zk_hosts'."]
     const by = zk_hosts === undefined ? '--zk' : '--zk_hosts'
     return checkElection({ ...values, zk: zk ?? zooKeeperOf(values) }, by)
   },

@@ -3,12 +3,11 @@
 
 import { foreignFlags } from '../../base/foreign-flags.ts'
 
-const SECRET =
-  'Processes prove who they are by --cluster_secret instead (docs/operating/security.md).'
+const SECRET = 'Processes authenticate with --cluster_secret instead (docs/operating/security.md).'
 const MODULES =
-  'There are no modules here. What many of them did is built in; see the table in docs/reference/divergence.md, and leave the flag out.'
+  'Modules are not supported, but the features of many are built in; see the table in docs/reference/divergence.md, and remove the flag.'
 const ACLS =
-  'Nobody would check these rules. Leave the flag out, and close what must be closed by --authenticate_http_readwrite with credentials, and by --firewall_rules.'
+  'ACLs are not supported and would not be enforced. Remove the flag, and restrict access with --authenticate_http_readwrite, credentials and --firewall_rules.'
 
 const BOTH = [
   ['acls', 'refused', ACLS],
@@ -18,9 +17,9 @@ const BOTH = [
     'refused',
     `${MODULES} Masters are found by their addresses or by ZooKeeper.`,
   ],
-  ['logbufsecs', 'ignored', 'Each line of the log is written at once.', '0'],
-  ['memory_profiling', 'ignored', 'Node.js has a profiler for memory: --heap-prof.', 'false'],
-  ['initialize_driver_logging', 'ignored', 'Frameworks have a log of their own.', 'true'],
+  ['logbufsecs', 'ignored', 'Log lines are written without buffering.', '0'],
+  ['memory_profiling', 'ignored', "Use Node.js's --heap-prof instead.", 'false'],
+  ['initialize_driver_logging', 'ignored', 'Frameworks do their own logging.', 'true'],
 ] as const
 
 export const foreignToMaster = foreignFlags([
@@ -45,29 +44,34 @@ export const foreignToMaster = foreignFlags([
   [
     'rate_limits',
     'ignored',
-    'No framework can crowd out others here: the master serves senders in turns, and stops reading from one that sends too much.',
+    'The master serves senders round-robin and applies backpressure, so no framework can starve others.',
   ],
   [
     'max_executors_per_agent max_executors_per_slave',
     'ignored',
-    'It was for the isolator network/port_mapping, which does not exist here.',
+    'It applies to the isolator network/port_mapping, which is not supported.',
   ],
   [
     'allocator_agent_recovery_factor allocator_recovery_timeout',
     'ignored',
-    'After a failover resources are offered at once, and quota counts in full when most agents are back.',
+    'After a failover, resources are offered immediately, and quota applies in full once most agents have reregistered.',
   ],
-  ['registry_strict', 'ignored', 'The registry always decides which agents may come back.', 'true'],
-  ['webui_dir', 'ignored', 'The dashboard comes with the program.'],
+  [
+    'registry_strict',
+    'ignored',
+    'The registry always decides which agents may reregister.',
+    'true',
+  ],
+  ['webui_dir', 'ignored', 'The dashboard is built in.'],
 ])
 
-const PORT_MAPPING = 'It is for the isolator network/port_mapping, which does not exist here.'
-const NET_CLS = 'It is for the isolator cgroups/net_cls, which does not exist here.'
-const PERF = 'It is for the isolator cgroups/perf_event, which does not exist here.'
+const PORT_MAPPING = 'It applies to the isolator network/port_mapping, which is not supported.'
+const NET_CLS = 'It applies to the isolator cgroups/net_cls, which is not supported.'
+const PERF = 'It applies to the isolator cgroups/perf_event, which is not supported.'
 const NO_REVOCABLE = 'This agent offers no revocable resources.'
-const NO_PROVIDERS = 'There are no resource providers; --resources names disks.'
+const NO_PROVIDERS = 'Resource providers are not supported; declare disks in --resources.'
 const SECCOMP =
-  'Tasks would run without the filter. Leave the flag out if that is acceptable, or run them by Docker, which has a filter of its own.'
+  'Seccomp filters are not supported. Remove the flag if that is acceptable, or run the tasks with Docker, which applies its own filter.'
 
 export const foreignToAgent = foreignFlags([
   ...BOTH,
@@ -77,18 +81,18 @@ export const foreignToAgent = foreignFlags([
   [
     'volume_gid_range',
     'refused',
-    'Tasks that are not root could not write to volumes that they share. Give such volumes to a group yourself, and leave the flag out.',
+    'Non-root tasks could not write to shared volumes. Assign such volumes to a group manually, and remove the flag.',
   ],
   ['credential authenticatee authentication_backoff_factor', 'ignored', SECRET],
   ['authentication_timeout_min authentication_timeout_max', 'ignored', SECRET],
-  ['launcher_dir', 'ignored', 'All programs of the agent are where it is.'],
+  ['launcher_dir', 'ignored', "The agent's helper executables are installed with it."],
   [
     'hadoop_home',
     'ignored',
     'Files are fetched by HTTP, HTTPS, FTP and from disks; not from HDFS.',
   ],
   ['http_command_executor', 'ignored', 'Commands need no executor process.'],
-  ['executor_reregistration_retry_interval', 'ignored', 'Executors come back by themselves.'],
+  ['executor_reregistration_retry_interval', 'ignored', 'Executors reconnect on their own.'],
   ['http_heartbeat_interval', 'ignored', 'Heartbeats are sent every 30 seconds.', '30secs'],
   [
     'gc_non_executor_container_sandboxes',
@@ -96,11 +100,19 @@ export const foreignToAgent = foreignFlags([
     'Sandboxes of nested containers are removed with that of their executor.',
     'false',
   ],
-  ['agent_subsystems slave_subsystems', 'ignored', 'Let systemd limit the agent itself.'],
-  ['agent_features', 'ignored', 'All features of this agent are always on.'],
-  ['systemd_runtime_directory', 'ignored', 'The agent finds systemd by itself.'],
+  [
+    'agent_subsystems slave_subsystems',
+    'ignored',
+    "Use systemd to limit the agent's own resources.",
+  ],
+  ['agent_features', 'ignored', 'All agent features are always enabled.'],
+  ['systemd_runtime_directory', 'ignored', 'The agent detects systemd automatically.'],
   ['docker_mesos_image', 'ignored', 'Tasks of an agent in a container end with that container.'],
-  ['docker_volume_checkpoint_dir docker_volume_chown', 'ignored', 'There are no volume drivers.'],
+  [
+    'docker_volume_checkpoint_dir docker_volume_chown',
+    'ignored',
+    'Volume drivers are not supported.',
+  ],
   [
     'appc_simple_discovery_uri_prefix appc_store_dir',
     'ignored',
@@ -145,7 +157,7 @@ export const foreignToAgent = foreignFlags([
   [
     'xfs_project_range xfs_quota_headroom xfs_kill_containers',
     'ignored',
-    'It is for the isolator disk/xfs, which does not exist here.',
+    'It applies to the isolator disk/xfs, which is not supported.',
   ],
   [
     'oversubscribed_resources_interval qos_controller qos_correction_interval_min resource_estimator revocable_cpu_low_priority',

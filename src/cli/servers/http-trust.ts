@@ -16,7 +16,10 @@ const REALMS = {
 
 const BY_OTHERS = 0o007
 
-/** `name`: master or agent. Throws a `UserError` if the flags would let nobody in, or the credentials are wrong. */
+/**
+ * `name`: master or agent. Throws a `UserError` if the credentials are invalid, or required but
+ * missing.
+ */
 export function httpTrust(
   name: string,
   flags: ServerFlags,
@@ -28,15 +31,17 @@ export function httpTrust(
   if (path !== undefined) {
     const credentials = credentialsIn(path, flag)
     const isExposed = statSync(path).mode & BY_OTHERS
-    const warnings = isExposed ? [`Flag '--${flag}': others can use that file; chmod o= it.`] : []
+    const warnings = isExposed
+      ? [`Flag '--${flag}': the file is accessible to other users; restrict it with chmod o=.`]
+      : []
     return { ...trust, credentials, warnings }
   }
   if (asked[0] && flags.cluster_secret === undefined) {
     throw new UserError(
       'invalid_value',
-      `Flag '--${asked[0][0]}' would let nobody in: there are no credentials.`,
+      `Flag '--${asked[0][0]}' would reject every request: no credentials are configured.`,
       {
-        hint: `Give a file of them with '--${flag}', or the cluster a secret with '--cluster_secret'.`,
+        hint: `Pass a credentials file with '--${flag}', or a cluster secret with '--cluster_secret'.`,
       },
     )
   }

@@ -99,7 +99,7 @@ export class JournalFiles implements Journal {
     }
   }
 
-  /** The part that takes the next `bytes`. */
+  /** The file that receives the next `bytes`. */
   async #latest(bytes: number): Promise<Part> {
     const parts = await this.#look()
     const most = this.#o.maxBytes / PARTS

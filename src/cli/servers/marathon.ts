@@ -8,7 +8,7 @@ import { httpRequest, parseJson } from '../client/http.ts'
 import type { Command } from '../shell/main.ts'
 import { checkElection, schedulerFlags, serveScheduler } from './scheduler.ts'
 
-/** Maximum size that is kept of a readiness check's response body. */
+/** Maximum size of a readiness check's response body that is retained. */
 const KEPT_BYTES = 16 * 1024
 /** Timeout for asking the master how many agents it has. */
 const COUNT_MS = 2_000
@@ -17,7 +17,7 @@ const flags = { ...schedulerFlags('marathon', 8080), ...marathonFlags }
 
 export const marathonCommand: Command<typeof flags> = {
   name: 'mesos-marathon',
-  summary: 'Keeps services running: app definitions and API of Marathon.',
+  summary: 'Keep services running, with the app definitions and API of Marathon.',
   flags,
   foreign: foreignToMarathon,
   environmentPrefix: 'MARATHON_',

@@ -18,7 +18,8 @@ import { checkDirectory } from './work-dir.ts'
 
 export const masterCommand: Command<typeof masterFlags> = {
   name: 'mesos-master',
-  summary: 'The master of a cluster: knows its agents, and offers what they have to frameworks.',
+  summary:
+    'Run a master, which tracks the agents of a cluster and offers their resources to frameworks.',
   flags: masterFlags,
   foreign: foreignToMaster,
   examples: [
@@ -29,13 +30,13 @@ export const masterCommand: Command<typeof masterFlags> = {
     const problems: string[] = []
     if (registry === 'replicated_log' && work_dir === undefined) {
       problems.push(
-        "Flag '--work_dir' is required: the directory where the registry is kept; write for example " +
+        "Flag '--work_dir' is required: the directory that stores the registry. Pass for example " +
           "'--work_dir=/var/lib/mesos' or set MESOS_WORK_DIR.",
       )
     }
     if (registry === 'in_memory' && masters !== undefined) {
       problems.push(
-        "Flag '--masters' needs '--registry=replicated_log': several masters share what is on their disks.",
+        "Flag '--masters' requires '--registry=replicated_log': masters replicate the registry on disk.",
       )
     }
     if (zk !== undefined) return [...problems, ...problemsWithZk(registry, masters, quorum)]
@@ -43,7 +44,7 @@ export const masterCommand: Command<typeof masterFlags> = {
     const majority = majorityOf(size)
     if (quorum !== undefined && (quorum < majority || quorum > size)) {
       problems.push(
-        `Flag '--quorum': ${quorum} of ${size} masters cannot be; it must be from ${majority} to ${size}, and ${majority} is what is used without it.`,
+        `Flag '--quorum': ${quorum} is invalid for ${size} masters; it must be from ${majority} (the default) to ${size}.`,
       )
     }
     return problems
@@ -90,7 +91,7 @@ export const masterCommand: Command<typeof masterFlags> = {
             directory: join(workDir, 'kept_tails'),
             maxBytes: flags.kept_tails,
             complain: error =>
-              log.warn({ error }, 'the last output of failed tasks cannot be written down'),
+              log.warn({ error }, 'failed to persist the last output of failed tasks'),
             now: () => runtime.clock.now(),
           }),
         }),
@@ -128,7 +129,7 @@ function problemsWithZk(
 ): string[] {
   const problems: string[] = []
   if (masters !== undefined) {
-    problems.push("Flags '--zk' and '--masters' are two ways to the same: leave out one of them.")
+    problems.push("Flags '--zk' and '--masters' are mutually exclusive.")
   }
   if (registry === 'replicated_log' && quorum === undefined) {
     problems.push(

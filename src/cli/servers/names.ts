@@ -27,7 +27,7 @@ const {
   server: 'server',
   port: DNS_PORT,
   portHelp: '',
-  hostnameHelp: 'Name by which people and tools reach this process over HTTP.',
+  hostnameHelp: 'Host name that clients use to reach this process over HTTP.',
 })
 
 const flags = defineFlags({
@@ -38,95 +38,97 @@ const flags = defineFlags({
     default: DNS_PORT,
     min: 0,
     max: 65_535,
-    help: 'Port for questions by DNS, over UDP and TCP. Ports below 1024 need rights. 0: any free one.',
+    help: 'DNS port (UDP and TCP). Ports below 1024 require privileges. 0 picks any free port.',
   }),
   http_port: flag.integer({
     group: 'Where',
     default: 8_123,
     min: 0,
     max: 65_535,
-    help: 'Port for questions by HTTP. 0: any free one.',
+    help: 'HTTP API port. 0 picks any free port.',
   }),
   domain: flag.string({
-    group: 'Names',
+    group: 'Records',
     default: 'mesos',
-    help: 'The end of all names.',
+    help: 'DNS domain of the cluster.',
     validate: text =>
       text !== '' && text === domainOf(text)
         ? undefined
-        : `'${text}' is not a domain in lower case`,
+        : `'${text}' is not a lower-case domain name`,
   }),
   ttl: flag.integer({
-    group: 'Names',
+    group: 'Records',
     default: 1,
     min: 0,
     max: 86_400,
-    help: 'Seconds for which clients may remember an answer. Names are right within a second only if this is short.',
+    help: 'TTL of records in seconds. Clients see changes promptly only if it is short.',
   }),
   ip_sources: flag.list({
-    group: 'Names',
+    group: 'Records',
     default: ['autoip', 'host'],
-    help: 'Where addresses of tasks come from; the first source that has one counts. host: the agent. netinfo: the container. autoip: the container if it has a network of its own and its ports are not mapped to the agent, otherwise the agent.',
+    help: "Sources of task addresses, in order of preference. host: the agent's address. netinfo: the container's. autoip: the container's if it has its own network and no port mappings, otherwise the agent's.",
     validate: names => {
       const unknown = names.find(name => !IP_SOURCES.includes(name as IpSource))
-      return unknown === undefined ? undefined : `'${unknown}' is none of ${IP_SOURCES.join(', ')}`
+      return unknown === undefined
+        ? undefined
+        : `'${unknown}' is not one of ${IP_SOURCES.join(', ')}`
     },
   }),
   enforce_rfc952: flag.boolean({
-    group: 'Names',
-    help: 'Cut labels to 24 characters, and begin them with a letter.',
+    group: 'Records',
+    help: 'Truncate labels to 24 characters and make them start with a letter (RFC 952).',
   }),
   resolvers: flag.list({
-    group: 'Other names',
-    help: 'DNS servers that are asked about all other names, in this order; the next one if one fails or is slow. A port may follow the address.',
-    defaultText: 'none: such questions are refused',
+    group: 'Forwarding',
+    help: 'Upstream DNS servers (IP or IP:port) for names outside the domain. The next one is tried if one fails or is slow.',
+    defaultText: 'none (such queries are refused)',
     example: '10.0.0.2,10.0.0.3:5353',
     validate: list => {
       const wrong = list.find(each => !placeOf(each))
-      return wrong === undefined ? undefined : `'${wrong}' is no address of a DNS server`
+      return wrong === undefined ? undefined : `'${wrong}' is not an IP address or IP:port`
     },
   }),
   timeout: flag.integer({
-    group: 'Other names',
+    group: 'Forwarding',
     default: 5,
     min: 1,
     max: 60,
-    help: 'Seconds to wait for each of them.',
+    help: 'Timeout for each upstream server, in seconds.',
   }),
   haproxy: flag.path({
     group: 'HAProxy',
-    help: 'File to which the configuration of HAProxy for all apps of Marathon is written whenever something changes.',
+    help: 'HAProxy configuration file to generate for the apps of Marathon. It is rewritten on every change.',
     example: '/etc/haproxy/haproxy.cfg',
   }),
   reload: flag.string({
     group: 'HAProxy',
-    help: 'Command for /bin/sh after each new configuration, at most once a second.',
+    help: 'Shell command that reloads HAProxy after a change; run at most once a second.',
     example: 'systemctl reload haproxy',
   }),
   marathon: flag.string({
     group: 'HAProxy',
     help: 'Address of Marathon.',
-    defaultText: 'that of the framework with this name',
+    defaultText: 'that of the framework named marathon',
     example: '10.0.0.1:8080',
     validate: text => (parseAddress(text) ? undefined : `'${text}' is not host:port`),
   }),
   haproxy_groups: flag.list({
     group: 'HAProxy',
     default: ['*'],
-    help: 'Only apps whose label HAPROXY_GROUP has one of these. * stands for all apps.',
+    help: 'Serve only apps whose HAPROXY_GROUP label contains one of these groups. * matches all apps.',
   }),
   haproxy_certs: flag.list({
     group: 'HAProxy',
-    help: 'Files with certificates. With them, virtual hosts are served at port 443, too.',
+    help: 'TLS certificate files. If set, virtual hosts are also served on port 443.',
     example: '/etc/ssl/example.org.pem',
     validate: files =>
       files.every(file => /^[\w./-]+$/.test(file))
         ? undefined
-        : 'such a path cannot be written there',
+        : 'paths may contain only letters, digits and the characters _ . / -',
   }),
   haproxy_head: flag.string({
     group: 'HAProxy',
-    help: 'Sections global and defaults, instead of the usual ones.',
+    help: 'Custom global and defaults sections of the HAProxy configuration.',
     example: 'file:///etc/haproxy/head.cfg',
   }),
   ...callerFlags,
@@ -137,10 +139,10 @@ const flags = defineFlags({
 export const namesCommand: Command<typeof flags> = {
   name: 'mesos-dns',
   summary:
-    'Finds running services by name: web.marathon.mesos, by DNS and HTTP, as Mesos-DNS does.',
+    'Serve the names of running tasks, such as web.marathon.mesos, over DNS and HTTP, like Mesos-DNS.',
   flags,
   check: ({ haproxy, reload }) =>
-    reload !== undefined && haproxy === undefined ? ["Flag '--reload' needs '--haproxy'."] : [],
+    reload !== undefined && haproxy === undefined ? ["Flag '--reload' requires '--haproxy'."] : [],
   examples: [
     'mesos-dns --master=127.0.0.1:5050 --port=8053',
     'mesos-dns --master=zk://10.0.0.1:2181/mesos --ip=10.0.0.1 --resolvers=10.0.0.2',
@@ -174,7 +176,7 @@ export const namesCommand: Command<typeof flags> = {
         runtime.delegate = 'names'
         runtime.spawn(names, 'names')
       })
-      log.info({ port: server.port, domain: values.domain, hostname }, 'answers questions by DNS')
+      log.info({ port: server.port, domain: values.domain, hostname }, 'serving DNS')
       return async () => server.close()
     })
   },
@@ -213,7 +215,7 @@ async function optionsOf(
   if (isOwn) {
     throw new UserError(
       'invalid_value',
-      "One of '--resolvers' is this server: it would ask itself.",
+      "Flag '--resolvers' includes this server, which would forward queries to itself.",
     )
   }
   const { forwardTo } = await import('../names/resolvers.ts')

@@ -29,7 +29,7 @@ export function whyUnreachable(
   )[0]
   if (!better) return undefined
   return (
-    `this machine's own name stands for ${advertise}, where no other machine finds this server: ` +
-    `unless all of the cluster is on this machine, set --advertise_ip (${better.name} has ${better.address})`
+    `this machine's host name resolves to ${advertise}, which other machines cannot reach: ` +
+    `unless the whole cluster runs on this machine, set --advertise_ip (${better.name} has ${better.address})`
   )
 }

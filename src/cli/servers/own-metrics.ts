@@ -10,18 +10,18 @@ export function measureProcess(metrics: Metrics): void {
       const { user, system } = process.cpuUsage()
       return (user + system) / 1e6
     },
-    { help: 'The CPU time that this process has used.', counts: true },
+    { help: 'CPU time used by this process.', counts: true },
   )
   metrics.gauge(
     'process/resident_memory_bytes',
     () => process.memoryUsage.rss(),
-    'The memory that this process has.',
+    'Resident memory of this process.',
   )
   const startedAt = Date.now() / 1000 - process.uptime()
   metrics.gauge(
     'process/start_time_seconds',
     () => startedAt,
-    'When this process was started, in seconds since 1970.',
+    'Start time of this process, in seconds since the Unix epoch.',
   )
 }
 
@@ -43,6 +43,6 @@ export function measureDisk(metrics: Metrics, workDir: string): void {
       help,
     )
   }
-  gauge('free', 'bavail', 'The free space of the disk with --work_dir.')
-  gauge('total', 'blocks', 'The size of the disk with --work_dir.')
+  gauge('free', 'bavail', 'Free space of the file system that holds --work_dir.')
+  gauge('total', 'blocks', 'Size of the file system that holds --work_dir.')
 }

@@ -26,38 +26,38 @@ export const schedulerFlags = (name: string, port: number) => ({
   ...addressFlags({
     server: name,
     port,
-    portHelp: 'Port to listen on. 0: any free one.',
-    hostnameHelp: 'Name by which browsers and tools reach this process.',
+    portHelp: 'Port to listen on. 0 picks any free port.',
+    hostnameHelp: 'Host name that browsers and tools use to reach this process.',
     portAliases: ['http_port'],
   }),
   work_dir: flag.path({
     group: 'State',
-    help: 'Directory of the replicated log with everything that must not be forgotten.',
+    help: "Directory of the replicated log, which stores the scheduler's state.",
     defaultText: `~/.mesos/${name}`,
     example: `/var/lib/${name}`,
   }),
   members: flag.string({
     group: 'State',
-    help: 'Addresses of all processes of this service, including this one, as they advertise them: three or five. They keep the same state and elect a leader. Without this flag the process is the only one.',
+    help: 'Advertised addresses of all replicas of this scheduler (three or five), including this one. They replicate the state and elect a leader. Default: no replication.',
     example: `10.0.0.1:${port},10.0.0.2:${port},10.0.0.3:${port}`,
     validate: text =>
-      masterAddresses(text) ? undefined : 'expected addresses, each once, with commas between',
+      masterAddresses(text) ? undefined : 'expected a comma-separated list of addresses, each once',
   }),
   zk: zkFlags({
     group: 'State',
-    help: 'The servers of ZooKeeper, and the node under which the processes of this service find each other and elect a leader. Replaces --members, and needs --quorum.',
+    help: 'ZooKeeper servers and path through which the replicas discover each other and elect a leader. Replaces --members, and requires --quorum.',
     example: `zk://10.0.0.1:2181,10.0.0.2:2181/${name}`,
   }).zk,
   zk_session_timeout: flag.integer({
     group: 'State',
     default: DEFAULT_ZK_SESSION_TIMEOUT_MS,
     min: 1_000,
-    help: 'Milliseconds for which ZooKeeper waits for a process that says nothing before it takes it for gone.',
+    help: 'ZooKeeper session timeout, in milliseconds.',
   }),
   quorum: flag.integer({
     group: 'State',
     min: 1,
-    help: 'How many processes must have stored a change before it counts. Required with --zk: a majority of the processes that will ever run, which is 2 of three.',
+    help: 'Number of replicas that must store a change before it is committed. Required with --zk: a majority of all replicas, such as 2 of 3.',
   }),
   ...processTrustFlags,
   ...masterAuthenticationFlags,
@@ -84,7 +84,7 @@ export function checkElection(
 ): readonly string[] {
   const problems: string[] = []
   if (zk !== undefined && members !== undefined)
-    problems.push(`Flags '${by}' and '--members' are two ways to the same: leave out one of them.`)
+    problems.push(`Flags '${by}' and '--members' are mutually exclusive.`)
   // Without `--quorum`, each of three processes with empty disks would consider itself a quorum.
   if (zk !== undefined && quorum === undefined) {
     problems.push(
@@ -93,7 +93,7 @@ export function checkElection(
   }
   if (zk === undefined && quorum !== undefined) {
     problems.push(
-      "Flag '--quorum' is only for '--zk': of the processes that '--members' names, more than half are a quorum.",
+      "Flag '--quorum' is only for '--zk': with '--members', the quorum is always a majority.",
     )
   }
   return problems
@@ -156,7 +156,7 @@ export function serveScheduler(
       start,
       ended: () => server.end('failure'),
     }).catch((error: unknown) => {
-      server.log.error({ error }, 'the scheduler cannot start, and the process ends')
+      server.log.error({ error }, 'failed to start the scheduler; exiting')
       server.end('failure')
     })
   })

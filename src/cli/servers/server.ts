@@ -1,4 +1,4 @@
-// The common part of the master's and the agent's process: address, log, signals, and a quick, orderly end.
+// The common part of all daemons: address, logging, signals and graceful shutdown.
 
 import { hostname, networkInterfaces } from 'node:os'
 import type { FirewallRules } from '../../actors/routes/firewall.ts'
@@ -52,11 +52,14 @@ export interface Server {
   readonly logFile: string | undefined
   /** Host name or address for people and tools. */
   readonly hostname: string
-  /** Ends the process in an orderly way. */
+  /** Shuts the process down gracefully. */
   readonly end: (why: Ending) => void
 }
 
-/** Why a server ends. `parent`: its parent process is gone. `told`: another process asked for it. `done`: its work is complete. */
+/**
+ * Why a server shuts down. `parent`: its parent exited. `told`: another process requested it.
+ * `done`: its work is complete.
+ */
 export type Ending = 'done' | 'SIGINT' | 'SIGTERM' | 'parent' | 'told' | 'failure'
 
 /** Runs before the runtime ends. */
@@ -78,7 +81,7 @@ export async function serve(
   if (old !== undefined && secret === undefined) {
     throw new UserError(
       'invalid_value',
-      "Flag '--old_cluster_secret' is only for a cluster that has a new one: give that with '--cluster_secret'.",
+      "Flag '--old_cluster_secret' requires the new secret in '--cluster_secret'.",
     )
   }
   const [{ openLog }, { systemRuntime }, { operatorCheck }, { httpTrust }] = await Promise.all([
@@ -110,7 +113,7 @@ export async function serve(
     fatal: (actor, error, lastEvents) => {
       log.error(
         { failed: actor, error, last_events: new LogLines(lastEvents) },
-        'the process cannot go on without this actor and ends',
+        'an essential actor failed; exiting',
       )
       end('failure')
     },
@@ -118,13 +121,13 @@ export async function serve(
   measureProcess(runtime.metrics)
   if (lostLines) {
     runtime.metrics.gauge('process/lost_log_lines', lostLines, {
-      help: 'Lines of the log that the disk of --log_dir did not take in time.',
+      help: 'Log lines dropped because the disk of --log_dir was too slow.',
       counts: true,
     })
   }
   const byOldSecret = runtime.metrics.counter(
     'operators/by_old_secret',
-    'Requests of operators that proved themselves by the old cluster secret.',
+    'Operator requests authenticated with the old cluster secret.',
   )
   const isOperator = operatorCheck(flags, () => byOldSecret.increment())
   runtime.installFirewall(flags.firewall_rules ?? {})
@@ -148,7 +151,7 @@ export async function serve(
 }
 
 function onSignal(end: (why: Ending) => void): void {
-  // A second signal ends the process at once.
+  // A second signal exits immediately.
   onStopSignal(['SIGINT', 'SIGTERM'], end, () => process.exit(1))
   onParentEnd(() => end('parent'))
 }
@@ -166,7 +169,7 @@ export async function addresses({
   if (given !== undefined && command !== undefined) {
     throw new UserError(
       'invalid_value',
-      "Flags '--ip' and '--ip_discovery_command' both say where to listen: give one.",
+      "Flags '--ip' and '--ip_discovery_command' are mutually exclusive.",
     )
   }
   const ip = given ?? (command === undefined ? ANY : await discovered(command))
@@ -187,16 +190,20 @@ async function discovered(command: string): Promise<string> {
 }
 
 const refused = (why: string): UserError =>
-  new UserError('invalid_value', `'--ip_discovery_command' gives no address: ${why}.`)
+  new UserError('invalid_value', `'--ip_discovery_command' did not print an IP address: ${why}.`)
 
 /** The DNS name of an address. A failed lookup is an error: with a fallback, the server's name would change as soon as DNS answers again. */
 async function nameOf(address: string): Promise<string> {
   const { lookupService } = await import('node:dns/promises')
   const { hostname: name } = await lookupService(address, 0).catch(() => ({ hostname: address }))
   if (name !== address) return name
-  throw new UserError('not_found', `The address ${address} has no name ('--hostname_lookup').`, {
-    hint: "Give one with '--hostname'.",
-  })
+  throw new UserError(
+    'not_found',
+    `Reverse DNS lookup of ${address} failed ('--hostname_lookup').`,
+    {
+      hint: "Set the name with '--hostname'.",
+    },
+  )
 }
 
 async function ownAddress(): Promise<string> {

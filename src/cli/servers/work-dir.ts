@@ -4,7 +4,7 @@ import { accessSync, constants, existsSync, rmSync, statSync, writeFileSync } fr
 import { userInfo } from 'node:os'
 import { dirname, join, resolve } from 'node:path'
 import { makeDirectories } from '../../agent/machine/disk/make-directories.ts'
-import { UserError } from '../../base/errors.ts'
+import { codeOf, UserError } from '../../base/errors.ts'
 
 /** Throws a `UserError` if `path` is missing, is not a directory, or cannot be written. */
 export function checkDirectory(flag: string, path: string): void {
@@ -17,7 +17,7 @@ export function checkDirectory(flag: string, path: string): void {
   try {
     isDirectory = statSync(path).isDirectory()
   } catch (error) {
-    const { code } = error as NodeJS.ErrnoException
+    const code = codeOf(error)
     if (code === 'ENOENT') {
       throw refuse(
         'path_missing',
@@ -28,35 +28,35 @@ export function checkDirectory(flag: string, path: string): void {
     if (code === 'ENOTDIR') {
       throw refuse(
         'not_a_directory',
-        'does not exist: a part of it is a file',
-        'Name another directory.',
+        'does not exist: a component of the path is a file',
+        'Choose another directory.',
       )
     }
-    throw refuse('not_permitted', `cannot be looked at (${code})`, mendRights(path))
+    throw refuse('not_permitted', `is not accessible (${code})`, mendRights(path))
   }
   if (!isDirectory) {
     throw refuse(
       'not_a_directory',
       'is not a directory',
-      'Name a directory, or move the file away.',
+      'Choose a directory, or move the file away.',
     )
   }
   try {
     accessSync(path, constants.R_OK | constants.W_OK | constants.X_OK)
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'EROFS') {
+    if (codeOf(error) === 'EROFS') {
       throw refuse(
         'not_permitted',
         'is on a file system that is mounted read-only',
-        `Name another directory, or mount it anew: sudo mount -o remount,rw ${quote(mountOf(path))}`,
+        `Choose another directory, or remount it: sudo mount -o remount,rw ${quote(mountOf(path))}`,
       )
     }
-    throw refuse('not_permitted', `may not be written by the user ${userName()}`, mendRights(path))
+    throw refuse('not_permitted', `is not writable by user ${userName()}`, mendRights(path))
   }
   // Directories of the kernel (/proc, /sys) seem writable, but cannot hold files.
   const problem = whyNoFile(path)
   if (problem !== undefined) {
-    throw refuse('not_permitted', `cannot hold files (${problem})`, 'Name a directory on a disk.')
+    throw refuse('not_permitted', `cannot hold files (${problem})`, 'Choose a directory on a disk.')
   }
 }
 
@@ -68,7 +68,7 @@ function whyNoFile(path: string): string | undefined {
     rmSync(probe)
     return undefined
   } catch (error) {
-    const { code } = error as NodeJS.ErrnoException
+    const code = codeOf(error)
     return code === 'ENOSPC' || code === 'EDQUOT' ? undefined : code
   }
 }
@@ -84,7 +84,7 @@ export function makeDirectory(flag: string, path: string): void {
 }
 
 const mendRights = (path: string): string =>
-  `Give it to this user: sudo chown -R ${userName()} ${quote(path)}`
+  `Change its owner: sudo chown -R ${userName()} ${quote(path)}`
 
 /** `sudo ` if the nearest existing directory above `path` is not writable. */
 function asOwner(path: string): string {

@@ -6,7 +6,7 @@ import type { Server } from '../client/caller.ts'
 import { answerOf, type Asked, refusal, understood } from '../client/http-answer.ts'
 import { parseJson } from '../client/http.ts'
 
-export const NO_MARATHON = 'not what mesos-marathon does'
+export const NO_MARATHON = 'mesos-marathon'
 
 const Failure = v.object({
   message: v.optional(v.string(), ''),

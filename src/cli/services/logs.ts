@@ -171,7 +171,7 @@ async function follow(
       problem = ''
     } catch (error) {
       const reason = reasonOf(error)
-      if (reason !== problem) notice(`${reason} Trying again.`)
+      if (reason !== problem) notice(`${reason} Retrying.`)
       problem = reason
       master = await leaderOf(given).catch(() => master)
     }

@@ -1,4 +1,4 @@
-// Formats an age in a single unit, such as `3 d`: precise enough to tell new things from forgotten ones.
+// Formats an age in a single unit, such as `3 d`.
 
 const UNITS = [
   ['d', 86_400],

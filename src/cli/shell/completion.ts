@@ -48,14 +48,14 @@ const shells = Object.keys(SCRIPTS)
 export const completionCommand: Command<typeof none> = {
   name: 'mesos completion',
   summary:
-    'Prints a script by which a shell completes commands, flags, and the ids of tasks, agents and frameworks. Its first lines say how to use it.',
+    'Print a shell script that completes commands, flags, IDs and names. Its first lines explain how to install it.',
   flags: none,
   positionals: [{ name: 'SHELL', required: true, help: shells.join(', '), values: shells }],
   examples: ['source <(mesos completion bash)'],
   check: (_, [shell]) =>
     shell === undefined || Object.hasOwn(SCRIPTS, shell)
       ? []
-      : [`There is no completion for '${shell}', only for ${shells.join(', ')}.`],
+      : [`Unsupported shell '${shell}'; expected one of ${shells.join(', ')}.`],
   run: async (_, { positional: [shell = ''] }) => {
     process.stdout.write(SCRIPTS[shell]!)
     return 0

@@ -7,12 +7,15 @@ import { clean } from './table.ts'
 
 /** The `--yes` flag of commands that ask for confirmation. */
 export const yesFlag = {
-  yes: flag.boolean({ help: 'Do not ask first. Scripts need it.', default: false }),
+  yes: flag.boolean({
+    help: 'Skip the confirmation prompt. Required without a terminal.',
+    default: false,
+  }),
 }
 
 /**
- * Whether to go on. `what` completes a sentence that begins with "This": `destroys volume 'x' with its data`. Without a terminal to ask in,
- * throws a `UserError`.
+ * Whether the user confirms. `action` completes a sentence that begins with "This": `destroys
+ * volume 'x'`. Throws a `UserError` without a terminal.
  */
 export async function isSure(
   { yes }: { readonly yes: boolean },
@@ -23,13 +26,13 @@ export async function isSure(
   if (!stdin.isTTY || !stderr.isTTY) {
     throw new UserError(
       'invalid_flags',
-      `Nothing was done, since nobody can be asked. This ${what}.`,
-      { hint: "'--yes' does it without a question." },
+      `Nothing was changed: confirmation is required, but there is no terminal. This ${what}.`,
+      { hint: "Pass '--yes' to confirm." },
     )
   }
   const terminal = createInterface({ input: stdin, output: stderr })
   try {
-    const answer = await terminal.question(clean(`This ${what}. Go on? [y/N] `))
+    const answer = await terminal.question(clean(`This ${what}. Continue? [y/N] `))
     if (/^\s*y(es)?\s*$/i.test(answer)) return true
     stderr.write('Nothing was changed.\n')
     return false

@@ -12,7 +12,6 @@ import { withConfig } from '../client/settings.ts'
 import { withLongNames, withUnderscores } from './short.ts'
 import { cleanLines } from './table.ts'
 
-/** A command with its help. */
 export interface Command<F extends Flags> extends CommandHelp {
   readonly flags: F
   /** Flags of Apache Mesos that this command does not support. */

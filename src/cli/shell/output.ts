@@ -5,7 +5,7 @@ import { flag } from '../../base/flags.ts'
 /** The `--json` flag of every command that shows something. */
 export const jsonFlag = {
   json: flag.boolean({
-    help: 'Print JSON, for programs. Live output is one object a line.',
+    help: 'Print JSON. Streaming output is one object per line.',
     default: false,
   }),
 }

@@ -1,4 +1,4 @@
-// Times as people write and read them, in the time zone of this machine. Pure, except for reading that zone.
+// Parses and formats times in the local time zone. Pure, except for reading that zone.
 
 import { parseDuration } from '../../base/duration.ts'
 import { messageOf, UserError } from '../../base/errors.ts'
@@ -26,9 +26,9 @@ const DAYS = ['sunday', 'monday', 'tuesday', 'wednesday', 'thursday', 'friday', 
 const DAY_MS = 86_400_000
 
 const HINT =
-  "Write 'now', 'in 2h', '22:00', 'tomorrow 22:00', 'friday 6pm', '2026-12-24 22:00', or with a zone '2026-12-24T22:00Z'."
+  "Use 'now', 'in 2h', '22:00', 'tomorrow 22:00', 'friday 6pm', '2026-12-24 22:00', or with a zone '2026-12-24T22:00Z'."
 
-/** The time that a person means, in milliseconds since the epoch. Throws a `UserError` with examples. */
+/** Parses a time to milliseconds since the epoch. Throws a `UserError` with examples. */
 export function parseWhen(text: string, nowMs: number): number {
   const said = text.trim().toLowerCase()
   if (said === 'now') return nowMs
@@ -56,7 +56,7 @@ function durationIn(text: string): number {
 }
 
 const unknown = (text: string): UserError =>
-  new UserError('invalid_value', `'${text}' is no time.`, { hint: HINT })
+  new UserError('invalid_value', `'${text}' is not a valid time.`, { hint: HINT })
 
 type Day = readonly [year: number, month: number, day: number]
 

@@ -19,9 +19,9 @@ const MAX_ANSWER_BYTES = 1024 * 1024
 const TIMEOUT_MS = 5_000
 
 export interface AgentOptions extends Server {
-  /** After this time without an answer the user is told that the command is waiting for the agent. Default: 5 s. */
+  /** Time without a response before a notice is printed. Default: 5 s. */
   readonly patienceMs?: number
-  /** Tells the user. Default: a line of standard error. */
+  /** Default: prints to standard error. */
   readonly notice?: (text: string) => void
 }
 
@@ -43,7 +43,7 @@ export class AgentCalls {
   async output(call: object): Promise<AsyncIterable<ProcessIO>> {
     const { address, patienceMs = TIMEOUT_MS, notice = toStandardError } = this.#o
     const impatience = setTimeout(() => {
-      notice(`The agent at ${address} has not answered yet; waiting. Ctrl-C ends this command.`)
+      notice(`The agent at ${address} has not responded yet; waiting. Press Ctrl-C to cancel.`)
     }, patienceMs)
     try {
       return recordsOf(await this.#post(call, STREAM_TYPE))
@@ -152,7 +152,7 @@ async function* recordsOf(response: IncomingMessage): AsyncGenerator<ProcessIO> 
       }
     }
   } catch (error) {
-    throw new UserError('unavailable', `The agent broke off: ${messageOf(error)}.`)
+    throw new UserError('unavailable', `Failed to read from the agent: ${messageOf(error)}.`)
   }
 }
 
@@ -163,7 +163,8 @@ async function wholeOf(response: IncomingMessage): Promise<string> {
   for await (const piece of response) {
     pieces.push(piece as Buffer)
     bytes += (piece as Buffer).length
-    if (bytes > MAX_ANSWER_BYTES) throw new UserError('unavailable', 'The answer has no end.')
+    if (bytes > MAX_ANSWER_BYTES)
+      throw new UserError('unavailable', 'The response of the agent is too large.')
   }
   const text = Buffer.concat(pieces).toString()
   const { statusCode: status = 0 } = response

@@ -23,7 +23,7 @@ const TASK = { ...ANY_TASK, required: true }
 const listFlags = defineFlags({
   ...clientFlags,
   ...jsonFlag,
-  all: flag.boolean({ help: 'Also list tasks that do not run.' }),
+  all: flag.boolean({ help: 'Include tasks that are not running.' }),
 })
 
 /** The fields in the table. `--json` prints all others too. */
@@ -36,7 +36,7 @@ const Row = message({
 
 export const listCommand: Command<typeof listFlags> = {
   name: 'mesos task list',
-  summary: 'Lists the tasks that run.',
+  summary: 'List running tasks, or all with --all.',
   flags: listFlags,
   short: { a: 'all' },
   examples: ['mesos task list --all'],
@@ -64,14 +64,14 @@ function tableOf(tasks: readonly v.InferOutput<typeof Row>[]): string {
 
 const execFlags = defineFlags({
   ...clientFlags,
-  interactive: flag.boolean({ help: 'Pass on our standard input.' }),
-  tty: flag.boolean({ help: 'Give the command a terminal, of the size of this one.' }),
+  interactive: flag.boolean({ help: 'Forward standard input to the command.' }),
+  tty: flag.boolean({ help: 'Allocate a terminal for the command.' }),
 })
 
 export const execCommand: Command<typeof execFlags> = {
   name: 'mesos task exec',
   summary:
-    "Runs a command inside of a running task's container, as the task's user, and exits with its status (128 and its number for a signal).",
+    "Run a command in the container of a running task, as the task's user. Exits with the command's status (128+N for signal N).",
   flags: execFlags,
   short: { i: 'interactive', t: 'tty' },
   positionals: [
@@ -81,7 +81,7 @@ export const execCommand: Command<typeof execFlags> = {
       required: true,
       rest: true,
       isCommand: true,
-      help: 'A program of the container, and its arguments.',
+      help: 'Executable in the container, and its arguments.',
     },
   ],
   examples: ['mesos task exec web.1 ps aux', 'mesos task exec -it web.1 sh'],
@@ -125,14 +125,13 @@ const attachFlags = defineFlags({
   ...clientFlags,
   stdin: flag.boolean({
     default: true,
-    help: 'Pass on what is typed here; Ctrl-p Ctrl-q leaves the task alone. It has to have a terminal for that.',
+    help: 'Forward standard input to the task, which must have a terminal. Ctrl-p Ctrl-q detaches.',
   }),
 })
 
 export const attachCommand: Command<typeof attachFlags> = {
   name: 'mesos task attach',
-  summary:
-    "Shows what a running task says from now on, and passes on what is typed to the task's terminal.",
+  summary: 'Attach to the output and terminal of a running task.',
   flags: attachFlags,
   positionals: [TASK],
   examples: ['mesos task attach shell.1', 'mesos task attach --no-stdin web.1'],
@@ -162,7 +161,9 @@ export const attachCommand: Command<typeof attachFlags> = {
       release()
     }
     if (refused === undefined) return 0
-    throw new UserError('unavailable', refused, { hint: 'To look on only, use --no-stdin.' })
+    throw new UserError('unavailable', refused, {
+      hint: 'To attach to the output only, pass --no-stdin.',
+    })
   },
 }
 

@@ -84,9 +84,9 @@ export function requireTerminal(): void {
   if (process.stdin.isTTY && process.stdout.isTTY) return
   throw new UserError(
     'invalid_value',
-    'This is no terminal: standard input or output is not one.',
+    "Flag '--tty' requires standard input and output to be a terminal.",
     {
-      hint: 'Leave out --tty.',
+      hint: 'Omit --tty.',
     },
   )
 }

@@ -18,7 +18,7 @@ export async function runningTask(masters: Masters, said: string): Promise<Runni
   const master = await leaderOf(masters)
   const task = await wholeTask(master, { task: said })
   if (task.state !== 'TASK_RUNNING') {
-    throw new UserError('not_found', `Task '${task.id}' does not run: it is ${task.state}.`)
+    throw new UserError('not_found', `Task '${task.id}' is not running: it is ${task.state}.`)
   }
   const containerId = containerOf(task)
   const [agent] = await agentsAt(master, task.slave_id)

@@ -1,4 +1,4 @@
-// mesos task inspect: all that is known of a task.
+// mesos task inspect: prints the details of a task.
 
 import * as v from 'valibot'
 import { defineFlags } from '../../base/flags.ts'
@@ -17,7 +17,7 @@ const flags = defineFlags({ ...clientFlags, ...oneLineFlag })
 export const inspectCommand: Command<typeof flags> = {
   name: 'mesos task inspect',
   summary:
-    'What is known of a task, as JSON: its statuses, resources and limits, what it runs, without secrets, and what it uses.',
+    'Print a task as JSON: its statuses, resources, limits, command (without secrets) and usage.',
   flags,
   positionals: [{ ...TASK, required: true }],
   examples: ['mesos task inspect web.1', 'mesos task inspect web.1 | jq .command.environment'],

@@ -17,10 +17,12 @@ const flags = defineFlags({
   ...clientFlags,
   ...jsonFlag,
   grace: flag.duration({
-    help: 'Time between SIGTERM and SIGKILL. Default: as the task or its framework says.',
+    help: 'Time between SIGTERM and SIGKILL. Default: the kill policy of the task or its framework.',
     example: '30secs',
   }),
-  wait: flag.boolean({ help: 'Wait until the tasks have ended, and say how.' }),
+  wait: flag.boolean({
+    help: 'Wait until the tasks have terminated, and print their final states.',
+  }),
 })
 
 const ASK_MS = 300
@@ -28,7 +30,7 @@ const ASK_MS = 300
 export const killCommand: Command<typeof flags> = {
   name: 'mesos task kill',
   summary:
-    'Ends tasks. Their frameworks hear that an operator did it, and may start others. Exits with 1 if one of them cannot be killed.',
+    'Kill tasks. Their frameworks are notified and may start replacements. Exits with 1 if a task cannot be killed.',
   flags,
   positionals: [{ ...TASK, required: true, rest: true }],
   examples: ['mesos task kill web.1', 'mesos task kill --wait --grace=5secs web.1 web.2'],
@@ -41,7 +43,7 @@ export const killCommand: Command<typeof flags> = {
       tasks.map(async task => {
         try {
           const note = await kill(master, task, values.grace)
-          const told: Said = { said: note || `${task.id}: told to end` }
+          const told: Said = { said: note || `${task.id}: kill requested` }
           const { said, state } = values.wait ? await endOf(master, task) : told
           const done = { framework_id: task.framework_id, task_id: task.id, state, message: said }
           show(values.json, done, () => `${clean(said)}\n`)

@@ -17,28 +17,31 @@ const flags = defineFlags({
   ...taskFlags,
   ...jsonFlag,
   follow: flag.boolean({
-    help: 'Go on until the task has ended, and say how. Waits for a task that has not started.',
+    help: 'Follow the logs until the task terminates, and print its final state. Waits for a task that has not started.',
   }),
-  lines: flag.integer({ min: 0, help: 'Print only this number of last lines of each stream.' }),
+  lines: flag.integer({
+    min: 0,
+    help: 'Number of lines to print from the end of each stream. Default: all.',
+  }),
   only: flag.choice(STREAMS, {
-    help: 'Only this stream.',
+    help: 'Print only this stream.',
   }),
   exit_status: flag.boolean({
-    help: 'With -f: exit with the status of the task: 128 and its number for a signal, 125 if it did not run.',
+    help: "With -f, exit with the task's exit status: 128+N for signal N, 125 if it did not run.",
   }),
 })
 
 export const logsCommand: Command<typeof flags> = {
   name: 'mesos task logs',
   summary:
-    "Prints a task's standard output on standard output, and its standard error on standard error.",
+    'Print or follow the logs of a task: its stdout on standard output, its stderr on standard error.',
   flags,
   short: { f: 'follow', n: 'lines' },
   positionals: [TASK],
   examples: ['mesos task logs -f web.1', 'mesos task logs -n 100 web.1 2>&1 | grep -i error'],
   check: (values, positional) => [
     ...checkTask(values, positional),
-    ...(values.exit_status && !values.follow ? ["Flag '--exit_status' needs '--follow'."] : []),
+    ...(values.exit_status && !values.follow ? ["Flag '--exit_status' requires '--follow'."] : []),
   ],
   run: async (values, { positional }) => {
     const { lines, only, follow } = values

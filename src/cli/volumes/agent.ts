@@ -34,7 +34,9 @@ export async function agentServer(
 
 /** Resolves with a function that gives the bytes that a volume of this agent uses. */
 export async function usageAt(agent: Server): Promise<(volume: Named) => number | undefined> {
-  const { volumes } = await readFrom(agent, '/volumes', VolumeUsage, { what: 'no list of volumes' })
+  const { volumes } = await readFrom(agent, '/volumes', VolumeUsage, {
+    expected: 'a list of volumes',
+  })
   return ({ id, role }) => volumes.find(each => each.id === id && each.role === role)?.used_bytes
 }
 

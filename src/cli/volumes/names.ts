@@ -54,9 +54,13 @@ export function onlyVolume(text: string, matches: readonly Volume[]): Volume {
   }
   if (others.length === 0) return one
   const lines = matches.map(each => `  ${labelOf(each)}`).join('\n')
-  throw new UserError('invalid_value', `'${text}' may mean ${matches.length} volumes:\n${lines}`, {
-    hint: 'Name one of them: by /GROUP/NAME@REPLICA, by its id, or by HOST/ID or AGENT_ID/ID.',
-  })
+  throw new UserError(
+    'invalid_value',
+    `'${text}' is ambiguous; it matches ${matches.length} volumes:\n${lines}`,
+    {
+      hint: 'Name one of them: by /GROUP/NAME@REPLICA, by its id, or by HOST/ID or AGENT_ID/ID.',
+    },
+  )
 }
 
 /** The whole name that `NAME[@REPLICA]` means. A name that no volume has yet needs its group. */

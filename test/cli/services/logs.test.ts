@@ -100,7 +100,7 @@ t.test('following prints all of an instance that was never seen running, once', 
     'not_found: The service /shop/web was deleted.',
   )
   t.strictSame(
-    lines.filter(line => !line.includes('No leader. Trying again.')).toSorted(),
+    lines.filter(line => !line.includes('No leader. Retrying.')).toSorted(),
     [
       'shop_web.before | last\n',
       endOf('before'),

@@ -85,8 +85,8 @@ t.test('destroy needs a whole, unambiguous name of an unused volume', async t =>
   for (const [name, why] of [
     ['dat', /no volume 'dat'/],
     ['plai', /no volume/],
-    ['data', /may mean 2 volumes:\n.*a#1.*\n.*kept/],
-    ['logs', /may mean 2/],
+    ['data', /matches 2 volumes:\n.*a#1.*\n.*kept/],
+    ['logs', /matches 2/],
     ['shop/logs', /is in use/],
   ] as const) {
     t.match(await told(destroyCommand, name, '--yes'), why)
