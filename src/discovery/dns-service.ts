@@ -204,9 +204,9 @@ export class DnsService extends Actor {
     if ('isMalformed' in query) return reply(writeMalformed(query))
     const { ttl, naming, forward } = this.#options
     const { recordIndex, isReady } = this.#directory
-    const zone = { domain: naming.domain, recordIndex, isKnown: isReady, serial: this.#serial, ttl }
+    const zone = { domain: naming.domain, recordIndex, isReady, serial: this.#serial, ttl }
     const maxBytes = protocol === 'tcp' ? TCP_BYTES : udpBytes(query)
-    const options = { ttl, most: maxBytes, recurses: forward !== undefined }
+    const options = { ttl, maxBytes, recurses: forward !== undefined }
     const send = (response: Reply): void => reply(writeReply(query, response, options))
     // No query may crash the process.
     try {

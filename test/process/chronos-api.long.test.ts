@@ -128,8 +128,8 @@ t.test('each route answers the same below both bases, and through a standby', as
 
 t.test('what is refused says why', async t => {
   const refused: readonly (readonly [string, string, unknown, RegExp])[] = [
-    ['POST', '/iso8601', '{', /not JSON/],
-    ['POST', '/iso8601', [], /JSON object/],
+    ['POST', '/iso8601', '{', /not valid JSON/],
+    ['POST', '/iso8601', [], /must be an object/],
     ['POST', '/iso8601', { name: 'a b' }, /not a valid job name/],
     ['POST', '/iso8601', { name: 'a', schedule: '' }, /schedule|cron/],
     ['POST', '/iso8601', { name: 'a', schedule: 'R/1969-01-01T00:00:00Z/P1D' }, /before 1970/],

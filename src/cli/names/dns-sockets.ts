@@ -28,7 +28,7 @@ const MAX_PENDING_QUERIES = 100
 /** Rejects with a `UserError` that says what to do if the port cannot be bound. */
 export async function listenForQuestions(
   { ip, port }: Place,
-  ask: DnsInputs['asked'],
+  ask: DnsInputs['query'],
 ): Promise<DnsServer> {
   const udp = new UdpServer((message, reply) => {
     if (message.length <= MAX_QUESTION_BYTES) ask(message, 'udp', reply)
@@ -69,7 +69,7 @@ function refused({ ip, port }: Place, error: unknown): UserError {
 }
 
 /** Over TCP each message is prefixed with its length. A client may send several queries on one connection. */
-function serve(socket: Socket, ask: DnsInputs['asked']): void {
+function serve(socket: Socket, ask: DnsInputs['query']): void {
   let unread: Buffer = Buffer.alloc(0)
   let pending = 0
   const advance = (): void => {

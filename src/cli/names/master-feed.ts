@@ -23,7 +23,7 @@ export interface FeedOptions {
   readonly master: string
   readonly caller: Caller
   readonly log: Logger
-  readonly inlets: Pick<DnsInputs, 'led' | 'heard'>
+  readonly inlets: Pick<DnsInputs, 'leaderChanged' | 'masterEvent'>
 }
 
 export async function followMasters({ master, caller, log, inlets }: FeedOptions): Promise<never> {

@@ -155,7 +155,7 @@ export const namesCommand: Command<typeof flags> = {
       old_cluster_secret: undefined,
     }
     return serve('dns', process, warnings, async ({ runtime, log, hostname }) => {
-      const [{ Names: DnsService }, { listenForQuestions }, { followMasters }] = await Promise.all([
+      const [{ DnsService }, { listenForQuestions }, { followMasters }] = await Promise.all([
         import('../../discovery/dns-service.ts'),
         import('../names/dns-sockets.ts'),
         import('../names/master-feed.ts'),
@@ -164,7 +164,7 @@ export const namesCommand: Command<typeof flags> = {
       const options = await optionsOf(values, [own])
       const changed = await proxyOf(values, log)
       const server = await new Promise<DnsServer>((resolve, reject) => {
-        const names = new Names({
+        const names = new DnsService({
           ...options,
           ...(changed && { changed }),
           open: inlets => {

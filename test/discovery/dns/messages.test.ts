@@ -55,7 +55,7 @@ t.test('a query has one name, no answers, and few additional records', async t =
   t.strictSame(withAll([1, 97, ...optOf(512)]), MALFORMED)
 })
 
-t.test('a label has 63 bytes at most, and a name 255', async t => {
+t.test('a label has 63 bytes at maxBytes, and a name 255', async t => {
   const name = (...lengths: number[]) => lengths.map(length => 'a'.repeat(length)).join('.')
   t.equal(queryOf(name(63, 63, 63, 61)).name, name(63, 63, 63, 61))
   t.strictSame(queryOf(name(63, 63, 63, 62)), MALFORMED)
@@ -74,9 +74,9 @@ const SOA = {
   minimum: 9,
 } as const
 
-function answerTo(query: Query, recordIndex = new RecordIndex(), most = 512) {
-  const zone = { domain: 'mesos', recordIndex, isKnown: true, serial: SOA.serial, ttl: 9 }
-  return answer(query, zone, new SeededRandom(1), most)
+function answerTo(query: Query, recordIndex = new RecordIndex(), maxBytes = 512) {
+  const zone = { domain: 'mesos', recordIndex, isReady: true, serial: SOA.serial, ttl: 9 }
+  return answer(query, zone, new SeededRandom(1), maxBytes)
 }
 
 t.test('a query gets the records of its type, NODATA or NXDOMAIN', async t => {

@@ -44,14 +44,14 @@ t.test('arbitrary bytes are parsed or rejected', async t => {
     .map(([bytes, additional]) =>
       Uint8Array.from([0, 1, 0, 0, 0, 1, 0, 0, 0, 0, 0, additional, ...bytes]),
     )
-  const zone = { domain: 'mesos', recordIndex: new RecordIndex(), isKnown: true, serial: 1, ttl: 1 }
-  const terms = { ttl: 1, most: 512, recurses: false }
+  const zone = { domain: 'mesos', recordIndex: new RecordIndex(), isReady: true, serial: 1, ttl: 1 }
+  const options = { ttl: 1, maxBytes: 512, recurses: false }
   fc.assert(
     fc.property(fc.oneof(anything, nearly), bytes => {
       const query = readQuery(bytes)
       if (!query || 'isMalformed' in query) return
       const reply = answer(query, zone, new SeededRandom(1), 512) ?? { rcode: 'REFUSED' }
-      const written = writeReply(query, reply, terms)
+      const written = writeReply(query, reply, options)
       t.ok(written.length <= 512 && written[0] === bytes[0])
     }),
     { numRuns: 2_000 },
@@ -88,7 +88,7 @@ t.test("a reply stays within the client's size limit", async t => {
     const srv = service('_web._tcp.marathon.mesos', own, n)
     recordIndex.put(`${n}`, [address('web.marathon.mesos', ip), address(own, ip), srv])
   }
-  const zone = { domain: 'mesos', recordIndex, isKnown: true, serial: 1, ttl: 1 }
+  const zone = { domain: 'mesos', recordIndex, isReady: true, serial: 1, ttl: 1 }
   for (const [name, type] of [
     ['web.marathon.mesos', 1],
     ['_web._tcp.marathon.mesos', 33],
