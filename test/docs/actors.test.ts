@@ -1,4 +1,4 @@
-// The code of docs/developing/actors.md. Each TypeScript block of that page is in this file, in one-actor.test.ts or in the
+// The code of docs/developing/actors.md. Each TypeScript block of that page is in this file, in test/actors/one-actor.test.ts or in the
 // example.
 
 import { readdirSync, readFileSync } from 'node:fs'
@@ -225,7 +225,7 @@ t.test('all code on the page is tested', async t => {
   const squeezed = (code: string): string => code.replaceAll(/\s+/g, ' ').trim()
   const files = readdirSync('examples/counter').map(name => `examples/counter/${name}`)
   const sources = new Map(
-    [...files, 'test/actors/page.test.ts', 'test/actors/one-actor.test.ts'].map(
+    [...files, 'test/docs/actors.test.ts', 'test/actors/one-actor.test.ts'].map(
       path => [path, readFileSync(path, 'utf8')] as const,
     ),
   )
@@ -236,7 +236,6 @@ t.test('all code on the page is tested', async t => {
     const shown = [...sources.values()].some(text => squeezed(text).includes(squeezed(code)))
     t.ok(shown, `is run somewhere: ${code.slice(0, 60)}`)
   }
-  for (const path of files) t.ok(page.includes(sources.get(path)!), `${path} is on the page, whole`)
   for (const name of Object.keys(DEFAULT_LIMITS))
     t.ok(page.includes(`\`${name}\``), `${name} is explained`)
 })

@@ -28,7 +28,7 @@ t.test('the code on the page is part of an example, or of this test', t => {
   const squeezed = (code: string): string => code.replaceAll(/\s+/g, ' ').trim()
   const paths = readdirSync('examples', { recursive: true, encoding: 'utf8' })
   const files = paths.filter(path => path.endsWith('.ts')).map(path => `examples/${path}`)
-  const sources = [...files, 'test/framework/page.test.ts'].map(path =>
+  const sources = [...files, 'test/docs/frameworks.test.ts'].map(path =>
     squeezed(readFileSync(path, 'utf8')),
   )
   const blocks = [...page.matchAll(/```ts\n([^]*?)```/g)].map(([, code]) => squeezed(code!))
