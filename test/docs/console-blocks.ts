@@ -25,7 +25,10 @@ export function readSections(path: string): Map<string, Step[]> {
 
 function parseSteps(block: string): Step[] {
   const steps: (Step & { output: string[] })[] = []
-  for (const line of block.replaceAll(/\\\n\s*/g, '').trimEnd().split('\n')) {
+  for (const line of block
+    .replaceAll(/\\\n\s*/g, '')
+    .trimEnd()
+    .split('\n')) {
     const prompt = PROMPT.exec(line)
     if (prompt) steps.push({ host: prompt[1], command: prompt[2]!, output: [] })
     else steps.at(-1)!.output.push(line)

@@ -11,7 +11,11 @@ export const ISOLATION = [
 export const SHORT_PING_TIMEOUT = ['--agent_ping_timeout=1secs', '--max_agent_ping_timeouts=2']
 
 /** A master, and the agent host-7, which can be started again. */
-export async function incidentCluster(t: Test, masterFlags: readonly string[] = [], agentFlags = ISOLATION) {
+export async function incidentCluster(
+  t: Test,
+  masterFlags: readonly string[] = [],
+  agentFlags = ISOLATION,
+) {
   const cluster = realCluster(t)
   const [port, own = 0] = await freePorts(2)
   cluster.address = `127.0.0.1:${port}`
@@ -42,7 +46,8 @@ export const stop = async (command: Command, signal: NodeJS.Signals = 'SIGTERM')
 /** A framework that runs two tasks for ten minutes, with a failover timeout of ten minutes. */
 export async function testFramework(cluster: RealCluster): Promise<Command> {
   const flags = ['--total_tasks=2', '--task_duration=600secs', '--failover_timeout=600secs']
-  const startFramework = () => cluster.command('examples/test-framework/main', [cluster.address, ...flags])
+  const startFramework = () =>
+    cluster.command('examples/test-framework/main', [cluster.address, ...flags])
   let framework = startFramework()
   const running = async (): Promise<number> =>
     (await cluster.state()).frameworks[0]?.tasks.filter(({ state }) => state === 'TASK_RUNNING')

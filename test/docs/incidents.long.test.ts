@@ -7,7 +7,14 @@ import t, { type Test } from 'tap'
 import { freePorts } from '../../bench/ports.ts'
 import { skip } from '../agent/containers.ts'
 import { Ensemble } from '../process/ensemble.ts'
-import { stop, execute, SHORT_PING_TIMEOUT, ISOLATION, incidentCluster, testFramework } from './incident-cluster.ts'
+import {
+  stop,
+  execute,
+  SHORT_PING_TIMEOUT,
+  ISOLATION,
+  incidentCluster,
+  testFramework,
+} from './incident-cluster.ts'
 import { followRunbook } from './incident-runner.ts'
 
 t.setTimeout(600_000)
