@@ -35,14 +35,3 @@ t.test('they are replaced, a quarter of those that run at a time', async t => {
   t.match(await bed.app('/web'), { tasksRunning: 4, tasksHealthy: 4 })
   await bed.stop()
 })
-
-t.test('a rollout that takes many rounds of offers is deploying, not waiting', async t => {
-  const bed = new Services({ agents: 2, settings: { maxInstancesPerOffer: 1 } })
-  t.teardown(() => bed.stop())
-  await bed.advance(2_000)
-  await bed.post({ id: '/web', cmd: 'serve', cpus: 0.01, mem: 4, ports: [], instances: 200 })
-  await bed.advance(15_000)
-  t.match(await bed.json('GET', '/v2/apps/web?embed=app.status'), {
-    app: { status: { state: 'deploying' } },
-  })
-})

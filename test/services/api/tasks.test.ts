@@ -246,3 +246,15 @@ t.test('an app that has failed waits, unless somebody ends its delay', async t =
   t.equal(await bed.status('DELETE /v2/queue/web/delay'), 204)
   t.equal(bed.offer(offerOf('h')).uses[0]!.instances, 1)
 })
+
+t.test('a rollout is reported as waiting only after it has placed nothing for a while', async t => {
+  const bed = new ApiBed()
+  await bed.ask('POST /v2/apps', { ...WEB, instances: 20 })
+  const status = () => bed.get('/v2/apps/web?embed=app.status')
+  bed.nowMs += 8_000
+  bed.offer(offerOf('h'))
+  bed.nowMs += 8_000
+  t.match(await status(), { app: { status: { state: 'deploying' } } })
+  bed.nowMs += 8_000
+  t.match(await status(), { app: { status: { state: 'waiting' } } })
+})

@@ -363,7 +363,7 @@ t.test('a replica that crashed in an update and was scaled away does not block i
   const upgradeStrategy = { minimumHealthCapacity: 1, maximumOverCapacity: 0 }
   const deploy = (cmd: string, instances: number) =>
     bed.deploy(database('db', { cmd, instances, upgradeStrategy }))
-  await deploy('serve', 3)
+  await deploy('serve', 2)
   await deploy('next', 3)
   await deploy('next', 2)
   isBroken = false
