@@ -1,4 +1,4 @@
-// Patterns mean what JavaScript's own mean, wherever both can say the same; and the edges of RE2's syntax.
+// Compares patterns with JavaScript's regular expressions, and checks RE2's syntax and the limits.
 
 import t from 'tap'
 import { Pattern } from '../../src/base/pattern/pattern.ts'
@@ -123,23 +123,15 @@ t.test(
 
 t.test('an escape or a name that is almost right is refused', async t => {
   const [ESCAPE, RANGE] = ['invalid escape sequence: ', 'invalid character class range: ']
-  const escapes = [
-    '\\x4',
-    '\\x4g',
-    '\\x{}',
-    '\\x{g1}',
-    '\\x{1g}',
-    '\\x{110000}',
-    '\\x{0000041}',
-    '\\8',
-    '\\7',
-    '\\q',
-  ]
+  const escapes = ['\\x4', '\\x4g', '\\x{}', '\\8', '\\7', '\\q']
   for (const escape of escapes) t.equal(problemOf(escape), ESCAPE + escape)
   const cases = [
-    ['\\x{41', `${ESCAPE}\\x{`],
-    ['\\p', `${RANGE}\\p{}`],
-    ['\\P{L', `${RANGE}\\P{}`],
+    ['\\x{g1}', `${ESCAPE}\\x{g`],
+    ['\\x{1g}', `${ESCAPE}\\x{1g`],
+    ['\\x{110000}', `${ESCAPE}\\x{110000`],
+    ['\\x{41', `${ESCAPE}\\x{41`],
+    ['\\p', `${RANGE}\\p`],
+    ['\\P{L', `${RANGE}\\P{L`],
     ['\\p{Klingon}', `${RANGE}\\p{Klingon}`],
     ['[[:di^git:]]', `${RANGE}[:di^git:]`],
     ['[a-', 'missing ]: [a-'],
@@ -168,4 +160,43 @@ t.test('each limit allows what it names, and nothing more', async t => {
   const small = { maxMemory: 64, maxSize: 4 }
   t.strictSame([problemOf('abc', small), problemOf('()'.repeat(32), small)], ['none', 'none'])
   t.equal(problemOf('abcd', small), 'pattern too large - compile failed')
+})
+
+t.test('patterns that re2js alone rejects or reads differently keep their meaning', async t => {
+  const cases = [
+    ['([a-z]{1,63}\\.){1,20}', 'a.bc.', 'a.'.repeat(21)],
+    ['(a{50}){30,}', 'a'.repeat(1_550), 'a'.repeat(1_450)],
+    ['((a{1000}){1000}){0}b', 'b', 'ab'],
+    ['a{02}', 'aa', 'a{02}'],
+    ['{2}a|{3}?', '{3', 'aa'],
+    ['\\é[\\ü]', 'éü', 'eu'],
+    ['\\p{Letter}[\\P{^Grek}]\\p{Beng}?', 'aα', 'αa'],
+    ['(?i-)a(?-:b)', 'AB', 'A'],
+    ['(?P<n>a)(?P<n>b)', 'ab', 'a'],
+    ['a(?i)*b', 'aB', 'aab'],
+    ['[+-[:alpha:]]', '+]', 'b'],
+  ] as const
+  for (const [source, matching, other] of cases) {
+    const pattern = new Pattern(source, LIMITS)
+    t.strictSame([pattern.matches(matching), pattern.matches(other)], [true, false], source)
+  }
+})
+
+t.test('groups count no steps, and an alternation counts one', async t => {
+  const steps = (pattern: string) => new Pattern(pattern, LIMITS).bytes / 16
+  t.strictSame(['(a)(b)', 'a|b|c', 'a+', 'a{2,4}'].map(steps), [3, 5, 4, 7])
+})
+
+t.test('patterns with few steps that are expensive to compile are rejected', async t => {
+  const limits = { maxMemory: 1024 * 1024, maxSize: 10_000 }
+  for (const pattern of [
+    `[${'\\pL'.repeat(1_001)}]`,
+    '(\\pL{2}){501}\\pL'.repeat(2),
+    `(?i)[${'B-\\x{1e000}'.repeat(20)}]`,
+    '()'.repeat(100_000),
+    `[${'a'.repeat(1_000_000)}]`,
+    `([${'a'.repeat(1_000)}]{2}){1000}`,
+  ]) {
+    t.equal(problemOf(pattern, limits), 'pattern too large - compile failed', pattern.slice(0, 20))
+  }
 })

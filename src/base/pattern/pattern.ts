@@ -1,12 +1,12 @@
-// Regular expressions from untrusted sources. JavaScript's engine would let a hostile pattern block the process: it backtracks through up to 2ⁿ
-// paths. Here all paths are followed at the same time (Thompson, "Regular Expression Search Algorithm", CACM 1968), so a match takes at most the
-// length of the text times the size of the program. That size is limited.
+// Regular expressions from untrusted sources, in RE2 syntax. JavaScript's engine backtracks, so a
+// hostile pattern could block the process. re2js takes at most text length times program size.
 
-import { type Test, word } from './characters.ts'
-import { type Expression, parse, type Place } from './syntax.ts'
+import { createRequire } from 'node:module'
+import type * as Re2js from 're2js'
+import { normalize, TOO_LARGE } from './normalize.ts'
 
 export interface PatternLimits {
-  /** In bytes. A step of a program counts as `STEP_BYTES`. */
+  /** In bytes. A step of the program counts as `STEP_BYTES`. */
   readonly maxMemory: number
   /** In steps: about one for each character of the pattern, times its repetitions. */
   readonly maxSize: number
@@ -14,137 +14,61 @@ export interface PatternLimits {
 
 const STEP_BYTES = 16
 
-/** `next`: the step after this one. */
-type Step =
-  | { readonly type: 'one'; readonly test: Test; readonly next: number }
-  | { readonly type: 'place'; readonly place: Place; readonly next: number }
-  | { readonly type: 'either'; next: readonly number[] }
-  | { readonly type: 'done' }
+/** Loaded on first use: most processes never compile a pattern. */
+let re2js: typeof Re2js | undefined
 
-const DONE = 0
+/** Mesos reports RE2's own messages, which re2js words differently. */
+const RE2_MESSAGES: Readonly<Record<string, string>> = {
+  'missing closing ]': 'missing ]',
+  'trailing backslash at end of expression': 'trailing \\',
+}
 
 export class Pattern {
-  readonly #steps: readonly Step[]
-  readonly #first: number
+  readonly #compiled: Re2js.RE2JS
+  /** The size of the program, as `maxMemory` counts it. */
+  readonly bytes: number
 
   /** Throws an `Error` that says what is wrong with the pattern. */
   constructor(pattern: string, { maxMemory, maxSize }: PatternLimits) {
-    const steps: Step[] = [{ type: 'done' }]
-    // A pattern is not read at all if it has more characters than its program may have bytes.
     if (pattern.length > maxMemory) {
       throw new Error(
         `Failed to construct regex from a pattern of ${pattern.length} characters: pattern too large`,
       )
     }
     try {
-      this.#first = compile(parse(pattern), DONE, steps, maxMemory / STEP_BYTES)
+      const { source, steps } = normalize(pattern, maxMemory / STEP_BYTES)
+      this.bytes = steps * STEP_BYTES
+      if (this.bytes > maxMemory) throw new SyntaxError(TOO_LARGE)
+      if (steps > maxSize) {
+        throw new Error(
+          `Regex '${pattern}' is too complex: program size of ${steps} is larger than ` +
+            `maximum of ${maxSize} allowed`,
+        )
+      }
+      this.#compiled = compile(source)
     } catch (error) {
       if (!(error instanceof SyntaxError)) throw error
       throw new Error(`Failed to construct regex from pattern '${pattern}': ${error.message}`, {
         cause: error,
       })
     }
-    if (steps.length > maxSize) {
-      throw new Error(
-        `Regex '${pattern}' is too complex: program size of ${steps.length} is larger than ` +
-          `maximum of ${maxSize} allowed`,
-      )
-    }
-    this.#steps = steps
-  }
-
-  /** The size of the program, as `maxMemory` counts it. */
-  get bytes(): number {
-    return this.#steps.length * STEP_BYTES
   }
 
   /** Whether the pattern matches the whole text. */
   matches(text: string): boolean {
-    let now = new Set<number>()
-    let before: string | undefined
-    let waiting: readonly number[] = [this.#first]
-    for (const char of text) {
-      for (const step of waiting) this.#follow(step, before, char, now)
-      waiting = Array.from(now, at => this.#steps[at]!).flatMap(step =>
-        step.type === 'one' && step.test(char) ? step.next : [],
-      )
-      before = char
-      now = new Set()
-    }
-    for (const step of waiting) this.#follow(step, before, undefined, now)
-    return now.has(DONE)
-  }
-
-  /** Adds a step to `reached`, and all steps that are reachable from it without consuming a character. */
-  #follow(
-    first: number,
-    before: string | undefined,
-    after: string | undefined,
-    reached: Set<number>,
-  ): void {
-    const open = [first]
-    for (let at = open.pop(); at !== undefined; at = open.pop()) {
-      if (reached.has(at)) continue
-      reached.add(at)
-      const step = this.#steps[at]!
-      if (step.type === 'either') open.push(...step.next)
-      else if (step.type === 'place' && isAt(step.place, before, after)) open.push(step.next)
-    }
+    // `testExact` would cache up to 8 MB of automaton states per pattern; a matcher does not.
+    return this.#compiled.matcher(text).matches()
   }
 }
 
-function isAt(place: Place, before: string | undefined, after: string | undefined): boolean {
-  const edge = (): boolean =>
-    (before !== undefined && word(before)) !== (after !== undefined && word(after))
-  switch (place) {
-    case 'text begins':
-      return before === undefined
-    case 'text ends':
-      return after === undefined
-    case 'line begins':
-      return before === undefined || before === '\n'
-    case 'line ends':
-      return after === undefined || after === '\n'
-    case 'word edge':
-      return edge()
-    case 'no word edge':
-      return !edge()
-  }
-}
-
-/** Adds the steps of an expression that continues at step `next`. Returns the index of its first step. */
-function compile(of: Expression, next: number, steps: Step[], most: number): number {
-  const add = (step: Step): number => {
-    if (steps.length >= most) throw new SyntaxError('pattern too large - compile failed')
-    return steps.push(step) - 1
-  }
-  switch (of.type) {
-    case 'one':
-      return add({ type: 'one', test: of.test, next })
-    case 'place':
-      return add({ type: 'place', place: of.place, next })
-    case 'all':
-      return of.of.reduceRight((then, part) => compile(part, then, steps, most), next)
-    case 'either':
-      return add({ type: 'either', next: of.of.map(part => compile(part, next, steps, most)) })
-    case 'repeated': {
-      let first = next
-      if (of.max === Infinity) {
-        const again: Step = { type: 'either', next: [] }
-        first = add(again)
-        again.next = [compile(of.of, first, steps, most), next]
-      } else {
-        for (let i = of.min; i < of.max; i++) {
-          first = add({ type: 'either', next: [compile(of.of, first, steps, most), next] })
-        }
-      }
-      for (let i = 0; i < of.min; i++) {
-        const before = steps.length
-        first = compile(of.of, first, steps, most)
-        // An empty expression adds no steps however often it is repeated, so the limit on steps would never stop `((((){1000}){1000}){1000}){1000}`.
-        if (steps.length === before) break
-      }
-      return first
-    }
+function compile(source: string): Re2js.RE2JS {
+  re2js ??= createRequire(import.meta.url)('re2js') as typeof Re2js
+  try {
+    return re2js.RE2JS.compile(source)
+  } catch (error) {
+    if (!(error instanceof re2js.RE2JSSyntaxException)) throw error
+    const problem = RE2_MESSAGES[error.getDescription()] ?? error.getDescription()
+    const fragment = error.getPattern()
+    throw new SyntaxError(fragment ? `${problem}: ${fragment}` : problem, { cause: error })
   }
 }
