@@ -1,15 +1,29 @@
-// Some clients offer to switch to another protocol, by the header `Upgrade`. Java's own client does so with every request to
-// http://, since it would prefer HTTP/2. A server need not take up the offer (RFC 9110, 7.8): it answers as if the client had not asked.
+// Ignores an `Upgrade` header for anything but WebSocket, as RFC 9110, 7.8 allows. Java's HTTP client
+// offers HTTP/2 with every request to http://.
 
 import type { IncomingMessage, Server } from 'node:http'
 import type { Duplex } from 'node:stream'
 
-/** Headers that only concern the other protocol. */
-const OF_UPGRADE: readonly string[] = ['upgrade', 'http2-settings']
+const UPGRADE_HEADERS: readonly string[] = ['upgrade', 'http2-settings']
+
+export const isWebSocket = (request: IncomingMessage): boolean =>
+  request.headers.upgrade?.toLowerCase() === 'websocket'
 
 /**
- * Serves a request for which Node has emitted `upgrade`. Node has given the connection away by then, so the connection is handed to the
- * server as a new one, on which the same request arrives without the upgrade headers.
+ * The server's `shouldUpgradeCallback`, which older versions of Node ignore. Node 26 needs it: there
+ * the body of an upgraded request is no longer left on the socket for `declineUpgrade`.
+ */
+export function shouldUpgrade(request: IncomingMessage): boolean {
+  if (isWebSocket(request)) return true
+  const { headers } = request
+  for (const name of UPGRADE_HEADERS) delete headers[name]
+  if (headers.connection) headers.connection = withoutUpgrade(headers.connection).trim()
+  return false
+}
+
+/**
+ * The fallback for Node without `shouldUpgradeCallback`. The server has already released the socket,
+ * so it gets it back as a new connection, on which the request arrives without the upgrade headers.
  */
 export function declineUpgrade(
   server: Server,
@@ -22,7 +36,7 @@ export function declineUpgrade(
   for (let i = 0; i < rawHeaders.length; i += 2) {
     const [name, value] = [rawHeaders[i]!, rawHeaders[i + 1]!]
     const lower = name.toLowerCase()
-    if (OF_UPGRADE.includes(lower)) continue
+    if (UPGRADE_HEADERS.includes(lower)) continue
     lines.push(`${name}: ${lower === 'connection' ? withoutUpgrade(value) : value}`)
   }
   const head = Buffer.from(`${lines.join('\r\n')}\r\n\r\n`, 'latin1')
@@ -33,5 +47,5 @@ export function declineUpgrade(
 const withoutUpgrade = (connection: string): string =>
   connection
     .split(',')
-    .filter(option => !OF_UPGRADE.includes(option.trim().toLowerCase()))
+    .filter(option => !UPGRADE_HEADERS.includes(option.trim().toLowerCase()))
     .join(',')

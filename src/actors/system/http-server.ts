@@ -8,7 +8,7 @@ import { piecesOf, text } from '../http.ts'
 import { Turnstile } from '../limits/turnstile.ts'
 import type { MetricsScope } from '../metrics.ts'
 import { acceptsGzip, Gzipped, isCompressible } from './gzip.ts'
-import { declineUpgrade } from './declined-upgrade.ts'
+import { declineUpgrade, isWebSocket, shouldUpgrade } from './declined-upgrade.ts'
 import { Bodies, readRequest } from './http-request.ts'
 import { listenLocally, type LocalServer } from './local-server.ts'
 import { LostClients } from './lost-clients.ts'
@@ -94,6 +94,7 @@ export class HttpServer {
       // The time for bodies is limited in http-request.ts, since some requests may go on for any time.
       requestTimeout: 0,
       connectionsCheckingInterval: Math.min(CHECK_INTERVAL_MS, headLimitMs),
+      shouldUpgradeCallback: shouldUpgrade,
     }
     this.#server = createServer(limits, (request, response) => {
       void this.#serve(request, response)
@@ -108,9 +109,7 @@ export class HttpServer {
       socket.once('close', leave)
     })
     this.#server.on('upgrade', (request, socket, head) => {
-      if (request.headers.upgrade?.toLowerCase() !== 'websocket') {
-        return declineUpgrade(this.#server, request, socket, head)
-      }
+      if (!isWebSocket(request)) return declineUpgrade(this.#server, request, socket, head)
       this.#leave.get(socket)?.()
       this.upgrade(request, socket, head)
     })
