@@ -1,8 +1,8 @@
 // Rules by which single messages are dropped, recorded, or sent twice. Tests and faults select messages by protocol, sender, receiver
 // and content.
 
-import { decodeFrames, encode } from '../actors/wire/codec.ts'
-import { checkMessage, FRAME } from '../actors/wire/frames.ts'
+import { encode } from '../actors/wire/codec.ts'
+import { checkMessage, decodeFrames, FRAME } from '../actors/wire/frames.ts'
 import type { Address } from '../actors/pid.ts'
 import type { Link } from './network-tape.ts'
 

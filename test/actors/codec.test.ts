@@ -1,17 +1,18 @@
 // Encoding and decoding of messages, valid and malformed ones.
 
 import { deepEqual, throws } from 'node:assert/strict'
+import { execFileSync } from 'node:child_process'
 import { isDeepStrictEqual } from 'node:util'
 import { Packr } from 'msgpackr'
 import t from 'tap'
 import {
   decode,
-  decodeFrames,
   encode,
+  encodeView,
   MAX_DEPTH,
   MalformedError,
 } from '../../src/actors/wire/codec.ts'
-import { LIST_HEADER_BYTES, Packing } from '../../src/actors/wire/packing.ts'
+import { decodeFrames } from '../../src/actors/wire/frames.ts'
 import fc from '../properties.ts'
 
 // Checks in long loops are those of `node:assert`: tap would report each one, and take most of the time for that.
@@ -73,37 +74,28 @@ t.test('values are encoded as msgpack specifies', async t => {
   for (const [text, value] of readable) t.strictSame(decode(bytes(text)), value, text)
 })
 
-t.test('a list can be written member by member', async t => {
-  for (const count of [1, 15, 16, 65_535, 65_536]) {
-    const members = Array.from({ length: count }, (_, i) => i % 300)
-    const packing = new Packing(LIST_HEADER_BYTES)
-    for (const member of members) packing.value(member)
-    t.ok(Buffer.compare(packing.takeList(count), encode(members)) === 0, `${count} members`)
-  }
-})
-
 t.test('malformed messages are refused with a reason', async t => {
   const refused: [string, RegExp][] = [
-    ['', /cut short at byte 0/],
-    ['c1', /byte 0xc1 at 0/],
+    ['', /truncated at byte 0/],
+    ['c1', /unsupported type 0xc1 at byte 0/],
     ['00 00', /1 bytes after the end/],
-    ['dd ffffffff', /4294967295 items claimed at byte 5/],
-    ['df ffffffff', /8589934590 items claimed at byte 5/],
-    ['dc ffff 00', /65535 items claimed/],
-    ['de ffff 00', /131070 items claimed/],
-    ['9f 00', /15 items claimed/],
-    ['db ffffffff 78', /cut short/],
-    ['c6 ffffffff 78', /cut short/],
-    ['bf 78', /cut short/],
-    ['d6 ff 00000000', /byte 0xd6 at 0/],
-    ['c7 00 01', /byte 0xc7 at 0/],
-    ['d4 01 00', /extension type 1 at byte 0/],
-    ['d4 72 40', /extension type 114 at byte 0/],
-    ['d4 00 01', /extension type 0 at byte 0/],
-    ['81 80 00', /the key at byte 1 is no string/],
-    ['81 01 00', /the key at byte 1 is no string/],
-    ['82 a0 81 a0 00 c0 00', /the key at byte 5 is no string/],
-    ['91 81 91 00 00', /the key at byte 2 is no string/],
+    ['dd ffffffff', /4294967295 items declared at byte 5/],
+    ['df ffffffff', /8589934590 items declared at byte 5/],
+    ['dc ffff 00', /65535 items declared/],
+    ['de ffff 00', /131070 items declared/],
+    ['9f 00', /15 items declared/],
+    ['db ffffffff 78', /truncated/],
+    ['c6 ffffffff 78', /truncated/],
+    ['bf 78', /truncated/],
+    ['d6 ff 00000000', /unsupported type 0xd6 at byte 0/],
+    ['c7 00 01', /unsupported type 0xc7 at byte 0/],
+    ['d4 01 00', /unsupported type 0xd4 at byte 0/],
+    ['d4 72 40', /unsupported type 0xd4 at byte 0/],
+    ['d4 00 01', /unsupported type 0xd4 at byte 0/],
+    ['81 80 00', /the key at byte 1 is not a string/],
+    ['81 01 00', /the key at byte 1 is not a string/],
+    ['82 a0 81 a0 00 c0 00', /the key at byte 5 is not a string/],
+    ['91 81 91 00 00', /the key at byte 2 is not a string/],
   ]
   for (const [text, expected] of refused) {
     t.throws(() => decode(bytes(text)), new MalformedError(''), text || 'nothing')
@@ -183,15 +175,7 @@ t.test('decoding gives back what was encoded', async () => {
   )
 })
 
-const packr = new Packr({ useRecords: false, variableMapSize: true, int64AsType: 'number' })
-
-t.test('another library reads the same values', async t => {
-  fc.assert(
-    fc.property(plain, value => {
-      deepEqual(packr.unpack(Buffer.from(encode(value))), value)
-    }),
-    { numRuns: 500 },
-  )
+t.test('values of other types are converted', async t => {
   class Point {
     readonly x = 1
   }
@@ -202,15 +186,73 @@ t.test('another library reads the same values', async t => {
     [Object.assign(Object.create(null), { a: 1 }), { a: 1 }],
     [5n, 5],
     [() => 1, undefined],
-    // Half of a surrogate pair is no character.
-    ['\ud800', '\ufffd'],
-    ['é'.repeat(31), 'é'.repeat(31)],
-    ['é'.repeat(3_000), 'é'.repeat(3_000)],
-    ['x'.repeat(70_000), 'x'.repeat(70_000)],
+    [new Uint8Array([1]), Buffer.from([1])],
   ]
   for (const [value, read] of odd) {
     t.strictSame(decode(encode([value, 'next'])), [read, 'next'])
   }
+})
+
+t.test('a lone surrogate becomes one replacement character, in strings only', async () => {
+  const binary = Buffer.from([0xed, 0xa0, 0x80])
+  for (const rest of ['', '\ud7ff😀', 'x'.repeat(70_000)]) {
+    const value = (text: string) => [binary, { [text]: `${rest}${text}` }, binary]
+    deepEqual(decode(encode(value('\udc00\ud800'))), value('\ufffd\ufffd'))
+  }
+})
+
+t.test('a leading byte-order mark is preserved, with and without the native add-on', async t => {
+  const texts = [0, 61, 62, 300, 70_000].map(length => `\ufeff${'x'.repeat(length)}`)
+  const value = texts.map(text => ['before', { [text]: text }, 'after'])
+  deepEqual(decode(encode(value)), value)
+  const script = `
+    import { readFileSync } from 'node:fs'
+    import { decode } from '${new URL('../../src/actors/wire/codec.js', import.meta.url).href}'
+    console.log(JSON.stringify(decode(readFileSync(0))))`
+  const output = execFileSync(process.execPath, ['--input-type=module', '-e', script], {
+    env: { ...process.env, MSGPACKR_NATIVE_ACCELERATION_DISABLED: 'true' },
+    input: encode(value),
+  })
+  t.ok(isDeepStrictEqual(JSON.parse(output.toString()), value))
+})
+
+t.test("msgpackr's extensions are rejected", async t => {
+  const cycle: unknown[] = []
+  cycle.push(cycle)
+  const cloning = new Packr({ useRecords: false, structuredClone: true })
+  const values = [cycle, new Set([1]), new Error('e'), /a/, new Float32Array(1), 2n ** 70n]
+  for (const message of [
+    ...values.map(value => cloning.pack(value)),
+    new Packr({ useRecords: true }).pack({ a: 1 }),
+    new Packr({ useRecords: false, bundleStrings: true }).pack(['bundled']),
+    bytes('c9 00000001 55 78'),
+  ]) {
+    t.throws(() => decode(message), { name: 'MalformedError', message: /unsupported type/ })
+  }
+})
+
+t.test(
+  'an encoded value does not retain a large buffer, and decoding leaves it unchanged',
+  async t => {
+    encode('x'.repeat(500_000))
+    const small = encode('small')
+    t.ok(small.buffer.byteLength <= Buffer.poolSize)
+    decode(small)
+    t.notOk('dataView' in small)
+    encode('x'.repeat(2_000_000))
+    t.ok(encodeView('small').buffer.byteLength < 2_000_000)
+  },
+)
+
+t.test('a getter may encode a large value while its object is being encoded', async t => {
+  const value = {
+    before: 1,
+    get size() {
+      return encode('x'.repeat(2_000_000)).length
+    },
+    after: 2,
+  }
+  t.strictSame(decode(encode(value)), { before: 1, size: 2_000_005, after: 2 })
 })
 
 t.test(
@@ -268,20 +310,7 @@ function madeWhole(message: unknown): unknown {
   })
 }
 
-t.test(
-  'keys are read correctly when their order differs from that of earlier messages',
-  async () => {
-    const keys = ['a', 'ab', 'abc', 'b', 'ba', 'é', 'k'.repeat(33)]
-    const map = fc.dictionary(fc.constantFrom(...keys), fc.nat(3), { noNullPrototype: true })
-    fc.assert(
-      fc.property(fc.array(map), maps => {
-        deepEqual(decode(encode(maps)), maps)
-      }),
-    )
-  },
-)
-
-t.test('maps with headers of all sizes are read correctly, here and by another library', t => {
+t.test('maps with headers of all sizes are read correctly', t => {
   for (const [count, header] of [
     [15, '8f'],
     [16, 'de0010'],
@@ -291,7 +320,7 @@ t.test('maps with headers of all sizes are read correctly, here and by another l
     const map = Object.fromEntries(Array.from({ length: count }, (_, i) => [`k${i}`, i]))
     const encoded = encode(map)
     t.equal(hex(encoded).slice(0, header.length), header)
-    t.ok(isSame(decode(encoded), map) && isSame(packr.unpack(Buffer.from(encoded)), map), header)
+    t.ok(isSame(decode(encoded), map), header)
   }
   t.end()
 })
@@ -300,14 +329,11 @@ t.test('maps with headers of all sizes are read correctly, here and by another l
 const isSame = (a: unknown, b: unknown): boolean => JSON.stringify(a) === JSON.stringify(b)
 
 t.test('a value that cannot be encoded does not affect the next one', async t => {
-  const packing = new Packing()
-  packing.value('before')
-  t.throws(() => packing.value({ a: 'x'.repeat(1_000), b: Symbol('no') }))
-  packing.value('after')
-  t.equal(hex(packing.take()), hex(encode('before')) + hex(encode('after')))
+  t.throws(() => encode({ a: 'x'.repeat(1_000), b: Symbol('no') }))
+  t.equal(hex(encode('after')), 'a56166746572')
 })
 
-t.test('random bytes are either refused, or decoded as another library does', async t => {
+t.test('random bytes are either refused, or decoded as msgpackr alone does', async t => {
   // Mostly headers, so that random bytes sometimes are valid for longer than one byte; and damaged real messages.
   const header = fc.constantFrom(
     ...bytes(
@@ -324,6 +350,7 @@ t.test('random bytes are either refused, or decoded as another library does', as
       for (const [at, byte] of changes) out[at % out.length] = byte
       return [...out]
     })
+  const packr = new Packr({ useRecords: false, int64AsType: 'number' })
   let accepted = 0
   fc.assert(
     fc.property(fc.oneof(random, damaged), message => {
@@ -333,7 +360,6 @@ t.test('random bytes are either refused, or decoded as another library does', as
         ours = decode(input)
       } catch (error) {
         if (!(error instanceof MalformedError)) throw error
-        if (error.message.startsWith('not msgpack')) throw error
         return
       }
       accepted++

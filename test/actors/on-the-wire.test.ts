@@ -2,8 +2,7 @@
 
 import t from 'tap'
 import { pid } from '../../src/actors/pid.ts'
-import { decodeFrames } from '../../src/actors/wire/codec.ts'
-import { FRAME } from '../../src/actors/wire/frames.ts'
+import { decodeFrames, FRAME } from '../../src/actors/wire/frames.ts'
 import { bare } from './bare.ts'
 import { A, B, C, outcome, Probe } from './probe.ts'
 

@@ -2,15 +2,14 @@
 
 import t from 'tap'
 import { Outbox, SharedFrame } from '../../src/actors/peers/outbox.ts'
-import { decodeFrames, encode } from '../../src/actors/wire/codec.ts'
-import { FRAME, type Frame } from '../../src/actors/wire/frames.ts'
-import { beginning } from '../../src/actors/wire/packing.ts'
+import { encode } from '../../src/actors/wire/codec.ts'
+import { decodeFrames, encodeHead, FRAME, type Frame } from '../../src/actors/wire/frames.ts'
 import fc from '../properties.ts'
 
 const LIMITS = { maxMessageBytes: 1_000, maxQueuedBytes: 5_000 }
 
-const ALIKE = beginning(5, [FRAME.tell, 'to', 'from', 'p/m'])
-const ASKED = beginning(6, [FRAME.ask, 'to', 'from', 'p/m'])
+const ALIKE = encodeHead(5, [FRAME.tell, 'to', 'from', 'p/m'])
+const ASKED = encodeHead(6, [FRAME.ask, 'to', 'from', 'p/m'])
 
 const asked = (frame: Frame): Frame => [
   FRAME.ask,
@@ -68,7 +67,7 @@ t.test('all added frames come out once, in order, in messages within the limit',
 
 function add(outbox: Outbox, way: string, frame: Frame) {
   const [kind, to, from, name, body] = frame as readonly unknown[]
-  const head = beginning(5, [kind, to, from, name])
+  const head = encodeHead(5, [kind, to, from, name])
   if (way === 'alike') return outbox.addParts(ALIKE, body, undefined, LIMITS)
   if (way === 'asked') return outbox.addParts(ASKED, body, 7, LIMITS)
   if (way === 'parts') return outbox.addParts(head, body, undefined, LIMITS)
@@ -95,7 +94,7 @@ t.test('the common beginning of several tells is in each message once', async t 
 
 t.test('a beginning is left out only if the frame before has the same', async t => {
   const outbox = new Outbox()
-  const other = beginning(5, [FRAME.tell, 'to', 'other', 'p/m'])
+  const other = encodeHead(5, [FRAME.tell, 'to', 'other', 'p/m'])
   const say = (head: Uint8Array, text: string) =>
     t.equal(outbox.addParts(head, { text }, undefined, LIMITS), undefined)
   say(ALIKE, 'one')
@@ -122,9 +121,19 @@ t.test('a beginning is left out only if the frame before has the same', async t 
   ])
 })
 
+t.test('a message is a msgpack list with the shortest header', async t => {
+  const limits = { maxMessageBytes: 1_000_000, maxQueuedBytes: 1_000_000 }
+  for (const count of [1, 15, 16, 65_535, 65_536]) {
+    const frames = Array<Frame>(count).fill([FRAME.ping])
+    const outbox = new Outbox()
+    for (const frame of frames) outbox.add(frame, limits)
+    t.ok(Buffer.concat(outbox.take()).equals(encode(frames)), `${count} frames`)
+  }
+})
+
 t.test('a long frame for many peers is not copied', async t => {
   const limits = { maxMessageBytes: 1_000_000, maxQueuedBytes: 5_000_000 }
-  const head = beginning(5, [FRAME.tell, 'to', 'from', 'p/m'])
+  const head = encodeHead(5, [FRAME.tell, 'to', 'from', 'p/m'])
   const shared = new SharedFrame(head, encode({ text: 'x'.repeat(100_000) }))
   const outboxes = [new Outbox(), new Outbox()]
   for (const outbox of outboxes) {
@@ -140,7 +149,7 @@ t.test('a long frame for many peers is not copied', async t => {
 
 t.test('a frame that cannot be encoded is not added', async t => {
   const outbox = new Outbox()
-  const head = beginning(5, [FRAME.tell, 'to', 'from', 'p/m'])
+  const head = encodeHead(5, [FRAME.tell, 'to', 'from', 'p/m'])
   outbox.add(note('before'), LIMITS)
   t.throws(() => outbox.addParts(head, { text: Symbol('no') }, undefined, LIMITS))
   t.throws(() => outbox.add(note(Symbol('no') as never), LIMITS))
@@ -152,7 +161,7 @@ t.test(
   'messages that a getter or toJSON sends while it is encoded are complete, and so is the outer one',
   async t => {
     const limits = { maxMessageBytes: 100_000, maxQueuedBytes: 200_000 }
-    const head = beginning(5, [FRAME.tell, 'to', 'from', 'p/m'])
+    const head = encodeHead(5, [FRAME.tell, 'to', 'from', 'p/m'])
     const ways = ['whole', 'parts', 'shared']
     for (const outer of ['whole', 'parts']) {
       for (const inner of ways) {
@@ -178,13 +187,12 @@ t.test(
         else outbox.addParts(head, body, undefined, limits)
         outbox.add(note('next'), limits)
         const whole = { before: 'before', text: 'own', last: [{ also: long }, 7] }
-        const said = [note('first'), [FRAME.tell, 'to', 'from', 'p/m', whole]]
-        said.push(note(`getter ${long}`), note('toJSON'), note('next'))
-        t.equal(
-          outbox.length,
-          said.reduce((sum, it) => sum + encode(it).length, 0),
-        )
-        t.strictSame(read(outbox.take()), said, `${inner} in ${outer}`)
+        const said: unknown[] = [note('first'), note(`getter ${long}`), note('toJSON')]
+        said.push([FRAME.tell, 'to', 'from', 'p/m', whole], note('next'))
+        const { length } = outbox
+        const messages = outbox.take()
+        t.equal(length, Buffer.concat(messages).length - messages.length)
+        t.strictSame(read(messages), said, `${inner} in ${outer}`)
         t.equal(outbox.length, 0)
         t.strictSame(read(other.take()), [note('elsewhere')])
       }
@@ -192,7 +200,7 @@ t.test(
   },
 )
 
-t.test('such messages follow the outer one, even if that begins the next message', async t => {
+t.test('a frame that a getter adds counts towards the size of the open message', async t => {
   const outbox = new Outbox()
   outbox.add(note('x'.repeat(900)), LIMITS)
   const body = {
@@ -203,13 +211,17 @@ t.test('such messages follow the outer one, even if that begins the next message
   }
   outbox.add([FRAME.tell, 'to', 'from', 'p/m', body], LIMITS)
   outbox.add(note('next'), LIMITS)
-  const texts = read(outbox.take()).map(frame => (frame[4] as { text: string }).text[0])
-  t.strictSame(texts, ['x', 'y', 'g', 'n'])
+  const initials = outbox.take().map(message =>
+    read([message])
+      .map(frame => (frame[4] as { text: string }).text[0])
+      .join(''),
+  )
+  t.strictSame(initials, ['xg', 'yn'])
 })
 
 t.test('a message that a getter sends is sent even if the getter throws then', async t => {
   const outbox = new Outbox()
-  const head = beginning(5, [FRAME.tell, 'to', 'from', 'p/m'])
+  const head = encodeHead(5, [FRAME.tell, 'to', 'from', 'p/m'])
   const body = {
     get text() {
       outbox.add(note('said'), LIMITS)

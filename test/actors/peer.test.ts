@@ -3,8 +3,8 @@
 import t from 'tap'
 import { DEFAULT_LIMITS, type Limits } from '../../src/actors/limits/limits.ts'
 import { Peer } from '../../src/actors/peers/peer.ts'
-import { decodeFrames, encode } from '../../src/actors/wire/codec.ts'
-import { FRAME, type Frame } from '../../src/actors/wire/frames.ts'
+import { encode } from '../../src/actors/wire/codec.ts'
+import { decodeFrames, FRAME, type Frame } from '../../src/actors/wire/frames.ts'
 import { VirtualClock } from '../../src/sim/virtual-clock.ts'
 
 /** A peer with a channel that takes all, or nothing of what is sent after `buffered` is set. */

@@ -7,7 +7,6 @@ import { TokenBucket } from '../limits/token-bucket.ts'
 import { type Address, type Pid, pid } from '../pid.ts'
 import { Handshake } from '../trust/handshake.ts'
 import type { Frame, Hello } from '../wire/frames.ts'
-import { isWriting } from '../wire/packing.ts'
 import { Outbox, type Overflow, type SharedFrame } from './outbox.ts'
 import type { Channel } from './transport.ts'
 import type { Unread } from './unread.ts'
@@ -223,8 +222,7 @@ export class Peer {
   flushEarly(limits: Limits): number {
     const sizeBytes = this.#outbox.length
     if (sizeBytes < EARLY_BYTES || this.state !== 'open' || this.#overflow !== undefined) return 0
-    // A frame that is being encoded may be in this very message.
-    if (isWriting() || this.channel!.bufferedBytes + sizeBytes > limits.maxQueuedBytes) return 0
+    if (this.channel!.bufferedBytes + sizeBytes > limits.maxQueuedBytes) return 0
     this.#send()
     return sizeBytes
   }

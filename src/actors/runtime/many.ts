@@ -4,8 +4,7 @@ import { SharedFrame } from '../peers/outbox.ts'
 import { type Address, addressOf, idOf, type Pid } from '../pid.ts'
 import type { Entries, Protocol, Refs } from '../protocol.ts'
 import { decode, encode } from '../wire/codec.ts'
-import { FRAME } from '../wire/frames.ts'
-import { beginning } from '../wire/packing.ts'
+import { encodeHead, FRAME } from '../wire/frames.ts'
 import type { Cell } from './cell.ts'
 import { NOBODY, type RefHost, type Target } from './refs.ts'
 
@@ -58,7 +57,7 @@ export class ManyRefs<E extends Entries> implements Refs<E> {
     for (const { id, address } of this.#remote) {
       let frame = frames.get(id)
       if (!frame) {
-        const head = beginning(5, [FRAME.tell, id, from?.id ?? '', wire])
+        const head = encodeHead(5, [FRAME.tell, id, from?.id ?? '', wire])
         frames.set(id, (frame = new SharedFrame(head, body!)))
       }
       const peer = peers.at(address)

@@ -6,8 +6,7 @@ import type { Peer } from '../peers/peer.ts'
 import type { Peers } from '../peers/peers.ts'
 import { type Address, addressOf, idOf, type Pid } from '../pid.ts'
 import type { Entries, Envelope, Protocol, Ref } from '../protocol.ts'
-import { FRAME } from '../wire/frames.ts'
-import { beginning } from '../wire/packing.ts'
+import { encodeHead, FRAME } from '../wire/frames.ts'
 import type { Cell } from './cell.ts'
 
 /** The sender of messages that code outside of any actor sends. */
@@ -196,7 +195,7 @@ export class RemoteRef<E extends Entries> {
     if (!head) {
       const { wire } = this.#definition
       const from = this.#from?.id ?? ''
-      head = beginning(kind === FRAME.tell ? 5 : 6, [kind, this.#id, from, wire[name]])
+      head = encodeHead(kind === FRAME.tell ? 5 : 6, [kind, this.#id, from, wire[name]])
       // Many references send only one kind of message, so the first beginning is not put into the tables.
       if (!isFirst) {
         const all = (this.#heads ??= { tells: new Map(), asks: new Map() })

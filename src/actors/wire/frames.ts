@@ -3,10 +3,38 @@
 import * as v from 'valibot'
 import type { ExitReason } from '../mailbox.ts'
 import type { AskFailure } from '../protocol.ts'
-import { MalformedError } from './codec.ts'
-import { FRAME } from './frame-kinds.ts'
+import { decode, encode, MalformedError } from './codec.ts'
 
-export { FRAME }
+/** On the wire, each frame starts with the number of its kind. */
+export const FRAME = {
+  hello: 0,
+  /** [tell, to id, from id, name, body] */
+  tell: 1,
+  /** [ask, to id, from id, name, body, number] */
+  ask: 2,
+  /** [reply, number, body] */
+  reply: 3,
+  /** [fail, number, code, text] */
+  fail: 4,
+  /** [link, id]: asks to be told when that actor of the receiver ends */
+  link: 5,
+  /** [unlink, id] */
+  unlink: 6,
+  /** [exited, id, why]: the actor has ended, or there was none */
+  exited: 7,
+  /** [ping], answered by [pong]: finds out whether a silent connection is dead */
+  ping: 8,
+  pong: 9,
+  /**
+   * [challenge, hello] and [proof, text]: sent between the two greetings if a proof is needed; see trust/handshake.ts
+   */
+  challenge: 10,
+  proof: 11,
+  /**
+   * [again, body]: a tell with the same beginning as the last tell in the message; `decodeFrames` restores the beginning
+   */
+  again: 12,
+} as const
 
 /** The version of this format. Since version 2 a tell may leave out its beginning (`FRAME.again`). */
 export const WIRE_VERSION = 2
@@ -77,6 +105,36 @@ export function isActorFrame(frame: Frame): frame is ActorFrame {
 const isId = (x: unknown): boolean => typeof x === 'string' && x.length <= 1024
 const isExitReason = (x: unknown): boolean => x === 'ended' || x === 'failed' || x === 'absent'
 const isNumber = (x: unknown): boolean => Number.isSafeInteger(x)
+
+/** Encodes the start of a frame of `count` members (at most 15); the caller appends the others. */
+export function encodeHead(count: number, members: readonly unknown[]): Uint8Array {
+  const head = encode(members)
+  head[0] = 0x90 | count
+  return head
+}
+
+/** A frame that is not a list is dropped alone, but with more than this many the message is rejected. */
+const MAX_NON_LISTS = 1_000
+
+/** Decodes a message, and expands each `again` frame into a tell with the head of the previous tell. */
+export function decodeFrames(message: Uint8Array): unknown {
+  const frames = decode(message)
+  if (!Array.isArray(frames)) return frames
+  let tell: readonly unknown[] | undefined
+  let nonLists = 0
+  for (let i = 0; i < frames.length; i++) {
+    const frame: unknown = frames[i]
+    if (!Array.isArray(frame)) {
+      if (++nonLists <= MAX_NON_LISTS) continue
+      throw new MalformedError(`more than ${MAX_NON_LISTS} frames that are not lists`)
+    }
+    if (frame[0] === FRAME.tell && frame.length === 5) tell = frame
+    else if (tell && frame[0] === FRAME.again && frame.length === 2) {
+      frames[i] = [FRAME.tell, tell[1], tell[2], tell[3], frame[1]]
+    }
+  }
+  return frames
+}
 
 /** The frames of a decoded message, after a check. */
 export interface Checked {
