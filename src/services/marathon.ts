@@ -149,6 +149,7 @@ export class Marathon extends Scheduler {
   }
 
   protected override disconnected(): void {
+    this.services.agents.requestedSinceMs = Infinity
     this.services.events.emit({ eventType: 'scheduler_disconnected_event' })
   }
 

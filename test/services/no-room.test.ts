@@ -35,3 +35,25 @@ t.test('they are replaced, a quarter of those that run at a time', async t => {
   t.match(await bed.app('/web'), { tasksRunning: 4, tasksHealthy: 4 })
   await bed.stop()
 })
+
+for (const order of ['before', 'after']) {
+  t.test(`an update that fits nowhere stops nothing ${order} a scheduler restart`, async t => {
+    const bed = new Services({ agents: 1 })
+    t.teardown(() => bed.stop())
+    await bed.advance(2_000)
+    const upgradeStrategy = { minimumHealthCapacity: 0, maximumOverCapacity: 0 }
+    await bed.post({ id: '/web', cmd: 'serve', cpus: 0.1, mem: 32, upgradeStrategy })
+    await bed.advance(10_000)
+    const tasks = await bed.running('/web')
+    const update = () => bed.ask('PUT', '/v2/apps/web', { mem: 900_000 })
+    if (order === 'before') await update()
+    bed.kill()
+    bed.start()
+    await bed.advance(30_000)
+    if (order === 'after') await update()
+    await bed.advance(30_000)
+    t.equal(tasks.length, 1)
+    t.strictSame(await bed.running('/web'), tasks)
+    t.match((await bed.app('/web')).waitsFor, /more mem/)
+  })
+}

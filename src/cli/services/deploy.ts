@@ -30,6 +30,7 @@ import {
   planText,
   summary,
 } from './plan.ts'
+import { refuseIfStateIsLost } from './lost-state.ts'
 import { follow, forced, waitFlags } from './progress.ts'
 import { hasFailures, isReady, stateText, statusOf } from './status.ts'
 
@@ -104,6 +105,7 @@ export const deployCommand: Command<typeof flags> = {
       const apps = ids.flatMap(app => present.get(app) ?? [])
       return verify(server, id, file.path, apps, given)
     }
+    if (present.size === 0 && !given.force) await refuseIfStateIsLost(given, ids)
     const isBlocked = !given.force && !plan.conflicts.every(each => isFailing(each, id, present))
     if (isBlocked && !given.dry_run) throw locked()
     show(given.json, { group: id, ...planJson(plan) }, () => planText(plan))

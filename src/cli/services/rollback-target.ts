@@ -38,6 +38,17 @@ export function whyFailed(
   return isUnfinished ? `the update of ${past.id} did not finish` : undefined
 }
 
+/**
+ * Whether no task of the definition `past`, in force until `until`, ever started. A remembered task
+ * from before it shows that the master would also remember such a task. Pure.
+ */
+export function neverRan(past: App, until: string, runs: readonly Run[]): boolean {
+  const sinceMs = Date.parse(past.versionInfo?.lastConfigChangeAt ?? past.version)
+  const starts = runs.flatMap(({ started }) => (started === undefined ? [] : started * 1000))
+  const earlier = starts.filter(atMs => atMs < Date.parse(until))
+  return past.instances > 0 && earlier.length > 0 && earlier.every(atMs => atMs < sinceMs)
+}
+
 type Apps = ReadonlyMap<string, App>
 
 /** Whether two versions differ at most by restarts and numbers of instances. */
@@ -109,6 +120,9 @@ export async function rollbackTarget(
         ? [{ ...app, version: since }, definedUntil.get(key)!]
         : [app, until]
       why ??= whyFailed(past, end, present.get(app.id), await cachedRuns(app.id))
+      const isPresent = since === present.get(app.id)?.versionInfo?.lastConfigChangeAt
+      if (!isPresent && neverRan(app, definedUntil.get(key)!, await cachedRuns(app.id)))
+        why ??= `no instance of ${app.id} started`
     }
     // Behind a failed release, the present one means that the failure is already rolled back.
     if (skipped === 0 && isSameRelease(present, apps)) {

@@ -11,6 +11,7 @@ const FAILED = new Set(['TASK_FAILED', 'TASK_FINISHED', 'TASK_ERROR'])
 const Run = v.object({
   name: v.string(),
   state: v.string(),
+  framework_id: v.optional(v.string()),
   started: v.optional(v.number()),
   ended: v.optional(v.number()),
   healthy: v.optional(v.boolean()),

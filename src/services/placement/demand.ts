@@ -31,6 +31,7 @@ export class OfferDemand {
   constructor(s: ServiceContext, calls: OfferCalls) {
     this.#s = s
     this.#calls = calls
+    s.agents.requestedSinceMs = Infinity
   }
 
   /** Follows the queue. `isWaiting`: offers are needed even if nothing is to be placed. */
@@ -46,10 +47,12 @@ export class OfferDemand {
     }
     s.needsOffers = false
     this.#requested = requested
-    // Offers also show new agents to global apps, and where volumes are.
+    // Offers also show new agents to global apps, where volumes are, and room for blocked updates.
     const isIdle =
       !isWaiting &&
-      requested.size + s.releasing.size + s.state.volumes.size + s.globalApps.ids.length === 0
+      requested.size + s.releasing.size + s.state.volumes.size + s.globalApps.ids.length === 0 &&
+      ![...s.decisions.values()].some(({ decision }) => decision.isBlocked)
+    s.agents.requestedSinceMs = isIdle ? Infinity : Math.min(s.agents.requestedSinceMs, s.now())
     if (isIdle && !this.#isSuppressed) this.#calls.suppress()
     const wasSuppressed = this.#isSuppressed
     this.#isSuppressed = isIdle

@@ -2,6 +2,7 @@
 // Without this check, a definition that fits nowhere would take the service down.
 
 import { containsRanges } from '../../resources/ranges.ts'
+import { Resources } from '../../resources/resources.ts'
 import { type App, fixedHostPorts } from '../model/app.ts'
 import { unfit } from '../model/constraints.ts'
 import { type Instance, isCurrent } from '../model/instance.ts'
@@ -12,7 +13,7 @@ import { Spread } from './spread.ts'
 
 /**
  * Why the new version cannot take the place of these old instances on their agent, judged by its
- * last offer. Undefined if it may, or if there was no offer. `replica`: for an app with volumes.
+ * last offer. Undefined if it may. `replica`: for an app with volumes.
  */
 export function whyNotInPlace(
   s: ServiceContext,
@@ -26,17 +27,22 @@ export function whyNotInPlace(
   // Replicas that were scaled away give their reservations up for one that is to run.
   const freed = replica === undefined ? old : [...old, ...scaledAway(state, app, first.agentId)]
   const definitions = freed.flatMap(instance => state.definitionOf(instance) ?? [])
-  if (!space || definitions.length < freed.length) return unfit(app, first)
-  const free = replica === undefined ? space.resources : space.resources.unreserved()
+  if (definitions.length < freed.length) return unfit(app, first)
+  if (!space && !agents.isComplete(s.now())) return 'needs an offer of the agent to check for room'
+  const offered = space?.resources ?? Resources.empty
+  const free = replica === undefined ? offered : offered.unreserved()
   const growth = state.volumes.claims(app).reduce((sum, { name, persistent: { size } }) => {
     const volume = state.volumes.replica(name, replica ?? 0)
     return sum + Math.max(0, size - (volume?.sizeMb ?? 0))
   }, 0)
   for (const name of ['cpus', 'mem', 'disk'] as const) {
+    // An agent without free CPU and memory is not offered, so its disk and ports are unknown.
+    if (!space && name === 'disk') continue
     const wanted = app[name] + (name === 'disk' ? growth : 0)
     const more = Number(definitions.reduce((left, it) => left - it[name], wanted).toFixed(3))
     if (more > free.get(name)) return `needs ${more} more ${name}, and ${free.get(name)} are free`
   }
+  if (!space) return unfit(app, first)
   const port = fixedHostPorts(app).find(
     it => !containsRanges(free.ports(), [{ begin: it, end: it }]) && !isVacated(s, first, it),
   )

@@ -6,10 +6,14 @@ import type { Offer } from '../../messages/offer.ts'
 
 /** Allowance for a declined offer that comes back later than expected. */
 const LATE_MS = seconds(30)
+/** An agent with free resources is offered well within this time after a revival. */
+const FIRST_OFFER_TIMEOUT_MS = seconds(10)
 
 export class OfferedAgents {
   /** For how long an agent is remembered after its last offer. */
   readonly memoryMs: number
+  /** Since when offers are requested. Infinity while they are suppressed or no master is connected. */
+  requestedSinceMs = -Infinity
   /** Last offers by agent and role, since there is an offer for each role. The oldest come first. */
   readonly #seen = new Map<string, { readonly space: Space; readonly atMs: number }>()
 
@@ -42,6 +46,11 @@ export class OfferedAgents {
   of(agentId: string, role: string, sinceMs = -Infinity): Space | undefined {
     const seen = this.#seen.get(`${agentId} ${role}`)
     return seen && seen.atMs >= sinceMs ? seen.space : undefined
+  }
+
+  /** Whether the absence of an offer shows that its agent has nothing to offer. */
+  isComplete(nowMs: number): boolean {
+    return nowMs >= this.requestedSinceMs + FIRST_OFFER_TIMEOUT_MS
   }
 
   /** Forgets a lost agent, so that no placement waits for its resources. */

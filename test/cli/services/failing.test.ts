@@ -158,3 +158,26 @@ t.test('an update that has no room on the suitable agents is refused', async t =
   await t.rejects(deploy('two', more('start-first')), { message: advice })
   t.match(await deploy('two', more('stop-first')), { status: 0 })
 })
+
+t.test('a rollback skips a release that never started', async t => {
+  const { deploy, outcome, bed } = await shop(t)
+  await deploy('good')
+  await deploy('huge', 'mem_reservation: 900g', '--no-wait')
+  await deploy('better', '', '--force')
+  t.match(await outcome(rollbackCommand, 'shop', '--yes'), {
+    status: 0,
+    err: /no instance of \/shop\/web started/,
+  })
+  t.match(await bed.app('/shop/web'), { cmd: 'good' })
+})
+
+t.test('a scheduler that lost its state starts no second copy without --force', async t => {
+  const { deploy, bed } = await shop(t)
+  await deploy('good')
+  bed.kill()
+  bed.tables.clear()
+  bed.start()
+  await bed.advance(10_000)
+  await t.rejects(deploy('good'), { message: /still runs under the disconnected framework/ })
+  t.match(await deploy('good', '', '--force'), { status: 0 })
+})

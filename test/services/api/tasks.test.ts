@@ -2,7 +2,7 @@
 
 import t from 'tap'
 import { offerOf } from '../placement/given.ts'
-import { idsOf, ApiBed, timeAt } from '../api-bed.ts'
+import { idsOf, ApiBed, timeAt, WEB } from '../api-bed.ts'
 import { GOOD, NOW } from '../reconcile/samples.ts'
 
 const task = (instance: string): string => `${instance}._app.1`

@@ -367,7 +367,7 @@ t.test('a replica that crashed in an update and was scaled away does not block i
   await deploy('next', 3)
   await deploy('next', 2)
   isBroken = false
-  await bed.advance(600_000)
+  await bed.advance(120_000)
   t.strictSame(
     bed.processes.map(({ spec }) => spec.argv.at(-1)),
     ['next', 'next'],
