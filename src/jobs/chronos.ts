@@ -275,12 +275,12 @@ export class Chronos extends Scheduler {
       const { tasks, isDeferred } = this.#placement.place(offer, ready, nowMs)
       for (const { task_id } of tasks) this.#place(task_id.value, offer)
       if (tasks.length > 0) ready = ready.filter(run => this.#jobState.open.get(keyOf(run)) === run)
-      return { offer, tasks, isWanted: isDeferred }
+      return { offer, tasks, isDeferred }
     })
     if (hasSkipped || filled.some(({ tasks }) => tasks.length > 0)) await this.#save()
     const declineSeconds = this.#options.flags.decline_offer_duration / 1_000
-    for (const { offer, tasks, isWanted } of filled) {
-      const refuse_seconds = isWanted ? Math.min(declineSeconds, 1) : declineSeconds
+    for (const { offer, tasks, isDeferred } of filled) {
+      const refuse_seconds = isDeferred ? Math.min(declineSeconds, 1) : declineSeconds
       const launched = tasks.filter(({ task_id }) => this.#isLaunched(task_id.value))
       this.launch(offer, launched, { refuse_seconds })
       for (const { task_id } of tasks) this.#unsent.delete(task_id.value)

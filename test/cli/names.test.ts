@@ -101,8 +101,8 @@ t.test(
     t.capture(Date, 'now', () => nowMs)
     const seen: unknown[] = []
     const inlets = {
-      led: (known: object) => void seen.push(known),
-      heard: ({ type }: { type: string }) => void seen.push(type),
+      leaderChanged: (known: object) => void seen.push(known),
+      masterEvent: ({ type }: { type: string }) => void seen.push(type),
     }
     const { address } = leader
     leader.leader = {}
@@ -111,7 +111,7 @@ t.test(
       await leader.send(event)
     let pause = await leader.hangUp()
     t.strictSame(seen.splice(0), [
-      { leader: address, masters: [], tellsHealth: false },
+      { leader: address, masters: [], reportsHealth: false },
       'HEARTBEAT',
       'OTHER',
     ])
@@ -145,7 +145,7 @@ t.test(
     pause.end()
     await leader.send({ type: 5 })
     await leader.hangUp()
-    t.strictSame(seen, [{ leader: address, masters: [address], tellsHealth: true }])
+    t.strictSame(seen, [{ leader: address, masters: [address], reportsHealth: true }])
     t.match(warnings(), [{ suppressed: 1 }])
   },
 )

@@ -63,7 +63,7 @@ async function started(t: Test, { argv = [], job, runs = [], storedId, ...more }
     await world.advance(SECOND)
     return commits.flat().flatMap(({ table, value }) => (table === 'runs' && value ? [value] : []))
   }
-  return { world, master, scheduler, commits, log, ask: request, tell: sendStatus }
+  return { world, master, scheduler, commits, log, request, sendStatus }
 }
 
 /** An offer with room for `count` runs of a job with the default resources. */
@@ -110,7 +110,7 @@ t.test('the framework info follows the flags, and the id is stored once', async 
     hostname: 'jobs.example',
   })
   t.strictSame(again.commits, [])
-  t.strictSame(await again.ask('GET', '/leader'), { leader: 'jobs:80' })
+  t.strictSame(await again.request('GET', '/leader'), { leader: 'jobs:80' })
 
   const given = await started(t, { storedId: 'F0', frameworkId: 'F1' })
   t.equal(given.master.of('SUBSCRIBE')[0]!.framework_id!.value, 'F1')
@@ -131,17 +131,17 @@ t.test('the stored id is deleted only if the master has removed the framework', 
 
 t.test('jobs get their defaults from the flags', async t => {
   const argv = ['--task_epsilon=90', '--mesos_task_cpu=2', '--mesos_task_mem=3', '--user=ada']
-  const { ask } = await started(t, { argv: [...argv, '--mesos_task_disk=4'] })
-  await ask('POST', '/iso8601', { name: 'b' })
+  const { request } = await started(t, { argv: [...argv, '--mesos_task_disk=4'] })
+  await request('POST', '/iso8601', { name: 'b' })
   const defaults = { epsilon: /^PT90S$/, cpus: 2, mem: 3, disk: 4, runAsUser: 'ada' }
-  t.match(await ask('GET', '/job/b'), defaults)
+  t.match(await request('GET', '/job/b'), defaults)
 })
 
 t.test('tasks without a status are reconciled often, and the others rarely', async t => {
   const other = runOf({ dueMs: 1, state: 'launched' })
   const unreported = { ...RUNNING, dueMs: 2, isUnreported: true } as const
   const runs = [RUNNING, other, unreported, runOf({ dueMs: 3 })]
-  const { master, world, tell } = await started(t, { runs, job: { concurrent: true } })
+  const { master, world, sendStatus } = await started(t, { runs, job: { concurrent: true } })
   const OTHER = { task_id: { value: taskIdOf(other) } }
   const reconciliations = async (ms: number) => {
     await world.advance(ms)
@@ -150,10 +150,10 @@ t.test('tasks without a status are reconciled often, and the others rarely', asy
     return asked
   }
   t.strictSame(await reconciliations(0), [[], [OTHER, ON_S1]])
-  await tell('TASK_RUNNING')
+  await sendStatus('TASK_RUNNING')
   t.strictSame(await reconciliations(15 * SECOND), [[], [OTHER]])
   t.strictSame(await reconciliations(15 * SECOND), [[], [OTHER]])
-  await tell('TASK_STAGING', OTHER)
+  await sendStatus('TASK_STAGING', OTHER)
   t.strictSame(await reconciliations(15 * SECOND), [[], [OTHER, ON_S1]])
   t.strictSame(await reconciliations(9 * MINUTE), [])
   t.strictSame(await reconciliations(MINUTE), [[], [OTHER, ON_S1]])
@@ -170,15 +170,15 @@ t.test(
 )
 
 t.test('offers are revived once for each new run, and suppressed when none is queued', async t => {
-  const { master, world, ask } = await started(t, { argv: ['--decline_offer_duration=2500'] })
+  const { master, world, request } = await started(t, { argv: ['--decline_offer_duration=2500'] })
   const calls = async () => {
     await world.advance(2 * MINUTE)
     return master.calls.splice(0).flatMap(({ type }) => (type === 'RECONCILE' ? [] : type))
   }
   t.strictSame(await calls(), ['SUBSCRIBE'])
-  await ask('PUT', '/job/a')
+  await request('PUT', '/job/a')
   t.strictSame(await calls(), ['REVIVE'])
-  await ask('POST', '/iso8601', { name: 'b' })
+  await request('POST', '/iso8601', { name: 'b' })
   t.strictSame(await calls(), ['REVIVE'])
   master.offer(offerOf('O1', 'S1', 0.01, 1))
   await world.advance(SECOND)
@@ -211,10 +211,13 @@ t.test('each run is placed once, and stored before its task is launched', async 
 
 t.test('a task that is killed or deleted during the commit is not launched', async t => {
   for (const path of ['/task/kill/a', '/job/a']) {
-    const { master, world, commits, ask } = await started(t, { runs: [runOf()], storedId: 'F1' })
+    const { master, world, commits, request } = await started(t, {
+      runs: [runOf()],
+      storedId: 'F1',
+    })
     master.offer(roomFor(1, 'O1', 'S1'))
     await world.until(() => commits.length > 0, 'a commit')
-    await ask('DELETE', path)
+    await request('DELETE', path)
     t.strictSame(launched(master), [], path)
     t.strictSame(master.of('KILL')[0]!.kill, ON_S1)
   }
@@ -222,25 +225,27 @@ t.test('a task that is killed or deleted during the commit is not launched', asy
 
 t.test('the start of a task is stored once, and its end with the reason', async t => {
   const run = runOf({ state: 'launched', agentId: 'S1' })
-  const { tell, master, world } = await started(t, { runs: [run] })
-  t.strictSame(await tell('TASK_STAGING'), [])
+  const { sendStatus, master, world } = await started(t, { runs: [run] })
+  t.strictSame(await sendStatus('TASK_STAGING'), [])
   const beforeMs = Math.floor(world.clock.wall())
-  const [running] = (await tell('TASK_STARTING')) as Run[]
+  const [running] = (await sendStatus('TASK_STARTING')) as Run[]
   t.equal(running!.state, 'running')
   t.ok(running!.startedMs! >= beforeMs && running!.startedMs! < beforeMs + SECOND)
-  t.strictSame(await tell('TASK_RUNNING'), [])
-  t.match(await tell('TASK_FINISHED', { message: 'well' }), [{ state: 'success', message: 'well' }])
-  t.strictSame(await tell('TASK_FAILED'), [], 'a run ends once')
+  t.strictSame(await sendStatus('TASK_RUNNING'), [])
+  t.match(await sendStatus('TASK_FINISHED', { message: 'well' }), [
+    { state: 'success', message: 'well' },
+  ])
+  t.strictSame(await sendStatus('TASK_FAILED'), [], 'a run ends once')
   t.strictSame(master.of('KILL'), [])
 })
 
 t.test('a running task is killed if its run is unknown, has ended or is to be killed', async t => {
   const over = { ...RUNNING, state: 'failure' } as const
   for (const runs of [[], [over], [{ ...RUNNING, isUnwanted: true as const }]]) {
-    const { tell, master } = await started(t, { runs })
+    const { sendStatus, master } = await started(t, { runs })
     for (const state of ['TASK_STAGING', 'TASK_RUNNING'] as const)
-      t.strictSame(await tell(state), [])
-    const stored = await tell('TASK_KILLED')
+      t.strictSame(await sendStatus(state), [])
+    const stored = await sendStatus('TASK_KILLED')
     t.equal(stored.length, runs[0]?.state === 'running' ? 1 : 0)
     t.strictSame(
       master.of('KILL').map(({ kill }) => kill),
@@ -253,10 +258,10 @@ t.test('a lost run resumes only when its task reappears', async t => {
   const { startedMs: _, ...rest } = RUNNING
   for (const run of [RUNNING, rest]) {
     const lost = { ...run, state: 'failure', isLost: true } as const
-    const { tell, master } = await started(t, { runs: [lost] })
-    t.strictSame(await tell('TASK_UNREACHABLE'), [])
-    t.strictSame(await tell('TASK_DROPPED'), [])
-    const [found] = (await tell('TASK_RUNNING')) as Run[]
+    const { sendStatus, master } = await started(t, { runs: [lost] })
+    t.strictSame(await sendStatus('TASK_UNREACHABLE'), [])
+    t.strictSame(await sendStatus('TASK_DROPPED'), [])
+    const [found] = (await sendStatus('TASK_RUNNING')) as Run[]
     t.equal(found!.state, 'running')
     t.ok(run === RUNNING ? found!.startedMs === 5 : found!.startedMs! > START)
     t.strictSame(master.of('KILL'), [])
@@ -264,19 +269,19 @@ t.test('a lost run resumes only when its task reappears', async t => {
 })
 
 t.test('an async job ignores status updates after its command has succeeded', async t => {
-  const { tell } = await started(t, { runs: [RUNNING], job: { async: true } })
-  t.strictSame(await tell('TASK_FINISHED'), [{ ...RUNNING, isUnreported: true }])
-  t.strictSame(await tell('TASK_UNKNOWN'), [])
+  const { sendStatus } = await started(t, { runs: [RUNNING], job: { async: true } })
+  t.strictSame(await sendStatus('TASK_FINISHED'), [{ ...RUNNING, isUnreported: true }])
+  t.strictSame(await sendStatus('TASK_UNKNOWN'), [])
   const failing = await started(t, { runs: [RUNNING], job: { async: true } })
-  t.match(await failing.tell('TASK_FAILED'), [{ state: 'failure' }, { state: 'queued' }])
+  t.match(await failing.sendStatus('TASK_FAILED'), [{ state: 'failure' }, { state: 'queued' }])
 })
 
 t.test('offers are revived when the retry delay has passed', async t => {
-  const { tell, master, world } = await started(t, {
+  const { sendStatus, master, world } = await started(t, {
     runs: [RUNNING],
     argv: ['--failure_retry=5000'],
   })
-  await tell('TASK_FAILED')
+  await sendStatus('TASK_FAILED')
   await world.advance(3 * SECOND)
   t.equal(master.of('REVIVE').length, 0)
   await world.advance(2 * SECOND)
@@ -290,25 +295,25 @@ t.test('twenty ended runs are retained, or --job_history_limit if that is more',
     [25, 25],
   ]) {
     const argv = [`--job_history_limit=${limit}`]
-    const { tell, ask } = await started(t, { runs: [...old, RUNNING], argv })
-    await tell('TASK_FINISHED')
-    t.equal(((await ask('GET', '/job/history/a')) as unknown[]).length, kept)
+    const { sendStatus, request } = await started(t, { runs: [...old, RUNNING], argv })
+    await sendStatus('TASK_FINISHED')
+    t.equal(((await request('GET', '/job/history/a')) as unknown[]).length, kept)
   }
 })
 
 t.test('all job events are logged, and only some are sent to owners', async t => {
   const subjects: string[] = []
-  const { ask, tell, world, log } = await started(t, {
+  const { request, sendStatus, world, log } = await started(t, {
     runs: [RUNNING],
     job: { retries: 0 },
     argv: ['--cluster_name=berlin'],
     senders: [({ subject }) => Promise.reject(new Error(String(subjects.push(subject))))],
   })
-  await tell('TASK_FAILED', { message: 'why' })
-  await ask('POST', '/iso8601', { name: 'b', schedule: 'R3//PT1S' })
-  await ask('POST', '/iso8601', { name: 'c', schedule: 'R2//PT1S', overlap: 'skip' })
+  await sendStatus('TASK_FAILED', { message: 'why' })
+  await request('POST', '/iso8601', { name: 'b', schedule: 'R3//PT1S' })
+  await request('POST', '/iso8601', { name: 'c', schedule: 'R2//PT1S', overlap: 'skip' })
   await world.advance(5 * SECOND)
-  await ask('DELETE', '/job/a')
+  await request('DELETE', '/job/a')
   t.strictSame(subjects, ["[berlin] job 'a' failed", "[berlin] job 'a' deleted"])
   const lines = log.records.flatMap(({ level, message, fields }) =>
     'job' in fields ? `${level} ${String(fields['job'])}: ${message}` : [],

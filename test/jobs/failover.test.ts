@@ -3,9 +3,52 @@
 import t from 'tap'
 import type { Job } from '../../src/jobs/definition/job.ts'
 import type { Run } from '../../src/jobs/runs/run.ts'
+import { MINUTE } from './fixture.ts'
 import { TestBed } from './test-bed.ts'
 
-const MINUTE = 60_000
+for (const [retryMs, starts] of [
+  [10 * MINUTE, 1],
+  [1_000, 2],
+] as const) {
+  t.test(`an agent returns after two minutes, with a retry delay of ${retryMs} ms`, async t => {
+    const bed = new TestBed({
+      agents: 2,
+      program: () => ({ durationMs: 10 * MINUTE }),
+      flags: [`--failure_retry=${retryMs}`],
+    })
+    await bed.advance(5_000)
+    await bed.post({ name: 'a', command: 'x' })
+    await bed.advance(MINUTE)
+    const agent = bed.cluster.agents.find(
+      ({ address }) => address.split(':')[0] === bed.starts[0]!.environment['HOST'],
+    )!
+    const cut = bed.cluster.world.partition([agent.address], ['10.0.0.1:5050'])
+    await bed.advance(2 * MINUTE)
+    t.match(await bed.get('/job/history/a'), [{}, { message: /./, status: 'Fail' }])
+    cut.mend()
+    await bed.advance(20 * MINUTE)
+    t.equal(bed.starts.length, starts)
+    t.match(await bed.job('a'), { successCount: 1, errorCount: 0 })
+    await bed.stop()
+  })
+}
+
+t.test('a lost task counts once, however often it is reported', async t => {
+  const bed = new TestBed({ program: () => ({ durationMs: 10 * MINUTE }) })
+  await bed.advance(5_000)
+  await bed.post({ name: 'a', command: 'x', retries: 0 })
+  await bed.advance(MINUTE)
+  const [agent] = bed.cluster.agents
+  bed.cluster.crashMachine(agent!)
+  await bed.advance(5 * MINUTE)
+  t.equal((await bed.job('a')).errorCount, 1)
+  const [run] = (await bed.get('/job/history/a')) as { taskId: string; slaveId: string }[]
+  const task = { task_id: { value: run!.taskId }, agent_id: { value: run!.slaveId } }
+  bed.scheduler.reconcile([task])
+  await bed.advance(MINUTE)
+  t.equal((await bed.job('a')).errorCount, 1)
+  await bed.stop()
+})
 
 t.test('a removed framework registers with a new id, and reruns its killed tasks', async t => {
   const bed = new TestBed({ program: () => ({ durationMs: 5 * MINUTE }) })

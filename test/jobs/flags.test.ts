@@ -65,9 +65,9 @@ t.test('the election flags must be complete and must not conflict', t => {
   t.match(check('--zk=zk://h/c'), /'--quorum' is required/)
   t.match(check('--zk_hosts=h'), /'--quorum' is required with '--zk_hosts'/)
   t.match(check('--quorum=2'), /'--quorum' is only for '--zk'/)
-  t.match(check('--zk=zk://h/c', '--quorum=2', '--members=h:1'), /leave out one/)
-  t.match(check('--zk=zk://h/c', '--quorum=2', '--zk_hosts=h'), /leave out one/)
-  t.match(check('--zk_path=/c'), /'--zk_path' needs '--zk_hosts'/)
+  t.match(check('--zk=zk://h/c', '--quorum=2', '--members=h:1'), /mutually exclusive/)
+  t.match(check('--zk=zk://h/c', '--quorum=2', '--zk_hosts=h'), /mutually exclusive/)
+  t.match(check('--zk_path=/c'), /'--zk_path' requires '--zk_hosts'/)
   t.end()
 })
 

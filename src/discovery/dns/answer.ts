@@ -27,7 +27,12 @@ const MIN_RECORD_BYTES = 16
  * `maxBytes`: the largest reply that the client accepts. Undefined if the name is outside of the
  * cluster's domain.
  */
-export function answer(query: Query, zone: Zone, random: Random, limit: number): Reply | undefined {
+export function answer(
+  query: Query,
+  zone: Zone,
+  random: Random,
+  maxBytes: number,
+): Reply | undefined {
   const { name } = query
   if (query.edns && query.edns.version > 0) return { rcode: 'BADVERS' }
   if (query.opcode !== 0) return { rcode: 'NOTIMP' }
@@ -35,7 +40,8 @@ export function answer(query: Query, zone: Zone, random: Random, limit: number):
   if (!CLASSES.includes(query.class)) return { rcode: 'REFUSED' }
   if (!zone.isReady) return { rcode: 'SERVFAIL' }
   // Take more records than fit, so that the reply is marked as truncated if records are missing.
-  const sampler: Sampler = records => sample(records, Math.ceil(limit / MIN_RECORD_BYTES), random)
+  const sampler: Sampler = records =>
+    sample(records, Math.ceil(maxBytes / MIN_RECORD_BYTES), random)
   const answers = recordsFor(query, zone, sampler)
   if (answers.length > 0) {
     const services = answers.filter(({ type: each }) => each === 'SRV') as ServiceRecord[]

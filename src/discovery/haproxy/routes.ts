@@ -44,12 +44,7 @@ export function* routesOf(
   const hosts = assignHosts(byAge, previousClaims, report)
   yield
   const reserved = hosts.size > 0 ? options.virtualHostPorts : []
-  const bound = assignPorts(
-    byAge,
-    apps,
-    { had: previousClaims, reserved, head: options.head },
-    report,
-  )
+  const bound = assignPorts(byAge, apps, { previousClaims, reserved, head: options.head }, report)
   return requests
     .map(each => ({ ...each, isBound: bound.has(each), hosts: hosts.get(each) ?? [] }))
     .filter(route => route.isBound || route.hosts.length > 0)
@@ -118,7 +113,7 @@ function assignHosts(
 }
 
 interface PortFacts {
-  readonly had: ReadonlySet<string>
+  readonly previousClaims: ReadonlySet<string>
   readonly reserved: readonly number[]
   readonly head: string
 }
@@ -126,11 +121,12 @@ interface PortFacts {
 function assignPorts(
   requests: readonly Request[],
   apps: readonly App[],
-  { had, reserved, head }: PortFacts,
+  { previousClaims, reserved, head }: PortFacts,
   report: (problem: string) => void,
 ): ReadonlySet<Request> {
   const bindAddress = ({ settings }: Request): string => `${settings.address}:${settings.port}`
-  const isHeld = (request: Request): boolean => had.has(`${request.name} ${bindAddress(request)}`)
+  const isHeld = (request: Request): boolean =>
+    previousClaims.has(`${request.name} ${bindAddress(request)}`)
   const onAgents = new Map(apps.flatMap(app => fixedHostPorts(app).map(port => [port, app])))
   const inHead = [...head.matchAll(/^\s*bind\s+(\S*):(\d+)/gm)]
   const owners = new Map<number, readonly Request[]>()

@@ -55,7 +55,7 @@ t.test('a query has one name, no answers, and few additional records', async t =
   t.strictSame(withAll([1, 97, ...optOf(512)]), MALFORMED)
 })
 
-t.test('a label has 63 bytes at maxBytes, and a name 255', async t => {
+t.test('a label has 63 bytes at most, and a name 255', async t => {
   const name = (...lengths: number[]) => lengths.map(length => 'a'.repeat(length)).join('.')
   t.equal(queryOf(name(63, 63, 63, 61)).name, name(63, 63, 63, 61))
   t.strictSame(queryOf(name(63, 63, 63, 62)), MALFORMED)

@@ -1,20 +1,35 @@
 // The task of a run: its id, command, environment and container.
 
 import t from 'tap'
-import type { Offer, TaskStatus } from '../../../src/framework/framework.ts'
-import { readConstraints } from '../../../src/jobs/definition/constraint.ts'
-import type { Job } from '../../../src/jobs/definition/job.ts'
-import { meetsConstraints } from '../../../src/jobs/launch/constraints.ts'
-import { Placement } from '../../../src/jobs/launch/place.ts'
-import { endReason, reportOf } from '../../../src/jobs/launch/status.ts'
+import { readJob } from '../../../src/jobs/definition/read-job.ts'
 import { taskOf } from '../../../src/jobs/launch/task.ts'
-import { JobState } from '../../../src/jobs/runs/state.ts'
 import type { Run } from '../../../src/jobs/runs/run.ts'
 import { jobOf, runOf, START } from '../fixture.ts'
 
+const DEFAULTS = { epsilon: 'PT60S', cpus: 0.1, mem: 128, disk: 256, user: 'root' }
+
 const ID = `ct:${START}:0:a:`
+
 const task = (json: object, run: Partial<Run> = {}) =>
   taskOf(jobOf(json), runOf(run), { hostname: 'node-1' })
+
+const RUN: Run = {
+  job: 'a.b-c',
+  dueMs: 1_700_000_000_000,
+  attempt: 2,
+  cause: 'manual',
+  state: 'queued',
+  roots: {},
+  failures: 0,
+  drops: 0,
+}
+
+const manualTask = (json: object, run: Partial<Run> = {}) =>
+  taskOf(
+    readJob({ name: RUN.job, ...json }, DEFAULTS, 0),
+    { ...RUN, ...run },
+    { hostname: 'node-1' },
+  )
 
 t.test('a task has the command, the files and the variables of its job', async t => {
   const variables = Object.entries({
@@ -133,129 +148,80 @@ t.test('Docker maps ports by itself, and Mesos by its networks', async t => {
     t.notOk('network_infos' in task({ container: { image: 'x', ...more } }).container!)
 })
 
-t.test('constraints match attributes of every type, and all must hold', async t => {
-  const range = [
-    { begin: 1, end: 2 },
-    { begin: 5, end: 9 },
+t.test('the command includes the arguments of the job and of the run', t => {
+  const command = (json: object, text?: string) =>
+    manualTask(json, text === undefined ? {} : { arguments: text }).command
+  t.match(command({ command: 'run', arguments: ['-a', 'b'] }, 'now'), {
+    shell: true,
+    value: 'run -a b now',
+    user: 'root',
+  })
+  const program = { shell: false, command: '/bin/run', arguments: ['run', 'a b'] }
+  t.match(command(program, 'c  d'), {
+    shell: false,
+    value: '/bin/run',
+    arguments: ['run', 'a b', 'c', 'd'],
+  })
+  t.same(command(program)?.arguments, ['run', 'a b'])
+  t.match(command({ command: 'https://files/bin/run.sh?x=1 -a' }), {
+    value: './run.sh -a',
+    uris: [{ value: 'https://files/bin/run.sh?x=1', executable: true, output_file: 'run.sh' }],
+  })
+  t.match(command({ command: 'httpd -f' }), { value: 'httpd -f', uris: [] })
+  t.end()
+})
+
+t.test("a job cannot override the scheduler's environment variables", t => {
+  const environmentVariables = [
+    { name: 'CHRONOS_JOB_NAME', value: 'other' },
+    { name: 'MODE', value: 'full' },
   ]
-  const attributes: Offer['attributes'] = [
-    { name: 'rack', type: 'TEXT', text: { value: 'r1' } },
-    { name: 'rack', type: 'TEXT', text: { value: 'r2' } },
-    { name: 'set', type: 'SET', set: { item: ['a', 'b'] } },
-    { name: 'ranges', type: 'RANGES', ranges: { range } },
-    { name: 'no-items', type: 'SET', set: {} },
-    { name: 'no-ranges', type: 'RANGES' },
+  const { variables = [] } = manualTask({ environmentVariables }).command!.environment!
+  const values = Object.fromEntries(variables.map(({ name, value }) => [name, value]))
+  t.match(values, {
+    MODE: 'full',
+    HOST: 'node-1',
+    CHRONOS_JOB_NAME: 'a.b-c',
+    CHRONOS_JOB_RUN_TIME: '1700000000000',
+    CHRONOS_JOB_RUN_ATTEMPT: '2',
+    CHRONOS_RESOURCE_MEM: '128',
+  })
+  t.end()
+})
+
+t.test('a task has the container or custom executor of its job', t => {
+  const volumes = [
+    { containerPath: '/a', hostPath: '/b', mode: 'RO' },
+    {
+      containerPath: '/c',
+      external: { name: 'v', provider: 'nfs', options: [{ key: 'k', value: '1' }] },
+    },
   ]
-  const fits = (text: string) =>
-    meetsConstraints(
-      { hostname: 'h', attributes },
-      readConstraints(text.split('; ').map(it => it.split(' '))),
-    )
-  for (const text of [
-    ...['set EQUALS {a,b}', 'ranges EQUALS [1-2,5-9]', 'no-items EQUALS {}', 'no-ranges EQUALS []'],
-    'rack LIKE r2; rack EQUALS r1',
-  ])
-    t.ok(fits(text), text)
-  for (const text of [
-    'rack UNLIKE r2',
-    'rack EQUALS r.',
-    'rack EQUALS h',
-    'rack LIKE r1; x LIKE .*',
-  ])
-    t.notOk(fits(text), text)
-  t.ok(meetsConstraints({ hostname: 'h' }, readConstraints([['hostname', 'EQUALS', 'h']])))
-})
-
-const offerOf = (...amounts: [string, number][]): Offer => ({
-  id: { value: 'O1' },
-  framework_id: { value: 'F1' },
-  agent_id: { value: 'S1' },
-  hostname: 'node-1',
-  resources: amounts.map(([name, value]) => ({ name, type: 'SCALAR', scalar: { value } })),
-})
-
-const placementOf = (jobs: ReadonlyMap<string, Job>, runs: readonly Run[] = []) => {
-  const jobState = new JobState(new Map([['jobs', jobs]]))
-  for (const run of runs) jobState.setRun(run)
-  return new Placement(jobState)
-}
-const tasksFor = (offer: Offer, ready: readonly Run[], jobs: ReadonlyMap<string, Job>) =>
-  placementOf(jobs).place(offer, ready, START).tasks
-const roomy = (agent: string, more: Partial<Offer> = {}): Offer => ({
-  ...offerOf(['cpus', 1e3], ['mem', 1e6], ['disk', 1e6]),
-  agent_id: { value: agent },
-  hostname: agent,
-  ...more,
-})
-
-t.test('an agent gets no job whose container it cannot run, and the reason is shown', async t => {
-  const job = jobOf({ container: { image: 'alpine' } })
-  const placement = placementOf(new Map([['a', job]]))
-  const plain = roomy('S1', { container_support: ['mesos'] })
-  const docker = roomy('S2', { container_support: ['docker'] })
-  t.equal(placement.whyNoAgent(job), undefined)
-  placement.offered([plain, docker], START)
-  t.equal(placement.place(plain, [runOf()], START).tasks.length, 0)
-  t.equal(placement.place(docker, [runOf()], START).tasks.length, 1)
-  t.equal(placement.whyNoAgent(job), undefined)
-  t.match(placement.whyNoAgent({ ...job, constraints: [['hostname', 'EQUALS', 'S1']] }), /Docker/)
-  placement.removeAgent('S2')
-  t.match(placement.whyNoAgent(job), /On S1 it needs Docker/)
-})
-
-t.test('a retry waits ten seconds for an agent where its run has not failed', async t => {
-  const retry = runOf({ attempt: 1, failures: 1 })
-  const failed = runOf({ state: 'failure', agentId: 'S1' })
-  const placement = placementOf(new Map([['a', jobOf()]]), [failed, retry])
-  const count = (agent: string, ms = 0) =>
-    placement.place(roomy(agent), [retry], START + ms).tasks.length
-  placement.offered([roomy('S1'), roomy('full', { resources: [] })], START)
-  t.equal(count('S1'), 1, 'there is no other agent with enough resources')
-  placement.offered([roomy('S2')], START)
-  t.strictSame([count('S1'), count('S2'), count('S1', 9_999), count('S1', 10_000)], [0, 1, 0, 1])
-})
-
-t.test('runs that are too large do not block others', async t => {
-  const offer = offerOf(['cpus', 1], ['cpus', 1], ['mem', 64], ['disk', 32])
-  const exact = { cpus: 2, mem: 64, disk: 32 }
-  for (const more of [{ cpus: 3 }, { mem: 65 }, { disk: 33 }]) {
-    const jobs = new Map([
-      ['a', jobOf(exact)],
-      ['large', jobOf({ ...exact, ...more, name: 'large' })],
-    ])
-    const large = Array.from({ length: 200 }, (_, dueMs) => runOf({ job: 'large', dueMs }))
-    const tasks = tasksFor(offer, [runOf({ job: 'gone' }), ...large, runOf()], jobs)
-    t.strictSame(
-      tasks.map(({ task_id }) => task_id.value),
-      [ID],
-    )
-  }
-})
-
-t.test('an offer gets two hundred tasks at most', async t => {
-  const offer = offerOf(['cpus', 1e3], ['mem', 1e6], ['disk', 1e6])
-  const ready = Array.from({ length: 201 }, (_, dueMs) => runOf({ dueMs }))
-  const jobs = new Map([['a', jobOf()]])
-  t.equal(tasksFor(offer, ready, jobs).length, 200)
-  const { resources: _, ...empty } = offer
-  t.strictSame(tasksFor(empty, ready, jobs), [])
-})
-
-t.test('every task state maps to a report', async t => {
-  const task_id = { value: ID }
-  const reports: Record<string, TaskStatus['state'][]> = {
-    staging: ['TASK_STAGING'],
-    running: ['TASK_STARTING', 'TASK_RUNNING', 'TASK_KILLING'],
-    success: ['TASK_FINISHED'],
-    failure: ['TASK_FAILED', 'TASK_ERROR'],
-    dropped: ['TASK_DROPPED'],
-    lost: ['TASK_UNREACHABLE', 'TASK_GONE_BY_OPERATOR', 'TASK_LOST', 'TASK_GONE', 'TASK_UNKNOWN'],
-  }
-  const launched = { state: 'launched' } as const
-  for (const [report, states] of Object.entries(reports))
-    for (const state of states) t.equal(reportOf({ task_id, state }, launched), report, state)
-  const reason = 'REASON_RECONCILIATION'
-  t.equal(reportOf({ task_id, state: 'TASK_UNKNOWN', reason }, launched), 'dropped')
-  t.equal(reportOf({ task_id, state: 'TASK_LOST', reason }, launched), 'lost')
-  t.equal(endReason({ task_id, state: 'TASK_FAILED' }), '')
+  const container = { image: 'alpine', network: 'USER', networkName: 'net', volumes }
+  t.match(manualTask({ container }).container, {
+    type: 'DOCKER',
+    docker: { image: 'alpine', network: 'USER', force_pull_image: false },
+    network_infos: [{ name: 'net' }],
+    volumes: [
+      { container_path: '/a', host_path: '/b', mode: 'RO' },
+      { source: { docker_volume: { name: 'v', driver: 'nfs' } } },
+    ],
+  })
+  t.match(manualTask({ container: { ...container, type: 'mesos' } }).container, {
+    type: 'MESOS',
+    mesos: { image: { docker: { name: 'alpine' }, cached: true } },
+  })
+  const own = manualTask({
+    executor: '/opt/run',
+    executorFlags: '-v',
+    command: 'x',
+    maxCompletionTime: 5,
+  })
+  t.match(own, {
+    executor: { command: { value: '/opt/run' } },
+    max_completion_time: { nanoseconds: 5e9 },
+  })
+  t.equal(Buffer.from(own.data!, 'base64').toString(), '-v|x')
+  t.notOk(own.command)
+  t.end()
 })

@@ -1,20 +1,9 @@
 // Planning of due runs: catch-up, backlog and overlap.
 
 import t from 'tap'
-import { readJob } from '../../../src/jobs/definition/read-job.ts'
 import { firstPosition, type Plan, planDue } from '../../../src/jobs/runs/due.ts'
-import { type End, outcomeOf } from '../../../src/jobs/runs/outcome.ts'
-import { startOf } from '../../../src/jobs/runs/parents.ts'
-import type { Run } from '../../../src/jobs/runs/run.ts'
 import { parseSchedule } from '../../../src/jobs/schedule/schedule.ts'
-import { TestBed } from '../test-bed.ts'
-
-const DEFAULTS = { epsilon: 'PT60S', cpus: 0.1, mem: 128, disk: 256, user: 'root' }
-const MINUTE = 60_000
-const HOUR = 60 * MINUTE
-const START = Date.parse('2026-01-01T00:00:00Z')
-
-const jobOf = (json: object) => readJob({ name: 'a', ...json }, DEFAULTS, START)
+import { HOUR, jobOf, MINUTE, START } from '../fixture.ts'
 
 type Definition = { readonly schedule: string; readonly [field: string]: unknown }
 
@@ -106,107 +95,4 @@ t.test('due times during an active run follow the overlap policy', t => {
   t.same(all.decisions, [])
   t.same(all.position, { nextMs: START })
   t.end()
-})
-
-t.test('failures use up retries, and dropped launches only back off', t => {
-  const run: Run = {
-    job: 'a',
-    dueMs: START,
-    attempt: 0,
-    failures: 0,
-    drops: 0,
-    roots: { a: START },
-    cause: 'schedule',
-    state: 'running',
-    arguments: '-x',
-  }
-  const rules = { retryMs: MINUTE, disableAfter: 2 }
-  const job = jobOf({ retries: 1, errorsSinceLastSuccess: 1, softError: true })
-  const after = (end: End, changes: Partial<Run> = {}, of = job) =>
-    outcomeOf(of, { ...run, ...changes }, { end, message: 'why', nowMs: START }, rules)
-  t.match(after('success'), { triggers: true, job: { successCount: 1, errorsSinceLastSuccess: 0 } })
-  const failed = after('failure')
-  t.match(failed, {
-    run: { state: 'failure', message: 'why', endedMs: START },
-    retry: {
-      attempt: 1,
-      failures: 1,
-      state: 'queued',
-      notBeforeMs: START + MINUTE,
-      arguments: '-x',
-    },
-    triggers: false,
-  })
-  t.equal(failed.job, job)
-  const last = after('failure', { failures: 1 })
-  t.match(last, { triggers: true, isFinalFailure: true, job: { disabled: true, errorCount: 1 } })
-  t.notOk(last.retry)
-  const pauses = [0, 1, 5, 6, 100].map(
-    drops => after('dropped', { drops }).retry!.notBeforeMs! - START,
-  )
-  t.same(pauses, [1_000, 2_000, 32_000, 60_000, 60_000])
-  t.match(after('dropped', { failures: 1 }).retry, { attempt: 1, failures: 1 })
-  t.notOk(after('killed').retry)
-  t.notOk(after('lost', { isUnwanted: true }).retry)
-  t.end()
-})
-
-t.test('a job with several parents uses one success of each', t => {
-  // Without a common root, one success of each is enough, and all earlier ones are used up.
-  t.same(startOf([[{ x: 1 }, { x: 2 }], [{ y: 1 }]], 1), {
-    roots: { x: 2, y: 1 },
-    edges: [[], []],
-  })
-  t.equal(startOf([[{ x: 1 }], []], 0), undefined)
-  // One parent is a round behind: the child runs for each round.
-  t.same(startOf([[{ x: 1 }, { x: 2 }], [{ x: 1 }]], 1), {
-    roots: { x: 1 },
-    edges: [[{ x: 2 }], []],
-  })
-  t.equal(startOf([[{ x: 1 }], [{ x: 2 }]], 1), undefined)
-  t.end()
-})
-
-for (const [retryMs, starts] of [
-  [10 * MINUTE, 1],
-  [1_000, 2],
-] as const) {
-  t.test(`an agent returns after two minutes, with a retry delay of ${retryMs} ms`, async t => {
-    const bed = new TestBed({
-      agents: 2,
-      program: () => ({ durationMs: 10 * MINUTE }),
-      flags: [`--failure_retry=${retryMs}`],
-    })
-    await bed.advance(5_000)
-    await bed.post({ name: 'a', command: 'x' })
-    await bed.advance(MINUTE)
-    const agent = bed.cluster.agents.find(
-      ({ address }) => address.split(':')[0] === bed.starts[0]!.environment['HOST'],
-    )!
-    const cut = bed.cluster.world.partition([agent.address], ['10.0.0.1:5050'])
-    await bed.advance(2 * MINUTE)
-    t.match(await bed.get('/job/history/a'), [{}, { message: /./, status: 'Fail' }])
-    cut.mend()
-    await bed.advance(20 * MINUTE)
-    t.equal(bed.starts.length, starts)
-    t.match(await bed.job('a'), { successCount: 1, errorCount: 0 })
-    await bed.stop()
-  })
-}
-
-t.test('a lost task counts once, however often it is reported', async t => {
-  const bed = new TestBed({ program: () => ({ durationMs: 10 * MINUTE }) })
-  await bed.advance(5_000)
-  await bed.post({ name: 'a', command: 'x', retries: 0 })
-  await bed.advance(MINUTE)
-  const [agent] = bed.cluster.agents
-  bed.cluster.crashMachine(agent!)
-  await bed.advance(5 * MINUTE)
-  t.equal((await bed.job('a')).errorCount, 1)
-  const [run] = (await bed.get('/job/history/a')) as { taskId: string; slaveId: string }[]
-  const task = { task_id: { value: run!.taskId }, agent_id: { value: run!.slaveId } }
-  bed.scheduler.reconcile([task])
-  await bed.advance(MINUTE)
-  t.equal((await bed.job('a')).errorCount, 1)
-  await bed.stop()
 })

@@ -1,11 +1,9 @@
 // `JobState`: the changes that it passes to the store, and what a new leader loads.
 
 import t from 'tap'
+import { keyOf } from '../../../src/jobs/runs/run.ts'
 import { JobState } from '../../../src/jobs/runs/state.ts'
-import { type End, outcomeOf } from '../../../src/jobs/runs/outcome.ts'
-import { startOf, withSuccess } from '../../../src/jobs/runs/parents.ts'
-import { keyOf, type Run, runOfTask } from '../../../src/jobs/runs/run.ts'
-import { HOUR, HOURLY, jobOf, MINUTE, runOf, START } from '../fixture.ts'
+import { HOUR, HOURLY, jobOf, runOf, START } from '../fixture.ts'
 
 const NOTHING = { changes: [], events: [], soonestMs: Infinity, hasNewWork: false }
 
@@ -141,68 +139,4 @@ t.test('a removed job leaves no record behind', async t => {
     [jobState.jobs.size, jobState.open.size, jobState.scheduleOf('a')],
     [0, 0, undefined],
   )
-})
-
-t.test('each kind of end updates the run and the job, and decides about a retry', async t => {
-  const job = jobOf({ retries: 2 })
-  const run = runOf({ state: 'running', attempt: 3, failures: 1, drops: 2 })
-  const after = (end: End, more: Partial<Run> = {}, message = '') =>
-    outcomeOf(
-      job,
-      { ...run, ...more },
-      { end, message, nowMs: START },
-      { retryMs: MINUTE, disableAfter: 0 },
-    )
-  const quiet = { job, triggers: false, isFinalFailure: false }
-  const ended = { ...run, endedMs: START }
-  const lost = { ...ended, state: 'failure', isLost: true }
-  const retry = runOf({ attempt: 4, failures: 2, notBeforeMs: START + MINUTE })
-  const at = '2026-01-01T00:00:00.000Z'
-  t.strictSame(after('success', { isUnreported: true }), {
-    run: { ...ended, state: 'success' },
-    triggers: true,
-    isFinalFailure: false,
-    job: { ...job, successCount: 1, lastSuccess: at },
-  })
-  t.strictSame(after('killed', {}, 'why'), {
-    ...quiet,
-    run: { ...ended, state: 'killed', message: 'why' },
-  })
-  t.strictSame(after('failure'), { ...quiet, run: { ...ended, state: 'failure' }, retry })
-  t.strictSame(after('lost'), { ...quiet, run: lost, retry })
-  t.strictSame(after('dropped'), {
-    ...quiet,
-    run: lost,
-    retry: { ...retry, failures: 1, drops: 3, notBeforeMs: START + 4_000 },
-  })
-  const more = { arguments: '-x', untilMs: START + HOUR }
-  t.strictSame(after('failure', more).retry, { ...retry, ...more })
-  t.strictSame(after('failure', { failures: 2 }), {
-    run: { ...ended, state: 'failure', failures: 2 },
-    job: { ...job, errorCount: 1, errorsSinceLastSuccess: 1, lastError: at },
-    triggers: false,
-    isFinalFailure: true,
-  })
-})
-
-t.test('a child keeps the latest hundred successes of a parent', async t => {
-  const edge = Array.from({ length: 100 }, (_, x) => ({ x }))
-  t.strictSame(withSuccess(edge, { x: 100 }), [...edge.slice(1), { x: 100 }])
-})
-
-t.test('a child starts only when its parents agree about each common root', async t => {
-  t.equal(startOf([[], [{ x: 1 }]], 0), undefined)
-  t.equal(startOf([], 0), undefined)
-  t.equal(startOf([[{ x: 1, y: 1 }], [{ x: 1, y: 2 }]], 0), undefined)
-  t.equal(startOf([[{ x: 1 }], [{ y: 1 }], [{ y: 2 }]], 0), undefined)
-  t.strictSame(startOf([[{ x: 1 }, { x: 2 }, { x: 3 }], [{ y: 1 }]], 0), {
-    roots: { x: 3, y: 1 },
-    edges: [[], []],
-  })
-})
-
-t.test("only a task id in Chronos' format identifies a run", async t => {
-  t.strictSame(runOfTask('ct:12:34:a_b:x:y'), { key: '12:34:a_b', job: 'a_b' })
-  for (const id of ['xct:1:0:a:', 'ct:1:0:a', 'ct:1:x:a:', 'ct:1:0::'])
-    t.equal(runOfTask(id), undefined, id)
 })
