@@ -1,6 +1,7 @@
 // The flight recorder of an actor: what it keeps, how much, and where it is shown.
 
 import t from 'tap'
+import { Actor } from '../../src/actors/actor.ts'
 import { pid } from '../../src/actors/pid.ts'
 import {
   type FlightEntry,
@@ -9,6 +10,7 @@ import {
   flightText,
   shown,
 } from '../../src/actors/record/flight.ts'
+import { deferred } from '../../src/base/deferred.ts'
 import { LogLines } from '../../src/base/log.ts'
 import { A, B, Chat, withStage } from './probe.ts'
 
@@ -198,6 +200,46 @@ t.test('when a failed actor ends the process, its last events are reported', asy
     runtime(A).ref(Chat, self).tell('note', { text: '' })
     await world.settle()
     t.match(world.fatalities, [{ lastEvents: [/ message test.chat\/note$/] }])
+  })
+})
+
+t.test('a labelled promise is pending until it settles, and stays in the record', async t => {
+  await withStage(t, async ({ world, runtime }) => {
+    const [first, second] = [deferred<void>(), deferred<void>()]
+    class Loader extends Actor {
+      readonly serves = []
+      protected override initialize(): void {
+        void this.resume(first.promise, 'loading a')
+        void this.resume(new Promise(() => {}))
+        this.delay(1_000, () => this.resume(second.promise, 'loading b').catch(() => {}))
+      }
+    }
+    runtime(A).spawn(new Loader(), 'loader')
+    await world.settle()
+    const since = (ms: number, startMs = world.clock.now() - 3_000) =>
+      new Date(startMs + ms).toISOString()
+    const get = async () => {
+      const request = { method: 'GET', path: '/__processes__', headers: {}, body: new Uint8Array() }
+      const response = await runtime(A).http({
+        ...request,
+        query: new URLSearchParams('id=loader'),
+      })
+      return JSON.parse(String(response.body))[0]
+    }
+    await world.advance(3_000)
+    t.strictSame((await get()).pending, [
+      { name: 'loading a', since: since(0), elapsed_ms: 3_000 },
+      { name: 'loading b', since: since(1_000), elapsed_ms: 2_000 },
+    ])
+    first.resolve()
+    second.reject(new Error('failed'))
+    await world.settle()
+    const { pending, recent } = await get()
+    t.equal(pending, undefined)
+    t.strictSame(
+      recent.map(({ name }: { name: string }) => name),
+      ['loading a', 'delay', 'loading b', 'resume'],
+    )
   })
 })
 
