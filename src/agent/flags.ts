@@ -1,4 +1,4 @@
-// The agent's flags, in Mesos' spelling. Each one that is listed here works.
+// The agent's flags, named as in Mesos.
 
 import {
   agentAuthenticationFlags,
@@ -40,124 +40,124 @@ export const agentFlags = defineFlags({
   zk_session_timeout: zkSessionTimeoutFlag('Where'),
   work_dir: flag.path({
     group: 'Where',
-    help: "Directory for tasks' sandboxes, and for what the agent writes down for the next one.",
+    help: 'Directory for task sandboxes and checkpoints.',
     defaultText: `${FALLBACK_WORK_DIR}, which the system may clean up at any time`,
     example: '/var/lib/mesos',
   }),
   runtime_dir: flag.path({
     group: 'Where',
-    help: 'Directory for what must not outlive a reboot: the process ids of containers.',
-    defaultText: '/var/run/mesos for root, else mesos/runtime in the directory for temporary files',
+    help: 'Directory for state that must not survive a reboot, such as the process ids of containers.',
+    defaultText: '/var/run/mesos for root, else mesos/runtime in the temporary directory',
     example: '/var/run/mesos',
   }),
   ...addressFlags({
     server: 'agent',
     port: DEFAULT_AGENT_PORT,
-    portHelp: 'Port to listen on. 0: any free one.',
-    hostnameHelp: 'Name by which frameworks, browsers and tools know this machine.',
+    portHelp: 'Port to listen on; 0 picks a free port.',
+    hostnameHelp: 'Hostname that the agent advertises to frameworks, browsers and tools.',
   }),
   resources: flag.string({
-    group: 'What it offers',
-    help: "Resources: name(role):value;… or a JSON array, inline or as a file. Of cpus, mem, disk and ports, those that are not named are the machine's.",
+    group: 'Resources',
+    help: 'Resources to offer: name(role):value;… or a JSON array, inline or as a file. cpus, mem, disk and ports are detected if they are not given.',
     example: 'cpus:4;mem:4096;ports:[31000-32000]',
     validate: whyNoResources,
   }),
   default_role: flag.string({
-    group: 'What it offers',
+    group: 'Resources',
     default: DEFAULT_ROLE,
-    help: 'Role that resources are reserved for if they name none; *: they are not reserved.',
+    help: 'Role for which resources without a role are reserved; * leaves them unreserved.',
     validate: validateRole,
   }),
   attributes: flag.string({
-    group: 'What it offers',
-    help: 'Facts about this machine for frameworks: name:value;…',
+    group: 'Resources',
+    help: 'Attributes of the agent, for placement constraints: name:value;…',
     example: 'rack:r1;level:10',
     validate: problemWith(parseAttributes),
   }),
   domain: flag.json(readDomain, {
-    group: 'What it offers',
-    help: 'Region and zone of this machine. Agents of other regions than the master are offered only to frameworks with the capability REGION_AWARE.',
+    group: 'Resources',
+    help: "Region and zone of the agent. An agent outside of the master's region is offered only to frameworks with the capability REGION_AWARE.",
     example: '{"fault_domain":{"region":{"name":"west"},"zone":{"name":"rack-1"}}}',
   }),
   registration_backoff_factor: flag.duration({
     group: 'Master',
     default: DEFAULT_SETTINGS.registrationBackoffMs,
     min: 1,
-    help: 'How long the agent waits before it asks a master again that does not answer: first a tenth of this, then twice as long each time, up to 15secs; chance varies each pause.',
+    help: 'Backoff between attempts to register with the master. It starts at a tenth of this value and doubles up to 15secs, with jitter.',
   }),
   executor_registration_timeout: flag.duration({
     group: 'Executors',
     default: DEFAULT_SETTINGS.executorRegistrationTimeoutMs,
     min: 1,
-    help: 'How long an executor may take from its start to its subscription.',
+    help: 'Timeout for an executor to subscribe after its launch.',
   }),
   executor_shutdown_grace_period: flag.duration({
     group: 'Executors',
     default: DEFAULT_SETTINGS.executorShutdownGraceMs,
     min: 0,
-    help: 'How long an executor may take to end when it is told to, unless it says otherwise itself.',
+    help: 'Default time that an executor has to exit after a shutdown request.',
   }),
   max_completed_executors_per_framework: flag.integer({
     group: 'Executors',
     default: DEFAULT_SETTINGS.maxCompletedExecutors,
     min: 0,
-    help: 'How many ended executors of each framework /state shows, with their sandboxes.',
+    help: 'Maximum number of completed executors per framework that /state shows, with their sandboxes.',
   }),
   executor_reregistration_timeout: flag.duration({
     group: 'Recovery',
     default: DEFAULT_SETTINGS.executorReregistrationTimeoutMs,
     min: 1,
     max: seconds(15),
-    help: 'How long an executor may take to subscribe again to an agent that was restarted.',
+    help: 'Timeout for an executor to resubscribe after an agent restart.',
   }),
   recover: flag.choice(['reconnect', 'cleanup'], {
     group: 'Recovery',
     default: 'reconnect',
-    help: 'What to do with the tasks that an earlier agent left running, those of frameworks that checkpoint. reconnect: go on with them. cleanup: end them, and exit; the next agent has a new id, and keeps the persistent volumes.',
+    help: 'What to do at startup with running tasks of frameworks that checkpoint. reconnect: recover them. cleanup: kill them and exit; the next agent gets a new id and keeps the persistent volumes.',
   }),
   recovery_timeout: flag.duration({
     group: 'Recovery',
     default: DEFAULT_SETTINGS.recoveryTimeoutMs,
     min: 1,
-    help: 'How long the tasks of frameworks that checkpoint run on without an agent before they are ended.',
+    help: 'Time for which tasks of frameworks that checkpoint keep running without an agent before they are killed.',
   }),
   strict: flag.boolean({
     group: 'Recovery',
     default: true,
-    help: 'Whether a damaged checkpoint keeps the agent from starting. If not, the agent ends what belongs to that checkpoint, and goes on with all else.',
+    help: 'Refuse to start if a checkpoint is damaged. If disabled, the agent kills the affected tasks and recovers all others.',
   }),
   reconfiguration_policy: flag.choice(POLICIES, {
     group: 'Recovery',
     default: 'equal',
-    help: 'How an agent that is started again may differ from the earlier one. equal: not at all. additive: it may have more resources and attributes.',
+    help: 'Configuration changes that are allowed across a restart. equal: none. additive: more resources and attributes.',
   }),
   switch_user: flag.boolean({
     group: 'Executors',
     default: true,
-    help: "Whether tasks run under the account that their command names, or else their framework; the agent must be root for that. If not, all tasks run under the agent's account.",
+    help: "Run tasks as the user set by their command or framework; requires root. If disabled, all tasks run as the agent's user.",
   }),
   gc_delay: flag.duration({
-    group: 'Old sandboxes',
+    group: 'Garbage collection',
     default: DEFAULT_GC.delayMs,
     min: 0,
-    help: 'How long the sandbox of an ended executor is kept at most. The fuller the disk, the shorter.',
+    help: 'Maximum time for which the sandbox of a completed executor is retained. It shrinks as the disk fills up.',
   }),
   gc_disk_headroom: flag.number({
-    group: 'Old sandboxes',
+    group: 'Garbage collection',
     default: DEFAULT_GC.headroom,
     min: 0,
     max: 1,
-    help: 'Part of the disk that is to stay free: sandboxes are kept for gc_delay * max(0, 1 - gc_disk_headroom - used part of the disk).',
+    help: 'Fraction of the disk to keep free: sandboxes are retained for gc_delay * max(0, 1 - gc_disk_headroom - disk usage).',
   }),
   disk_watch_interval: flag.duration({
-    group: 'Old sandboxes',
+    group: 'Garbage collection',
     default: DEFAULT_GC.intervalMs,
     min: 1,
-    help: 'How often the agent looks how full the disk is, and removes sandboxes that are too old.',
+    help: 'Interval at which the agent checks disk usage and removes expired sandboxes.',
   }),
   executor_environment_variables: flag.json(readVariables, {
     group: 'Executors',
-    help: "JSON object of environment variables for executors and tasks. Without PATH they get the agent's. Names that begin with LIBPROCESS_ or MESOS_ are ignored: the agent sets these.",
+    help: "JSON object of environment variables for executors and tasks. PATH defaults to the agent's. Names that begin with LIBPROCESS_ or MESOS_ are reserved and ignored.",
     example: '{"LANG":"C.UTF-8"}',
   }),
   ...executorApiFlags,
@@ -177,7 +177,7 @@ export const agentFlags = defineFlags({
 
 export type AgentFlags = FlagValues<typeof agentFlags>
 
-/** Contradictions between the values of several flags, in sentences. */
+/** Error messages for invalid combinations of flags. */
 export function agentFlagErrors(flags: AgentFlags): readonly string[] {
   return [
     ...isolationErrors(flags, containerizersOf(flags.containerizers).has('docker')),
@@ -192,7 +192,7 @@ export function agentFlagErrors(flags: AgentFlags): readonly string[] {
 
 const LAST_PORT = 65_535
 
-/** The fault in a value of `--resources`; undefined if there is none. */
+/** Validates a value of `--resources`. Returns an error message, or undefined. */
 export function whyNoResources(text: string): string | undefined {
   const problem = problemWith(parseAgentResources)(text)
   if (problem !== undefined) return problem
@@ -201,28 +201,29 @@ export function whyNoResources(text: string): string | undefined {
     if (name !== 'ports') continue
     for (const { begin, end } of ranges?.range ?? []) {
       if (begin >= 1 && end <= LAST_PORT) continue
-      return `ports [${begin}-${end}]: there are ports from 1 to ${LAST_PORT} only`
+      return `ports [${begin}-${end}]: ports must be between 1 and ${LAST_PORT}`
     }
   }
-  // A resource that is not named has the machine's amount. A resource that is named with zero is not offered.
+  // An omitted resource is detected. A resource with the amount zero is not offered.
   const isNone = (wanted: string): boolean => {
     const named = list.filter(({ name }) => name === wanted)
     return named.length > 0 && named.every(({ scalar }) => scalar?.value === 0)
   }
-  if (isNone('cpus') && isNone('mem')) return 'without cpus and mem nothing can run on the agent'
+  if (isNone('cpus') && isNone('mem'))
+    return 'cpus and mem are both 0, so no task could run on the agent'
   return undefined
 }
 
 function readVariables(json: unknown): Readonly<Record<string, string>> {
   if (typeof json !== 'object' || json === null || Array.isArray(json)) {
-    throw new UserError('invalid_value', 'it is not a JSON object')
+    throw new UserError('invalid_value', 'expected a JSON object')
   }
   for (const [name, value] of Object.entries(json)) {
     if (typeof value !== 'string') {
       throw new UserError('invalid_value', `the value of '${name}' is not a string`)
     }
     if (name === '' || name.includes('=') || `${name}${value}`.includes('\0')) {
-      throw new UserError('invalid_value', `'${name}' cannot be an environment variable`)
+      throw new UserError('invalid_value', `'${name}' is not a valid environment variable`)
     }
   }
   return json as Record<string, string>

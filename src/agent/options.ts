@@ -1,4 +1,4 @@
-// Builds the agent's setup from its flags and from facts about its process.
+// Builds the agent's configuration from its flags and from its process and host.
 
 import { type Address, parseAddress } from '../actors/pid.ts'
 import { printableFlags } from '../base/flags.ts'
@@ -24,7 +24,6 @@ export interface AgentProcess extends AgentWorld {
   readonly masters: Masters
   /** The address by which others reach the agent's process. */
   readonly address: Address
-  /** The name by which people and frameworks know the machine. */
   readonly hostname: string
   readonly workDir: string
   readonly runtimeDir: string
@@ -43,7 +42,7 @@ export interface AgentProcess extends AgentWorld {
 /** PATH if an agent has none, as login(1) sets it for root. */
 export const FALLBACK_PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin'
 
-/** The flags must have been checked. */
+/** The flags must have been validated. */
 export function agentOptions(flags: AgentFlags, own: AgentProcess): AgentSetup {
   const { machine, address } = own
   const { host, port } = parseAddress(address)!

@@ -1,4 +1,5 @@
-// Puts an agent's actors together, in any world: start.ts does it on this machine, the simulator and tests on a virtual one.
+// Spawns an agent's actors. start.ts uses it on a real host, the simulator and tests on a virtual
+// one.
 
 import { text } from '../actors/http.ts'
 import type { Metrics } from '../actors/metrics.ts'
@@ -16,14 +17,14 @@ import { recoverStored, tidyVolumes, withRoom } from './recover-stored.ts'
 /** The id of the agent's actor, which also answers requests for paths that name no actor; as in Mesos. */
 const AGENT_ID = 'slave(1)'
 
-/** The answer until recovery is complete. Then the agent's own routes replace these. */
+/** The response until recovery is complete. Then the agent's own routes take over. */
 const RECOVERING = text(503, 'Agent has not finished recovery')
 const KNOWN_LATER = ['/state', '/api/v1', '/api/v1/executor']
 
 const agents = new WeakMap<Runtime, Agent>()
 
 /**
- * Starts an agent on a runtime that listens: the actors `slave(1)`, `task-status-update-manager(1)` and `files`. The agent recovers the
+ * Starts an agent on a listening runtime: the actors `slave(1)`, `task-status-update-manager(1)` and `files`. The agent recovers the
  * earlier agent's state, and registers with the master by itself, for as long as that takes. Resolves with its pid; undefined if it was
  * only to clean up. Rejects as `recoverAgent` does.
  */
@@ -56,7 +57,7 @@ export async function spawnAgent(
       metrics.gauge(
         'slave/recovery_time_secs',
         () => tookSecs,
-        'How long this agent took to find what the earlier one left.',
+        'Time that the agent took to recover its state at startup.',
       )
     },
   ]
@@ -80,7 +81,8 @@ export async function spawnAgent(
 }
 
 /**
- * Ends the agent of a runtime for good, as SIGUSR1 does in Mesos: the agent unregisters and ends all its tasks. Resolves when that is done.
+ * Shuts down the agent permanently, as SIGUSR1 does in Mesos: it unregisters and kills all its
+ * tasks.
  */
 export async function unregisterAgent(runtime: Runtime, reason: string): Promise<void> {
   const agent = agents.get(runtime)

@@ -1,5 +1,5 @@
-// Starts an agent on this machine, as its flags say. This file imports all of the agent: commands load it late, so that `--help`
-// answers at once.
+// Starts an agent on this host. This file imports the whole agent, so commands load it lazily to
+// keep `--help` fast.
 
 import { parseAddress } from '../actors/pid.ts'
 import type { Runtime } from '../actors/runtime/runtime.ts'
@@ -47,7 +47,6 @@ export interface StartAgentOptions {
   readonly log: Logger
   readonly flags: AgentFlags
   readonly masters: Masters
-  /** The name by which people and frameworks know this machine. */
   readonly hostname: string
   /** Absolute paths; both directories exist, and no other agent uses the first. */
   readonly workDir: string
@@ -61,20 +60,21 @@ export interface StartAgentOptions {
   /** Both as in `AgentProcess`. */
   readonly jwtKey?: AgentProcess['jwtKey']
   readonly earlierTokens?: AgentProcess['earlierTokens']
-  /** Called when the agent was told to end, and has ended all that it ran. */
+  /** Called after a shutdown request, when all tasks have terminated. */
   readonly onShutdown: () => void
 }
 
 export interface StartedAgent {
-  /** Unregisters the agent and ends all its tasks. Resolves when that is done. */
+  /** Unregisters the agent and kills all its tasks. */
   leave(reason: string): Promise<void>
-  /** To be called before the process ends. Tasks whose framework checkpoints run on. */
+  /** Must be called before the process exits. Tasks of frameworks that checkpoint keep running. */
   close(): Promise<void>
 }
 
 /**
- * Resolves when the agent runs; or, with `--recover=cleanup`, when what an earlier agent left has ended. Rejects with a `UserError` if the
- * machine lacks what the flags ask for, or the agent cannot recover the earlier agent's state.
+ * Resolves when the agent runs or, with `--recover=cleanup`, when the previous agent's tasks have
+ * been killed. Rejects with a `UserError` if the host lacks what the flags require, or if recovery
+ * fails.
  */
 export async function startAgent(options: StartAgentOptions): Promise<StartedAgent> {
   const { runtime, log, flags, workDir } = options
@@ -104,7 +104,7 @@ export async function startAgent(options: StartAgentOptions): Promise<StartedAge
     directory: metaTrashDir(workDir),
     rm: 'rm',
     gatherMs: 1_000,
-    failed: error => log.warn({ error }, 'old checkpoints could not be removed'),
+    failed: error => log.warn({ error }, 'failed to remove old checkpoints'),
   })
   await spawnAgent(
     runtime,
@@ -129,8 +129,8 @@ function gpusOf(flags: AgentFlags): Gpus | undefined {
   if (offered <= gpus.devices.length) return gpus
   throw new UserError(
     'invalid_flags',
-    `--resources names ${offered} GPUs, and there are ${gpus.devices.length}.`,
-    { hint: 'Leave gpus out of --resources: then the agent offers those that there are.' },
+    `--resources has ${offered} GPUs, but only ${gpus.devices.length} are available.`,
+    { hint: 'Remove gpus from --resources to offer all available GPUs.' },
   )
 }
 
@@ -173,7 +173,7 @@ async function thisWorld(
     log,
   }
   let pruneImages: AgentWorld['pruneImages']
-  // The Docker containerizer runs Docker containers and passes all others to the inner one, which is not started if Docker does not answer.
+  // The Docker containerizer runs Docker containers and passes all others to the inner one, which is not started if Docker is unavailable.
   const containers = await ContainerizerActor.spawn(runtime, services =>
     startDocker({
       ...containerizing,

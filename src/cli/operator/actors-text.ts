@@ -1,4 +1,4 @@
-// Texts about actors for people. Pure.
+// Formats the output of `mesos actors`. Pure.
 
 import { clean, table } from '../shell/table.ts'
 
@@ -36,7 +36,7 @@ export function actorText(actor: ActorView): string {
   const { id, events, recent } = actor
   const served = table([['LAST', 'TYPE', 'COUNT', 'WHAT', 'FROM'], ...recent.map(eventCells)])
   const waiting = [...countsOf(events)].map(([what, count]) => `  ${count} × ${what}\n`)
-  return `${clean(id)}: ${events.length} waiting\n${waiting.join('')}\n${recent.length > 0 ? served : 'Nothing was served yet.\n'}${pendingTable([actor])}`
+  return `${clean(id)}: ${events.length} waiting\n${waiting.join('')}\n${recent.length > 0 ? served : 'No events yet.\n'}${pendingTable([actor])}`
 }
 
 /** A table of the actors' pending operations, after an empty line. Empty if there are none. */

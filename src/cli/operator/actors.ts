@@ -14,19 +14,19 @@ import type { Command } from '../shell/main.ts'
 export const actorsFlags = defineFlags({
   ...clientFlags,
   address: flag.string({
-    help: 'Another process than the master: an agent, or whatever else listens.',
+    help: 'Address of the process to inspect, such as an agent, instead of the master.',
     example: '127.0.0.1:5051',
     validate: text => (parseAddress(text) ? undefined : `'${text}' is not host:port.`),
   }),
-  json: flag.boolean({ help: 'The JSON of /__processes__.' }),
+  json: flag.boolean({ help: 'Print the JSON of /__processes__.' }),
 })
 
 export const actorsCommand: Command<typeof actorsFlags> = {
   name: 'mesos actors',
   summary:
-    'Lists the actors of a process, with the length of their mailboxes and what they were served last; with an id, the last events of that one. Times are UTC.',
+    'List the actors of a process, with their mailbox length, last event and pending operations. With an ID, print the recent events of that actor. Times are in UTC.',
   flags: actorsFlags,
-  positionals: [{ name: 'ID', help: 'An actor of the process: master, slave(1), …' }],
+  positionals: [{ name: 'ID', help: 'Id of an actor, such as master, slave(1) or containerizer.' }],
   examples: ['mesos actors', "mesos actors --address=10.0.0.7:5051 'slave(1)'"],
   run: async (flags, { positional: [id] }) => {
     const server =
@@ -35,8 +35,8 @@ export const actorsCommand: Command<typeof actorsFlags> = {
         : { address: flags.address, authorization: authorizationOf(flags) }
     const actors = await ask(server, id)
     if (id !== undefined && actors.length === 0) {
-      throw new UserError('not_found', `There is no actor '${id}' at ${server.address}.`, {
-        hint: "List them with 'mesos actors' without an id.",
+      throw new UserError('not_found', `Actor '${id}' not found at ${server.address}.`, {
+        hint: "Run 'mesos actors' without an id to list all actors.",
       })
     }
     const text = flags.json

@@ -1,4 +1,4 @@
-// mesos-agent: the process of an agent.
+// The command mesos-agent.
 
 import { readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
@@ -21,7 +21,7 @@ import { checkDirectory, makeDirectory } from './work-dir.ts'
 
 export const agentCommand: Command<typeof agentFlags> = {
   name: 'mesos-agent',
-  summary: 'An agent: offers what this machine has to the master, and runs tasks on it.',
+  summary: "Run an agent, which offers this host's resources to the master and runs tasks.",
   flags: agentFlags,
   foreign: foreignToAgent,
   check: agentFlagErrors,
@@ -51,13 +51,13 @@ export const agentCommand: Command<typeof agentFlags> = {
       if (unlikeService.length > 0) {
         log.info(
           { not_passed_on: unlikeService },
-          'tasks get what a service has, not what the agent was started with',
+          "tasks get the default process settings of a service instead of the agent's",
         )
       }
       if (flags.work_dir === undefined) {
         log.warn(
           { work_dir: workDir },
-          'no --work_dir is given: tasks keep their files where the system may clean up at any time',
+          '--work_dir is not set; sandboxes are in a temporary directory that the system may clean up at any time',
         )
       }
       const masters = await locate(flags.master, flags.zk_session_timeout)
@@ -77,8 +77,8 @@ export const agentCommand: Command<typeof agentFlags> = {
       if (flags.recover === 'cleanup') end('done')
       else {
         process.once('SIGUSR1', () => {
-          log.info('asked to leave the cluster (SIGUSR1)')
-          agent.leave('asked to by SIGUSR1').catch(() => end('failure'))
+          log.info('received SIGUSR1; unregistering and shutting down')
+          agent.leave('received SIGUSR1').catch(() => end('failure'))
         })
       }
       return () => agent.close()
@@ -96,7 +96,7 @@ export const agentCommand: Command<typeof agentFlags> = {
   },
 }
 
-/** The path of the Unix socket for executors, if there is to be one. */
+/** The path of the Unix socket for executors, if it is enabled. */
 function socketOf(flags: AgentFlags, runtimeDir: string): string | undefined {
   if (!flags.http_executor_domain_sockets) return undefined
   if (flags.domain_socket_location !== undefined) return resolve(flags.domain_socket_location)
@@ -105,7 +105,7 @@ function socketOf(flags: AgentFlags, runtimeDir: string): string | undefined {
   if (why === undefined) return path
   throw new UserError(
     'invalid_flags',
-    `The socket of '--http_executor_domain_sockets' cannot be ${path}: ${why}. Give another path with '--domain_socket_location'.`,
+    `Cannot use ${path} for '--http_executor_domain_sockets': ${why}. Set another path with '--domain_socket_location'.`,
   )
 }
 

@@ -1,4 +1,5 @@
-// Decides which files of the fetcher's cache stay and which go. Pure: it only counts bytes; the fetcher handles the files.
+// Eviction policy of the fetcher's cache. Pure: it only counts bytes; the fetcher handles the
+// files.
 
 /** The least recently used file is evicted first. Files in use are never evicted. */
 export class CacheSpace {

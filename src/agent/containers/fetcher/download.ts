@@ -1,4 +1,4 @@
-// Writes the bytes of a URI to a file. They come from a server, or from a path of this machine that the task's account can read.
+// Downloads a URI to a file, from a server or from a local path that the task's user can read.
 
 import { createHash } from 'node:crypto'
 import { once } from 'node:events'
@@ -43,7 +43,8 @@ export async function download(
   const counted = async function* (chunks: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
     for await (const chunk of chunks) {
       bytes += chunk.length
-      if (bytes > maxBytes) throw new Error(`it is larger than ${maxBytes} bytes`)
+      if (bytes > maxBytes)
+        throw new Error(`the file is larger than ${maxBytes} bytes (--fetcher_size_limit)`)
       hash?.update(chunk)
       yield chunk
     }
@@ -55,7 +56,7 @@ export async function download(
         : readUrl(source.url, { web, pace, isChecked: checksum !== undefined })
     await pipeline(chunks, counted, createWriteStream(path, { flags: 'wx', mode: 0o600 }))
   } catch (error) {
-    if (stop.aborted) throw new UserError('unavailable', 'The fetch was given up.')
+    if (stop.aborted) throw new UserError('unavailable', 'The fetch was cancelled.')
     const why = messageOf(error)
     throw new UserError('unavailable', `'${wanted.uri}' could not be fetched: ${why}`, {
       cause: error,
@@ -63,13 +64,13 @@ export async function download(
   } finally {
     pace.end()
   }
-  // The task's account could read the source. Other accounts perhaps could not, so the copy is for this account only.
+  // Other users may not be allowed to read the source, so only the task's user may read the copy.
   if (account) await chown(path, account.uid, account.gid)
   const digest = hash?.digest('hex')
   if (digest !== undefined && digest !== checksum!.hex) {
     throw new UserError(
       'data_damaged',
-      `'${wanted.uri}' has the checksum ${checksum!.algorithm}:${digest}, which is not the one that was given`,
+      `'${wanted.uri}' has the checksum ${checksum!.algorithm}:${digest}, which does not match the expected one`,
     )
   }
   return bytes

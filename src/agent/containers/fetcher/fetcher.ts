@@ -1,11 +1,11 @@
-// The actor `fetcher`: fetches the URIs of a command into its sandbox before the command runs. A URI with `cache` is fetched once, however many tasks
-// want it at a time, and stays in the cache while there is room.
+// The actor `fetcher`: fetches the URIs of a command into its sandbox before the command runs. A URI with `cache` is downloaded
+// once, even for concurrent tasks, and stays in the cache until it is evicted.
 //
 //   <fetcher_cache_dir>/<token of the agents of this work directory>/
-//   ├── c<n>    a cached file, shared by all tasks that want it
+//   ├── c<n>    a cached file, shared by all tasks that request it
 //   └── f<n>/   files of one fetch, removed at its end
 //
-// An agent empties this directory at its start, since downloads of the agent before it may be incomplete.
+// The directory is emptied at startup, since the previous agent's downloads may be incomplete.
 
 import { chmodSync, rmSync } from 'node:fs'
 import { mkdir, rm } from 'node:fs/promises'
@@ -26,7 +26,7 @@ export interface FetcherOptions {
   /** Directory for downloads and the cache. Only this agent uses it. */
   readonly directory: string
   readonly cacheBytes: number
-  /** Limit for one download, and for all that one command unpacks. */
+  /** Size limit for one download, and for everything that one command extracts. */
   readonly limitBytes: number
   readonly stallMs: number
   readonly home: string | undefined
@@ -41,17 +41,20 @@ export interface Fetch {
   readonly account: Account | undefined
 }
 
-/** How many files one command may unpack. */
+/** Maximum number of files that one command may extract. */
 const MAX_ENTRIES = 1_000_000
 /** Other accounts can pass through the directory, but cannot list it. */
 const PASSAGE_MODE = 0o711
 
 interface Cached {
   path: Promise<string>
-  /** How many fetches wait for the file or use it. When the last of them gives up, the download ends. */
+  /**
+   * Number of fetches that wait for the file or use it. The download is aborted when the last one
+   * is cancelled.
+   */
   users: number
   readonly stop: AbortController
-  state: 'coming' | 'kept' | 'too large'
+  state: 'downloading' | 'cached' | 'too large'
 }
 
 export class Fetcher extends LocalActor {
@@ -104,7 +107,7 @@ export class Fetcher extends LocalActor {
       )
     } finally {
       await this.resume(rm(own, { recursive: true, force: true })).catch((error: unknown) => {
-        log.warn({ path: own, error: messageOf(error) }, 'fetched files could not be removed')
+        log.warn({ path: own, error: messageOf(error) }, 'failed to remove fetched files')
       })
     }
   }
@@ -126,11 +129,11 @@ export class Fetcher extends LocalActor {
     cached.users++
     this.#space.touch(key)
     const givenUp = new Promise<never>((_, reject) => {
-      const giveUp = (): void => reject(new UserError('unavailable', 'The fetch was given up.'))
+      const giveUp = (): void => reject(new UserError('unavailable', 'The fetch was cancelled.'))
       if (stop.aborted) giveUp()
       else stop.addEventListener('abort', giveUp)
     })
-    // `givenUp` may reject after the race is over. Nobody awaits it then.
+    // `cancelled` may reject after the race is over, when nobody awaits it.
     givenUp.catch(() => {})
     try {
       await use(await step('fetching', Promise.race([cached.path, givenUp])))
@@ -140,10 +143,10 @@ export class Fetcher extends LocalActor {
   }
 
   #unused(key: string, cached: Cached): void {
-    if (cached.state === 'kept') return
+    if (cached.state === 'cached') return
     if (cached.state === 'too large') return void this.#remove(cached)
     cached.stop.abort()
-    // The download was aborted, so the next task that wants this URI has to start a new one.
+    // The next task that requests this URI has to start a new download.
     if (this.#cached.get(key) === cached) this.#cached.delete(key)
   }
 
@@ -159,7 +162,7 @@ export class Fetcher extends LocalActor {
 
   #begin(key: string, wanted: Wanted, account: Account | undefined): Cached {
     const stop = new AbortController()
-    const cached: Cached = { path: Promise.resolve(''), users: 0, stop, state: 'coming' }
+    const cached: Cached = { path: Promise.resolve(''), users: 0, stop, state: 'downloading' }
     cached.path = this.#keep(key, cached, wanted, account)
     this.#cached.set(key, cached)
     cached.path.catch(() => {
@@ -185,7 +188,7 @@ export class Fetcher extends LocalActor {
     }
     const isInUse = (other: string): boolean => (this.#cached.get(other)?.users ?? 0) > 0
     const gone = this.#space.admit(key, bytes, isInUse)
-    cached.state = gone ? 'kept' : 'too large'
+    cached.state = gone ? 'cached' : 'too large'
     for (const other of gone ?? []) {
       const old = this.#cached.get(other)
       this.#cached.delete(other)

@@ -1,6 +1,6 @@
-// Which files are unpacked, by their names.
+// Detects archive formats by file name.
 
-/** How a file is unpacked. `gz` is a single compressed file. */
+/** `gz` is a single compressed file. */
 export type Packing = 'tar' | 'zip' | 'gz'
 
 const PACKINGS: readonly (readonly [RegExp, Packing])[] = [
@@ -9,6 +9,6 @@ const PACKINGS: readonly (readonly [RegExp, Packing])[] = [
   [/\.gz$/i, 'gz'],
 ]
 
-/** `name` is the file's name in the sandbox. Undefined if the file is none of these. */
+/** `name` is the file's name in the sandbox. Undefined if the file is not an archive. */
 export const packingOf = (name: string): Packing | undefined =>
   PACKINGS.find(([ending]) => ending.test(name))?.[1]

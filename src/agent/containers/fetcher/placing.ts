@@ -1,5 +1,5 @@
-// Puts a fetched file into a sandbox, copied or unpacked. Only programs under the task's account write to the sandbox, so nothing
-// that lies there can make the agent write where the task could not.
+// Copies or extracts a fetched file into a sandbox. Only processes of the task's user write to the
+// sandbox, so a symlink there cannot make the agent write where the task could not.
 
 import type { ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
@@ -26,7 +26,7 @@ export interface Place {
 }
 
 /**
- * Arguments: the file, a directory below the sandbox, the name there, and whether the file is a program. An existing file is
+ * Arguments: the file, a directory below the sandbox, the name there, and whether the file is executable. An existing file is
  * replaced and not written to, since it may be a link.
  */
 const COPY = `
@@ -43,7 +43,7 @@ mkdir -p -- "./$1" && rm -f -- "./$1/$2" && exec cat >"./$1/$2"
 /** Rejects with a `UserError` that says what is wrong with the file. */
 export async function place(wanted: Wanted, file: string, where: Place): Promise<void> {
   const { packing, uri, isExecutable } = wanted
-  // `inside` refuses a name that leads out of the sandbox through a link which an earlier archive unpacked.
+  // Rejects a name that leaves the sandbox through a symlink from an earlier archive.
   const name = inside(where, wanted.name)
   const directory = name.includes('/') ? name.slice(0, name.lastIndexOf('/')) : '.'
   const base = name.slice(name.lastIndexOf('/') + 1)
@@ -107,7 +107,7 @@ async function gunzip(
   try {
     await pipeline(createReadStream(file), createGunzip(), bounded, child.stdin, { signal: stop })
     const code = await ended
-    if (code !== 0) throw new Error(`the file could not be written (${code})`)
+    if (code !== 0) throw new Error(`failed to write the file (exit status ${code})`)
   } catch (error) {
     child.kill('SIGKILL')
     const why = messageOf(error)
@@ -164,8 +164,8 @@ async function run(
     if (code !== 0) throw new Error(said.trim() || `${program} exited with ${code}`)
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException
-    const why = code === 'ENOENT' ? `there is no program '${program}' on this machine` : message
-    throw new UserError('invalid_value', `'${uri}' could not be put into the sandbox: ${why}`, {
+    const why = code === 'ENOENT' ? `command '${program}' not found` : message
+    throw new UserError('invalid_value', `'${uri}' could not be copied to the sandbox: ${why}`, {
       cause: error,
     })
   }

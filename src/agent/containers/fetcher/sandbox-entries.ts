@@ -65,22 +65,23 @@ export class SandboxEntries {
   count(bytes: number): void {
     this.#bytes += bytes
     const { bytes: most } = this.#limits
-    if (this.#bytes > most) throw refused(`takes more than ${most} bytes when it is unpacked`)
+    if (this.#bytes > most)
+      throw refused(`is larger than ${most} bytes when extracted (--fetcher_size_limit)`)
   }
 
   /** Turns a name into a path below the sandbox that leads through no link. Empty: the sandbox itself. */
   place(path: string): string {
     const parts = path.split('/').filter(part => part !== '' && part !== '.')
-    if (parts.includes('..')) throw refused(`has the name '${shown(path)}'`)
+    if (parts.includes('..')) throw refused(`has an entry '${shown(path)}' that contains '..'`)
     const last = parts.pop()
     if (last === undefined) return ''
     const parent = this.#links.follow(parts.join('/'), 'below')
     if (typeof parent !== 'string') {
-      throw refused(`has the name '${shown(path)}', which goes through a link out of the sandbox`)
+      throw refused(`has an entry '${shown(path)}' that leaves the sandbox through a symlink`)
     }
     const name = parent === '' ? last : `${parent}/${last}`
     if (OUTPUT.includes(name)) {
-      throw refused(`has the name '${shown(path)}', where the task's output goes`)
+      throw refused(`has an entry '${shown(path)}' that would overwrite the task's log file`)
     }
     return name
   }

@@ -1,4 +1,4 @@
-// Assembles the fetcher, which containerizers call at each launch.
+// Spawns the fetcher, which containerizers call at each launch.
 
 import { resolve } from 'node:path'
 import type { Metrics } from '../../../actors/metrics.ts'
@@ -44,22 +44,22 @@ export function startFetcher(start: FetcherStart): StartedFetcher {
     measure: metrics => {
       const name = (what: string): string => `containerizer/fetcher/${what}`
       metrics.gauge(name('task_fetches_succeeded'), () => fetcher.succeeded, {
-        help: 'Tasks and executors whose files were all fetched.',
+        help: 'Number of tasks and executors whose URIs were all fetched.',
         counts: true,
       })
       metrics.gauge(name('task_fetches_failed'), () => fetcher.failed, {
-        help: 'Tasks and executors whose files could not all be fetched.',
+        help: 'Number of tasks and executors with a URI that could not be fetched.',
         counts: true,
       })
       metrics.gauge(
         name('cache_size_total_bytes'),
         () => fetcher.cache.totalBytes,
-        'How large the cache of fetched files may become.',
+        'Maximum size of the fetcher cache.',
       )
       metrics.gauge(
         name('cache_size_used_bytes'),
         () => fetcher.cache.usedBytes,
-        'How large the cache of fetched files is.',
+        'Current size of the fetcher cache.',
       )
     },
   }

@@ -1,4 +1,5 @@
-// Reads a URI of a command: where its bytes are, its name in the sandbox, and whether it is unpacked. Pure.
+// Parses a URI of a command: its source, its name in the sandbox, and whether it is extracted.
+// Pure.
 
 import { UserError } from '../../../base/errors.ts'
 import { shownUrl } from '../../../base/shown-url.ts'
@@ -8,7 +9,7 @@ import { type Packing, packingOf } from './packing.ts'
 export interface Wanted {
   /** The URI without its secrets, for messages. */
   readonly uri: string
-  /** A path of this machine, or the address at a server. */
+  /** A local path, or a remote URL. */
   readonly source: { readonly path: string } | { readonly url: URL }
   /** Path below the sandbox. */
   readonly name: string
@@ -43,7 +44,7 @@ export function wantedOf(uri: CommandURI, context: UriContext): Wanted {
     throw new UserError('invalid_value', `the URI '${shown}' ${why}`)
   }
   if (value === '' || /[\0\\']/.test(value))
-    refuse('is empty, or contains a character that no URI has')
+    refuse('is empty, or contains NUL, a backslash or a single quote')
   const source = sourceOf(value, context, refuse)
   const path = 'path' in source ? source.path : decoded(source.url.pathname)
   const name = output ?? path.slice(path.lastIndexOf('/') + 1)
@@ -51,8 +52,8 @@ export function wantedOf(uri: CommandURI, context: UriContext): Wanted {
   if (parts.some(part => part === '' || part === '.' || part === '..') || name.includes('\0')) {
     refuse(
       output === undefined
-        ? 'names no file'
-        : `is to be called '${output}', which is no path below the sandbox`,
+        ? 'has no file name; set output_file'
+        : `has the output_file '${output}', which is not a relative path inside the sandbox`,
     )
   }
   const packing = extract && !executable ? packingOf(name) : undefined
@@ -80,11 +81,9 @@ function sourceOf(value: string, { home }: UriContext, refuse: Refuse): Wanted['
     return URL.canParse(value) ? { url: new URL(value) } : refuse('is malformed')
   }
   if (scheme !== undefined) {
-    const hint = HADOOP.has(scheme)
-      ? '. There is no Hadoop client; WebHDFS serves files by http'
-      : ''
+    const hint = HADOOP.has(scheme) ? '. Hadoop is not supported; use WebHDFS over http' : ''
     return refuse(
-      `has the scheme '${scheme}'; ${[...SERVED].join(', ')} and file are fetched${hint}`,
+      `has the unsupported scheme '${scheme}'; use ${[...SERVED].join(', ')} or file${hint}`,
     )
   }
   if (home === undefined) return refuse('is relative, and the agent has no --frameworks_home')
@@ -105,7 +104,7 @@ function checksumOf(text: string, refuse: Refuse): Checksum {
   const [, algorithm, hex = ''] = /^(sha256|sha512):([\da-fA-F]+)$/.exec(text) ?? []
   const known = algorithm as Checksum['algorithm'] | undefined
   if (!known || hex.length !== HEX_LENGTHS[known]) {
-    return refuse(`has the checksum '${text}'; sha256: or sha512: and hexadecimal digits make one`)
+    return refuse(`has the invalid checksum '${text}'; expected sha256:HEX or sha512:HEX`)
   }
   return { algorithm: known, hex: hex.toLowerCase() }
 }

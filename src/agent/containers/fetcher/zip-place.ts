@@ -42,14 +42,14 @@ export function zipPlace(tail: Buffer, offset: number): ZipPlace | undefined {
   return undefined
 }
 
-/** Rejects if the file is no zip archive. The file has to be closed by the caller. */
+/** Rejects if the file is not a zip archive. The caller closes the file. */
 export async function openZip(file: FileHandle): Promise<ZipFile> {
   const { size } = await file.stat()
   const length = Math.min(size, END_BYTES + MAX_COMMENT + LOCATOR_BYTES + LARGE_END_BYTES)
   const tail = Buffer.alloc(length)
   await file.read(tail, 0, length, size - length)
   const place = zipPlace(tail, size - length)
-  if (!place) throw new Error('it is no zip archive, or its end is missing')
+  if (!place) throw new Error('not a zip archive, or truncated')
   return fromRandomAccessReaderPromise(new Part(file, place.start), place.end - place.start, {
     decodeStrings: false,
     autoClose: false,

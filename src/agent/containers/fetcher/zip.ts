@@ -24,7 +24,7 @@ const DEFLATE64 = 9
 /** Compression methods whose data begins with its own magic bytes: bzip2, zstd (two numbers) and xz. */
 const SELF_TOLD: readonly number[] = [12, 20, 93, 95]
 
-/** Yields a tar archive. Throws if the file is no zip archive, or is damaged or encrypted. `start` runs programs that decompress. */
+/** Yields a tar archive. Throws if the file is not a zip archive, or is damaged or encrypted. `start` runs programs that decompress. */
 export async function* tarOfZip(path: string, start: Start): AsyncGenerator<Buffer> {
   const file = await open(path, 'r')
   // The file is closed after all streams that read from it, also if the reader of the archive gives up.
@@ -102,7 +102,8 @@ async function* dataOf(
     // All bytes have arrived. The checksum decides whether they are right, not the decompressor's exit status.
     if (length === size) break
   }
-  if (length !== size || sum !== entry.crc32) throw new Error(`'${shown(name)}' in it is damaged`)
+  if (length !== size || sum !== entry.crc32)
+    throw new Error(`'${shown(name)}' in the archive is damaged`)
 }
 
 async function openEntry(
@@ -115,7 +116,7 @@ async function openEntry(
   if (entry.isEncrypted()) {
     throw new UserError(
       'invalid_value',
-      `'${name}' in the archive is encrypted, and no password is known`,
+      `'${name}' in the archive is encrypted, which is not supported`,
     )
   }
   if (entry.canDecodeFileData()) return zip.openReadStreamPromise(entry)
@@ -127,7 +128,7 @@ async function openEntry(
   }
   throw new UserError(
     'not_implemented',
-    `'${name}' in the archive is compressed by method ${method}, which is not read`,
+    `'${name}' in the archive uses the unsupported compression method ${method}`,
   )
 }
 

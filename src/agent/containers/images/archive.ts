@@ -121,7 +121,7 @@ async function openArchive(path: string): Promise<OpenFiles> {
     if (compression) {
       throw new UserError(
         'invalid_value',
-        `the archive '${path}' is compressed by ${compression.name}, and its files are read in place: decompress it`,
+        `the image archive '${path}' is compressed with ${compression.name}; decompress it, because the agent reads it in place`,
       )
     }
     return new Archive(file, await indexOf(file))
@@ -173,7 +173,7 @@ class Headers implements TarSource {
 
   pass(length: number): Promise<void> {
     this.at += length
-    return this.at > this.#end ? Promise.reject(damaged('it is cut off')) : Promise.resolve()
+    return this.at > this.#end ? Promise.reject(damaged('it is truncated')) : Promise.resolve()
   }
 }
 

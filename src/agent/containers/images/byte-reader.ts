@@ -21,7 +21,7 @@ export class ByteReader {
     while (missing > 0) {
       if (this.#rest.length === 0 && !(await this.#more())) {
         if (parts.length === 0) return undefined
-        throw damaged('it is cut off')
+        throw damaged('it is truncated')
       }
       const part = this.#cut(Math.min(missing, this.#rest.length))
       parts.push(part)
@@ -33,7 +33,7 @@ export class ByteReader {
   /** Passes `length` bytes on to `to`, or skips them. */
   async pass(length: number, to?: (bytes: Buffer) => Promise<void>): Promise<void> {
     for (let missing = length; missing > 0; ) {
-      if (this.#rest.length === 0 && !(await this.#more())) throw damaged('it is cut off')
+      if (this.#rest.length === 0 && !(await this.#more())) throw damaged('it is truncated')
       const part = this.#cut(Math.min(missing, this.#rest.length))
       missing -= part.length
       await to?.(part)
@@ -45,7 +45,7 @@ export class ByteReader {
     let seen = 0
     do {
       seen += this.#rest.length
-      if (seen > limit) throw damaged('it does not end')
+      if (seen > limit) throw damaged('it has too much trailing data')
     } while (await this.#more())
   }
 

@@ -1,4 +1,5 @@
-// Recognises compressed archives by their first bytes, and decompresses them: gzip here, and other forms by programs of the machine.
+// Detects compressed archives by their magic bytes and decompresses them: gzip in this process,
+// other formats with external commands.
 
 import type { ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
@@ -58,7 +59,7 @@ export async function decompressed(
   }
   throw new UserError(
     'not_found',
-    `${what} is compressed with ${name}, and there is no program '${name}' on this machine`,
+    `${what} is compressed with ${name}, but the command '${name}' is not installed on the agent`,
   )
 }
 

@@ -20,7 +20,7 @@ export async function readAt(file: FileHandle, at: number, length: number): Prom
   const bytes = Buffer.alloc(length)
   for (let done = 0; done < length; ) {
     const { bytesRead } = await file.read(bytes, done, length - done, at + done)
-    if (bytesRead === 0) throw damaged('it is cut off')
+    if (bytesRead === 0) throw damaged('it is truncated')
     done += bytesRead
   }
   return bytes

@@ -1,4 +1,4 @@
-// The agent's flags about container images, in Mesos' spelling.
+// The agent's flags for container images, named as in Mesos.
 
 import { defineFlags, type FlagValues, flag } from '../../../base/flags.ts'
 import type { IsolationFlags } from '../spec/isolation-flags.ts'
@@ -15,13 +15,13 @@ export type Backend = (typeof BACKENDS)[number]
 export const imageFlags = defineFlags({
   image_providers: flag.string({
     group,
-    help: "Kinds of images that containers may have as their root file system; 'docker' is the only one. Needs the isolators filesystem/linux and docker/runtime.",
+    help: "Image types that containers may use as their root file system. Only 'docker' is supported. Requires the isolators filesystem/linux and docker/runtime.",
     example: 'docker',
-    validate: text => (text === 'docker' ? undefined : `'${text}' is not 'docker', all there is`),
+    validate: text => (text === 'docker' ? undefined : `'${text}' is not supported; use 'docker'`),
   }),
   docker_registry: flag.string({
     group,
-    help: 'Source of images: the URL of a registry, for names that begin with no registry; or a directory. The directory holds archives NAME:TAG.tar as `docker save` writes them, and OCI image layouts, as a directory NAME:TAG or an archive. For names with slashes there are subdirectories.',
+    help: 'URL of the default registry, or a directory of images. The directory holds archives NAME:TAG.tar as written by `docker save`, and OCI image layouts (a directory NAME:TAG, or an archive). Names with slashes map to subdirectories.',
     example: '/var/lib/images',
     defaultText: `${DOCKER_HUB}, Docker Hub`,
     validate: text =>
@@ -33,14 +33,13 @@ export const imageFlags = defineFlags({
   }),
   docker_store_dir: flag.path({
     group,
-    help: 'Directory for unpacked layers of images. Agents cannot share it.',
-    defaultText: 'store/docker in the work directory',
+    help: 'Directory for unpacked image layers. Agents cannot share it.',
+    defaultText: '<work_dir>/store/docker',
   }),
   image_provisioner_backend: flag.choice(BACKENDS, {
     group,
-    help: 'How layers become a root file system. overlay mounts them by overlayfs, at once; copy copies them.',
-    defaultText:
-      'overlay, if the kernel and the file system of the work directory have it, else copy',
+    help: 'How a root file system is built from image layers. overlay: mount them with overlayfs (fast). copy: copy them.',
+    defaultText: 'overlay if the kernel and the file system of --work_dir support it, else copy',
   }),
   docker_ignore_runtime: flag.boolean({
     group,
@@ -49,7 +48,7 @@ export const imageFlags = defineFlags({
   }),
   image_gc_config: flag.json(readGcConfig, {
     group,
-    help: 'When to remove unused images: the part of the disk that should be free, how often to check, and images that always stay. Without this flag images are never removed.',
+    help: 'Garbage collection of unused images: the fraction of the disk to keep free, the check interval, and images to exclude. By default images are never removed.',
     example:
       '{"image_disk_headroom":0.1,"image_disk_watch_interval":{"nanoseconds":3600000000000},"excluded_images":[]}',
   }),
@@ -69,7 +68,7 @@ export function imageErrors(flags: ImageFlags & IsolationFlags): string[] {
   if (flags.image_providers === undefined) {
     for (const name of Object.keys(imageFlags) as (keyof ImageFlags)[]) {
       if (flags[name] === imageFlags[name].default) continue
-      errors.push(`Flag '--${name}' is for images, and there is no --image_providers.`)
+      errors.push(`Flag '--${name}' requires '--image_providers'.`)
     }
     if (isolation.has('docker/runtime')) {
       errors.push("Flag '--isolation': the isolator 'docker/runtime' needs '--image_providers'.")

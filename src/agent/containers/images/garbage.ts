@@ -21,10 +21,10 @@ const Config = v.strictObject({
 })
 
 export interface ImageGcConfig {
-  /** Part of the disk that should be free, from 0 to 1. */
+  /** Fraction of the disk to keep free, from 0 to 1. */
   readonly headroom: number
   readonly intervalMs: number
-  /** Names of images that stay. */
+  /** Names of images that are never removed. */
   readonly excluded: readonly string[]
 }
 
@@ -45,7 +45,7 @@ export function excludedNames(images: readonly Image[]): readonly string[] {
     if (type !== 'DOCKER' || !docker) {
       throw new UserError(
         'invalid_value',
-        'excluded_images: this agent has images of type DOCKER only',
+        'excluded_images: only images of type DOCKER are supported',
       )
     }
     return referenceText(parseReference(docker.name))
@@ -71,10 +71,13 @@ export function watchImages({ config, clock, usage, prune, log }: GarbageOptions
       if (used > 1 - config.headroom) {
         const removed = await prune(new Set(config.excluded))
         if (removed > 0)
-          log.info({ used, layers: removed }, 'the disk is full: unused images were removed')
+          log.info(
+            { used, layers: removed },
+            'removed unused images because the disk is nearly full',
+          )
       }
     } catch (error) {
-      log.warn({ error: messageOf(error) }, 'images could not be pruned')
+      log.warn({ error: messageOf(error) }, 'failed to prune images')
     }
     next()
   }

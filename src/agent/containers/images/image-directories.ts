@@ -78,7 +78,7 @@ export async function makeNeeded(target: string, directories: readonly Directory
   for (const { path, like } of directories) {
     const at = bytesBelow(target, path)
     await mkdir(at).catch(() => {})
-    if (!(await lstat(at)).isDirectory()) throw new Error(`'${at.toString()}' is no directory`)
+    if (!(await lstat(at)).isDirectory()) throw new Error(`'${at.toString()}' is not a directory`)
     await chown(at, like?.uid ?? 0, like?.gid ?? 0)
     await chmod(at, (like?.mode ?? MODE) & 0o7777)
   }

@@ -86,7 +86,8 @@ export class LayerEntries {
     if (last === OPAQUE) this.#opaques.add(parent)
     else if (last.startsWith(WHITEOUT)) {
       const name = last.slice(WHITEOUT.length)
-      if (name === '' || name === '.' || name === '..') throw unsafe(header.name, 'removes nothing')
+      if (name === '' || name === '.' || name === '..')
+        throw unsafe(header.name, 'is a whiteout without a name')
       this.#whiteouts.add(below(parent, name))
     } else {
       return header.type === 'directory' ? this.#directory(path, header) : this.#other(path, header)
@@ -136,7 +137,7 @@ export class LayerEntries {
   #follow(path: string, name: string): string {
     const found = this.#links.follow(path, 'in root')
     if (typeof found === 'string') return found
-    throw unsafe(name, `goes through the link '${found.link}', which leads to itself`)
+    throw unsafe(name, `goes through the symlink '${found.link}', which is part of a loop`)
   }
 
   #imply(directory: string, mtime: number): void {
@@ -167,7 +168,7 @@ export class LayerEntries {
     if (type === 'device') this.devices++
     this.#replace(path, type)
     if (type === 'symlink') {
-      if (header.linkName === '') throw unsafe(header.name, 'is a link to nothing')
+      if (header.linkName === '') throw unsafe(header.name, 'is a symlink with an empty target')
       this.#links.set(path, header.linkName)
     }
     return type === 'device' ? undefined : kept

@@ -42,7 +42,7 @@ const DockerManifest = v.array(
   }),
 )
 
-const digest = v.pipe(v.string(), v.regex(DIGEST, 'it is no sha256 digest'))
+const digest = v.pipe(v.string(), v.regex(DIGEST, 'not a sha256 digest'))
 
 const Descriptor = v.object({
   mediaType: v.optional(v.string(), ''),
@@ -68,7 +68,7 @@ const OciManifest = v.object({
 
 const OldManifest = v.object({ fsLayers: v.array(v.unknown()) })
 
-/** The processor's name as images spell it, for example `amd64`. */
+/** The CPU architecture as images spell it, for example `amd64`. */
 export type Architecture = string
 
 /** Rejects with a `UserError` if the files do not contain the image, or contradict each other. */
@@ -82,8 +82,8 @@ export async function readManifest(
   // An image that is named by a digest needs OCI's index, since `manifest.json` has no digests of manifests.
   if (reference.digest !== undefined || !docker) {
     if (index) return ofIndex(files, parse(Index, index, 'index.json'), reference, architecture)
-    const what = docker ? 'has no digests of manifests' : 'is no archive of an image'
-    throw bad(reference, `what is there ${what}: it has no index.json`)
+    const what = docker ? 'cannot be referenced by digest' : 'is not an image'
+    throw bad(reference, `the archive or directory ${what}: it has no index.json`)
   }
   const own = parse(v.union([DockerManifest, v.looseObject({})]), docker, 'manifest.json')
   if (Array.isArray(own)) return ofDocker(files, own, reference)
@@ -105,7 +105,7 @@ async function ofDocker(
     images.length === 1
       ? images[0]
       : images.find(each => each.RepoTags?.some(name => bare(name) === wanted))
-  if (!image) throw bad(reference, 'the archive holds several images, and none of this name')
+  if (!image) throw bad(reference, 'the archive contains several images, but none with this name')
   const text = await needed(files, image.Config, reference)
   return manifest(text, image.Layers, reference)
 }
@@ -154,7 +154,7 @@ export async function followManifests(following: Following): Promise<Manifest> {
   let { first: text, name } = following
   for (let depth = 0; depth < MAX_DEPTH; depth++) {
     const json = parse(v.union([Index, OciManifest, OldManifest]), text, name)
-    if ('fsLayers' in json) throw bad(reference, 'its manifest is of schema 1, which is not read')
+    if ('fsLayers' in json) throw bad(reference, 'manifest schema 1 is not supported')
     if ('layers' in json) {
       if (json.layers.some(({ mediaType }) => mediaType.endsWith('+encrypted'))) {
         throw bad(reference, 'its layers are encrypted')
@@ -167,7 +167,7 @@ export async function followManifests(following: Following): Promise<Manifest> {
     text = await get(ours, 'manifest')
     name = ours.digest
   }
-  throw bad(reference, 'its indices lead to one another')
+  throw bad(reference, 'its indexes are nested too deeply')
 }
 
 const TAG_ANNOTATIONS = ['io.containerd.image.name', 'org.opencontainers.image.ref.name']
@@ -184,7 +184,7 @@ function chosen(
   if (reference.digest !== undefined) {
     const found = manifests.find(each => each.digest === reference.digest)
     if (found) return found
-    throw bad(reference, 'its index has no manifest of this digest')
+    throw bad(reference, 'its index has no manifest with this digest')
   }
   const names = [bare(referenceText(reference)), reference.tag ?? '']
   const named = TAG_ANNOTATIONS.map(key =>
@@ -194,7 +194,7 @@ function chosen(
   const [first] = here
   if (!first) throw bad(reference, `its index has no manifest for linux/${architecture}`)
   if (named || here.every(({ digest }) => digest === first.digest)) return first
-  throw bad(reference, 'its index holds several manifests, and none of this name')
+  throw bad(reference, 'its index contains several manifests, but none with this name')
 }
 
 const runsHere = (platform: Descriptor['platform'], architecture: string): boolean =>
@@ -206,11 +206,11 @@ const System = v.object({ os: v.optional(v.string(), '') })
 function manifest(text: Buffer, files: readonly string[], reference: Reference): Manifest {
   const { os } = parse(System, text, 'config')
   if (os !== '' && os !== 'linux')
-    throw bad(reference, `it is for the system '${os.slice(0, 100)}'`)
+    throw bad(reference, `it is for the operating system '${os.slice(0, 100)}'`)
   const config = parse(ImageConfig, text, 'config')
   const { diff_ids: ids } = config.rootfs
   if (ids.length !== files.length) {
-    throw bad(reference, `it has ${files.length} layers, and digests of ${ids.length}`)
+    throw bad(reference, `it has ${files.length} layers, but ${ids.length} layer digests`)
   }
   if (files.length === 0) throw bad(reference, 'it has no layers')
   return {
@@ -234,7 +234,7 @@ async function blob(
   const name = nameOf(text)
   const bytes = await needed(files, name, reference)
   if (`sha256:${createHash('sha256').update(bytes).digest('hex')}` === text) return bytes
-  throw bad(reference, `'${name}' does not have the digest that it is named by`)
+  throw bad(reference, `'${name}' does not match its digest`)
 }
 
 async function needed(files: ImageFiles, file: string, reference: Reference): Promise<Buffer> {
@@ -252,7 +252,7 @@ function parse<S extends v.GenericSchema>(
   try {
     json = JSON.parse(bytes.toString())
   } catch {
-    throw new UserError('invalid_value', `the image's '${file.slice(0, 200)}' is no JSON`)
+    throw new UserError('invalid_value', `the image's '${file.slice(0, 200)}' is not valid JSON`)
   }
   const found = v.safeParse(schema, json)
   if (found.success) return found.output
@@ -260,7 +260,7 @@ function parse<S extends v.GenericSchema>(
   const at = v.getDotPath(issue) ?? ''
   throw new UserError(
     'invalid_value',
-    `the image's '${file.slice(0, 200)}' is not as it should be at '${at.slice(0, 100)}'`,
+    `the image's '${file.slice(0, 200)}' is invalid at '${at.slice(0, 100)}'`,
   )
 }
 

@@ -51,7 +51,7 @@ export interface ImageProvisionerOptions {
   readonly store?: ImageStore
   /** Names of images that are never pruned. */
   readonly excluded?: readonly string[]
-  /** Stops the checks of the disk (garbage.ts). */
+  /** Stops the image garbage collection. */
   readonly stopWatch?: () => void
   readonly programs: { readonly cp: string; readonly rm: string }
   readonly log: Logger
@@ -88,12 +88,12 @@ export class ImageProvisioner extends LocalActor {
     super()
     this.#o = options
     makeDirectories(`${options.directory}/containers`)
-    // Images may contain setuid programs. Accounts of the machine must not reach them.
+    // Images may contain setuid executables, which users of the host must not reach.
     chmodSync(options.directory, 0o700)
     this.#trash = new Trash({
       directory: `${options.directory}/trash`,
       rm: options.programs.rm,
-      failed: error => options.log.warn({ error }, 'a root file system could not be removed'),
+      failed: error => options.log.warn({ error }, 'failed to remove root file system'),
     })
   }
 
@@ -117,7 +117,7 @@ export class ImageProvisioner extends LocalActor {
         if (root) roots.set(id, root)
         continue
       }
-      log.info({ container_id: id }, 'removing the root file system of a container that is gone')
+      log.info({ container_id: id }, 'removing root file system of orphaned container')
       await this.#destroy(id)
     }
     return roots
@@ -132,7 +132,10 @@ export class ImageProvisioner extends LocalActor {
     const { store, log } = this.#o
     assert(whyNoPathSegment(containerId) === undefined, 'ids are checked before')
     if (!store || image.type !== 'DOCKER' || !image.docker) {
-      throw new UserError('not_implemented', `this agent has no images of type ${image.type}`)
+      throw new UserError(
+        'not_implemented',
+        `this agent does not support images of type ${image.type}; see --image_providers`,
+      )
     }
     const { name } = image.docker
     const stored = await this.#fetched(store, containerId, image)
@@ -140,10 +143,7 @@ export class ImageProvisioner extends LocalActor {
     this.#containers.set(containerId, stored.layers)
     if (config.user !== '') {
       const fields = { container_id: containerId, image: name, user: config.user }
-      log.warn(
-        fields,
-        "the image's user is ignored: the framework decides under which user a task runs",
-      )
+      log.warn(fields, "ignoring the image's USER: the task runs as the user set by its framework")
     }
     const creating = this.#createRootfs(containerId, config, this.#insides(store, stored))
     return this.resume(creating, `container ${containerId}: creating the root file system`)
@@ -194,7 +194,7 @@ export class ImageProvisioner extends LocalActor {
     return found
   }
 
-  /** Gives up the launch of a container that still waits for its image. */
+  /** Cancels the launch of a container that still waits for its image. */
   abandon(containerId: string): void {
     this.dispatch(() => this.#waiting.get(containerId)?.abort(), 'abandon')
   }
@@ -204,7 +204,7 @@ export class ImageProvisioner extends LocalActor {
     if (credential) {
       throw new UserError(
         'not_implemented',
-        "an image's 'credential' is not known: it has 'config'",
+        "the image field 'credential' is not supported; use 'config'",
       )
     }
     const config = secret && configOf(secret)
@@ -240,7 +240,7 @@ export class ImageProvisioner extends LocalActor {
   async prune(excluded: readonly Image[]): Promise<void> {
     const { excluded: always = [], log } = this.#o
     const layers = await this.pruneExcept(new Set([...always, ...excludedNames(excluded)]))
-    log.info({ layers }, 'asked to remove unused images')
+    log.info({ layers }, 'pruned unused images')
   }
 
   /** Removes the unused images that are not named. Resolves with the number of removed layers. */
@@ -271,7 +271,7 @@ export class ImageProvisioner extends LocalActor {
       }
     } catch (error) {
       const fields = { container_id: containerId, error: messageOf(error) }
-      this.#o.log.warn(fields, "the record of a container's image cannot be read")
+      this.#o.log.warn(fields, 'failed to read the image record of container')
     }
     return undefined
   }
@@ -316,7 +316,7 @@ function configOf({ value }: Secret): unknown {
   if (!value) {
     throw new UserError(
       'not_implemented',
-      "the image's credentials are a reference to a secret, and this agent resolves none",
+      "the image's credentials are a reference to a secret, which is not supported; pass them by value",
     )
   }
   try {

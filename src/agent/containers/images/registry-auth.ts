@@ -1,4 +1,5 @@
-// Reads how a registry wants to be authenticated (`WWW-Authenticate`), and the credentials in Docker's config.json. Pure.
+// Parses a registry's authentication challenges (`WWW-Authenticate`) and the credentials in
+// Docker's config.json. Pure.
 
 import * as v from 'valibot'
 import { UserError } from '../../../base/errors.ts'
@@ -18,7 +19,10 @@ const DockerConfig = v.looseObject({ auths: v.optional(Auths) })
 export function credentialsFor(config: unknown, host: string): Credentials | undefined {
   const found = v.safeParse(DockerConfig, config)
   if (!found.success) {
-    throw new UserError('invalid_value', "the credentials are not those of Docker's config.json")
+    throw new UserError(
+      'invalid_value',
+      "the credentials are not in the format of Docker's config.json",
+    )
   }
   const { auths, ...others } = found.output
   const old = auths ? undefined : v.safeParse(Auths, others)
@@ -64,11 +68,11 @@ export function parseChallenges(header: string): Challenge[] {
 
 const Token = v.object({ token: text, access_token: text })
 
-/** The token in the answer of an authorization service. Throws a `UserError` if there is none. */
+/** The token in the response of an authorization service. Throws a `UserError` if there is none. */
 export function tokenIn(json: unknown): string {
   const { token, access_token: other } = v.parse(Token, json)
   const found = token ?? other ?? ''
   // The token becomes part of a header, so only visible characters are allowed.
   if (/^[\x21-\x7e]{1,65536}$/.test(found)) return found
-  throw new UserError('unauthenticated', "the registry's authorization service gave no token")
+  throw new UserError('unauthenticated', "the registry's authorization service returned no token")
 }

@@ -1,4 +1,5 @@
-// Asks a registry for one image over HTTP. The registry is not trusted: sizes, times and redirects are bounded.
+// Downloads one image from a registry over HTTP. The registry is not trusted: sizes, times and
+// redirects are bounded.
 
 import { createHash } from 'node:crypto'
 import type { OutgoingHttpHeaders } from 'node:http'
@@ -12,7 +13,10 @@ import type { Remote } from './registry-url.ts'
 
 const MAX_TOKEN = 2 ** 18
 
-/** The registry has to answer within `stallMs`, and then to send at least `leastBytes` in each such interval. */
+/**
+ * The registry has to respond within `stallMs`, and then to send at least `minBytes` in each such
+ * interval.
+ */
 export const LIMITS: PaceLimits = { stallMs: 60_000, leastBytes: 2 ** 16 }
 
 export interface RegistryAccess {
@@ -68,7 +72,7 @@ export class RegistryClient {
         throw reason(error)
       }
       if (`sha256:${hash.digest('hex')}` === digest) return
-      throw new UserError('data_damaged', `${what} does not have the digest that it is named by`)
+      throw new UserError('data_damaged', `${what} does not match its digest`)
     }
     // If the reader stops early, the request ends too.
     return Readable.from(checked(), { objectMode: false }).once('close', () => pace.end())
@@ -76,15 +80,15 @@ export class RegistryClient {
 
   #what(path: string): string {
     const { host, repository } = this.#o.remote
-    return `'${repository}/${path}' of the registry '${host}'`
+    return `'${repository}/${path}' in the registry '${host}'`
   }
 
   /** Converts a failure into a `UserError` with a readable message. */
   #reason(what: string, error: unknown): UserError {
-    if (this.#o.stop.aborted) return new UserError('unavailable', 'It is not wanted any more.')
+    if (this.#o.stop.aborted) return new UserError('unavailable', 'The launch was cancelled.')
     if (error instanceof UserError) return error
     const why = messageOf(error)
-    return new UserError('unavailable', `${what} could not be had: ${why}`, { cause: error })
+    return new UserError('unavailable', `failed to download ${what}: ${why}`, { cause: error })
   }
 
   async #get(path: string, pace: Pace, headers: OutgoingHttpHeaders): Promise<Answer> {
@@ -98,17 +102,17 @@ export class RegistryClient {
       answer = await this.#ask(url, pace, headers, this.#authorization)
     }
     const { status, text } = answer
-    // 206 and 416 are answers to a range request, which resumes a download.
+    // 206 and 416 are responses to a range request, which resumes a download.
     if (status === 200 || (headers['range'] !== undefined && (status === 206 || status === 416))) {
       return answer
     }
     answer.body.destroy()
     if (status === 401 || status === 403) {
-      throw new UserError('forbidden', `${this.#what(path)} may not be had (${status})`)
+      throw new UserError('forbidden', `access to ${this.#what(path)} is denied (${status})`)
     }
-    if (status === 404) throw new UserError('not_found', `there is no ${this.#what(path)}`)
+    if (status === 404) throw new UserError('not_found', `${this.#what(path)} was not found`)
     const code = status === 429 ? 'too_many_requests' : 'unavailable'
-    throw new UserError(code, `${this.#what(path)} could not be had: it answered ${text}`)
+    throw new UserError(code, `failed to download ${this.#what(path)}: HTTP ${text}`)
   }
 
   #ask(
@@ -125,7 +129,10 @@ export class RegistryClient {
   #checkSafe(url: URL): void {
     if (url.protocol === 'https:' || (url.protocol === 'http:' && !this.#o.remote.isSecure)) return
     const { host } = this.#o.remote
-    throw new UserError('unavailable', `the registry '${host}' leads to '${url.host}', without TLS`)
+    throw new UserError(
+      'unavailable',
+      `the registry '${host}' redirects to '${url.host}' without TLS`,
+    )
   }
 
   /** The `Authorization` header that answers the registry's challenges. */
@@ -135,15 +142,20 @@ export class RegistryClient {
     if (!bearer) {
       const isBasic = challenges.some(({ scheme }) => scheme === 'basic')
       if (isBasic && credentials !== undefined) return `Basic ${credentials}`
-      const why = isBasic ? 'and there are none for it' : 'in a way that is not known'
+      const why = isBasic
+        ? 'but none are configured; see --docker_config'
+        : 'but its authentication scheme is not supported'
       throw new UserError(
         'unauthenticated',
-        `the registry '${remote.host}' wants credentials, ${why}`,
+        `the registry '${remote.host}' requires credentials, ${why}`,
       )
     }
     const { realm = '', service, scope = `repository:${remote.repository}:pull` } = bearer.params
     if (!URL.canParse(realm)) {
-      throw new UserError('unauthenticated', `the registry '${remote.host}' names no realm`)
+      throw new UserError(
+        'unauthenticated',
+        `the registry '${remote.host}' sent no valid authentication realm`,
+      )
     }
     const url = new URL(realm)
     this.#checkSafe(url)
@@ -154,7 +166,10 @@ export class RegistryClient {
     if (answer.status !== 200) {
       answer.body.destroy()
       const { text } = answer
-      throw new UserError('unauthenticated', `'${url.host}' gave no token: it answered ${text}`)
+      throw new UserError(
+        'unauthenticated',
+        `failed to get a token from '${url.host}': HTTP ${text}`,
+      )
     }
     const bytes = await whole(answer, pace, MAX_TOKEN, `the token of '${url.host}'`)
     return `Bearer ${tokenIn(jsonOf(bytes, `the token of '${url.host}'`))}`

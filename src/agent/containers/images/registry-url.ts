@@ -27,11 +27,13 @@ export interface Remote {
 /** Why a text is not the URL of a registry. Undefined if it is one. */
 export function whyNoRegistryUrl(text: string): string | undefined {
   const url = URL.canParse(text) ? new URL(text) : undefined
-  if (!url || !/^https?:$/.test(url.protocol)) return `'${text}' is not a URL of http or https`
+  if (!url || !/^https?:$/.test(url.protocol)) return `'${text}' is not an http or https URL`
   if (url.username !== '' || url.password !== '') {
-    return 'credentials are no part of it: they belong into --docker_config'
+    return 'the URL must not contain credentials; use --docker_config'
   }
-  return url.search === '' && url.hash === '' ? undefined : `'${text}' has more than a path`
+  return url.search === '' && url.hash === ''
+    ? undefined
+    : `'${text}' must not have a query or a fragment`
 }
 
 /** An image's name begins with a registry if its first part looks like a host. Other images are in the registry `--docker_registry`. */
@@ -60,5 +62,5 @@ function urlOf(host: string): URL {
   const isHere = /^(?:localhost|127(?:\.\d{1,3}){3})(?::|$)/.test(host)
   const text = `${isHere ? 'http' : 'https'}://${host}`
   if (URL.canParse(text)) return new URL(text)
-  throw new UserError('invalid_value', `'${host}' is not the name of a registry`)
+  throw new UserError('invalid_value', `'${host}' is not a valid registry host`)
 }

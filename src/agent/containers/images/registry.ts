@@ -33,7 +33,7 @@ export interface HttpRegistryOptions {
 
 export function httpRegistry(options: HttpRegistryOptions): Registry {
   const { url, config = {}, limits = LIMITS } = options
-  // As with Docker, no proxy is asked for registries on this machine.
+  // As with Docker, local registries are reached without a proxy.
   const web = options.web.without('localhost,127.0.0.0/8,::1')
   return {
     name: url,
@@ -107,6 +107,9 @@ class RegistryImage implements ImageSource {
   #check(bytes: Buffer, digest: string): void {
     if (`sha256:${createHash('sha256').update(bytes).digest('hex')}` === digest) return
     const what = `of the image '${referenceText(this.#reference)}'`
-    throw new UserError('data_damaged', `what the registry sent ${what} is not '${digest}'`)
+    throw new UserError(
+      'data_damaged',
+      `the downloaded content ${what} does not match the digest '${digest}'`,
+    )
   }
 }

@@ -1,4 +1,4 @@
-// Assembles the provisioner of images, and checks what the machine has for it.
+// Spawns the image provisioner, after checking its flags and the host's support for it.
 
 import { existsSync } from 'node:fs'
 import { mkdir, statfs, writeFile } from 'node:fs/promises'
@@ -76,14 +76,15 @@ export async function startProvisioner({
   if (wanted === 'overlay' && whyNone !== undefined) {
     throw new UserError(
       'not_found',
-      `Flag '--image_provisioner_backend': there is no overlayfs here: ${whyNone}`,
+      `Flag '--image_provisioner_backend': overlayfs is not available: ${whyNone}`,
       {
-        hint: 'Leave the flag out, or name a --work_dir on another file system.',
+        hint: 'Remove the flag, or use a --work_dir on another file system.',
       },
     )
   }
   const backend: Backend = wanted ?? (whyNone === undefined ? 'overlay' : 'copy')
-  if (whyNone !== undefined) log.info({ why: whyNone }, 'images are copied: there is no overlayfs')
+  if (whyNone !== undefined)
+    log.info({ why: whyNone }, 'overlayfs is not available; image layers will be copied')
   const storeDir = resolve(flags.docker_store_dir ?? `${workDir}/store/docker`)
   const store = await ImageStore.open({
     directory: storeDir,
@@ -96,7 +97,7 @@ export async function startProvisioner({
         clock,
         metrics.timing(
           'containerizer/mesos/provisioner/docker_store/image_pull_ms',
-          'How long an image takes to come into the store.',
+          'Time to pull an image into the store.',
         ),
       ),
     }),
@@ -124,7 +125,7 @@ export async function startProvisioner({
   return provisioner
 }
 
-/** Reports wrong credentials at the start, and not with the first image. */
+/** Reports invalid credentials at startup instead of at the first pull. */
 function checkCredentials(config: unknown): void {
   try {
     credentialsFor(config, '')

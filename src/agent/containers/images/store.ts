@@ -9,7 +9,7 @@
 //   └── trash/                              files that are being removed
 //
 // A layer is moved to `layers` after it has been unpacked, compared with its digest, and synced to disk, so every layer there is complete.
-// The next agent throws away what a dead agent left in `staging`. The directory is locked against other agents.
+// `staging` is emptied at startup. The directory is locked against other agents.
 
 import { createHash } from 'node:crypto'
 import { chmod, mkdir, readdir, readFile, rename, writeFile } from 'node:fs/promises'
@@ -79,9 +79,9 @@ interface Pull {
 
 /** Options of a request for an image. */
 export interface Wish {
-  /** An image that is already in the store is good enough. Default: true. */
+  /** Whether an image that is already in the store may be used. Default: true. */
   readonly mayBeKnown?: boolean
-  /** Aborted when the image is no longer wanted. */
+  /** Cancels the request. */
   readonly signal?: AbortSignal
   /** Credentials for this image, in the form of Docker's config.json. */
   readonly config?: unknown
@@ -108,7 +108,7 @@ export class ImageStore {
     this.#trash = new Trash({
       directory: `${directory}/trash`,
       rm: programs.rm,
-      failed: error => log.warn({ error }, 'unused files of images could not be removed'),
+      failed: error => log.warn({ error }, 'failed to remove unused image files'),
     })
     this.#disk = new SystemDisk(this.#trash)
   }
@@ -125,7 +125,7 @@ export class ImageStore {
       makeDirectories(`${directory}/layers/${style}`)
       await store.#trash.take(`${directory}/staging`)
       makeDirectories(`${directory}/staging`)
-      // Images may contain setuid programs. Accounts of the machine must not reach them.
+      // Images may contain setuid executables, which users of the host must not reach.
       for (const name of ['layers', 'staging', 'trash']) await chmod(`${directory}/${name}`, 0o700)
       await store.#recover()
       return store
@@ -206,7 +206,7 @@ export class ImageStore {
     }
   }
 
-  /** Forgets all images except `kept`, and removes layers that no image and no container needs. Resolves with the number of removed layers. */
+  /** Removes all images except `kept`, and removes layers that no image and no container needs. Resolves with the number of removed layers. */
   async prune(kept: ReadonlySet<string>): Promise<number> {
     const forgotten = this.images.filter(({ name }) => !kept.has(name))
     for (const { name } of forgotten) this.#images.delete(name)
@@ -255,7 +255,7 @@ export class ImageStore {
           continue
         }
       } catch (error) {
-        log.warn({ path, error: messageOf(error) }, 'the record of an image cannot be read')
+        log.warn({ path, error: messageOf(error) }, 'failed to read image record')
       }
       await this.#disk.remove(path)
     }
@@ -269,7 +269,7 @@ export class ImageStore {
     const stop = AbortSignal.any([asking.stop, failed.signal])
     const source = await registry.find(reference, { ...asking, stop })
     if (!source) {
-      throw new UserError('not_found', `there is no image '${name}' in '${registry.name}'`)
+      throw new UserError('not_found', `image '${name}' not found in '${registry.name}'`)
     }
     try {
       const { config, layers } = await source.manifest(architecture)
@@ -282,7 +282,7 @@ export class ImageStore {
       const image = { name, layers: held.slice(), config }
       await this.#disk.write(this.#record(name), `${JSON.stringify(image)}\n`, { durable: true })
       this.#images.set(name, image)
-      log.info({ image: name, layers: layers.length }, 'an image is in the store')
+      log.info({ image: name, layers: layers.length }, 'pulled image')
       return image
     } finally {
       await source.close()
@@ -293,7 +293,7 @@ export class ImageStore {
   async #fetch(source: ImageSource, layer: Layer, stop: AbortSignal): Promise<void> {
     for (;;) {
       if (this.#layers.has(layer.diffId)) return
-      if (stop.aborted) throw new UserError('unavailable', 'It is not wanted any more.')
+      if (stop.aborted) throw new UserError('unavailable', 'The launch was cancelled.')
       const other = this.#unpackings.get(layer.diffId)
       if (!other) return this.#once(layer.diffId, () => this.#inTurn(source, layer))
       await other.catch(() => {})
@@ -304,7 +304,10 @@ export class ImageStore {
     const done = act().finally(() => this.#unpackings.delete(digest))
     this.#unpackings.set(digest, done)
     done.catch((error: unknown) => {
-      this.#o.log.warn({ layer: digest, error: messageOf(error) }, 'a layer is not in the store')
+      this.#o.log.warn(
+        { layer: digest, error: messageOf(error) },
+        'failed to unpack or remove image layer',
+      )
     })
     return done
   }
@@ -338,9 +341,12 @@ export class ImageStore {
         limits: LIMITS,
       })
       if (digest !== diffId) {
-        throw new UserError('invalid_value', `a layer of the image is ${digest}, and not ${diffId}`)
+        throw new UserError(
+          'invalid_value',
+          `a layer of the image has the digest ${digest} instead of ${diffId}`,
+        )
       }
-      if (devices > 0) log.info({ layer: diffId, devices }, 'devices in an image are left out')
+      if (devices > 0) log.info({ layer: diffId, devices }, 'skipped device files in image layer')
       await writeFile(`${staged}/marks.json`, JSON.stringify(marks))
       // Without this a power loss could leave a layer that looks complete.
       await run(programs.sync, '-f', staged)
@@ -353,7 +359,7 @@ export class ImageStore {
   }
 }
 
-/** Waits until all promises have settled, and rejects with the first failure. `failed` is called at once, so that it can abort the rest. */
+/** Waits until all promises have settled, and rejects with the first failure. `failed` is called immediately, so that it can abort the rest. */
 async function allOrFirst(all: readonly Promise<void>[], failed: () => void): Promise<void> {
   try {
     await Promise.all(all)
@@ -369,7 +375,7 @@ async function unless<T>(promise: Promise<T>, signal: AbortSignal | undefined): 
   if (!signal) return promise
   let stop = (): void => {}
   const unwanted = new Promise<never>((_, reject) => {
-    stop = () => reject(new UserError('unavailable', 'It is not wanted any more.'))
+    stop = () => reject(new UserError('unavailable', 'The launch was cancelled.'))
     if (signal.aborted) stop()
     signal.addEventListener('abort', stop)
   })

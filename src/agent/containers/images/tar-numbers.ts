@@ -11,7 +11,7 @@ export function untilNul(bytes: Buffer): string {
 /** Reads a number strictly, and throws if it is malformed. For fields that are needed to read the archive, such as sizes. */
 export function exactNumberAt(block: Buffer, at: number, length: number): number {
   const text = digitsAt(block, at, length)
-  if (text !== undefined && !/^[0-7]*$/.test(text)) throw damaged('a number in a header is none')
+  if (text !== undefined && !/^[0-7]*$/.test(text)) throw damaged('a header has an invalid number')
   return numberAt(block, at, length)
 }
 
@@ -47,14 +47,14 @@ export function putNumber(out: Buffer, value: number, at: number, length: number
 }
 
 export function decimal(text: string): number {
-  if (!/^\d{1,16}$/.test(text)) throw damaged('a number in a header is none')
+  if (!/^\d{1,16}$/.test(text)) throw damaged('a header has an invalid number')
   return Number(text)
 }
 
 /** A time of a PAX record, which may have a fraction, and may be before 1970. */
 export function timeOf(text: string): { readonly mtime: number; readonly nanoseconds: number } {
   const [, sign, seconds, fraction = ''] = /^(-?)(\d{1,16})(?:\.(\d*))?$/.exec(text) ?? []
-  if (seconds === undefined) throw damaged('a time in a header is none')
+  if (seconds === undefined) throw damaged('a header has an invalid time')
   const nanoseconds = Number(fraction.slice(0, 9).padEnd(9, '0'))
   if (sign === '') return { mtime: Number(seconds), nanoseconds }
   if (nanoseconds === 0) return { mtime: 0 - Number(seconds), nanoseconds }

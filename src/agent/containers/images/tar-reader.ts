@@ -59,7 +59,7 @@ export class TarReader {
       const code = block.toString('latin1', 156, 157)
       const size = exactNumberAt(block, 124, 12)
       if ('LKxXg'.includes(code)) await this.#extend(code, size)
-      else if (code === 'M') throw damaged('it begins with the rest of a file of another volume')
+      else if (code === 'M') throw damaged('multi-volume archives are not supported')
       // A volume label, which is skipped.
       else if (code === 'V') await this.#source.pass(padded(size))
       else return this.#entry(code, size, block)
@@ -68,7 +68,7 @@ export class TarReader {
 
   readonly #take: Take = async length => {
     const bytes = await this.#source.take(length)
-    if (!bytes) throw damaged('it is cut off')
+    if (!bytes) throw damaged('it is truncated')
     return bytes
   }
 
@@ -95,7 +95,7 @@ export class TarReader {
     const linkName = text('linkpath') ?? this.#linkName ?? untilNul(block.subarray(157, 257))
     const time = text('mtime')
     const size = pax.has('size') ? decimal(text('size')!) : ownSize
-    if (!Number.isSafeInteger(size) || size < 0) throw damaged('a size is none')
+    if (!Number.isSafeInteger(size) || size < 0) throw damaged('a header has an invalid size')
     if (name.length > MAX_PATH || linkName.length > MAX_PATH) throw damaged('a name is too long')
     if (name.includes('\0') || linkName.includes('\0')) throw damaged('a name contains NUL')
     this.#name = undefined
@@ -195,7 +195,7 @@ function paxRecords(data: Buffer): Map<string, Buffer> {
     const end = at + length
     const equals = data.indexOf(0x3d, blank)
     if (!(length > 0) || end > data.length || equals === -1 || equals >= end) {
-      throw damaged('a PAX header is none')
+      throw damaged('a PAX header is invalid')
     }
     const key = data.toString('latin1', blank + 1, equals)
     const value = data.subarray(equals + 1, end - 1)

@@ -41,7 +41,7 @@ export interface SparseData {
   readonly taken: number
 }
 
-/** The forms with PAX records. Undefined if the records tell of no sparse file. */
+/** The forms with PAX records. Undefined if the records describe no sparse file. */
 export async function paxSparse(
   records: ReadonlyMap<string, Buffer>,
   take: Take,
@@ -50,7 +50,7 @@ export async function paxSparse(
   if (text('major') !== undefined) {
     const size = decimal(text('realsize') ?? '')
     if (text('major') !== '1' || text('minor') !== '0') {
-      throw damaged('a sparse file is stored in an unknown way')
+      throw damaged('a sparse file has an unknown format')
     }
     const { parts, taken } = await partsBeforeData(take)
     return { sparse: { size, parts }, taken }
@@ -96,6 +96,6 @@ export function checkSparse({ size, parts }: Sparse, dataSize: number): void {
     sum += length
   }
   if (at > size || sum !== dataSize || !Number.isSafeInteger(size)) {
-    throw damaged('parts of a sparse file do not fit it')
+    throw damaged('parts of a sparse file do not match its size')
   }
 }

@@ -33,7 +33,7 @@ export interface Unpacked {
   readonly devices: number
 }
 
-/** Rejects with a `UserError` if the layer could not be unpacked completely. The directory has to be thrown away then. */
+/** Rejects with a `UserError` if the layer could not be unpacked completely. The directory has to be removed then. */
 export async function unpackLayer(
   archive: Readable,
   { tar, directory, style, limits }: Unpacking,
@@ -149,7 +149,7 @@ function drained(out: Writable): Promise<void> {
 }
 
 /**
- * With these options tar(1) creates absolute links and links with `..` at once, instead of at its end, after it has set the times of
+ * With these options tar(1) creates absolute links and links with `..` immediately, instead of at its end, after it has set the times of
  * directories. That is safe since no name that tar gets leads through a link, or has `..`.
  */
 export const EXTRACT = ['--extract', '--file=-', '--absolute-names', '--warning=no-timestamp']

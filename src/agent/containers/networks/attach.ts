@@ -43,9 +43,9 @@ export async function addLoopback(
 }
 
 /**
- * Resolves with the last plugin's result. After a rejection (a `UserError`) `detach` has to undo what the first plugins did. A plugin may
- * ask to be called again later; `pause` waits until then, and
- * rejects if `stop` is aborted meanwhile.
+ * Resolves with the last plugin's result. After a rejection (a `UserError`), `detach` has to undo
+ * what the first plugins did. `pause` waits before a retry, and rejects if `stop` is aborted
+ * meanwhile.
  */
 export async function attach(
   plugins: Plugins,
@@ -60,7 +60,7 @@ export async function attach(
     } catch (error) {
       const isLater = error instanceof UserError && error.code === 'unavailable'
       if (!isLater || stop?.aborted) throw error
-      // The specification wants a DEL between two ADDs.
+      // The specification requires a DEL between two ADDs.
       await detach(plugins, to, one)
       await pause(ms, stop)
     }
@@ -85,7 +85,7 @@ async function attachOnce(
     if (!answer.ok) throw failed(plugin.type, config.name, 'ADD', answer)
     const given = parseResult(answer.stdout)
     if (!given) {
-      const why = `The CNI plugin '${plugin.type}' of network '${config.name}' answered no result`
+      const why = `The CNI plugin '${plugin.type}' of network '${config.name}' returned no valid result`
       throw new UserError('invalid_value', why)
     }
     // The next plugin reads this result, and refuses one without a version.

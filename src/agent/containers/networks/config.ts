@@ -8,11 +8,14 @@ import type { NetworkInfo } from '../../../messages/container.ts'
 import type { PluginResult } from './result.ts'
 
 /** Names of plugins and networks become file names and arguments of iptables(8), so only safe characters are allowed. */
-const Name = v.pipe(v.string(), v.regex(/^[a-zA-Z0-9][a-zA-Z0-9_.-]{0,127}$/, 'is no name'))
+const Name = v.pipe(
+  v.string(),
+  v.regex(/^[a-zA-Z0-9][a-zA-Z0-9_.-]{0,127}$/, 'is not a valid name'),
+)
 
 /** The specification's version for a configuration without `cniVersion`. */
 const OLDEST = '0.1.0'
-const Version = v.pipe(v.string(), v.regex(/^\d+\.\d+\.\d+$/, 'is no version'))
+const Version = v.pipe(v.string(), v.regex(/^\d+\.\d+\.\d+$/, 'is not a valid version'))
 /** The first unknown version: results of 1.2 or later may have a form that this agent cannot read. */
 const UNKNOWN = '1.2.0'
 
@@ -31,7 +34,7 @@ const PluginConfig = v.looseObject({
 export type PluginConfig = v.InferOutput<typeof PluginConfig>
 
 export const NetworkConfig = v.object({
-  /** The version that plugins are told, and answer in. */
+  /** The version of the plugins' input and output. */
   cniVersion: v.optional(Version, OLDEST),
   name: Name,
   plugins: v.pipe(v.array(PluginConfig), v.minLength(1, 'has no plugin'), v.maxLength(32)),
@@ -60,7 +63,7 @@ export function parseNetworkConfig(text: string): NetworkConfig {
   const plugins = isList ? (rest as Pick<NetworkConfig, 'plugins'>).plugins : [rest as PluginConfig]
   const config = { cniVersion, name, plugins }
   if (config.plugins.some(({ args }) => args !== undefined && OURS in args)) {
-    throw new UserError('invalid_value', `'${OURS}' in 'args' is not for configurations to set`)
+    throw new UserError('invalid_value', `'${OURS}' in 'args' is reserved for the agent`)
   }
   return config
 }

@@ -55,10 +55,14 @@ export class NetworkConfigs {
         const { name } = parseNetworkConfig(await textOf(path))
         const other = files.get(name)
         if (other === undefined) files.set(name, path)
-        else this.#log.error({ file: path, other, network: name }, 'a network is described twice')
+        else
+          this.#log.error(
+            { file: path, other, network: name },
+            'ignoring duplicate CNI network configuration',
+          )
       } catch (error) {
         const fields = { file: path, error: messageOf(error) }
-        this.#log.error(fields, 'the file of a network cannot be used')
+        this.#log.error(fields, 'ignoring invalid CNI network configuration')
       }
     }
     this.#files = files
@@ -70,7 +74,7 @@ export class NetworkConfigs {
       const entries = await readdir(this.#directory, { withFileTypes: true })
       names = entries.filter(entry => !entry.isDirectory()).map(entry => entry.name)
     } catch (error) {
-      const why = `'${this.#directory}' of --network_cni_config_dir cannot be read: ${messageOf(error)}`
+      const why = `failed to read --network_cni_config_dir '${this.#directory}': ${messageOf(error)}`
       throw new UserError('not_found', why)
     }
     // Editors leave backups and temporary files with such names beside the real ones.

@@ -1,4 +1,4 @@
-// The agent's flags about container networks (network/cni), in Mesos' spelling.
+// The agent's flags for container networks (network/cni), named as in Mesos.
 
 import { defineFlags, flag, type FlagValues } from '../../../base/flags.ts'
 import { parseIsolation } from '../spec/isolation.ts'
@@ -8,22 +8,22 @@ const group = 'Container networks'
 export const cniFlags = defineFlags({
   network_cni_plugins_dir: flag.string({
     group,
-    help: 'Directories of CNI plugins, joined by colons. A plugin is taken from the first directory that has it. The plugin loopback has to be there (network/cni).',
+    help: 'Colon-separated directories to search for CNI plugins, in order. The loopback plugin is required (network/cni).',
     example: '/usr/lib/cni:/opt/cni/bin',
     validate: text =>
       pluginDirectories(text).every(each => each.startsWith('/'))
         ? undefined
-        : 'each of them must be an absolute path',
+        : 'each directory must be an absolute path',
   }),
   network_cni_config_dir: flag.path({
     group,
-    help: 'Directory with a file for each network that containers may join: CNI configurations, or lists of them (network/cni).',
+    help: 'Directory of CNI network configurations or configuration lists, one file for each network (network/cni).',
     example: '/etc/mesos/cni',
   }),
   network_cni_root_dir_persist: flag.boolean({
     group,
     default: false,
-    help: 'Keep the records of networks in --work_dir instead of --runtime_dir, so that after a reboot plugins can free what lost containers used (network/cni).',
+    help: 'Store network state in --work_dir instead of --runtime_dir, so that plugins can release addresses after a reboot (network/cni).',
   }),
   network_cni_metrics: flag.boolean({
     group,
@@ -48,7 +48,7 @@ export function cniErrors(flags: CniFlags & { readonly isolation: string }): str
         errors.push(`Flag '--isolation': the isolator 'network/cni' needs '--${name}'.`)
       }
     } else if (flags[name] !== cniFlags[name].default) {
-      errors.push(`Flag '--${name}' is for the isolator 'network/cni', which --isolation has not.`)
+      errors.push(`Flag '--${name}' requires the isolator 'network/cni' in '--isolation'.`)
     }
   }
   return errors

@@ -5,7 +5,7 @@
 //   ├── ns, uts             the container's namespaces, each kept alive by a mount on its file
 //   └── hosts, hostname, resolv.conf
 //
-// A mounted namespace needs no process, so the next agent finds it after the death of this one.
+// A mounted namespace needs no process, so it survives an agent restart.
 
 import { existsSync, readFileSync, readdirSync } from 'node:fs'
 import { mkdir, readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises'
@@ -126,7 +126,7 @@ export class NetworkStore {
       ],
       stop,
     })
-    if (!ok) throw new UserError('internal', `a network namespace could not be made: ${stderr}`)
+    if (!ok) throw new UserError('internal', `failed to create a network namespace: ${stderr}`)
   }
 
   /** Path of the container's network namespace. Undefined if the namespace is gone, for example after a reboot. */
@@ -142,7 +142,7 @@ export class NetworkStore {
       if (!(await isNamespace(path))) continue
       // A lazy unmount also succeeds while a process has the file open.
       const { ok, stderr } = await this.#o.plugins.run({ argv: [this.#o.umount, '-l', path] })
-      if (!ok) throw new UserError('internal', `'${path}' could not be unmounted: ${stderr}`)
+      if (!ok) throw new UserError('internal', `failed to unmount '${path}': ${stderr}`)
     }
     // The file may still be a mount point in the mount namespace of some container. Removing the file detaches that mount.
     if (!keepsRecord) return rm(`${this.#o.root}/${id}`, { recursive: true, force: true })

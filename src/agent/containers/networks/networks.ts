@@ -43,7 +43,7 @@ export interface NetworksOptions {
   readonly dnsOf?: (network: string) => Dns | undefined
   /** Token of this work directory's agents. */
   readonly owner: string
-  /** Waits before a plugin is asked again. Rejects if `stop` is aborted meanwhile. */
+  /** Waits before a plugin is retried. Rejects if `stop` is aborted meanwhile. */
   readonly pause: (ms: number, stop?: AbortSignal) => Promise<void>
   readonly log: Logger
 }
@@ -119,7 +119,7 @@ export class Networks {
     await Promise.all(left.map(id => this.#tearDown(id)))
   }
 
-  /** Called when the agent ends: all containers that do not survive the agent leave their networks. */
+  /** Called when the agent shuts down: all containers that do not survive the agent leave their networks. */
   async abandon(survives: (member: string) => boolean): Promise<void> {
     const gone = [...this.#networkOf.keys()].filter(member => !survives(member))
     await Promise.all(gone.map(member => this.leave(member)))
@@ -200,7 +200,7 @@ export class Networks {
       problems.push(messageOf(error))
     }
     for (const error of problems) {
-      log.error({ container_id: id, error }, 'a container could not be taken off a network')
+      log.error({ container_id: id, error }, 'failed to detach container from network')
     }
   }
 }

@@ -41,7 +41,7 @@ export class Plugins {
       .find(each => isExecutable(each))
     if (path !== undefined) return path
     const where = this.directories.join(':')
-    throw new UserError('not_found', `there is no CNI plugin '${type}' in ${where}`)
+    throw new UserError('not_found', `CNI plugin '${type}' not found in ${where}`)
   }
 
   async run({ env, timeoutMs = TIMEOUT_MS, ...run }: Run): Promise<Answer> {

@@ -10,11 +10,11 @@ const MAX_TEXT = 1_000
 /** An address and the length of its network's prefix. */
 const Cidr = v.pipe(
   v.string(),
-  v.check(text => v.is(v.pipe(v.string(), v.ip()), addressIn(text)), 'is no IP address'),
+  v.check(text => v.is(v.pipe(v.string(), v.ip()), addressIn(text)), 'is not an IP address'),
   v.check(text => /^[^/]+(?:\/\d{1,3})?$/.test(text), 'has no prefix'),
 )
 
-/** A field that plugins leave out or, as programs in Go do with an empty list, answer with `null`. */
+/** A field that plugins may omit or set to `null`, as Go does for an empty list. */
 const orNull = <T extends v.GenericSchema>(schema: T) =>
   v.optional(
     v.pipe(

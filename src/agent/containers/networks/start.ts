@@ -66,12 +66,12 @@ export function startCni({ flags, runtimeDir, workDir, token, path, log }: CniSt
         plugins.find('loopback')
       } catch (error) {
         throw new UserError('not_found', "'--network_cni_plugins_dir' has no plugin 'loopback'.", {
-          hint: "It comes with all others, for instance in Debian's package containernetworking-plugins.",
+          hint: "Install the standard CNI plugins, for example Debian's package containernetworking-plugins.",
           cause: error,
         })
       }
       await configs.load()
-      log.info({ networks: configs.names.join(',') }, 'networks that containers can join')
+      log.info({ networks: configs.names.join(',') }, 'loaded CNI networks')
     },
     isAtWork: other => isWatched(runtimeDir, other),
     survives: id => survivalOf(runtimeDir, id) !== undefined,

@@ -1,4 +1,4 @@
-// The values that are written to control groups for an amount of resources. The constants are Mesos' own (cgroups/constants.hpp,
+// The values that are written to cgroups for an amount of resources. The constants are Mesos' own (cgroups/constants.hpp,
 // cgroups2/constants.hpp), so that containers of Mesos and of this agent share a machine fairly.
 
 const MB = 2 ** 20
@@ -23,7 +23,7 @@ export function cpuWeight(cpus: number): number {
   return Math.min(MAX_WEIGHT, Math.max(MIN_WEIGHT, Math.floor(cpus * WEIGHT_PER_CPU)))
 }
 
-/** Microseconds of processor time in each period; undefined: no limit. */
+/** Microseconds of CPU time in each period; undefined: no limit. */
 export function cfsQuotaUs(cpus: number): number | undefined {
   if (cpus === Number.POSITIVE_INFINITY) return undefined
   return Math.max(MIN_CFS_QUOTA_US, Math.round(cpus * CFS_PERIOD_US))

@@ -8,7 +8,8 @@ export function parseContainerizers(text: string): ReadonlySet<ContainerizerName
   const names = new Set<ContainerizerName>()
   for (const part of text.split(',')) {
     const name = CONTAINERIZERS.find(known => known === part.trim())
-    if (!name) return `'${part.trim()}' is no containerizer; there are ${CONTAINERIZERS.join(', ')}`
+    if (!name)
+      return `unknown containerizer '${part.trim()}'; use one of ${CONTAINERIZERS.join(', ')}`
     names.add(name)
   }
   return names

@@ -33,13 +33,13 @@ export type DnsEntries = ContainerDns['mesos' | 'docker']
 export const defaultContainerFlags = defineFlags({
   default_container_info: flag.json(readContainer, {
     group,
-    help: 'ContainerInfo of tasks and executors that have none.',
+    help: 'Default ContainerInfo for tasks and executors that specify none.',
     shown: container => JSON.stringify(withoutSecrets(container)),
     example: '{"type":"MESOS","volumes":[{"host_path":"tmp","container_path":"/tmp","mode":"RW"}]}',
   }),
   default_container_dns: flag.json(readDns, {
     group,
-    help: "Name servers of containers whose network names none: of CNI networks in `mesos`, and in `docker` of Docker's (BRIDGE, USER), unless the container's parameters say something of DNS. An entry without `network_name` is for all others of its `network_mode`.",
+    help: "Default DNS settings for containers whose network provides none: `mesos` for CNI networks, `docker` for Docker networks (BRIDGE, USER) unless the container's parameters set DNS. An entry without `network_name` applies to all other networks of its `network_mode`.",
     example:
       '{"mesos":[{"network_mode":"CNI","network_name":"net1","dns":{"nameservers":["10.0.0.53"]}}]}',
   }),
@@ -60,13 +60,11 @@ export function defaultContainerErrors(
   if (why !== undefined) errors.push(`Flag '--default_container_info': ${why}.`)
   if (dns?.mesos.length && !isolation.has('network/cni')) {
     errors.push(
-      "Flag '--default_container_dns': `mesos` is for the isolator 'network/cni', which --isolation has not.",
+      "Flag '--default_container_dns': `mesos` requires the isolator 'network/cni' in '--isolation'.",
     )
   }
   if (dns?.docker.length && !hasDocker) {
-    errors.push(
-      "Flag '--default_container_dns': `docker` is for the containerizer 'docker', which --containerizers has not.",
-    )
+    errors.push("Flag '--default_container_dns': `docker` requires 'docker' in '--containerizers'.")
   }
   return errors
 }
@@ -139,14 +137,18 @@ function readDns(json: unknown): ContainerDns {
       `${network_mode} ${network_name}`.trim(),
     )
     const twice = names.find((name, index) => names.indexOf(name) !== index)
-    if (twice !== undefined) throw new UserError('invalid_value', `'${twice}' is there twice`)
+    if (twice !== undefined) throw new UserError('invalid_value', `duplicate entry '${twice}'`)
   }
   const bridge = dns.docker.find(
     ({ network_mode, network_name }) => network_mode === 'BRIDGE' && network_name !== undefined,
   )
-  if (bridge) throw new UserError('invalid_value', 'the network of mode BRIDGE has no name')
+  if (bridge)
+    throw new UserError(
+      'invalid_value',
+      'an entry with network_mode BRIDGE must not have a network_name',
+    )
   if (dns.docker.some(({ dns: { domain } }) => domain !== undefined)) {
-    throw new UserError('invalid_value', 'Docker takes no `domain`; `search` is what it has for it')
+    throw new UserError('invalid_value', 'Docker does not support `domain`; use `search`')
   }
   return dns
 }

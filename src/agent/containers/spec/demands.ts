@@ -1,4 +1,4 @@
-// Compares a task's demands on isolation with this agent's isolators.
+// Checks the isolation that a task requests against this agent's isolators.
 
 import type { ContainerInfo } from '../../../messages/container.ts'
 import type { TaskInfo } from '../../../messages/task.ts'
@@ -36,7 +36,7 @@ function whyNotContained(container: ContainerInfo, isolation: Isolation): string
  */
 export function whyNotInDefaultExecutor(container: ContainerInfo): string | undefined {
   const { volumes = [], mesos, linux_info: linux, rlimit_info: rlimits, tty_info: tty } = container
-  // `share_cgroups` is ignored: a default executor has no control groups to share.
+  // `share_cgroups` is ignored: a default executor has no cgroups to share.
   const { share_cgroups: _, ...asked } = linux ?? {}
   const fields: [string, boolean][] = [
     ['volumes', volumes.length > 0],
@@ -48,7 +48,7 @@ export function whyNotInDefaultExecutor(container: ContainerInfo): string | unde
   const field = fields.find(([, is]) => is)?.[0]
   return (
     field &&
-    `'${field}' in the container of a default executor, which has no process of its own: say it in the containers of its tasks`
+    `'${field}' in the container of a default executor, which has no process of its own: set it in the containers of its tasks`
   )
 }
 

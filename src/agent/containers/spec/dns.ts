@@ -5,7 +5,7 @@ import * as v from 'valibot'
 const MAX_ITEMS = 64
 
 /** A word that can be written to resolv.conf(5). */
-const Word = v.pipe(v.string(), v.regex(/^[\w.:%/-]{1,253}$/, 'is no word'))
+const Word = v.pipe(v.string(), v.regex(/^[\w.:%/-]{1,253}$/, 'is not valid in resolv.conf'))
 const Words = v.optional(
   v.pipe(
     v.nullable(v.pipe(v.array(Word), v.maxLength(MAX_ITEMS))),

@@ -23,7 +23,7 @@ export const ImageConfig = v.object({
   ),
   rootfs: v.object({
     type: v.literal('layers'),
-    diff_ids: v.array(v.pipe(v.string(), v.regex(DIGEST, 'it is no digest'))),
+    diff_ids: v.array(v.pipe(v.string(), v.regex(DIGEST, 'not a digest'))),
   }),
 })
 
@@ -95,7 +95,7 @@ function program(
   { shell = true, value = '', arguments: args = [] }: CommandInfo,
 ): Pick<ImageRuntime, 'argv' | 'argv0'> {
   if (shell) {
-    if (value === '') throw invalid('a command for a shell has no value')
+    if (value === '') throw invalid('the shell command has no value')
     return { argv: ['/bin/sh', '-c', value] }
   }
   if (value !== '') {
@@ -108,7 +108,7 @@ function program(
   }
   const [program, ...defaults] = cmd
   if (program === undefined || program === '') {
-    throw invalid('neither the command nor the image says what to run')
+    throw invalid('the task has no command, and the image has no Entrypoint or Cmd')
   }
   return { argv: [program, ...(args.length > 0 ? args : defaults)] }
 }
@@ -117,7 +117,7 @@ function environment(entries: readonly string[]): Record<string, string> {
   const out: Record<string, string> = {}
   for (const entry of entries) {
     const at = entry.indexOf('=')
-    if (at < 1) throw invalid(`'${entry.slice(0, 100)}' of its environment is no NAME=VALUE`)
+    if (at < 1) throw invalid(`its environment entry '${entry.slice(0, 100)}' is not NAME=VALUE`)
     const name = entry.slice(0, at)
     // Only the agent sets these variables.
     if (!/^(LIBPROCESS|MESOS)_/.test(name)) out[name] = entry.slice(at + 1)

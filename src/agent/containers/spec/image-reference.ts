@@ -20,7 +20,7 @@ const HOST = /^[A-Za-z0-9]+(?:[._-]+[A-Za-z0-9]+)*(?::\d{1,5})?$/
 const TAG = /^\w[\w.-]{0,127}$/
 export const DIGEST = /^sha256:[0-9a-f]{64}$/
 
-/** Throws a `UserError` if the text is no name of an image. */
+/** Throws a `UserError` if the text is not a valid image name. */
 export function parseReference(text: string): Reference {
   const [whole = '', digest, ...more] = text.split('@')
   if (more.length > 0) throw invalid(text, "has more than one '@'")
@@ -31,10 +31,10 @@ export function parseReference(text: string): Reference {
   const at = whole.indexOf(':', whole.lastIndexOf('/') + 1)
   const name = at === -1 ? whole : whole.slice(0, at)
   const tag = at === -1 ? undefined : whole.slice(at + 1)
-  if (tag !== undefined && !TAG.test(tag)) throw invalid(text, `has a tag that is none`)
+  if (tag !== undefined && !TAG.test(tag)) throw invalid(text, 'has an invalid tag')
   const parts = name.split('/')
   const isFine = parts.every((part, i) => (i === 0 && parts.length > 1 ? HOST : PART).test(part))
-  if (!isFine || name.length > MAX_NAME) throw invalid(text, 'is no name of an image')
+  if (!isFine || name.length > MAX_NAME) throw invalid(text, 'has an invalid name')
   // A digest already names one image, so the tag is dropped.
   return digest === undefined ? { name, tag: tag ?? DEFAULT_TAG } : { name, digest }
 }

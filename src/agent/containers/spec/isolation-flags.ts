@@ -13,7 +13,7 @@ import {
   whyNotUnder,
 } from './isolation.ts'
 
-/** More than usual programs need, and too few to slow a machine down. */
+/** Enough for usual workloads, and too few to slow down a host. */
 const DEFAULT_PIDS_MAX = 4096
 
 const group = 'Isolation'
@@ -21,13 +21,13 @@ const group = 'Isolation'
 export const isolationFlags = defineFlags({
   launcher: flag.choice(LAUNCHERS, {
     group,
-    defaultText: 'linux for root where control groups can be used, else posix',
-    help: 'How tasks are started and killed. linux: each in control groups, and in namespaces if isolators want it; no process escapes a kill. Needs root. posix: each in a session of its own, killed with all its descendants; only a process that leaves the session and clears its environment escapes.',
+    defaultText: 'linux if the agent runs as root and cgroups are available, else posix',
+    help: 'How tasks are started and killed. linux: in cgroups, and in namespaces if isolators require them; no process escapes a kill. Requires root. posix: in a new session, killed with all descendants; only a process that leaves the session and clears its environment escapes.',
   }),
   isolation: flag.string({
     group,
     default: DEFAULT_ISOLATION,
-    help: `Isolators, joined by commas. 'cgroups' stands for cgroups/cpu,cgroups/mem; 'cgroups/all' for all of cgroups/.`,
+    help: "Comma-separated isolators. 'cgroups' is short for cgroups/cpu,cgroups/mem, and 'cgroups/all' for all cgroups isolators.",
     example: 'cgroups/cpu,cgroups/mem,cgroups/pids,namespaces/pid',
     validate: text => {
       const parsed = parseIsolation(text)
@@ -37,59 +37,59 @@ export const isolationFlags = defineFlags({
   cgroups_hierarchy: flag.path({
     group,
     default: '/sys/fs/cgroup',
-    help: 'Where control groups are mounted: the directory with one directory for each controller (v1), or the hierarchy itself (v2).',
+    help: 'Mount point of cgroups: the directory with a subdirectory for each controller (v1), or the unified hierarchy (v2).',
   }),
   cgroups_root: flag.string({
     group,
     default: 'mesos',
-    help: 'Name of the group that contains the groups of all containers.',
+    help: 'Name of the parent cgroup of all containers.',
     validate: whyNoRoot,
   }),
   systemd_enable_support: flag.boolean({
     group,
     default: true,
-    help: 'If the agent is a service of systemd, tasks run outside of the control group of that service, which is killed when the agent stops. Needs root.',
+    help: "If the agent runs as a systemd service, move tasks out of the service's cgroup, which systemd kills when the agent stops. Requires root.",
   }),
   cgroups_enable_cfs: flag.boolean({
     group,
     default: false,
-    help: 'A task gets no more processor time than it requested, even if processors are idle (cgroups/cpu).',
+    help: 'Limit a task to the CPU time that it requested, even if CPUs are idle (cgroups/cpu).',
   }),
   cgroups_cpu_enable_pids_and_tids_count: flag.boolean({
     group,
     default: false,
-    help: 'Statistics have the number of processes and threads of a container (cgroups/cpu).',
+    help: 'Include the number of processes and threads in container statistics (cgroups/cpu).',
   }),
   cgroups_limit_swap: flag.boolean({
     group,
     default: false,
-    help: 'The limit of memory is for memory and swap together (cgroups/mem).',
+    help: 'Apply the memory limit to memory and swap together (cgroups/mem).',
   }),
   cgroups_pids_max: flag.integer({
     group,
     default: DEFAULT_PIDS_MAX,
     min: 4,
-    help: 'How many processes and threads a container may have (cgroups/pids).',
+    help: 'Maximum number of processes and threads in a container (cgroups/pids).',
   }),
   cgroups_destroy_timeout: flag.duration({
     group,
     default: 60_000,
     min: 1,
-    help: "How long a container's control groups may take to be removed, until the agent gives up and logs an error.",
+    help: "Timeout for removing a container's cgroups, after which the agent logs an error.",
   }),
   allowed_devices: flag.json(readDevices, {
     group,
-    help: 'Devices that containers may use in addition to the usual ones (cgroups/devices).',
+    help: 'Devices that containers may use in addition to the default ones (cgroups/devices).',
     example:
       '{"allowed_devices":[{"device":{"path":"/dev/fuse"},"access":{"read":true,"write":true}}]}',
   }),
   nvidia_gpu_devices: flag.string({
     group,
-    help: 'Numbers of the GPUs that the agent offers, joined by commas, as nvidia-smi lists them (gpu/nvidia).',
-    defaultText: 'all that the driver shows',
+    help: 'Comma-separated indexes of the GPUs to offer, as listed by nvidia-smi (gpu/nvidia).',
+    defaultText: 'all GPUs',
     example: '0,1',
     validate: text =>
-      readGpus(text) ? undefined : 'it is no list of different numbers, joined by commas',
+      readGpus(text) ? undefined : 'expected a comma-separated list of distinct numbers',
   }),
   sandbox_directory: flag.path({
     group,
@@ -98,23 +98,23 @@ export const isolationFlags = defineFlags({
   }),
   host_path_volume_force_creation: flag.string({
     group,
-    help: 'Directories, joined by colons. If the host path of a volume lies below one of them and does not exist, it is made, as a directory of root (volume/host_path).',
+    help: 'Colon-separated directories below which a missing host path of a volume is created, owned by root (volume/host_path).',
     example: '/var/lib/data:/srv',
     validate: text =>
       directoriesIn(text).every(each => each.startsWith('/'))
         ? undefined
-        : 'each of them must be an absolute path',
+        : 'each directory must be an absolute path',
   }),
   enforce_container_disk_quota: flag.boolean({
     group,
     default: false,
-    help: 'A container whose sandbox is larger than the disk it requested is ended (disk/du).',
+    help: 'Kill a container whose sandbox exceeds the disk space that it requested (disk/du).',
   }),
   container_disk_watch_interval: flag.duration({
     group,
     default: 15_000,
     min: 1,
-    help: 'How often sandboxes are measured (disk/du).',
+    help: 'Interval between measurements of sandbox disk usage (disk/du).',
   }),
   check_task_ports: flag.boolean({
     group,
@@ -124,13 +124,13 @@ export const isolationFlags = defineFlags({
   enforce_container_ports: flag.boolean({
     group,
     default: false,
-    help: 'A container that listens on a TCP port that it was not given is ended. Without this flag the agent only logs a warning (network/ports).',
+    help: 'Kill a container that listens on a TCP port that was not allocated to it. By default the agent only logs a warning (network/ports).',
   }),
   container_ports_watch_interval: flag.duration({
     group,
     default: 30_000,
     min: 1,
-    help: 'How often the ports that containers listen on are checked (network/ports).',
+    help: 'Interval between checks of the ports that containers listen on (network/ports).',
   }),
   check_agent_port_range_only: flag.boolean({
     group,
@@ -146,26 +146,26 @@ export const isolationFlags = defineFlags({
   disallow_sharing_agent_pid_namespace: flag.boolean({
     group,
     default: false,
-    help: "No container may ask for the agent's pid namespace (namespaces/pid).",
+    help: "Reject containers that request the agent's pid namespace (namespaces/pid).",
   }),
   disallow_sharing_agent_ipc_namespace: flag.boolean({
     group,
     default: false,
-    help: "No container may ask for the agent's IPC namespace (namespaces/ipc).",
+    help: "Reject containers that request the agent's IPC namespace (namespaces/ipc).",
   }),
   default_container_shm_size: flag.bytes({
     group,
-    help: "Size of a container's private /dev/shm if the container names none (namespaces/ipc). Default: the kernel's.",
+    help: "Default size of a container's private /dev/shm (namespaces/ipc). If unset, the kernel's default applies.",
   }),
   effective_capabilities: flag.json(readCapabilities, {
     group,
-    help: 'Capabilities of containers that name none (linux/capabilities).',
+    help: 'Default capabilities of containers (linux/capabilities).',
     example: '{"capabilities":["NET_RAW"]}',
   }),
   bounding_capabilities: flag.json(readCapabilities, {
     group,
     aliases: ['allowed_capabilities'],
-    help: 'The most capabilities that a container may have (linux/capabilities).',
+    help: 'Upper bound for the capabilities of containers (linux/capabilities).',
     example: '{"capabilities":["NET_RAW","SYS_ADMIN"]}',
   }),
 })
@@ -209,11 +209,11 @@ export function isolationErrors(flags: IsolationFlags, hasDocker = false): strin
     const key = name as keyof IsolationFlags
     if (flags[key] === isolationFlags[key].default || isolation.has(isolator)) continue
     if (hasDocker && OF_DOCKER.has(name)) continue
-    errors.push(`Flag '--${name}' is for the isolator '${isolator}', which --isolation has not.`)
+    errors.push(`Flag '--${name}' requires the isolator '${isolator}' in '--isolation'.`)
   }
   if (flags.check_agent_port_range_only && flags.container_ports_isolated_range !== undefined) {
     errors.push(
-      "Flags '--check_agent_port_range_only' and '--container_ports_isolated_range' both say which ports are looked at: give one.",
+      "Flags '--check_agent_port_range_only' and '--container_ports_isolated_range' are mutually exclusive.",
     )
   }
   return errors
@@ -236,7 +236,7 @@ export function readPorts(text: string): Ranges {
 
 function whyNoPorts(text: string): string | undefined {
   try {
-    return readPorts(text).length > 0 ? undefined : 'there is no port in it'
+    return readPorts(text).length > 0 ? undefined : 'the range is empty'
   } catch (error) {
     return messageOf(error)
   }
@@ -245,15 +245,16 @@ function whyNoPorts(text: string): string | undefined {
 function whyNoRoot(root: string): string | undefined {
   const parts = root.split('/')
   if (parts.every(part => /^[\w.-]+$/.test(part) && !/^\.+$/.test(part))) return undefined
-  return `'${root}' is not the name of a group; letters, digits, '.', '_', '-' and '/' between names make one`
+  return `'${root}' is not a valid cgroup name; use letters, digits, '.', '_' and '-', with '/' between levels`
 }
 
 function readCapabilities(json: unknown): readonly string[] {
   const list = (json as { capabilities?: unknown } | null)?.capabilities
-  if (!Array.isArray(list)) throw new UserError('invalid_value', 'it has no list `capabilities`')
+  if (!Array.isArray(list))
+    throw new UserError('invalid_value', 'the list `capabilities` is missing')
   for (const name of list) {
     if (!CAPABILITIES.includes(name)) {
-      throw new UserError('invalid_value', `'${name}' is no capability that is known`)
+      throw new UserError('invalid_value', `unknown capability '${name}'`)
     }
   }
   return list
@@ -267,13 +268,18 @@ interface AllowedDevice {
 
 function readDevices(json: unknown): readonly AllowedDevice[] {
   const list = (json as { allowed_devices?: unknown } | null)?.allowed_devices
-  if (!Array.isArray(list)) throw new UserError('invalid_value', 'it has no list `allowed_devices`')
+  if (!Array.isArray(list))
+    throw new UserError('invalid_value', 'the list `allowed_devices` is missing')
   return list.map((entry: { device?: { path?: unknown }; access?: Record<string, unknown> }) => {
     const path = entry?.device?.path
     if (typeof path !== 'string') throw new UserError('invalid_value', 'a device has no path')
     const { read, write, mknod } = entry.access ?? {}
     const access = `${read === true ? 'r' : ''}${write === true ? 'w' : ''}${mknod === true ? 'm' : ''}`
-    if (access === '') throw new UserError('invalid_value', `'${path}' is allowed no access`)
+    if (access === '')
+      throw new UserError(
+        'invalid_value',
+        `the device '${path}' needs at least one of read, write and mknod access`,
+      )
     return { path, access }
   })
 }

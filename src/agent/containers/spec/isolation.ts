@@ -1,4 +1,4 @@
-// The names of launchers and isolators, which are Mesos', and what the text of `--isolation` means.
+// The names of launchers and isolators, as in Mesos, and the parser of `--isolation`.
 
 /**
  * All isolators, in the order in which they prepare a container. They clean up in reverse order. The order in which `--isolation` names
@@ -63,7 +63,7 @@ export function parseIsolation(text: string): Isolation | string {
     const meant = alias ?? ISOLATORS.filter(known => known === name)
     if (meant.length === 0 && !alias) {
       const known = [...Object.keys(ALIASES), ...ISOLATORS].join(', ')
-      return `'${name}' is no isolator of this agent; it has ${known}`
+      return `unknown isolator '${name}'; use one of ${known}`
     }
     for (const each of meant) {
       wanted.add(each)

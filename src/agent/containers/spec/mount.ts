@@ -1,4 +1,4 @@
-// Mounts of a container, and the places where it sees them.
+// Mounts of a container, and their mount points.
 
 import { posix } from 'node:path'
 import { UserError } from '../../../base/errors.ts'
@@ -44,10 +44,10 @@ export function placeOf(containerPath: string): Place {
 
 /** The path without `.`, `//` and a slash at the end. Throws a `UserError` for any `..`, also where it would do no harm. */
 export function normal(path: string): string {
-  if (path === '' || path.includes('\0')) throw invalid(path, 'is no path')
+  if (path === '' || path.includes('\0')) throw invalid(path, 'is empty or contains NUL')
   if (path.split('/').includes('..')) throw invalid(path, "contains '..'")
   const clean = posix.normalize(path).replace(/(?<=.)\/$/, '')
-  if (clean === '.' || clean === '/') throw invalid(path, 'is the whole of it')
+  if (clean === '.' || clean === '/') throw invalid(path, "must not be '.' or '/'")
   return clean
 }
 

@@ -1,4 +1,4 @@
-// The networks that a container asks for, and why it may not have them.
+// Validates the networks that a container requests.
 
 import type { Isolation } from './isolation.ts'
 import type { ContainerInfo, NetworkInfo } from '../../../messages/container.ts'
@@ -29,10 +29,10 @@ export function whyNoNetworks(container: ContainerInfo, isolation: Isolation): s
     return "container networks without the isolator 'network/cni'"
   }
   if (infos.some(({ name, port_mappings }) => name === undefined && port_mappings?.length)) {
-    return "port mappings on the machine's own network"
+    return 'port mappings on the host network'
   }
   if (hostname !== undefined && networks.length === 0) {
-    return "a container's own hostname on the machine's own network"
+    return 'a container hostname on the host network'
   }
   return undefined
 }
@@ -46,14 +46,15 @@ export function whyMalformedNetworks(
   const networks = namedNetworks(container)
   if (networks.length === 0) return undefined
   if (networks.length > MAX_NETWORKS) {
-    return `A container joins at most ${MAX_NETWORKS} networks`
+    return `A container can join at most ${MAX_NETWORKS} networks`
   }
   const names = networks.map(({ name }) => name)
   const twice = names.find((name, index) => names.indexOf(name) !== index)
   if (twice !== undefined) return `Attempted to join CNI network '${twice}' multiple times`
-  if (hostname !== undefined && !HOSTNAME.test(hostname)) return `'${hostname}' is no hostname`
+  if (hostname !== undefined && !HOSTNAME.test(hostname))
+    return `'${hostname}' is not a valid hostname`
   if (networks.some(({ ip_addresses = [] }) => ip_addresses.some(({ ip_address }) => ip_address))) {
-    return 'A container cannot choose its address'
+    return 'Requesting an IP address for a container is not supported'
   }
   return whyNoMappings(networks, resources)
 }
@@ -67,7 +68,7 @@ function whyNoMappings(
   resources: readonly Resource[],
 ): string | undefined {
   const mappings = networks.flatMap(({ port_mappings = [] }) => port_mappings)
-  if (mappings.length > MAX_MAPPINGS) return `A container maps at most ${MAX_MAPPINGS} ports`
+  if (mappings.length > MAX_MAPPINGS) return `A container can map at most ${MAX_MAPPINGS} ports`
   const ranges = resources
     .filter(({ name }) => name === 'ports')
     .flatMap(resource => resource.ranges?.range ?? [])
@@ -75,7 +76,7 @@ function whyNoMappings(
     if (!ranges.some(({ begin, end }) => port >= begin && port <= end)) {
       return `Port [${port}] not included in resources`
     }
-    if (inside < 1 || inside > MAX_PORT) return `'${inside}' is no port of a container`
+    if (inside < 1 || inside > MAX_PORT) return `'${inside}' is not a valid container port`
     if (protocol !== undefined && !/^(tcp|udp)$/i.test(protocol)) {
       return `Protocol '${protocol}' is not supported for port mappings`
     }

@@ -26,5 +26,5 @@ export function otherUser(
 /** Why the agent cannot run a command under another account; undefined if it can. */
 export function whyNotSwitched(other: string | undefined, { user }: Switching): string | undefined {
   if (other === undefined || user === MAY_SWITCH) return undefined
-  return `it is to run as user '${other}', but this agent runs tasks only as '${user}', its own user: it is not root`
+  return `cannot run as user '${other}': the agent runs as '${user}', and only root can switch users`
 }

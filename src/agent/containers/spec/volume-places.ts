@@ -1,4 +1,4 @@
-// Places where a container may not see a volume. When volumes are mounted, the container's init and the programs that drop privileges still
+// Paths at which volumes must not be mounted. When volumes are mounted, the container's init and the programs that drop privileges still
 // run as root. A volume that covers a program or file that they use would let a framework run its own code as root.
 
 import { UserError } from '../../../base/errors.ts'
@@ -30,5 +30,5 @@ const isIn = (path: string, directories: readonly string[]): boolean =>
 /** Throws a `UserError` if a volume may not be mounted at `path`, an absolute path whose symbolic links are already resolved. */
 export function requireFree(path: string, isMachines: boolean): void {
   if (isIn(path, FREE) || !isIn(path, isMachines ? ON_MACHINE : IN_ROOT)) return
-  throw new UserError('not_permitted', `a volume may not be seen at '${path}'`)
+  throw new UserError('not_permitted', `a volume must not be mounted at '${path}'`)
 }

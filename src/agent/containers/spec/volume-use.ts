@@ -106,7 +106,10 @@ export class VolumeUse {
 
   #requireUnlocked({ id, path }: PersistentVolume): void {
     if (!this.isLocked(path)) return
-    throw new UserError('conflict', `the persistent volume '${id}' is being filled; retry later`)
+    throw new UserError(
+      'conflict',
+      `the persistent volume '${id}' is being restored or seeded; retry later`,
+    )
   }
 
   isLocked(path: string): boolean {
@@ -117,7 +120,7 @@ export class VolumeUse {
     return this.#users.has(path)
   }
 
-  /** Changes whenever somebody begins to use or fill the volume. */
+  /** Increases whenever a container starts to use the volume, or it is filled. */
   generation(path: string): number {
     return this.#generations.get(path) ?? 0
   }
@@ -129,9 +132,9 @@ export class VolumeUse {
   #link(sandbox: string, volume: PersistentVolume, account: Account | undefined): void {
     const { id, path, containerPath, isReadOnly } = volume
     const needs = (what: string): Error =>
-      refused(`the persistent volume '${id}' is to be ${what}, which needs '--launcher=linux'`)
+      refused(`the persistent volume '${id}' can be ${what} only with '--launcher=linux'`)
     if (isReadOnly) throw needs('read-only')
-    if (containerPath.startsWith('/')) throw needs(`at '${containerPath}'`)
+    if (containerPath.startsWith('/')) throw needs(`mounted at '${containerPath}'`)
     this.#access.link(sandbox, normal(containerPath), path, account)
   }
 
@@ -150,7 +153,7 @@ export class VolumeUse {
       const { id, path, containerPath, isReadOnly } = volume
       if (sandbox === undefined || isReadOnly || containerPath.includes('/')) {
         throw refused(
-          `its executor runs already, and cannot see the persistent volume '${id}' any more: only the first tasks of an executor may have volumes that are read-only, in directories, or in a root file system of its own`,
+          `cannot add the persistent volume '${id}' to a running executor: read-only volumes, volumes in subdirectories and volumes of containers with an image must be given to the executor's first tasks`,
         )
       }
       this.use(containerId, [volume], owner)

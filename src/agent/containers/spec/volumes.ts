@@ -26,7 +26,7 @@ export function kindOf(volume: Volume): VolumeKind | { readonly unsupported: str
   switch (source.type) {
     case 'HOST_PATH':
       if (source.host_path?.mount_propagation?.mode === 'BIDIRECTIONAL') {
-        return { unsupported: 'volumes whose mounts are seen by the machine (BIDIRECTIONAL)' }
+        return { unsupported: 'volumes with mount propagation BIDIRECTIONAL' }
       }
       return 'host_path'
     case 'SANDBOX_PATH':
@@ -34,8 +34,7 @@ export function kindOf(volume: Volume): VolumeKind | { readonly unsupported: str
     case 'SECRET':
       if (source.secret?.value !== undefined && source.secret.type === 'VALUE') return 'secret'
       return {
-        unsupported:
-          'secrets by reference, of which it resolves none: those of volumes have to come with their value',
+        unsupported: 'secret volumes by reference; pass the secret by value',
       }
     default:
       return { unsupported: `volumes of type ${source.type ?? 'UNKNOWN'}` }
@@ -121,7 +120,7 @@ export function placeIn(
 function placeOnMachine({ path }: Place, what: 'file' | 'directory', machine: MachinePaths): Place {
   const resolved = machine.kindOf(path) === what ? machine.resolve(path) : undefined
   if (resolved !== undefined && resolved !== '/') return inRoot(resolved)
-  throw refused(`the machine has no ${what} '${path}' that a volume could be seen at`)
+  throw refused(`cannot mount a volume at '${path}': the host has no such ${what}`)
 }
 
 interface Source {
@@ -147,12 +146,14 @@ function sandboxPath({ source, host_path }: Volume, config: ContainerConfig): So
   if (path.startsWith('/')) throw refused(`the sandbox path '${path}' of a volume is not relative`)
   if (type === 'SELF') return inSandboxWith(config.volumes ?? [], config.sandbox, path)
   if (config.parentSandbox === undefined) {
-    throw refused(`the sandbox path '${path}' is of a parent, and the container has none`)
+    throw refused(`the sandbox path '${path}' has type PARENT, but the container has no parent`)
   }
   const from = inSandboxWith(config.parent?.volumes ?? [], config.parentSandbox, path)
   // Through these directories the container could write to the sandboxes of its sibling containers.
   if (from.source === config.parentSandbox && OF_NEIGHBOURS.includes(from.below.split('/')[0]!)) {
-    throw refused(`the sandbox path '${path}' of the parent is that of its containers`)
+    throw refused(
+      `the sandbox path '${path}' of the parent is reserved for the sandboxes of nested containers`,
+    )
   }
   return from
 }

@@ -27,7 +27,9 @@ export interface Asked {
    * take precedence.
    */
   readonly authorization?: string | undefined
-  /** The registry that is asked, with its port if it has one: Docker's certificates for it are trusted too. */
+  /**
+   * The registry's host, with its port if it has one. Docker's certificates for it are trusted too.
+   */
   readonly registry?: string
   /** Throws if a redirect may not be followed. */
   readonly check?: (url: URL) => void
@@ -147,7 +149,7 @@ function targetOf(location: string, from: URL): URL {
   if (url?.protocol === 'http:' || url?.protocol === 'https:') return url
   throw new UserError(
     'unavailable',
-    `'${from.host}' redirects to what is no address of http or https`,
+    `'${from.host}' redirects to something that is not an http or https URL`,
   )
 }
 

@@ -74,7 +74,7 @@ interface Target {
 function opened({ host, port }: Target, context: SecureContext | undefined): Socket {
   const options = { host, port, autoSelectFamilyAttemptTimeout: ADDRESS_MS }
   const socket = context ? secured(host, context, options) : connect(options)
-  // A proxy may break the connection while no error listener is attached: between its own answer and the request.
+  // A proxy may break the connection while no error listener is attached: between its own response and the request.
   return socket.on('error', () => {})
 }
 
@@ -107,7 +107,7 @@ async function viaConnect(
   if (statusCode < 200 || statusCode > 299) {
     socket.destroy()
     throw new Error(
-      `the proxy ${proxy.host}:${proxy.port} answered ${statusCode} ${statusMessage}`.trim(),
+      `the proxy ${proxy.host}:${proxy.port} returned HTTP ${statusCode} ${statusMessage}`.trim(),
     )
   }
   if (first.length > 0) socket.unshift(first)

@@ -1,4 +1,4 @@
-// Gives errors of connections a message that tells people what happened.
+// Adds helpful messages to connection errors.
 
 import { messageOf } from '../../../base/errors.ts'
 
@@ -17,7 +17,7 @@ export function explained(error: unknown): unknown {
   const better = (message: string): Error =>
     Object.assign(new Error(message, { cause: error }), { code })
   if (UNTRUSTED.has(code)) {
-    const how = "add its authority to this machine's, or name its file in NODE_EXTRA_CA_CERTS"
+    const how = "add its CA to the host's trust store, or set NODE_EXTRA_CA_CERTS"
     return better(`${messageOf(error)}: the agent does not trust the certificate; ${how}`)
   }
   // A name has several addresses, and none of them answered. This error has no message of its own.

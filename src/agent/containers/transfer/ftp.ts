@@ -14,7 +14,7 @@ export async function* readFtp(
 ): AsyncGenerator<Buffer> {
   const proxy = web.proxyFor(url)
   if (proxy) {
-    const why = `is no way to an FTP server; name ${url.hostname} in no_proxy, or set ftp_proxy`
+    const why = `cannot be used for FTP; add ${url.hostname} to no_proxy, or set ftp_proxy to an HTTP proxy`
     throw new UserError('unavailable', `the proxy ${proxy.host}:${proxy.port} ${why}`)
   }
   const [path, user, password] = [
@@ -24,7 +24,7 @@ export async function* readFtp(
   ].map(part => bytesOf(part).toString()) as [string, string, string]
   // A line break would end an FTP command and start another.
   if (/[\r\n]/.test(path + user + password))
-    throw new UserError('invalid_value', 'it has a line break')
+    throw new UserError('invalid_value', 'the URL contains a line break')
   const isSecure = url.protocol === 'ftps:'
   const client = new Client(0)
   const close = (): void => client.close()

@@ -1,11 +1,11 @@
-// Aborts a transfer that is too slow, or no longer wanted.
+// Aborts a transfer that stalls or is cancelled.
 
 import type { Readable } from 'node:stream'
 import { messageOf } from '../../../base/errors.ts'
 import { explained } from './explained.ts'
 
 export interface PaceLimits {
-  /** In each such interval a server has to send `leastBytes`. */
+  /** In each such interval a server has to send `minBytes`. */
   readonly stallMs: number
   /** With a minimum above 1, a server that sends a byte now and then cannot occupy the agent for ever. */
   readonly leastBytes: number
@@ -48,9 +48,9 @@ export class Pace {
   async during<T>(work: Promise<T>): Promise<T> {
     const { stallMs, leastBytes } = this.#limits
     const since = performance.now()
-    const what = leastBytes > 1 ? 'too little' : 'nothing'
+    const what = leastBytes > 1 ? 'too little data' : 'no data'
     const timer = setTimeout(
-      () => this.#own.abort(new Stalled(`${what} came in ${stallMs / 1_000} s`)),
+      () => this.#own.abort(new Stalled(`received ${what} in ${stallMs / 1_000} s`)),
       Math.max(1, this.#leftMs),
     )
     try {

@@ -40,7 +40,7 @@ function parseProxy(name: string, value: string): Proxy {
   if (!kind || !url?.hostname) {
     throw new UserError(
       'invalid_value',
-      `the agent's environment variable ${name} names no proxy; http://HOST:PORT is one`,
+      `the agent's environment variable ${name} is not a valid proxy; expected http://HOST:PORT`,
     )
   }
   const { username, password } = url

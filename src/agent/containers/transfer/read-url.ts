@@ -1,4 +1,4 @@
-// Reads what a URL names, by HTTP or FTP, as curl does.
+// Downloads a URL by HTTP or FTP, as curl does.
 
 import type { WebClient } from './client.ts'
 import type { Pace } from './pace.ts'
@@ -15,7 +15,7 @@ export interface Reading {
 export async function* readUrl(url: URL, reading: Reading): AsyncGenerator<Buffer> {
   const { web, pace, isChecked } = reading
   const isFtp = url.protocol.startsWith('ftp')
-  // A proxy for HTTP asks the FTP server itself, and answers by HTTP.
+  // An HTTP proxy contacts the FTP server itself, and responds by HTTP.
   if (isFtp && !web.proxyFor(url)?.kind.startsWith('http')) {
     const { readFtp } = await import('./ftp.ts')
     return yield* readFtp(url, reading)
@@ -23,7 +23,7 @@ export async function* readUrl(url: URL, reading: Reading): AsyncGenerator<Buffe
   const first = await web.get(url, { pace })
   if (first.status !== 200) {
     first.body.destroy()
-    throw new Error(`the server answered ${first.text}`)
+    throw new Error(`the server returned HTTP ${first.text}`)
   }
   yield* wholeBody({ first, pace, again: headers => web.get(url, { pace, headers }), isChecked })
 }

@@ -1,4 +1,4 @@
-// Asks a SOCKS proxy for a connection. This module and its library are loaded when there is such a proxy.
+// Connects through a SOCKS proxy. This module and its library are loaded on first use.
 
 import { lookup } from 'node:dns/promises'
 import { once } from 'node:events'
@@ -12,7 +12,7 @@ interface Target {
   readonly port: number
 }
 
-/** `way` is the connection to the proxy, which may still be connecting. Resolves with the socket when the proxy has connected it to the target. */
+/** `connection` is the connection to the proxy, which may still be connecting. Resolves with the socket when the proxy has connected it to the target. */
 export async function throughSocks(
   way: Socket,
   { kind, host, port, login }: Proxy,
@@ -42,7 +42,7 @@ export async function throughSocks(
     return socket
   } catch (error) {
     way.destroy()
-    const why = `the proxy ${host}:${port} made no connection: ${messageOf(error)}`
+    const why = `the proxy ${host}:${port} failed to connect: ${messageOf(error)}`
     throw new Error(why, { cause: error })
   } finally {
     signal.removeEventListener('abort', close)

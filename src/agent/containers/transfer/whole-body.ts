@@ -1,4 +1,4 @@
-// Reads the body of an answer to its end, also if the connection breaks on the way.
+// Reads a response body to its end, and resumes the download if the connection breaks.
 
 import type { IncomingHttpHeaders, OutgoingHttpHeaders } from 'node:http'
 import { setTimeout as after } from 'node:timers/promises'
@@ -38,7 +38,7 @@ export async function* wholeBody({ first, pace, again, isChecked }: Body): Async
         vain = 0
         yield fresh
       }
-      if (known > 0) throw new Error('it became shorter on the server while it was fetched')
+      if (known > 0) throw new Error('the file became shorter on the server during the download')
       return
     } catch (error) {
       if (!(error instanceof Broken)) throw error
@@ -63,7 +63,7 @@ function markOf(headers: IncomingHttpHeaders): string | undefined {
 const restFrom = (bytes: number, mark: string | undefined): OutgoingHttpHeaders =>
   bytes === 0 ? {} : { range: `bytes=${bytes}-`, ...(mark !== undefined && { 'if-range': mark }) }
 
-/** How many of an answer's first bytes have been read before; `all` if nothing is left to read. */
+/** How many of a response's first bytes have been read before; `all` if nothing is left to read. */
 function bytesBefore(answer: Answer, bytes: number, mark: string | undefined): number | 'all' {
   const { status, headers, text } = answer
   const range = headers['content-range'] ?? ''
@@ -73,7 +73,7 @@ function bytesBefore(answer: Answer, bytes: number, mark: string | undefined): n
   if (status === 200 && (bytes === 0 || mark === undefined || markOf(headers) === mark))
     return bytes
   answer.body.destroy()
-  const why = status === 200 ? 'it changed on the server' : `the server answered ${text}`
+  const why = status === 200 ? 'the file changed on the server' : `the server returned HTTP ${text}`
   throw new Error(`the connection broke after ${bytes} bytes, and then ${why}`)
 }
 
