@@ -1,4 +1,5 @@
-// Bytes of archives: exact amounts of a stream, numbers in headers, parts of files, and how archives are compressed.
+// Low-level archive reading: exact reads from a stream, header numbers, file ranges and
+// compression.
 
 import { open } from 'node:fs/promises'
 import { Readable } from 'node:stream'
@@ -23,7 +24,7 @@ function reader(...chunks: string[]) {
   return { bytes, source, seen: () => seen }
 }
 
-t.test('a stream is read in amounts of any size', async t => {
+t.test('reads exact amounts of any size from a stream', async t => {
   const { bytes, seen } = reader('ab', 'cdef', 'g', 'hi')
   const take = async (length: number) => (await bytes.take(length))?.toString()
   t.equal(await take(1), 'a')
@@ -36,8 +37,8 @@ t.test('a stream is read in amounts of any size', async t => {
   t.strictSame(passed, ['hi'])
   t.equal(await take(1), undefined)
   await bytes.pass(0)
-  await t.rejects(bytes.pass(1), /it is cut off$/)
-  await t.rejects(reader('ab').bytes.take(3), /it is cut off$/)
+  await t.rejects(bytes.pass(1), /it is truncated$/)
+  await t.rejects(reader('ab').bytes.take(3), /it is truncated$/)
   const parts = reader('ab', 'cd', 'ef')
   const all: string[] = []
   await parts.bytes.take(1)
@@ -46,7 +47,7 @@ t.test('a stream is read in amounts of any size', async t => {
   t.equal((await parts.bytes.take(1))?.toString(), 'f')
 })
 
-t.test('the rest of a stream has a limit', async t => {
+t.test('limits trailing data', async t => {
   const drained = async (limit: number) => {
     const { bytes, seen } = reader('abc', 'de')
     await bytes.take(1)
@@ -54,7 +55,7 @@ t.test('the rest of a stream has a limit', async t => {
     return seen()
   }
   t.equal(await drained(4), 'abcde')
-  await t.rejects(drained(3), /it does not end$/)
+  await t.rejects(drained(3), /it has too much trailing data$/)
   const { bytes, source } = reader('a', 'b', 'c')
   await bytes.take(1)
   bytes.close()
@@ -62,7 +63,7 @@ t.test('the rest of a stream has a limit', async t => {
   t.ok(source.destroyed, 'who stops early ends the stream')
 })
 
-t.test('numbers in tar headers are written as they are read', async t => {
+t.test('numbers in tar headers round-trip', async t => {
   const field = (text: string) => Buffer.from(text.padEnd(8, '\0'), 'latin1')
   const cases: [string, number][] = [
     ['0000644\0', 0o644],
@@ -72,7 +73,7 @@ t.test('numbers in tar headers are written as they are read', async t => {
   ]
   for (const [text, value] of cases) t.equal(numberAt(field(text), 0, 8), value, text)
   t.equal(exactNumberAt(field(' 17 \0'), 0, 8), 15)
-  t.throws(() => exactNumberAt(field('18'), 0, 8), /a number in a header is none$/)
+  t.throws(() => exactNumberAt(field('18'), 0, 8), /a header has an invalid number$/)
   const out = Buffer.alloc(16, 'x')
   for (const [value, written] of [
     [0, '0000000\0'],
@@ -89,7 +90,7 @@ t.test('numbers in tar headers are written as they are read', async t => {
   for (const text of ['', '12345678901234567', '-1', '1.5', 'x1']) t.throws(() => decimal(text))
 })
 
-t.test('times before 1970 have their fraction added, too', async t => {
+t.test('times before 1970 keep their fraction', async t => {
   const cases: [string, number, number][] = [
     ['0.000000001', 0, 1],
     ['12.500000000', 12, 5e8],
@@ -127,10 +128,10 @@ t.test('a part of a file is read in place', async t => {
       `${start} ${length}`,
     )
   }
-  await t.rejects(readAt(file, size - 1, 2), /it is cut off$/)
+  await t.rejects(readAt(file, size - 1, 2), /it is truncated$/)
 })
 
-t.test('an archive tells by its first bytes how it is compressed', async t => {
+t.test('detects the compression by magic bytes', async t => {
   const cases: [string, string | undefined][] = [
     ['\x1f\x8b\x08\0', 'gzip'],
     ['\x1f\x8b\x07\0', undefined],
@@ -150,7 +151,7 @@ t.test('an archive tells by its first bytes how it is compressed', async t => {
   }
 })
 
-t.test('a program that decompresses may fail at its end', async t => {
+t.test('reports a decompressor that fails at the end', async t => {
   const through = async (script: string, archive = Readable.from([Buffer.from('text')])) => {
     const start = () => spawnPiped('/bin/sh', ['-c', script], { stdio: ['pipe', 'pipe', 'pipe'] })
     let text = ''

@@ -1,4 +1,4 @@
-// Archives of other programs: what GNU tar and bsdtar write is unpacked as it was, and so is what they no longer write.
+// Archives written by GNU tar and bsdtar, also in old formats, are extracted unchanged.
 
 import { execFileSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'

@@ -1,4 +1,4 @@
-// Answers that the CNI specification allows to plugins, and what the agent does then. The plugins are functions.
+// How the agent handles the plugin responses that the CNI specification allows. Plugins are mocked.
 
 import { chmodSync } from 'node:fs'
 import t from 'tap'
@@ -41,7 +41,7 @@ t.test('the next plugin gets a result with a version', async t => {
   t.match(inputs, [{}, { prevResult }])
 })
 
-t.test('plugins are told the command, the container and where its network is', async t => {
+t.test('plugins receive the command, the container id and the namespace path', async t => {
   const { all, inputs, runs } = plugins()
   const { signal } = new AbortController()
   await addLoopback(all, TO, signal)
@@ -76,7 +76,7 @@ t.test('plugins are told the command, the container and where its network is', a
   })
 })
 
-t.test('plugins get the result back when they detach, since version 0.4.0', async t => {
+t.test('DEL receives the result of ADD since version 0.4.0', async t => {
   const result = { ips: [{ address: '10.0.0.2/24' }] }
   for (const [cniVersion, knows] of [
     ['0.3.1', false],
@@ -103,7 +103,7 @@ t.test('plugins get the result back when they detach, since version 0.4.0', asyn
   for (const [version, wanted, is] of cases) t.equal(isAtLeast(version, wanted), is, version)
 })
 
-t.test('a plugin that asks to be called later is called later', async t => {
+t.test('retries a plugin that returns "try again later"', async t => {
   const later = says({ code: 11, msg: 'no lease yet' }, false)
   const { all, calls } = plugins(later, says({}), says({}))
   const pauses: number[] = []
@@ -131,11 +131,11 @@ t.test('a plugin that asks to be called later is called later', async t => {
   const odd = plugins({ ok: true, stdout: 'done', stderr: '' })
   await t.rejects(
     attach(odd.all, TO, attachment, async () => {}),
-    /'bridge' of network 'n' answered no result$/,
+    /'bridge' of network 'n' returned no valid result$/,
   )
 })
 
-t.test('a container that a plugin does not know needs no detaching', async t => {
+t.test('DEL succeeds if the plugin does not know the container', async t => {
   const unknown = says({ code: 3, msg: 'unknown container' }, false)
   const { all } = plugins(unknown, says({ code: 5, msg: 'I/O' }, false))
   const problems = await detach(all, TO, attachment)
@@ -143,7 +143,7 @@ t.test('a container that a plugin does not know needs no detaching', async t => 
   t.equal(problems.length, 1)
 })
 
-t.test('a plugin is found in the first directory where it can be run', async t => {
+t.test('uses the first directory in which a plugin is executable', async t => {
   const script = (answer: string): string => `#!/bin/sh\n${answer}\n`
   const top = t.testdir({
     one: { bridge: 'no program' },
@@ -160,7 +160,7 @@ t.test('a plugin is found in the first directory where it can be run', async t =
   t.equal(all.find('bridge'), `${top}/two/bridge`)
   t.throws(() => all.find('tuning'), {
     name: 'UserError',
-    message: `there is no CNI plugin 'tuning' in ${top}/one:${top}/two:${top}/three`,
+    message: `CNI plugin 'tuning' not found in ${top}/one:${top}/two:${top}/three`,
   })
   const run = (name: string): Promise<Answer> =>
     all.run({ argv: [all.find(name)], input: 'hello', env: { MINE: 'yes' } })

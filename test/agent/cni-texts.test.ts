@@ -1,4 +1,5 @@
-// What is read and written about networks: configurations, plugins' answers, files, what a container asks for.
+// Formats of network/cni: configurations, plugin input and output, generated files, and validation
+// of requests.
 
 import { unlinkSync, writeFileSync } from 'node:fs'
 import t from 'tap'
@@ -22,7 +23,7 @@ import { collectingLogger } from '../../src/base/log.ts'
 import type { ContainerInfo, NetworkInfo } from '../../src/messages/container.ts'
 import type { ExecutorInfo, TaskInfo } from '../../src/messages/task.ts'
 
-t.test('configurations: one plugin or a list, and what is wrong with them', async t => {
+t.test('parses single-plugin and list configurations, and rejects invalid ones', async t => {
   const parse = (config: object) => parseNetworkConfig(JSON.stringify(config))
   t.match(parse({ name: 'a', type: 'bridge', ipam: { type: 'x' } }), {
     cniVersion: '0.1.0',
@@ -40,15 +41,15 @@ t.test('configurations: one plugin or a list, and what is wrong with them', asyn
     [{ type: 'bridge' }, /'name'/],
     [{ name: '../a', type: 'bridge' }, /'name': is no name/],
     [{ name: 'a', type: '../../bin/sh' }, /'type': is no name/],
-    [{ name: 'a', type: 'b', cniVersion: 'new' }, /is no version/],
+    [{ name: 'a', type: 'b', cniVersion: 'new' }, /is not a valid version/],
     [{ name: 'a', plugins: [] }, /has no plugin/],
     [{ name: 'a', plugins: [{ type: '/bin/sh' }] }, /'plugins.0.type'/],
-    [{ name: 'a', type: 'b', args: { 'org.apache.mesos': {} } }, /not for configurations to set/],
+    [{ name: 'a', type: 'b', args: { 'org.apache.mesos': {} } }, /is reserved for the agent/],
   ]
   for (const [config, message] of wrong) t.throws(() => parse(config), { message })
 })
 
-t.test('what a plugin is told', async t => {
+t.test('builds the input of a plugin', async t => {
   const plugin = { type: 'portmap', capabilities: { portMappings: true }, args: { a: 1 } }
   const config = { cniVersion: '0.4.0', name: 'n', plugins: [plugin] }
   const info: NetworkInfo = {
@@ -69,7 +70,7 @@ t.test('what a plugin is told', async t => {
   t.notOk('runtimeConfig' in pluginInput(deaf, config, info, undefined))
 })
 
-t.test('ports are mapped by the first plugin that can, and only if there are some', async t => {
+t.test('passes port mappings only to plugins with that capability', async t => {
   const mapper = { type: 'mesos-cni-port-mapper' }
   const of = (...plugins: { type: string; capabilities?: Record<string, boolean> }[]) => ({
     cniVersion: '0.4.0',
@@ -88,7 +89,7 @@ t.test('ports are mapped by the first plugin that can, and only if there are som
   })
 })
 
-t.test('which files describe networks, and what becomes of the others', async t => {
+t.test('loads valid network files and logs the others', async t => {
   const net = (name: string): string => JSON.stringify({ name, type: 'bridge' })
   const directory = t.testdir({
     '1.conf': net('one'),
@@ -106,9 +107,9 @@ t.test('which files describe networks, and what becomes of the others', async t 
   await configs.load()
   t.strictSame(configs.names, ['one', 'three', 'eight'])
   t.strictSame(log.messages('error'), [
-    'a network is described twice',
-    'the file of a network cannot be used',
-    'the file of a network cannot be used',
+    'ignoring duplicate CNI network configuration',
+    'ignoring invalid CNI network configuration',
+    'ignoring invalid CNI network configuration',
   ])
   await t.rejects(configs.find('four'), { code: 'not_found', message: /'four'/ })
   writeFileSync(`${directory}/3.conf`, net('renamed'))
@@ -122,7 +123,7 @@ t.test('which files describe networks, and what becomes of the others', async t 
   })
 })
 
-t.test('results of old and new plugins, errors, and what is neither', async t => {
+t.test('parses old and new results and errors, and rejects other output', async t => {
   const old = parseResult('{"ip4":{"ip":"10.0.0.2/24"},"ip6":{"ip":"fd00::2/64"},"dns":{}}')!
   t.same(joinedInfo({ name: 'n' }, old), {
     name: 'n',
@@ -161,7 +162,7 @@ t.test('results of old and new plugins, errors, and what is neither', async t =>
   t.equal(parseResult('{"ips":[{"address":"10.0.0.2/24/1"}]}'), undefined)
 })
 
-t.test('hosts and resolv.conf', async t => {
+t.test('generates hosts and resolv.conf', async t => {
   const results = [
     parseResult('{"ips":[{"address":"10.0.0.2/24"},{"address":"fd00::2/64"}]}')!,
     parseResult('{"ips":[{"address":"10.1.0.2/24"}],"dns":{"domain":"","search":["x"]}}')!,
@@ -183,7 +184,7 @@ t.test('hosts and resolv.conf', async t => {
   )
 })
 
-t.test('what went through interfaces', async t => {
+t.test('sums the traffic of interfaces', async t => {
   const statistics = {}
   addNetworkUsage(
     `Inter-|   Receive                                                |  Transmit
@@ -219,7 +220,7 @@ const mapping = (host_port: number, container_port = 80, protocol = 'tcp'): Netw
   port_mappings: [{ host_port, container_port, protocol }],
 })
 
-t.test('what a container may ask for', async t => {
+t.test('validates the networks that a container requests', async t => {
   const cni: Isolation = new Set(['network/cni'])
   const unsupported = (container: ContainerInfo, isolation = cni) =>
     whyNoNetworks(container, isolation)
@@ -233,15 +234,15 @@ t.test('what a container may ask for', async t => {
   t.equal(malformed(joining({}, { name: 'n' })), undefined)
   t.equal(malformed(joining(mapping(8000))), undefined)
   t.equal(malformed(joining(mapping(22))), 'Port [22] not included in resources')
-  t.match(malformed(joining(mapping(8000, 0))), /no port of a container/)
+  t.match(malformed(joining(mapping(8000, 0))), /not a valid container port/)
   t.match(malformed(joining(mapping(8000, 80, 'icmp'))), /Protocol 'icmp' is not supported/)
   t.match(malformed(joining({ name: 'n' }, { name: 'n' })), /CNI network 'n' multiple times/)
-  t.match(malformed({ ...joining({ name: 'n' }), hostname: 'a\nb' }), /no hostname/)
+  t.match(malformed({ ...joining({ name: 'n' }), hostname: 'a\nb' }), /not a valid hostname/)
   const address: NetworkInfo = { name: 'n', ip_addresses: [{ ip_address: '10.0.0.2' }] }
-  t.match(malformed(joining(address)), /cannot choose/)
+  t.match(malformed(joining(address)), /Requesting an IP address/)
 })
 
-t.test('an agent refuses what it cannot do for tasks and for groups', async t => {
+t.test('rejects unsupported networks of tasks and task groups', async t => {
   const context = {
     framework: { user: '', name: 'f' },
     agent: { user: 'root', switchUser: false, isolation: new Set(['network/cni'] as const) },
@@ -288,7 +289,7 @@ t.test('an agent refuses what it cannot do for tasks and for groups', async t =>
   }
 })
 
-t.test('flags that belong together', async t => {
+t.test('validates combinations of network flags', async t => {
   const flags = {
     isolation: 'network/cni',
     network_cni_plugins_dir: '/p',

@@ -1,4 +1,4 @@
-// Containers in real networks: Debian's CNI plugins, bridges of the test's own, and what of them is left.
+// Containers on real bridge networks with Debian's CNI plugins, including cleanup.
 
 import { type ChildProcess, spawn } from 'node:child_process'
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -67,7 +67,7 @@ const asking = (host: string, port: number): string =>
 const addressOf = (networks: readonly NetworkInfo[] | undefined): string =>
   networks?.[0]?.ip_addresses?.[0]?.ip_address ?? ''
 
-t.test('a container sees its own network and nothing of the machine’s', skip, async t => {
+t.test('a container sees only its own network', skip, async t => {
   const p = await place(t)
   const { gateway } = p.networks.bridge('mine')
   const server = createServer(socket => socket.end('of the machine'))
@@ -112,7 +112,7 @@ t.test('a container sees its own network and nothing of the machine’s', skip, 
 })
 
 t.test(
-  'containers reach each other; what is nested, asked or counted is in there, too',
+  'containers reach each other; nested containers, checks and statistics use the network',
   skip,
   async t => {
     const p = await place(t)
@@ -155,7 +155,7 @@ t.test(
   },
 )
 
-t.test('containers nested in one share its network, until the last has gone', skip, async t => {
+t.test('nested containers share the network until the last one exits', skip, async t => {
   const p = await place(t)
   p.networks.bridge('mine')
   const parent = { id: 'group', info: joining('mine').container }
@@ -185,7 +185,7 @@ t.test('containers nested in one share its network, until the last has gone', sk
 })
 
 t.test(
-  'what is launched inside of a container is in its network, and ends with it',
+  'a container launched inside another shares its network and exits with it',
   skip,
   async t => {
     const p = await place(t)
@@ -212,7 +212,7 @@ t.test(
   },
 )
 
-t.test('several networks, ports of the machine, and resolv.conf', skip, async t => {
+t.test('supports several networks, port mappings and resolv.conf', skip, async t => {
   const p = await place(t)
   t.teardown(removeChains)
   const portmap = { type: 'portmap', capabilities: { portMappings: true } }
@@ -266,7 +266,7 @@ t.test('several networks, ports of the machine, and resolv.conf', skip, async t 
   t.same(rulesOf(hostPort), [], 'no rule is left')
 })
 
-t.test('a launch fails, and says why, when a network cannot be had', skip, async t => {
+t.test('a launch fails with the reason if a network cannot be set up', skip, async t => {
   const p = await place(t)
   const launch = (name: string, more: Partial<NetworkInfo> = {}) =>
     p.processes.launch(
@@ -290,12 +290,12 @@ t.test('a launch fails, and says why, when a network cannot be had', skip, async
   })
   p.networks.bridge('silent', { type: 'silent' })
   p.networks.plugin('silent', '[ $CNI_COMMAND = DEL ] || echo nothing')
-  await t.rejects(launch('silent'), { message: /'silent' answered no result/ })
+  await t.rejects(launch('silent'), { message: /'silent' returned no valid result/ })
   p.networks.bridge('endless', { type: 'endless' })
   p.networks.plugin('endless', '[ $CNI_COMMAND = DEL ] || exec yes')
   await t.rejects(launch('endless'), { message: /it said too much/ })
   p.networks.bridge('nowhere', { type: 'nowhere' })
-  await t.rejects(launch('nowhere'), { message: /there is no CNI plugin 'nowhere'/ })
+  await t.rejects(launch('nowhere'), { message: /CNI plugin 'nowhere' not found/ })
   rmSync(`${p.top}/networks/nowhere.conflist`)
   await t.rejects(launch('nowhere'), { message: "Unknown CNI network 'nowhere'" })
 
@@ -305,7 +305,7 @@ t.test('a launch fails, and says why, when a network cannot be had', skip, async
   void until(() => existsSync(`${p.top}/begun`), 'it is asked').then(() =>
     p.processes.abandon('slow'),
   )
-  await t.rejects(slow, { message: /not wanted any more/ })
+  await t.rejects(slow, { message: /cancelled/ })
   // Of one whose plugin is not there any more something stays: it could not be asked.
   const left = p.networks.left().filter(line => !line.includes('nowhere'))
   t.same(left, ['c7/record'], 'all else is undone')
@@ -316,7 +316,7 @@ t.test('a launch fails, and says why, when a network cannot be had', skip, async
 const noImages = skip.skip === false ? (whyNoBusybox() ?? false) : skip.skip
 
 t.test(
-  'a container of an image finds itself in its own files, and no interface of the machine',
+  'a container with an image gets its own hosts files and no host interface',
   { skip: noImages },
   async t => {
     const p = await place(t, 'filesystem/linux,docker/runtime,network/cni', top => [
@@ -343,7 +343,7 @@ t.test(
   },
 )
 
-t.test('a network that names no servers has those of --default_container_dns', skip, async t => {
+t.test('a network without name servers uses --default_container_dns', skip, async t => {
   const dns = { nameservers: ['10.9.9.53'], search: ['inside.example'] }
   const flag = { mesos: [{ network_mode: 'CNI', network_name: 'mine', dns }] }
   const p = await place(t, ISOLATION, () => [`--default_container_dns=${JSON.stringify(flag)}`])
@@ -399,7 +399,7 @@ const ended = async (host: ChildProcess, signal: NodeJS.Signals): Promise<void> 
 }
 
 t.test(
-  'kill -9 of the agent: who survives keeps the network, and nothing is left of others',
+  'after kill -9 of the agent, surviving containers keep their networks and others are cleaned up',
   skip,
   async t => {
     const p = hosts(t)
@@ -428,7 +428,7 @@ t.test(
 )
 
 t.test(
-  'an agent that ends takes down the networks of those that do not survive it',
+  'agent shutdown removes the networks of containers that do not survive it',
   skip,
   async t => {
     const p = hosts(t)

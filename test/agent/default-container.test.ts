@@ -94,7 +94,7 @@ t.test('an agent refuses to start with defaults that it does not support', async
   )
 })
 
-t.test('DNS of a network is found by its name, or else by its mode', async t => {
+t.test('selects DNS settings by network name, then by mode', async t => {
   const [one, other] = ['10.0.0.1', '10.0.0.2'].map(server => ({
     nameservers: [server],
     search: [],
@@ -120,8 +120,8 @@ t.test('DNS of a network is found by its name, or else by its mode', async t => 
   const wrong: [object, RegExp][] = [
     [{ mesos: [cni, cni] }, /'CNI' is there twice/],
     [{ mesos: [bridge] }, /mesos.0.network_mode: /],
-    [{ docker: [{ ...bridge, network_name: 'x' }] }, /BRIDGE has no name/],
-    [{ docker: [{ ...bridge, dns: { domain: 'x.org' } }] }, /Docker takes no `domain`/],
+    [{ docker: [{ ...bridge, network_name: 'x' }] }, /BRIDGE must not have a network_name/],
+    [{ docker: [{ ...bridge, dns: { domain: 'x.org' } }] }, /Docker does not support `domain`/],
     [{ mesos: [{ ...cni, dns: { nameservers: ['a b'] } }] }, /is no word/],
   ]
   for (const [dns, why] of wrong) t.match(errors(flag(dns), ...both), why)

@@ -1,4 +1,4 @@
-// Demands and limits of containers, tested without any container: amounts, flags, volumes, and what the kernel's files say.
+// Container specifications, without real containers: resources, flags, environment and volumes.
 
 import t from 'tap'
 import {
@@ -50,32 +50,35 @@ const onDisk = (id: string, container_path: string, more: object = {}) =>
     disk: { persistence: { id }, volume: { container_path, mode: 'RW', ...more } },
   })
 
-t.test('a container has what its executor and all its tasks have, but for volumes', async t => {
-  const tasks = [
-    { resources: [scalar('cpus', 1), scalar('gpus', 1), ports(5, 6), scalar('disk', 7)] },
-    { resources: [scalar('mem', 64), ports(7, 7), onDisk('v', 'v')], limits: {} },
-  ]
-  const executor = [scalar('cpus', 0.5), scalar('gpus', 2), scalar('disk', 1), ports(1, 1)]
-  t.strictSame(amountsOf(tasks, executor), {
-    resources: {
-      cpus: 1.5,
-      memMb: 64,
-      diskMb: 8,
-      gpus: 3,
-      ports: [
-        { begin: 1, end: 1 },
-        { begin: 5, end: 7 },
-      ],
-    },
-    limits: {},
-  })
-  const limited = { resources: [scalar('mem', 32)], limits: { mem: { value: 100 } } }
-  t.strictSame(amountsOf([limited, ...tasks], executor).limits, { memMb: 164 })
-})
+t.test(
+  'a container gets the summed resources of its executor and tasks, except volumes',
+  async t => {
+    const tasks = [
+      { resources: [scalar('cpus', 1), scalar('gpus', 1), ports(5, 6), scalar('disk', 7)] },
+      { resources: [scalar('mem', 64), ports(7, 7), onDisk('v', 'v')], limits: {} },
+    ]
+    const executor = [scalar('cpus', 0.5), scalar('gpus', 2), scalar('disk', 1), ports(1, 1)]
+    t.strictSame(amountsOf(tasks, executor), {
+      resources: {
+        cpus: 1.5,
+        memMb: 64,
+        diskMb: 8,
+        gpus: 3,
+        ports: [
+          { begin: 1, end: 1 },
+          { begin: 5, end: 7 },
+        ],
+      },
+      limits: {},
+    })
+    const limited = { resources: [scalar('mem', 32)], limits: { mem: { value: 100 } } }
+    t.strictSame(amountsOf([limited, ...tasks], executor).limits, { memMb: 164 })
+  },
+)
 
 const isolationOf = (text: string) => parseIsolation(text) as Isolation
 
-t.test('a task is refused rather than run with less than it asks for', async t => {
+t.test('rejects a task that requests unsupported isolation', async t => {
   const none = isolationOf('process')
   const caps = { capabilities: ['KILL' as const] }
   const cases: [Partial<ContainerInfo>, RegExp, string?][] = [
@@ -113,7 +116,7 @@ t.test('a task is refused rather than run with less than it asks for', async t =
   t.equal(whyNoLimits({}, none), undefined)
 })
 
-t.test('the executor of a group has a network, and nothing that is for a process', async t => {
+t.test('a default executor may have a network, but no process settings', async t => {
   const wrong = (asked: Partial<ContainerInfo>) =>
     /^'([\w.]+)'/.exec(whyNotInDefaultExecutor({ type: 'MESOS', ...asked }) ?? '')?.[1]
   t.equal(wrong({ volumes: [{ mode: 'RW', container_path: 'x' }] }), 'volumes')
@@ -125,7 +128,7 @@ t.test('the executor of a group has a network, and nothing that is for a process
   t.equal(wrong({ ...fine, network_infos: [{ name: 'net1' }] }), undefined)
 })
 
-t.test('flags of isolators say what is wrong with them', async t => {
+t.test('isolator flags report invalid values', async t => {
   const errors = (isolation: string, ...argv: string[]): string => {
     const given = ['--master=a:1', `--isolation=${isolation}`, ...argv]
     const parsed = parseFlags(agentFlags, { argv: given, env: {}, readFile: () => '' })
@@ -138,8 +141,8 @@ t.test('flags of isolators say what is wrong with them', async t => {
     ['process', '--cgroups_root=a/b-c.d', ''],
     ['process', '--cgroups_root=a//b', 'is not the name of a group'],
     ['gpu/nvidia,cgroups/devices', '--nvidia_gpu_devices=0, 12', ''],
-    ['gpu/nvidia,cgroups/devices', '--nvidia_gpu_devices=0,0', 'no list of different numbers'],
-    ['gpu/nvidia,cgroups/devices', '--nvidia_gpu_devices=0,x', 'no list of different numbers'],
+    ['gpu/nvidia,cgroups/devices', '--nvidia_gpu_devices=0,0', 'list of distinct numbers'],
+    ['gpu/nvidia,cgroups/devices', '--nvidia_gpu_devices=0,x', 'list of distinct numbers'],
     ['gpu/nvidia', '--nvidia_gpu_devices=0', "needs 'cgroups/devices'"],
     ['volume/host_path', '--host_path_volume_force_creation=/a::/b', ''],
     ['volume/host_path', '--host_path_volume_force_creation=/a:b', 'must be an absolute path'],
@@ -149,7 +152,7 @@ t.test('flags of isolators say what is wrong with them', async t => {
     ['cgroups/devices', devices(fuse), ''],
     ['cgroups/devices', devices({}), 'a device has no path'],
     ['cgroups/devices', devices(null), 'a device has no path'],
-    ['cgroups/devices', devices({ device: { path: '/dev/x' } }), 'is allowed no access'],
+    ['cgroups/devices', devices({ device: { path: '/dev/x' } }), 'needs at least one of read'],
     ['cgroups/devices', '--allowed_devices={}', 'has no list'],
     ['cgroups/devices', '--allowed_devices=null', 'has no list'],
     ['linux/capabilities', '--effective_capabilities={"capabilities":["KILL"]}', ''],
@@ -173,7 +176,7 @@ t.test('flags of isolators say what is wrong with them', async t => {
   t.strictSame([...isolationOf('filesystem/posix')], [])
 })
 
-t.test('programs have the variables that they were promised', async t => {
+t.test('executors get the documented environment variables', async t => {
   const source = {
     base: { PATH: '/bin', MESOS_SANDBOX: 'x' },
     agentPid: 'slave(1)@10.0.0.2:5051' as const,
@@ -219,7 +222,7 @@ t.test('programs have the variables that they were promised', async t => {
   })
 })
 
-t.test('no volume leads out of its place, or covers what root runs', async t => {
+t.test('a volume cannot escape its mount point or cover system directories', async t => {
   t.strictSame(placeOf('/a//b/./c/'), { in: 'root', path: '/a/b/c' })
   t.strictSame(placeOf('./a/'), { in: 'sandbox', path: 'a' })
   for (const path of ['', 'a\0', 'a/../b', '..', '.', './', '/', '//']) {
@@ -247,7 +250,7 @@ t.test('no volume leads out of its place, or covers what root runs', async t => 
   }
 })
 
-t.test('persistent volumes are seen where tasks want them', async t => {
+t.test('persistent volumes are mounted at their container paths', async t => {
   const { disk: _, ...plain } = onDisk('x', 'x')
   const shared = { ...onDisk('s', 's', { mode: 'RO' }), shared: {} }
   const found = persistentVolumes([plain, onDisk('v', 'data'), shared, shared], '/work')
@@ -266,7 +269,7 @@ t.test('persistent volumes are seen where tasks want them', async t => {
   t.equal(inSandboxWith(elsewhere, '/box', 'data').source, '/box')
 })
 
-t.test('a volume belongs to whoever uses it first, until nobody does', async t => {
+t.test('a volume belongs to its first user until it is unused', async t => {
   const done: string[] = []
   const use = new VolumeUse({
     find: ({ id }: PersistentVolume) => void done.push(`find ${id}`),

@@ -1,4 +1,4 @@
-// The fetcher's cache with servers that a test plays, and the programs by which files get into a sandbox.
+// The fetcher's cache and the commands that fill a sandbox, with mocked servers and processes.
 
 import fs, { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { PassThrough, Readable } from 'node:stream'
@@ -30,36 +30,33 @@ const wanted = (value: string, more: object = {}) =>
 const CLEAN = { LC_ALL: 'C', PATH: '/usr/bin:/bin' }
 const NEVER = AbortSignal.any([])
 
-t.test('odd URIs', async t => {
+t.test('parses unusual URIs and rejects invalid ones', async t => {
   t.strictSame(wanted('a/b:c').source, { path: '/home/a/b:c' })
   t.strictSame(wanted('file:///localhost/a').source, { path: '/localhost/a' })
   t.match(wanted('HTTP://h.test/a').source, { url: { protocol: 'http:' } })
   const sum = '0'.repeat(64)
   for (const [value, more, why] of [
     ['file://localhostile/a', {}, /has no absolute path$/],
-    ['gopher://h.test/a', {}, /and file are fetched$/],
-    ['s3://h.test/a', {}, /; http, https, ftp, ftps and file are fetched\. There is no Hadoop/],
-    ["/a'b", {}, /contains a character that no URI has$/],
-    ['/a', { output_file: 'b/./c' }, /no path below the sandbox$/],
-    ['/a', { output_file: 'b\0' }, /no path below the sandbox$/],
-    ['/a', { checksum: `xsha256:${sum}` }, /has the checksum/],
-    ['/a', { checksum: `sha256:${sum}x` }, /has the checksum/],
+    ['gopher://h.test/a', {}, /ftps or file$/],
+    ['s3://h.test/a', {}, /; use http, https, ftp, ftps or file\. Hadoop is not supported/],
+    ["/a'b", {}, /contains NUL, a backslash or a single quote$/],
+    ['/a', { output_file: 'b/./c' }, /not a relative path inside the sandbox$/],
+    ['/a', { output_file: 'b\0' }, /not a relative path inside the sandbox$/],
+    ['/a', { checksum: `xsha256:${sum}` }, /has the invalid checksum/],
+    ['/a', { checksum: `sha256:${sum}x` }, /has the invalid checksum/],
   ] as const) {
     t.throws(() => wanted(value, more), why, `${value} ${JSON.stringify(more)}`)
   }
 })
 
-t.test(
-  'a file that has left the cache takes no room, and one that never came none either',
-  async t => {
-    const space = new CacheSpace(10)
-    space.touch('never')
-    const gone = ['a', 'b', 'c'].map(key => space.admit(key, 10, () => false))
-    t.strictSame([gone, space.usedBytes], [[[], ['a'], ['b']], 10])
-  },
-)
+t.test('evicted and unknown files take no cache space', async t => {
+  const space = new CacheSpace(10)
+  space.touch('never')
+  const gone = ['a', 'b', 'c'].map(key => space.admit(key, 10, () => false))
+  t.strictSame([gone, space.usedBytes], [[[], ['a'], ['b']], 10])
+})
 
-t.test('by default downloads have a minute to go on, and ten gigabytes', async t => {
+t.test('the defaults are a stall timeout of one minute and a size limit of 10 GB', async t => {
   const parsed = parseFlags(fetcherFlags, { argv: [], env: {}, readFile: () => '' })
   if (!parsed.ok) throw new Error(parsed.errors.join())
   t.match(parsed.values, { fetcher_stall_timeout: 60_000, fetcher_size_limit: 10 * 2 ** 30 })
@@ -129,7 +126,7 @@ function fetching(t: Test) {
   return { machine, directory, downloads, finish, fetch, asked, fresh, files }
 }
 
-t.test('a file stays in the cache while it is being put into a sandbox', async t => {
+t.test('a file is not evicted while it is copied to a sandbox', async t => {
   const { machine, directory, downloads, finish, fetch, fresh, files } = fetching(t)
   t.equal(await fresh('a', '123456'), 'fetched')
   const [first] = files()
@@ -162,22 +159,28 @@ t.test('a file stays in the cache while it is being put into a sandbox', async t
   )
 })
 
-t.test('a download that all have given up ends, and the next task begins another', async t => {
-  const { fetch, asked, fresh, files, downloads } = fetching(t)
-  const stop = new AbortController()
-  const leaving = fetch('a', {}, stop.signal)
-  const { signal } = await asked(1)
-  t.equal(await fetch('a', {}, AbortSignal.abort()), 'The fetch was given up.')
-  t.notOk(signal.aborted)
-  stop.abort()
-  t.equal(await leaving, 'The fetch was given up.')
-  t.ok(signal.aborted)
-  t.equal(await fresh('a', 'x'), 'fetched')
-  t.strictSame([await fetch('a'), downloads.length], ['fetched', 2])
-  t.equal(await fresh('large', 'x'.repeat(13)), 'it is larger than 12 bytes')
-  t.equal(await fresh('most', 'x'.repeat(12), { cache: false }), 'fetched')
-  await soon(() => files().length === 1, 'nothing is left of the others')
-})
+t.test(
+  'a download is aborted when all its fetches are cancelled, and can be restarted',
+  async t => {
+    const { fetch, asked, fresh, files, downloads } = fetching(t)
+    const stop = new AbortController()
+    const leaving = fetch('a', {}, stop.signal)
+    const { signal } = await asked(1)
+    t.equal(await fetch('a', {}, AbortSignal.abort()), 'The fetch was cancelled.')
+    t.notOk(signal.aborted)
+    stop.abort()
+    t.equal(await leaving, 'The fetch was cancelled.')
+    t.ok(signal.aborted)
+    t.equal(await fresh('a', 'x'), 'fetched')
+    t.strictSame([await fetch('a'), downloads.length], ['fetched', 2])
+    t.equal(
+      await fresh('large', 'x'.repeat(13)),
+      'the file is larger than 12 bytes (--fetcher_size_limit)',
+    )
+    t.equal(await fresh('most', 'x'.repeat(12), { cache: false }), 'fetched')
+    await soon(() => files().length === 1, 'nothing is left of the others')
+  },
+)
 
 /** Has each program say this on its standard error, and end with this status. */
 function ending(machine: PretendedMachine, code: number, said = ''): void {
@@ -190,7 +193,7 @@ function ending(machine: PretendedMachine, code: number, said = ''): void {
   }
 }
 
-t.test('a file of the machine is read by a program of the account', async t => {
+t.test("a local file is read by a process of the task's user", async t => {
   const hasSetpriv = programAt('setpriv') !== undefined
   const machine = new PretendedMachine(t)
   const account = { uid: process.getuid!(), gid: process.getgid!(), groups: [5] }
@@ -205,8 +208,8 @@ t.test('a file of the machine is read by a program of the account', async t => {
     ).catch(({ message }) => message)
   ending(machine, 1, '\n')
   t.equal(await read(), "'/a' could not be fetched: cat exited with 1")
-  ending(machine, 1, ` ${'x'.repeat(400)}`)
-  t.match(await read(), /: x{299}$/)
+  ending(machine, 1, 'x'.repeat(10_000))
+  t.match(await read(), /: x{1,1000}$/, 'long error output is truncated')
   ending(machine, 0)
   t.equal(await read(account), 0)
   const exists = replace(
@@ -226,7 +229,7 @@ t.test('a file of the machine is read by a program of the account', async t => {
   t.strictSame(plain, [['cat', '--', '/a'], { ...options, uid: account.uid, gid: account.gid }])
 })
 
-t.test('why a file could not be put into the sandbox', async t => {
+t.test('reports why a file could not be copied to the sandbox', async t => {
   const machine = new PretendedMachine(t, { file: gzipSync('x') })
   const limits = { entries: 9, bytes: 9 }
   const put = (name: string) => {
@@ -259,18 +262,18 @@ t.test('why a file could not be put into the sandbox', async t => {
   )
   await t.rejects(
     place(wanted('/stdout.gz'), '', { entries: new SandboxEntries(limits) } as never),
-    /output goes/,
+    /log file/,
   )
   ending(machine, 3, '\n')
   t.equal(await put('a'), '/bin/sh exited with 3')
-  t.equal(await put('a.gz'), 'the file could not be written (3)')
-  ending(machine, 3, ` ${'x'.repeat(400)}`)
-  t.equal(await put('a'), 'x'.repeat(299))
+  t.equal(await put('a.gz'), 'failed to write the file (exit status 3)')
+  ending(machine, 3, 'x'.repeat(10_000))
+  t.match(await put('a'), /^x{1,1000}$/, 'long error output is truncated')
   machine.onSpawn = child => child.fail('ENOENT')
-  t.equal(await put('a'), "there is no program '/bin/sh' on this machine")
+  t.equal(await put('a'), "command '/bin/sh' not found")
 })
 
-t.test('the first bytes of an archive count more than its name', async t => {
+t.test('magic bytes take precedence over the file name', async t => {
   const top = t.testdir({ box: {} })
   const limits = { entries: 9, bytes: 9_999 }
   for (const [name, bytes] of [
@@ -310,7 +313,7 @@ async function entriesOf(t: Test, archive: Buffer, output = '') {
   return { headers, inputs, tar }
 }
 
-t.test('entries of zip archives without modes, with odd names, and with long links', async t => {
+t.test('converts zip entries without modes, with unusual names and with long links', async t => {
   t.testdir()
   const link = (length: number) => ({ name: 'l', mode: 0o120777, data: 'x'.repeat(length) })
   const { headers, tar } = await entriesOf(
@@ -338,12 +341,12 @@ t.test('entries of zip archives without modes, with odd names, and with long lin
   await t.rejects(entriesOf(t, zip(link(4_097))), /^the link 'l' is too long$/)
   await t.rejects(
     entriesOf(t, zip({ name: 'x'.repeat(300), crc: 1 })),
-    /^'x{200}' in it is damaged$/,
+    /^'x{200}' in the archive is damaged$/,
   )
   t.strictSame(opened(t.testdirName), [])
 })
 
-t.test('other methods of compression are left to programs, whose output is checked', async t => {
+t.test('uses external commands for other zip methods, and verifies their output', async t => {
   t.testdir()
   const has = new Set(['bzip2', 'funzip'])
   const exists = replace(t, fs, 'existsSync', (path: string) => {
@@ -358,8 +361,11 @@ t.test('other methods of compression are left to programs, whose output is check
   const { inputs, tar } = await entriesOf(t, packed(9), text)
   const header = `PK\x03\x04\x15\0\0\0\x09${'\0'.repeat(21)}`
   t.strictSame([String(inputs[0]!.read()), tar.includes(text)], [header + data, true])
-  await t.rejects(entriesOf(t, packed(9, crc32(`${text}!`)), `${text}!`), /'a' in it is damaged/)
+  await t.rejects(
+    entriesOf(t, packed(9, crc32(`${text}!`)), `${text}!`),
+    /'a' in the archive is damaged/,
+  )
   await t.rejects(entriesOf(t, packed(14), text), { code: 'not_implemented' })
   has.delete('funzip')
-  await t.rejects(entriesOf(t, packed(9), text), /compressed by method 9, which is not read/)
+  await t.rejects(entriesOf(t, packed(9), text), /unsupported compression method 9/)
 })

@@ -1,4 +1,5 @@
-// The fetcher: what URIs mean, what is fetched and unpacked, what is kept for others, and ways out of a sandbox that are tried.
+// The fetcher with real servers and files: URIs, extraction, the cache, and archives that try to
+// escape the sandbox.
 
 import { execFileSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
@@ -134,7 +135,7 @@ function tar(...entries: Entry[]): Buffer {
   return Buffer.concat([...parts, END_OF_ARCHIVE])
 }
 
-t.test('what a URI means', t => {
+t.test('parses URIs', t => {
   const of = (value: string, more: object = {}, home?: string) =>
     wantedOf({ value, ...more }, { home })
   t.match(of('http://h/a/b.tar.gz?x=1#y'), {
@@ -171,24 +172,24 @@ t.test('what a URI means', t => {
   })
   for (const [value, more, why] of [
     ['', {}, /is empty/],
-    ['gopher://h/a', {}, /has the scheme 'gopher'/],
-    ['hdfs://h/a', {}, /has the scheme 'hdfs'.*WebHDFS/],
+    ['gopher://h/a', {}, /has the unsupported scheme 'gopher'/],
+    ['hdfs://h/a', {}, /has the unsupported scheme 'hdfs'.*WebHDFS/],
     ['a/b', {}, /has no --frameworks_home/],
     ['http://', {}, /is malformed/],
-    ['http://h/', {}, /names no file/],
+    ['http://h/', {}, /has no file name/],
     ['file://h/a', {}, /no absolute path/],
-    ['/a/..', {}, /names no file/],
-    ['/a', { output_file: '../b' }, /to be called '\.\.\/b'/],
-    ['/a', { output_file: '/b' }, /to be called '\/b'/],
-    ['/a', { checksum: 'sha256:12' }, /has the checksum 'sha256:12'/],
-    ['/a', { checksum: 'md5:12' }, /has the checksum/],
+    ['/a/..', {}, /has no file name/],
+    ['/a', { output_file: '../b' }, /output_file '\.\.\/b'/],
+    ['/a', { output_file: '/b' }, /output_file '\/b'/],
+    ['/a', { checksum: 'sha256:12' }, /has the invalid checksum 'sha256:12'/],
+    ['/a', { checksum: 'md5:12' }, /has the invalid checksum/],
   ] as const) {
     t.throws(() => of(value, more), why, value)
   }
   t.end()
 })
 
-t.test('room in the cache', t => {
+t.test('the cache evicts the least recently used file', t => {
   const space = new CacheSpace(100)
   const none = () => false
   const full = new CacheSpace(100)
@@ -215,7 +216,7 @@ t.test('room in the cache', t => {
   t.end()
 })
 
-t.test('the metrics of the fetcher', async t => {
+t.test('exports fetcher metrics', async t => {
   const parsed = parseFlags(fetcherFlags, { argv: [], env: {}, readFile: () => '' })
   if (!parsed.ok) throw new Error(parsed.errors.join())
   const workDir = t.testdir({ file: 'fetched' })
@@ -245,7 +246,7 @@ t.test('the metrics of the fetcher', async t => {
   })
 })
 
-t.test('files come into the sandbox', async t => {
+t.test('fetches files into the sandbox', async t => {
   const { url, served, fetch, text, top, box, fetcher, cached } = await place(t)
   served.set('/file', Buffer.from('by http'))
   served.set('/data.gz', gzipSync('unpacked'))
@@ -267,13 +268,13 @@ t.test('files come into the sandbox', async t => {
   for (const [uri, why] of [
     [
       { value: `${url}/none` },
-      /Failed to fetch all URIs for container 'c': '.*none' could not be fetched: the server answered 404/,
+      /Failed to fetch all URIs for container 'c': '.*none' could not be fetched: the server returned HTTP 404/,
     ],
     [{ value: `${top}/files/none` }, /could not be fetched: .*No such file/],
     [{ value: 'http://127.0.0.1:1/x' }, /could not be fetched: .*ECONNREFUSED|bad port/],
     [
       { value: `${url}/file`, checksum: `sha256:${'0'.repeat(64)}` },
-      /has the checksum sha256:.*, which is not the one/,
+      /has the checksum sha256:.*, which does not match/,
     ],
     [{ value: `${url}/bad.gz` }, /'.*bad.gz' could not be unpacked/],
     [{ value: `${url}/bad.tar` }, /archive is damaged/],
@@ -287,13 +288,13 @@ t.test('files come into the sandbox', async t => {
   const half = { value: `${url}/half.gz` }
   await t.rejects(
     fetch([half, { ...half, output_file: 'other.gz' }]),
-    /takes more than 1000000 bytes/,
+    /is larger than 1000000 bytes/,
     'all that is unpacked counts',
   )
   t.strictSame(cached(), [])
 })
 
-t.test('archives are unpacked, and no further than the sandbox', async t => {
+t.test('extracts archives, and only inside the sandbox', async t => {
   const { url, served, fetch, text, top, box } = await place(t)
   const good = tar(
     { name: './', type: 'directory', mode: 0o555 },
@@ -337,11 +338,11 @@ t.test('archives are unpacked, and no further than the sandbox', async t => {
   t.equal(uid, process.getuid!())
   const bomb = gzipSync(tar({ name: 'big', data: 'x'.repeat(2_000_000) }))
   const hostile: [string, Buffer, RegExp][] = [
-    ['up.tar', tar({ name: '../up', data: 'x' }), /has the name '\.\.\/up'/],
+    ['up.tar', tar({ name: '../up', data: 'x' }), /has an entry '\.\.\/up'/],
     [
       'through.tar',
       tar({ name: 'l', type: 'symlink', linkName: top }, { name: 'l/through', data: 'x' }),
-      /goes through a link/,
+      /through a symlink/,
     ],
     [
       'hard.tar',
@@ -350,15 +351,15 @@ t.test('archives are unpacked, and no further than the sandbox', async t => {
         { name: 'h', type: 'link', linkName: 'l' },
         { name: 'h/through', data: 'x' },
       ),
-      /goes through a link/,
+      /through a symlink/,
     ],
-    ['out.tar', tar({ name: 'h', type: 'link', linkName: '../../etc/passwd' }), /has the name/],
+    ['out.tar', tar({ name: 'h', type: 'link', linkName: '../../etc/passwd' }), /has an entry/],
     [
       'stdout.tar',
       tar({ name: 'stdout', type: 'symlink', linkName: '/etc/x' }),
-      /where the task's output goes/,
+      /overwrite the task's log file/,
     ],
-    ['bomb.tgz', bomb, /takes more than 1000000 bytes/],
+    ['bomb.tgz', bomb, /is larger than 1000000 bytes/],
     ['cut.tar.bz2', served.get('/cut.tar.bz2')!, /could not be unpacked|cut off|bzip2 exited/],
     ['cut.tar.xz', served.get('/cut.tar.xz')!, /could not be unpacked|cut off|xz exited/],
   ]
@@ -377,11 +378,11 @@ t.test('archives are unpacked, and no further than the sandbox', async t => {
   const first = { value: `${url}/link.tar` }
   await t.rejects(
     fetch([first, { value: `${url}/over.tar` }], { sandbox: box('two') }),
-    /goes through a link/,
+    /through a symlink/,
   )
   await t.rejects(
     fetch([first, { value: `${url}/file`, output_file: 'l/x' }], { sandbox: box('three') }),
-    /goes through a link/,
+    /through a symlink/,
   )
   await fetch([first, { value: `${url}/file`, output_file: 'l' }], { sandbox: box('four') })
   t.ok(lstatSync(`${top}/four/l`).isFile(), 'what is in the way is replaced, not written to')
@@ -390,39 +391,43 @@ t.test('archives are unpacked, and no further than the sandbox', async t => {
   t.notOk(existsSync(`${top}/up`))
 })
 
-t.test('zip archives', { skip: hasZip ? false : 'there is no zip(1) here' }, async t => {
-  const { fetch, text, top, box } = await place(t)
-  mkdirSync(`${top}/files/in/deep`, { recursive: true })
-  writeFileSync(`${top}/files/in/deep/file`, 'zipped')
-  symlinkSync('/etc', `${top}/files/in/link`)
-  execFileSync('zip', ['-q', '-r', '-y', `${top}/files/a.zip`, '.'], { cwd: `${top}/files/in` })
-  await fetch([{ value: `${top}/files/a.zip` }])
-  t.equal(text('deep/file'), 'zipped')
-  t.ok(lstatSync(`${box()}/link`).isSymbolicLink())
+t.test(
+  'extracts zip archives within limits',
+  { skip: hasZip ? false : 'there is no zip(1) here' },
+  async t => {
+    const { fetch, text, top, box } = await place(t)
+    mkdirSync(`${top}/files/in/deep`, { recursive: true })
+    writeFileSync(`${top}/files/in/deep/file`, 'zipped')
+    symlinkSync('/etc', `${top}/files/in/link`)
+    execFileSync('zip', ['-q', '-r', '-y', `${top}/files/a.zip`, '.'], { cwd: `${top}/files/in` })
+    await fetch([{ value: `${top}/files/a.zip` }])
+    t.equal(text('deep/file'), 'zipped')
+    t.ok(lstatSync(`${box()}/link`).isSymbolicLink())
 
-  // Each is small enough, but not both.
-  for (const name of ['one', 'two']) writeFileSync(`${top}/files/${name}`, Buffer.alloc(600_000))
-  execFileSync('zip', ['-q', 'b.zip', 'one', 'two'], { cwd: `${top}/files` })
-  const limits = { entries: 10, bytes: 1_000_000 }
-  const where = {
-    sandbox: box(),
-    account: undefined,
-    entries: new SandboxEntries(limits),
-    limits,
-    stop: new AbortController().signal,
-  }
-  const wanted = wantedOf({ value: `${top}/files/b.zip` }, { home: undefined })
-  await t.rejects(placeFile(wanted, `${top}/files/b.zip`, where), /takes more than 1000000 bytes/)
+    // Each is small enough, but not both.
+    for (const name of ['one', 'two']) writeFileSync(`${top}/files/${name}`, Buffer.alloc(600_000))
+    execFileSync('zip', ['-q', 'b.zip', 'one', 'two'], { cwd: `${top}/files` })
+    const limits = { entries: 10, bytes: 1_000_000 }
+    const where = {
+      sandbox: box(),
+      account: undefined,
+      entries: new SandboxEntries(limits),
+      limits,
+      stop: new AbortController().signal,
+    }
+    const wanted = wantedOf({ value: `${top}/files/b.zip` }, { home: undefined })
+    await t.rejects(placeFile(wanted, `${top}/files/b.zip`, where), /is larger than 1000000 bytes/)
 
-  const names = Array.from({ length: 11 }, (_, i) => `empty${i}`)
-  for (const name of names) writeFileSync(`${top}/files/${name}`, '')
-  execFileSync('zip', ['-q', 'c.zip', ...names], { cwd: `${top}/files` })
-  const again = { ...where, entries: new SandboxEntries(limits) }
-  await t.rejects(placeFile(wanted, `${top}/files/c.zip`, again), /has more than 10 files/)
+    const names = Array.from({ length: 11 }, (_, i) => `empty${i}`)
+    for (const name of names) writeFileSync(`${top}/files/${name}`, '')
+    execFileSync('zip', ['-q', 'c.zip', ...names], { cwd: `${top}/files` })
+    const again = { ...where, entries: new SandboxEntries(limits) }
+    await t.rejects(placeFile(wanted, `${top}/files/c.zip`, again), /has more than 10 files/)
 
-  execFileSync('zip', ['-q', '-P', 'word', 'd.zip', 'one'], { cwd: `${top}/files` })
-  await t.rejects(fetch([{ value: `${top}/files/d.zip` }]), /'one' in the archive is encrypted/)
-})
+    execFileSync('zip', ['-q', '-P', 'word', 'd.zip', 'one'], { cwd: `${top}/files` })
+    await t.rejects(fetch([{ value: `${top}/files/d.zip` }]), /'one' in the archive is encrypted/)
+  },
+)
 
 t.test('a task reads and writes as its user', asRoot, async t => {
   const { url, served, fetch, top, box, cached } = await place(t)
@@ -433,7 +438,7 @@ t.test('a task reads and writes as its user', asRoot, async t => {
   const options = { sandbox, account: NOBODY }
   await t.rejects(
     fetch([{ value: `${url}/file` }], options),
-    /could not be put into the sandbox: .*Permission denied/,
+    /could not be copied to the sandbox: .*Permission denied/,
   )
   execFileSync('chown', ['nobody', sandbox])
   await fetch(
@@ -459,7 +464,7 @@ t.test('a task reads and writes as its user', asRoot, async t => {
   )
 })
 
-t.test('what is cached is fetched once', async t => {
+t.test('downloads a cached URI only once', async t => {
   const { url, served, asked, fetch, box, cached, fetcher } = await place(t)
   served.set('/a', Buffer.alloc(4_000))
   served.set('/b', Buffer.alloc(4_000))
@@ -487,16 +492,16 @@ t.test('what is cached is fetched once', async t => {
   await fetch(of('none'))
 })
 
-t.test('a fetch is given up, and a server that says nothing is, too', async t => {
+t.test('a fetch fails when it is cancelled or the server stalls', async t => {
   const { url, held, asked, fetch, cached, served, box } = await place(t, { stallMs: 300 })
   const hold = { value: `${url}/hold` }
-  await t.rejects(fetch([hold]), /nothing came in 0.3 s/)
+  await t.rejects(fetch([hold]), /received no data in 0.3 s/)
   const { url: other, held: heldThere, fetch: slow, cached: left, served: there } = await place(t)
   const stop = new AbortController()
   const given = slow([{ value: `${other}/hold` }], { stop: stop.signal })
   await until(() => heldThere.length === 1, 'it is asked')
   stop.abort()
-  await t.rejects(given, /The fetch was given up/)
+  await t.rejects(given, /The fetch was cancelled/)
   // Of several who wait for one, one may leave.
   const leaves = new AbortController()
   const cachedHold = [{ value: `${other}/hold`, cache: true }]
@@ -504,7 +509,7 @@ t.test('a fetch is given up, and a server that says nothing is, too', async t =>
   const stays = slow(cachedHold, { sandbox: box('y') })
   await until(() => heldThere.length === 2, 'it is asked once')
   leaves.abort()
-  await t.rejects(leaver, /The fetch was given up/)
+  await t.rejects(leaver, /The fetch was cancelled/)
   heldThere[1]!.end('at last')
   await stays
   t.equal(readFileSync(`${box('y')}/hold`, 'utf8'), 'at last')
@@ -518,7 +523,7 @@ t.test('a fetch is given up, and a server that says nothing is, too', async t =>
   t.ok(asked.length > 0 && held.length > 0 && served && there && cached().length === 0)
 })
 
-t.test('names of entries', t => {
+t.test('normalizes and limits archive entries', t => {
   const entries = new SandboxEntries({ entries: 3, bytes: 100 })
   t.equal(entries.place('a//./b'), 'a/b')
   const file = {
@@ -541,7 +546,7 @@ t.test('names of entries', t => {
 })
 
 t.test(
-  'a container has its files before it runs, and its output goes where it should',
+  'URIs are fetched before the container starts, and its log files cannot be redirected',
   skip,
   async t => {
     const { top, url, served, fetcher, held, box } = await place(t)
@@ -562,14 +567,14 @@ t.test(
     })
     await until(() => held.length === 1, 'it is asked')
     processes.abandon('c2')
-    await t.rejects(waiting, /given up/)
+    await t.rejects(waiting, /cancelled/)
     const early = processes.launch({
       ...scriptSpec(box('early'), 'c4', 'true'),
       user: 'nobody',
       command: { value: 'true', uris: [{ value: `${url}/hold` }] },
     })
     processes.abandon('c4')
-    await t.rejects(early, /given up/, 'also before its account is looked up')
+    await t.rejects(early, /cancelled/, 'also before its account is looked up')
     mkdirSync(`${top}/led`)
     symlinkSync(`${top}/files/victim`, `${top}/led/stdout`)
     await t.rejects(processes.launch(scriptSpec(`${top}/led`, 'c3', 'echo x')), /ELOOP/)

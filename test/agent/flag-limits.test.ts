@@ -35,7 +35,7 @@ t.test('an agent without flags is strict, reconnects, and keeps sandboxes for a 
   t.end()
 })
 
-t.test('the last value that a flag takes, and the first that it refuses', t => {
+t.test('flags accept their boundary values and reject values beyond them', t => {
   const cases: [string, string, string][] = [
     ['registration_backoff_factor', '1ms', '0ms'],
     ['executor_registration_timeout', '1ms', '0ms'],
@@ -64,7 +64,7 @@ t.test('the last value that a flag takes, and the first that it refuses', t => {
   t.end()
 })
 
-t.test('a file of variables has to hold an object', t => {
+t.test('--executor_environment_variables must be an object', t => {
   for (const text of ['null', '1', '"a"']) {
     const argv = ['--master=127.0.0.1:1', '--executor_environment_variables=/variables.json']
     const parsed = parseFlags(agentFlags, { argv, env: {}, readFile: () => text })
@@ -73,7 +73,7 @@ t.test('a file of variables has to hold an object', t => {
   t.end()
 })
 
-t.test('only variables that begin as those of the agent are left out', t => {
+t.test('only variables with a reserved prefix are dropped', t => {
   const { clock } = new World({ log: collectingLogger() })
   const variables = { MY_MESOS_A: 'a', MESOSPHERE: 'b' }
   const flags = flagsOf(`--executor_environment_variables=${JSON.stringify(variables)}`)
@@ -93,14 +93,14 @@ t.test('only variables that begin as those of the agent are left out', t => {
   t.end()
 })
 
-t.test('the ports and isolators of an agent are those of its flags', t => {
+t.test('derives ports and isolators from the flags', t => {
   t.strictSame(portsOf(flagsOf(), machine), [{ begin: 31_000, end: 32_000 }])
   t.strictSame(portsOf(flagsOf('--resources=ports(a):[1-2]'), machine), [{ begin: 1, end: 2 }])
   t.strictSame([...isolationOf('no/such')], [])
   t.end()
 })
 
-t.test('the key for tokens may be named as in older versions of Mesos', t => {
+t.test('the token key flag accepts its older Mesos name', t => {
   t.equal(flagsOf('--executor_secret_key=/key').jwt_secret_key, '/key')
   t.end()
 })

@@ -1,4 +1,5 @@
-// Images that mean harm: what of them runs, or is read, while a container's init or a program in front of its own still is root.
+// Malicious images: nothing in an image is run or loaded while the container's init still has root
+// privileges.
 
 import { existsSync, mkdirSync } from 'node:fs'
 import t, { type Test } from 'tap'
@@ -46,21 +47,25 @@ const ISOLATION = 'filesystem/linux,docker/runtime,namespaces/pid'
 /** Where umount(8) looks for somebody who knows better how to unmount what the machine's root is. */
 const HELPERS = ['ext4', 'xfs', 'btrfs', 'overlay', 'tmpfs', 'zfs', 'f2fs']
 
-t.test('nothing of an image helps to leave the root of the machine', { skip: whyNone }, async t => {
-  const place = await hostilePlace(t, ISOLATION)
-  save(place, [
-    directory('sbin'),
-    ...HELPERS.map(type => ({
-      name: `sbin/umount.${type}`,
-      data: '#!/bin/sh\nls /dev/.mesos/old >/tmp/seen\n',
-    })),
-  ])
-  const { how } = await place.run('', { ...evil(), ...shell('cat /tmp/seen') })
-  t.equal(how, 'exited with status 1', place.text('stderr'))
-  t.equal(place.text('stdout'), '')
-})
+t.test(
+  'no executable of an image is run to switch the root file system',
+  { skip: whyNone },
+  async t => {
+    const place = await hostilePlace(t, ISOLATION)
+    save(place, [
+      directory('sbin'),
+      ...HELPERS.map(type => ({
+        name: `sbin/umount.${type}`,
+        data: '#!/bin/sh\nls /dev/.mesos/old >/tmp/seen\n',
+      })),
+    ])
+    const { how } = await place.run('', { ...evil(), ...shell('cat /tmp/seen') })
+    t.equal(how, 'exited with status 1', place.text('stderr'))
+    t.equal(place.text('stdout'), '')
+  },
+)
 
-t.test('nothing of an image is loaded into programs of the machine', { skip: whyNone }, async t => {
+t.test('no library of an image is loaded into host commands', { skip: whyNone }, async t => {
   const place = await hostilePlace(t, ISOLATION)
   save(place, [{ name: 'etc/ld.so.preload', data: '/evil.so\n', mode: 0o644 }])
   const { how, whyNeverRan } = await place.run('', { ...evil(), ...shell('true'), user: 'nobody' })
@@ -68,7 +73,7 @@ t.test('nothing of an image is loaded into programs of the machine', { skip: why
   t.equal(place.text('stderr'), '')
 })
 
-t.test('an image does not say who a task runs as', { skip: whyNone }, async t => {
+t.test('an image cannot choose the user of a task', { skip: whyNone }, async t => {
   const place = await hostilePlace(t, ISOLATION)
   save(place, [
     { name: 'etc/passwd', data: '65534:x:0:0::/:/bin/sh\n', mode: 0o644 },
@@ -79,7 +84,7 @@ t.test('an image does not say who a task runs as', { skip: whyNone }, async t =>
   t.equal(place.text('stdout'), '65534\n65534\n65534\n')
 })
 
-t.test('no volume takes the place of programs of the machine', { skip: whyNone }, async t => {
+t.test('a volume cannot replace host commands', { skip: whyNone }, async t => {
   const place = await hostilePlace(t, `${ISOLATION},volume/sandbox_path`)
   save(place, [])
   mkdirSync(`${place.top}/box/v/.mesos/old`, { recursive: true })
@@ -87,7 +92,7 @@ t.test('no volume takes the place of programs of the machine', { skip: whyNone }
     const volumes = [{ container_path: path, host_path: 'v', mode: 'RW' as const }]
     await t.rejects(
       place.run('', { ...evil({ volumes }), ...shell('true'), user: 'nobody' }),
-      new RegExp(`a volume may not be seen at '${path}'`),
+      new RegExp(`a volume must not be mounted at '${path}'`),
     )
   }
   const volumes = [{ container_path: '/dev/shm/mine', host_path: 'v', mode: 'RW' as const }]
@@ -95,7 +100,7 @@ t.test('no volume takes the place of programs of the machine', { skip: whyNone }
   t.match(place.text('stdout'), /\.mesos/, ran.whyNeverRan ?? '')
 })
 
-t.test('an image does not start a task outside of its root', { skip: whyNone }, async t => {
+t.test('an image cannot start a task outside of its root', { skip: whyNone }, async t => {
   const place = await hostilePlace(t, ISOLATION)
   save(place, [], { WorkingDir: `/proc/${process.pid}/root` })
   const linux_info = { share_pid_namespace: true }

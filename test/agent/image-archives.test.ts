@@ -1,4 +1,4 @@
-// Images in a directory of archives and layouts: which file is an image's, and what is read of it.
+// Finding and reading images in a directory of archives and OCI layouts.
 
 import { execFileSync } from 'node:child_process'
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
@@ -25,7 +25,7 @@ const open = async (t: Test, directory: string, name = 'a:1') => {
   return { read, stream: async (file: string) => textOf(await files.stream(file)) }
 }
 
-t.test('an archive goes before a directory of the same name', async t => {
+t.test('an archive takes precedence over a directory of the same name', async t => {
   const top = t.testdir({
     'a:1': { 'oci-layout': 'layout' },
     'b:1': { 'manifest.json': 'dir' },
@@ -52,7 +52,7 @@ t.test('an archive goes before a directory of the same name', async t => {
   await t.rejects(async () => textOf(await found!.stream('file')), 'it is closed')
 })
 
-t.test('files of an archive are read in place, and links in it followed', async t => {
+t.test('reads files of an archive in place, and follows its links', async t => {
   const top = t.testdir({})
   const entries = [
     { name: './one', data: 'first' },
@@ -95,7 +95,7 @@ t.test('files of an archive are read in place, and links in it followed', async 
   await t.rejects(stream('empty'), /'empty' is empty$/)
 })
 
-t.test('archives that cannot be read in place', async t => {
+t.test('rejects archives that cannot be read in place', async t => {
   const top = t.testdir({})
   const whole = tarOf([{ name: 'one', data: 'x'.repeat(600) }])
   const put = (name: string, bytes: Buffer) => writeFileSync(`${top}/${name}:1.tar`, bytes)
@@ -103,14 +103,14 @@ t.test('archives that cannot be read in place', async t => {
   put('cut', whole.subarray(0, 1024))
   put('header', whole.subarray(0, 300))
   put('exact', whole.subarray(0, 512 + 1024))
-  await t.rejects(open(t, top, 'gzip:1'), /is compressed by gzip, .* decompress it$/)
-  await t.rejects(open(t, top, 'cut:1'), /it is cut off$/)
-  await t.rejects(open(t, top, 'header:1'), /it is cut off$/)
+  await t.rejects(open(t, top, 'gzip:1'), /is compressed with gzip; decompress it/)
+  await t.rejects(open(t, top, 'cut:1'), /it is truncated$/)
+  await t.rejects(open(t, top, 'header:1'), /it is truncated$/)
   const exact = await open(t, top, 'exact:1')
   t.equal((await exact.read('one', 600))?.length, 600, 'an archive without an end')
 })
 
-t.test('files of a layout lead nowhere else', async t => {
+t.test('file names cannot escape a layout', async t => {
   const top = t.testdir({
     'a:1': { 'oci-layout': 'x', dir: { file: 'inside' } },
     secret: 'outside',

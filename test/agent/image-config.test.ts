@@ -1,4 +1,4 @@
-// What is run of an image: each row of the table of docker/runtime. And the names that images have.
+// How docker/runtime merges an image's configuration with a command; image names; image flags.
 
 import t from 'tap'
 import {
@@ -33,7 +33,7 @@ const IMAGES = {
 
 type Row = [CommandInfo, { readonly [image in keyof typeof IMAGES]: string | RegExp }]
 
-const NONE = /neither the command nor the image says what to run/
+const NONE = /the image has no Entrypoint or Cmd/
 const all = (line: string): Row[1] => ({ nothing: line, cmd: line, entrypoint: line, both: line })
 
 const TABLE: readonly Row[] = [
@@ -54,7 +54,7 @@ const line = (image: RuntimeConfig, command: CommandInfo): string => {
   return argv0 === undefined ? words : `${argv0}=${words}`
 }
 
-t.test("a command and an image's entrypoint and cmd", t => {
+t.test("merges the command with the image's Entrypoint and Cmd", t => {
   for (const [command, row] of TABLE) {
     for (const [name, expected] of Object.entries(row) as [
       keyof typeof IMAGES,
@@ -65,11 +65,11 @@ t.test("a command and an image's entrypoint and cmd", t => {
       else t.throws(() => mergeRuntime(IMAGES[name], command), expected, what)
     }
   }
-  t.throws(() => mergeRuntime(IMAGES.both, {}), /a command for a shell has no value/)
+  t.throws(() => mergeRuntime(IMAGES.both, {}), /the shell command has no value/)
   t.end()
 })
 
-t.test('with --docker_ignore_runtime only the files of an image count', async t => {
+t.test('--docker_ignore_runtime uses only the files of an image', async t => {
   const image = { ...IMAGES.both, env: ['A=1'], workingDir: '/srv' }
   const planned = (ignores: boolean, command: CommandInfo): LaunchPlan => {
     const plan = emptyPlan()
@@ -87,17 +87,17 @@ t.test('with --docker_ignore_runtime only the files of an image count', async t 
   const ignored = planned(true, { value: 'id' })
   t.strictSame([ignored.env, ignored.root?.workingDirectory], [{}, undefined])
   t.strictSame(ignored.program, { argv: ['/bin/sh', '-c', 'id'] })
-  t.throws(() => planned(true, { shell: false }), /neither the command nor the image says/)
+  t.throws(() => planned(true, { shell: false }), /the image has no Entrypoint or Cmd/)
 })
 
-t.test('environment and working directory', t => {
+t.test("applies the image's environment and working directory", t => {
   const image = { ...IMAGES.cmd, env: ['A=1', 'B=x=y', 'C=', 'MESOS_SANDBOX=/x'] }
   const merged = mergeRuntime({ ...image, workingDir: '/srv' }, { shell: false })
   t.strictSame(merged.env, { A: '1', B: 'x=y', C: '' })
   t.equal(merged.workingDirectory, '/srv')
   t.notOk('workingDirectory' in mergeRuntime(image, { shell: false }))
   for (const env of ['A', '=x', '']) {
-    t.throws(() => mergeRuntime({ ...image, env: [env] }, { value: 'x' }), /is no NAME=VALUE/)
+    t.throws(() => mergeRuntime({ ...image, env: [env] }, { value: 'x' }), /is not NAME=VALUE/)
   }
   t.throws(
     () => mergeRuntime({ ...image, workingDir: 'srv' }, { value: 'x' }),
@@ -106,7 +106,7 @@ t.test('environment and working directory', t => {
   t.end()
 })
 
-t.test('what docker(1) leaves out of a configuration, or writes null for', t => {
+t.test('accepts missing and null fields in a configuration', t => {
   const rootfs = { type: 'layers', diff_ids: [] }
   const of = (config: unknown) => runtimeConfig(v.parse(ImageConfig, { config, rootfs }))
   t.strictSame(of({ Cmd: ['x'], Entrypoint: null, User: 'me' }), { ...made([], ['x']), user: 'me' })
@@ -116,7 +116,7 @@ t.test('what docker(1) leaves out of a configuration, or writes null for', t => 
   t.end()
 })
 
-t.test('names of images', t => {
+t.test('parses image names', t => {
   const digest = `sha256:${'ab'.repeat(32)}`
   const good: [string, string][] = [
     ['busybox', 'busybox:latest'],
@@ -157,7 +157,7 @@ t.test('names of images', t => {
   t.end()
 })
 
-t.test('flags of images, and with which others they go', t => {
+t.test('validates image flags and their combinations', t => {
   const errors = (...argv: string[]): string[] => {
     const input = { argv: ['--master=127.0.0.1:1', ...argv], env: {}, readFile: () => '' }
     const parsed = parseFlags(agentFlags, input)
@@ -169,10 +169,10 @@ t.test('flags of images, and with which others they go', t => {
   t.strictSame(errors(), [])
   t.match(errors('--image_providers=docker,appc'), [/'docker,appc' is not 'docker'/])
   t.match(errors('--image_providers=docker'), [/filesystem\/linux/, /docker\/runtime/])
-  t.match(errors('--docker_registry=/x'), [/there is no --image_providers/])
+  t.match(errors('--docker_registry=/x'), [/requires '--image_providers'/])
   const registry = (text: string) => errors(...good.slice(0, 3), `--docker_registry=${text}`)
   t.strictSame(registry('https://registry.example:5000/mirror'), [])
-  t.match(registry('ftp://registry.example'), [/is not a URL of http or https/])
+  t.match(registry('ftp://registry.example'), [/is not an http or https URL/])
   t.match(registry('https://me:secret@registry.example'), [/--docker_config/])
   t.match(registry('images'), [/neither a URL nor an absolute path/])
   t.match(errors('--launcher=linux', isolation), [/docker\/runtime' needs '--image_providers'/])

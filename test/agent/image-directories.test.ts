@@ -1,4 +1,4 @@
-// An image's layers as they are seen on top of each other, and the directories that a root file system needs beside them.
+// The merged view of an image's layers, and the directories that are added to a root file system.
 
 import {
   chmodSync,
@@ -44,12 +44,12 @@ function layers(t: Test, ...given: readonly Given[]): TreeLayer[] {
   })
 }
 
-t.test('the parents of a path, the topmost first', async t => {
+t.test('lists the parents of a path from the top', async t => {
   t.strictSame(parentsOf('a/b/c'), ['a', 'a/b'])
   t.strictSame(parentsOf('a'), [])
 })
 
-t.test('the topmost layer that has a path decides what is there', async t => {
+t.test('the topmost layer with a path wins', async t => {
   const tree = new MergedTree(
     layers(
       t,
@@ -92,7 +92,7 @@ t.test('the topmost layer that has a path decides what is there', async t => {
   t.match(await bare.find('c'), { kind: 'other' })
 })
 
-t.test('a directory that a layer only implies is like that of the layers below', async t => {
+t.test('an implied directory inherits its attributes from lower layers', async t => {
   const all = layers(
     t,
     { files: ['known/', 'file', 'removed/'] },
@@ -113,7 +113,7 @@ t.test('a directory that a layer only implies is like that of the layers below',
   t.match(await twice.find('known'), { like: { ino: statSync(`${low.path}/known`).ino } })
 })
 
-t.test('which directories are made for an image', async t => {
+t.test('computes the directories to create for an image', async t => {
   const all = layers(
     t,
     {
@@ -144,7 +144,7 @@ t.test('which directories are made for an image', async t => {
 
 const asRoot = { skip: process.geteuid?.() === 0 ? false : 'only root may give files away' }
 
-t.test('directories get the owner, mode and times of those below', asRoot, async t => {
+t.test('created directories get the owner, mode and times from lower layers', asRoot, async t => {
   const top = t.testdir({
     like: { deep: {} },
     target: { like: {}, link: t.fixture('symlink', '/') },

@@ -1,4 +1,4 @@
-// Which image is taken from the files of docker, podman, skopeo, buildah and buildkit.
+// Selecting an image from the output of docker, podman, skopeo, buildah and buildkit.
 
 import { execFileSync } from 'node:child_process'
 import { Readable } from 'node:stream'
@@ -50,7 +50,7 @@ const named = (name: string) => ({ annotations: { 'org.opencontainers.image.ref.
 const taken = async (files: Files, name: string): Promise<string | undefined> =>
   (await readManifest(files, parseReference(name), 'amd64')).config.cmd[0]
 
-t.test('an index of platforms, one below another, with attestations', async t => {
+t.test('follows nested platform indexes with attestations', async t => {
   const files = new Files()
   const inner = files.blob({
     manifests: [
@@ -69,7 +69,7 @@ t.test('an index of platforms, one below another, with attestations', async t =>
   await t.rejects(taken(files, 'a:1'), /no manifest for linux\/amd64/)
 })
 
-t.test('several tags', async t => {
+t.test('selects among several tags', async t => {
   const files = new Files()
   const [one, two] = ['one', 'two'].map(cmd => files.blob(files.image(cmd)))
   const manifests = [
@@ -79,7 +79,7 @@ t.test('several tags', async t => {
   files.put('index.json', { manifests })
   t.equal(await taken(files, 'a:1'), 'one')
   t.equal(await taken(files, 'a:2'), 'two')
-  await t.rejects(taken(files, 'a:3'), /holds several manifests, and none of this name/)
+  await t.rejects(taken(files, 'a:3'), /contains several manifests, but none with this name/)
   files.put('index.json', { manifests: [one, { ...one, ...named('x') }] })
   t.equal(await taken(files, 'a:3'), 'one', 'one image under two names')
   const image = (cmd: string, ...tags: string[]) => {
@@ -91,7 +91,7 @@ t.test('several tags', async t => {
   t.equal(await taken(files, 'docker.io/library/a:5'), 'five')
 })
 
-t.test("a directory of skopeo's transport dir:", async t => {
+t.test("reads a directory of skopeo's transport dir:", async t => {
   const files = new Files()
   files.put(
     'manifest.json',
@@ -100,7 +100,7 @@ t.test("a directory of skopeo's transport dir:", async t => {
   t.equal(await taken(files, 'a:1'), 'dir')
 })
 
-t.test('images that are refused', async t => {
+t.test('rejects invalid and unsupported images', async t => {
   const refuse = async (manifest: object, files: Files, why: RegExp): Promise<void> => {
     files.put('index.json', { manifests: [files.blob(manifest)] })
     await t.rejects(taken(files, 'a:1'), why)
@@ -110,58 +110,55 @@ t.test('images that are refused', async t => {
   const [layer] = layers
   const secret = { ...layer, mediaType: `${layer!.mediaType}+gzip+encrypted` }
   await refuse({ ...image, layers: [secret] }, files, /its layers are encrypted/)
-  await refuse(files.image('x', { os: 'windows' }), files, /it is for the system 'windows'/)
-  await refuse({ schemaVersion: 1, fsLayers: [{}] }, files, /is of schema 1, which is not read/)
+  await refuse(
+    files.image('x', { os: 'windows' }),
+    files,
+    /it is for the operating system 'windows'/,
+  )
+  await refuse({ schemaVersion: 1, fsLayers: [{}] }, files, /schema 1 is not supported/)
   const empty = { rootfs: { type: 'layers', diff_ids: [] } }
   const config = files.blob(empty)
   await refuse({ config, layers: [] }, files, /it has no layers$/)
-  await refuse(
-    { config, layers: 'many' },
-    files,
-    /^the image's 'sha256:\w+' is not as it should be/,
-  )
+  await refuse({ config, layers: 'many' }, files, /^the image's 'sha256:\w+' is invalid/)
   const loop = files.blob({ manifests: [{ ...files.blob({}), ...ARM }] })
   await refuse({ manifests: [{ ...loop, ...LINUX }] }, files, /no manifest for linux\/amd64$/)
   let deep: object = files.image('deep')
   for (let i = 0; i < 4; i++) deep = { manifests: [files.blob(deep)] }
-  await refuse(deep, files, /its indices lead to one another$/)
+  await refuse(deep, files, /its indexes are nested too deeply$/)
   files.put('index.json', { manifests: [{ digest: sha256('elsewhere') }] })
   await t.rejects(taken(files, 'a:1'), /it has no file 'blobs\/sha256\/\w+'$/)
   files.put('index.json', { manifests: [{ digest: 'sha1:0' }] })
-  await t.rejects(
-    taken(files, 'a:1'),
-    /'index.json' is not as it should be at 'manifests.0.digest'/,
-  )
+  await t.rejects(taken(files, 'a:1'), /'index.json' is invalid at 'manifests.0.digest'/)
   const broken = { read: async () => Buffer.from('{') }
   await t.rejects(
     readManifest(broken, parseReference('a'), 'amd64'),
-    /'index.json' is no JSON|'manifest.json' is no JSON/,
+    /'index.json' is not valid JSON|'manifest.json' is not valid JSON/,
   )
   const none = { read: async () => undefined }
   await t.rejects(readManifest(none, parseReference('a'), 'amd64'), /it has no index.json$/)
 })
 
-t.test('an image that is named by a digest', async t => {
+t.test('finds an image by its digest', async t => {
   const files = new Files()
   const [one, two] = ['one', 'two'].map(cmd => files.blob(files.image(cmd)))
   files.put('index.json', { manifests: [one, { ...two, ...named('a:1') }] })
   t.equal(await taken(files, `a@${one!.digest}`), 'one')
   t.equal(await taken(files, `a@${two!.digest}`), 'two')
-  await t.rejects(taken(files, `a@${sha256('x')}`), /its index has no manifest of this digest$/)
+  await t.rejects(taken(files, `a@${sha256('x')}`), /its index has no manifest with this digest$/)
   const saved = new Files()
   const { config } = saved.image('saved')
   const path = `blobs/${config.digest.replace(':', '/')}`
   saved.put('manifest.json', [{ Config: path, Layers: ['l'] }])
   t.equal(await taken(saved, 'any/name:7'), 'saved', 'the only image has whatever name')
-  await t.rejects(taken(saved, `a@${one!.digest}`), /has no digests of manifests/)
+  await t.rejects(taken(saved, `a@${one!.digest}`), /cannot be referenced by digest/)
   saved.put(
     'manifest.json',
     ['a:1', 'a:2'].map(tag => ({ Config: path, RepoTags: [tag], Layers: ['l'] })),
   )
-  await t.rejects(taken(saved, 'a:3'), /holds several images, and none of this name$/)
+  await t.rejects(taken(saved, 'a:3'), /contains several images, but none with this name$/)
 })
 
-t.test('one of several layers may be the wrong one, and indices may be three deep', async t => {
+t.test('detects one wrong layer among several, and follows indexes three levels deep', async t => {
   const files = new Files()
   const put = (manifest: object) => files.put('index.json', { manifests: [files.blob(manifest)] })
   const { layers, ...image } = files.image('x')
@@ -169,7 +166,7 @@ t.test('one of several layers may be the wrong one, and indices may be three dee
   put({ ...image, layers: [layer, { ...layer, mediaType: 'x+encrypted' }] })
   await t.rejects(taken(files, 'a:1'), /its layers are encrypted$/)
   put({ ...image, layers: [layer, layer] })
-  await t.rejects(taken(files, 'a:1'), /it has 2 layers, and digests of 1$/)
+  await t.rejects(taken(files, 'a:1'), /it has 2 layers, but 1 layer digests$/)
   let deep: object = files.image('deep')
   for (let i = 0; i < 3; i++) deep = { manifests: [files.blob(deep)] }
   put(deep)
@@ -177,12 +174,12 @@ t.test('one of several layers may be the wrong one, and indices may be three dee
   const wrong = files.blob(files.image('right'))
   files.put(`blobs/${wrong.digest.replace(':', '/')}`, files.image('wrong'))
   files.put('index.json', { manifests: [wrong] })
-  await t.rejects(taken(files, 'a:1'), /does not have the digest that it is named by$/)
+  await t.rejects(taken(files, 'a:1'), /does not match its digest$/)
 })
 
 const zstd = { skip: programAt('zstd') === undefined ? 'there is no zstd(1) here' : false }
 
-t.test('zstd with several frames, frames to skip, and a long window', zstd, async t => {
+t.test('reads zstd with several frames, skippable frames and a long window', zstd, async t => {
   const pack = (data: string, ...args: string[]): Buffer =>
     execFileSync('zstd', ['-qc', ...args], { input: data })
   const skipped = Buffer.from('\x5a\x2a\x4d\x18\x03\0\0\0abc', 'latin1')

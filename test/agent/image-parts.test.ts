@@ -90,7 +90,7 @@ function provisioning(t: Test, backend: 'overlay' | 'copy' = 'overlay') {
   return { top, directory, log, told, wishes, image, store, next }
 }
 
-t.test('a root file system has the layers from the last one that removes all', async t => {
+t.test('layers below an opaque root are omitted', async t => {
   const { top, directory, next, told, log, image, store } = provisioning(t)
   const provisioner = next()
   store.isBroken = true
@@ -117,7 +117,7 @@ t.test('a root file system has the layers from the last one that removes all', a
   ])
 })
 
-t.test('a copied root file system is no mount', async t => {
+t.test('the copy backend needs no mount', async t => {
   const { directory, next } = provisioning(t, 'copy')
   const rootfs = `${directory}/containers/one/backends/copy/rootfses/0`
   t.strictSame(await next().provision('one', imageOf('i')), { rootfs, image: CONFIG })
@@ -127,7 +127,7 @@ t.test('a copied root file system is no mount', async t => {
   )
 })
 
-t.test('the store is told what a task says of its image', async t => {
+t.test("passes an image's credentials, cache setting and cancellation to the store", async t => {
   const { next, wishes, store } = provisioning(t)
   const provisioner = next()
   const secret = (text: string) => ({ config: { value: { data: btoa(text) } } })
@@ -146,8 +146,8 @@ t.test('the store is told what a task says of its image', async t => {
     [imageOf('i', secret('{')), /credentials are not JSON/],
     [imageOf('i', { config: { reference: { name: 'x' } } }), /a reference to a secret/],
     [imageOf('i', { credential: { principal: 'x' } }), /'credential' is not known/],
-    [{ type: 'DOCKER' }, /has no images of type DOCKER/],
-    [{ ...imageOf('i'), type: 'APPC' }, /has no images of type APPC/],
+    [{ type: 'DOCKER' }, /does not support images of type DOCKER/],
+    [{ ...imageOf('i'), type: 'APPC' }, /does not support images of type APPC/],
   ] as const) {
     await t.rejects(provisioner.provision('c', image), why)
   }
@@ -158,7 +158,7 @@ t.test('the store is told what a task says of its image', async t => {
   t.ok(wishes.at(-1)!.signal!.aborted)
 })
 
-t.test('the next agent holds the layers that are linked, also without a record', async t => {
+t.test('recovery holds linked layers, even without an image record', async t => {
   const { directory, next, told, log } = provisioning(t)
   const before = next()
   for (const id of ['damaged', 'unmade']) await before.provision(id, imageOf('i'))
@@ -189,7 +189,7 @@ t.test('the next agent holds the layers that are linked, also without a record',
   ])
 })
 
-t.test('an image says what runs, unless the agent ignores that', async t => {
+t.test("docker/runtime applies the image's configuration unless it is ignored", async t => {
   const image = { entrypoint: ['/e'], cmd: ['c'], env: ['A=b'], workingDir: '/w', user: '' }
   const planned = async (ignores: boolean, config: object, root: object | undefined = {}) => {
     const plan = { ...emptyPlan(), root } as never as ReturnType<typeof emptyPlan>
@@ -254,7 +254,7 @@ async function storing(t: Test) {
   return { top, askings, streamed, source, store, open, get }
 }
 
-t.test('four layers are unpacked at a time, and the first failure ends the fetch', async t => {
+t.test('unpacks four layers concurrently, and aborts the pull at the first failure', async t => {
   const { source, streamed, askings, get, store, top } = await storing(t)
   for (let round = 0; round < 2; round++) {
     const gates: (() => void)[] = []
@@ -276,7 +276,7 @@ t.test('four layers are unpacked at a time, and the first failure ends the fetch
 })
 
 t.test(
-  'only requests with the same credentials share a fetch, which ends with the store',
+  'only requests with the same credentials share a pull, and closing the store aborts it',
   async t => {
     const { source, streamed, askings, get, store } = await storing(t)
     let go = (): void => {}
@@ -284,7 +284,7 @@ t.test(
     const { signal } = new AbortController()
     const wishes = [{ signal }, {}, { config: 1 }, { config: 1 }, { config: 2 }]
     const all = Promise.all(wishes.map(wish => get('a', wish).catch(({ message }) => message)))
-    await t.rejects(get('a', { signal: AbortSignal.abort() }), /not wanted any more/)
+    await t.rejects(get('a', { signal: AbortSignal.abort() }), /cancelled/)
     await soon(() => streamed.length > 0, 'the layer is asked for')
     t.strictSame(
       askings.map(({ config, stop }) => [config, stop.aborted]),
@@ -298,14 +298,14 @@ t.test(
     go()
     t.strictSame((await all).slice(1, 3), [
       "the image has no file 'a'",
-      'It is not wanted any more.',
+      'The launch was cancelled.',
     ])
     t.strictSame([streamed, getEventListeners(signal, 'abort')], [['a'], []])
   },
 )
 
 t.test(
-  'a layer stays until its last user has left, and an image needs all its layers',
+  'a layer is retained until its last user releases it, and an image needs all its layers',
   asRoot,
   async t => {
     const { source, get, store, open, top } = await storing(t)
@@ -339,59 +339,55 @@ t.test(
   },
 )
 
-t.test(
-  'a started provisioner times its pulls, and prunes when the disk is full',
-  asRoot,
-  async t => {
-    const top = t.testdir({ images: {} })
-    for (const name of ['kept', 'other'])
-      saveImage(`${top}/images`, `${name}:1`, { layers: [layerOf(name)] })
-    const disk = { blocks: 0, bavail: 0 }
-    replace(t, fs.promises, 'statfs', async () => disk)
-    const [clock, timings] = [new VirtualClock(), [] as string[]]
-    const gc = { image_disk_headroom: 0.25, excluded_images: [imageOf('kept:1')] }
-    const flags = flagsOf(
-      '--image_providers=docker',
-      '--image_provisioner_backend=copy',
-      `--docker_registry=${top}/images`,
-      `--docker_store_dir=${top}/own`,
-      `--image_gc_config=${JSON.stringify(gc)}`,
-    )
-    const stored = () => readdirSync(`${top}/own/images`).length
-    const metrics = { timing: (name: string) => ({ record: () => void timings.push(name) }) }
-    const runtime = localRuntime()
-    const rest = {
-      workDir: top,
-      web: {} as WebClient,
-      metrics,
-      runtime: { clock, spawn: runtime.spawn.bind(runtime) },
-      log: silentLogger,
-    }
-    const provisioner = (await startProvisioner({ flags, ...rest }))!
-    await t.rejects(provisioner.provision('none', imageOf('none')))
-    for (const name of ['kept', 'other']) {
-      await provisioner.provision(name, imageOf(`${name}:1`))
-      await provisioner.destroy(name)
-    }
-    t.match(timings.at(-1), /image_pull_ms$/)
-    t.equal(readdirSync(`${top}/own/layers/list`).length, 2)
-    for (const [blocks, bavail, left] of [
-      [0, 0, 2],
-      [100, 25, 2],
-      [100, 24, 1],
-    ] as const) {
-      Object.assign(disk, { blocks, bavail })
-      await clock.advance(3_600_000)
-      await soon(() => clock.pending === 1, 'the next look is planned')
-      t.equal(stored(), left, `${bavail} of ${blocks} blocks are free`)
-    }
-    await provisioner.prune([])
-    await provisioner.close()
-    t.strictSame([stored(), clock.pending], [1, 0])
-  },
-)
+t.test('the provisioner times its pulls, and prunes when the disk is full', asRoot, async t => {
+  const top = t.testdir({ images: {} })
+  for (const name of ['kept', 'other'])
+    saveImage(`${top}/images`, `${name}:1`, { layers: [layerOf(name)] })
+  const disk = { blocks: 0, bavail: 0 }
+  replace(t, fs.promises, 'statfs', async () => disk)
+  const [clock, timings] = [new VirtualClock(), [] as string[]]
+  const gc = { image_disk_headroom: 0.25, excluded_images: [imageOf('kept:1')] }
+  const flags = flagsOf(
+    '--image_providers=docker',
+    '--image_provisioner_backend=copy',
+    `--docker_registry=${top}/images`,
+    `--docker_store_dir=${top}/own`,
+    `--image_gc_config=${JSON.stringify(gc)}`,
+  )
+  const stored = () => readdirSync(`${top}/own/images`).length
+  const metrics = { timing: (name: string) => ({ record: () => void timings.push(name) }) }
+  const runtime = localRuntime()
+  const rest = {
+    workDir: top,
+    web: {} as WebClient,
+    metrics,
+    runtime: { clock, spawn: runtime.spawn.bind(runtime) },
+    log: silentLogger,
+  }
+  const provisioner = (await startProvisioner({ flags, ...rest }))!
+  await t.rejects(provisioner.provision('none', imageOf('none')))
+  for (const name of ['kept', 'other']) {
+    await provisioner.provision(name, imageOf(`${name}:1`))
+    await provisioner.destroy(name)
+  }
+  t.match(timings.at(-1), /image_pull_ms$/)
+  t.equal(readdirSync(`${top}/own/layers/list`).length, 2)
+  for (const [blocks, bavail, left] of [
+    [0, 0, 2],
+    [100, 25, 2],
+    [100, 24, 1],
+  ] as const) {
+    Object.assign(disk, { blocks, bavail })
+    await clock.advance(3_600_000)
+    await soon(() => clock.pending === 1, 'the next look is planned')
+    t.equal(stored(), left, `${bavail} of ${blocks} blocks are free`)
+  }
+  await provisioner.prune([])
+  await provisioner.close()
+  t.strictSame([stored(), clock.pending], [1, 0])
+})
 
-t.test('the disk is looked at again after a failure, but not after the end', async t => {
+t.test('disk checks continue after a failure, and stop on close', async t => {
   const clock = new VirtualClock()
   let looks = 0
   const usage = async (): Promise<number> => {
@@ -446,7 +442,7 @@ function asking(url: string, config?: unknown) {
   return { asked, answers, bodies, find, challenge }
 }
 
-t.test("a token is asked for with the image's credentials, or else the agent's", async t => {
+t.test("requests a token with the image's credentials, or else the agent's", async t => {
   const time = new PretendedTime(t)
   const auths = (host: string, login: string) => ({ auths: { [host]: { auth: btoa(login) } } })
   const { asked, answers, bodies, find, challenge } = asking(
@@ -476,9 +472,9 @@ t.test("a token is asked for with the image's credentials, or else the agent's",
   for (const [given, why] of [
     [[bearer, { body: 'token' }], /^the token of 't.test' is not JSON$/],
     [[bearer, { status: 500 }], /gave no token/],
-    [[challenge('Negotiate')], /in a way that is not known$/],
-    [[{ status: 401 }], /in a way that is not known$/],
-    [[challenge('Negotiate, Basic'), { status: 416 }], /could not be had: it answered 416$/],
+    [[challenge('Negotiate')], /scheme is not supported$/],
+    [[{ status: 401 }], /scheme is not supported$/],
+    [[challenge('Negotiate, Basic'), { status: 416 }], /failed to download .*: HTTP 416$/],
   ] as const) {
     answers.push(...given)
     await t.rejects((await find()).manifest('amd64'), why)
@@ -491,7 +487,7 @@ t.test("a token is asked for with the image's credentials, or else the agent's",
   t.strictSame(time.due, [])
 })
 
-t.test('a layer may be as large as its manifest says', async t => {
+t.test('a layer is limited to the size in its manifest', async t => {
   const { asked, answers, find } = asking('http://r.test')
   const config = JSON.stringify({
     rootfs: { type: 'layers', diff_ids: [sha256('a'), sha256('b')] },
@@ -516,7 +512,7 @@ t.test('a layer may be as large as its manifest says', async t => {
   await t.rejects(read('seven'), { code: 'too_large' })
 })
 
-t.test('names of registries, and challenges with blanks', async t => {
+t.test('parses registry names, and challenges with spaces', async t => {
   const baseOf = (host: string) => remoteOf({ name: `${host}/a` }, 'http://usual.test//').base
   for (const host of ['localhost:5000', '127.10.20.30']) t.equal(baseOf(host), `http://${host}`)
   for (const host of ['my.localhost', 'localhost.test', '127.0.0.1.test', '127.x.y.z']) {
@@ -525,7 +521,7 @@ t.test('names of registries, and challenges with blanks', async t => {
   t.equal(baseOf('team'), 'http://usual.test')
   t.equal(remoteOf({ name: 'app.v2' }, 'http://usual.test').repository, 'app.v2')
   for (const url of ['xhttp://r.test', 'httpss://r.test'])
-    t.match(whyNoRegistryUrl(url), /not a URL/)
+    t.match(whyNoRegistryUrl(url), /not an http or https URL/)
   t.strictSame(['http://r', '/images/a://b'].map(isUrl), [true, false])
   const auth = btoa('a:b')
   t.equal(credentialsFor({ auths: { 'r.http://test': { auth } } }, 'r.test'), undefined)
@@ -535,7 +531,7 @@ t.test('names of registries, and challenges with blanks', async t => {
   ])
 })
 
-t.test('names in an index are compared without the parts that programs add', async t => {
+t.test('compares names in an index without default prefixes', async t => {
   const files = new Map<string, string>()
   const blob = (json: object) => {
     const digest = sha256(JSON.stringify(json))
@@ -562,7 +558,7 @@ t.test('names in an index are compared without the parts that programs add', asy
   const windows = { ...image('a:1', 'windows'), platform: { os: 'windows', architecture: 'amd64' } }
   const manifests = [windows, ...names.map(name => image(name)), image('d:1', 'second')]
   files.set('index.json', JSON.stringify({ manifests }))
-  const none = 'its index holds several manifests, and none of this name'
+  const none = 'its index contains several manifests, but none with this name'
   t.strictSame(await Promise.all(['a:1', 'x/b:1', 'x/c:1', 'd:1'].map(taken)), [
     names[0],
     none,
@@ -575,13 +571,13 @@ t.test('names in an index are compared without the parts that programs add', asy
   t.equal(await taken('a'), `it has no file '${'x'.repeat(200)}'`)
   for (const name of ['x'.repeat(1_025), 'x\0', '\0x']) {
     saved(name)
-    t.match(await taken('a'), /'manifest.json' is not as it should be/)
+    t.match(await taken('a'), /'manifest.json' is invalid/)
   }
 })
 
-t.test('files of images are closed, whatever they turn out to be', async t => {
+t.test('closes image files, also invalid ones', async t => {
   const top = t.testdir({ 'a:1': { 'oci-layout': 'x', dir: {} }, 'b:1.tar': gzipSync('x') })
-  await t.rejects(findImage(top, parseReference('b:1')), /compressed by gzip/)
+  await t.rejects(findImage(top, parseReference('b:1')), /compressed with gzip/)
   const files = (await findImage(top, parseReference('a:1')))!
   await files.read('dir', 9)
   await files.read('oci-layout', 9)
@@ -590,7 +586,7 @@ t.test('files of images are closed, whatever they turn out to be', async t => {
   t.pass()
 })
 
-t.test('a compression is known by the very first bytes', async t => {
+t.test('detects compression only at the start of a file', async t => {
   const nameOf = (text: string) => compressionOf(Buffer.from(text, 'latin1'))?.name
   const starts = [
     '\x1f\x8b\x08',
@@ -615,7 +611,7 @@ t.test('a compression is known by the very first bytes', async t => {
     decompressed(archive, () => program() as never, 'it'),
     {
       code: 'not_found',
-      message: "it is compressed with xz, and there is no program 'xz' on this machine",
+      message: "it is compressed with xz, but the command 'xz' is not installed on the agent",
     },
   )
 })
@@ -643,7 +639,7 @@ function program() {
   return child
 }
 
-t.test('a program that decompresses has failed if its status or its archive says so', async t => {
+t.test('decompression fails if the command or its input fails', async t => {
   const outcome = async (code: number, said: string, failure?: Error): Promise<string> => {
     const [child, archive] = [program(), new PassThrough()]
     const reading = Readable.from(byProgram(archive, () => child as never, 'xz')).toArray()
@@ -664,7 +660,7 @@ t.test('a program that decompresses has failed if its status or its archive says
   t.equal(await outcome(0, '', new Error('cut')), 'cut')
 })
 
-t.test('why tar(1) has failed is told in its words, and the archive is closed', async t => {
+t.test('reports the error output of tar(1), and closes the archive', async t => {
   const failure = async (sizeBytes: number, said: string): Promise<string> => {
     const child = program()
     const bytes = tarOf(['a', 'b'].map(name => ({ name, data: Buffer.alloc(sizeBytes) })))
@@ -689,7 +685,7 @@ t.test('why tar(1) has failed is told in its words, and the archive is closed', 
   t.match(await failure(1, 'x'.repeat(600)), /\(x{500}\)$/)
 })
 
-t.test('a layer removes files and contents of the layers below, but not its own', async t => {
+t.test('whiteouts remove files of lower layers, but not of their own', async t => {
   const top = t.testdir({
     one: { a: { b: { gone: '', stays: '' }, full: { old: '' }, file: {} }, first: '' },
     two: { a: { full: { new: '' }, file: 'x', b: { added: '' } } },

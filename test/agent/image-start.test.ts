@@ -1,4 +1,4 @@
-// What the agent says at its start about images: what is wrong with their flags, and what the machine lacks.
+// Startup of the image provisioner: invalid flags, and missing host support.
 
 import { existsSync, mkdirSync } from 'node:fs'
 import t, { type Test } from 'tap'
@@ -23,16 +23,22 @@ function place(t: Test) {
 const DOCKER = '--image_providers=docker'
 const COPY = '--image_provisioner_backend=copy'
 
-t.test('an agent without images makes nothing, until one has left something', async t => {
-  const { top, start } = place(t)
-  t.equal(await start(), undefined)
-  t.notOk(existsSync(`${top}/work/provisioner`))
-  mkdirSync(`${top}/work/provisioner`)
-  const made = await start()
-  await t.rejects(made!.provision('c', { type: 'DOCKER', docker: { name: 'x' } }), /has no images/)
-})
+t.test(
+  'without --image_providers, a provisioner starts only to clean up after an earlier agent',
+  async t => {
+    const { top, start } = place(t)
+    t.equal(await start(), undefined)
+    t.notOk(existsSync(`${top}/work/provisioner`))
+    mkdirSync(`${top}/work/provisioner`)
+    const made = await start()
+    await t.rejects(
+      made!.provision('c', { type: 'DOCKER', docker: { name: 'x' } }),
+      /does not support images/,
+    )
+  },
+)
 
-t.test('a wrong flag is refused at the start, and not with the first image', async t => {
+t.test('an invalid flag is rejected at startup, not at the first pull', async t => {
   const { top, start } = place(t)
   const images = `--docker_registry=${top}/images`
   await t.rejects(start(DOCKER, COPY, `--docker_registry=${top}/none`), {
@@ -41,12 +47,13 @@ t.test('a wrong flag is refused at the start, and not with the first image', asy
   })
   await t.rejects(start(DOCKER, COPY, images, '--docker_config={"auths":7}'), {
     name: 'UserError',
-    message: "Flag '--docker_config': the credentials are not those of Docker's config.json.",
+    message:
+      "Flag '--docker_config': the credentials are not in the format of Docker's config.json.",
   })
   const made = await start(DOCKER, COPY, images, '--docker_config={"auths":{"x":{"auth":"eA=="}}}')
   t.ok(made)
   t.ok(existsSync(`${top}/work/store/docker`))
   await t.rejects(made!.provision('c', { type: 'DOCKER', docker: { name: 'x' } }), {
-    message: `there is no image 'x:latest' in '${top}/images'`,
+    message: `image 'x:latest' not found in '${top}/images'`,
   })
 })

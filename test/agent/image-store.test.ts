@@ -1,5 +1,4 @@
-// The store of images: what it takes out of archives, what of it an agent finds again, what goes when. No containers: those are in
-// images.test.ts.
+// The image store: unpacking, recovery and garbage collection. images.test.ts runs real containers.
 
 import { execFileSync, spawn } from 'node:child_process'
 import {
@@ -62,7 +61,7 @@ const EMPTY: TarHeader = {
 const layer = (name: string): Buffer => tarOf([{ name, data: name }])
 const reference = parseReference
 
-t.test('what GNU tar writes is unpacked as it was', asRoot, async t => {
+t.test('unpacks an archive of GNU tar unchanged', asRoot, async t => {
   const top = place(t)
   const deep = `${'a'.repeat(120)}/${'b'.repeat(120)}`
   mkdirSync(`${top}/from/${deep}`, { recursive: true })
@@ -85,7 +84,7 @@ t.test('what GNU tar writes is unpacked as it was', asRoot, async t => {
   }
 })
 
-t.test('limits of a layer', asRoot, async t => {
+t.test('enforces the limits of a layer', asRoot, async t => {
   const top = place(t)
   const unpack = (archive: Buffer) => {
     const options = { tar: 'tar', directory: top, style: 'list' as const }
@@ -96,11 +95,11 @@ t.test('limits of a layer', asRoot, async t => {
   await t.rejects(unpack(tarOf(many)), /more than 3 files/)
   await t.rejects(unpack(tarOf([{ name: 'a', data: 'x'.repeat(1001) }])), /more than 1000 bytes/)
   const tail = Buffer.concat([tarOf([]), Buffer.alloc(100_000)])
-  await t.rejects(unpack(tail), /it does not end/)
+  await t.rejects(unpack(tail), /it has too much trailing data/)
   await t.resolves(unpack(tarOf(many.slice(1))))
 })
 
-t.test('what a layer takes away, and what it must not', t => {
+t.test('applies whiteouts, and rejects unsafe ones', t => {
   const header = (name: string, type: 'file' | 'directory' | 'symlink' | 'device' = 'file') => ({
     name,
     type,
@@ -135,7 +134,7 @@ t.test('what a layer takes away, and what it must not', t => {
   t.end()
 })
 
-t.test('names of a layer that lead through its links', t => {
+t.test('resolves names through the symlinks of a layer', t => {
   const layer = new LayerEntries('overlay', LIMITS)
   const take = (name: string, type: EntryType = 'file', linkName = '') =>
     layer.take({ ...EMPTY, name, type, linkName })
@@ -147,7 +146,7 @@ t.test('names of a layer that lead through its links', t => {
   t.equal(take('lib/a')?.name, 'usr/lib/a')
   t.equal(take('/root/deep/./up/lib/b')?.name, 'usr/lib/b')
   t.match(take('c', 'link', 'root/lib/b'), { name: 'c', linkName: 'usr/lib/b' })
-  t.throws(() => take('loop/x'), /goes through the link 'loop', which leads to itself/)
+  t.throws(() => take('loop/x'), /goes through the symlink 'loop', which is part of a loop/)
   t.throws(() => take('c', 'link', 'lib/../x'), /contains '\.\.'/)
   t.throws(() => take('c', 'link', './'), /'c' is a hard link to the root$/)
   take('again', 'link', 'lib')
@@ -158,7 +157,7 @@ t.test('names of a layer that lead through its links', t => {
   t.end()
 })
 
-t.test('marks of a layer remove nothing of the same layer, in any order', t => {
+t.test('whiteouts do not affect their own layer, in any order', t => {
   const entries: readonly (readonly [string, EntryType])[] = [
     ['dir/.wh..wh..opq', 'file'],
     ['dir/new', 'file'],
@@ -197,7 +196,7 @@ t.test('marks of a layer remove nothing of the same layer, in any order', t => {
   t.end()
 })
 
-t.test('layers that are copied leave their directory by no link', async t => {
+t.test('copied layers cannot escape their directory through a symlink', async t => {
   const top = place(t)
   mkdirSync(`${top}/outside/sub`, { recursive: true })
   writeFileSync(`${top}/outside/file`, 'outside')
@@ -234,7 +233,7 @@ t.test('layers that are copied leave their directory by no link', async t => {
   t.strictSame(readdirSync(`${top}/other`), ['d', 'e', 'f', 'full'], 'all that was below is gone')
 })
 
-t.test('an image layout is read by its digests, and no name leads out of it', async t => {
+t.test('reads a layout by digests, and rejects names that escape it', async t => {
   const top = place(t)
   const digest = layoutImage(`${top}/images`, 'a:1', { layers: [layer('a')] })
   const read = async (name: string, as: string) => {
@@ -250,22 +249,22 @@ t.test('an image layout is read by its digests, and no name leads out of it', as
   }
   t.match(await read('a:1', 'a:1'), { layers: [{ diffId: sha256(layer('a')) }] })
   t.match(await read('a:1', `a@${digest}`), { layers: [{ diffId: sha256(layer('a')) }] })
-  await t.rejects(read('a:1', `a@sha256:${'0'.repeat(64)}`), /no manifest of this digest/)
+  await t.rejects(read('a:1', `a@sha256:${'0'.repeat(64)}`), /no manifest with this digest/)
   symlinkSync('/etc/passwd', `${top}/images/a:1/out`)
   const source = await findImage(`${top}/images`, reference('a:1'))
   t.equal(await source!.read('out', 10_000), undefined)
   writeFileSync(`${top}/images/a:1/blobs/${digest.replace(':', '/')}`, '{}')
-  await t.rejects(read('a:1', 'a:1'), /does not have the digest that it is named by/)
+  await t.rejects(read('a:1', 'a:1'), /does not match its digest/)
   saveImage(`${top}/images`, `s@${digest}`, { layers: [layer('a')] })
   const saved = await findImage(`${top}/images`, reference(`s@${digest}`))
   await t.rejects(
     readManifest(saved!, reference(`s@${digest}`), 'amd64'),
-    /has no digests of manifests/,
+    /cannot be referenced by digest/,
   )
   await saved!.close()
 })
 
-t.test('a store is found again, and gives what nobody needs back', asRoot, async t => {
+t.test('the store is recovered, and prunes unused layers', asRoot, async t => {
   const top = place(t)
   const [a, b, c] = ['a', 'b', 'c'].map(layer) as [Buffer, Buffer, Buffer]
   saveImage(`${top}/images`, 'one:1', { layers: [a, b], config: { Cmd: ['/a'] } })
@@ -290,7 +289,7 @@ t.test('a store is found again, and gives what nobody needs back', asRoot, async
   t.strictSame(one.config.cmd, ['/a'])
   await t.rejects(
     store.get(reference('one:1'), { mayBeKnown: false }),
-    /there is no image/,
+    /image '.*' not found/,
     'not from the store',
   )
 
@@ -316,7 +315,7 @@ t.test('a store is found again, and gives what nobody needs back', asRoot, async
   t.strictSame(readdirSync(`${top}/store/trash`), [])
 })
 
-t.test('an unpacking that is killed counts for nothing', asRoot, async t => {
+t.test('an interrupted unpacking is discarded', asRoot, async t => {
   const top = place(t)
   const noise = Buffer.alloc(2 ** 20, 'noise')
   const entries = Array.from({ length: 40 }, (_, i) => ({ name: `d/f${i}`, data: noise }))
@@ -345,7 +344,7 @@ t.test('an unpacking that is killed counts for nothing', asRoot, async t => {
 })
 
 t.test(
-  'layers of containers that go on are kept, root file systems of others go',
+  'recovery retains the layers of running containers and removes other root file systems',
   asRoot,
   async t => {
     const top = place(t)
@@ -388,33 +387,29 @@ t.test(
   },
 )
 
-t.test(
-  'an agent that uses no images any more removes what an earlier one left',
-  asRoot,
-  async t => {
-    const top = place(t)
-    saveImage(`${top}/images`, 'one:1', { layers: [layer('a')], config: { Cmd: ['/a'] } })
-    const options = {
-      directory: `${top}/provisioner`,
-      backend: 'copy' as const,
-      programs: { cp: 'cp', rm: 'rm' },
-      log: silentLogger,
-    }
-    const store = await openStore(top)
-    const before = spawned(new ImageProvisioner({ ...options, store }))
-    const image = { type: 'DOCKER' as const, docker: { name: 'one:1' } }
-    for (const id of ['goes-on', 'is-gone']) await before.provision(id, image)
-    await before.close()
-    const next = spawned(new ImageProvisioner(options))
-    t.strictSame([...(await next.recover(new Set(['goes-on']))).keys()], ['goes-on'])
-    await t.rejects(next.provision('new', image), /this agent has no images/)
-    await next.destroy('goes-on')
-    t.strictSame(readdirSync(`${top}/provisioner/containers`), [])
-    await next.close()
-  },
-)
+t.test('an agent without images removes what an earlier agent left', asRoot, async t => {
+  const top = place(t)
+  saveImage(`${top}/images`, 'one:1', { layers: [layer('a')], config: { Cmd: ['/a'] } })
+  const options = {
+    directory: `${top}/provisioner`,
+    backend: 'copy' as const,
+    programs: { cp: 'cp', rm: 'rm' },
+    log: silentLogger,
+  }
+  const store = await openStore(top)
+  const before = spawned(new ImageProvisioner({ ...options, store }))
+  const image = { type: 'DOCKER' as const, docker: { name: 'one:1' } }
+  for (const id of ['goes-on', 'is-gone']) await before.provision(id, image)
+  await before.close()
+  const next = spawned(new ImageProvisioner(options))
+  t.strictSame([...(await next.recover(new Set(['goes-on']))).keys()], ['goes-on'])
+  await t.rejects(next.provision('new', image), /this agent does not support images/)
+  await next.destroy('goes-on')
+  t.strictSame(readdirSync(`${top}/provisioner/containers`), [])
+  await next.close()
+})
 
-t.test('the disk is looked at, and images go when it is full', async t => {
+t.test('prunes images when the disk is full', async t => {
   const clock = new VirtualClock()
   const config = readGcConfig({
     image_disk_headroom: 0.2,
@@ -443,7 +438,7 @@ t.test('the disk is looked at, and images go when it is full', async t => {
   t.equal(pruned.length, 1)
   const excluding = (image: object) => () => readGcConfig({ excluded_images: [image] })
   for (const image of [{ type: 'DOCKER' }, { type: 'APPC', docker: { name: 'a' } }]) {
-    t.throws(excluding(image), /this agent has images of type DOCKER only/)
+    t.throws(excluding(image), /only images of type DOCKER/)
   }
   t.strictSame(readGcConfig({}), { headroom: 0.1, intervalMs: 3_600_000, excluded: [] })
 })

@@ -1,4 +1,4 @@
-// Containers that have an image, run for real: what they see, what they are started as, what is left of them.
+// Real containers with images: their file system, their command, and cleanup.
 
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import t, { type Test } from 'tap'
@@ -89,7 +89,7 @@ function busyboxLayerOnce(): Buffer {
 }
 
 for (const backend of BACKENDS) {
-  t.test(`an image, by ${backend}`, { skip: whyNone }, async t => {
+  t.test(`runs a container from an image (${backend})`, { skip: whyNone }, async t => {
     const place = await imagePlace(t, `--image_provisioner_backend=${backend}`)
     const { images, run, text, top } = place
     saveImage(images, 'org/hello:1', HELLO)
@@ -140,7 +140,7 @@ for (const backend of BACKENDS) {
 }
 
 for (const backend of BACKENDS) {
-  t.test(`directories that layers do not list, by ${backend}`, { skip: whyNone }, async t => {
+  t.test(`creates directories that layers only imply (${backend})`, { skip: whyNone }, async t => {
     const { images, run, text } = await imagePlace(t, `--image_provisioner_backend=${backend}`)
     const below: Entry[] = [
       { name: 'tmp/', type: '5', mode: 0o1777 },
@@ -169,7 +169,7 @@ for (const backend of BACKENDS) {
   })
 }
 
-t.test('what an image says is run', { skip: whyNone }, async t => {
+t.test("runs the image's command", { skip: whyNone }, async t => {
   const { images, run, text, top } = await imagePlace(t)
   saveImage(images, 'hello:latest', HELLO)
   saveImage(images, 'empty:latest', { layers: HELLO.layers })
@@ -180,32 +180,36 @@ t.test('what an image says is run', { skip: whyNone }, async t => {
   await runOf('hello', { shell: false, value: 'pwd' })
   await runOf('hello', { shell: false, value: '/bin/busybox', arguments: ['echo', 'by name'] })
   t.equal(text('stdout'), 'hello world\nhello you\n/work\nby name\n', text('stderr'))
-  await t.rejects(runOf('empty', { shell: false }), /neither the command nor the image says/)
-  await t.rejects(runOf('none', { shell: false }), /there is no image 'none:latest' in/)
+  await t.rejects(runOf('empty', { shell: false }), /the image has no Entrypoint or Cmd/)
+  await t.rejects(runOf('none', { shell: false }), /image 'none:latest' not found in/)
   await t.rejects(runOf('../hello', { shell: false }), /'..\/hello' is no name of an image/)
   t.strictSame(left(top), [])
 })
 
-t.test('many at once, one unpacking; an OCI layout by its digest', { skip: whyNone }, async t => {
-  const { images, run, text, top } = await imagePlace(t)
-  const digest = layoutImage(images, 'a/b/oci:2', HELLO)
-  layoutImage(images, `oci@${digest}`, HELLO)
-  const script = shell('echo -n "$0 "; [ "$(cat /data/kept)" = kept ] && echo $$ >/data/kept')
-  const names = ['a/b/oci:2', 'a/b/oci:2', `oci@${digest}`, 'a/b/oci:2']
-  const all = await Promise.all(names.map(name => run('', { ...image(name), ...script })))
-  t.strictSame(
-    all.map(({ how, whyNeverRan }) => whyNeverRan ?? how),
-    names.map(() => 'exited with status 0'),
-    text('stderr'),
-  )
-  t.equal(readdirSync(`${top}/store/docker/layers/overlay`).length, 3)
-  await t.rejects(
-    run('', { ...image(`oci@sha256:${'0'.repeat(64)}`), ...script }),
-    /there is no image/,
-  )
-})
+t.test(
+  'concurrent launches share one unpacking; an OCI layout is found by digest',
+  { skip: whyNone },
+  async t => {
+    const { images, run, text, top } = await imagePlace(t)
+    const digest = layoutImage(images, 'a/b/oci:2', HELLO)
+    layoutImage(images, `oci@${digest}`, HELLO)
+    const script = shell('echo -n "$0 "; [ "$(cat /data/kept)" = kept ] && echo $$ >/data/kept')
+    const names = ['a/b/oci:2', 'a/b/oci:2', `oci@${digest}`, 'a/b/oci:2']
+    const all = await Promise.all(names.map(name => run('', { ...image(name), ...script })))
+    t.strictSame(
+      all.map(({ how, whyNeverRan }) => whyNeverRan ?? how),
+      names.map(() => 'exited with status 0'),
+      text('stderr'),
+    )
+    t.equal(readdirSync(`${top}/store/docker/layers/overlay`).length, 3)
+    await t.rejects(
+      run('', { ...image(`oci@sha256:${'0'.repeat(64)}`), ...script }),
+      /image '.*' not found/,
+    )
+  },
+)
 
-t.test('a container that runs is seen by nobody else', { skip: whyNone }, async t => {
+t.test('the root file system of a container is hidden from others', { skip: whyNone }, async t => {
   const { images, processes, spec, text, top } = await imagePlace(t)
   saveImage(images, 'hello:latest', HELLO)
   const launched = await processes.launch(
@@ -222,7 +226,7 @@ t.test('a container that runs is seen by nobody else', { skip: whyNone }, async 
   t.strictSame(left(top), [])
 })
 
-t.test('images that are not what they say are not run', { skip: whyNone }, async t => {
+t.test('corrupt images are not run', { skip: whyNone }, async t => {
   const { images, run, top } = await imagePlace(t)
   const layers = HELLO.layers.slice(0, 1)
   const refused: [string, Image, RegExp][] = [
@@ -251,8 +255,8 @@ t.test('images that are not what they say are not run', { skip: whyNone }, async
       /Cannot hard link to/,
     ],
     ['digest', { layers, diffIds: [`sha256:${'1'.repeat(64)}`] }, /is sha256:.*, and not sha256:1/],
-    ['fewer', { layers, diffIds: [] }, /it has 1 layers, and digests of 0/],
-    ['cut', { layers: [layers[0]!.subarray(0, 3000)] }, /is damaged: it is cut off/],
+    ['fewer', { layers, diffIds: [] }, /it has 1 layers, but 0 layer digests/],
+    ['cut', { layers: [layers[0]!.subarray(0, 3000)] }, /is damaged: it is truncated/],
     ['none', { layers: [Buffer.from('this is no archive'.repeat(100))] }, /is damaged/],
   ]
   writeFileSync(`${top}/secret`, 'secret')
@@ -283,7 +287,7 @@ t.test('images that are not what they say are not run', { skip: whyNone }, async
   t.notOk(existsSync(`${top}/evil`))
 })
 
-t.test('images that nobody uses are removed when asked', { skip: whyNone }, async t => {
+t.test('prunes unused images on request', { skip: whyNone }, async t => {
   const { processes, run, spec, top, images } = await imagePlace(
     t,
     '--image_gc_config={"excluded_images":[{"type":"DOCKER","docker":{"name":"always"}}]}',
@@ -302,10 +306,12 @@ t.test('images that nobody uses are removed when asked', { skip: whyNone }, asyn
   await task.exited
   await processes.pruneImages([])
   t.equal(layers(), 2, 'what the flag names stays, with what it is made of')
-  await t.rejects(processes.pruneImages([{ type: 'APPC' }]), { message: /type DOCKER only/ })
+  await t.rejects(processes.pruneImages([{ type: 'APPC' }]), {
+    message: /only images of type DOCKER/,
+  })
 })
 
-t.test('an image with nothing but one static program', { skip: whyNone }, async t => {
+t.test('runs an image with a single static executable', { skip: whyNone }, async t => {
   const { images, processes, spec, text } = await imagePlace(t)
   const layer = tarOf([
     directory('opt'),

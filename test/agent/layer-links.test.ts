@@ -1,11 +1,11 @@
-// Paths in archives of image layers, without a file system: where links lead, and directories that get their times too early.
+// Symlink resolution and directory times in layer archives, without a file system.
 
 import t from 'tap'
 import { LateDirectories } from '../../src/agent/containers/images/late-directories.ts'
 import { Links } from '../../src/agent/containers/images/links.ts'
 import type { EntryType } from '../../src/agent/containers/images/tar.ts'
 
-t.test('where a path leads, in a root or below a directory', async t => {
+t.test('resolves a path inside a root or below a directory', async t => {
   const links = new Links()
   for (const [path, target] of [
     ['lib', 'usr/lib'],
@@ -41,14 +41,14 @@ t.test('where a path leads, in a root or below a directory', async t => {
   t.strictSame([links.get('lib'), links.follow('lib/x', 'below')], [undefined, 'lib/x'])
 })
 
-t.test('as many links as Linux follows, and not one more', async t => {
+t.test('follows at most as many symlinks as Linux', async t => {
   const links = new Links()
   for (let i = 0; i < 41; i++) links.set(`l${i}`, `l${i + 1}`)
   t.equal(links.follow('l1', 'below'), 'l41')
   t.strictSame(links.follow('l0', 'below'), { link: 'l40' })
 })
 
-t.test('directories that an archive comes back to are written once more', async t => {
+t.test('rewrites directories that an archive revisits', async t => {
   const again = (...names: string[]) => {
     const late = new LateDirectories()
     for (const name of names) {

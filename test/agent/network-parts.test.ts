@@ -39,13 +39,13 @@ import {
 const network = (more: object) =>
   parseNetworkConfig(JSON.stringify({ name: 'n', type: 'bridge', ...more }))
 
-t.test('names and versions in the file of a network', t => {
+t.test('validates names and versions in a network configuration', t => {
   for (const name of ['a', '0', 'A_b.c-9', 'x'.repeat(128)]) t.equal(network({ name }).name, name)
   for (const name of ['', '-a', '.a', 'a b', 'a/b', 'x'.repeat(129)]) {
-    t.throws(() => network({ name }), { message: /is no name/ }, name)
+    t.throws(() => network({ name }), { message: /is not a valid name/ }, name)
   }
   for (const cniVersion of ['1.0', 'v1.0.0', '1.0.0x', '1.x.0', '1.0.x']) {
-    t.throws(() => network({ cniVersion }), { message: /is no version/ }, cniVersion)
+    t.throws(() => network({ cniVersion }), { message: /is not a valid version/ }, cniVersion)
   }
   const chosen: [string, string[], string][] = [
     ['10.20.30', [], '10.20.30'],
@@ -66,7 +66,7 @@ t.test('names and versions in the file of a network', t => {
   t.end()
 })
 
-t.test('addresses and errors in the answers of plugins', t => {
+t.test('parses addresses and errors in plugin output', t => {
   const ips = (...all: string[]) =>
     parseResult(JSON.stringify({ ips: all.map(address => ({ address })) }))
   for (const good of ['10.0.0.1', '10.0.0.1/8', 'fd00::1/128']) t.ok(ips(good), good)
@@ -83,7 +83,7 @@ t.test('addresses and errors in the answers of plugins', t => {
   t.end()
 })
 
-t.test('resolv.conf has only the lines for which a network says something', t => {
+t.test('resolv.conf omits empty settings', t => {
   const dns = (more: object) => ({ dns: { nameservers: ['a'], search: [], options: [], ...more } })
   t.equal(resolvText([dns({})]), 'nameserver a\n')
   t.equal(resolvText([{}, dns({ nameservers: [], domain: 'd' })]), undefined)
@@ -94,7 +94,7 @@ t.test('resolv.conf has only the lines for which a network says something', t =>
   t.end()
 })
 
-t.test('columns of interfaces may touch their names, be far apart or be missing', t => {
+t.test('parses /proc/net/dev with any spacing and with missing columns', t => {
   const statistics = { net_rx_bytes: 1 }
   const text = 'x eth0: 9 9\neth0:10  20\n    eth1:    100    200 3\n'
   addNetworkUsage(text, new Set(['eth0', 'eth1']), statistics)
@@ -102,7 +102,7 @@ t.test('columns of interfaces may touch their names, be far apart or be missing'
   t.end()
 })
 
-t.test('the flags of networks', t => {
+t.test('validates network flags', t => {
   t.throws(() => flagsOf('--network_cni_plugins_dir=/a:b'), { message: /absolute path/ })
   const flags = flagsOf('--network_cni_plugins_dir=/a::/b:')
   t.equal(cniErrors(flags).length, 1)
@@ -110,7 +110,7 @@ t.test('the flags of networks', t => {
   t.end()
 })
 
-t.test('the error of a plugin is cut short, and has no blanks around it', async t => {
+t.test('truncates and trims the error of a plugin', async t => {
   const failing = (stdout: string, stderr = '') => {
     const plugins = { directories: [], find: String, run: async () => ({ stdout, stderr }) }
     const one = { ifName: 'eth0', info: {}, config: network({}) }
@@ -121,7 +121,7 @@ t.test('the error of a plugin is cut short, and has no blanks around it', async 
   await t.rejects(failing('x'.repeat(999), 'bad'), { message: /ADD: bad; x{995}$/ })
 })
 
-t.test('files of networks are read in the order of their names, up to a size', async t => {
+t.test('reads network files in name order, up to a size limit', async t => {
   const file = (name: string, size = 0) => JSON.stringify({ name, type: 'p' }).padEnd(size)
   const top = t.testdir({ a: file('a', 2 ** 20), b: file('b', 2 ** 20 + 1), c: file('c') })
   const readdir = replace(t, fs.promises, 'readdir', async (path: string) =>
@@ -145,7 +145,7 @@ function answer(child: Child, code: number, stdout = '', stderr = ''): void {
   })
 }
 
-t.test('eight plugins run at once, each for a minute and a megabyte', async t => {
+t.test('runs eight plugins concurrently, with time and output limits', async t => {
   const machine = new PretendedMachine(t)
   const plugins = new Plugins([], '/path')
   const runs = Array.from({ length: 9 }, () => plugins.run({ argv: ['p'], env: { A: 'b' } }))
@@ -174,7 +174,7 @@ function storeAt(root: string) {
 
 const RECORD = { owner: 'me', hostname: 'h', attachments: [] }
 
-t.test('records of networks are for root alone, and unfinished ones are swept', async t => {
+t.test('network records are readable only by root, and incomplete ones are removed', async t => {
   const top = t.testdir({ cni: { '.me.x': { record: '' }, '.other.y': {} } })
   t.strictSame(storeAt(`${top}/none`).store.list(), [])
   const { store } = storeAt(`${top}/cni`)
@@ -196,7 +196,7 @@ t.test('records of networks are for root alone, and unfinished ones are swept', 
   t.equal(store.read('c'), undefined)
 })
 
-t.test('namespaces are made on files, and unmounted only if they are there', async t => {
+t.test('mounts namespaces on files, and unmounts only existing ones', async t => {
   const top = t.testdir({ c: { record: '', hosts: '' } })
   const { store, its } = storeAt(top)
   const { signal } = new AbortController()
@@ -212,7 +212,7 @@ t.test('namespaces are made on files, and unmounted only if they are there', asy
   )
   t.equal(await store.namespace('c'), `${top}/c/ns`)
   its.answer = { ok: false, stdout: '', stderr: 'busy' }
-  await t.rejects(store.remove('c', true), { message: /could not be unmounted: busy$/ })
+  await t.rejects(store.remove('c', true), { message: /failed to unmount '.*': busy$/ })
   t.strictSame(its.ran.splice(0), [{ argv: ['umount', '-l', `${top}/c/ns`] }])
   await t.rejects(store.makeNamespaces('c', 'name'), { message: /could not be made: busy$/ })
   its.answer = { ...its.answer, ok: true }
@@ -223,7 +223,7 @@ t.test('namespaces are made on files, and unmounted only if they are there', asy
   t.strictSame(readdirSync(top), [])
 })
 
-t.test("a dead agent's plugins are killed until they are gone, for five seconds", async t => {
+t.test('kills the plugins of a dead agent, retrying for five seconds', async t => {
   const machine = new PretendedMachine(t)
   const environments: Record<string, string> = {
     [machine.add('first')]: 'CNI_CONTAINERID=one\0A=b\0',
@@ -284,7 +284,7 @@ async function joined(t: Test, more: object, ...argv: string[]) {
 
 const PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin'
 
-t.test('by default networks are kept in the runtime directory, and are measured', async t => {
+t.test('by default network state is in the runtime directory, and traffic is measured', async t => {
   const { machine, top, isolator, plan, received } = await joined(t, {})
   const directory = `${top}/run/isolators/network/cni/c`
   t.match(JSON.parse(readFileSync(`${directory}/record`, 'utf8')), { owner: 'me' })
@@ -300,7 +300,7 @@ t.test('by default networks are kept in the runtime directory, and are measured'
   t.notOk(existsSync(directory), 'the container ends with its agent')
 })
 
-t.test('flags move the records of networks, end their measuring and name servers', async t => {
+t.test('flags move network state, disable statistics and set name servers', async t => {
   const dns = '{"mesos":[{"network_mode":"CNI","dns":{"nameservers":["10.0.0.9"]}}]}'
   const { machine, top, received } = await joined(
     t,
@@ -315,7 +315,7 @@ t.test('flags move the records of networks, end their measuring and name servers
   t.equal(received(), undefined)
 })
 
-t.test('networks of survivors and of agents at work stay, and others are collected', async t => {
+t.test('collects networks except those of surviving containers and running agents', async t => {
   const { machine, top, isolator } = await joined(t, {})
   const root = `${top}/run/isolators/network/cni`
   const write = (path: string, text: string) => {

@@ -1,5 +1,5 @@
-// The life of container networks: who shares them, when they are taken down, and what becomes of them if a plugin or an agent fails. The
-// programs that the agent would start are functions.
+// The life cycle of container networks: sharing, teardown, and failures of plugins and agents.
+// Commands are mocked.
 
 import { spawn } from 'node:child_process'
 import { mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
@@ -78,7 +78,7 @@ const UP = ['unshare', 'ADD loopback lo', 'ADD bridge eth0', 'ADD tuning eth0']
 const DOWN = ['DEL tuning eth0', 'DEL bridge eth0']
 const GONE = ['umount', 'umount']
 
-t.test('containers share a network, and the last one takes it down', async t => {
+t.test('containers share a network until the last one leaves', async t => {
   const p = place(t)
   const networks = p.networks()
   const joined = await networks.join('a', 'a', [WEB, DB], 'box')
@@ -112,7 +112,7 @@ t.test('containers share a network, and the last one takes it down', async t => 
   t.same(p.left(), [])
 })
 
-t.test('a network that is held stays between one container and the next', async t => {
+t.test('a held network persists between containers', async t => {
   const p = place(t)
   const networks = p.networks()
   const release = networks.hold('a')
@@ -133,7 +133,7 @@ t.test('a network that is held stays between one container and the next', async 
   t.same(p.left(), ['a'])
 })
 
-t.test('what a failed set-up did is undone, and the next try begins anew', async t => {
+t.test('a failed setup is rolled back, and a retry starts from scratch', async t => {
   const p = place(t)
   const networks = p.networks()
   for (const [index, call] of UP.entries()) {
@@ -153,7 +153,7 @@ t.test('what a failed set-up did is undone, and the next try begins anew', async
   t.same(p.left(), ['a', 'd'])
 })
 
-t.test('a container that could not be taken off is taken off by the next agent', async t => {
+t.test('the next agent retries a failed detach', async t => {
   const p = place(t)
   const networks = p.networks()
   await networks.join('a', 'a', [WEB, DB], 'box')
@@ -161,7 +161,7 @@ t.test('a container that could not be taken off is taken off by the next agent',
   p.calls.length = 0
   await networks.leave('a')
   t.same(p.calls, ['DEL macvlan eth1', ...DOWN, ...GONE], 'the others all the same')
-  t.match(p.log.messages('error'), ['a container could not be taken off a network'])
+  t.match(p.log.messages('error'), ['failed to detach container from network'])
   t.same(readdirSync(`${p.root}/a`), ['record'])
   p.broken.clear()
   await p.networks().collect(() => false)
@@ -173,7 +173,7 @@ t.test('a container that could not be taken off is taken off by the next agent',
   t.same(p.left(), ['b'])
 })
 
-t.test('the next agent takes down what nobody uses, and nothing of other agents', async t => {
+t.test('the next agent removes unused networks, but not those of other agents', async t => {
   const p = place(t)
   const before = p.networks()
   for (const id of ['used', 'unused']) await before.join(id, id, [WEB], 'box')
@@ -200,7 +200,7 @@ t.test('the next agent takes down what nobody uses, and nothing of other agents'
   t.same(p.left(), ['.works.half', 'works'])
 })
 
-t.test('name servers of the flag are for networks whose plugins name none', async t => {
+t.test('default name servers apply if the plugins return none', async t => {
   const p = place(t, network => (network === 'none' ? undefined : NAMES))
   const networks = p.networks()
   t.ok((await networks.join('a', 'a', [WEB], 'box')).hasResolvConf)
@@ -210,7 +210,7 @@ t.test('name servers of the flag are for networks whose plugins name none', asyn
   t.ok(p.networks().rejoin('a')?.hasResolvConf)
 })
 
-t.test('how a container is started in its network', async t => {
+t.test('plans the launch of a container in its network', async t => {
   const p = place(t, () => NAMES)
   const networks = p.networks()
   const isolator = cniIsolator({
@@ -277,7 +277,7 @@ t.test('how a container is started in its network', async t => {
   t.same(after, {})
 })
 
-t.test('an agent for networks needs the plugin for loopback, and names the networks', async t => {
+t.test('startup requires the loopback plugin, and logs the networks', async t => {
   const top = t.testdir({ plugins: {}, configs: { a: '{"name":"a","type":"bridge"}' }, run: {} })
   const log = collectingLogger()
   const flags = flagsOf(
@@ -290,12 +290,10 @@ t.test('an agent for networks needs the plugin for loopback, and names the netwo
   await t.rejects(async () => isolator.recover!(), { message: /has no plugin 'loopback'/ })
   writeFileSync(`${top}/plugins/loopback`, '#!/bin/sh\n', { mode: 0o755 })
   await isolator.recover!()
-  t.match(log.records, [
-    { fields: { networks: 'a' }, message: 'networks that containers can join' },
-  ])
+  t.match(log.records, [{ fields: { networks: 'a' }, message: 'loaded CNI networks' }])
 })
 
-t.test('files of networks that are changed, broken or described twice', async t => {
+t.test('handles changed, invalid and duplicate network files', async t => {
   const file = (name: string) => JSON.stringify({ name, type: 'bridge' })
   const top = t.testdir({
     b: file('one'),
@@ -309,7 +307,10 @@ t.test('files of networks that are changed, broken or described twice', async t 
   const configs = new NetworkConfigs(top, log)
   t.equal((await configs.find('one')).name, 'one')
   t.same(configs.names, ['one'])
-  const said = ['a network is described twice', 'the file of a network cannot be used']
+  const said = [
+    'ignoring duplicate CNI network configuration',
+    'ignoring invalid CNI network configuration',
+  ]
   t.same(log.messages('error'), said)
   await t.rejects(configs.find('no'), { code: 'not_found', message: "Unknown CNI network 'no'" })
   writeFileSync(`${top}/b`, file('two'))
@@ -321,10 +322,10 @@ t.test('files of networks that are changed, broken or described twice', async t 
   writeFileSync(`${top}/b`, `${file('two')}${' '.repeat(2 ** 20)}`)
   await t.rejects(configs.find('two'), /Unknown/)
   const nowhere = new NetworkConfigs(`${top}/none`, log)
-  await t.rejects(nowhere.find('one'), /of --network_cni_config_dir cannot be read/)
+  await t.rejects(nowhere.find('one'), /failed to read --network_cni_config_dir/)
 })
 
-t.test('the last port, and one network or mapping too many', t => {
+t.test('enforces the limits on ports, networks and mappings', t => {
   const resources = parseResources('cpus:100000;ports:[1000-2000]').list()
   const why = (network_infos: NetworkInfo[], hostname?: string) =>
     whyMalformedNetworks({ type: 'MESOS', network_infos, ...(hostname && { hostname }) }, resources)
@@ -343,10 +344,11 @@ t.test('the last port, and one network or mapping too many', t => {
   t.match(why(mapped([1000, 65_536])), /'65536' is no port/)
   const ports = Array.from({ length: 257 }, (_, i): [number, number] => [1000 + i, 80])
   t.equal(why(mapped(...ports.slice(1))), undefined)
-  t.match(why(mapped(...ports)), /maps at most 256 ports/)
+  t.match(why(mapped(...ports)), /can map at most 256 ports/)
   t.equal(why([WEB], 'h'.repeat(64)), undefined)
   t.equal(why([WEB], 'h'), undefined)
-  for (const name of ['h'.repeat(65), '-h', 'h-']) t.match(why([WEB], name), /is no hostname/)
+  for (const name of ['h'.repeat(65), '-h', 'h-'])
+    t.match(why([WEB], name), /is not a valid hostname/)
   t.equal(why([{ ...WEB, ip_addresses: [{ protocol: 'IPv6' }] }]), undefined)
   t.end()
 })

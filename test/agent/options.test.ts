@@ -38,7 +38,7 @@ const machine: Machine = {
 const parse = (...argv: string[]) =>
   parseFlags(agentFlags, { argv, env: {}, readFile: () => '{"LANG":"C"}' })
 
-t.test('something of the machine is kept for itself', async t => {
+t.test('default resources leave a reserve for the system', async t => {
   const offered = (given: Partial<Machine>) =>
     describe(Resources.of(machineResources({ ...machine, ...given })))
   t.equal(offered({}), 'cpus:8; mem:15360; disk:97280; ports:[31000-32000]')
@@ -52,7 +52,7 @@ t.test('something of the machine is kept for itself', async t => {
   )
 })
 
-t.test('what is given replaces what was found, name by name', async t => {
+t.test('given resources override detected ones by name', async t => {
   const merged = (text: string, role?: string) =>
     describe(Resources.of(agentResources(parseAgentResources(text), machine, role)))
   t.equal(
@@ -106,7 +106,7 @@ t.test('flags become options', async t => {
   t.ok(options.resources.every(r => r.reservations?.[0]?.role === 'web'))
 })
 
-t.test('flags that make no sense are refused', async t => {
+t.test('rejects invalid flags', async t => {
   const errors = (...argv: string[]): string => {
     const parsed = parse(...argv)
     return parsed.ok ? '' : parsed.errors.join('\n')
@@ -123,9 +123,9 @@ t.test('flags that make no sense are refused', async t => {
   t.match(errors(master, '--executor_environment_variables=["x"]'), /not a JSON object/)
   t.match(errors(master, '--executor_environment_variables={"A":1}'), /'A' is not a string/)
   for (const [flag, words] of [
-    ['--resources=ports:[1-70000]', /ports \[1-70000\]: there are ports from 1 to 65535 only/],
-    ['--resources=ports:[0-10]', /ports from 1/],
-    ['--resources=cpus:0;mem:0', /without cpus and mem nothing can run/],
+    ['--resources=ports:[1-70000]', /ports \[1-70000\]: ports must be between 1 and 65535/],
+    ['--resources=ports:[0-10]', /between 1 and/],
+    ['--resources=cpus:0;mem:0', /cpus and mem are both 0/],
     ['--hostname=', /'--hostname': it is empty/],
     ['--hostname=a b', /'a b' is not a host name/],
     ['--hostname=a:1', /not a host name/],
@@ -154,7 +154,7 @@ t.test('flags that make no sense are refused', async t => {
   t.equal(masterAddress('h:0'), undefined)
 })
 
-t.test('paths are those of the picture, and nothing leads out', async t => {
+t.test('paths follow the documented layout, and ids cannot escape it', async t => {
   const place = { agentId: 'S0', frameworkId: 'F1', executorId: 'e1' }
   t.equal(
     paths.sandboxDir('/work/', place, 'c1'),
@@ -177,7 +177,7 @@ t.test('paths are those of the picture, and nothing leads out', async t => {
   }
 })
 
-t.test('ends of processes in words', async t => {
+t.test('describes wait statuses', async t => {
   t.equal(describeWaitStatus(exitedWith(0)), 'exited with status 0')
   t.equal(describeWaitStatus(exitedWith(255)), 'exited with status 255')
   t.equal(describeWaitStatus(endedBySignal(15)), 'terminated with signal Terminated')
@@ -202,7 +202,7 @@ const own = () => {
   }
 }
 
-t.test('all options of an agent without any flag', async t => {
+t.test('the default options', async t => {
   const given = own()
   const { address: _, machine: __, ...same } = given
   const { printableFlags, ...options } = agentOptions(flagsOf(), given)
@@ -223,7 +223,7 @@ t.test('all options of an agent without any flag', async t => {
   t.match(printableFlags, { work_dir: '/w', runtime_dir: '/run/m', master: '127.0.0.1:1' })
 })
 
-t.test("options that an agent's process may add, and those of flags", async t => {
+t.test('optional settings come from the process and the flags', async t => {
   const more = {
     gc: {} as never,
     pruneImages: async () => {},
@@ -255,7 +255,7 @@ t.test("options that an agent's process may add, and those of flags", async t =>
   t.match(plain.environment['PATH'], /^\/usr\/local\/sbin:.*:\/bin$/)
 })
 
-t.test('the tokens that executors get', async t => {
+t.test('selects the kind of executor tokens', async t => {
   const name = { frameworkId: 'F', executorId: 'e', containerId: 'C' }
   const secrets = ['1'.repeat(32), '2'.repeat(32)] as const
   const flags = flagsOf()

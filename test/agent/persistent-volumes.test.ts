@@ -1,5 +1,5 @@
-// Persistent volumes of real containers, in the ways in which others have lost data: old sandboxes that are removed together with what is
-// mounted in them, disks that are not mounted after a restart, accounts that may not write.
+// Persistent volumes of real containers, in situations that risk data loss: garbage collection of
+// sandboxes with mounts, unmounted disks, and users without write access.
 
 import { execFileSync } from 'node:child_process'
 import {
@@ -57,7 +57,7 @@ function directory(t: Test): string {
   return top
 }
 
-t.test('data has its place by disk, role and id, and goes with its volume', async t => {
+t.test('data is stored by disk, role and id, and is deleted with its volume', async t => {
   const top = directory(t)
   const volumes = new SystemVolumes(top, silentLogger)
   const path = { type: 'PATH', path: { root: 'more/disk' } } as const
@@ -90,7 +90,7 @@ t.test('data has its place by disk, role and id, and goes with its volume', asyn
   t.throws(() => volumes.find(all[0]!), /the data of the persistent volume 'v1' is gone/)
 })
 
-t.test('a disk of its own must be mounted, and keeps its root', asRoot, async t => {
+t.test('a MOUNT disk must be mounted, and keeps its root directory', asRoot, async t => {
   const top = directory(t)
   const root = `${top}/a disk`
   mkdirSync(root)
@@ -177,7 +177,7 @@ const starter =
     return launched.whyNeverRan?.() ?? describeWaitStatus(status)
   }
 
-t.test('what is mounted in an old sandbox survives it', asRoot, async t => {
+t.test('data that is mounted in a sandbox survives garbage collection', asRoot, async t => {
   const top = directory(t)
   const [data, sandbox] = [`${top}/volumes/v1`, `${top}/an old sandbox`]
   for (const each of [data, `${sandbox}/data`]) mkdirSync(each, { recursive: true })
@@ -188,7 +188,7 @@ t.test('what is mounted in an old sandbox survives it', asRoot, async t => {
   t.equal(readFileSync(`${data}/file`, 'utf8'), 'data')
 })
 
-t.test('a container sees its volume read-only, elsewhere, or in part', skip, async t => {
+t.test('a volume can be mounted read-only, at another path, or in part', skip, async t => {
   const { top, run, text } = await place(t, 'filesystem/linux')
   const data = `${top}/volumes/v1`
   mkdirSync(`${data}/sub`, { recursive: true })
@@ -213,7 +213,7 @@ t.test('a container sees its volume read-only, elsewhere, or in part', skip, asy
   t.match(text('stderr'), /Read-only.*\n.*Read-only/)
 })
 
-t.test('a container that runs has later volumes mounted, for itself alone', skip, async t => {
+t.test('volumes added to a running container are mounted only for it', skip, async t => {
   const { top, processes, spec, text } = await place(t, 'filesystem/linux')
   const [one, other] = ['one', 'other'].map(id => `${top}/volumes/${id}`) as [string, string]
   for (const path of [one, other]) {
@@ -253,7 +253,7 @@ t.test('a container that runs has later volumes mounted, for itself alone', skip
   await exited
 })
 
-t.test('a shared volume stays with the account that came first', skip, async t => {
+t.test('a shared volume stays owned by its first user', skip, async t => {
   const { top, processes, spec, run } = await place(t, 'cgroups/cpu')
   const data = `${top}/volumes/v1`
   mkdirSync(data, { recursive: true })
@@ -270,7 +270,7 @@ t.test('a shared volume stays with the account that came first', skip, async t =
   t.not(statSync(data).uid, uid)
 })
 
-t.test('Docker sees the data itself, also where a volume of the sandbox leads to it', async t => {
+t.test('Docker mounts the data directly, also for sandbox volumes that point to it', async t => {
   const volumes = [seen('/work/volumes/roles/db/v1')]
   const { words } = runOptions(
     {

@@ -10,7 +10,7 @@ import { whyNoRegistryUrl } from '../../src/agent/containers/images/registry-url
 
 const base64 = (text: string): string => Buffer.from(text).toString('base64')
 
-t.test('credentials are found by the host, wherever the file has them', async t => {
+t.test('finds credentials by host in old and new config formats', async t => {
   const auth = base64('me:secret')
   const of = (config: unknown, host = 'r.example') => credentialsFor(config, host)
   const cases: [unknown, string | undefined, string?][] = [
@@ -36,12 +36,12 @@ t.test('credentials are found by the host, wherever the file has them', async t 
   for (const [config, found, host] of cases)
     t.equal(of(config, host), found, JSON.stringify(config))
   for (const config of [{ auths: { x: 1 } }, null, 'x']) {
-    const message = "the credentials are not those of Docker's config.json"
+    const message = "the credentials are not in the format of Docker's config.json"
     t.throws(() => of(config), { code: 'invalid_value', message })
   }
 })
 
-t.test('challenges have parameters, in quotes or without', async t => {
+t.test('parses quoted and unquoted challenge parameters', async t => {
   const bearer = { scheme: 'bearer', params: { realm: 'https://x/t', service: 's', scope: 'q"q' } }
   const basic = { scheme: 'basic', params: { realm: 'a, b' } }
   const cases: [string, object[]][] = [
@@ -58,7 +58,7 @@ t.test('challenges have parameters, in quotes or without', async t => {
   for (const [header, found] of cases) t.strictSame(parseChallenges(header), found, header)
 })
 
-t.test('a token is one visible word', async t => {
+t.test('a token must consist of visible characters', async t => {
   t.equal(tokenIn({ token: 'a', access_token: 'b' }), 'a')
   t.equal(tokenIn({ token: null, access_token: 'b' }), 'b')
   t.equal(tokenIn({ token: '!'.repeat(65_536) }).length, 65_536)
@@ -68,17 +68,17 @@ t.test('a token is one visible word', async t => {
   t.throws(() => tokenIn({}), { code: 'unauthenticated' })
 })
 
-t.test('what the URL of a registry may have', async t => {
+t.test('validates registry URLs', async t => {
   for (const text of ['http://r.example', 'https://r.example:5000/mirror/']) {
     t.equal(whyNoRegistryUrl(text), undefined)
   }
   for (const [text, why] of [
-    ['ftp://r.example', /is not a URL of http or https/],
-    ['https://', /is not a URL of http or https/],
+    ['ftp://r.example', /is not an http or https URL/],
+    ['https://', /is not an http or https URL/],
     ['https://me@r.example', /--docker_config/],
     ['https://:secret@r.example', /--docker_config/],
-    ['https://r.example?a=b', /more than a path/],
-    ['https://r.example#a', /more than a path/],
+    ['https://r.example?a=b', /must not have a query or a fragment/],
+    ['https://r.example#a', /must not have a query or a fragment/],
   ] as const) {
     t.match(whyNoRegistryUrl(text), why, text)
   }

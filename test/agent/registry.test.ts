@@ -1,4 +1,4 @@
-// Images of registries: how they are asked for, by whom, and what is not believed. The registries are on loopback.
+// Pulling images from registries on loopback: requests, authentication and verification.
 
 import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
@@ -48,7 +48,7 @@ async function start(
   return { server, store, top }
 }
 
-t.test('which registry has an image', async t => {
+t.test('resolves the registry of an image', async t => {
   const of = (name: string, url = DOCKER_HUB) => {
     const { base, repository, version } = remoteOf(reference(name), url)
     return `${base}/v2/${repository}/manifests/${version}`
@@ -68,7 +68,7 @@ t.test('which registry has an image', async t => {
   t.throws(() => of('host:99999/app'), /not the name of a registry/)
 })
 
-t.test('why an image cannot be had, by the answer; a broken connection is mended', async t => {
+t.test('reports failures by status, and resumes a broken connection', async t => {
   const server = new RegistryServer()
   await server.start()
   t.teardown(() => server.stop())
@@ -92,15 +92,15 @@ t.test('why an image cannot be had, by the answer; a broken connection is mended
   )
   server.served.set('/token', (_, response) => response.writeHead(403).end())
   for (const [text, why] of [
-    ['Bearer service="x"', /names no realm$/],
-    [`Bearer realm="${server.url}/token"`, /gave no token: it answered 403 Forbidden$/],
-    ['Negotiate', /wants credentials, in a way that is not known$/],
+    ['Bearer service="x"', /sent no valid authentication realm$/],
+    [`Bearer realm="${server.url}/token"`, /failed to get a token from .*: HTTP 403 Forbidden$/],
+    ['Negotiate', /requires credentials, but its authentication scheme is not supported$/],
   ] as const) {
     challenge.text = text
     await t.rejects((await find()).manifest('amd64'), { code: 'unauthenticated', message: why })
   }
   const unwanted = (await find(AbortSignal.abort())).manifest('amd64')
-  await t.rejects(unwanted, { code: 'unavailable', message: 'It is not wanted any more.' })
+  await t.rejects(unwanted, { code: 'unavailable', message: 'The launch was cancelled.' })
   const bytes = Buffer.from('the bytes of a layer')
   const digest = sha256(bytes)
   const ranges: (string | undefined)[] = []
@@ -119,7 +119,7 @@ t.test('why an image cannot be had, by the answer; a broken connection is mended
   t.strictSame(ranges, [undefined, 'bytes=4-'])
 })
 
-t.test('an image is fetched once for all who wait, and each layer once', asRoot, async t => {
+t.test('concurrent requests share one pull, and each layer is downloaded once', asRoot, async t => {
   const { server, store } = await start(t)
   const [a, b, c] = ['a', 'b', 'c'].map(layer) as [Buffer, Buffer, Buffer]
   server.image('team/one', { layers: [a, b], config: { Cmd: ['/a'] } }, '1')
@@ -141,7 +141,7 @@ t.test('an image is fetched once for all who wait, and each layer once', asRoot,
   await t.rejects(store.get(reference('team/none:1')), /there is no 'team\/none\/manifests\/1'/)
 })
 
-t.test('an index leads to the manifest of this architecture', asRoot, async t => {
+t.test('selects the manifest for this architecture', asRoot, async t => {
   const { server, store } = await start(t)
   const manifests = ['arm64', 'amd64'].map(architecture => ({
     digest: server.image('app', { layers: [layer(architecture)] }),
@@ -156,7 +156,7 @@ t.test('an index leads to the manifest of this architecture', asRoot, async t =>
   await t.rejects(store.get(reference('app:3')), /schema 1/)
 })
 
-t.test('a registry that gives tokens, and one that asks for a password', asRoot, async t => {
+t.test('supports token and basic authentication', asRoot, async t => {
   const { server: tokens, store } = await start(t)
   let given = 0
   tokens.image('app', { layers: [layer('a'), layer('b')] }, '1')
@@ -189,11 +189,11 @@ t.test('a registry that gives tokens, and one that asks for a password', asRoot,
   const own = (password: string) => ({
     auths: { [basic.server.host]: { auth: base64(`me:${password}`) } },
   })
-  await t.rejects(basic.store.get(reference('app:1'), { config: own('wrong') }), /may not be had/)
+  await t.rejects(basic.store.get(reference('app:1'), { config: own('wrong') }), /is denied/)
   await basic.store.get(reference('app:1'), { config: own('secret') })
 })
 
-t.test('blobs may be elsewhere, where nobody is told who asks', asRoot, async t => {
+t.test('follows blob redirects without sending credentials', asRoot, async t => {
   const elsewhere = new RegistryServer()
   await elsewhere.start()
   t.teardown(() => elsewhere.stop())
@@ -224,7 +224,7 @@ t.test('blobs may be elsewhere, where nobody is told who asks', asRoot, async t 
   await t.rejects(store.get(reference('loop:1')), /redirects more than 30 times/)
 })
 
-t.test('what is not what it should be is not taken', asRoot, async t => {
+t.test('rejects content that fails verification', asRoot, async t => {
   const { server, store } = await start(t, { stallMs: 300, leastBytes: 1_000 })
   const put = (name: string, bytes: Buffer | ((digest: string) => Buffer)) => {
     server.image(name, { layers: [layer(name)] }, '1')
@@ -235,13 +235,13 @@ t.test('what is not what it should be is not taken', asRoot, async t => {
   }
   const pull = (name: string) => store.get(reference(name))
   put('other', gzipSync(layer('x')))
-  await t.rejects(pull('other:1'), /layer of the image is|does not have the digest/)
+  await t.rejects(pull('other:1'), /layer of the image has the digest|does not match its digest/)
   // The same once it is unpacked, but not as it was sent.
   const again = gzipSync(layer('again'))
   // When it was compressed.
   again[4] = 1
   put('again', again)
-  await t.rejects(pull('again:1'), /does not have the digest/)
+  await t.rejects(pull('again:1'), /does not match its digest/)
   put('longer', Buffer.concat([gzipSync(layer('longer')), Buffer.alloc(9)]))
   await t.rejects(pull('longer:1'), /larger than/)
   const cut = put('cut', Buffer.alloc(0))
@@ -264,7 +264,7 @@ t.test('what is not what it should be is not taken', asRoot, async t => {
   await t.rejects(pull('big:1'), /larger than 4194304 bytes/)
 
   server.served.set('/v2/silent/manifests/1', () => {})
-  await t.rejects(pull('silent:1'), /too little came in 0\.3 s/)
+  await t.rejects(pull('silent:1'), /received too little data in 0\.3 s/)
   const slow = put('slow', Buffer.alloc(0))
   server.served.set(slow, (_, response) => {
     const timer = setInterval(() => response.write('\x1f'), 20)
@@ -281,7 +281,7 @@ t.test('what is not what it should be is not taken', asRoot, async t => {
   await t.rejects(pull('x:1'), /without TLS/)
 })
 
-t.test('an image that nobody waits for any more is not fetched any further', asRoot, async t => {
+t.test('aborts a pull that nobody waits for', asRoot, async t => {
   const { server, store } = await start(t)
   server.image('app', { layers: [layer('a'), layer('b')] }, '1')
   let [opened, closed] = [0, 0]
@@ -297,10 +297,10 @@ t.test('an image that nobody waits for any more is not fetched any further', asR
   const ends = Promise.allSettled(waiting)
   await until(() => opened === 1, 'it is being fetched')
   one.abort()
-  await t.rejects(waiting[0]!, /not wanted any more/)
+  await t.rejects(waiting[0]!, /cancelled/)
   t.equal(closed, 0, 'the other one waits')
   two.abort()
-  await t.rejects(waiting[1]!, /not wanted any more/)
+  await t.rejects(waiting[1]!, /cancelled/)
   await ends
   await until(() => closed === 1, 'the connection is closed')
   server.served.set(path, bytes)
@@ -329,7 +329,7 @@ function whyNoRealRegistry(): string | undefined {
 
 const whyNone = whyNoRealRegistry()
 
-t.test("Debian's docker-registry", { skip: whyNone ?? false }, async t => {
+t.test("pulls from Debian's docker-registry", { skip: whyNone ?? false }, async t => {
   const top = mkdtempSync(`${tmpdir()}/mesos-test-`)
   const [port = 0] = await freePorts(1)
   const url = `http://127.0.0.1:${port}`

@@ -7,7 +7,7 @@ import { sandboxFetch } from '../../src/agent/containers/fetcher/sandbox-fetch.t
 import { zipPlace } from '../../src/agent/containers/fetcher/zip-place.ts'
 import type { EntryType, TarHeader } from '../../src/agent/containers/images/tar.ts'
 
-t.test('the name of a file says how it is unpacked', async t => {
+t.test('detects the archive format by file name', async t => {
   const names = {
     tar: ['a.tar', 'a.tgz', 'a.tbz2', 'a.txz', 'a.tar.gz', 'a.tar.bz2', 'a.tar.xz', 'a.TAR.zst'],
     zip: ['a.zip', 'a.ZIP'],
@@ -38,7 +38,7 @@ const header = (
   ...more,
 })
 
-t.test('an entry has the rights of the task, and a name in the sandbox', async t => {
+t.test("an entry gets the task's ownership and a path inside the sandbox", async t => {
   const entries = new SandboxEntries({ entries: 100, bytes: 10 })
   const plain = { uid: 0, gid: 0, mode: 0o754, xattrs: new Map() }
   const take = (...given: Parameters<typeof header>) => entries.take(header(...given))
@@ -63,11 +63,11 @@ t.test('an entry has the rights of the task, and a name in the sandbox', async t
   take('in', 'directory')
   t.match(take('in/x'), { name: 'in/x' })
   const refused: [string, RegExp][] = [
-    ['../a', /has the name '\.\.\/a'$/],
-    ['a/..', /has the name 'a\/\.\.'$/],
-    ['out/a', /'out\/a', which goes through a link out of the sandbox$/],
-    ['./stdout', /'\.\/stdout', where the task's output goes$/],
-    ['stderr', /where the task's output goes$/],
+    ['../a', /has an entry '\.\.\/a'$/],
+    ['a/..', /has an entry 'a\/\.\.'$/],
+    ['out/a', /'out\/a' that leaves the sandbox through a symlink$/],
+    ['./stdout', /'\.\/stdout' that would overwrite the task's log file$/],
+    ['stderr', /overwrite the task's log file$/],
   ]
   for (const [name, message] of refused) {
     t.throws(() => take(name), { code: 'invalid_value', message })
@@ -77,18 +77,18 @@ t.test('an entry has the rights of the task, and a name in the sandbox', async t
   t.match(take('out'), { name: 'out' }, 'a link itself may be replaced')
 })
 
-t.test('all archives of a task together have limits', async t => {
+t.test('limits apply to all archives of a task together', async t => {
   const entries = new SandboxEntries({ entries: 2, bytes: 10 })
   entries.take(header('a', 'file', { size: 4 }))
   entries.count(6)
-  t.throws(() => entries.count(1), /^.*takes more than 10 bytes when it is unpacked$/)
+  t.throws(() => entries.count(1), /^.*is larger than 10 bytes when extracted/)
   const many = new SandboxEntries({ entries: 2, bytes: 10 })
   many.take(header('a', 'device'))
   many.take(header('b', 'file', { size: 10 }))
   t.throws(() => many.take(header('c')), /has more than 2 files$/)
 })
 
-t.test('files are fetched for the account of the task', async t => {
+t.test("files are fetched as the task's user", async t => {
   const done: unknown[] = []
   const ann = { uid: 7, gid: 8, groups: [8] }
   const accounts = {
@@ -115,7 +115,7 @@ t.test('files are fetched for the account of the task', async t => {
   t.strictSame(given, ['find ann', 'give', { ...asked, account: ann }, true])
 })
 
-t.test('where a zip archive begins and ends in a file', async t => {
+t.test('locates a zip archive inside a file', async t => {
   /** The record at the end of an archive whose directory has `size` bytes and is said to begin `at`. */
   const end = (size: number, at: number, comment = '') => {
     const record = Buffer.alloc(22)

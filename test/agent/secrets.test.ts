@@ -43,7 +43,7 @@ t.test('secrets that the agent does not support are refused', async t => {
   }
   const why = (volume: Volume, has: boolean) =>
     whyNoVolumes(withVolumes(volume).container, () => has)
-  t.match(why(reference, true), /secrets by reference, of which it resolves none/)
+  t.match(why(reference, true), /secret volumes by reference/)
   t.equal(why(secret('x'), false), "volumes without the isolator 'volume/secret'")
   t.equal(why(secret('x'), true), undefined)
   t.match(parseIsolation('volume/secret'), /'volume\/secret' needs 'filesystem\/linux'/)

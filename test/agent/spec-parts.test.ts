@@ -23,7 +23,7 @@ import { persistentMounts, volumeMounts } from '../../src/agent/containers/spec/
 import { machinePaths } from '../../src/agent/machine/disk/machine-paths.ts'
 import { flagsOf } from './flags.ts'
 
-t.test('defaults of the flags of isolators', t => {
+t.test('isolator flags have their defaults', t => {
   const defaults = {
     cgroups_hierarchy: '/sys/fs/cgroup',
     cgroups_root: 'mesos',
@@ -49,7 +49,7 @@ t.test('defaults of the flags of isolators', t => {
   t.end()
 })
 
-t.test('values that flags of isolators take, and refuse', t => {
+t.test('validates the values of isolator flags', t => {
   const device = (entry: object | null) =>
     `--allowed_devices=${JSON.stringify({ allowed_devices: [entry] })}`
   const allowed = (access: object) => flagsOf(device({ device: { path: '/d' }, access }))
@@ -67,16 +67,16 @@ t.test('values that flags of isolators take, and refuse', t => {
     ]),
     ['--cgroups_pids_max=3', /4/],
     ['--isolation=unknown', /unknown/],
-    ['--nvidia_gpu_devices=a', /no list of different numbers/],
+    ['--nvidia_gpu_devices=a', /list of distinct numbers/],
     ['--host_path_volume_force_creation=/a:b/', /absolute path/],
-    ['--container_ports_isolated_range=[]', /no port in it/],
+    ['--container_ports_isolated_range=[]', /the range is empty/],
     ['--container_ports_isolated_range=[2-', /container_ports_isolated_range/],
-    ['--effective_capabilities=null', /no list `capabilities`/],
+    ['--effective_capabilities=null', /`capabilities` is missing/],
     ['--effective_capabilities={"capabilities":["FLY"]}', /'FLY' is no capability/],
-    ['--allowed_devices=null', /no list `allowed_devices`/],
+    ['--allowed_devices=null', /`allowed_devices` is missing/],
     [device(null), /a device has no path/],
     [device({}), /a device has no path/],
-    [device({ device: { path: '/d' } }), /is allowed no access/],
+    [device({ device: { path: '/d' } }), /needs at least one of read/],
   ]
   for (const [flag, message] of refused) t.throws(() => flagsOf(flag), { message }, flag)
   t.strictSame(readGpus('  10  ,9999,0'), [10, 9999, 0])
@@ -84,7 +84,7 @@ t.test('values that flags of isolators take, and refuse', t => {
   t.end()
 })
 
-t.test('a flag of an isolator needs that isolator, unless Docker uses it too', t => {
+t.test("an isolator's flag requires that isolator, unless Docker uses it too", t => {
   const errors = (flag: string, hasDocker?: boolean) =>
     isolationErrors(flagsOf(flag), hasDocker).length
   for (const flag of ['--cgroups_enable_cfs', '--sandbox_directory=/box']) {
@@ -97,14 +97,14 @@ t.test('a flag of an isolator needs that isolator, unless Docker uses it too', t
   t.end()
 })
 
-t.test('names of containerizers', t => {
+t.test('parses containerizer names', t => {
   t.strictSame([...containerizersOf('mesos , docker,mesos')], ['mesos', 'docker'])
-  t.match(parseContainerizers('mesos, rkt '), /^'rkt' is no containerizer/)
+  t.match(parseContainerizers('mesos, rkt '), /^unknown containerizer 'rkt'/)
   t.equal(containerizersOf('rkt').size, 0)
   t.end()
 })
 
-t.test('the account of a command, and who may switch to it', t => {
+t.test('selects the user of a command; only root can switch', t => {
   const agent = { user: 'me', switchUser: true }
   const framework = { name: 'f', user: 'ann' }
   t.equal(otherUser(undefined, framework, agent), 'ann')
@@ -118,7 +118,7 @@ t.test('the account of a command, and who may switch to it', t => {
   t.end()
 })
 
-t.test("what a container inside of another does not name is its host's", t => {
+t.test('a nested container inherits the amounts that it does not set', t => {
   const ports = [{ begin: 1, end: 2 }]
   const resources = { cpus: 4, memMb: 400, diskMb: 40, ports }
   const host = { resources, limits: { cpus: 8, memMb: 800 }, joined: new Set<number>() }
@@ -141,7 +141,7 @@ t.test("what a container inside of another does not name is its host's", t => {
   t.end()
 })
 
-t.test('words for resolv.conf', t => {
+t.test('validates values for resolv.conf', t => {
   t.strictSame(v.parse(Dns, { search: null, domain: '' }), {
     nameservers: [],
     domain: '',
@@ -158,7 +158,7 @@ t.test('words for resolv.conf', t => {
   t.end()
 })
 
-t.test('entries of default name servers', t => {
+t.test('validates default DNS entries', t => {
   const read = (dns: object) =>
     flagsOf(`--default_container_dns=${JSON.stringify(dns)}`).default_container_dns
   const dns = { nameservers: ['a'], search: [], options: [] }
@@ -169,11 +169,11 @@ t.test('entries of default name servers', t => {
   t.throws(() => read({ mesos: [bridge] }), { message: /network_mode/ })
   t.throws(() => read({ docker: [bridge, bridge] }), { message: /'BRIDGE' is there twice/ })
   const withDomain = { ...user, dns: { domain: 'd' } }
-  t.throws(() => read({ docker: [bridge, withDomain] }), { message: /takes no `domain`/ })
+  t.throws(() => read({ docker: [bridge, withDomain] }), { message: /does not support `domain`/ })
   t.end()
 })
 
-t.test('a default executor gets only as much of a network as the default container has', t => {
+t.test('a default executor gets only the network settings of the default container', t => {
   const executor = { executor_id: { value: 'e' }, type: 'DEFAULT' } as const
   const of = (more: object) => containedGroup(executor, [], { type: 'MESOS', ...more })
   t.strictSame(of({}).executor.container, { type: 'MESOS' })
@@ -181,7 +181,7 @@ t.test('a default executor gets only as much of a network as the default contain
   t.end()
 })
 
-t.test('the parts of the name of an image', t => {
+t.test('validates the parts of an image name', t => {
   const good = ['ab..cd__ef', 'ab-_cd.ef:12345/gh', 'ab.cd/ef', 'x'.repeat(255)]
   for (const name of good) t.strictSame(parseReference(name), { name, tag: 'latest' })
   t.equal(parseReference(`a:_${'.'.repeat(127)}`).tag?.length, 128)
@@ -195,7 +195,7 @@ t.test('the parts of the name of an image', t => {
   t.end()
 })
 
-t.test("texts in an image's configuration", t => {
+t.test("validates strings in an image's configuration", t => {
   const rootfs = { type: 'layers', diff_ids: [] }
   for (const User of ['\0a', 'a\0']) t.notOk(v.is(ImageConfig, { rootfs, config: { User } }))
   const image = { entrypoint: [''], cmd: ['c', 'd'], env: [], workingDir: '', user: '' }
@@ -204,7 +204,7 @@ t.test("texts in an image's configuration", t => {
     argv: ['c', 'd'],
     env: { A: '', MY_MESOS_A: 'b=c' },
   })
-  t.throws(() => run({ cmd: [''] }), { message: /says what to run/ })
+  t.throws(() => run({ cmd: [''] }), { message: /no Entrypoint or Cmd/ })
   t.throws(() => run({ env: [`=${'x'.repeat(200)}`] }), { message: /'=x{99}' of its/ })
   t.end()
 })
@@ -219,7 +219,7 @@ t.test('a container without volumes has no mounts for them', t => {
   t.end()
 })
 
-t.test('other names of isolators', t => {
+t.test('resolves isolator aliases', t => {
   const meant: [string, string[]][] = [
     ['posix/disk', ['disk/du']],
     [' cgroups , filesystem/posix', ['cgroups/cpu', 'cgroups/mem']],

@@ -1,4 +1,4 @@
-// An agent on this machine, with real containers, whose master and network are simulated.
+// An agent with real containers and a simulated master and network.
 
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { availableParallelism, tmpdir } from 'node:os'
@@ -72,7 +72,7 @@ async function started(t: Test, ...argv: string[]) {
   return { top, master, start, until }
 }
 
-t.test('an agent offers a part of the machine, runs a task, and leaves', async t => {
+t.test('an agent offers its share of the host, runs a task, and unregisters', async t => {
   const { top, master, start, until } = await started(t)
   const { agent, runtime, ends } = await start()
   await until(() => master.registrations.length > 0, 'it registers')
@@ -119,7 +119,7 @@ t.test('an agent offers a part of the machine, runs a task, and leaves', async t
   await until(() => !existsSync(latest), 'the next one is a new agent')
 })
 
-t.test('the next agent goes on with the tasks of the one before, or ends them', async t => {
+t.test('a restarted agent recovers its tasks, or kills them with --recover=cleanup', async t => {
   const { top, master, start, until } = await started(t, '--recovery_timeout=20secs')
   const first = await start()
   await until(() => master.registrations.length > 0, 'it registers')
@@ -145,10 +145,10 @@ t.test('the next agent goes on with the tasks of the one before, or ends them', 
   t.equal(master.registrations.length, 1, 'that agent only cleans up')
 })
 
-t.test('GPUs that the machine does not have are not offered', async t => {
+t.test('startup fails if --resources has more GPUs than the host', async t => {
   const { start } = await started(t)
   await t.rejects(start('--isolation=cgroups/devices,gpu/nvidia', '--resources=gpus:999'), {
     code: 'invalid_flags',
-    message: /^--resources names 999 GPUs, and there are \d+\.$/,
+    message: /^--resources has 999 GPUs, but only \d+ are available\.$/,
   })
 })

@@ -1,4 +1,4 @@
-// Entries of tar archives that GNU tar and bsdtar read, and seldom write.
+// Rare tar entries that GNU tar and bsdtar can read.
 
 import { Readable } from 'node:stream'
 import t from 'tap'
@@ -30,7 +30,7 @@ const pax = (records: Readonly<Record<string, string>>): string =>
     })
     .join('')
 
-t.test('entries with data that is none of a file', async t => {
+t.test('skips the data of entries that are not files', async t => {
   const headers = await headersOf(
     tarOf([
       { name: 'name of a volume', type: 'V' },
@@ -49,10 +49,10 @@ t.test('entries with data that is none of a file', async t => {
       ['unknown', 'file', 1],
     ],
   )
-  await t.rejects(headersOf(tarOf([{ name: 'a', type: 'M' }])), /of another volume/)
+  await t.rejects(headersOf(tarOf([{ name: 'a', type: 'M' }])), /multi-volume/)
 })
 
-t.test('PAX records for all entries, and for one', async t => {
+t.test('applies global and local PAX records', async t => {
   const headers = await headersOf(
     tarOf([
       { name: 'g', type: 'g', data: pax({ comment: 'commit', uid: '7', mtime: '5' }) },
@@ -71,7 +71,7 @@ t.test('PAX records for all entries, and for one', async t => {
   t.strictSame([...headers[0]!.xattrs], [['user.a', Buffer.from('b')]])
 })
 
-t.test('what is written is read', async t => {
+t.test('headers round-trip', async t => {
   const header: TarHeader = {
     name: 'n'.repeat(300),
     type: 'file',
@@ -105,7 +105,7 @@ function edited(archive: Buffer, edits: Readonly<Record<number, string>>, sum = 
   return archive
 }
 
-t.test('headers of old programs', async t => {
+t.test('reads old header formats', async t => {
   const plain = (name: string, data = 'x') => tarOf([{ name, data }])
   const first = async (archive: Buffer) => (await headersOf(archive))[0]
   t.match(await first(edited(plain('d/', ''), { 257: '\0'.repeat(8), 156: '\0' })), {
@@ -126,10 +126,10 @@ t.test('headers of old programs', async t => {
   wrong[0]!++
   await t.rejects(headersOf(wrong), /a header has the wrong checksum$/)
   t.match(await first(edited(plain('name'), { 108: 'anyone\0' })), { uid: 0 }, 'an unused field')
-  await t.rejects(headersOf(edited(plain('name'), { 124: '9' })), /a number in a header is none$/)
+  await t.rejects(headersOf(edited(plain('name'), { 124: '9' })), /a header has an invalid number$/)
 })
 
-t.test('names are as long as those of Linux, and have no end within', async t => {
+t.test('rejects names that are too long or contain NUL', async t => {
   const named = (type: string, name: string) =>
     headersOf(tarOf([{ name: 'long', type, data: name }, { name: 'short' }, { name: 'next' }]))
   t.match(await named('L', `${'n'.repeat(4096)}\0`), [{ name: 'n'.repeat(4096) }, { name: 'next' }])
@@ -148,21 +148,21 @@ t.test('names are as long as those of Linux, and have no end within', async t =>
   t.match(await named('L', ''), [{ name: '' }, { name: 'next' }], 'a name of no length')
 })
 
-t.test('PAX records that are none', async t => {
+t.test('rejects invalid PAX records', async t => {
   const said = (data: string) => headersOf(tarOf([{ name: 'x', type: 'x', data }, { name: 'a' }]))
   for (const data of ['no length', '0 a=b\n', '99 a=b\n', '6 abc\n', '5 a\n\n10 b=cdef\n']) {
-    await t.rejects(said(data), /a PAX header is none$|a number in a header is none$/, data)
+    await t.rejects(said(data), /a PAX header is invalid$|a header has an invalid number$/, data)
   }
-  await t.rejects(said(pax({ mtime: 'noon' })), /a time in a header is none$/)
-  await t.rejects(said(pax({ size: '-1' })), /a number in a header is none$/)
-  await t.rejects(said(pax({ size: '9'.repeat(16) })), /a size is none$/)
+  await t.rejects(said(pax({ mtime: 'noon' })), /a header has an invalid time$/)
+  await t.rejects(said(pax({ size: '-1' })), /a header has an invalid number$/)
+  await t.rejects(said(pax({ size: '9'.repeat(16) })), /a header has an invalid size$/)
   t.match(await said(pax({ mtime: '-3' })), [{ mtime: -3, nanoseconds: 0 }])
   t.match(await said(pax({ mtime: '3.25' })), [{ mtime: 3, nanoseconds: 25e7 }])
 })
 
 const SPARSE = { 'GNU.sparse.major': '1', 'GNU.sparse.minor': '0', 'GNU.sparse.name': 'holes' }
 
-t.test('files with holes, in each form', async t => {
+t.test('reads sparse files in each PAX format', async t => {
   const of = (records: Readonly<Record<string, string>>, data = '', type = '0') =>
     headersOf(
       tarOf([
@@ -205,13 +205,13 @@ t.test('files with holes, in each form', async t => {
   ])
   const wrong: [Readonly<Record<string, string>>, string, RegExp][] = [
     [{ ...map, 'GNU.sparse.map': '10,2,11,3' }, '12345', /parts of a sparse file overlap$/],
-    [{ ...map, 'GNU.sparse.size': '22' }, '12345', /parts of a sparse file do not fit it$/],
-    [map, '1234', /parts of a sparse file do not fit it$/],
-    [{ ...inData, 'GNU.sparse.minor': '1' }, table('0\n'), /is stored in an unknown way$/],
-    [{ ...inData, 'GNU.sparse.major': '2' }, table('0\n'), /is stored in an unknown way$/],
+    [{ ...map, 'GNU.sparse.size': '22' }, '12345', /parts of a sparse file do not match its size$/],
+    [map, '1234', /parts of a sparse file do not match its size$/],
+    [{ ...inData, 'GNU.sparse.minor': '1' }, table('0\n'), /has an unknown format$/],
+    [{ ...inData, 'GNU.sparse.major': '2' }, table('0\n'), /has an unknown format$/],
     [inData, table(`${2 ** 20 + 1}\n`), /a sparse file has too many parts$/],
     [inData, '1'.repeat(2048), /a sparse file has too many parts$/],
-    [inData, table('many\n'), /a number in a header is none$/],
+    [inData, table('many\n'), /a header has an invalid number$/],
   ]
   for (const [records, data, why] of wrong) await t.rejects(of(records, data), why)
   t.match(await of({ ...map, 'GNU.sparse.size': '23' }, '12345'), [{ size: 5 }, next], 'to its end')
@@ -219,7 +219,7 @@ t.test('files with holes, in each form', async t => {
   t.match(await of(touching, '12345'), [{ size: 5 }, next])
 })
 
-t.test("files with holes in GNU tar's old form", async t => {
+t.test('reads sparse files in the old GNU format', async t => {
   const octal = (n: number) => n.toString(8).padStart(11, '0') + '\0'
   const field = (...numbers: number[]) => numbers.map(octal).join('')
   const old = { 257: 'ustar  \0', 386: field(10, 2), 483: octal(100) }

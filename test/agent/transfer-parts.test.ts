@@ -80,7 +80,7 @@ function asking(t: Test, env: Environment = {}) {
   return { time, pauses, answers, requests, bodies, connections, sockets, trusted, web, get }
 }
 
-t.test('a request asks for the bytes as they are, and is patient with servers', async t => {
+t.test('requests disable compression and tolerate slow or sloppy servers', async t => {
   const { get, requests, sockets, trusted } = asking(t)
   const pace = paceOf()
   t.equal((await get('http://h.test:81/a?b', pace)).text, '200')
@@ -97,7 +97,7 @@ t.test('a request asks for the bytes as they are, and is patient with servers', 
   t.strictSame([sockets[0]!.options, trusted], [{ host: 'h.test', port: 81, ...patience }, []])
 })
 
-t.test('the way to a server depends on the kinds of its URL and of the proxy', async t => {
+t.test('the connection depends on the schemes of the URL and the proxy', async t => {
   const env: Record<string, string> = {}
   const { get, connections, requests, sockets, answers } = asking(t, env)
   const way = async (proxy: string, url: string): Promise<string[]> => {
@@ -124,7 +124,7 @@ t.test('the way to a server depends on the kinds of its URL and of the proxy', a
   t.ok(requests[0]!['signal'])
 })
 
-t.test('a busy server or a broken connection is tried four times', async t => {
+t.test('a busy server or a broken connection gets four attempts', async t => {
   const { get, answers, pauses, bodies } = asking(t)
   const outcome = async (given: Given[], pace = paceOf()): Promise<unknown[]> => {
     answers.splice(0, answers.length, ...given)
@@ -156,7 +156,7 @@ t.test('a busy server or a broken connection is tried four times', async t => {
   t.strictSame(await outcome(dates), [200, 9_000, 0])
 })
 
-t.test('thirty redirects are followed, and only answers that are some', async t => {
+t.test('follows up to thirty redirects, and only valid ones', async t => {
   const { get, answers, bodies } = asking(t)
   const to = (status: number, location = '/next') => ({ status, headers: { location } })
   const reached = async (...given: Given[]): Promise<string> => {
@@ -174,21 +174,21 @@ t.test('thirty redirects are followed, and only answers that are some', async t 
   for (const given of [to(299), to(400), { status: 302 }])
     t.equal(await reached(given), 'http://h.test/')
   t.equal(await reached(to(301, 'https://s.test')), 'https://s.test/')
-  t.match(await reached(to(301, 'http://[')), /no address of http or https$/)
+  t.match(await reached(to(301, 'http://[')), /not an http or https URL$/)
   const many = (length: number) => Array.from({ length }, () => to(302))
   t.equal(await reached(...many(30)), 'http://h.test/next')
   t.match(await reached(...many(31)), /redirects more than 30 times$/)
 })
 
-t.test('an answer that is no file is closed', async t => {
+t.test('closes an error response', async t => {
   const { web, answers, bodies } = asking(t)
   answers.push({ status: 404 })
   const reading = readUrl(new URL('http://h.test/'), { web, pace: paceOf(), isChecked: false })
-  await t.rejects(reading.next(), /^the server answered 404$/)
+  await t.rejects(reading.next(), /^the server returned HTTP 404$/)
   t.ok(bodies[0]!.destroyed)
 })
 
-t.test('a server has its time anew whenever it has sent enough', async t => {
+t.test('the stall timeout restarts after enough data', async t => {
   const time = new PretendedTime(t)
   const pace = paceOf(1_000, 4)
   const stream = new PassThrough()
@@ -220,7 +220,7 @@ t.test('a server has its time anew whenever it has sent enough', async t => {
   t.equal(paceOf(1, 1, AbortSignal.abort('why')).signal.reason, 'why')
 })
 
-t.test('new connections come after longer and longer pauses, until one brings bytes', async t => {
+t.test('reconnects with backoff until data arrives', async t => {
   const pauses = pausesOf(t)
   /** An answer whose connection breaks behind these chunks, unless the last one is `end`. */
   const answer = (chunks: string[], headers: object = { etag: '"a"' }, status = 200): Answer => {
@@ -262,12 +262,12 @@ t.test('new connections come after longer and longer pauses, until one brings by
   ])
   for (const range of ['bytes 2-3/4', 'bytes */2']) {
     const wrong = answer([], { 'content-range': range }, 500)
-    t.match(await read(answer(['ab']), wrong), ['ab', /and then the server answered 500$/])
+    t.match(await read(answer(['ab']), wrong), ['ab', /and then the server returned HTTP 500$/])
     t.ok(wrong.body.destroyed)
   }
 })
 
-t.test('proxies and exceptions as people write them', async t => {
+t.test('parses proxy and no_proxy values', async t => {
   const of = (all_proxy: string) => proxyFor(new URL('http://h.test/'), { all_proxy })
   t.strictSame(of(' socks://me@p.test\n'), {
     kind: 'socks4',
@@ -304,7 +304,7 @@ t.test('proxies and exceptions as people write them', async t => {
   t.equal(explained(named), named)
 })
 
-t.test('a SOCKS proxy looks up names only in the kinds that say so', async t => {
+t.test('a SOCKS proxy resolves names only with socks4a and socks5h', async t => {
   const asked: unknown[] = []
   let refuses = false
   replace(t, dns, 'lookup', async (_: string, { family }: { family?: number }) => ({
@@ -338,14 +338,14 @@ t.test('a SOCKS proxy looks up names only in the kinds that say so', async t => 
   t.match(asked[0], { userId: /^me$/, password: /^a:b$/ })
   refuses = true
   const way = new PassThrough()
-  await t.rejects(through('socks5h://p.test', way), /made no connection: refused$/)
+  await t.rejects(through('socks5h://p.test', way), /failed to connect: refused$/)
   t.strictSame([way.destroyed, getEventListeners(stop.signal, 'abort')], [true, []])
   const waiting = through('socks5h://p.test', new PassThrough(), false)
   stop.abort(new Error('given up'))
-  await t.rejects(waiting, /made no connection: given up$/)
+  await t.rejects(waiting, /failed to connect: given up$/)
 })
 
-t.test('an FTP server gets the login of the URL, and its connection is closed', async t => {
+t.test("FTP uses the URL's credentials, and closes its connection", async t => {
   const said: unknown[] = []
   const transfer = { end: async (file: PassThrough): Promise<void> => void file.end('x') }
   const client = Client.prototype
@@ -383,7 +383,7 @@ t.test('an FTP server gets the login of the URL, and its connection is closed', 
   await t.rejects(read('ftp://h.test/a'), /^cut$/)
 })
 
-t.test('which files of certificates count for what', async t => {
+t.test('selects CA and client certificate files', async t => {
   const pem = (text: string, kind = 'CERTIFICATE') =>
     `-----BEGIN ${kind}-----\n${text}\n-----END ${kind}-----`
   const top = t.testdir({

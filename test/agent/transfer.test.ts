@@ -1,4 +1,5 @@
-// How the agent asks web servers: proxies, certificates, redirects, logins, and connections that break.
+// Downloads from real servers on loopback: proxies, certificates, redirects, credentials and broken
+// connections.
 
 import { mkdirSync, writeFileSync } from 'node:fs'
 import type { IncomingMessage, ServerResponse } from 'node:http'
@@ -33,7 +34,7 @@ async function read(
   return Buffer.concat(parts).toString()
 }
 
-t.test('which proxy is asked', async t => {
+t.test('selects the proxy from the environment', async t => {
   const of = (url: string, env: Environment): string | undefined => {
     const proxy = proxyFor(new URL(url), env)
     return proxy && `${proxy.kind} ${proxy.host} ${proxy.port} ${String(proxy.login ?? '')}`.trim()
@@ -57,7 +58,7 @@ t.test('which proxy is asked', async t => {
     t.equal(of(url, env), proxy, `${url} ${JSON.stringify(env)}`)
   }
   for (const value of ['gopher://p', 'http://', 'http://p:x']) {
-    t.throws(() => of('http://h/', { http_proxy: value }), /http_proxy names no proxy/, value)
+    t.throws(() => of('http://h/', { http_proxy: value }), /http_proxy is not a valid proxy/, value)
   }
   const isDirect = (url: string, no_proxy: string): boolean =>
     of(url, { all_proxy: 'p:1', no_proxy }) === undefined
@@ -99,7 +100,7 @@ t.test('which proxy is asked', async t => {
   )
 })
 
-t.test('by a proxy', async t => {
+t.test('downloads through a proxy', async t => {
   const server = await serve(t, (_, answer) => void answer.end('direct'))
   const { port, asked } = await serveProxy(t, 'me:s@cret')
   const http_proxy = `http://me:s%40cret@127.0.0.1:${port}`
@@ -133,14 +134,11 @@ t.test('by a proxy', async t => {
   t.equal(await read(server, { env: { all_proxy: `socks5://127.0.0.1:${socks.port}` } }), 'direct')
   t.strictSame(socks.asked, ['files.test', 'an address'])
   const dead = { all_proxy: 'socks5://127.0.0.1:1' }
-  await t.rejects(
-    read(server, { env: dead }),
-    /the proxy 127.0.0.1:1 made no connection: .*REFUSED/,
-  )
-  await t.rejects(read('ftp://127.0.0.1/a', { env: dead }), /is no way to an FTP server/)
+  await t.rejects(read(server, { env: dead }), /the proxy 127.0.0.1:1 failed to connect: .*REFUSED/)
+  await t.rejects(read('ftp://127.0.0.1/a', { env: dead }), /cannot be used for FTP/)
 })
 
-t.test('whose certificates are trusted', async t => {
+t.test('trusts the configured certificate authorities', async t => {
   const ca = authority(t)
   const url = await serveTls(t, ca, (_, answer) => void answer.end('secure'))
   const top = ca.file.slice(0, ca.file.lastIndexOf('/'))
@@ -179,7 +177,7 @@ t.test('whose certificates are trusted', async t => {
   await t.rejects(web.get(new URL(url), { pace }), /self-signed/, 'it is for this registry only')
 })
 
-t.test('certificates are read once, as long as their files stay as they are', async t => {
+t.test('caches certificates until their files change', async t => {
   const { file, cert } = authority(t)
   const certificates = new Certificates({ SSL_CERT_FILE: file }, '/none')
   const first = await certificates.for()
@@ -189,7 +187,7 @@ t.test('certificates are read once, as long as their files stay as they are', as
   t.not(await certificates.for(), first)
 })
 
-t.test('a server learns its name and the protocol, but no address as a name', async t => {
+t.test('sends SNI and ALPN, but no IP address as server name', async t => {
   const ca = authority(t)
   const url = await serveTls(t, ca, ({ socket }, answer) => {
     const { servername, alpnProtocol } = socket as TLSSocket
@@ -200,7 +198,7 @@ t.test('a server learns its name and the protocol, but no address as a name', as
   t.equal(await read(url.replace('localhost', '127.0.0.1'), { env }), 'false http/1.1')
 })
 
-t.test('redirects', async t => {
+t.test('follows redirects', async t => {
   const seen: (string | undefined)[] = []
   const note = ({ headers }: IncomingMessage) => void seen.push(headers.authorization)
   const other = await serve(t, (request, answer) => {
@@ -236,10 +234,10 @@ t.test('redirects', async t => {
   t.strictSame(seen.splice(0), [undefined, basic('you:too')])
   t.equal(await read(`${url}/bytes`), '/caf%C3%A9%20x')
   await t.rejects(read(`${url}/loop`), /redirects more than 30 times/)
-  await t.rejects(read(`${url}/file`), /redirects to what is no address of http/)
+  await t.rejects(read(`${url}/file`), /redirects to something that is not an http/)
 })
 
-t.test('a connection that breaks', async t => {
+t.test('resumes after a broken connection', async t => {
   const content = 'x'.repeat(10) + 'y'.repeat(10)
   const asked: (string | undefined)[] = []
   let head: Record<string, string> = {}
@@ -281,7 +279,7 @@ t.test('a connection that breaks', async t => {
   t.equal(await tries(), content, 'nothing had been read that could have changed')
 })
 
-t.test('a server that is busy', async t => {
+t.test('retries a busy server', async t => {
   let asked = 0
   let later = '0'
   const url = await serve(t, (_, answer) => {
@@ -301,7 +299,7 @@ t.test('a server that is busy', async t => {
   await t.rejects(read(url), /\(Retry-After: 60\)/)
 })
 
-t.test('a name with several addresses, of which none answers', async t => {
+t.test('reports all errors if no address of a host responds', async t => {
   const refused = ['::1', '127.0.0.1'].map(host => new Error(`connect ECONNREFUSED ${host}:1`))
   const error = Object.assign(new AggregateError(refused), { code: 'ECONNREFUSED' })
   t.match(explained(error), {
@@ -310,7 +308,7 @@ t.test('a name with several addresses, of which none answers', async t => {
   })
 })
 
-t.test('a slow reader is not the fault of the server', async t => {
+t.test('a slow reader does not count as a stall', async t => {
   const url = await serve(t, (_, answer) => {
     answer.write('a')
     setTimeout(() => answer.end('b'), 100)
@@ -326,7 +324,7 @@ t.test('a slow reader is not the fault of the server', async t => {
   pace.end()
 })
 
-t.test('FTP', async t => {
+t.test('downloads by FTP', async t => {
   const { port, said } = await serveFtp(t, 'a dir/file', 'by ftp')
   t.equal(await read(`ftp://me:s%40cret@127.0.0.1:${port}/a%20dir/file`), 'by ftp')
   t.ok(said.includes('USER me') && said.includes('PASS s@cret') && said.includes('TYPE I'))

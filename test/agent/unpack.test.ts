@@ -15,7 +15,7 @@ const unpack = (archive: Readable, directory: string) =>
 /** As a slow server sends it. */
 const byteByByte = (bytes: Buffer) => Readable.from([...bytes].map(byte => Buffer.from([byte])))
 
-t.test("a hard link that has its target's size is followed by no data", async t => {
+t.test("a hard link with its target's size has no data", async t => {
   const directory = t.testdir()
   const archive = tarOf([
     { name: 'target', data: 'twelve bytes' },
@@ -33,16 +33,16 @@ t.test("a hard link that has its target's size is followed by no data", async t 
   t.equal(readFileSync(`${directory}/after`, 'utf8'), 'the file behind the link')
 })
 
-t.test('how a layer is compressed is known also when its first bytes come one by one', async t => {
+t.test('detects compression when bytes arrive one by one', async t => {
   const directory = t.testdir()
   const archive = gzipSync(tarOf([{ name: 'file', data: 'text' }]))
   await unpack(byteByByte(archive), directory)
   t.equal(readFileSync(`${directory}/file`, 'utf8'), 'text')
 })
 
-t.test('an archive of a few bytes is damaged, and one of none is empty', async t => {
+t.test('an archive of a few bytes is damaged, and one of zero bytes is empty', async t => {
   const directory = t.testdir()
-  await t.rejects(unpack(byteByByte(Buffer.from('ab')), directory), { message: /it is cut off/ })
+  await t.rejects(unpack(byteByByte(Buffer.from('ab')), directory), { message: /it is truncated/ })
   await unpack(Readable.from([]), directory)
   t.notOk(existsSync(`${directory}/file`))
 })

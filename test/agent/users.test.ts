@@ -115,7 +115,7 @@ t.test('which account a command runs under', async t => {
   await other.reaches('no', 'TASK_FAILED')
   t.match(other.master.last('no'), {
     reason: 'REASON_CONTAINER_LAUNCH_FAILED',
-    message: /as user 'web', but this agent runs tasks only as 'operator'/,
+    message: /as user 'web': the agent runs as 'operator'/,
   })
 })
 

@@ -6,7 +6,7 @@ import type { PersistentVolume } from '../../src/agent/containers/spec/persisten
 import { kindOf, volumeMounts, whyNoVolumes } from '../../src/agent/containers/spec/volumes.ts'
 import type { MachinePaths } from '../../src/agent/machine/disk/machine-paths.ts'
 
-t.test('which volumes an agent supports, and by which isolator', async t => {
+t.test('maps volumes to the isolators that they require', async t => {
   const of = (volume: object) => kindOf({ mode: 'RW', container_path: 'x', ...volume })
   const typed = (type: string, more: object = {}) => ({ source: { type, ...more } })
   const secret = (more: object) => typed('SECRET', { secret: more })
@@ -19,7 +19,7 @@ t.test('which volumes an agent supports, and by which isolator', async t => {
   ]
   for (const [volume, kind] of kinds) t.equal(of(volume), kind, JSON.stringify(volume))
   const shared = { path: '/a', mount_propagation: { mode: 'BIDIRECTIONAL' } }
-  const reference = /^secrets by reference/
+  const reference = /^secret volumes by reference/
   const unsupported: [object, RegExp][] = [
     [{ image: { type: 'DOCKER' }, host_path: '/a' }, /^volumes with an image$/],
     [{}, /^volumes without a source$/],
@@ -49,7 +49,7 @@ t.test('which volumes an agent supports, and by which isolator', async t => {
   )
 })
 
-t.test('volumes of the machine lie where they are seen, and nowhere else', async t => {
+t.test('host volumes are mounted only at their container paths', async t => {
   const made: string[] = []
   const there = new Map([
     ['/file', 'file'],
@@ -134,10 +134,10 @@ t.test("a task of a group sees the volume of its group's executor", async t => {
   t.match(mountsOf('database', [volume]), [{ source: '/pod', below: 'database' }])
 })
 
-t.test('tasks of a group share a directory, but not the sandboxes of their neighbours', async t => {
+t.test("tasks of a group share a directory, but not their siblings' sandboxes", async t => {
   t.match(mountsOf('data/common'), [{ source: '/pod', below: 'data/common', isReadOnly: false }])
   for (const path of ['containers', 'containers/b', './tasks/b']) {
-    t.throws(() => mountsOf(path), /of the parent is that of its containers/, path)
+    t.throws(() => mountsOf(path), /of the parent is reserved/, path)
   }
   t.throws(() => mountsOf('/etc'), /is not relative/)
 })

@@ -1,4 +1,4 @@
-// Answers of web servers that break off, without a server: what is asked for then, and which answers go on where the first one ended.
+// Resuming interrupted downloads, with mocked responses.
 
 import { Readable } from 'node:stream'
 import t from 'tap'
@@ -46,7 +46,7 @@ const half = (headers: Answer['headers'] = TAG) => answer('abc', { headers, brea
 const rest = (range: string, status = 206) =>
   answer('def', { status, headers: { 'content-range': range } })
 
-t.test('the rest is asked for by the mark that the server gave', async t => {
+t.test("requests the remaining range with the server's validator", async t => {
   const from = { range: 'bytes=3-' }
   const cases: [Answer, Answer, unknown[], boolean?][] = [
     [answer('abc'), answer('never'), ['abc']],
@@ -69,7 +69,7 @@ t.test('the rest is asked for by the mark that the server gave', async t => {
   )
 })
 
-t.test('answers that do not go on where the first one ended', async t => {
+t.test('rejects responses that do not continue the download', async t => {
   const then = (why: string) => ({ message: `the connection broke after 3 bytes, and then ${why}` })
   const refused = new UserError('forbidden', 'not any more')
   const cases: [Answer, Answer | Error, Error | { message: string | RegExp }, boolean?][] = [
@@ -79,11 +79,15 @@ t.test('answers that do not go on where the first one ended', async t => {
       rest(''),
       { message: 'the connection broke after 3 of 9 bytes: socket hang up' },
     ],
-    [half(), rest('bytes 2-5/6'), then('the server answered 206 so')],
-    [half(), rest('bytes */4', 416), then('the server answered 416 so')],
-    [half(), answer('abcdef', { headers: { etag: '"b"' } }), then('it changed on the server')],
-    [half(), answer('', { status: 404 }), then('the server answered 404 so')],
-    [half(), answer('ab', { headers: TAG }), { message: /^it became shorter on the server/ }],
+    [half(), rest('bytes 2-5/6'), then('the server returned HTTP 206 so')],
+    [half(), rest('bytes */4', 416), then('the server returned HTTP 416 so')],
+    [
+      half(),
+      answer('abcdef', { headers: { etag: '"b"' } }),
+      then('the file changed on the server'),
+    ],
+    [half(), answer('', { status: 404 }), then('the server returned HTTP 404 so')],
+    [half(), answer('ab', { headers: TAG }), { message: /^the file became shorter on the server/ }],
     [half(), refused, refused],
   ]
   await Promise.all(
@@ -91,7 +95,7 @@ t.test('answers that do not go on where the first one ended', async t => {
   )
 })
 
-t.test('parts of a URL as they are sent', async t => {
+t.test('decodes the parts of a URL', async t => {
   t.strictSame(bytesOf('a%20%c3%A9%zz'), Buffer.from('a é%zz'))
   const login = (url: string) => authorizationIn(new URL(url))
   const basic = (text: string) => `Basic ${Buffer.from(text).toString('base64')}`

@@ -1,4 +1,4 @@
-// Zip archives of many programs: names, modes, and what lies before and behind them.
+// Zip archives from many tools: names, modes, and leading and trailing data.
 
 import {
   lstatSync,
@@ -42,7 +42,7 @@ function sandboxOf(t: Test) {
 
 const utf8 = (text: string): string => Buffer.from(text).toString('latin1')
 
-t.test('names', async t => {
+t.test('decodes entry names', async t => {
   const { unpack, names } = sandboxOf(t)
   const old = 'old'
   const field = Buffer.alloc(9)
@@ -68,7 +68,7 @@ t.test('names', async t => {
   t.strictSame(names(), [...wanted, ...umlauts].toSorted())
 })
 
-t.test('modes and links', async t => {
+t.test('preserves modes and symlinks', async t => {
   const { sandbox, unpack } = sandboxOf(t)
   await unpack(
     zip(
@@ -88,7 +88,7 @@ t.test('modes and links', async t => {
   t.equal(statSync(`${sandbox}/run`).mtime.getFullYear(), 2025)
 })
 
-t.test('other bytes before and behind an archive', async t => {
+t.test('ignores data before and after an archive', async t => {
   const { sandbox, unpack } = sandboxOf(t)
   const archive = zip({ name: 'a' })
   const front = Buffer.from('#!/bin/sh\nexit\n'.repeat(100))
@@ -103,19 +103,22 @@ t.test('other bytes before and behind an archive', async t => {
   }
 })
 
-t.test('archives that are refused', async t => {
+t.test('rejects invalid and unsafe archives', async t => {
   const { unpack } = sandboxOf(t)
   const refused: readonly (readonly [Buffer, RegExp])[] = [
     [zip({ name: 'a', flags: 1 }), /'a' in the archive is encrypted/],
-    [zip({ name: 'a', method: 14 }), /'a' in the archive is compressed by method 14/],
-    [zip({ name: 'a', crc: 1 }), /'a' in it is damaged/],
-    [zip({ name: 'a' }).subarray(0, 50), /it is no zip archive, or its end is missing/],
-    [zip({ name: 'a/../../b' }), /has the name 'a\/\.\.\/\.\.\/b'/],
-    [zip({ name: '..\\b', system: DOS }), /has the name '\.\.\/b'/],
-    [zip({ name: 'a', data: 'x'.repeat(1_000_001) }), /takes more than 1000000 bytes/],
+    [
+      zip({ name: 'a', method: 14 }),
+      /'a' in the archive uses the unsupported compression method 14/,
+    ],
+    [zip({ name: 'a', crc: 1 }), /'a' in the archive is damaged/],
+    [zip({ name: 'a' }).subarray(0, 50), /not a zip archive, or truncated/],
+    [zip({ name: 'a/../../b' }), /has an entry 'a\/\.\.\/\.\.\/b'/],
+    [zip({ name: '..\\b', system: DOS }), /has an entry '\.\.\/b'/],
+    [zip({ name: 'a', data: 'x'.repeat(1_000_001) }), /is larger than 1000000 bytes/],
     [
       zip({ name: 'l', mode: 0o120777, data: '/etc' }, { name: 'l/b' }),
-      /goes through a link out of the sandbox/,
+      /leaves the sandbox through a symlink/,
     ],
   ]
   for (const [archive, why] of refused) await t.rejects(unpack(archive), why)

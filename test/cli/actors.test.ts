@@ -51,6 +51,6 @@ t.test('one actor is shown with all that is kept of it, and what waits', t => {
       '',
     ].join('\n'),
   )
-  t.equal(actorText(idle), 'files: 0 waiting\n\nNothing was served yet.\n')
+  t.equal(actorText(idle), 'files: 0 waiting\n\nNo events yet.\n')
   t.end()
 })
