@@ -216,7 +216,7 @@ export function whyNoResources(text: string): string | undefined {
 
 function readVariables(json: unknown): Readonly<Record<string, string>> {
   if (typeof json !== 'object' || json === null || Array.isArray(json)) {
-    throw new UserError('invalid_value', 'expected a JSON object')
+    throw new UserError('invalid_value', 'not a JSON object')
   }
   for (const [name, value] of Object.entries(json)) {
     if (typeof value !== 'string') {

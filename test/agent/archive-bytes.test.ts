@@ -106,7 +106,8 @@ t.test('times before 1970 keep their fraction', async t => {
   t.strictSame(timeOf('5.'), { mtime: 5, nanoseconds: 0 })
   t.strictSame(timeOf('5.0000000019'), { mtime: 5, nanoseconds: 1 }, 'nothing is shorter')
   t.strictSame(timeOf('-0'), { mtime: 0, nanoseconds: 0 })
-  for (const text of ['', '.5', '1.5x', '--1', '1 ']) t.throws(() => timeOf(text), /a time/, text)
+  for (const text of ['', '.5', '1.5x', '--1', '1 '])
+    t.throws(() => timeOf(text), /invalid time/, text)
 })
 
 t.test('a part of a file is read in place', async t => {

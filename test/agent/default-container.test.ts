@@ -111,18 +111,18 @@ t.test('selects DNS settings by network name, then by mode', async t => {
   const flag = (dns: object): string => `--default_container_dns=${JSON.stringify(dns)}`
   const cni = { network_mode: 'CNI', dns: { nameservers: ['10.0.0.53'] } }
   const bridge = { ...cni, network_mode: 'BRIDGE' }
-  t.match(errors(flag({ mesos: [cni] })), /for the isolator 'network\/cni'/)
-  t.match(errors(flag({ docker: [bridge] })), /for the containerizer 'docker'/)
+  t.match(errors(flag({ mesos: [cni] })), /requires the isolator 'network\/cni'/)
+  t.match(errors(flag({ docker: [bridge] })), /requires 'docker' in/)
   const both = ['--isolation=network/cni', '--containerizers=docker,mesos']
   t.equal(errors(flag({ mesos: [cni], docker: [bridge] }), ...both), '')
   const named = { ...cni, network_mode: 'USER', network_name: 'x' }
   t.equal(errors(flag({ docker: [named, { ...named, network_name: 'y' }, bridge] }), ...both), '')
   const wrong: [object, RegExp][] = [
-    [{ mesos: [cni, cni] }, /'CNI' is there twice/],
+    [{ mesos: [cni, cni] }, /duplicate entry 'CNI'/],
     [{ mesos: [bridge] }, /mesos.0.network_mode: /],
     [{ docker: [{ ...bridge, network_name: 'x' }] }, /BRIDGE must not have a network_name/],
     [{ docker: [{ ...bridge, dns: { domain: 'x.org' } }] }, /Docker does not support `domain`/],
-    [{ mesos: [{ ...cni, dns: { nameservers: ['a b'] } }] }, /is no word/],
+    [{ mesos: [{ ...cni, dns: { nameservers: ['a b'] } }] }, /is not valid in resolv.conf/],
   ]
   for (const [dns, why] of wrong) t.match(errors(flag(dns), ...both), why)
 })

@@ -139,7 +139,7 @@ t.test('isolator flags report invalid values', async t => {
   const fuse = { device: { path: '/dev/fuse' }, access: { mknod: true } }
   for (const [isolation, flag, why] of [
     ['process', '--cgroups_root=a/b-c.d', ''],
-    ['process', '--cgroups_root=a//b', 'is not the name of a group'],
+    ['process', '--cgroups_root=a//b', 'is not a valid cgroup name'],
     ['gpu/nvidia,cgroups/devices', '--nvidia_gpu_devices=0, 12', ''],
     ['gpu/nvidia,cgroups/devices', '--nvidia_gpu_devices=0,0', 'list of distinct numbers'],
     ['gpu/nvidia,cgroups/devices', '--nvidia_gpu_devices=0,x', 'list of distinct numbers'],
@@ -147,19 +147,19 @@ t.test('isolator flags report invalid values', async t => {
     ['volume/host_path', '--host_path_volume_force_creation=/a::/b', ''],
     ['volume/host_path', '--host_path_volume_force_creation=/a:b', 'must be an absolute path'],
     ['network/ports', '--container_ports_isolated_range=[1-9]', ''],
-    ['network/ports', '--container_ports_isolated_range=[]', 'no port'],
+    ['network/ports', '--container_ports_isolated_range=[]', 'the range is empty'],
     ['network/ports', '--container_ports_isolated_range=1-x', 'container_ports_isolated_range'],
     ['cgroups/devices', devices(fuse), ''],
     ['cgroups/devices', devices({}), 'a device has no path'],
     ['cgroups/devices', devices(null), 'a device has no path'],
     ['cgroups/devices', devices({ device: { path: '/dev/x' } }), 'needs at least one of read'],
-    ['cgroups/devices', '--allowed_devices={}', 'has no list'],
-    ['cgroups/devices', '--allowed_devices=null', 'has no list'],
+    ['cgroups/devices', '--allowed_devices={}', 'is missing'],
+    ['cgroups/devices', '--allowed_devices=null', 'is missing'],
     ['linux/capabilities', '--effective_capabilities={"capabilities":["KILL"]}', ''],
-    ['linux/capabilities', '--effective_capabilities={"capabilities":"KILL"}', 'has no list'],
-    ['linux/capabilities', '--effective_capabilities=null', 'has no list'],
-    ['process', '--sandbox_directory=/box', "for the isolator 'filesystem/linux'"],
-    ['process', '--enforce_container_ports', "for the isolator 'network/ports'"],
+    ['linux/capabilities', '--effective_capabilities={"capabilities":"KILL"}', 'is missing'],
+    ['linux/capabilities', '--effective_capabilities=null', 'is missing'],
+    ['process', '--sandbox_directory=/box', "requires the isolator 'filesystem/linux'"],
+    ['process', '--enforce_container_ports', "requires the isolator 'network/ports'"],
   ] as const) {
     const said = errors(isolation, flag)
     if (why === '') t.equal(said, '', flag)
@@ -167,7 +167,10 @@ t.test('isolator flags report invalid values', async t => {
   }
   const docker = ['--sandbox_directory=/box', '--cgroups_enable_cfs']
   t.equal(errors('process', ...docker), '', 'Docker has them, too')
-  t.match(errors('process', ...docker, '--cgroups_limit_swap'), /^Flag '--cgroups_limit_swap' is/)
+  t.match(
+    errors('process', ...docker, '--cgroups_limit_swap'),
+    /^Flag '--cgroups_limit_swap' requires/,
+  )
 
   t.equal(whyNotUnder('posix', isolationOf('process,disk/du,posix/rlimits')), undefined)
   t.match(whyNotUnder('posix', isolationOf('filesystem/linux')), /'filesystem\/linux' needs/)
@@ -296,12 +299,12 @@ t.test('a volume belongs to its first user until it is unused', async t => {
   use.add('5', [VOLUME], '/box', bob)
   t.strictSame(news(), ['find v', 'give /volumes/v to bob', 'link /box/data'])
   for (const [volume, why] of [
-    [{ ...VOLUME, isReadOnly: true }, /read-only.*needs '--launcher=linux'/],
-    [{ ...VOLUME, containerPath: '/data' }, /at '\/data'.*needs '--launcher=linux'/],
+    [{ ...VOLUME, isReadOnly: true }, /needs '--launcher=linux' to be read-only/],
+    [{ ...VOLUME, containerPath: '/data' }, /needs '--launcher=linux' to be mounted at '\/data'/],
   ] as const) {
     t.throws(() => use.begin(spec('6', { volumes: [volume] }), ann, 'links'), why)
     use.end('6')
-    t.throws(() => use.add('6', [volume], '/box'), /its executor runs already/)
+    t.throws(() => use.add('6', [volume], '/box'), /to a running executor/)
   }
-  t.throws(() => use.add('6', [VOLUME], undefined), /its executor runs already/)
+  t.throws(() => use.add('6', [VOLUME], undefined), /to a running executor/)
 })

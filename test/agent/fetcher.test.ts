@@ -538,7 +538,7 @@ t.test('normalizes and limits archive entries', t => {
     xattrs: new Map([['security.capability', Buffer.alloc(1)]]),
   }
   t.match(entries.take(file), { mode: 0o777, uid: 0, gid: 0, xattrs: new Map() })
-  t.throws(() => new SandboxEntries({ entries: 3, bytes: 9 }).take(file), /more than 9 bytes/)
+  t.throws(() => new SandboxEntries({ entries: 3, bytes: 9 }).take(file), /larger than 9 bytes/)
   entries.take(file)
   entries.take(file)
   t.throws(() => entries.take(file), /more than 3 files/)

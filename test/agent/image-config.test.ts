@@ -167,7 +167,7 @@ t.test('validates image flags and their combinations', t => {
   const good = ['--launcher=linux', isolation, '--image_providers=docker', '--docker_registry=/x']
   t.strictSame(errors(...good), [])
   t.strictSame(errors(), [])
-  t.match(errors('--image_providers=docker,appc'), [/'docker,appc' is not 'docker'/])
+  t.match(errors('--image_providers=docker,appc'), [/'docker,appc' is not supported/])
   t.match(errors('--image_providers=docker'), [/filesystem\/linux/, /docker\/runtime/])
   t.match(errors('--docker_registry=/x'), [/requires '--image_providers'/])
   const registry = (text: string) => errors(...good.slice(0, 3), `--docker_registry=${text}`)

@@ -163,5 +163,5 @@ t.test('created directories get the owner, mode and times from lower layers', as
   t.strictSame(of('like'), [7, 8, '1750', true])
   t.strictSame(of('like/deep'), [7, 8, '1750', true])
   t.strictSame(of('new'), [0, 0, '755', false])
-  await t.rejects(makeNeeded(`${top}/target`, [{ path: 'link' }]), /link' is no directory/)
+  await t.rejects(makeNeeded(`${top}/target`, [{ path: 'link' }]), /link' is not a directory/)
 })

@@ -145,7 +145,7 @@ t.test("passes an image's credentials, cache setting and cancellation to the sto
   for (const [image, why] of [
     [imageOf('i', secret('{')), /credentials are not JSON/],
     [imageOf('i', { config: { reference: { name: 'x' } } }), /a reference to a secret/],
-    [imageOf('i', { credential: { principal: 'x' } }), /'credential' is not known/],
+    [imageOf('i', { credential: { principal: 'x' } }), /'credential' is not supported/],
     [{ type: 'DOCKER' }, /does not support images of type DOCKER/],
     [{ ...imageOf('i'), type: 'APPC' }, /does not support images of type APPC/],
   ] as const) {
@@ -310,7 +310,7 @@ t.test(
   async t => {
     const { source, get, store, open, top } = await storing(t)
     source.gate = async name => layerOf(name === 'x' ? 'other' : name)
-    await t.rejects(get('x'), /^a layer of the image is sha256:\w+, and not sha256:/)
+    await t.rejects(get('x'), /^a layer of the image has the digest sha256:\w+ instead of sha256:/)
     const { layers } = await get('ab')
     await get('ab')
     await get('b')
@@ -466,12 +466,12 @@ t.test("requests a token with the image's credentials, or else the agent's", asy
     t.doesNotThrow(() => first!.check(new URL('https://elsewhere.test')))
     t.throws(
       () => first!.check(new URL('http://elsewhere.test')),
-      /leads to 'elsewhere.test', without TLS/,
+      /redirects to 'elsewhere.test' without TLS/,
     )
   }
   for (const [given, why] of [
     [[bearer, { body: 'token' }], /^the token of 't.test' is not JSON$/],
-    [[bearer, { status: 500 }], /gave no token/],
+    [[bearer, { status: 500 }], /failed to get a token/],
     [[challenge('Negotiate')], /scheme is not supported$/],
     [[{ status: 401 }], /scheme is not supported$/],
     [[challenge('Negotiate, Basic'), { status: 416 }], /failed to download .*: HTTP 416$/],

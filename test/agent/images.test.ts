@@ -182,7 +182,7 @@ t.test("runs the image's command", { skip: whyNone }, async t => {
   t.equal(text('stdout'), 'hello world\nhello you\n/work\nby name\n', text('stderr'))
   await t.rejects(runOf('empty', { shell: false }), /the image has no Entrypoint or Cmd/)
   await t.rejects(runOf('none', { shell: false }), /image 'none:latest' not found in/)
-  await t.rejects(runOf('../hello', { shell: false }), /'..\/hello' is no name of an image/)
+  await t.rejects(runOf('../hello', { shell: false }), /'..\/hello' has an invalid name/)
   t.strictSame(left(top), [])
 })
 
@@ -254,7 +254,11 @@ t.test('corrupt images are not run', { skip: whyNone }, async t => {
       },
       /Cannot hard link to/,
     ],
-    ['digest', { layers, diffIds: [`sha256:${'1'.repeat(64)}`] }, /is sha256:.*, and not sha256:1/],
+    [
+      'digest',
+      { layers, diffIds: [`sha256:${'1'.repeat(64)}`] },
+      /digest sha256:.* instead of sha256:1/,
+    ],
     ['fewer', { layers, diffIds: [] }, /it has 1 layers, but 0 layer digests/],
     ['cut', { layers: [layers[0]!.subarray(0, 3000)] }, /is damaged: it is truncated/],
     ['none', { layers: [Buffer.from('this is no archive'.repeat(100))] }, /is damaged/],

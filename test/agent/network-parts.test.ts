@@ -214,7 +214,9 @@ t.test('mounts namespaces on files, and unmounts only existing ones', async t =>
   its.answer = { ok: false, stdout: '', stderr: 'busy' }
   await t.rejects(store.remove('c', true), { message: /failed to unmount '.*': busy$/ })
   t.strictSame(its.ran.splice(0), [{ argv: ['umount', '-l', `${top}/c/ns`] }])
-  await t.rejects(store.makeNamespaces('c', 'name'), { message: /could not be made: busy$/ })
+  await t.rejects(store.makeNamespaces('c', 'name'), {
+    message: /failed to create a network namespace: busy$/,
+  })
   its.answer = { ...its.answer, ok: true }
   await store.remove('c', true)
   t.strictSame(readdirSync(`${top}/c`), ['record'])

@@ -341,7 +341,7 @@ t.test('enforces the limits on ports, networks and mappings', t => {
   t.equal(why(mapped([1000, 1], [2000, 65_535])), undefined)
   t.match(why(mapped([1000, 1], [999, 1])), /Port \[999\]/)
   t.match(why(mapped([2001, 1])), /Port \[2001\]/)
-  t.match(why(mapped([1000, 65_536])), /'65536' is no port/)
+  t.match(why(mapped([1000, 65_536])), /'65536' is not a valid container port/)
   const ports = Array.from({ length: 257 }, (_, i): [number, number] => [1000 + i, 80])
   t.equal(why(mapped(...ports.slice(1))), undefined)
   t.match(why(mapped(...ports)), /can map at most 256 ports/)

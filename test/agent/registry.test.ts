@@ -65,7 +65,7 @@ t.test('resolves the registry of an image', async t => {
   t.equal(of('mine:5000/app', 'http://mine:5000'), 'http://mine:5000/v2/app/manifests/latest')
   const digest = `sha256:${'a'.repeat(64)}`
   t.match(of(`app:1@${digest}`), new RegExp(`/library/app/manifests/${digest}$`))
-  t.throws(() => of('host:99999/app'), /not the name of a registry/)
+  t.throws(() => of('host:99999/app'), /not a valid registry host/)
 })
 
 t.test('reports failures by status, and resumes a broken connection', async t => {
@@ -138,7 +138,10 @@ t.test('concurrent requests share one pull, and each layer is downloaded once', 
   t.equal(server.count(/one\/manifests/), 1, 'it is known')
   await store.get(reference('team/one:1'), { mayBeKnown: false })
   t.equal(server.count(/one\/manifests/), 2)
-  await t.rejects(store.get(reference('team/none:1')), /there is no 'team\/none\/manifests\/1'/)
+  await t.rejects(
+    store.get(reference('team/none:1')),
+    /'team\/none\/manifests\/1' .* was not found/,
+  )
 })
 
 t.test('selects the manifest for this architecture', asRoot, async t => {
@@ -185,7 +188,10 @@ t.test('supports token and basic authentication', asRoot, async t => {
     response.writeHead(401, { 'www-authenticate': 'Basic realm="x"' }).end()
     return true
   }
-  await t.rejects(basic.store.get(reference('app:1')), /wants credentials, and there are none/)
+  await t.rejects(
+    basic.store.get(reference('app:1')),
+    /requires credentials, but none are configured/,
+  )
   const own = (password: string) => ({
     auths: { [basic.server.host]: { auth: base64(`me:${password}`) } },
   })
@@ -256,10 +262,10 @@ t.test('rejects content that fails verification', asRoot, async t => {
     `/v2/lie/blobs/${sha256(config)}`,
     Buffer.from(config.replace('linux', 'linuz')),
   )
-  await t.rejects(pull('lie:1'), /is not 'sha256:/)
+  await t.rejects(pull('lie:1'), /does not match the digest 'sha256:/)
   const digest = server.image('named', { layers: [layer('named')] }, '1')
   server.served.set(`/v2/named/manifests/${digest}`, Buffer.from('{}'))
-  await t.rejects(pull(`named@${digest}`), /is not 'sha256:/)
+  await t.rejects(pull(`named@${digest}`), /does not match the digest 'sha256:/)
   server.served.set('/v2/big/manifests/1', Buffer.alloc(5 * 2 ** 20))
   await t.rejects(pull('big:1'), /larger than 4194304 bytes/)
 
@@ -270,9 +276,9 @@ t.test('rejects content that fails verification', asRoot, async t => {
     const timer = setInterval(() => response.write('\x1f'), 20)
     response.on('close', () => clearInterval(timer))
   })
-  await t.rejects(pull('slow:1'), /too little came/)
+  await t.rejects(pull('slow:1'), /too little data/)
   server.served.set('/v2/busy/manifests/1', (_, response) => void response.writeHead(429).end())
-  await t.rejects(pull('busy:1'), /answered 429/)
+  await t.rejects(pull('busy:1'), /HTTP 429/)
   server.guard = (_, response) => {
     const challenge = 'Bearer realm="file:///etc/passwd"'
     response.writeHead(401, { 'www-authenticate': challenge }).end()
@@ -372,7 +378,7 @@ t.test("pulls from Debian's docker-registry", { skip: whyNone ?? false }, async 
     const byDigest = await store.get(reference(`team/app@${sha256(manifest)}`))
     t.strictSame(byTag.layers, byDigest.layers)
     t.equal(readFileSync(`${store.layerPath(sha256(layer('b')))}/b`, 'utf8'), 'b')
-    await t.rejects(store.get(reference('team/none:1')), /there is no 'team\/none/)
+    await t.rejects(store.get(reference('team/none:1')), /'team\/none.* was not found/)
   } finally {
     await store.close()
     program.kill('SIGTERM')

@@ -63,8 +63,8 @@ t.test("an entry gets the task's ownership and a path inside the sandbox", async
   take('in', 'directory')
   t.match(take('in/x'), { name: 'in/x' })
   const refused: [string, RegExp][] = [
-    ['../a', /has an entry '\.\.\/a'$/],
-    ['a/..', /has an entry 'a\/\.\.'$/],
+    ['../a', /has an entry '\.\.\/a' that contains '\.\.'$/],
+    ['a/..', /has an entry 'a\/\.\.' that contains '\.\.'$/],
     ['out/a', /'out\/a' that leaves the sandbox through a symlink$/],
     ['./stdout', /'\.\/stdout' that would overwrite the task's log file$/],
     ['stderr', /overwrite the task's log file$/],

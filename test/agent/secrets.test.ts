@@ -139,7 +139,10 @@ t.test('nobody else sees a secret while the container runs', skip, async t => {
 t.test('a secret at a forbidden path is refused, and links are not followed', skip, async t => {
   const { run, top } = await place(t, 'filesystem/linux,volume/secret')
   await t.rejects(run('true', withVolumes(secret('../x'))), /contains '\.\.'/)
-  await t.rejects(run('true', withVolumes(secret(`${top}/none`))), /no file '.*none'/)
+  await t.rejects(
+    run('true', withVolumes(secret(`${top}/none`))),
+    /none': the host has no such file/,
+  )
   await t.rejects(run('true', withVolumes(secret('x', Buffer.alloc(2 ** 20 + 1)))), /1MB/)
   mkdirSync(`${top}/outside`)
   symlinkSync(`${top}/outside`, `${top}/box/link`)

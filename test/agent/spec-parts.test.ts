@@ -63,7 +63,7 @@ t.test('validates the values of isolator flags', t => {
   const refused: [string, RegExp][] = [
     ...['a/..', '.', 'a b', ' a', 'a//b'].map((root): [string, RegExp] => [
       `--cgroups_root=${root}`,
-      /is not the name of a group/,
+      /is not a valid cgroup name/,
     ]),
     ['--cgroups_pids_max=3', /4/],
     ['--isolation=unknown', /unknown/],
@@ -72,7 +72,7 @@ t.test('validates the values of isolator flags', t => {
     ['--container_ports_isolated_range=[]', /the range is empty/],
     ['--container_ports_isolated_range=[2-', /container_ports_isolated_range/],
     ['--effective_capabilities=null', /`capabilities` is missing/],
-    ['--effective_capabilities={"capabilities":["FLY"]}', /'FLY' is no capability/],
+    ['--effective_capabilities={"capabilities":["FLY"]}', /unknown capability 'FLY'/],
     ['--allowed_devices=null', /`allowed_devices` is missing/],
     [device(null), /a device has no path/],
     [device({}), /a device has no path/],
@@ -112,7 +112,7 @@ t.test('selects the user of a command; only root can switch', t => {
   t.equal(otherUser({ user: 'me' }, framework, agent), undefined)
   t.equal(otherUser({ user: '' }, framework, agent), undefined)
   t.equal(otherUser({}, framework, { ...agent, switchUser: false }), undefined)
-  t.match(whyNotSwitched('ann', agent), /as user 'ann', but .* only as 'me'/)
+  t.match(whyNotSwitched('ann', agent), /as user 'ann': the agent runs as 'me'/)
   t.equal(whyNotSwitched(undefined, agent), undefined)
   t.equal(whyNotSwitched('ann', { ...agent, user: 'root' }), undefined)
   t.end()
@@ -167,7 +167,7 @@ t.test('validates default DNS entries', t => {
   t.strictSame(read({}), { mesos: [], docker: [] })
   t.strictSame(read({ docker: [user, bridge] }), { mesos: [], docker: [user, bridge] })
   t.throws(() => read({ mesos: [bridge] }), { message: /network_mode/ })
-  t.throws(() => read({ docker: [bridge, bridge] }), { message: /'BRIDGE' is there twice/ })
+  t.throws(() => read({ docker: [bridge, bridge] }), { message: /duplicate entry 'BRIDGE'/ })
   const withDomain = { ...user, dns: { domain: 'd' } }
   t.throws(() => read({ docker: [bridge, withDomain] }), { message: /does not support `domain`/ })
   t.end()
@@ -205,7 +205,9 @@ t.test("validates strings in an image's configuration", t => {
     env: { A: '', MY_MESOS_A: 'b=c' },
   })
   t.throws(() => run({ cmd: [''] }), { message: /no Entrypoint or Cmd/ })
-  t.throws(() => run({ env: [`=${'x'.repeat(200)}`] }), { message: /'=x{99}' of its/ })
+  t.throws(() => run({ env: [`=${'x'.repeat(200)}`] }), {
+    message: /entry '=x{1,100}' is not NAME=VALUE/,
+  })
   t.end()
 })
 

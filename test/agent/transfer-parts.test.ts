@@ -1,4 +1,4 @@
-// What the agent sends to web servers and proxies, and when it asks again. Node's requests and connections are replaced: nothing is sent.
+// Requests, proxies and retries of downloads, with Node's requests and connections mocked.
 
 import dns from 'node:dns/promises'
 import { EventEmitter, getEventListeners } from 'node:events'
@@ -117,7 +117,10 @@ t.test('the connection depends on the schemes of the URL and the proxy', async t
   t.equal((await way(plain, 'https://[::1]:8/'))[2], '[::1]:8')
   for (const status of [199, 300]) {
     answers.push({ status })
-    await t.rejects(get('https://h.test/'), new RegExp(`^the proxy p.test:1 answered ${status}$`))
+    await t.rejects(
+      get('https://h.test/'),
+      new RegExp(`^the proxy p.test:1 returned HTTP ${status}$`),
+    )
     t.ok(sockets.at(-1)!.destroyed)
   }
   t.strictSame(requests[0]!['headers'], { host: 'h.test:443' })

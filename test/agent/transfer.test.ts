@@ -119,7 +119,7 @@ t.test('downloads through a proxy', async t => {
   const wrong = { ...env, https_proxy: `127.0.0.1:${port}` }
   await t.rejects(
     read(secure, { env: wrong }),
-    new RegExp(`the proxy 127.0.0.1:${port} answered 407`),
+    new RegExp(`the proxy 127.0.0.1:${port} returned HTTP 407`),
   )
 
   const hidden = await serveProxy(t, '', ca)
@@ -270,7 +270,7 @@ t.test('resumes after a broken connection', async t => {
   knowsRanges = false
   t.equal(await tries(), content, 'a server without ranges sends all again')
   changes = true
-  await t.rejects(tries(), /broke after 12 bytes, and then it changed/)
+  await t.rejects(tries(), /broke after 12 bytes, and then the file changed/)
   changes = false
   head = {}
   await t.rejects(tries(), /the connection broke after 12 of 20 bytes/, 'it may have changed')
@@ -292,7 +292,7 @@ t.test('retries a busy server', async t => {
   t.equal(await read(url), 'ready')
   asked = 0
   later = '3600'
-  await t.rejects(read(url), /answered 503 Service Unavailable \(Retry-After: 3600\)/)
+  await t.rejects(read(url), /returned HTTP 503 Service Unavailable \(Retry-After: 3600\)/)
   t.equal(asked, 1, 'it is not waited for so long')
   asked = 0
   later = '60'

@@ -96,7 +96,7 @@ t.test('host volumes are mounted only at their container paths', async t => {
     ['/dir', '/top'],
     ['/dir', '/none'],
   ] as const) {
-    t.throws(() => mounts(source, at), /^.*the machine has no (file|directory) /, at)
+    t.throws(() => mounts(source, at), /the host has no such (file|directory)$/, at)
   }
 })
 

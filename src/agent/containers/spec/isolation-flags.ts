@@ -89,7 +89,7 @@ export const isolationFlags = defineFlags({
     defaultText: 'all GPUs',
     example: '0,1',
     validate: text =>
-      readGpus(text) ? undefined : 'expected a comma-separated list of distinct numbers',
+      readGpus(text) ? undefined : 'not a comma-separated list of distinct numbers',
   }),
   sandbox_directory: flag.path({
     group,

@@ -132,7 +132,7 @@ export class VolumeUse {
   #link(sandbox: string, volume: PersistentVolume, account: Account | undefined): void {
     const { id, path, containerPath, isReadOnly } = volume
     const needs = (what: string): Error =>
-      refused(`the persistent volume '${id}' can be ${what} only with '--launcher=linux'`)
+      refused(`the persistent volume '${id}' needs '--launcher=linux' to be ${what}`)
     if (isReadOnly) throw needs('read-only')
     if (containerPath.startsWith('/')) throw needs(`mounted at '${containerPath}'`)
     this.#access.link(sandbox, normal(containerPath), path, account)

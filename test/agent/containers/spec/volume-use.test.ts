@@ -88,7 +88,7 @@ t.test('one container seeds, others wait, and a restore keeps containers out', a
     }) as unknown as LaunchSpec
   const gate = deferred()
   const restoring = uses.fill(volume, () => gate.promise)
-  t.throws(() => uses.begin(spec('0'), undefined, 'mounts'), /is being filled/)
+  t.throws(() => uses.begin(spec('0'), undefined, 'mounts'), /is being restored or seeded/)
   gate.resolve()
   await restoring
   const generation = uses.generation(volume.path)
