@@ -22,19 +22,18 @@ const MB = 2 ** 20
 /** Control groups with these files. `news` returns what was written since its last call, in order. */
 function groups(version: 1 | 2, files: Record<string, string> = {}) {
   const writes: string[] = []
-  const read = (file: string): string => {
+  const read = async (file: string): Promise<string> => {
     if (files[file] === undefined) throw new Error(`no ${file}`)
     return files[file]
   }
   const of = (id: string, controller: string) => ({
-    write: (file: string, value: string) => {
+    write: async (file: string, value: string) => {
       writes.push(`${id} ${controller} ${file}=${value}`)
       files[file] = value
     },
     read,
-    measure: read,
   })
-  const cgroups: Cgroups = { version, has: () => true, of }
+  const cgroups: Cgroups = { version, of }
   return { files, cgroups, news: () => writes.splice(0) }
 }
 
@@ -48,15 +47,15 @@ const config = (more: Partial<ContainerConfig> = {}): ContainerConfig => ({
 })
 
 /** Prepares a container, and returns the plan. */
-function prepared(isolator: Isolator, more: Partial<ContainerConfig> = {}) {
+async function prepared(isolator: Isolator, more: Partial<ContainerConfig> = {}) {
   const plan = emptyPlan()
-  void isolator.prepare(config(more), plan)
+  await isolator.prepare(config(more), plan)
   return plan
 }
 
-const usageOf = (isolator: Isolator) => {
+const usageOf = async (isolator: Isolator) => {
   const statistics = {}
-  isolator.usage!('c', 1, statistics)
+  await isolator.usage!('c', 1, statistics)
   return statistics
 }
 
@@ -96,31 +95,31 @@ t.test('the controllers of control groups that each isolator needs', async t => 
 t.test('containers share processors, and have a bound if a flag or a limit says so', async t => {
   const two = groups(2)
   const bounded = cpuIsolator(two.cgroups, true)
-  prepared(bounded)
+  await prepared(bounded)
   t.strictSame(two.news(), ['c cpu cpu.weight=50', 'c cpu cpu.max=50000 100000'])
-  prepared(bounded, { limits: { cpus: Infinity } })
+  await prepared(bounded, { limits: { cpus: Infinity } })
   t.strictSame(two.news(), ['c cpu cpu.weight=50', 'c cpu cpu.max=max 100000'])
-  prepared(cpuIsolator(two.cgroups, false), { limits: { cpus: 2 } })
+  await prepared(cpuIsolator(two.cgroups, false), { limits: { cpus: 2 } })
   t.strictSame(two.news(), ['c cpu cpu.weight=50', 'c cpu cpu.max=200000 100000'])
 
   const one = groups(1, { 'cpu.cfs_quota_us': '-1' })
   const free = cpuIsolator(one.cgroups, false)
-  prepared(free)
+  await prepared(free)
   t.strictSame(one.news(), ['c cpu cpu.shares=512'], 'a new group has no bound')
   const period = 'c cpu cpu.cfs_period_us=100000'
-  free.update!('c', { cpus: 1, memMb: 0 }, { cpus: 2 })
+  await free.update!('c', { cpus: 1, memMb: 0 }, { cpus: 2 })
   t.strictSame(one.news(), ['c cpu cpu.shares=1024', period, 'c cpu cpu.cfs_quota_us=200000'])
-  free.update!('c', { cpus: 1, memMb: 0 }, {})
+  await free.update!('c', { cpus: 1, memMb: 0 }, {})
   t.strictSame(one.news(), ['c cpu cpu.shares=1024', period, 'c cpu cpu.cfs_quota_us=-1'])
 })
 
 t.test('the number of processes is limited, and devices are listed', async t => {
   const { cgroups, news } = groups(1)
-  prepared(pidsIsolator(cgroups, 9))
+  await prepared(pidsIsolator(cgroups, 9))
   t.strictSame(news(), ['c pids pids.max=9'])
   const lists: string[][] = []
   const begin = (id: string, entries: readonly string[]) => void lists.push([id, ...entries])
-  prepared(devicesIsolator({ controllers: [], begin } as never, ['c 9:9 r']))
+  await prepared(devicesIsolator({ controllers: [], begin } as never, ['c 9:9 r']))
   const [[id, ...entries] = []] = lists
   t.equal(id, 'c')
   t.equal(entries.length, 15)
@@ -136,15 +135,15 @@ t.test('limits of memory are raised while a container runs, never lowered', asyn
     const none = version === 1 ? '-1' : 'max'
     const { cgroups, news } = groups(version)
     const isolator = memoryIsolator({ cgroups, machineBytes: 2 ** 33 })
-    t.strictSame(prepared(isolator), emptyPlan())
+    t.strictSame(await prepared(isolator), emptyPlan())
     t.strictSame(news(), [said(soft, 100 * MB), said(hard, 100 * MB)])
-    isolator.update!('c', { cpus: 1, memMb: 50 }, {})
+    await isolator.update!('c', { cpus: 1, memMb: 50 }, {})
     t.strictSame(news(), [said(soft, 50 * MB)])
-    isolator.update!('c', { cpus: 1, memMb: 100 }, {})
+    await isolator.update!('c', { cpus: 1, memMb: 100 }, {})
     t.strictSame(news(), [said(soft, 100 * MB)])
-    isolator.update!('c', { cpus: 1, memMb: 200 }, { memMb: Infinity })
+    await isolator.update!('c', { cpus: 1, memMb: 200 }, { memMb: Infinity })
     t.strictSame(news(), [said(soft, 200 * MB), said(hard, none)])
-    const burst = prepared(isolator, { limits: { memMb: 200 } })
+    const burst = await prepared(isolator, { limits: { memMb: 200 } })
     t.equal(
       burst.oomScoreAdj,
       988,
@@ -154,9 +153,9 @@ t.test('limits of memory are raised while a container runs, never lowered', asyn
 
     const both = memoryIsolator({ cgroups, limitsSwap: true, machineBytes: 2 ** 33 })
     const swapped = (bytes: number | string) => said(swap, version === 1 ? bytes : '0')
-    prepared(both)
+    await prepared(both)
     t.strictSame(news(), [said(soft, 100 * MB), said(hard, 100 * MB), swapped(100 * MB)])
-    both.update!('c', { cpus: 1, memMb: 100 }, { memMb: 300 })
+    await both.update!('c', { cpus: 1, memMb: 100 }, { memMb: 300 })
     t.strictSame(news(), [said(soft, 100 * MB), swapped(300 * MB), said(hard, 300 * MB)])
   }
 })
@@ -174,33 +173,33 @@ t.test('a container that ran out of memory is reported with its largest processe
   let named = 'java'
   const largestOf = (pids: readonly string[]) => named && `${named} ${pids.join('+')}MB`
   const isolator = memoryIsolator({ cgroups, machineBytes: 2 ** 33, largestOf })
-  const look = () => t.equal(isolator.limitation!('c'), undefined)
-  const message = () => {
+  const look = async () => t.equal(await isolator.limitation!('c'), undefined)
+  const message = async () => {
     files['memory.events'] = 'oom_kill 1\n'
-    const found = isolator.limitation!('c')?.message
+    const found = (await isolator.limitation!('c'))?.message
     files['memory.events'] = 'oom_kill 0\n'
     return found?.split('LARGEST PROCESSES BEFORE: ')[1]
   }
-  look()
-  t.equal(message(), undefined, 'cached files make way')
+  await look()
+  t.equal(await message(), undefined, 'cached files make way')
   files['memory.stat'] = 'anon 800000\n'
   files['memory.current'] = '799999'
-  look()
-  t.equal(message(), undefined)
+  await look()
+  t.equal(await message(), undefined)
   files['memory.current'] = '800000'
-  look()
-  t.equal(message(), 'java 7+8MB')
+  await look()
+  t.equal(await message(), 'java 7+8MB')
   named = ''
-  look()
-  t.equal(message(), 'java 7+8MB', 'the last that is known')
+  await look()
+  t.equal(await message(), 'java 7+8MB', 'the last that is known')
   void isolator.cleanup!('c')
-  t.equal(message(), undefined)
+  t.equal(await message(), undefined)
   const silent = memoryIsolator({ cgroups, machineBytes: 2 ** 33 })
-  t.equal(silent.limitation!('c'), undefined)
+  t.equal(await silent.limitation!('c'), undefined)
   delete files['leaf/cgroup.procs']
   named = 'nobody'
-  look()
-  t.equal(message(), 'nobody MB')
+  await look()
+  t.equal(await message(), 'nobody MB')
 })
 
 t.test('only a container that ran out of memory itself has failed for that', async t => {
@@ -217,11 +216,11 @@ t.test('only a container that ran out of memory itself has failed for that', asy
     message: `Memory limit exceeded: Requested: ${requested} Maximum Used: ${used}MB\n\nMEMORY STATISTICS: \nanon 1\n`,
     resources: [{ name: 'mem', type: 'SCALAR', scalar: { value: used } }],
   })
-  t.equal(isolator.limitation!('c'), undefined, 'a container inside of it was killed')
+  t.equal(await isolator.limitation!('c'), undefined, 'a container inside of it was killed')
   files['leaf/memory.events.local'] = 'oom_kill 1\n'
-  t.strictSame(isolator.limitation!('c'), limitation('64MB', 60))
+  t.strictSame(await isolator.limitation!('c'), limitation('64MB', 60))
   Object.assign(files, { 'memory.peak': String(63 * MB), 'memory.max': 'max' })
-  t.strictSame(isolator.limitation!('c'), limitation('unlimited', 63))
+  t.strictSame(await isolator.limitation!('c'), limitation('unlimited', 63))
 
   const one = groups(1, {
     'memory.oom_control': 'oom_kill_disable 0\nunder_oom 0\noom_kill 0\n',
@@ -231,9 +230,9 @@ t.test('only a container that ran out of memory itself has failed for that', asy
     'memory.stat': 'anon 1\n',
   })
   const first = memoryIsolator({ cgroups: one.cgroups, machineBytes: 2 ** 33 })
-  t.equal(first.limitation!('c'), undefined)
+  t.equal(await first.limitation!('c'), undefined)
   one.files['memory.oom_control'] = 'oom_kill 1\n'
-  t.strictSame(first.limitation!('c'), limitation('64MB', 62))
+  t.strictSame(await first.limitation!('c'), limitation('64MB', 62))
 })
 
 t.test('statistics are in seconds and bytes, from control groups of both versions', async t => {
@@ -250,17 +249,17 @@ t.test('statistics are in seconds and bytes, from control groups of both version
   const times = { cpus_user_time_secs: 3, cpus_system_time_secs: 1 }
   const cpu = (version: 1 | 2, files: Record<string, string>, counted?: boolean) =>
     usageOf(cpuIsolator(groups(version, files).cgroups, false, counted))
-  t.strictSame(cpu(1, v1, true), { ...periods, ...counts, ...times })
+  t.strictSame(await cpu(1, v1, true), { ...periods, ...counts, ...times })
   const idle = { ...v1, 'cpuacct.usage_user': '0', 'cpuacct.usage_sys': '0' }
-  t.strictSame(cpu(1, idle), { ...periods, cpus_user_time_secs: 4, cpus_system_time_secs: 0 })
+  t.strictSame(await cpu(1, idle), { ...periods, cpus_user_time_secs: 4, cpus_system_time_secs: 0 })
   const v2 = {
     'cpu.stat':
       'nr_periods 10\nnr_throttled 2\nthrottled_usec 3000000\nuser_usec 3000000\nsystem_usec 1000000\n',
     'leaf/cgroup.procs': '1\n2\n',
     'leaf/cgroup.threads': '1\n2\n3\n',
   }
-  t.strictSame(cpu(2, v2, true), { ...periods, ...counts, ...times })
-  t.strictSame(cpu(2, v2), { ...periods, ...times })
+  t.strictSame(await cpu(2, v2, true), { ...periods, ...counts, ...times })
+  t.strictSame(await cpu(2, v2), { ...periods, ...times })
   const zeros = {
     cpus_nr_periods: 0,
     cpus_nr_throttled: 0,
@@ -268,8 +267,8 @@ t.test('statistics are in seconds and bytes, from control groups of both version
     cpus_user_time_secs: 0,
     cpus_system_time_secs: 0,
   }
-  t.strictSame(cpu(2, { 'cpu.stat': '' }), zeros)
-  t.strictSame(cpu(1, { ...idle, 'cpu.stat': '', 'cpuacct.usage': '0' }), zeros)
+  t.strictSame(await cpu(2, { 'cpu.stat': '' }), zeros)
+  t.strictSame(await cpu(1, { ...idle, 'cpu.stat': '', 'cpuacct.usage': '0' }), zeros)
 
   const memory = (version: 1 | 2, files: Record<string, string>) =>
     usageOf(memoryIsolator({ cgroups: groups(version, files).cgroups, machineBytes: 2 ** 33 }))
@@ -285,25 +284,25 @@ t.test('statistics are in seconds and bytes, from control groups of both version
     mem_cache_bytes: 2,
     mem_mapped_file_bytes: 3,
   }
-  t.strictSame(memory(1, first), { ...bytes, mem_limit_bytes: 5 })
+  t.strictSame(await memory(1, first), { ...bytes, mem_limit_bytes: 5 })
   const second = {
     'memory.stat': 'anon 1\nfile 2\nfile_mapped 3\n',
     'memory.current': '4',
     'memory.max': 'max',
     'memory.low': '6',
   }
-  t.strictSame(memory(2, second), { ...bytes, mem_soft_limit_bytes: 6 })
+  t.strictSame(await memory(2, second), { ...bytes, mem_soft_limit_bytes: 6 })
   const none = { mem_rss_bytes: 0, mem_cache_bytes: 0, mem_mapped_file_bytes: 0 }
-  t.match(memory(2, { ...second, 'memory.stat': '' }), none)
+  t.match(await memory(2, { ...second, 'memory.stat': '' }), none)
 
   const pids = groups(1, { 'pids.current': '7\n' })
-  t.strictSame(usageOf(pidsIsolator(pids.cgroups, 9)), { threads: 7 })
+  t.strictSame(await usageOf(pidsIsolator(pids.cgroups, 9)), { threads: 7 })
   const blkio = (version: 1 | 2, files: Record<string, string>) =>
     usageOf(blkioIsolator(groups(version, files).cgroups))
   const io = { blkio_statistics: { read_bytes: 5, write_bytes: 0 } }
-  t.strictSame(blkio(2, { 'io.stat': '8:0 rbytes=5 wbytes=0' }), io)
+  t.strictSame(await blkio(2, { 'io.stat': '8:0 rbytes=5 wbytes=0' }), io)
   const service = { 'blkio.throttle.io_service_bytes': '8:0 Read 5\nTotal 5\n' }
-  t.strictSame(blkio(1, service), io)
+  t.strictSame(await blkio(1, service), io)
 })
 
 t.test('bytes of all disks are added up', async t => {

@@ -20,6 +20,7 @@ import {
   placeWith,
   skip as noContainers,
   until,
+  usageOf,
 } from './containers.ts'
 
 const skip = {
@@ -123,7 +124,7 @@ t.test(
     await until(() => p.text('server').includes('listens'), 'it listens')
     await p.run(asking(addressOf(server.presence?.networks), 8080), joining('mine'))
     t.equal(p.text('stdout'), 'served here\n')
-    const statistics = p.processes.usage('c1')
+    const statistics = await usageOf(p.processes, 'c1')
     t.ok(statistics!.net_rx_bytes! > 0 && statistics!.net_tx_packets! > 0, 'it is counted')
 
     const stop = new AbortController().signal

@@ -15,6 +15,7 @@ import type { ContainerInfo } from '../../src/messages/container.ts'
 import { World } from '../../src/sim/world.ts'
 import { resume } from './local-runtime.ts'
 import { VOLUME } from './volume.ts'
+import { usageOf } from './containers.ts'
 
 const MB = 2 ** 20
 const ANN = { uid: 7, gid: 8, groups: [8] }
@@ -234,7 +235,7 @@ t.test('nothing is left of a launch that fails, wherever that is', async t => {
     const s = scene(more as never)
     await t.rejects(s.processes.launch(spec({ user: 'ann' })), { message: 'no' })
     t.strictSame(s.news(), news)
-    t.equal(s.processes.usage('c'), undefined)
+    t.equal(await usageOf(s.processes, 'c'), undefined)
   }
   const s = scene()
   s.launcher.launch = no
@@ -298,7 +299,7 @@ t.test('statistics say what a container may use, and what isolators know of it',
     {
       name: 'cgroups/mem',
       prepare: () => {},
-      usage: (id, pid, statistics) => Object.assign(statistics, { processes: `${id} ${pid}` }),
+      usage: (id, pid, statistics) => void Object.assign(statistics, { processes: `${id} ${pid}` }),
     },
   ]
   const soft = { cpus_soft_limit: 0.5, mem_soft_limit_bytes: 64 * MB, processes: 'c 1' }
@@ -311,8 +312,8 @@ t.test('statistics say what a container may use, and what isolators know of it',
   for (const [isCpuBounded, limits, hard] of all) {
     const { processes } = scene({ isCpuBounded }, isolators)
     await processes.launch(spec({ resources: { cpus: 0.5, memMb: 64 }, limits: limits! }))
-    t.strictSame(processes.usage('c'), { ...soft, ...hard })
-    t.equal(processes.usage('x'), undefined)
+    t.strictSame(await usageOf(processes, 'c'), { ...soft, ...hard })
+    t.equal(await usageOf(processes, 'x'), undefined)
   }
 })
 
@@ -320,15 +321,15 @@ t.test('an idle container is measured again when it has new resources', async t 
   const updates: unknown[] = []
   const update: Isolator['update'] = (...all) => void updates.push(all)
   const isolators: Isolator[] = [{ name: 'cgroups/cpu', prepare: () => {}, update }]
-  const s = scene({ activity: () => 'none' }, isolators)
+  const s = scene({ activity: async () => 'none' }, isolators)
   const { exited } = await s.processes.launch(spec({ resources: { cpus: 1, memMb: 1 } }))
-  const first = s.processes.usage('c')
-  t.equal(s.processes.usage('c'), first)
+  const first = await usageOf(s.processes, 'c')
+  t.equal(await usageOf(s.processes, 'c'), first)
   const [resources, limits] = [{ cpus: 2, memMb: 2 }, { cpus: 3 }]
-  s.processes.update('x', resources, limits)
-  s.processes.update('c', resources, limits)
+  await s.processes.update('x', resources, limits)
+  await s.processes.update('c', resources, limits)
   t.strictSame(updates, [['c', resources, limits]])
-  t.strictSame(s.processes.usage('c'), {
+  t.strictSame(await usageOf(s.processes, 'c'), {
     cpus_soft_limit: 2,
     cpus_limit: 3,
     mem_soft_limit_bytes: 2 * MB,
@@ -337,14 +338,18 @@ t.test('an idle container is measured again when it has new resources', async t 
   s.end(1)
   await exited
   await s.processes.launch(spec())
-  t.match(s.processes.usage('c'), { cpus_soft_limit: 0 }, 'another container of the same name')
+  t.match(
+    await usageOf(s.processes, 'c'),
+    { cpus_soft_limit: 0 },
+    'another container of the same name',
+  )
   const unknowing = scene({
-    activity: () => {
+    activity: async () => {
       throw new Error('its control groups are gone')
     },
   })
   await unknowing.processes.launch(spec())
-  t.not(unknowing.processes.usage('c'), unknowing.processes.usage('c'))
+  t.not(await usageOf(unknowing.processes, 'c'), await usageOf(unknowing.processes, 'c'))
 })
 
 t.test('a container that takes too much is killed once, and the reason is kept', async t => {
@@ -409,6 +414,7 @@ t.test(
     const s = scene({ clock: clock as never }, [slow])
     await s.processes.launch(spec())
     fire()
+    await new Promise(resolve => setImmediate(resolve))
     t.strictSame(delays, [1_000, 5_000])
     const idle = scene({ clock: clock as never }, [])
     await idle.processes.launch(spec())
@@ -579,7 +585,7 @@ t.test('input, holds, kills and the pruning of images are passed on', async t =>
   await s.processes.close()
   t.strictSame(s.news(), ['close', 'flush', 'no more images'])
   t.strictSame(made.news(), ['one closes', 'three closes'])
-  t.equal(s.processes.usage('c'), undefined)
+  t.equal(await usageOf(s.processes, 'c'), undefined)
 })
 
 t.test('when the agent ends, launches that are under way stop', async t => {

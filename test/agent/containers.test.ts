@@ -6,7 +6,7 @@ import { textOf } from '../../src/agent/containers/guard/container-records.ts'
 import { isComplete } from '../../src/agent/containers/launchers/linux/complete.ts'
 import t from 'tap'
 import { describeWaitStatus } from '../../src/agent/machine/processes/wait-status.ts'
-import { groupAt, isUnified, place, processesIn, skip, until } from './containers.ts'
+import { groupAt, isUnified, place, processesIn, skip, until, usageOf } from './containers.ts'
 
 /** Whether a process has ended; a zombie has. */
 function isDead(pid: number): boolean {
@@ -132,16 +132,22 @@ t.test('a container with half a processor gets no more', skip, async t => {
   const flags = ['cgroups/cpu,cgroups/mem', '--cgroups_enable_cfs']
   const { processes, spec } = await place(t, ...(flags as [string, string]))
   const process = await processes.launch(spec('while :; do :; done'))
-  const used = (): number => {
-    const { cpus_user_time_secs: user, cpus_system_time_secs: system } = processes.usage('c1')!
+  const used = async (): Promise<number> => {
+    const { cpus_user_time_secs: user, cpus_system_time_secs: system } = (await usageOf(
+      processes,
+      'c1',
+    ))!
     return user! + system!
   }
-  await until(() => used() > 0.05, 'it spins')
-  const [before, from] = [used(), performance.now()]
+  await until(async () => (await used()) > 0.05, 'it spins')
+  const [before, from] = [await used(), performance.now()]
   await new Promise(resolve => setTimeout(resolve, 3_000))
   const seconds = (performance.now() - from) / 1000
-  const share = (used() - before) / seconds
-  const { cpus_nr_throttled: throttled, cpus_nr_periods: periods } = processes.usage('c1')!
+  const share = ((await used()) - before) / seconds
+  const { cpus_nr_throttled: throttled, cpus_nr_periods: periods } = (await usageOf(
+    processes,
+    'c1',
+  ))!
   t.comment(`${share.toFixed(3)} of a core, throttled in ${throttled} of ${periods} periods`)
   t.ok(share < 0.55, 'never more, however idle the machine is')
   // On a busy machine the container may get less than its limit. Then the kernel throttles it in few periods, or in none.

@@ -70,12 +70,24 @@ export function processesIn(root: string, containerId: string): number[] {
 }
 
 /** Waits for something that other processes do, for at most ten seconds. */
-export async function until(reached: () => boolean, what: string): Promise<void> {
+export async function until(
+  reached: () => boolean | Promise<boolean>,
+  what: string,
+): Promise<void> {
   for (let i = 0; i < 1000; i++) {
-    if (reached()) return
+    if (await reached()) return
     await new Promise(resolve => setTimeout(resolve, 10))
   }
   throw new Error(`not within ten seconds: ${what}`)
+}
+
+/** Measures a container. */
+export async function usageOf(
+  processes: Pick<Containerizer, 'refreshUsage' | 'usage'>,
+  id: string,
+) {
+  await processes.refreshUsage()
+  return processes.usage(id)
 }
 
 export interface Ended {

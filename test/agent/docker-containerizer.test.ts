@@ -17,7 +17,7 @@ import { endedBySignal, exitedWith } from '../../src/agent/machine/processes/wai
 import { collectingLogger } from '../../src/base/log.ts'
 import { VirtualClock } from '../../src/sim/virtual-clock.ts'
 import { type VirtualProcess, VirtualProcesses } from '../../src/sim/virtual-processes.ts'
-import { until } from './containers.ts'
+import { until, usageOf } from './containers.ts'
 import { VolumeUse } from '../../src/agent/containers/spec/volume-use.ts'
 import { volumeAccess } from '../../src/agent/machine/volume-access.ts'
 
@@ -214,7 +214,7 @@ t.test('a container is created, started, asked how it ended, and removed later',
   t.same([...p.docker.containers.keys()], ['mesos-b'])
   await p.clock.advance(30_000)
   t.equal(p.docker.containers.size, 0)
-  t.equal(p.processes.usage('a'), undefined)
+  t.equal(await usageOf(p.processes, 'a'), undefined)
 })
 
 t.test('containers that are not for Docker are those of the other containerizer', async t => {
@@ -574,6 +574,7 @@ t.test('people talk to a program in a container', async t => {
   t.match(joined[0], { containerId: 'a', name: 'n', env: { PATH: '/bin' }, terminal })
   t.same(p.environments(), ['a..n'])
   p.processes.killTree(process.pid, 'SIGTERM')
+  await new Promise(resolve => setImmediate(resolve))
   t.match(killed(), [{ args: [77, 'SIGTERM'] }], 'there is no program yet: the command is ended')
   const mark = readFileSync(`${p.top}/docker/token/environments/a..n`, 'utf8').trim().split('=')
   const shell = spawn('/bin/sleep', ['1000'], { env: { [mark[0]!]: mark.slice(1).join('=') } })
@@ -621,14 +622,14 @@ t.test('limits may change, and what a container uses is measured by isolators', 
   })
   await p.runs('a')
   const bound = { cpus_soft_limit: 0.5, cpus_limit: 0.5, mem_soft_limit_bytes: 64 * 2 ** 20 }
-  t.strictSame(p.processes.usage('a'), { ...bound, mem_rss_bytes: NOBODY })
+  t.strictSame(await usageOf(p.processes, 'a'), { ...bound, mem_rss_bytes: NOBODY })
   const more = { cpus: 1, memMb: 32 }
   const limits = { cpus: Number.POSITIVE_INFINITY }
-  p.processes.update('a', more, limits)
+  await p.processes.update('a', more, limits)
   t.strictSame(seen, [['a', more, limits]])
   const after = { cpus_soft_limit: 1, mem_soft_limit_bytes: 32 * 2 ** 20, mem_rss_bytes: NOBODY }
-  t.strictSame(p.processes.usage('a'), after)
-  p.processes.update('unknown', more, {})
+  t.strictSame(await usageOf(p.processes, 'a'), after)
+  await p.processes.update('unknown', more, {})
   t.equal(seen.length, 1)
 })
 

@@ -3,6 +3,7 @@
 
 import { existsSync, readFileSync, statSync } from 'node:fs'
 import { homedir } from 'node:os'
+import fs from 'node:fs'
 import t, { type Test } from 'tap'
 import { whyNotInDocker } from '../../src/agent/containers/docker/demands.ts'
 import {
@@ -33,7 +34,7 @@ import { parseFlags } from '../../src/base/flags.ts'
 import { collectingLogger, silentLogger } from '../../src/base/log.ts'
 import { VirtualClock } from '../../src/sim/virtual-clock.ts'
 import { flagsOf } from './flags.ts'
-import { PretendedMachine, START, stateOf, turns } from './pretended-machine.ts'
+import { PretendedMachine, replace, START, stateOf, turns } from './pretended-machine.ts'
 
 const GOOD: DockerAnswer = { ok: true, code: 0, stdout: '', stderr: '' }
 const BAD: DockerAnswer = { ok: false, code: 1, stdout: '', stderr: 'no' }
@@ -63,21 +64,21 @@ function noting() {
 }
 
 t.test("a container's groups are those that its first process is in", async t => {
-  const machine = new PretendedMachine(t, {
+  const top = t.testdir({
     v1: { memory: { docker: { a: { limit: 'old' } } } },
     v2: { 'cgroup.controllers': '', scope: { limit: 'of v2' } },
   })
-  const pid = machine.add('first')
-  machine.show(`/proc/${pid}/cgroup`, '12:memory:/docker/a\n3:cpu:/\n0::/scope\n')
-  const [v1, v2] = [new DockerCgroups(`${machine.top}/v1`), new DockerCgroups(`${machine.top}/v2`)]
-  for (const groups of [v1, v2]) groups.add('a', pid)
+  const read = replace(t, fs, 'readFileSync', (path: string, ...rest: []) =>
+    path === '/proc/7/cgroup' ? '12:memory:/docker/a\n3:cpu:/\n0::/scope\n' : read(path, ...rest),
+  )
+  const [v1, v2] = [new DockerCgroups(`${top}/v1`), new DockerCgroups(`${top}/v2`)]
+  for (const groups of [v1, v2]) groups.add('a', 7)
   v1.add('ended', 4_999_999)
-  t.strictSame([v1.version, v1.has('memory'), v1.has('cpu')], [1, true, false])
-  t.strictSame([v2.version, v2.has('cpu'), v2.of('a', 'cpu').read('limit')], [2, true, 'of v2'])
+  t.strictSame([v1.version, v2.version, await v2.of('a', 'cpu').read('limit')], [1, 2, 'of v2'])
   const group = v1.of('a', 'memory')
-  group.write('limit', 'new')
-  t.strictSame([group.read('limit'), group.measure('limit')], ['new', 'new'])
-  t.throws(() => group.write('other', '1'), { code: 'ENOENT' })
+  await group.write('limit', 'new')
+  t.equal(await group.read('limit'), 'new')
+  await t.rejects(group.write('other', '1'), { code: 'ENOENT' })
   for (const name of ['cpu', 'blkio']) t.throws(() => v1.of('a', name), /no group for \w+ is known/)
   v1.remove('a')
   for (const id of ['a', 'ended']) t.throws(() => v1.of(id, 'memory'), /no group for memory/)
@@ -109,19 +110,19 @@ t.test('marked processes are asked once to end, and killed until none is left', 
   const { machine, members, cgroups, first } = container(t)
   const [one, two] = ['one', 'two'].map(name => machine.add(name, { env: { MARK: 'a' } }))
   members.push(first, one!, 4_999_999, '', `${two}/`)
-  const signal = (kind: 'SIGTERM' | 'SIGKILL', of = cgroups) => [
-    signalMarked(of, 'a', 'MARK=a', kind),
+  const signal = async (kind: 'SIGTERM' | 'SIGKILL', of = cgroups) => [
+    await signalMarked(of, 'a', 'MARK=a', kind),
     ...machine.signals(),
   ]
-  t.strictSame(signal('SIGTERM'), [true, 'SIGTERM one'])
-  t.equal(signal('SIGKILL').length, 1 + 5, 'a process that does not end is given up')
+  t.strictSame(await signal('SIGTERM'), [true, 'SIGTERM one'])
+  t.equal((await signal('SIGKILL')).length, 1 + 5, 'a process that does not end is given up')
   machine.onSignal = pid => {
     machine.remove(pid)
     members.push(two!)
   }
-  t.strictSame(signal('SIGKILL'), [true, 'SIGKILL one', 'SIGKILL two'])
-  t.strictSame(signal('SIGKILL'), [false])
-  t.strictSame(signal('SIGKILL', new DockerCgroups(machine.top)), [false])
+  t.strictSame(await signal('SIGKILL'), [true, 'SIGKILL one', 'SIGKILL two'])
+  t.strictSame(await signal('SIGKILL'), [false])
+  t.strictSame(await signal('SIGKILL', new DockerCgroups(machine.top)), [false])
   killDirectly(first, '888')
   killDirectly(4_999_999, undefined)
   t.strictSame(machine.signals(), [])
@@ -513,7 +514,7 @@ t.test('all that is asked of other containers is handed on', async t => {
   t.equal(await processes.exec(exec, AbortSignal.any([])), 7)
   processes.forget('m')
   processes.abandon('m')
-  processes.update('m', { cpus: 1, memMb: 1 }, {})
+  await processes.update('m', { cpus: 1, memMb: 1 }, {})
   await processes.addVolumes('m', [])
   processes.killTree(0, 'SIGKILL')
   t.strictSame(news().slice(4), [

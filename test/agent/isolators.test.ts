@@ -4,11 +4,9 @@
 import { spawn } from 'node:child_process'
 import { existsSync, readdirSync, readFileSync, rmdirSync } from 'node:fs'
 import t, { type Test } from 'tap'
-import type { Cgroups } from '../../src/agent/containers/spec/cgroups.ts'
 import { amountsOf } from '../../src/agent/containers/spec/demands.ts'
 import { isolationErrors } from '../../src/agent/containers/spec/isolation-flags.ts'
 import { ISOLATORS, parseIsolation } from '../../src/agent/containers/spec/isolation.ts'
-import { DeviceFiles } from '../../src/agent/containers/launchers/linux/device-lists.ts'
 import { parseEnd } from '../../src/agent/containers/guard/recorded-end.ts'
 import { agentFlags } from '../../src/agent/flags.ts'
 import { describeWaitStatus } from '../../src/agent/machine/processes/wait-status.ts'
@@ -24,6 +22,7 @@ import {
   skipV2,
   until,
   V2,
+  usageOf,
 } from './containers.ts'
 
 t.test('privileges can be taken away, and limits set', skip, async t => {
@@ -177,8 +176,8 @@ t.test('processes and threads are counted if a flag asks for it', skip, async t 
   )
   const launched = await processes.launch(spec('sleep 1000 & sleep 1000 & wait'))
   // The shell and its children.
-  await until(() => processes.usage('c1')?.processes === 3, 'all are counted')
-  t.equal(processes.usage('c1')?.threads, 3)
+  await until(async () => (await usageOf(processes, 'c1'))?.processes === 3, 'all are counted')
+  t.equal((await usageOf(processes, 'c1'))?.threads, 3)
   processes.killTree(launched.pid, 'SIGKILL')
   await launched.exited
 })
@@ -204,26 +203,6 @@ t.test('a container with several tasks has their resources together', async t =>
       limits: { cpus: 4 },
     },
   )
-})
-
-t.test('devices of a container are those that were allowed, and not taken back', async t => {
-  const written: string[] = []
-  const group = {
-    write: (file: string, text: string) => written.push(`${file} ${text}`),
-    read: () => 'c 1:3 rwm\nc 5:2 rw\n',
-  }
-  const of = (_: string, controller: string) => (t.equal(controller, 'devices'), group)
-  const lists = new DeviceFiles({ of } as unknown as Cgroups)
-  lists.begin('c', ['c 1:3 rwm', 'c 5:2 rw'])
-  lists.change('c', ['c 1:5 r'], ['c 5:2 rw'])
-  t.strictSame(written, [
-    'devices.deny a',
-    'devices.allow c 1:3 rwm',
-    'devices.allow c 5:2 rw',
-    'devices.allow c 1:5 r',
-    'devices.deny c 5:2 rw',
-  ])
-  t.strictSame(lists.allowed('c'), ['c 1:3 rwm', 'c 5:2 rw'])
 })
 
 t.test('how a container ended is read', async t => {

@@ -2,47 +2,50 @@ import t from 'tap'
 import type { ContainerStatistics } from '../../src/agent/containers/spec/usage.ts'
 import { LastUsage } from '../../src/agent/containers/containerizer/last-usage.ts'
 
-t.test('an idle container is not measured each time', t => {
+t.test('an idle container is not measured each time', async t => {
   let nowMs = 0
   let activity: string | undefined = '1'
   let measured = 0
   let more: ContainerStatistics = {}
-  const last = new LastUsage({ now: () => nowMs }, () => activity)
-  const ask = () => last.of('a', () => ({ processes: ++measured, ...more })).processes
-  t.strictSame([ask(), ask()], [1, 1])
+  const last = new LastUsage(
+    { now: () => nowMs },
+    async () => activity ?? Promise.reject(new Error()),
+  )
+  const ask = async () => {
+    await last.refresh('a', async () => ({ processes: ++measured, ...more }))
+    return last.get('a')?.processes
+  }
+  const twice = async () => [await ask(), await ask()]
+  t.strictSame(await twice(), [1, 1])
   activity = '2'
-  t.strictSame([ask(), ask()], [2, 2], 'it has had a processor')
+  t.strictSame(await twice(), [2, 2], 'it has used CPU time')
   nowMs += 20_000
-  t.strictSame([ask(), ask()], [3, 3], 'what the kernel took back by itself')
-  last.drop('a')
-  t.equal(ask(), 4, 'it has other limits')
+  t.strictSame(await twice(), [3, 3], 'the kernel may have reclaimed memory')
+  last.expire('a')
+  t.equal(await ask(), 4, 'it has new limits')
   more = { net_rx_bytes: 1 }
   last.drop('a')
-  t.strictSame([ask(), ask()], [5, 6], 'packets come on no account of its own')
+  t.equal(last.get('a'), undefined)
+  t.strictSame(await twice(), [5, 6], 'packets arrive without CPU time')
   more = {}
   activity = undefined
-  t.strictSame([ask(), ask()], [7, 8], 'nobody can know')
-  t.end()
+  t.strictSame(await twice(), [7, 8], 'its CPU time is unknown')
 })
 
-t.test('not all are measured again at one time', t => {
+t.test('idle containers are measured again at different times, within twenty seconds', async t => {
   let nowMs = 0
-  const last = new LastUsage({ now: () => nowMs }, () => '1')
-  const ids = Array.from({ length: 160 }, (_, index) => String(index))
-  const measured = () => {
-    let count = 0
-    for (const id of ids) last.of(id, () => (count++, {}))
-    return count
+  const last = new LastUsage({ now: () => nowMs }, async () => 'idle')
+  const again = new Map<string, number>()
+  const ids = Array.from({ length: 17 }, (_, at) => String(at))
+  for (const id of ids) await last.refresh(id, async () => ({}))
+  for (; nowMs < 20_000; nowMs += 125) {
+    for (const id of ids) {
+      if (!again.has(id)) await last.refresh(id, async () => (again.set(id, nowMs), {}))
+    }
   }
-  t.equal(measured(), 160)
-  const each = Array.from({ length: 20 }, () => {
-    nowMs += 1_000
-    return measured()
-  })
-  t.ok(Math.max(...each) <= 40, String(each))
-  t.ok(
-    each.slice(0, 20).reduce((sum, count) => sum + count) >= 160,
-    'but all of them in twenty seconds',
+  t.equal(again.size, ids.length)
+  t.strictSame(
+    ['0', '1', '15', '16'].map(id => again.get(id)),
+    [10_000, 10_625, 19_375, 10_000],
   )
-  t.end()
 })

@@ -16,7 +16,8 @@ import {
   mountArguments,
 } from '../../src/agent/containers/launchers/linux/mount-script.ts'
 import type { LinuxPrograms } from '../../src/agent/containers/launchers/linux/programs.ts'
-import { sizeWords, quoted } from '../../src/agent/containers/launchers/terminal.ts'
+import { sizeWords } from '../../src/agent/containers/launchers/terminal.ts'
+import { shellQuote } from '../../src/agent/machine/processes/shell-quote.ts'
 import {
   emptyPlan,
   type LaunchPlan,
@@ -276,6 +277,6 @@ t.test('variables that must not steer the programs before a task', async t => {
 })
 
 t.test('words for a shell and for a terminal', async t => {
-  t.equal(quoted(`it's "so"`), `'it'\\''s "so"'`)
+  t.equal(shellQuote(`it's "so"`), `'it'\\''s "so"'`)
   t.strictSame(sizeWords({ rows: 3, columns: 4 }), ['rows', '3', 'cols', '4'])
 })

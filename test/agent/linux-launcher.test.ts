@@ -42,10 +42,11 @@ function place(t: Test, destroyTimeoutMs = 60_000) {
   const tree = {
     directories: (id: string) => [`/groups/${id}`],
     doors: () => [],
-    create: (id: string) => void done.push(`create ${id}`),
-    members: (id: string) => members.get(id) ?? [],
-    kill: (id: string) => void done.push(`kill ${id}`),
-    remove: (id: string) => {
+    close: async () => {},
+    create: async (id: string) => void done.push(`create ${id}`),
+    members: async (id: string) => members.get(id) ?? [],
+    kill: async (id: string) => void done.push(`kill ${id}`),
+    remove: async (id: string) => {
       const left = busy.get(id) ?? 0
       busy.set(id, left - 1)
       return left <= 0
@@ -71,7 +72,7 @@ function place(t: Test, destroyTimeoutMs = 60_000) {
   })
   const launch = async (...given: Parameters<typeof spec>) => {
     const its = spec(...given)
-    launcher.prepare(its)
+    await launcher.prepare(its)
     const process = await launcher.launch(its, emptyPlan())
     t.teardown(() => launcher.killTree(process.pid, 'SIGKILL'))
     return process
@@ -96,15 +97,15 @@ function place(t: Test, destroyTimeoutMs = 60_000) {
 
 t.test('a container is on record before it has groups', async t => {
   const { launcher, spec, records, news, runtimeDir, token, guard } = place(t)
-  launcher.prepare(spec('a', ''))
+  await launcher.prepare(spec('a', ''))
   t.strictSame(records('a'), ['cgroups'])
   const text = readFileSync(`${runtimeDir}/containers/a/cgroups`, 'utf8')
   t.equal(text, `${token}\n/groups/a\n`)
-  launcher.prepare(spec('b', '', { survives: true }))
+  await launcher.prepare(spec('b', '', { survives: true }))
   t.strictSame(records('b').toSorted(), ['cgroups', 'survives'])
   t.strictSame(news(), ['create a', 'create b'])
   guard.isClosed = true
-  t.throws(() => launcher.prepare(spec('c', '')), { code: 'unavailable' })
+  await t.rejects(launcher.prepare(spec('c', '')), { code: 'unavailable' })
   t.strictSame(records().toSorted(), ['a', 'b'])
 })
 
@@ -139,7 +140,7 @@ t.test(
     t.equal(describeWaitStatus(await process.exited), 'terminated with signal Terminated')
     launcher.killTree(process.pid, 'SIGKILL')
     t.strictSame(news(), ['create a'], 'a container that has ended is not killed')
-    t.equal(launcher.entrance('a', process.pid, emptyPlan()), undefined, 'nor entered')
+    t.equal(await launcher.entrance('a', process.pid, emptyPlan()), undefined, 'nor entered')
 
     const other = await launch('b', 'exec sleep 1000')
     guard.isClosed = true
@@ -180,23 +181,23 @@ t.test('programs that joined a container are killed with it, but not asked to en
 
 t.test('control groups are removed when no process is in them any more', async t => {
   const { launcher, spec, records, busy, news, guard, log } = place(t, 5)
-  const prepare = (id: string, survives = false) => {
-    launcher.prepare(spec(id, '', { survives }))
+  const prepare = async (id: string, survives = false) => {
+    await launcher.prepare(spec(id, '', { survives }))
     news()
   }
-  prepare('a')
+  await prepare('a')
   busy.set('a', 2)
   await launcher.release('a')
   t.strictSame(news(), ['kill a', 'kill a'])
   await until(() => records().length === 0, 'the records are gone')
-  prepare('b', true)
+  await prepare('b', true)
   await launcher.release('b')
   t.strictSame(records(), ['b'], 'the next agent may ask for its end')
   launcher.forget('b')
   await until(() => records().length === 0, 'nobody asks any more')
   launcher.forget('none')
 
-  prepare('c')
+  await prepare('c')
   busy.set('c', Infinity)
   await launcher.release('c')
   t.strictSame(news(), ['kill c', 'kill c', 'kill c'], 'after 1, 2 and 4 ms')

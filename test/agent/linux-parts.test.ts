@@ -2,33 +2,25 @@
 // control groups whose kernel a test plays.
 
 import childProcess from 'node:child_process'
-import fs, {
-  existsSync,
-  mkdirSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  writeFileSync,
-} from 'node:fs'
+import { existsSync, mkdirSync, readdirSync, readFileSync } from 'node:fs'
 import { dirname } from 'node:path'
-import t, { type Test } from 'tap'
+import t from 'tap'
 import type { Isolator } from '../../src/agent/containers/isolators/isolator.ts'
 import { splitEnvironment } from '../../src/agent/containers/launchers/late-environment.ts'
-import { CgroupTree, whyNoCgroups } from '../../src/agent/containers/launchers/linux/cgroup-tree.ts'
+import type { CgroupTree } from '../../src/agent/containers/launchers/linux/cgroup-tree.ts'
 import { closed } from '../../src/agent/containers/launchers/linux/closed-program.ts'
 import {
   DeviceFiles,
   DevicePrograms,
 } from '../../src/agent/containers/launchers/linux/device-lists.ts'
 import { deviceProgram } from '../../src/agent/containers/launchers/linux/device-program.ts'
-import { KeptFiles } from '../../src/agent/containers/launchers/linux/kept-files.ts'
 import { PLAIN_PATH } from '../../src/agent/containers/launchers/linux/mount-script.ts'
 import { linuxPrograms } from '../../src/agent/containers/launchers/linux/programs.ts'
 import { rehearse } from '../../src/agent/containers/launchers/linux/rehearsal.ts'
 import { linkingOf } from '../../src/agent/containers/launchers/linux/toolbox.ts'
 import { inTerminal } from '../../src/agent/containers/launchers/terminal.ts'
 import type { Cgroups } from '../../src/agent/containers/spec/cgroups.ts'
-import { opened, PretendedMachine, replace, stateOf, systemError } from './pretended-machine.ts'
+import { PretendedMachine, replace, stateOf } from './pretended-machine.ts'
 
 /** The sections of an ELF file by their names, as elf(5) describes them. */
 function sectionsOf(file: Buffer) {
@@ -171,15 +163,18 @@ t.test('v1: all devices are denied first, and then some are allowed', async t =>
     read: () => 'c 1:3 rwm\nc 1:5 r\n',
   })
   const lists = new DeviceFiles({ of } as unknown as Cgroups)
-  lists.begin('a', ['c 1:3 rwm'])
-  lists.change('a', ['c 1:5 r'], ['c 1:7 r'])
+  await lists.begin('a', ['c 1:3 rwm'])
+  await lists.change('a', ['c 1:5 r'], ['c 1:7 r'])
   t.strictSame(written, [
     'a devices devices.deny a',
     'a devices devices.allow c 1:3 rwm',
     'a devices devices.allow c 1:5 r',
     'a devices devices.deny c 1:7 r',
   ])
-  t.strictSame([lists.controllers, lists.allowed('a')], [['devices'], ['c 1:3 rwm', 'c 1:5 r']])
+  t.strictSame(
+    [lists.controllers, await lists.allowed('a')],
+    [['devices'], ['c 1:3 rwm', 'c 1:5 r']],
+  )
 })
 
 t.test('copies of programs name no file and no library of an image', async t => {
@@ -243,175 +238,7 @@ t.test('only whole names of variables are held back from the programs before a t
   t.strictSame(early(plain), plain)
 })
 
-t.test('files that are read often stay open, as long as descriptors are plenty', async t => {
-  const machine = new PretendedMachine(t, { files: { a: 'one', b: 'two', c: 'three' } })
-  const files = `${machine.top}/files`
-  const open = (): string[] => opened(files).map(path => path.slice(files.length + 1))
-  machine.show(
-    '/proc/self/limits',
-    'Max processes  99  99\nMax open files            4  100  files\n',
-  )
-  const kept = new KeptFiles()
-  const read = (owner: string, name: string): string => kept.read(owner, `${files}/${name}`)
-  t.strictSame([read('x', 'a'), read('x', 'a'), read('x', 'b')], ['one', 'one', 'two'])
-  t.equal(read('y', 'c'), 'three')
-  t.strictSame(open().toSorted(), ['a', 'b'], 'half of the limit')
-  writeFileSync(`${files}/a`, '1')
-  t.equal(read('x', 'a'), '1')
-  kept.drop('y')
-  kept.drop('x')
-  kept.drop('x')
-  t.strictSame(open(), [])
-  for (const name of ['c', 'b', 'a']) read('y', name)
-  t.strictSame(open().toSorted(), ['b', 'c'])
-  kept.drop('y')
-  t.throws(() => read('y', 'none'), { code: 'ENOENT' })
-
-  for (const limits of ['Max open files  1024  1024\n', undefined]) {
-    machine.show('/proc/self/limits', limits)
-    const many = new KeptFiles()
-    for (let owner = 0; owner < 20; owner++) many.read(String(owner), `${files}/a`)
-    t.equal(open().length, 20)
-    for (let owner = 0; owner < 20; owner++) many.drop(String(owner))
-  }
-})
-
 const HANDED = 'cgroup.subtree_control'
-
-/** A hierarchy of control groups in a plain directory, for a process that takes itself for root. */
-function hierarchyOf(t: Test, groups: object, root = 'mesos') {
-  const machine = new PretendedMachine(t, { groups })
-  replace(t, process, 'geteuid', () => 0)
-  const hierarchy = `${machine.top}/groups`
-  const written: string[] = []
-  const kernel = { refuses: (_path: string): boolean => false }
-  const write = replace(t, fs, 'writeFileSync', (path: string, text: string, options?: object) => {
-    if (path.startsWith(hierarchy) && options) {
-      if (kernel.refuses(path)) throw systemError('EBUSY')
-      write(path, text, options)
-      written.push(`${path.slice(hierarchy.length + 1)} ${text}`)
-    } else write(path, text, options)
-  })
-  return { machine, hierarchy, written, kernel, tree: CgroupTree.open({ hierarchy, root }) }
-}
-
-t.test('control groups are for root, where a group can be made', async t => {
-  const { hierarchy } = hierarchyOf(t, { freezer: { tasks: '' } })
-  t.equal(whyNoCgroups(hierarchy), undefined)
-  t.strictSame(readdirSync(`${hierarchy}/freezer`), ['tasks'])
-  writeFileSync(`${hierarchy}/freezer/mesos-trial-${process.pid}`, '')
-  t.match(whyNoCgroups(hierarchy), /^no group can be made: EEXIST/)
-  replace(t, process, 'geteuid', () => 1_000)
-  t.equal(whyNoCgroups(hierarchy), 'this process does not run as root')
-})
-
-t.test('a container is frozen while its processes are killed, in all groups inside it', async t => {
-  const group = { 'freezer.state': '', 'cgroup.kill': '', 'cgroup.procs': '', in: { empty: {} } }
-  const { machine, hierarchy, written, tree } = hierarchyOf(t, {
-    freezer: { tasks: '', mesos: { a: group } },
-  })
-  const [one, two] = [machine.add('one'), machine.add('two')]
-  writeFileSync(`${hierarchy}/freezer/mesos/a/cgroup.procs`, `4999999\n${one}\n`)
-  writeFileSync(`${hierarchy}/freezer/mesos/a/in/cgroup.procs`, `${two}\n`)
-  t.strictSame([tree.members('a'), tree.members('none')], [[4_999_999, one, two], []])
-  machine.onSignal = () => void written.push(...machine.signals())
-  tree.kill('a')
-  t.strictSame(written, [
-    'freezer/mesos/a/freezer.state FROZEN',
-    'SIGKILL 4999999',
-    'SIGKILL one',
-    'SIGKILL two',
-    'freezer/mesos/a/freezer.state THAWED',
-  ])
-})
-
-t.test('v2: a kernel that kills groups needs no freezing', async t => {
-  const { hierarchy, written, tree } = hierarchyOf(t, {
-    'cgroup.controllers': 'cpu\n',
-    mesos: { a: { 'cgroup.freeze': '', 'cpu.stat': 'usage 1' } },
-  })
-  tree.kill('a')
-  t.strictSame(written.splice(0), ['mesos/a/cgroup.freeze 1', 'mesos/a/cgroup.freeze 0'])
-  writeFileSync(`${hierarchy}/mesos/a/cgroup.kill`, '')
-  tree.kill('a')
-  t.strictSame(written, ['mesos/a/cgroup.kill 1'])
-  t.equal(tree.of('a', 'cpu').measure('cpu.stat'), 'usage 1')
-  tree.remove('a', [])
-  t.strictSame(opened(hierarchy), [], 'files that were measured are closed')
-})
-
-t.test('v1: a new cpuset gets the processors and memory nodes of the group above', async t => {
-  const sets = { 'cpuset.cpus': '0-3\n', 'cpuset.mems': '0\n' }
-  const own = { 'cpuset.cpus': '1\n', 'cpuset.mems': '\n' }
-  const groups = { freezer: { tasks: '' }, cpuset: { ...sets, agents: own } }
-  const { hierarchy, written, tree } = hierarchyOf(t, groups, 'agents/mesos')
-  const make = replace(t, fs, 'mkdirSync', (path: string, options?: object) => {
-    make(path, options)
-    if (!path.startsWith(`${hierarchy}/cpuset/`)) return
-    for (const name of Object.keys(sets)) writeFileSync(`${path}/${name}`, '\n')
-  })
-  tree.create('a', ['cpuset'])
-  t.strictSame(written, [
-    'cpuset/agents/cpuset.mems 0',
-    'cpuset/agents/mesos/cpuset.cpus 1',
-    'cpuset/agents/mesos/cpuset.mems 0',
-    'cpuset/agents/mesos/a/cpuset.cpus 1',
-    'cpuset/agents/mesos/a/cpuset.mems 0',
-  ])
-})
-
-t.test('a group is tried four times while others remove its root or make it again', async t => {
-  const { hierarchy, tree } = hierarchyOf(t, { freezer: { tasks: '', mesos: { busy: { x: '' } } } })
-  t.throws(() => tree.create('busy', []), /^EEXIST, mkdir '.*busy'$/)
-  const failures: string[] = []
-  const make = replace(t, fs, 'mkdirSync', (path: string, options?: object) => {
-    const code = options ? undefined : failures.shift()
-    if (code === 'EEXIST') make(path)
-    if (code !== undefined) throw systemError(code)
-    make(path, options)
-  })
-  const outcome = (...codes: string[]): string => {
-    rmSync(`${hierarchy}/freezer/mesos/a`, { recursive: true, force: true })
-    failures.splice(0, failures.length, ...codes)
-    try {
-      tree.create('a', [])
-      return existsSync(`${hierarchy}/freezer/mesos/a`) ? 'made' : 'missing'
-    } catch (error) {
-      return (error as Error).message.split(',')[0]!
-    }
-  }
-  for (const code of ['ENOENT', 'EEXIST']) {
-    t.equal(outcome(code, code, code), 'made')
-    t.equal(outcome(code, code, code, code), code)
-  }
-  t.equal(outcome('EROFS'), 'EROFS')
-})
-
-t.test(
-  "v2: only the agent's own group is cleared so that it can hand down controllers",
-  async t => {
-    const service = { [HANDED]: '', 'cgroup.procs': '7\n8\n', init: { 'cgroup.procs': '' } }
-    const groups = {
-      'cgroup.controllers': 'cpu',
-      [HANDED]: 'cpu',
-      service: { ...service, mesos: { [HANDED]: '' } },
-    }
-    const { machine, written, kernel, tree } = hierarchyOf(t, groups, 'service/mesos')
-    kernel.refuses = path => path.endsWith(`/service/${HANDED}`) && written.length === 0
-    for (const own of ['0::/other\n', '1:cpu:/service\n', '10::/service\n']) {
-      machine.show('/proc/self/cgroup', own)
-      t.throws(() => tree.create('a', ['cpu']), { code: 'EBUSY' }, own)
-    }
-    machine.show('/proc/self/cgroup', '1:cpu:/\n0::/service\n')
-    tree.create('a', ['cpu'])
-    t.strictSame(written, [
-      'service/init/cgroup.procs 7',
-      'service/init/cgroup.procs 8',
-      `service/${HANDED} +cpu`,
-      `service/mesos/${HANDED} +cpu`,
-    ])
-  },
-)
 
 t.test('the trial at the start asks isolators of control groups, and gives advice', async t => {
   const { time, top } = new PretendedMachine(t, { door: '' })

@@ -50,15 +50,16 @@ function place(t: Test, destroyTimeoutMs = 60_000) {
   }
   const tree = {
     isBusy: false,
+    close: async () => {},
     directories: () => [],
     doors: (id: string) => [`/groups/${id}`],
-    create: () => {},
-    members: (id: string) => {
+    create: async () => {},
+    members: async (id: string) => {
       looks.push(machine.time.nowMs)
       return members.get(id) ?? []
     },
-    kill: () => void kills.push(machine.time.nowMs),
-    remove: () => !tree.isBusy,
+    kill: async () => void kills.push(machine.time.nowMs),
+    remove: async () => !tree.isBusy,
   }
   const programs = { nsenter: 'nsenter', unshare: 'unshare', setsid: 'setsid', pidFlags: [] }
   const options = { guard, tree, controllers: [], programs, logger, destroyTimeoutMs, log }
@@ -73,7 +74,7 @@ function place(t: Test, destroyTimeoutMs = 60_000) {
     ...more,
   })
   const launch = async (id: string, more?: Partial<LaunchSpec>, plan: Partial<LaunchPlan> = {}) => {
-    launcher.prepare(specOf(id, more))
+    await launcher.prepare(specOf(id, more))
     const started = await launcher.launch(specOf(id, more), { ...emptyPlan(), ...plan })
     return { ...started, child: machine.children.at(-1)! }
   }
@@ -173,20 +174,21 @@ const isNotForInit = (signal: string): boolean => !signal.startsWith(LINGER_SIGN
 
 t.test('a request to end spares the processes that have to report the end', async t => {
   const { launch, launcher, machine, members } = place(t)
-  const told = (pid: number): string[] => {
+  const told = async (pid: number): Promise<string[]> => {
     launcher.killTree(pid, 'SIGTERM')
+    await turns()
     return machine.signals().filter(isNotForInit)
   }
   const direct = await launch('direct')
   members.set('direct', [direct.pid, machine.add('its child', { parent: direct.pid })])
-  t.strictSame(told(direct.pid), ['SIGTERM child 0', 'SIGTERM its child'])
-  t.strictSame(told(direct.pid), [], 'a container is asked once')
+  t.strictSame(await told(direct.pid), ['SIGTERM child 0', 'SIGTERM its child'])
+  t.strictSame(await told(direct.pid), [], 'a container is asked once')
 
   const plain = await launch('plain', SURVIVES)
   const script = machine.add('script', { parent: plain.pid, argv: TERMINAL })
   const program = machine.add('program', { parent: plain.pid })
   members.set('plain', [program, script, plain.pid])
-  t.strictSame(told(plain.pid), ['SIGTERM program'])
+  t.strictSame(await told(plain.pid), ['SIGTERM program'])
 
   /** A container whose first process is outside of the groups, and has three generations below it. */
   const three = async (id: string, plan: Partial<LaunchPlan>): Promise<number> => {
@@ -197,11 +199,11 @@ t.test('a request to end spares the processes that have to report the end', asyn
     return pid
   }
   const both = ['SIGTERM third', 'SIGTERM second']
-  t.strictSame(told(await three('own', { namespaces: new Set(['pid']) })), both)
+  t.strictSame(await told(await three('own', { namespaces: new Set(['pid']) })), both)
   const joining = (namespace: 'pid' | 'ipc') => ({ pid: 1, namespaces: new Set([namespace]) })
-  t.strictSame(told(await three('beside', { joins: joining('ipc') })), both)
+  t.strictSame(await told(await three('beside', { joins: joining('ipc') })), both)
   const behindDoor = await three('behind', { joins: joining('pid') })
-  t.strictSame(told(behindDoor), ['SIGTERM third'], 'nsenter waits for the program')
+  t.strictSame(await told(behindDoor), ['SIGTERM third'], 'nsenter waits for the program')
 })
 
 t.test('a program that has not begun yet is looked for until the container ends', async t => {
@@ -210,6 +212,7 @@ t.test('a program that has not begun yet is looked for until the container ends'
     const started = await launch(id, SURVIVES)
     members.set(id, [started.pid])
     launcher.killTree(started.pid, 'SIGTERM')
+    await turns()
     looks.length = 0
     return started
   }
@@ -265,28 +268,28 @@ t.test('programs enter a container by its init, once that has finished its work'
   const below = [pid]
   for (let steps = 1; steps <= 4; steps++) below.push(machine.add('', { parent: below.at(-1)! }))
   const stranger = machine.add('stranger')
-  const entered = (...inGroups: (number | undefined)[]) => {
+  const entered = async (...inGroups: (number | undefined)[]) => {
     members.set('a', inGroups as number[])
-    return launcher.entrance('a', pid, emptyPlan())?.pid
+    return (await launcher.entrance('a', pid, emptyPlan()))?.pid
   }
-  t.equal(entered(), undefined)
-  t.equal(entered(stranger), undefined)
-  t.equal(entered(below[4]), undefined, 'no init is that far below')
-  t.equal(entered(below[4], stranger, below[3]), below[3])
-  t.equal(entered(below[2], below[1], below[3]), below[1])
+  t.equal(await entered(), undefined)
+  t.equal(await entered(stranger), undefined)
+  t.equal(await entered(below[4]), undefined, 'no init is that far below')
+  t.equal(await entered(below[4], stranger, below[3]), below[3])
+  t.equal(await entered(below[2], below[1], below[3]), below[1])
   const sibling = machine.add('sibling', { parent: pid })
-  t.equal(entered(below[1], sibling), below[1])
-  t.equal(entered(below[1], pid), pid)
-  t.equal(launcher.entrance('a', stranger, emptyPlan()), undefined)
+  t.equal(await entered(below[1], sibling), below[1])
+  t.equal(await entered(below[1], pid), pid)
+  t.equal(await launcher.entrance('a', stranger, emptyPlan()), undefined)
 
-  const { front, env } = launcher.entrance('a', pid, {
+  const { front, env } = (await launcher.entrance('a', pid, {
     ...emptyPlan(),
     namespaces: new Set(['ipc']),
-  })!
+  }))!
   const words = `sh 1 /groups/a nsenter --target=${pid} --wd --ipc --`
   t.strictSame([front.slice(3).join(' '), env], [words, {}])
   machine.show(`/proc/${pid}/fd/4`, '')
-  t.equal(entered(pid), undefined, 'the init still has its descriptor open')
+  t.equal(await entered(pid), undefined, 'the init still has its descriptor open')
 })
 
 t.test(
@@ -295,24 +298,24 @@ t.test(
     const { launch, launcher, machine, members, path } = place(t)
     const { pid } = await launch('a')
     members.set('a', [pid])
-    const isOpen = (): boolean => launcher.entrance('a', pid, emptyPlan()) !== undefined
+    const isOpen = async () => (await launcher.entrance('a', pid, emptyPlan())) !== undefined
     writeFileSync(path('a', 'status'), '')
     machine.show(`/proc/${pid}/fd/4`, '')
     const errors = `${machine.top}/proc/${pid}/fd/2`
-    t.ok(isOpen(), 'the program has closed its standard error')
+    t.ok(await isOpen(), 'the program has closed its standard error')
     symlinkSync(path('a', 'status'), errors)
-    t.notOk(isOpen())
+    t.notOk(await isOpen())
     rmSync(errors)
     writeFileSync(errors, '')
-    t.ok(isOpen())
+    t.ok(await isOpen())
     machine.remove(pid)
-    t.notOk(isOpen())
+    t.notOk(await isOpen())
   },
 )
 
 t.test('groups that stay busy are tried less and less often, until the time is up', async t => {
   const { launcher, specOf, tree, kills, time, log } = place(t, 1_511)
-  launcher.prepare(specOf('a'))
+  await launcher.prepare(specOf('a'))
   tree.isBusy = true
   const released = launcher.release('a')
   await time.pass(1_510)
@@ -326,7 +329,7 @@ t.test('groups that stay busy are tried less and less often, until the time is u
 t.test('records that cannot be removed are reported, and those that are gone are not', async t => {
   const { launch, launcher, specOf, path, log } = place(t)
   await launch('runs')
-  for (const id of ['twice', 'full', 'odd']) launcher.prepare(specOf(id))
+  for (const id of ['twice', 'full', 'odd']) await launcher.prepare(specOf(id))
   const rmdir = replace(t, fs.promises, 'rmdir', () => Promise.reject(systemError('ENOENT')))
   launcher.forget('twice')
   await turns()

@@ -278,7 +278,7 @@ async function joined(t: Test, more: object, ...argv: string[]) {
   machine.show(`/proc/${pid}/net/dev`, 'eth0: 5\nlo: 7\n')
   const received = () => {
     const statistics: { net_rx_bytes?: number } = {}
-    isolator.usage!('c', pid, statistics)
+    void isolator.usage!('c', pid, statistics)
     return statistics.net_rx_bytes
   }
   return { machine, top, isolator, plan, received }

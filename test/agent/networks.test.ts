@@ -232,7 +232,7 @@ t.test('plans the launch of a container in its network', async t => {
   })
   const none = emptyPlan()
   await isolator.prepare(config('none', {}), none)
-  isolator.replan!(config('none'), none)
+  void isolator.replan!(config('none'), none)
   t.strictSame(none, emptyPlan(), "a container on the machine's network is as it was")
   const plan = emptyPlan()
   await isolator.prepare(config('a', WEB), plan)
@@ -258,11 +258,11 @@ t.test('plans the launch of a container in its network', async t => {
     '/etc/resolv.conf',
   ])
   const replanned = emptyPlan()
-  isolator.replan!(config('a'), replanned)
+  void isolator.replan!(config('a'), replanned)
   t.same(replanned, plan)
   const statistics = {}
-  isolator.usage!('a', 1, statistics)
-  isolator.usage!('none', 1, statistics)
+  void isolator.usage!('a', 1, statistics)
+  void isolator.usage!('none', 1, statistics)
   t.match(statistics, { net_rx_bytes: 7, net_rx_packets: 1 })
   await isolator.cleanup!('a.b')
   await isolator.close!()
@@ -273,7 +273,7 @@ t.test('plans the launch of a container in its network', async t => {
   release()
   await until(() => p.left().length === 0, 'nobody holds it')
   const after = {}
-  isolator.usage!('a', 1, after)
+  void isolator.usage!('a', 1, after)
   t.same(after, {})
 })
 

@@ -283,34 +283,34 @@ t.test('a GPU belongs to one container at a time', async t => {
     ...(count !== undefined && { gpus: count }),
   })
   const news = () => changes.splice(0)
-  const prepare = (containerId: string, count?: number) => {
-    void isolator.prepare({ containerId, resources: has(count) } as never, emptyPlan())
+  const prepare = async (containerId: string, count?: number) => {
+    await isolator.prepare({ containerId, resources: has(count) } as never, emptyPlan())
     return news()
   }
-  const update = (id: string, count?: number) => {
-    isolator.update!(id, has(count), {})
+  const update = async (id: string, count?: number) => {
+    await isolator.update!(id, has(count), {})
     return news()
   }
-  t.strictSame(prepare('none'), [])
-  t.strictSame(prepare('a', 1), [['a', ['c 195:255 rw', 'c 195:0 rw'], []]])
-  t.strictSame(prepare('b', 1), [['b', ['c 195:255 rw', 'c 195:1 rw'], []]])
-  t.strictSame(update('a', 1), [])
-  t.strictSame(update('a', 2), [['a', ['c 195:2 rw'], []]])
-  t.throws(() => update('b', 2), {
+  t.strictSame(await prepare('none'), [])
+  t.strictSame(await prepare('a', 1), [['a', ['c 195:255 rw', 'c 195:0 rw'], []]])
+  t.strictSame(await prepare('b', 1), [['b', ['c 195:255 rw', 'c 195:1 rw'], []]])
+  t.strictSame(await update('a', 1), [])
+  t.strictSame(await update('a', 2), [['a', ['c 195:2 rw'], []]])
+  await t.rejects(async () => update('b', 2), {
     code: 'unavailable',
     message: 'it is to have 2 GPUs, and only 1 are free',
   })
-  t.strictSame(update('a', 1), [['a', [], ['c 195:2 rw']]])
-  t.strictSame(update('b', 2), [['b', ['c 195:2 rw'], []]])
-  t.strictSame(update('a'), [['a', [], ['c 195:0 rw']]])
+  t.strictSame(await update('a', 1), [['a', [], ['c 195:2 rw']]])
+  t.strictSame(await update('b', 2), [['b', ['c 195:2 rw'], []]])
+  t.strictSame(await update('a'), [['a', [], ['c 195:0 rw']]])
   void isolator.cleanup!('b')
-  t.match(prepare('c', 3), [['c', { length: 4 }, []]])
+  t.match(await prepare('c', 3), [['c', { length: 4 }, []]])
 
   const next = make()
-  next.replan!({ containerId: 'without', resources: has() } as never, emptyPlan())
-  next.replan!({ containerId: 'b', resources: has(1) } as never, emptyPlan())
-  t.throws(() => next.update!('x', has(3), {}), /only 2 are free/)
-  next.update!('x', has(2), {})
+  await next.replan!({ containerId: 'without', resources: has() } as never, emptyPlan())
+  await next.replan!({ containerId: 'b', resources: has(1) } as never, emptyPlan())
+  await t.rejects(async () => next.update!('x', has(3), {}), /only 2 are free/)
+  await next.update!('x', has(2), {})
   t.match(changes, [['x', ['c 195:255 rw', 'c 195:0 rw', 'c 195:2 rw'], []]])
 })
 
@@ -319,7 +319,7 @@ t.test('the posix isolators only tell what the processes of a session use', asyn
   const statistics = {}
   for (const isolator of [posixCpuIsolator({ of }), posixMemoryIsolator({ of })]) {
     t.strictSame(await planOf(isolator), emptyPlan())
-    isolator.usage!('c', 1, statistics)
+    await isolator.usage!('c', 1, statistics)
   }
   t.strictSame(statistics, { cpus_user_time_secs: 1, cpus_system_time_secs: 2, mem_rss_bytes: 3 })
 })

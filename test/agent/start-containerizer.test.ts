@@ -2,7 +2,6 @@
 
 import fs, { chmodSync } from 'node:fs'
 import t, { type Test } from 'tap'
-import { LastUsage } from '../../src/agent/containers/containerizer/last-usage.ts'
 import {
   type ContainerizerStart,
   startContainerizer,
@@ -39,8 +38,7 @@ function scene(t: Test) {
     roots: (controllers: readonly string[]) => controllers,
     of: (id: string, controller: string) => ({
       write: () => {},
-      read: () => '',
-      measure: (file: string) => {
+      read: async (file: string) => {
         measured.push(`${id} ${controller} ${file}`)
         return '0'
       },
@@ -122,8 +120,10 @@ t.test('under the linux launcher idle containers are known by their processor ti
   const twice = async (isolation: string) => {
     const containerizer = await start({}, '--launcher=linux', `--isolation=${isolation}`)
     await containerizer.launch(SPEC)
+    await containerizer.refreshUsage()
     const first = containerizer.usage('c')
     measured.length = 0
+    await containerizer.refreshUsage()
     return [first === containerizer.usage('c'), ...measured]
   }
   t.strictSame(await twice('cgroups/cpu,namespaces/pid'), [true, 'c cpu cpu.stat'])
@@ -131,28 +131,6 @@ t.test('under the linux launcher idle containers are known by their processor ti
   t.strictSame(await twice('namespaces/pid'), [false])
   tree.version = 1
   t.strictSame(await twice('cgroups/cpu'), [true, 'c cpuacct cpuacct.usage'])
-})
-
-t.test('idle containers are measured again at different times, within twenty seconds', t => {
-  let nowMs = 0
-  const usage = new LastUsage({ now: () => nowMs }, () => 'idle')
-  const again = new Map<string, number>()
-  const ids = Array.from({ length: 17 }, (_, at) => String(at))
-  for (const id of ids) usage.of(id, () => ({}))
-  for (; nowMs < 20_000; nowMs += 125) {
-    for (const id of ids) {
-      if (again.has(id)) continue
-      usage.of(id, () => {
-        again.set(id, nowMs)
-        return {}
-      })
-    }
-  }
-  t.strictSame(
-    ['0', '1', '15', '16'].map(id => again.get(id)),
-    [10_000, 10_625, 19_375, 10_000],
-  )
-  t.end()
 })
 
 t.test('containers of other accounts can be launched if the machine has setpriv', async t => {

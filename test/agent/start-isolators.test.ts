@@ -177,7 +177,7 @@ t.test('the flags of ports say which of them are looked at, and how often', asyn
     t.equal(looks[0]?.[0], 7)
     looks[0]![1]()
     await turns()
-    const said = made[0]!.limitation!('c')?.message.split(': ')[1]
+    const said = (await made[0]!.limitation!('c'))?.message.split(': ')[1]
     await made[0]!.cleanup!('c')
     looks[1]![1]()
     await turns()

@@ -3,8 +3,17 @@
 
 import { readFileSync } from 'node:fs'
 import t from 'tap'
-import type { ContainerizerActor } from '../../src/agent/containers/containerizer/containerizer-actor.ts'
-import { containerizer, isUnified, place, scriptSpec, skip, until, V2 } from './containers.ts'
+import {
+  containerizer,
+  isUnified,
+  type Place,
+  place,
+  scriptSpec,
+  skip,
+  until,
+  V2,
+  usageOf,
+} from './containers.ts'
 
 const MB = 2 ** 20
 
@@ -14,8 +23,11 @@ const skipV1 = isUnified
       skip: 'the controllers are not in control groups of v2 here: npm run machine -- agent/unified',
     }
 
-function cpuSeconds(processes: ContainerizerActor, id: string): number {
-  const { cpus_user_time_secs: user, cpus_system_time_secs: system } = processes.usage(id)!
+async function cpuSeconds(processes: Place['processes'], id: string): Promise<number> {
+  const { cpus_user_time_secs: user, cpus_system_time_secs: system } = (await usageOf(
+    processes,
+    id,
+  ))!
   return user! + system!
 }
 
@@ -29,11 +41,14 @@ t.test(
         spec('exec taskset -c 0 sh -c "while :; do :; done"', { resources: { cpus, memMb: 64 } }),
       )
     const [small, large] = [await spin(0.5), await spin(1.5)]
-    const used = (): number[] => ['c1', 'c2'].map(id => cpuSeconds(processes, id))
-    await until(() => used().every(seconds => seconds > 0.1), 'both spin')
-    const before = used()
+    const used = () => Promise.all(['c1', 'c2'].map(id => cpuSeconds(processes, id)))
+    await until(async () => (await used()).every(seconds => seconds > 0.1), 'both spin')
+    const before = await used()
     await new Promise(resolve => setTimeout(resolve, 3_000))
-    const [a, b] = used().map((seconds, index) => seconds - before[index]!) as [number, number]
+    const [a, b] = (await used()).map((seconds, index) => seconds - before[index]!) as [
+      number,
+      number,
+    ]
     t.comment(`${a.toFixed(2)} s and ${b.toFixed(2)} s`)
     t.ok(b / a > 2.4 && b / a < 3.6)
     for (const { pid, exited } of [small, large]) {
@@ -52,7 +67,7 @@ t.test('what a container uses is reported', skipV1, async t => {
     echo ready; sleep 1000; echo $x`
   const { pid, exited } = await processes.launch(spec(script))
   await until(() => text('stdout') === 'ready\n', 'it has used something')
-  const usage = processes.usage('c1')!
+  const usage = (await usageOf(processes, 'c1'))!
   t.match(usage, {
     mem_limit_bytes: 64 * MB,
     mem_soft_limit_bytes: 64 * MB,
@@ -73,7 +88,7 @@ t.test('what a container uses is reported', skipV1, async t => {
     readFileSync(`${V2}/cpuset.cpus.effective`, 'utf8').trim(),
     'it has all processors',
   )
-  processes.update('c1', { cpus: 0.25, memMb: 128 }, {})
+  await processes.update('c1', { cpus: 0.25, memMb: 128 }, {})
   t.strictSame(['cpu.max', 'cpu.weight', 'memory.max', 'memory.low', 'pids.max'].map(file), [
     '25000 100000',
     '25',
@@ -96,7 +111,7 @@ t.test('agents that share a root may have different isolators', skipV1, async t 
   )
   t.teardown(() => other.close())
   const second = await other.launch(scriptSpec(`${top}/box`, 'second', 'exec sleep 1000'))
-  t.ok(other.usage('second')!.mem_limit_bytes)
+  t.ok((await usageOf(other, 'second'))!.mem_limit_bytes)
   other.killTree(second.pid, 'SIGKILL')
   processes.killTree(first.pid, 'SIGKILL')
   await Promise.all([first.exited, second.exited])

@@ -11,7 +11,7 @@ import { listeningIn } from '../../src/agent/machine/processes/sockets.ts'
 import { collectingLogger } from '../../src/base/log.ts'
 import { World } from '../../src/sim/world.ts'
 import { freePorts } from '../../bench/ports.ts'
-import { place, skip } from './containers.ts'
+import { place, skip, usageOf } from './containers.ts'
 
 const config = (containerId: string, more: object = {}): ContainerConfig => ({
   containerId,
@@ -56,7 +56,7 @@ t.test('a container may listen only on its own ports', async t => {
   t.strictSame(asked, [10, 20, 30])
   await world.advance(5_000)
   t.equal(asked.length, 3, 'whose a socket is, is asked once')
-  isolator.update!('a', { cpus: 1, memMb: 32, ports: [] }, {})
+  void isolator.update!('a', { cpus: 1, memMb: 32, ports: [] }, {})
   await world.advance(1_100)
   t.ok(isolator.limitation!('a'))
   void isolator.cleanup!('a')
@@ -109,7 +109,7 @@ t.test('sandboxes are measured and compared with their quota', async t => {
   t.equal(lenient.limitation!('a'), undefined)
   t.equal(isolator.limitation!('none'), undefined, 'who asked for no disk is held to none')
   const statistics = {}
-  isolator.usage!('a', 1, statistics)
+  void isolator.usage!('a', 1, statistics)
   t.strictSame(statistics, { disk_used_bytes: 5 * 2 ** 20, disk_limit_bytes: 4 * 2 ** 20 })
   fails = true
   await world.advance(1_100)
@@ -193,8 +193,8 @@ t.test('a real container that listens elsewhere or writes too much is ended', sk
     reason: 'REASON_CONTAINER_LIMITATION_DISK',
     message: /^Disk usage \(4MB\) exceeds quota \(2MB\)$/,
   })
-  t.ok(processes.usage('good')?.disk_used_bytes)
-  t.equal(processes.usage('good')?.disk_limit_bytes, 2 * 2 ** 20)
+  t.ok((await usageOf(processes, 'good'))?.disk_used_bytes)
+  t.equal((await usageOf(processes, 'good'))?.disk_limit_bytes, 2 * 2 ** 20)
   processes.killTree(good.pid, 'SIGKILL')
   await good.exited
 })

@@ -44,7 +44,7 @@ function disk(enforces = true) {
   })
   const usage = (id: string) => {
     const statistics = {}
-    isolator.usage!(id, 1, statistics)
+    void isolator.usage!(id, 1, statistics)
     return statistics
   }
   return { log, world, asked, sizes, isolator, usage }
@@ -78,8 +78,8 @@ t.test('a sandbox is held to the disk that was requested, and no further', async
   sizes.set('/box', 11 * MB)
   await world.advance(1_000)
   t.strictSame(isolator.limitation!('c'), tooLarge(11, 10))
-  isolator.update!('c', { ...AMOUNTS, diskMb: 11 }, {})
-  isolator.update!('x', { ...AMOUNTS, diskMb: 11 }, {})
+  void isolator.update!('c', { ...AMOUNTS, diskMb: 11 }, {})
+  void isolator.update!('x', { ...AMOUNTS, diskMb: 11 }, {})
   t.equal(isolator.limitation!('c'), undefined)
   t.strictSame([usage('x'), isolator.limitation!('x')], [{}, undefined])
 
@@ -209,7 +209,7 @@ t.test('a container may listen on its own ports only', async t => {
 
   void isolator.cleanup!('c')
   t.equal(isolator.limitation!('c'), undefined)
-  isolator.update!('c', { ...AMOUNTS, ports: [] }, {})
+  void isolator.update!('c', { ...AMOUNTS, ports: [] }, {})
   t.equal(await found(), undefined, 'nobody looks at a container that has ended')
   state.isBroken = true
   await world.advance(1_000)
@@ -218,7 +218,7 @@ t.test('a container may listen on its own ports only', async t => {
   void isolator.cleanup!('d')
   begin(isolator, 'd', { resources: { ...AMOUNTS, ports: [range(80)] } })
   t.equal(await found('d'), undefined)
-  isolator.update!('d', AMOUNTS, {})
+  void isolator.update!('d', AMOUNTS, {})
   t.strictSame(await found('d'), listens('80', range(80)))
   void isolator.cleanup!('d')
   await world.advance(1_000)

@@ -71,14 +71,15 @@ function programsIn(group: string): string[] {
     })
 }
 
-t.test("only the agent is in its service's group", skipHere, async t => {
+t.test("only the agent and its cgroup shell are in its service's cgroup", skipHere, async t => {
   const service = becomeService(t)
   const logger = '--container_logger=org_apache_mesos_LogrotateContainerLogger'
   const { processes, spec, text } = await place(t, 'cgroups/cpu,namespaces/pid', logger)
   const { pid, exited } = await processes.launch(spec('echo started; sleep 60 & wait'))
   await until(() => text('stdout') === 'started\n', 'the container runs')
   const left = programsIn(service)
-  t.equal(left.length, 1, `nobody but this process: ${left.join('; ')}`)
+  t.equal(left.filter(line => line === '/bin/sh -s mesos-cgroups ').length, 1)
+  t.equal(left.length, 2, `only this process and its cgroup shell: ${left.join('; ')}`)
   processes.killTree(pid, 'SIGKILL')
   await exited
 })

@@ -11,7 +11,7 @@ import type { AgentContext } from '../context.ts'
 import type { ContainerCalls } from './container-calls.ts'
 import { whyNoName } from './container-names.ts'
 import { type Media, mediaOf, streamHeaders } from './media.ts'
-import { listContainers } from './monitor.ts'
+import { listContainers, refreshUsage } from './monitor.ts'
 import { type ProcessFacts, readingCall } from './reading-calls.ts'
 
 /** The calls that are answered with a stream. */
@@ -119,7 +119,10 @@ export class AgentApi {
     }
   }
 
-  #listContainers(shown: (AgentCall & { type: 'GET_CONTAINERS' })['get_containers']): Answer {
+  async #listContainers(
+    shown: (AgentCall & { type: 'GET_CONTAINERS' })['get_containers'],
+  ): Promise<Answer> {
+    await refreshUsage(this.#a)
     const { actor, options, state } = this.#a
     return listContainers(state, options.processes, {
       nowMs: actor.clock.wall(),

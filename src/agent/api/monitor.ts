@@ -7,8 +7,15 @@ import type { Task } from '../../messages/task.ts'
 import type { Answer } from '../../messages/v1/codecs.ts'
 import type { Processes } from '../containers/spec/processes.ts'
 import type { ContainerStatistics } from '../containers/spec/usage.ts'
+import type { AgentContext } from '../context.ts'
 import type { AgentExecutor, AgentState } from '../state/agent-state.ts'
 import { containersOf, nestedContainer } from '../state/nested.ts'
+
+/** Measures all containers. The responses below report the last measurement. */
+export function refreshUsage({ actor, options }: AgentContext): Promise<void> | undefined {
+  const refreshing = options.processes.refreshUsage?.()
+  return refreshing && actor.resume(refreshing)
+}
 
 interface Used {
   readonly executor: AgentExecutor

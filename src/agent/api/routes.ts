@@ -6,7 +6,7 @@ import type { AgentContext } from '../context.ts'
 import { AgentApi } from './agent-api.ts'
 import type { ContainerCalls } from './container-calls.ts'
 import { executorApi } from './executor-api.ts'
-import { containersResponse, pendingLaunches, statisticsResponse } from './monitor.ts'
+import { containersResponse, pendingLaunches, refreshUsage, statisticsResponse } from './monitor.ts'
 import { type ProcessFacts, providerApi } from './reading-calls.ts'
 import { stateResponse } from './state-json.ts'
 import { addVolumeRoutes } from './volume-routes.ts'
@@ -23,14 +23,18 @@ export function addRoutes(a: AgentContext, facts: ProcessFacts, containers: Cont
   })
   actor.route('/health', '200 while the agent answers', () => ({ status: 200 }), 'open')
   actor.route('/flags', 'The flags the agent was started with', () => json(flags))
-  actor.route('/monitor/statistics', 'What each container uses', () =>
-    statisticsResponse(state, options.processes, clock.wall()),
-  )
-  actor.route('/containers', 'Containers of executors: ?container_id= for one of them', request =>
-    containersResponse(state, options.processes, {
-      nowMs: clock.wall(),
-      only: request.query.get('container_id'),
-    }),
+  actor.route('/monitor/statistics', 'What each container uses', async () => {
+    await refreshUsage(a)
+    return statisticsResponse(state, options.processes, clock.wall())
+  })
+  actor.route(
+    '/containers',
+    'Containers of executors: ?container_id= for one of them',
+    async request => {
+      await refreshUsage(a)
+      const only = request.query.get('container_id')
+      return containersResponse(state, options.processes, { nowMs: clock.wall(), only })
+    },
   )
   actor.route('/version', 'The version of the program', () => json(VERSION_INFO), 'open')
   // Executors prove by tokens which one they are, and the handler checks that.

@@ -7,6 +7,7 @@ import type { AgentContext } from '../context.ts'
 import type { AgentExecutor } from '../state/agent-state.ts'
 import { nestedId } from '../state/nested.ts'
 import { TaskUse } from '../state/task-use.ts'
+import { refreshUsage } from './monitor.ts'
 
 const SAMPLE_MS = seconds(10)
 /** A pause is at least this many times as long as the reading took: a machine with very many processes is read less often. */
@@ -75,7 +76,16 @@ export class UsageWatch {
     if (this.#waiting.length === 0 && clock.now() - this.#readAtMs < FRESH_MS) return then()
     if (this.#waiting.push(then) > 1) return
     this.#round++
-    this.#tookMs = 0
+    void this.#refresh()
+  }
+
+  async #refresh(): Promise<void> {
+    const { clock } = this.#a.actor
+    const begunMs = clock.now()
+    const refreshing = refreshUsage(this.#a)
+    if (refreshing) await refreshing
+    // A longer time was spent waiting behind launches, not reading.
+    this.#tookMs = Math.min(clock.now() - begunMs, FRESH_MS)
     this.#go(this.#steps())
   }
 

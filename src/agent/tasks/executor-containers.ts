@@ -39,12 +39,15 @@ export function environmentOf(a: AgentContext, executor: AgentExecutor): Record<
 }
 
 /** Fits the container of a custom executor to the tasks that the executor has now. */
-export function resizeContainer(a: AgentContext, executor: AgentExecutor): void {
-  if (executor.process === undefined || executor.state === 'TERMINATED') return
+export async function resizeContainer(a: AgentContext, executor: AgentExecutor): Promise<void> {
+  const hasTerminated = (): boolean => executor.state === 'TERMINATED'
+  if (executor.process === undefined || hasTerminated()) return
   const { resources, limits } = amountsOf(tasksOf(executor), executor.info.resources)
   try {
-    a.options.processes.update?.(executor.containerId, resources, limits)
+    const updating = a.options.processes.update?.(executor.containerId, resources, limits)
+    if (updating) await a.actor.resume(updating)
   } catch (error) {
+    if (hasTerminated()) return
     const fields = { executor_id: executor.id, framework_id: executor.framework.id }
     a.log.error({ ...fields, error: messageOf(error) }, 'a container could not be resized')
     executor.verdict ??= {

@@ -134,8 +134,10 @@ async function addTasks(a: AgentContext, executor: AgentExecutor, launch: Launch
   const verdict = whyNotAdded(a, executor, launch)
   if (verdict) return refuse(a, framework, launch, verdict)
   queueTasks(executor, launch)
-  resizeContainer(a, executor)
-  const ready = tasks.map(task => readyTask(a, executor, task, () => addVolumes(a, executor, task)))
+  const resized = resizeContainer(a, executor)
+  const ready = tasks.map(task =>
+    readyTask(a, executor, task, () => addVolumes(a, executor, task), resized),
+  )
   const why = (await a.actor.resume(Promise.all(ready))).find(each => each !== undefined)
   if (why) {
     // Tasks that were killed meanwhile, or whose executor ended, have left the queue. All others leave it in this turn.

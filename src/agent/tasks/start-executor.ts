@@ -118,19 +118,22 @@ export async function startExecutor(a: AgentContext, executor: AgentExecutor): P
 /**
  * Waits until the executor may be given a task: the task is on disk, if its framework checkpoints, and the agent has its volumes. Resolves
  * with why the task cannot run; undefined if it can. `last`: a final step, run if all else succeeded.
+ * `resized` resolves when the executor's container has the task's resources.
  */
 export async function readyTask(
   a: AgentContext,
   executor: AgentExecutor,
   task: TaskInfo,
   last?: () => Promise<AgentVerdict | undefined>,
+  resized?: Promise<void>,
 ): Promise<AgentVerdict | undefined> {
   const { framework, unready } = executor
   const stored = whyNotStored(a, task)
-  if (!framework.info.checkpoint && !stored) return undefined
+  if (!framework.info.checkpoint && !stored && !resized) return undefined
   unready.add(task.task_id.value)
   // A task that cannot run stays in `unready`, so that it is not sent to the executor before its failure is reported.
   const verdicts = await Promise.all([saveTask(a, executor, task), stored])
+  if (resized) await resized
   const verdict = verdicts.find(each => each) ?? (await last?.())
   if (!verdict) unready.delete(task.task_id.value)
   return verdict

@@ -240,7 +240,7 @@ function record(a: AgentContext, executor: AgentExecutor, status: TaskStatus): v
   a.metrics.ended(task.state)
   executor.tasks.delete(taskId)
   executor.terminated.set(taskId, task)
-  resizeContainer(a, executor)
+  void resizeContainer(a, executor)
 }
 
 function updateOf(

@@ -91,7 +91,13 @@ export class ContainerizerActor extends LocalActor implements Implementation {
   }
 
   update(containerId: string, resources: Amounts, limits: Partial<Amounts>) {
-    return this.#containers.update(containerId, resources, limits)
+    return this.request('update', () => this.#containers.update(containerId, resources, limits))
+  }
+
+  refreshUsage() {
+    return this.request('refresh usage', () =>
+      this.resume(this.#containers.refreshUsage(), 'measuring containers'),
+    )
   }
 
   addVolumes(containerId: string, volumes: readonly PersistentVolume[]) {

@@ -13,7 +13,7 @@ import type { Account, Accounts } from '../../machine/accounts.ts'
 import { machinePaths } from '../../machine/disk/machine-paths.ts'
 import { copyDirectory } from '../images/copy-directory.ts'
 import type { ImageProvisioner } from '../images/provisioner.ts'
-import type { Isolator } from '../isolators/isolator.ts'
+import { type Isolator, measure, resize } from '../isolators/isolator.ts'
 import { runAs } from '../isolators/privileges.ts'
 import type { Launcher } from '../launchers/launcher.ts'
 import type { ContainerLogger } from '../logger/container-logger.ts'
@@ -71,7 +71,7 @@ export interface ContainerizerOptions {
   /** Whether the CPU request is also the limit if no limit is given: `--cgroups_enable_cfs`. */
   readonly isCpuBounded?: boolean
   /** Detects idle containers for `LastUsage`; absent: containers are measured each time. */
-  readonly activity?: (containerId: string) => string | undefined
+  readonly activity?: (containerId: string) => Promise<string>
   /** Makes root file systems of images, and removes them; absent: the agent provides no images. */
   readonly provisioner?: ImageProvisioner
   /** Fills sandboxes; absent: nothing is fetched. */
@@ -89,6 +89,7 @@ export class Containerizer implements Processes {
   readonly #entering: Entering
   readonly #lastUsage: LastUsage
   readonly #containers = new Map<string, Container>()
+  #refreshing: Promise<unknown> | undefined
   /** Launches that have not started a process yet, by container id. */
   readonly #launching = new Map<string, AbortController>()
 
@@ -97,8 +98,8 @@ export class Containerizer implements Processes {
     const { launcher, isolators, run, activity, resume, clock, log } = options
     const containers = this.#containers
     this.#entering = new Entering({ launcher, clock, resume, run, containers })
-    this.#limits = new LimitWatch({ isolators, containers, launcher, clock, log })
-    this.#lastUsage = new LastUsage(clock, id => attempt(() => activity?.(id)))
+    this.#limits = new LimitWatch({ isolators, containers, launcher, resume, clock, log })
+    this.#lastUsage = new LastUsage(clock, activity)
   }
 
   async launch(spec: LaunchSpec): Promise<LaunchedProcess> {
@@ -149,7 +150,8 @@ export class Containerizer implements Processes {
       const image = spec.container?.mesos?.image
       const provisioned = image ? await this.#provisioned(config, image) : config
       if (spec.volumes ?? spec.parent?.volumes) await this.#seedVolumes(spec, provisioned, stop)
-      launcher.prepare?.(spec)
+      const creating = launcher.prepare?.(spec)
+      if (creating) await this.#step(spec, 'creating cgroups', creating)
       this.#addVolumes(provisioned, plan)
       for (const isolator of isolators) {
         if (isLeftToHost(isolator, spec)) continue
@@ -234,7 +236,7 @@ export class Containerizer implements Processes {
       this.#addVolumes(config, plan)
       // Isolators with controllers are skipped: the container's limits are already set. The other isolators only add to the plan.
       for (const isolator of isolators) {
-        if (isolator.replan) isolator.replan(config, plan)
+        if (isolator.replan) await this.#after(isolator.replan(config, plan))
         else if (!isolator.controllers) await this.#after(isolator.prepare(config, plan))
       }
       if (user !== undefined) runAs(plan, this.#setpriv(), await resume(accounts.find(user)))
@@ -254,9 +256,9 @@ export class Containerizer implements Processes {
     return this.#entering.join(spec)
   }
 
-  pids(containerId: string): readonly number[] {
+  async pids(containerId: string): Promise<readonly number[]> {
     const container = this.#containers.get(containerId)
-    return (container && this.#o.launcher.pids?.(containerId, container.pid)) ?? []
+    return (container && (await this.#o.launcher.pids?.(containerId, container.pid))) ?? []
   }
 
   input(containerId: string): Input | undefined {
@@ -279,7 +281,7 @@ export class Containerizer implements Processes {
       this.#lastUsage.drop(id)
       for (const other of container.joined) launcher.killTree(other, 'SIGKILL')
       // The kernel may have killed a process since the last check of the limits.
-      container.limitation ??= this.#limits.limitationOf(id)
+      container.limitation ??= await resume(this.#limits.limitationOf(id))
       await this.#clear(id)
       await this.#after(logger.ended?.(id))
       return waitStatus
@@ -310,13 +312,13 @@ export class Containerizer implements Processes {
     this.#o.launcher.killTree(pid, signal)
   }
 
-  update(containerId: string, resources: Amounts, limits: Partial<Amounts>): void {
+  async update(containerId: string, resources: Amounts, limits: Partial<Amounts>): Promise<void> {
     const container = this.#containers.get(containerId)
     if (!container) return
-    for (const isolator of this.#o.isolators) isolator.update?.(containerId, resources, limits)
-    container.resources = resources
-    container.limits = limits
-    this.#lastUsage.drop(containerId)
+    const isRunning = (): boolean => this.#containers.get(containerId) === container
+    const resizing = resize(this.#o.isolators, container, { resources, limits }, isRunning)
+    await this.#step({ containerId }, 'updating resources', resizing)
+    this.#lastUsage.expire(containerId)
   }
 
   addVolumes(containerId: string, volumes: readonly PersistentVolume[]): Promise<void> {
@@ -324,17 +326,23 @@ export class Containerizer implements Processes {
     return addVolumes(containerId, volumes, this.#containers.get(containerId), tools)
   }
 
+  /** Concurrent calls share one measurement. */
+  async refreshUsage(): Promise<void> {
+    const { isolators, isCpuBounded = false } = this.#o
+    const refresh = (container: Container): Promise<void> =>
+      this.#lastUsage.refresh(container.id, () =>
+        measure(isolators, container.id, container.pid, boundsOf(container, isCpuBounded)),
+      )
+    this.#refreshing ??= Promise.all([...this.#containers.values()].map(refresh)).finally(() => {
+      this.#refreshing = undefined
+    })
+    await this.#refreshing
+  }
+
   usage(containerId: string): ContainerStatistics | undefined {
     const container = this.#containers.get(containerId)
     if (!container) return undefined
-    return this.#lastUsage.of(containerId, () => {
-      const statistics = boundsOf(container, this.#o.isCpuBounded ?? false)
-      for (const isolator of this.#o.isolators) {
-        // The container may be ending, and its control groups may be gone.
-        attempt(() => isolator.usage?.(container.id, container.pid, statistics))
-      }
-      return statistics
-    })
+    return this.#lastUsage.get(containerId) ?? boundsOf(container, this.#o.isCpuBounded ?? false)
   }
 
   /** As `ImageProvisioner.prune`. Does nothing if the agent provides no images. */
@@ -421,14 +429,5 @@ function boundsOf({ resources, limits }: Container, isCpuBounded: boolean): Cont
     ...(Number.isFinite(cpus) && { cpus_limit: cpus }),
     mem_soft_limit_bytes: resources.memMb * MB,
     ...(Number.isFinite(memMb) && { mem_limit_bytes: memMb * MB }),
-  }
-}
-
-/** Undefined if `ask` throws: the container that it asks about may have just ended. */
-function attempt<T>(ask: () => T): T | undefined {
-  try {
-    return ask()
-  } catch {
-    return undefined
   }
 }

@@ -82,7 +82,7 @@ export class Entering {
     const launched = { containerId, argv, ...alias, env, cwd, stdoutPath: '', stderrPath: '' }
     let process: StartedProcess
     try {
-      launcher.prepare?.(launched)
+      await resume(Promise.resolve(launcher.prepare?.(launched)))
       process = await resume(launcher.launch(launched, plan))
     } catch (error) {
       await launcher.release?.(containerId)
@@ -145,7 +145,7 @@ export class Entering {
     const { clock, launcher, containers } = this.#o
     for (let tries = 0; tries < MAX_LOOKS && !plan.isClosed; tries++) {
       if (containers.get(id)?.pid !== pid) return undefined
-      const entrance = launcher.entrance(id, pid, plan)
+      const entrance = await this.#o.resume(Promise.resolve(launcher.entrance(id, pid, plan)))
       if (entrance) return entrance
       await new Promise<void>(resolve => clock.delay(POLL_MS, resolve))
     }

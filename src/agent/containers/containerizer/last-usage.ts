@@ -9,48 +9,53 @@ import type { ContainerStatistics } from '../spec/usage.ts'
 const MAX_AGE_MS = 20_000
 const STEPS = 16
 
-interface Known {
-  readonly activity: string
-  readonly statistics: ContainerStatistics
-  readonly untilMs: number
+interface Entry {
+  activity?: string | undefined
+  statistics?: ContainerStatistics
+  untilMs: number
 }
 
 export class LastUsage {
   readonly #clock: Pick<Clock, 'now'>
-  readonly #activity: (containerId: string) => string | undefined
-  readonly #known = new Map<string, Known>()
+  readonly #activity: (containerId: string) => Promise<string> | undefined
+  readonly #entries = new Map<string, Entry>()
   #count = 0
 
-  /** `activity` returns a text that changes whenever the container gets processor time; undefined if that cannot be known. */
+  /** `activity` gives a text that changes whenever the container gets CPU time, if that is known. */
   constructor(
     clock: Pick<Clock, 'now'>,
-    activity: (containerId: string) => string | undefined = () => undefined,
+    activity: (containerId: string) => Promise<string> | undefined = () => undefined,
   ) {
     this.#clock = clock
     this.#activity = activity
   }
 
-  /** Returns the same object as before if the container was idle since then, and otherwise the result of `measure`. */
-  of(containerId: string, measure: () => ContainerStatistics): ContainerStatistics {
-    // Read before measuring: what happens during the measurement then shows the next time.
-    const activity = this.#activity(containerId)
-    const nowMs = this.#clock.now()
-    const known = this.#known.get(containerId)
-    if (known && known.activity === activity && nowMs < known.untilMs) return known.statistics
-    const statistics = measure()
-    // Packets arrive without using the container's processor time.
-    if (activity === undefined || statistics.net_rx_bytes !== undefined) {
-      this.#known.delete(containerId)
-      return statistics
-    }
-    const step = this.#count++ % STEPS
-    const untilMs = nowMs + (MAX_AGE_MS / 2) * (1 + step / STEPS)
-    this.#known.set(containerId, { activity, statistics, untilMs })
-    return statistics
+  get(containerId: string): ContainerStatistics | undefined {
+    return this.#entries.get(containerId)?.statistics
   }
 
-  /** Forgets a container that has ended, or has new limits. */
+  /** Calls `measure`, unless the container has been idle since the last measurement. */
+  async refresh(containerId: string, measure: () => Promise<ContainerStatistics>): Promise<void> {
+    const entry = this.#entries.get(containerId) ?? { untilMs: 0 }
+    this.#entries.set(containerId, entry)
+    // Read before measuring: what happens during the measurement then shows the next time.
+    const activity = await this.#activity(containerId)?.catch(() => undefined)
+    const nowMs = this.#clock.now()
+    if (activity !== undefined && entry.activity === activity && nowMs < entry.untilMs) return
+    entry.activity = activity
+    entry.untilMs = nowMs + (MAX_AGE_MS / 2) * (1 + (this.#count++ % STEPS) / STEPS)
+    entry.statistics = await measure()
+    // Packets arrive without using the container's CPU time.
+    if (entry.statistics.net_rx_bytes !== undefined) entry.untilMs = 0
+  }
+
+  /** Makes the next `refresh` measure a container that has new limits. */
+  expire(containerId: string): void {
+    const entry = this.#entries.get(containerId)
+    if (entry) entry.untilMs = 0
+  }
+
   drop(containerId: string): void {
-    this.#known.delete(containerId)
+    this.#entries.delete(containerId)
   }
 }

@@ -4,11 +4,14 @@ import type { Clock } from '../../../actors/clock.ts'
 import type { Logger } from '../../../base/log.ts'
 import type { Isolator } from '../isolators/isolator.ts'
 import type { Launcher } from '../launchers/launcher.ts'
+import type { Resume } from '../spec/local-actor.ts'
 import type { Limitation } from '../spec/usage.ts'
 
 /** Isolators are polled for limitations every `WATCH_MS`, or less often if polling would take more than `WATCH_SHARE` of the time. */
 const WATCH_MS = 1_000
 const WATCH_SHARE = 0.02
+/** A poll also takes long if it waits behind many launches. */
+const MAX_WATCH_MS = 5_000
 
 export interface Watched {
   readonly id: string
@@ -22,6 +25,7 @@ export interface LimitWatchOptions {
   /** The containers that run. When there are none, the watch pauses. */
   readonly containers: ReadonlyMap<string, Watched>
   readonly launcher: Pick<Launcher, 'killTree'>
+  readonly resume: Resume
   readonly clock: Clock
   readonly log: Logger
 }
@@ -44,10 +48,10 @@ export class LimitWatch {
   }
 
   /** The limit that a container exceeded; undefined if there is none, or if its control groups have just been removed. */
-  limitationOf(id: string): Limitation | undefined {
+  async limitationOf(id: string): Promise<Limitation | undefined> {
     for (const isolator of this.#isolators) {
       try {
-        const found = isolator.limitation?.(id)
+        const found = await isolator.limitation?.(id)
         if (found) return found
       } catch {
         // The next isolator may still know.
@@ -57,23 +61,26 @@ export class LimitWatch {
   }
 
   #lookIn(ms: number): void {
-    const { containers, clock } = this.#o
-    clock.delay(ms, () => {
-      const startedAtMs = clock.now()
-      for (const container of containers.values()) this.#look(container)
-      this.#isRunning = containers.size > 0
-      if (!this.#isRunning) return
-      this.#lookIn(Math.max(WATCH_MS, (clock.now() - startedAtMs) / WATCH_SHARE))
-    })
+    this.#o.clock.delay(ms, () => void this.#look())
   }
 
-  #look(container: Watched): void {
-    if (container.limitation) return
-    const { launcher, log } = this.#o
-    container.limitation = this.limitationOf(container.id)
-    if (!container.limitation) return
-    const { reason } = container.limitation
-    log.info({ container_id: container.id, reason }, 'a container took too much; ending it')
-    launcher.killTree(container.pid, 'SIGKILL')
+  async #look(): Promise<void> {
+    const { containers, launcher, resume, clock, log } = this.#o
+    const startedAtMs = clock.now()
+    const watched = [...containers.values()].filter(({ limitation }) => !limitation)
+    // Concurrently, so that the cgroup files of all containers are read in one batch.
+    const limitations = await resume(Promise.all(watched.map(({ id }) => this.limitationOf(id))))
+    for (const [index, container] of watched.entries()) {
+      const limitation = limitations[index]
+      if (!limitation || containers.get(container.id) !== container) continue
+      container.limitation = limitation
+      const { reason } = limitation
+      log.info({ container_id: container.id, reason }, 'a container took too much; ending it')
+      launcher.killTree(container.pid, 'SIGKILL')
+    }
+    this.#isRunning = containers.size > 0
+    if (!this.#isRunning) return
+    const pauseMs = (clock.now() - startedAtMs) / WATCH_SHARE
+    this.#lookIn(Math.min(MAX_WATCH_MS, Math.max(WATCH_MS, pauseMs)))
   }
 }

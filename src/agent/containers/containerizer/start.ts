@@ -154,8 +154,8 @@ const isRoot = (): boolean => process.geteuid?.() === 0
 function activityIn(
   tree: CgroupTree,
   controllers: readonly string[],
-): ((containerId: string) => string) | undefined {
+): ((containerId: string) => Promise<string>) | undefined {
   const [controller, file] = tree.version === 2 ? ['cpu', 'cpu.stat'] : ['cpuacct', 'cpuacct.usage']
   if (!controllers.includes(controller)) return undefined
-  return containerId => tree.of(containerId, controller).measure(file)
+  return containerId => tree.of(containerId, controller).read(file)
 }

@@ -1,8 +1,9 @@
 // Reads the control groups that Docker made for a container. They are listed in `/proc/<pid>/cgroup` of its first process. So statistics
 // need no docker command.
 
-import { existsSync, readFileSync, writeFileSync } from 'node:fs'
-import { readStat } from '../../machine/processes/process-table.ts'
+import { cgroupShell } from '../../machine/cgroups/cgroup-shell.ts'
+import { describeHierarchy } from '../../machine/cgroups/hierarchy.ts'
+import { readProcFile, readStat } from '../../machine/processes/process-table.ts'
 import type { KillSignal } from '../spec/processes.ts'
 import type { Cgroup, Cgroups } from '../spec/cgroups.ts'
 import { signalTo } from '../../machine/processes/signal-to.ts'
@@ -15,24 +16,16 @@ export class DockerCgroups implements Cgroups {
 
   constructor(hierarchy: string) {
     this.#hierarchy = hierarchy
-    this.version = existsSync(`${hierarchy}/cgroup.controllers`) ? 2 : 1
+    this.version = describeHierarchy(hierarchy).version
   }
 
   /** Finds the groups of a container. Without them the container has no statistics. */
   add(containerId: string, pid: number): void {
-    try {
-      this.#paths.set(containerId, parseCgroups(readFileSync(`/proc/${pid}/cgroup`, 'utf8')))
-    } catch {
-      // The container has ended.
-    }
+    this.#paths.set(containerId, parseCgroups(readProcFile(`${pid}/cgroup`)))
   }
 
   remove(containerId: string): void {
     this.#paths.delete(containerId)
-  }
-
-  has(controller: string): boolean {
-    return this.version === 2 || existsSync(`${this.#hierarchy}/${controller}`)
   }
 
   of(containerId: string, controller: string): Cgroup {
@@ -41,9 +34,8 @@ export class DockerCgroups implements Cgroups {
     if (path === undefined || path === '/') throw new Error(`no group for ${controller} is known`)
     const directory = `${this.#hierarchy}${this.version === 2 ? '' : `/${controller}`}${path}`
     return {
-      write: (file, value) => writeFileSync(`${directory}/${file}`, value, { flag: 'r+' }),
-      read: file => readFileSync(`${directory}/${file}`, 'utf8'),
-      measure: file => readFileSync(`${directory}/${file}`, 'utf8'),
+      write: (file, value) => cgroupShell.write(`${directory}/${file}`, value),
+      read: file => cgroupShell.read(`${directory}/${file}`),
     }
   }
 }
@@ -63,15 +55,15 @@ export function parseCgroups(text: string): ReadonlyMap<string, string> {
  * Signals the processes of a container that have `variable` in their environment, and returns whether there were any. For SIGKILL the
  * search is repeated until no such process is left, since the processes may fork in the meantime, and children inherit the variable.
  */
-export function signalMarked(
+export async function signalMarked(
   cgroups: DockerCgroups,
   containerId: string,
   variable: string,
   name: KillSignal,
-): boolean {
+): Promise<boolean> {
   let isAny = false
   for (let looks = 0; looks < (name === 'SIGKILL' ? MAX_LOOKS : 1); looks++) {
-    const pids = membersOf(cgroups, containerId).filter(pid => hasVariable(pid, variable))
+    const pids = (await membersOf(cgroups, containerId)).filter(pid => hasVariable(pid, variable))
     if (pids.length === 0) break
     isAny = true
     for (const pid of pids) signalTo(Number(pid), name)
@@ -79,9 +71,9 @@ export function signalMarked(
   return isAny
 }
 
-function membersOf(cgroups: DockerCgroups, containerId: string): string[] {
+async function membersOf(cgroups: DockerCgroups, containerId: string): Promise<string[]> {
   try {
-    const pids = cgroups.of(containerId, 'memory').read('cgroup.procs').split('\n')
+    const pids = (await cgroups.of(containerId, 'memory').read('cgroup.procs')).split('\n')
     return pids.filter(pid => /^\d+$/.test(pid))
   } catch {
     return []
@@ -90,13 +82,8 @@ function membersOf(cgroups: DockerCgroups, containerId: string): string[] {
 
 const MAX_LOOKS = 5
 
-function hasVariable(pid: string, variable: string): boolean {
-  try {
-    return readFileSync(`/proc/${pid}/environ`, 'latin1').split('\0').includes(variable)
-  } catch {
-    return false
-  }
-}
+const hasVariable = (pid: string, variable: string): boolean =>
+  readProcFile(`${pid}/environ`).split('\0').includes(variable)
 
 /** Start time of a process, which tells it from a later process with the same pid. Undefined if there is no such process. */
 export const startOf = (pid: number): string | undefined => readStat(pid)?.start

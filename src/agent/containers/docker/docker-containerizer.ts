@@ -15,7 +15,7 @@ import type { Input } from '../spec/program-io.ts'
 import type { Amounts } from '../spec/container.ts'
 import type { ContainerStatistics } from '../spec/usage.ts'
 import type { VolumeUse } from '../spec/volume-use.ts'
-import type { Isolator } from '../isolators/isolator.ts'
+import { type Isolator, measure, resize } from '../isolators/isolator.ts'
 import type { PersistentVolume } from '../spec/persistent-volumes.ts'
 import type {
   ExecSpec,
@@ -320,7 +320,7 @@ export class DockerContainerizer implements Processes {
     return container ? this.#execs.join(container, spec) : inner.join(spec)
   }
 
-  pids(containerId: string): readonly number[] {
+  async pids(containerId: string): Promise<readonly number[]> {
     const container = this.#containers.get(containerId)
     if (!container) return this.#o.inner.pids?.(containerId) ?? []
     return startOf(container.first) === container.firstStart ? treeOf(container.first) : []
@@ -330,13 +330,14 @@ export class DockerContainerizer implements Processes {
     return this.#o.inner.input?.(containerId)
   }
 
-  update(containerId: string, resources: Amounts, limits: Partial<Amounts>): void {
+  async update(containerId: string, resources: Amounts, limits: Partial<Amounts>): Promise<void> {
     const { inner, isolators } = this.#o
     const container = this.#containers.get(containerId)
     if (!container) return inner.update?.(containerId, resources, limits)
-    for (const isolator of isolators) isolator.update?.(containerId, resources, limits)
-    container.resources = resources
-    container.limits = limits
+    // Docker removes the cgroups as soon as the container's first process has exited.
+    const isRunning = (): boolean =>
+      this.#containers.has(containerId) && startOf(container.first) === container.firstStart
+    await resize(isolators, container, { resources, limits }, isRunning)
   }
 
   async addVolumes(containerId: string, volumes: readonly PersistentVolume[]): Promise<void> {
@@ -346,25 +347,24 @@ export class DockerContainerizer implements Processes {
     this.#o.volumes.add(containerId, volumes, undefined)
   }
 
-  usage(containerId: string): ContainerStatistics | undefined {
+  async refreshUsage(): Promise<void> {
     const { inner, isolators, log } = this.#o
+    const refresh = async (container: DockerContainer): Promise<void> => {
+      const { id, first } = container
+      container.usage = await measure(isolators, id, first, boundsOf(container), error =>
+        log.debug({ container_id: id, error: messageOf(error) }, 'no statistics'),
+      )
+    }
+    await Promise.all([
+      inner.refreshUsage?.(),
+      Promise.all([...this.#containers.values()].map(refresh)),
+    ])
+  }
+
+  usage(containerId: string): ContainerStatistics | undefined {
     const container = this.#containers.get(containerId)
-    if (!container) return inner.usage?.(containerId)
-    const { cpus, memMb } = container.resources
-    const limit = container.limits.cpus ?? cpus
-    const statistics: ContainerStatistics = {
-      cpus_soft_limit: cpus,
-      ...(Number.isFinite(limit) && { cpus_limit: limit }),
-      mem_soft_limit_bytes: memMb * MB,
-    }
-    for (const isolator of isolators) {
-      try {
-        isolator.usage?.(containerId, container.first, statistics)
-      } catch (error) {
-        log.debug({ container_id: containerId, error: messageOf(error) }, 'no statistics')
-      }
-    }
-    return statistics
+    if (!container) return this.#o.inner.usage?.(containerId)
+    return container.usage ?? boundsOf(container)
   }
 
   close(): Promise<void> {
@@ -372,5 +372,14 @@ export class DockerContainerizer implements Processes {
     for (const launch of this.#launching.values()) launch.abort()
     this.#o.removals.close()
     return this.#o.inner.close()
+  }
+}
+
+function boundsOf({ resources: { cpus, memMb }, limits }: DockerContainer): ContainerStatistics {
+  const limit = limits.cpus ?? cpus
+  return {
+    cpus_soft_limit: cpus,
+    ...(Number.isFinite(limit) && { cpus_limit: limit }),
+    mem_soft_limit_bytes: memMb * MB,
   }
 }

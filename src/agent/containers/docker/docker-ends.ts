@@ -6,7 +6,7 @@ import { messageOf } from '../../../base/errors.ts'
 import type { Logger } from '../../../base/log.ts'
 import { memoryBytes } from '../spec/cgroup-values.ts'
 import type { Amounts } from '../spec/container.ts'
-import type { Limitation } from '../spec/usage.ts'
+import type { ContainerStatistics, Limitation } from '../spec/usage.ts'
 import type { KillSignal } from '../spec/processes.ts'
 import { pollWhile } from '../../machine/processes/termination.ts'
 import { exitedWith } from '../../machine/processes/wait-status.ts'
@@ -37,6 +37,8 @@ export interface DockerContainer {
   limits: Partial<Amounts>
   kill: KillSignal | undefined
   limitation: Limitation | undefined
+  /** The last measurement. */
+  usage?: ContainerStatistics
 }
 
 export interface DockerEndsOptions {

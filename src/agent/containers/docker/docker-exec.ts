@@ -43,7 +43,7 @@ export interface DockerExecsOptions {
 export class DockerExecs {
   readonly #o: DockerExecsOptions
   /** For each session, by the pid of its docker command: a function that signals the session's processes and returns whether there were any. */
-  readonly #joined = new Map<number, (signal: KillSignal) => boolean>()
+  readonly #joined = new Map<number, (signal: KillSignal) => Promise<boolean>>()
   #count = 0
 
   constructor(options: DockerExecsOptions) {
@@ -66,7 +66,7 @@ export class DockerExecs {
       })
       if (stop.aborted) {
         const end = () => signalMarked(cgroups, id, `${MARK}=${mark}`, 'SIGKILL')
-        end()
+        await end()
         for (const ms of LATE_MS) clock.delay(ms, end)
       }
       // `docker exec` exits with the program's status, or with 1 if the container does not run. A container ends with its first process.
@@ -85,7 +85,7 @@ export class DockerExecs {
     const { docker, records, cgroups, inner, token, clock } = this.#o
     const joined = `${id}${JOINED}${spec.name}`
     const mark = markOf(token, joined)
-    const signal = (kind: KillSignal): boolean =>
+    const signal = (kind: KillSignal): Promise<boolean> =>
       signalMarked(cgroups, id, `${CONTAINER_MARK}=${mark}`, kind)
     const options = this.#environment(joined, spec, { [CONTAINER_MARK]: mark })
     const { terminal } = spec
@@ -108,7 +108,7 @@ export class DockerExecs {
       const waitStatus = await process.exited
       this.#joined.delete(process.pid)
       records.removeEnvironment(joined)
-      signal('SIGKILL')
+      await signal('SIGKILL')
       for (const ms of LATE_MS) clock.delay(ms, () => signal('SIGKILL'))
       return waitStatus
     }
@@ -117,9 +117,11 @@ export class DockerExecs {
 
   /** As `Processes.killTree`. */
   killTree(pid: number, signal: KillSignal): void {
-    // `docker exec` passes no signal on, so SIGTERM goes to the session's processes. If there are none yet, the command is ended.
-    if (signal === 'SIGTERM' && this.#joined.get(pid)?.(signal)) return
-    this.#o.inner.killTree(pid, signal)
+    const { inner } = this.#o
+    const signalSession = this.#joined.get(pid)
+    if (signal !== 'SIGTERM' || !signalSession) return inner.killTree(pid, signal)
+    // `docker exec` forwards no signals, so it only gets SIGTERM if the session has no process yet.
+    void signalSession(signal).then(isAny => isAny || inner.killTree(pid, signal))
   }
 
   /** Options of `docker exec` for the variables that a command adds to the container's environment. */

@@ -5,10 +5,15 @@
 // The shells are suspended, not terminated: the kernel kills the whole container when process 1
 // exits, and a shell that ran on would start the next command of its script.
 
-import { existsSync, readFileSync } from 'node:fs'
+import { existsSync } from 'node:fs'
 import { constants } from 'node:os'
 import { lives } from '../../machine/processes/adopted-processes.ts'
-import { childrenOf, programName, readStat } from '../../machine/processes/process-table.ts'
+import {
+  childrenOf,
+  programName,
+  readProcFile,
+  readStat,
+} from '../../machine/processes/process-table.ts'
 import { signalTo } from '../../machine/processes/signal-to.ts'
 import { Termination } from '../../machine/processes/termination.ts'
 
@@ -70,10 +75,4 @@ function isPlainShell(pid: number, signal: NodeJS.Signals): boolean {
   return !isTrapped && !has('SigCgt', 'SIGTERM') && !has('SigIgn', 'SIGTERM')
 }
 
-function statusOf(pid: number): string {
-  try {
-    return readFileSync(`/proc/${pid}/status`, 'latin1')
-  } catch {
-    return ''
-  }
-}
+const statusOf = (pid: number): string => readProcFile(`${pid}/status`)

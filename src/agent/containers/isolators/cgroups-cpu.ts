@@ -15,30 +15,29 @@ const MICROSECONDS = 1e6
  * `--cgroups_cpu_enable_pids_and_tids_count`, with which statistics have the number of processes and threads.
  */
 export function cpuIsolator(cgroups: Cgroups, isBounded: boolean, counts = false): Isolator {
-  const set = (id: string, { cpus }: Amounts, limits: Partial<Amounts>): void => {
+  const set = async (id: string, { cpus }: Amounts, limits: Partial<Amounts>): Promise<void> => {
     const limit = limits.cpus ?? (isBounded ? cpus : Number.POSITIVE_INFINITY)
     const quota = cfsQuotaUs(limit)
     const cgroup = cgroups.of(id, 'cpu')
     if (cgroups.version === 2) {
-      cgroup.write('cpu.weight', String(cpuWeight(cpus)))
+      await cgroup.write('cpu.weight', String(cpuWeight(cpus)))
       return cgroup.write('cpu.max', `${quota ?? 'max'} ${CFS_PERIOD_US}`)
     }
-    cgroup.write('cpu.shares', String(cpuShares(cpus)))
-    // A new group has no quota, so there is nothing to remove.
-    if (quota === undefined && Number(cgroup.read('cpu.cfs_quota_us')) === -1) return
-    cgroup.write('cpu.cfs_period_us', String(CFS_PERIOD_US))
-    cgroup.write('cpu.cfs_quota_us', String(quota ?? -1))
+    await cgroup.write('cpu.shares', String(cpuShares(cpus)))
+    if (quota === undefined && Number(await cgroup.read('cpu.cfs_quota_us')) === -1) return
+    await cgroup.write('cpu.cfs_period_us', String(CFS_PERIOD_US))
+    await cgroup.write('cpu.cfs_quota_us', String(quota ?? -1))
   }
   return {
     name: 'cgroups/cpu',
     controllers: cgroups.version === 2 ? ['cpu'] : ['cpu', 'cpuacct'],
     prepare: ({ containerId, resources, limits }) => set(containerId, resources, limits),
     update: set,
-    usage: (id, _pid, statistics) => {
-      const stat = cgroups.of(id, 'cpu').measure('cpu.stat')
+    usage: async (id, _pid, statistics) => {
+      const stat = await cgroups.of(id, 'cpu').read('cpu.stat')
       statistics.cpus_nr_periods = keyed(stat, 'nr_periods') ?? 0
       statistics.cpus_nr_throttled = keyed(stat, 'nr_throttled') ?? 0
-      if (counts) count(cgroups, id, statistics)
+      if (counts) await count(cgroups, id, statistics)
       if (cgroups.version === 2) {
         statistics.cpus_throttled_time_secs = (keyed(stat, 'throttled_usec') ?? 0) / MICROSECONDS
         statistics.cpus_user_time_secs = (keyed(stat, 'user_usec') ?? 0) / MICROSECONDS
@@ -47,22 +46,27 @@ export function cpuIsolator(cgroups: Cgroups, isBounded: boolean, counts = false
       }
       statistics.cpus_throttled_time_secs = (keyed(stat, 'throttled_time') ?? 0) / NANOSECONDS
       const acct = cgroups.of(id, 'cpuacct')
-      // The kernel measures the sum exactly, but user and system time only by samples, which may add up to more. So the samples only give
-      // the ratio in which the sum is split.
-      const seconds = Number(acct.measure('cpuacct.usage')) / NANOSECONDS
-      const user = Number(acct.measure('cpuacct.usage_user'))
-      const sampled = user + Number(acct.measure('cpuacct.usage_sys'))
+      const read = (file: string): Promise<number> => acct.read(`cpuacct.${file}`).then(Number)
+      const [total, user, system] = await Promise.all([
+        read('usage'),
+        read('usage_user'),
+        read('usage_sys'),
+      ])
+      // The total is exact. User and system time are sampled, so they only give the ratio.
+      const seconds = total / NANOSECONDS
+      const sampled = user + system
       statistics.cpus_user_time_secs = sampled === 0 ? seconds : (seconds * user) / sampled
       statistics.cpus_system_time_secs = seconds - statistics.cpus_user_time_secs
     },
   }
 }
 
-/** Adds the number of processes and threads, which in v2 are in the group's leaf. */
-function count(cgroups: Cgroups, id: string, statistics: ContainerStatistics): void {
+/** Adds the number of processes and threads. */
+async function count(cgroups: Cgroups, id: string, statistics: ContainerStatistics): Promise<void> {
   const [processes, threads] =
     cgroups.version === 2 ? ['leaf/cgroup.procs', 'leaf/cgroup.threads'] : ['cgroup.procs', 'tasks']
-  const linesOf = (file: string): number => cgroups.of(id, 'cpu').read(file).split('\n').length - 1
-  statistics.processes = linesOf(processes)
-  statistics.threads = linesOf(threads)
+  const countLines = async (file: string): Promise<number> =>
+    (await cgroups.of(id, 'cpu').read(file)).split('\n').length - 1
+  statistics.processes = await countLines(processes)
+  statistics.threads = await countLines(threads)
 }

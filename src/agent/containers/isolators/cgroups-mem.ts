@@ -4,7 +4,6 @@
 import { largestPart } from '../../../messages/largest-processes.ts'
 import { type Cgroup, type Cgroups, keyed } from '../spec/cgroups.ts'
 import { memoryBytes, oomScoreAdj } from '../spec/cgroup-values.ts'
-import type { Amounts } from '../spec/container.ts'
 import type { Limitation } from '../spec/usage.ts'
 import type { Isolator } from './isolator.ts'
 
@@ -61,66 +60,81 @@ export function memoryIsolator({
   const files = FILES[cgroups.version]
   /** The largest processes of each container when it last had nearly all of its memory. A killed process cannot be measured any more. */
   const largest = new Map<string, string>()
-  const look = (id: string, cgroup: Cgroup): void => {
-    const nearly = bytesIn(cgroup.measure(files.hard)) * NEARLY
-    // The usage includes the page cache, which the kernel reclaims when processes need memory. So the processes' own memory is checked as well.
-    if (Number(cgroup.measure(files.usage)) < nearly) return
-    if ((keyed(cgroup.measure('memory.stat'), files.own) ?? 0) < nearly) return
-    const pids = textOf(cgroup, files.processes).split('\n').filter(Boolean)
+  const recordLargest = async (
+    id: string,
+    cgroup: Cgroup,
+    thresholdBytes: number,
+  ): Promise<void> => {
+    // The total usage includes the page cache, which the kernel can reclaim.
+    if ((keyed(await cgroup.read('memory.stat'), files.own) ?? 0) < thresholdBytes) return
+    const pids = (await cgroup.read(files.processes).catch(() => '')).split('\n').filter(Boolean)
     const found = largestOf?.(pids) ?? ''
     if (found !== '') largest.set(id, found)
   }
   const text = (bytes: number): string => (Number.isFinite(bytes) ? String(bytes) : files.none)
-  const limitSwap = (cgroup: Cgroup, hard: number): void => {
+  const limitSwap = async (cgroup: Cgroup, hard: number): Promise<void> => {
     if (!limitsSwap) return
-    if (cgroups.version === 1) cgroup.write('memory.memsw.limit_in_bytes', text(hard))
-    else cgroup.write('memory.swap.max', '0')
-  }
-  /** A limit is only raised. If it were set below what the container uses, the kernel would kill processes at once. */
-  const set = (id: string, { memMb }: Amounts, limits: Partial<Amounts>): void => {
-    const cgroup = cgroups.of(id, 'memory')
-    cgroup.write(files.soft, text(memoryBytes(memMb)))
-    const hard = memoryBytes(limits.memMb ?? memMb)
-    const before = bytesIn(cgroup.read(files.hard))
-    if (hard <= before) return
-    // The limit of memory and swap is raised first: the kernel does not allow it to be below the limit of memory alone.
-    limitSwap(cgroup, hard)
-    cgroup.write(files.hard, text(hard))
+    if (cgroups.version === 1) await cgroup.write('memory.memsw.limit_in_bytes', text(hard))
+    else await cgroup.write('memory.swap.max', '0')
   }
   return {
     name: 'cgroups/mem',
     controllers: ['memory'],
-    prepare: ({ containerId, resources, limits }, plan) => {
+    prepare: async ({ containerId, resources, limits }, plan) => {
       const cgroup = cgroups.of(containerId, 'memory')
       const request = memoryBytes(resources.memMb)
       const hard = memoryBytes(limits.memMb ?? resources.memMb)
-      cgroup.write(files.soft, text(request))
-      cgroup.write(files.hard, text(hard))
-      limitSwap(cgroup, hard)
+      await cgroup.write(files.soft, text(request))
+      await cgroup.write(files.hard, text(hard))
+      await limitSwap(cgroup, hard)
       if (hard > request) plan.oomScoreAdj = oomScoreAdj(request, machineBytes)
     },
-    update: set,
-    usage: (id, _pid, statistics) => {
+    update: async (id, { memMb }, limits) => {
       const cgroup = cgroups.of(id, 'memory')
-      const stat = cgroup.measure('memory.stat')
+      await cgroup.write(files.soft, text(memoryBytes(memMb)))
+      const hard = memoryBytes(limits.memMb ?? memMb)
+      // The limit is never lowered: below the current usage, the kernel would kill processes.
+      if (hard <= bytesIn(await cgroup.read(files.hard))) return
+      // The limit of memory plus swap must never be below the limit of memory alone.
+      await limitSwap(cgroup, hard)
+      await cgroup.write(files.hard, text(hard))
+    },
+    usage: async (id, _pid, statistics) => {
+      const cgroup = cgroups.of(id, 'memory')
+      const [stat, total, hard, soft] = await Promise.all([
+        cgroup.read('memory.stat'),
+        cgroup.read(files.usage).then(Number),
+        cgroup.read(files.hard).then(bytesIn),
+        cgroup.read(files.soft).then(bytesIn),
+      ])
       const isV1 = cgroups.version === 1
-      statistics.mem_total_bytes = Number(cgroup.measure(files.usage))
+      statistics.mem_total_bytes = total
       statistics.mem_rss_bytes = keyed(stat, files.own) ?? 0
       statistics.mem_cache_bytes = keyed(stat, isV1 ? 'total_cache' : 'file') ?? 0
       statistics.mem_mapped_file_bytes =
         keyed(stat, isV1 ? 'total_mapped_file' : 'file_mapped') ?? 0
-      const [hard, soft] = [files.hard, files.soft].map(file => bytesIn(cgroup.measure(file)))
-      if (Number.isFinite(hard)) statistics.mem_limit_bytes = hard!
-      if (Number.isFinite(soft)) statistics.mem_soft_limit_bytes = soft!
+      if (Number.isFinite(hard)) statistics.mem_limit_bytes = hard
+      if (Number.isFinite(soft)) statistics.mem_soft_limit_bytes = soft
     },
-    limitation: id => {
+    limitation: async id => {
       const cgroup = cgroups.of(id, 'memory')
-      if (!hasKills(cgroup.measure(files.events))) {
-        look(id, cgroup)
+      const [events, used, limit] = await Promise.all([
+        cgroup.read(files.events),
+        cgroup.read(files.usage).then(Number),
+        cgroup.read(files.hard).then(bytesIn),
+      ])
+      if (!hasKills(events)) {
+        if (used >= limit * NEARLY) await recordLargest(id, cgroup, limit * NEARLY)
         return undefined
       }
-      const isOwn = cgroups.version === 1 || OWN_EVENTS.some(file => hasKills(textOf(cgroup, file)))
-      return isOwn ? exceeded(cgroup, files, largest.get(id)) : undefined
+      if (cgroups.version === 2) {
+        const own = await Promise.all(OWN_EVENTS.map(file => cgroup.read(file).catch(() => '')))
+        if (!own.some(hasKills)) return undefined
+      }
+      // Older kernels have no file for the peak in v2.
+      const peak = await cgroup.read(files.peak).then(Number, () => used)
+      const processes = largest.has(id) ? largestPart(largest.get(id)!) : ''
+      return exceeded(limit, peak, (await cgroup.read('memory.stat')) + processes)
     },
     cleanup: id => void largest.delete(id),
   }
@@ -128,38 +142,12 @@ export function memoryIsolator({
 
 const hasKills = (events: string): boolean => (keyed(events, 'oom_kill') ?? 0) > 0
 
-/** The text of a file; empty if the group does not have it. Without a container inside, the leaf has no `memory.events.local`. */
-function textOf(cgroup: Cgroup, file: string): string {
-  try {
-    return cgroup.read(file)
-  } catch {
-    return ''
-  }
-}
-
-function exceeded(
-  cgroup: Cgroup,
-  files: (typeof FILES)[1 | 2],
-  largest: string | undefined,
-): Limitation {
-  const limit = bytesIn(cgroup.read(files.hard))
-  const used = peakOf(cgroup, files)
-  const statistics = cgroup.read('memory.stat')
-  const processes = largest === undefined ? '' : largestPart(largest)
+function exceeded(limit: number, peak: number, details: string): Limitation {
   const requested = Number.isFinite(limit) ? inMb(limit) : 'unlimited'
   return {
     reason: 'REASON_CONTAINER_LIMITATION_MEMORY',
-    message: `Memory limit exceeded: Requested: ${requested} Maximum Used: ${inMb(used)}\n\nMEMORY STATISTICS: \n${statistics}${processes}`,
-    resources: [{ name: 'mem', type: 'SCALAR', scalar: { value: Math.round(used / MB) } }],
-  }
-}
-
-/** The most memory that the container had; older kernels with control groups v2 have no file for it, and tell only the current use. */
-function peakOf(cgroup: Cgroup, files: (typeof FILES)[1 | 2]): number {
-  try {
-    return Number(cgroup.read(files.peak))
-  } catch {
-    return Number(cgroup.read(files.usage))
+    message: `Memory limit exceeded: Requested: ${requested} Maximum Used: ${inMb(peak)}\n\nMEMORY STATISTICS: \n${details}`,
+    resources: [{ name: 'mem', type: 'SCALAR', scalar: { value: Math.round(peak / MB) } }],
   }
 }
 

@@ -8,11 +8,9 @@ export function pidsIsolator(cgroups: Cgroups, max: number): Isolator {
   return {
     name: 'cgroups/pids',
     controllers: ['pids'],
-    prepare: ({ containerId }) => {
-      cgroups.of(containerId, 'pids').write('pids.max', String(max))
-    },
-    usage: (containerId, _pid, statistics) => {
-      statistics.threads = Number(cgroups.of(containerId, 'pids').measure('pids.current'))
+    prepare: ({ containerId }) => cgroups.of(containerId, 'pids').write('pids.max', String(max)),
+    usage: async (containerId, _pid, statistics) => {
+      statistics.threads = Number(await cgroups.of(containerId, 'pids').read('pids.current'))
     },
   }
 }
@@ -31,12 +29,12 @@ export function blkioIsolator(cgroups: Cgroups): Isolator {
     name: 'cgroups/blkio',
     controllers: [controller],
     prepare: () => {},
-    usage: (containerId, _pid, statistics) => {
+    usage: async (containerId, _pid, statistics) => {
       const cgroup = cgroups.of(containerId, controller)
       statistics.blkio_statistics =
         cgroups.version === 1
-          ? serviceBytes(cgroup.measure('blkio.throttle.io_service_bytes'))
-          : ioStat(cgroup.measure('io.stat'))
+          ? serviceBytes(await cgroup.read('blkio.throttle.io_service_bytes'))
+          : ioStat(await cgroup.read('io.stat'))
     },
   }
 }

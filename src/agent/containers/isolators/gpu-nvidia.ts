@@ -19,7 +19,7 @@ export function gpuIsolator({ lists, gpus, control }: GpuIsolatorOptions): Isola
   /** The GPUs that each container has, by container id. */
   const taken = new Map<string, readonly string[]>()
 
-  const give = (containerId: string, wanted: number): void => {
+  const give = async (containerId: string, wanted: number): Promise<void> => {
     const has = taken.get(containerId) ?? []
     if (wanted === has.length) return
     const others = new Set([...taken.values()].flat())
@@ -32,8 +32,10 @@ export function gpuIsolator({ lists, gpus, control }: GpuIsolatorOptions): Isola
       )
     }
     const opened = has.length === 0 ? [...control, ...more] : more
-    lists.change(containerId, opened.map(entryOf), has.slice(wanted).map(entryOf))
-    taken.set(containerId, [...has.slice(0, wanted), ...more])
+    // Concurrent launches must get neither the new GPUs, nor the old ones before they are denied.
+    taken.set(containerId, [...has, ...more])
+    await lists.change(containerId, opened.map(entryOf), has.slice(wanted).map(entryOf))
+    if (taken.has(containerId)) taken.set(containerId, [...has.slice(0, wanted), ...more])
   }
 
   return {
@@ -41,9 +43,9 @@ export function gpuIsolator({ lists, gpus, control }: GpuIsolatorOptions): Isola
     controllers: lists.controllers,
     prepare: ({ containerId, resources }) => give(containerId, resources.gpus ?? 0),
     // The kernel remembers which GPUs the container was given.
-    replan: ({ containerId, resources }) => {
+    replan: async ({ containerId, resources }) => {
       if (!resources.gpus) return
-      const allowed = lists.allowed(containerId)
+      const allowed = await lists.allowed(containerId)
       taken.set(
         containerId,
         gpus.filter(gpu => allowed.includes(entryOf(gpu))),

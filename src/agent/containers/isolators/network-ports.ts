@@ -15,7 +15,7 @@ import { Rounds } from './rounds.ts'
 export interface PortsIsolatorOptions {
   readonly sockets: SocketTable
   /** Ids of a container's processes. */
-  readonly members: (containerId: string) => readonly number[]
+  readonly members: (containerId: string) => readonly number[] | Promise<readonly number[]>
   /** Ports to look at; undefined: all. */
   readonly checked: Ranges | undefined
   /** `--enforce_container_ports`. */
@@ -38,7 +38,7 @@ export function portsIsolator(options: PortsIsolatorOptions): Isolator {
   const owners = async (wanted: ReadonlySet<string>): Promise<Map<string, string>> => {
     const found = new Map<string, string>()
     for (const containerId of allowed.keys()) {
-      for (const pid of members(containerId)) {
+      for (const pid of await members(containerId)) {
         for (const inode of await sockets.of(pid))
           if (wanted.has(inode)) found.set(inode, containerId)
       }

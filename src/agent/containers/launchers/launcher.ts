@@ -9,7 +9,7 @@ import type { Input } from '../spec/program-io.ts'
 
 export interface Launcher {
   /** Makes the container's control groups, so that isolators can set limits before anything runs. */
-  prepare?(spec: LaunchSpec): void
+  prepare?(spec: LaunchSpec): void | Promise<void>
   /** Starts the container as planned. `exited` resolves before the container is cleaned up. */
   launch(spec: LaunchSpec, plan?: LaunchPlan): Promise<StartedProcess>
   /** As `Processes.recover`, for the containers with these ids. */
@@ -19,11 +19,15 @@ export interface Launcher {
   /** As `Processes.killTree`. */
   killTree(pid: number, signal: KillSignal): void
   /** As `Processes.pids`. `pid`: the container's first process. */
-  pids?(containerId: string, pid: number): readonly number[]
+  pids?(containerId: string, pid: number): readonly number[] | Promise<readonly number[]>
   /** Input of a container's terminal; undefined if the container does not run, or has no terminal. */
   input(containerId: string): Input | undefined
   /** How a program gets into a container; undefined if the container does not run, or is not complete yet. */
-  entrance(containerId: string, pid: number, plan: LaunchPlan): Entrance | undefined
+  entrance(
+    containerId: string,
+    pid: number,
+    plan: LaunchPlan,
+  ): Entrance | undefined | Promise<Entrance | undefined>
   /** The command line that makes a mount for a container, to be run in its mount namespace. Absent: containers have no mount namespaces. */
   mounting?(
     mount: Mount,

@@ -6,6 +6,7 @@
 // In a root file system of its own this terminal has no name. There the program gets a second terminal from a script(1) inside the
 // container, which has no more privileges than the program, and which passes on the first terminal's size (linux/toolbox.ts).
 
+import { shellQuote } from '../../machine/processes/shell-quote.ts'
 import { findProgram } from '../../machine/programs.ts'
 import type { WindowSize } from '../spec/program-io.ts'
 
@@ -44,12 +45,12 @@ export function inTerminal(
 ): [string, ...string[]] {
   const { script, stty, tty, chown } = terminalPrograms()
   const start = [
-    `name=$(${tty}) && printf '%s\\n' "$name" >${quoted(noted)} || exit 125`,
+    `name=$(${tty}) && printf '%s\\n' "$name" >${shellQuote(noted)} || exit 125`,
     // Turns echo on: script(1) leaves it off if its own input is not a terminal.
     `${stty} ${sizeWords(size).join(' ')} echo`,
     ...(uid === undefined ? [] : [`${chown} ${uid} "$name"`]),
     `unset name`,
-    `exec ${argv.map(quoted).join(' ')}`,
+    `exec ${argv.map(shellQuote).join(' ')}`,
   ].join('\n')
   // The log of script(1) goes to /dev/null.
   return [script, '-q', '-e', '-f', '-c', start, '/dev/null']
@@ -58,9 +59,4 @@ export function inTerminal(
 /** Arguments of stty(1) that set a size. */
 export function sizeWords({ rows, columns }: WindowSize): string[] {
   return ['rows', String(rows), 'cols', String(columns)]
-}
-
-/** Quotes a word for a shell. */
-export function quoted(word: string): string {
-  return `'${word.replaceAll("'", String.raw`'\''`)}'`
 }

@@ -1,16 +1,16 @@
-// Control groups of containers, as isolators see them.
+// The cgroups of containers, as isolators see them.
 
-/** The group of one container under one controller. Names of files depend on the version of control groups. */
+/**
+ * One container's cgroup under one controller. File names depend on the cgroup version. Concurrent
+ * reads are batched, also across containers.
+ */
 export interface Cgroup {
-  write(file: string, value: string): void
-  read(file: string): string
-  /** As `read`, for a file that is read repeatedly: the file is kept open as long as the container lives. */
-  measure(file: string): string
+  write(file: string, value: string): Promise<void>
+  read(file: string): Promise<string>
 }
 
 export interface Cgroups {
   readonly version: 1 | 2
-  has(controller: string): boolean
   of(containerId: string, controller: string): Cgroup
 }
 
@@ -19,10 +19,14 @@ export interface DeviceLists {
   /** Controllers that the lists need. */
   readonly controllers: readonly string[]
   /** Sets the only devices that a container may use. Called before the container starts. */
-  begin(containerId: string, entries: readonly string[]): void
-  change(containerId: string, more: readonly string[], fewer: readonly string[]): void
+  begin(containerId: string, entries: readonly string[]): void | Promise<void>
+  change(
+    containerId: string,
+    more: readonly string[],
+    fewer: readonly string[],
+  ): void | Promise<void>
   /** The container's list, which an earlier agent may have made. */
-  allowed(containerId: string): readonly string[]
+  allowed(containerId: string): readonly string[] | Promise<readonly string[]>
 }
 
 /** The value of a key in a text with lines of the form `key value`; undefined if there is no such line. */

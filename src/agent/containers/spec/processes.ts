@@ -147,7 +147,7 @@ export interface Processes {
    */
   join?(spec: JoinSpec): Promise<JoinedProcess>
   /** The processes of a container; empty if it does not run, or they cannot be found. */
-  pids?(containerId: string): readonly number[]
+  pids?(containerId: string): readonly number[] | Promise<readonly number[]>
   /** Input of a container's terminal; undefined if the container does not run, or has no terminal. */
   input?(containerId: string): Input | undefined
   /** Command prefix that runs a program in a container's network; undefined if the container is on the machine's network. */
@@ -156,11 +156,15 @@ export interface Processes {
    * Keeps what a container's nested containers share (their network) until the returned function is called, even while no nested container exists.
    */
   hold?(containerId: string): () => void
-  /** Sets new resources of a container. Throws if they cannot be set. */
-  update?(containerId: string, resources: Amounts, limits: Partial<Amounts>): void
+  /** Sets new resources of a container, or rejects. Updates take effect in the order of the calls. */
+  update?(containerId: string, resources: Amounts, limits: Partial<Amounts>): void | Promise<void>
   /** Adds persistent volumes to a running container, skipping those that it already has. Rejects with a `UserError` if a volume cannot be added. */
   addVolumes?(containerId: string, volumes: readonly PersistentVolume[]): Promise<void>
-  /** Resource use of a container; undefined if it does not run. May return the same object as the last call. */
+  /** Measures the resource use of all containers in one batch. Never rejects. */
+  refreshUsage?(): Promise<void>
+  /**
+   * Resource use of a container at the last `refreshUsage`; undefined if it does not run. An unchanged result may be the same object.
+   */
   usage?(containerId: string): ContainerStatistics | undefined
 }
 

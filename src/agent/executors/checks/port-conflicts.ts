@@ -39,11 +39,11 @@ export async function portConflict(
 /** Finds other processes that answer on the ports of one task. */
 export class ListenerCheck {
   readonly #containerId: string
-  readonly #pids: () => readonly number[]
+  readonly #pids: () => readonly number[] | Promise<readonly number[]>
   /** By address and port: the sockets that were not foreign. Their owners are searched only once. */
   readonly #accepted = new Map<string, string>()
 
-  constructor(containerId: string, pids: () => readonly number[]) {
+  constructor(containerId: string, pids: () => readonly number[] | Promise<readonly number[]>) {
     this.#containerId = containerId
     this.#pids = pids
   }
@@ -62,7 +62,7 @@ export class ListenerCheck {
   async #search(inodes: readonly string[]): Promise<number | undefined> {
     const holds = async (pid: number): Promise<boolean | undefined> =>
       (await socketsOf(pid))?.some(({ inode }) => inodes.includes(inode))
-    const members = this.#pids().flatMap(pid => readStat(pid) ?? [])
+    const members = (await this.#pids()).flatMap(pid => readStat(pid) ?? [])
     if (members.length === 0) return undefined
     for (const { pid } of members) {
       if (DELEGATING.test(programName(pid)) || (await holds(pid)) !== false) return undefined

@@ -28,14 +28,19 @@ export function markOf(token: string, containerId: string): string {
   return `${token}/${containerId}`
 }
 
+/** The text of a file below /proc; empty if it cannot be read, as after a process has exited. */
+export function readProcFile(name: string): string {
+  try {
+    return readFileSync(`/proc/${name}`, 'utf8')
+  } catch {
+    return ''
+  }
+}
+
 /** Undefined if there is no such process. */
 export function readStat(pid: number): Stat | undefined {
-  let text: string
-  try {
-    text = readFileSync(`/proc/${pid}/stat`, 'latin1')
-  } catch {
-    return undefined
-  }
+  const text = readProcFile(`${pid}/stat`)
+  if (text === '') return undefined
   // The second field is the program's name in parentheses. It may itself contain blanks and parentheses.
   const [state, parent, group, session, ...rest] = text.slice(text.lastIndexOf(')') + 2).split(' ')
   const start = rest[15]!
@@ -61,13 +66,7 @@ export function passesOn(pid: number): boolean {
 }
 
 /** A process' command line, with a zero byte behind each word; empty if there is no such process. */
-export function commandLine(pid: number): string {
-  try {
-    return readFileSync(`/proc/${pid}/cmdline`, 'utf8')
-  } catch {
-    return ''
-  }
-}
+export const commandLine = (pid: number): string => readProcFile(`${pid}/cmdline`)
 
 /** The base name of a process' `argv[0]`; for a script, that of its interpreter. */
 export function programName(pid: number): string {

@@ -52,8 +52,8 @@ function isLogFilter(pid: number): boolean {
 }
 
 /** Polls with exponential back-off, and resolves when `condition` is false. */
-export async function pollWhile(condition: () => boolean): Promise<void> {
-  for (let ms = MIN_POLL_MS; condition(); ms = Math.min(2 * ms, MAX_POLL_MS)) {
+export async function pollWhile(condition: () => boolean | Promise<boolean>): Promise<void> {
+  for (let ms = MIN_POLL_MS; await condition(); ms = Math.min(2 * ms, MAX_POLL_MS)) {
     await new Promise(resolve => setTimeout(resolve, ms))
   }
 }

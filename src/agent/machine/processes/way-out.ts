@@ -8,10 +8,10 @@
 // systemd tracks processes in the hierarchy `name=systemd` of control groups v1, in that of v2, or in both (a hybrid machine). The kernel
 // lets root move processes there, and systemd leaves groups alone that it did not make.
 
-import { existsSync, mkdirSync, readFileSync, rmdirSync } from 'node:fs'
 import { dirname } from 'node:path'
-import { messageOf } from '../../../base/errors.ts'
 import type { Logger } from '../../../base/log.ts'
+import { runScript } from '../cgroups/hierarchy.ts'
+import { readProcFile } from './process-table.ts'
 
 /** No container's group has this name: ids of containers have no dots. */
 export const OUTLIVES = 'outlives.agent'
@@ -75,38 +75,36 @@ export interface WayOutOptions {
  */
 export function wayOut({ isWanted, root, log }: WayOutOptions): readonly string[] {
   if (!isWanted) return []
-  const [own, first, mounts] = ['self/cgroup', '1/cgroup', 'self/mountinfo'].map(textOf)
+  const [own, first, mounts] = ['self/cgroup', '1/cgroup', 'self/mountinfo'].map(readProcFile)
   const followed = followedGroups(own!, first!, mounts!)
-  try {
-    const doors = followed.map(({ version, mount }) => {
-      // As in the linux launcher's doors: in v1 the kernel moves one thread without a lock that waits for every fork on the machine.
-      const file = version === 1 ? 'tasks' : 'cgroup.procs'
-      return `${mount}/${root}/${OUTLIVES}/${file}`
-    })
-    for (const door of doors) mkdirSync(dirname(door), { recursive: true })
-    if (doors.length > 0)
-      log.info({ doors }, 'tasks run outside of the control group of this service')
+  if (followed.length === 0) return []
+  const doors = followed.map(({ version, mount }) => {
+    // In v1, `tasks` moves one thread without a lock that waits for every fork on the host.
+    const file = version === 1 ? 'tasks' : 'cgroup.procs'
+    return `${mount}/${root}/${OUTLIVES}/${file}`
+  })
+  const { error } = runScript('exec mkdir -p "$@"', ...doors.map(door => dirname(door)))
+  if (error === undefined) {
+    log.info({ doors }, 'tasks run outside of the control group of this service')
     return doors
-  } catch (error) {
-    const fields = { group: followed[0]?.group, error: messageOf(error) }
-    log.info(fields, 'tasks end when this service stops, unless its unit has KillMode=process')
-    return []
   }
+  const fields = { group: followed[0]?.group, error }
+  log.info(fields, 'tasks end when this service stops, unless its unit has KillMode=process')
+  return []
 }
 
-function textOf(name: string): string {
-  const path = `/proc/${name}`
-  return existsSync(path) ? readFileSync(path, 'utf8') : ''
-}
-
-/** Arguments: the number of doors, the doors, then a program and its arguments, which replace the shell. */
+/**
+ * Arguments: the number of join files, the join files, then the command to exec. Another agent with
+ * the same root may have removed an empty cgroup at its exit. `command -p` ignores the task's PATH.
+ */
 const LEAVE = `
-doors=$1
+groups=$1
 shift
-while [ "$doors" -gt 0 ]; do
+while [ "$groups" -gt 0 ]; do
+  [ -e "$1" ] || command -p mkdir -p "\${1%/*}"
   echo 0 >"$1"
   shift
-  doors=$((doors - 1))
+  groups=$((groups - 1))
 done 2>/dev/null
 exec "$@"`
 
@@ -119,14 +117,6 @@ export function outside(
   command: readonly [string, ...string[]],
 ): readonly [string, ...string[]] {
   if (doors.length === 0) return command
-  for (const door of doors) {
-    try {
-      // An agent with the same root may have ended meanwhile, and removed the group, which was empty.
-      mkdirSync(dirname(door), { recursive: true })
-    } catch {
-      // The shell finds no door then.
-    }
-  }
   return ['/bin/sh', '-c', LEAVE, 'sh', String(doors.length), ...doors, ...command]
 }
 
@@ -136,11 +126,6 @@ export const groupsOf = (doors: readonly string[]): string[] =>
 
 /** Removes the groups outside, as far as nothing is in them: tasks may outlive this agent, and other agents may use the groups. */
 export function closeDoors(doors: readonly string[]): void {
-  for (const group of groupsOf(doors)) {
-    try {
-      rmdirSync(group)
-    } catch {
-      // The guard tries again when it ends.
-    }
-  }
+  // The guard retries a failed removal when it exits.
+  if (doors.length > 0) runScript('exec rmdir "$@"', ...groupsOf(doors))
 }

@@ -138,11 +138,11 @@ t.test('a listener that started after the task is foreign only in another task',
   try {
     await launch('other', 'exec "$NODE" -e "$SERVER"', { env })
     await until(() => read('other').endsWith('\n'), 'the other task listens')
-    t.notOk(processes.pids('daemon').includes(pid), 'the launcher has lost the daemon')
+    t.notOk((await processes.pids('daemon')).includes(pid), 'the launcher has lost the daemon')
     const check = new ListenerCheck('daemon', () => processes.pids('daemon'))
     t.equal(await check.foreignOwner('127.0.0.1', Number(read('daemon'))), undefined)
     const owner = await check.foreignOwner('127.0.0.1', Number(read('other')))
-    t.strictSame([owner], processes.pids('other'))
+    t.strictSame([owner], await processes.pids('other'))
   } finally {
     process.kill(pid, 'SIGKILL')
   }

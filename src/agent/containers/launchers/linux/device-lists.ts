@@ -16,19 +16,23 @@ export class DeviceFiles implements DeviceLists {
     this.#cgroups = cgroups
   }
 
-  begin(containerId: string, entries: readonly string[]): void {
-    this.#cgroups.of(containerId, 'devices').write('devices.deny', 'a')
-    this.change(containerId, entries, [])
+  async begin(containerId: string, entries: readonly string[]): Promise<void> {
+    await this.#cgroups.of(containerId, 'devices').write('devices.deny', 'a')
+    await this.change(containerId, entries, [])
   }
 
-  change(containerId: string, more: readonly string[], fewer: readonly string[]): void {
+  async change(
+    containerId: string,
+    more: readonly string[],
+    fewer: readonly string[],
+  ): Promise<void> {
     const group = this.#cgroups.of(containerId, 'devices')
-    for (const entry of more) group.write('devices.allow', entry)
-    for (const entry of fewer) group.write('devices.deny', entry)
+    for (const entry of more) await group.write('devices.allow', entry)
+    for (const entry of fewer) await group.write('devices.deny', entry)
   }
 
-  allowed(containerId: string): readonly string[] {
-    return this.#cgroups.of(containerId, 'devices').read('devices.list').trim().split('\n')
+  async allowed(containerId: string): Promise<readonly string[]> {
+    return (await this.#cgroups.of(containerId, 'devices').read('devices.list')).trim().split('\n')
   }
 }
 

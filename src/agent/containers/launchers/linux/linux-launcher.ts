@@ -103,7 +103,11 @@ interface Container {
   /** The first process becomes the program: there is no init. */
   readonly isDirect?: boolean
   kill: KillSignal | undefined
+  /** An earlier agent has sent SIGTERM. Many servers treat a second one as an order to abort. */
+  wasSignalled?: boolean
   termination?: Termination
+  /** The latest step of the termination. Steps never overlap, or processes would be signalled twice. */
+  step?: Promise<boolean>
 }
 
 export class LinuxLauncher implements Launcher {
@@ -118,7 +122,7 @@ export class LinuxLauncher implements Launcher {
     this.#spawner = new Spawner({ guard, logger })
   }
 
-  prepare({ containerId, survives }: LaunchSpec): void {
+  async prepare({ containerId, survives }: LaunchSpec): Promise<void> {
     const { guard, tree, controllers } = this.#o
     // A guard that was told to end may no longer look for new containers.
     if (guard.isClosed) throw new UserError('unavailable', 'The agent ends.')
@@ -126,7 +130,7 @@ export class LinuxLauncher implements Launcher {
     if (survives) recordSurvival(guard.runtimeDir, containerId, guard.token)
     const groups = tree.directories(containerId, controllers)
     recordCgroups(guard.runtimeDir, containerId, guard.token, groups)
-    tree.create(containerId, controllers)
+    await tree.create(containerId, controllers)
   }
 
   async launch(spec: LaunchSpec, plan: LaunchPlan): Promise<StartedProcess> {
@@ -159,8 +163,11 @@ export class LinuxLauncher implements Launcher {
     return { ...processWithEnd(pid, ending), ...this.#spawner.attached(started, { spec, plan }) }
   }
 
-  pids(containerId: string, pid: number): readonly number[] {
-    return [pid, ...this.#o.tree.members(containerId)]
+  pids(containerId: string, pid: number): Promise<readonly number[]> {
+    return this.#o.tree.members(containerId).then(
+      members => [pid, ...members],
+      () => [],
+    )
   }
 
   input(containerId: string): Input | undefined {
@@ -174,12 +181,11 @@ export class LinuxLauncher implements Launcher {
       if (!isRecordedFor(guard.runtimeDir, id, guard.token)) continue
       const record = readPid(guard.runtimeDir, id)
       const end = readEnd(guard.runtimeDir, id)
-      const isLeft =
-        end !== undefined ||
-        (record && lives(record.pid, record.start)) ||
-        tree.members(id).length > 0
+      const isAlive = record !== undefined && lives(record.pid, record.start)
+      const members = isAlive ? [] : await tree.members(id)
+      const isLeft = end !== undefined || isAlive || members.length > 0
       if (known.has(id) && isLeft) {
-        found.set(id, this.#adopt(id, record))
+        found.set(id, this.#adopt(id, record?.pid ?? members[0] ?? 0, record))
         continue
       }
       // A container that is just being started finds its `survives` record gone, and exits.
@@ -191,20 +197,16 @@ export class LinuxLauncher implements Launcher {
     return found
   }
 
-  #adopt(id: string, record: RecordedPid | undefined): LaunchedProcess {
-    const { guard, tree } = this.#o
-    const pid = record?.pid ?? tree.members(id)[0] ?? 0
+  #adopt(id: string, pid: number, record: RecordedPid | undefined): LaunchedProcess {
+    const { guard } = this.#o
     const container: Container = { id, pid, start: record?.start ?? '', kill: undefined }
     this.#containers.set(pid, container)
-    // The signal is not repeated: many servers take a second SIGTERM as an order to abort.
-    if (isTerminating(guard.runtimeDir, id)) this.#terminate(container, 'resume')
+    if (isTerminating(guard.runtimeDir, id)) {
+      container.wasSignalled = true
+      this.#terminate(container)
+    }
     const ending = async (): Promise<RecordedEnd> => {
-      if (record) await this.#adopted.ended(record.pid, record.start)
-      // The agent before this one died before it could record the process: wait until no process is left.
-      else {
-        for (let [first] = tree.members(id); first !== undefined; [first] = tree.members(id))
-          await this.#adopted.ended(first, readStat(first)?.start ?? '')
-      }
+      await (record ? this.#adopted.ended(record.pid, record.start) : this.#awaitEmpty(id))
       await this.#awaitRemaining(container)
       // This agent is shutting down too: the next agent will report the exit.
       if (guard.isClosed) return NEVER
@@ -214,11 +216,26 @@ export class LinuxLauncher implements Launcher {
     return processWithEnd(pid, ending())
   }
 
-  entrance(containerId: string, pid: number, plan: LaunchPlan): Entrance | undefined {
+  /** Waits for a container whose previous agent died before it could record the pid. */
+  async #awaitEmpty(id: string): Promise<void> {
+    for (;;) {
+      const members = await this.#o.tree.members(id).catch(error => this.#cgroupsFailed(id, error))
+      const first = members?.[0]
+      if (!members) await sleep(MAX_RETRY_MS)
+      else if (first === undefined) return
+      else await this.#adopted.ended(first, readStat(first)?.start ?? '')
+    }
+  }
+
+  async entrance(
+    containerId: string,
+    pid: number,
+    plan: LaunchPlan,
+  ): Promise<Entrance | undefined> {
     const { tree, controllers, programs } = this.#o
     const container = this.#containers.get(pid)
     if (!container) return undefined
-    const inside = this.#inside(containerId, pid)
+    const inside = findInit(await tree.members(containerId), pid)
     if (inside === undefined) return undefined
     const status = statusPath(this.#o.guard.runtimeDir, containerId)
     if (!isComplete(inside, container.isDirect === true, status)) return undefined
@@ -234,45 +251,35 @@ export class LinuxLauncher implements Launcher {
     return lateMount(wordsOf(mount, cwd, undefined), plan.owner, this.#o.programs)
   }
 
-  /** The container's init: among the processes in its groups the one that is nearest to the process that the agent started. */
-  #inside(containerId: string, started: number): number | undefined {
-    let nearest: { readonly pid: number; readonly steps: number } | undefined
-    for (const pid of this.#o.tree.members(containerId)) {
-      let steps = 0
-      for (let at: number | undefined = pid; at !== started && steps <= MAX_STEPS; steps++) {
-        at = at === undefined ? undefined : readStat(at)?.parent
-      }
-      if (steps <= MAX_STEPS && steps < (nearest?.steps ?? Infinity)) nearest = { pid, steps }
-    }
-    return nearest?.pid
-  }
-
   killTree(pid: number, signal: KillSignal): void {
     const container = this.#containers.get(pid)
     // When the agent shuts down, its executors stop and request kills. Containers that survive the agent must not be killed by that.
     if (this.#o.guard.isClosed) return
     if (!container || container.kill === 'SIGKILL' || container.kill === signal) return
-    if (signal === 'SIGTERM') return this.#terminate(container, 'signal')
+    if (signal === 'SIGTERM') return this.#terminate(container)
     container.kill = signal
-    this.#destroy(container, RETRY_MS)
+    void this.#destroy(container, RETRY_MS)
   }
 
   async release(containerId: string): Promise<void> {
     const { guard, tree, controllers, destroyTimeoutMs, log } = this.#o
     let waitedMs = 0
-    for (
-      let waitMs = 1;
-      !tree.remove(containerId, controllers);
-      waitMs = Math.min(2 * waitMs, MAX_RETRY_MS)
-    ) {
+    for (let waitMs = 1; ; waitMs = Math.min(2 * waitMs, MAX_RETRY_MS)) {
+      const startedAtMs = performance.now()
+      try {
+        if (await tree.remove(containerId, controllers)) break
+        // Kill the processes that the container's first process left behind.
+        if (!guard.isClosed) await tree.kill(containerId)
+      } catch (error) {
+        this.#cgroupsFailed(containerId, error)
+        waitedMs += performance.now() - startedAtMs
+      }
       if (guard.isClosed) return
-      // Kill the processes that the container's first process left behind.
-      tree.kill(containerId)
-      await new Promise(resolve => setTimeout(resolve, waitMs))
+      await sleep(waitMs)
       waitedMs += waitMs
       if (waitedMs < destroyTimeoutMs) continue
       return log.error(
-        { container_id: containerId, processes: tree.members(containerId) },
+        { container_id: containerId, processes: await tree.members(containerId).catch(() => []) },
         'the control groups of a container could not be removed',
       )
     }
@@ -312,9 +319,10 @@ export class LinuxLauncher implements Launcher {
     }
   }
 
-  close(): Promise<void> {
+  async close(): Promise<void> {
     this.#adopted.close()
-    return this.#o.guard.close()
+    await this.#o.guard.close()
+    await this.#o.tree.close()
   }
 
   #spawn(spec: LaunchSpec, plan: LaunchPlan): Promise<Started> {
@@ -353,13 +361,12 @@ export class LinuxLauncher implements Launcher {
     return { whyNeverRan: `its namespaces could not be made, or its status not written (${code})` }
   }
 
-  #terminate(container: Container, action: 'signal' | 'resume'): void {
+  #terminate(container: Container): void {
     container.kill = 'SIGTERM'
-    container.termination = new Termination()
-    container.termination[action](this.#toTerminate(container).programs)
-    recordTerminating(this.#o.guard.runtimeDir, container.id)
     // Polling goes on while nothing is pending: the init may not have started its program yet.
-    void pollWhile(() => this.#hasPending(container) || this.#isTerminating(container))
+    void pollWhile(
+      async () => (await this.#hasPending(container)) || this.#isTerminating(container),
+    )
   }
 
   #isTerminating(container: Container): boolean {
@@ -367,14 +374,28 @@ export class LinuxLauncher implements Launcher {
     return isRunning && container.kill === 'SIGTERM'
   }
 
-  /** Whether a process is in its grace period. When all have exited, those that were started meanwhile get SIGTERM. */
-  #hasPending(container: Container): boolean {
-    const { termination } = container
-    if (!termination || !this.#isTerminating(container)) return false
-    if (termination.isPending()) return true
-    const { programs, all } = this.#toTerminate(container)
-    termination.signal(programs.length > 0 ? programs : all)
-    return termination.isPending()
+  /** Whether a process is in its grace period, or the cgroups cannot tell at the moment. */
+  #hasPending(container: Container): Promise<boolean> {
+    const step = (): Promise<boolean> =>
+      this.#signalNext(container).catch(error => this.#cgroupsFailed(container.id, error) ?? true)
+    container.step = container.step?.then(step) ?? step()
+    return container.step
+  }
+
+  /** When all signalled processes have exited, sends SIGTERM to those that started meanwhile. */
+  async #signalNext(container: Container): Promise<boolean> {
+    if (!this.#isTerminating(container)) return false
+    if (container.termination?.isPending()) return true
+    const { programs, all } = await this.#toTerminate(container)
+    if (!this.#isTerminating(container)) return false
+    if (container.termination) {
+      container.termination.signal(programs.length > 0 ? programs : all)
+      return container.termination.isPending()
+    }
+    container.termination = new Termination()
+    container.termination[container.wasSignalled ? 'resume' : 'signal'](programs)
+    recordTerminating(this.#o.guard.runtimeDir, container.id)
+    return this.#signalNext(container)
   }
 
   /** After SIGTERM, waits for the processes that outlive the first one. */
@@ -393,13 +414,12 @@ export class LinuxLauncher implements Launcher {
    *
    * `programs` also leaves out the subshell in which the init lingers, which has to be terminated last.
    */
-  #toTerminate(container: Container): { readonly programs: number[]; readonly all: number[] } {
+  async #toTerminate(container: Container): Promise<{ programs: number[]; all: number[] }> {
     const { id, pid, isBehindDoor } = container
-    const members = this.#o.tree.members(id)
-    const first = members.includes(pid) ? pid : this.#inside(id, pid)
-    const init = container.isDirect ? undefined : first
-    const guests = this.#guestsOf(id).flatMap(guest => this.#o.tree.members(guest.id))
-    const spared = new Set([init, ...guests])
+    const members = await this.#o.tree.members(id)
+    const nested = await Promise.all(this.#guestsOf(id).map(each => this.#o.tree.members(each.id)))
+    const init = container.isDirect ? undefined : findInit(members, pid)
+    const spared = new Set([init, ...nested.flat()])
     const waits = (pid: number): boolean => isBehindDoor === true && readStat(pid)?.parent === init
     const all = members.filter(each => !spared.has(each) && !waits(each))
     if (init === undefined) return { programs: all, all }
@@ -413,24 +433,41 @@ export class LinuxLauncher implements Launcher {
    * way into the groups. The processes that the agent started are killed first, including those of programs that joined: such a process may
    * be an unshare(1), which would print on the container's standard error that its child was killed.
    */
-  #destroy(container: Container, againMs: number): void {
+  async #destroy(container: Container, retryMs: number): Promise<void> {
+    const { guard, tree } = this.#o
     const { id, pid } = container
-    if (!this.#containers.has(pid)) return
+    if (guard.isClosed || !this.#containers.has(pid)) return
     for (const each of [container, ...this.#guestsOf(id)]) killFirst(each)
-    this.#o.tree.kill(id)
-    this.#again(() => this.#destroy(container, Math.min(againMs * 2, MAX_RETRY_MS)), againMs)
+    await tree.kill(id).catch(error => this.#cgroupsFailed(id, error))
+    const next = Math.min(retryMs * 2, MAX_RETRY_MS)
+    setTimeout(() => void this.#destroy(container, next), retryMs).unref()
   }
 
   #guestsOf(id: string): Container[] {
     return [...this.#containers.values()].filter(one => one.id.startsWith(id + JOINED))
   }
 
-  #again(act: () => void, ms: number): void {
-    setTimeout(() => {
-      if (!this.#o.guard.isClosed) act()
-    }, ms).unref()
+  #cgroupsFailed(id: string, error: unknown): undefined {
+    const fields = { container_id: id, error: messageOf(error) }
+    this.#o.log.warn(fields, 'failed to access the cgroups of a container; retrying')
   }
 }
+
+/** Finds a container's init: the member of its cgroups that is nearest to the spawned process. */
+function findInit(members: readonly number[], spawned: number): number | undefined {
+  if (members.includes(spawned)) return spawned
+  let nearest: { readonly pid: number; readonly steps: number } | undefined
+  for (const pid of members) {
+    let steps = 0
+    for (let at: number | undefined = pid; at !== spawned && steps <= MAX_STEPS; steps++) {
+      at = at === undefined ? undefined : readStat(at)?.parent
+    }
+    if (steps <= MAX_STEPS && steps < (nearest?.steps ?? Infinity)) nearest = { pid, steps }
+  }
+  return nearest?.pid
+}
+
+const sleep = (ms: number): Promise<void> => new Promise(resolve => setTimeout(resolve, ms))
 
 /** Kills the process that an agent started, with its process group. */
 function killFirst({ pid, start }: Pick<Container, 'pid' | 'start'>): void {

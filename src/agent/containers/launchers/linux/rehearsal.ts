@@ -28,7 +28,7 @@ export async function rehearse(
 ): Promise<void> {
   const containerId = `${NAME}${process.pid}`
   try {
-    tree.create(containerId, controllers)
+    await tree.create(containerId, controllers)
     for (const isolator of isolators) {
       if (!isolator.name.startsWith('cgroups/')) continue
       await isolator.prepare?.({ containerId, resources: SIZE, limits: {} } as never, emptyPlan())
@@ -42,7 +42,11 @@ export async function rehearse(
     })
   } finally {
     // The kernel needs a moment until a process that has ended is out of its group.
-    for (let tries = 0; tries < MAX_TRIES && !tree.remove(containerId, controllers); tries++) {
+    for (
+      let tries = 0;
+      tries < MAX_TRIES && !(await tree.remove(containerId, controllers));
+      tries++
+    ) {
       await new Promise(resolve => setTimeout(resolve, RETRY_MS))
     }
   }

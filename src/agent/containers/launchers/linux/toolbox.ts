@@ -22,9 +22,9 @@ import { messageOf, UserError } from '../../../../base/errors.ts'
 import { deviceName } from '../../../machine/devices.ts'
 import { makeDirectories } from '../../../machine/disk/make-directories.ts'
 import { BASH } from '../../../machine/processes/program-name.ts'
+import { shellQuote } from '../../../machine/processes/shell-quote.ts'
 import { findProgram } from '../../../machine/programs.ts'
 import type { Toolbox } from '../../spec/launch-plan.ts'
-import { quoted } from '../terminal.ts'
 import { closed } from './closed-program.ts'
 import { OLD_ROOT, PLAIN_PATH } from './mount-script.ts'
 
@@ -145,7 +145,7 @@ async function makeToolbox(runtimeDir: string, devices: readonly string[]): Prom
         '-e',
         '-f',
         '-c',
-        `exec ${argv.map(quoted).join(' ')}`,
+        `exec ${argv.map(shellQuote).join(' ')}`,
         '/dev/null',
       ],
     }
