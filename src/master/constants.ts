@@ -26,10 +26,10 @@ export const TAKE_BACK_INTERVAL_MS = 5_000
 
 assert(
   REGISTRY_FOLLOW_INTERVAL_MS < TRUNCATE_AFTER_MS,
-  'those that stand by must have read what is truncated',
+  'standby masters must read entries before they are truncated',
 )
 assert(
   DEFAULT_AGENT_PING_TIMEOUT_MS * DEFAULT_MAX_AGENT_PING_TIMEOUTS <
     DEFAULT_AGENT_REREGISTER_TIMEOUT_MS,
-  'an agent must be found dead by pings before the time for coming back is over',
+  'the total ping timeout must be shorter than the reregistration timeout',
 )

@@ -33,9 +33,8 @@ export const masterFlags = defineFlags({
   ...addressFlags({
     server: 'master',
     port: 5050,
-    portHelp:
-      'Port to listen on, for everything: agents, frameworks, HTTP, dashboard. 0: any free one.',
-    hostnameHelp: 'Name by which browsers and tools reach this master.',
+    portHelp: 'Port for agents, frameworks, the HTTP API and the dashboard. 0 picks a free port.',
+    hostnameHelp: 'Host name by which browsers and tools reach this master.',
   }),
   cluster: flag.string({
     group: 'Where',
@@ -44,66 +43,66 @@ export const masterFlags = defineFlags({
   }),
   masters: flag.string({
     group: 'Registry',
-    help: 'Addresses of all masters of the cluster, including this one, as they advertise them. The masters replicate the registry and elect a leader. Without this flag the master is the only one.',
+    help: 'Advertised addresses of all masters, including this one. The masters replicate the registry and elect a leader. Without this flag the master runs standalone.',
     example: '10.0.0.1:5050,10.0.0.2:5050,10.0.0.3:5050',
     validate: text =>
       masterAddresses(text)
         ? undefined
-        : 'expected addresses of masters, each once, with commas between',
+        : 'expected a comma-separated list of distinct master addresses',
   }),
   quorum: flag.integer({
     group: 'Registry',
     min: 1,
-    help: 'How many masters must have stored a change of the registry before it counts. With --masters the default is a majority. Required with --zk, where it must be a majority of the masters that will ever run: N of at most 2N-1.',
+    help: 'Number of masters that must store a registry change before it is committed. With --masters the default is a majority. Required with --zk, where it must be a majority of the masters that will ever run: N of at most 2N-1.',
   }),
   ...zkFlags({
-    help: 'The servers of ZooKeeper, and the node under which the masters find each other and elect a leader. Replaces --masters. With a user and password, only that user may change the node.',
+    help: 'ZooKeeper servers and the node under which the masters discover each other and elect a leader. Replaces --masters. With a user and password, only that user may change the node.',
     group: 'Registry',
   }),
   log_retention: flag.bytes({
     group: 'Registry',
     default: 0,
     min: 0,
-    help: 'How much old history of the replicated log stays on disk, for mesos-log replay. The newest part is kept.',
+    help: 'Amount of truncated history of the replicated log to retain on disk for mesos-log replay. The newest part is retained.',
   }),
   log_auto_initialize: flag.boolean({
     group: 'Registry',
     default: true,
-    help: 'Whether masters whose disks are all empty begin a new registry by themselves. If not, they wait for mesos-log initialize.',
+    help: 'Initialize a new registry automatically if the disks of all masters are empty. Otherwise the masters wait for mesos-log initialize.',
   }),
   registry: flag.choice(['replicated_log', 'in_memory'], {
     group: 'Registry',
     default: 'replicated_log',
-    help: 'Where the registry is stored. in_memory is for tests: the registry is lost when the master ends.',
+    help: 'Storage of the registry. in_memory is for tests: the registry is lost when the master exits.',
   }),
   registry_fetch_timeout: flag.duration({
     group: 'Registry',
     default: minutes(1),
     min: 1,
-    help: 'How long a new leader may take to read the registry. After this time the master exits.',
+    help: 'Timeout for a new leader to read the registry. The master exits when it expires.',
   }),
   registry_store_timeout: flag.duration({
     group: 'Registry',
     default: seconds(20),
     min: 1,
-    help: 'How long a write to the registry may take. After this time the master exits.',
+    help: 'Timeout for a write to the registry. The master exits when it expires.',
   }),
   registry_gc_interval: flag.duration({
     group: 'Registry',
     default: minutes(15),
     min: seconds(1),
-    help: 'How often the master removes old entries of unreachable and gone agents from the registry.',
+    help: 'Interval at which old entries of unreachable and gone agents are removed from the registry.',
   }),
   registry_max_agent_age: flag.duration({
     group: 'Registry',
     default: days(14),
-    help: 'How long the registry keeps the entry of an unreachable or gone agent.',
+    help: 'Maximum age of the registry entry of an unreachable or gone agent.',
   }),
   registry_max_agent_count: flag.integer({
     group: 'Registry',
     default: 100 * 1024,
     min: 0,
-    help: 'How many entries of unreachable and of gone agents the registry keeps.',
+    help: 'Maximum number of unreachable agents, and of gone agents, in the registry.',
   }),
   agent_ping_timeout: flag.duration({
     group: 'Agents',
@@ -111,27 +110,27 @@ export const masterFlags = defineFlags({
     min: seconds(1),
     max: minutes(15),
     aliases: ['slave_ping_timeout'],
-    help: 'How long an agent has to answer a ping.',
+    help: 'Timeout for an agent to respond to a ping.',
   }),
   max_agent_ping_timeouts: flag.integer({
     group: 'Agents',
     default: DEFAULT_MAX_AGENT_PING_TIMEOUTS,
     min: 1,
     aliases: ['max_slave_ping_timeouts'],
-    help: 'After this many unanswered pings in a row an agent is unreachable.',
+    help: 'Number of consecutive ping timeouts after which an agent is marked unreachable.',
   }),
   agent_reregister_timeout: flag.duration({
     group: 'Agents',
     default: DEFAULT_AGENT_REREGISTER_TIMEOUT_MS,
     min: minutes(10),
     aliases: ['slave_reregister_timeout'],
-    help: 'How long agents have to register again after a failover of the master. After this time they are unreachable.',
+    help: 'Timeout for agents to reregister after a master failover. Agents that miss it are marked unreachable.',
   }),
   agent_removal_rate_limit: flag.string({
     group: 'Agents',
     aliases: ['slave_removal_rate_limit'],
-    help: 'How many agents that do not answer may be marked unreachable in which time. If many fail at once, that leaves time to mend the network.',
-    defaultText: 'as many as fail',
+    help: 'Maximum rate at which unresponsive agents are marked unreachable. If many agents fail together, the limit leaves time to fix the network.',
+    defaultText: 'no limit',
     example: '1/10mins',
     validate: problemWith(parseRate),
   }),
@@ -139,7 +138,7 @@ export const masterFlags = defineFlags({
     group: 'Agents',
     default: '100%',
     aliases: ['recovery_slave_removal_limit'],
-    help: 'The most agents, as a part of all, that may be marked unreachable because they did not come back after a failover. With more the master ends instead.',
+    help: 'Maximum percentage of agents that may be marked unreachable for not reregistering after a failover. If more are missing, the master exits instead.',
     example: '20%',
     validate: problemWith(parsePercentage),
   }),
@@ -149,13 +148,13 @@ export const masterFlags = defineFlags({
   }),
   whitelist: flag.file({
     group: 'Offers',
-    help: 'File with the host names of the agents that are offered, one a line. It is read again every few seconds.',
+    help: 'File with the host names of the agents whose resources are offered, one per line. It is reloaded every few seconds.',
     defaultText: 'all agents are offered',
     example: '/etc/mesos/whitelist',
   }),
   roles: flag.list({
     group: 'Frameworks',
-    help: 'The only roles that frameworks may have.',
+    help: 'Roles that frameworks are allowed to use.',
     defaultText: 'any',
     example: 'ads,batch',
     validate: validateRoles,
@@ -164,18 +163,18 @@ export const masterFlags = defineFlags({
     group: 'Offers',
     default: seconds(1),
     min: 10,
-    help: 'Minimum time before resources that a framework did not use are offered to it again. Free resources are offered at once, and not in cycles.',
+    help: 'Minimum time before resources that a framework did not use are offered to it again. Free resources are offered immediately, not at this interval.',
   }),
   offer_timeout: flag.duration({
     group: 'Offers',
     min: 1,
-    help: 'An offer without an answer is rescinded after this time.',
+    help: 'Time after which an unanswered offer is rescinded.',
     defaultText: 'never',
   }),
   min_allocatable_resources: flag.string({
     group: 'Offers',
     default: 'cpus:0.01|mem:32',
-    help: 'Minimum resources of an offer. It has to contain at least one of the alternatives, which are separated by bars. Empty: no minimum.',
+    help: 'Minimum resources of an offer, as alternatives separated by "|". An offer must contain at least one of them. Empty: no minimum.',
     validate: problemWith(parseAlternatives),
   }),
   domain: flag.json(readDomain, {
@@ -192,13 +191,13 @@ export const masterFlags = defineFlags({
     group: 'Offers',
     default: 4096,
     min: 1,
-    help: 'How much memory the program of a regular expression in offer constraints may take. A framework with a larger one is refused.',
+    help: 'Maximum memory of a compiled regular expression in offer constraints. A framework that exceeds it is rejected.',
   }),
   offer_constraints_re2_max_program_size: flag.integer({
     group: 'Offers',
     default: 100,
     min: 1,
-    help: 'How many steps such a program may have: about one for each character of the expression, times its repetitions.',
+    help: 'Maximum program size of a regular expression in offer constraints: about one instruction per character, times its repetitions.',
   }),
   weights: flag.string({
     group: 'Offers',
@@ -209,38 +208,38 @@ export const masterFlags = defineFlags({
   lend_unused_shares: flag.boolean({
     group: 'Offers',
     default: true,
-    help: 'Offer what lies above the share of a role as revocable to frameworks with the capability REVOCABLE_RESOURCES, and end their tasks on it when a role below its share wants more. Otherwise such frameworks keep what they get.',
+    help: 'Offer resources above the fair share of a role as revocable to frameworks with the capability REVOCABLE_RESOURCES, and preempt their tasks when a role below its share needs them. If false, such frameworks keep the resources.',
   }),
   root_submissions: flag.boolean({
     group: 'Frameworks',
     default: true,
-    help: 'Whether frameworks of the user root are accepted.',
+    help: 'Accept frameworks that run as the user root.',
   }),
   publish_per_framework_metrics: flag.boolean({
     group: 'Frameworks',
     default: true,
-    help: 'Whether each framework has metrics of its own.',
+    help: 'Publish metrics for each framework.',
   }),
-  max_completed_frameworks: count(50, 'How many ended frameworks to remember.'),
+  max_completed_frameworks: count(50, 'Maximum number of completed frameworks to retain.'),
   max_completed_tasks_per_framework: count(
     1000,
-    'How many ended tasks of a framework to remember.',
+    'Maximum number of completed tasks to retain per framework.',
   ),
   max_unreachable_tasks_per_framework: count(
     1000,
-    'How many unreachable tasks of a framework to remember.',
+    'Maximum number of unreachable tasks to retain per framework.',
   ),
   kept_tails: flag.bytes({
     group: 'Frameworks',
     default: 32 * 1024 * 1024,
     min: 0,
-    help: 'Space for the last output of tasks that failed, up to 16 KB of stdout and of stderr each. It is kept beyond sandboxes and agents, in memory and below --work_dir. 0 keeps none.',
+    help: 'Space for the last output of failed tasks, up to 16 KB each of stdout and stderr. It is stored in memory and under --work_dir, and outlives sandboxes and agents. 0 disables it.',
   }),
   max_operator_event_stream_subscribers: flag.integer({
     group: 'HTTP',
     default: 1000,
     min: 1,
-    help: 'How many programs may subscribe to events of the operator API. One more takes the place of the oldest.',
+    help: 'Maximum number of subscribers to operator API events. Above it, the oldest subscriber is disconnected.',
   }),
   ...processTrustFlags,
   ...masterAuthenticationFlags,
@@ -297,7 +296,7 @@ function parseRate(text: string): RemovalRate {
   const [, count = '', time = ''] = /^(\d+)\/(.+)$/.exec(text) ?? []
   const rate = { count: Number(count), perMs: time === '' ? 0 : parseDuration(time) }
   if (rate.count > 0 && rate.perMs > 0) return rate
-  throw new Error(`'${text}' is not a number and a time, such as 1/10mins`)
+  throw new Error(`'${text}' is not a count per duration, such as 1/10mins`)
 }
 
 /** `20%` as 0.2. */

@@ -80,7 +80,10 @@ export interface MasterOptions {
   readonly inspect?: (books: MasterContext) => void
 }
 
-/** Least time between two log entries about unsubscribed schedulers. A scheduler that missed its framework's end may keep calling. */
+/**
+ * Minimum interval between warnings about unsubscribed schedulers. A scheduler that missed its
+ * framework's removal may keep calling.
+ */
 const COMPLAINT_MS = 10_000
 
 export class Master extends Actor {
@@ -170,7 +173,7 @@ export class Master extends Actor {
     this.metrics.gauge(
       'master/operator_event_stream_subscribers',
       () => this.#streams.size,
-      'Programs that listen to events of the operator API.',
+      'Subscribers to operator API events.',
     )
     this.#o.inspect?.(this.#m)
     addRoutes(this.#m, {
@@ -284,7 +287,7 @@ export class Master extends Actor {
       this.#complain(repeats => {
         this.log.warn(
           { ...fields, ...repeats },
-          'call of a scheduler that is not subscribed, dropped',
+          'dropped call from a scheduler that is not subscribed',
         )
       })
       return

@@ -862,7 +862,7 @@ t.test('an agent that can launch nothing is not offered until it can', async t =
   )
   t.match((await c.json('/state')).slaves, [{ active: false, unfit: 'the disk is full' }])
   t.match(await c.json(`/offers/why?agent_id=${agent.id}`), {
-    frameworks: [{ reason: 'nothing can be launched on the agent: the disk is full' }],
+    frameworks: [{ reason: 'the agent cannot launch tasks: the disk is full' }],
   })
   await c.world.advance(5_000)
   t.same(scheduler.unused, [])

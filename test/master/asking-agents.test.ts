@@ -97,7 +97,7 @@ t.test('a new master says which agents it cannot ask yet', async t => {
   const { c, one, two, idle } = await measured()
   await c.failover()
   await c.reregister(one)
-  const why = 'not back since this master was elected'
+  const why = 'not reregistered since this master was elected'
   const silent = [two, idle].map(({ id, options }) => ({
     slave_id: id,
     hostname: options.hostname,
@@ -184,7 +184,7 @@ t.test('a terminal is of whoever opened it, and takes a new size without input',
     ['204', '204', '204'],
   )
   t.strictSame(heard, [
-    { by: 'whoever knows the secret of the cluster' },
+    { by: 'operator with the cluster secret' },
     { terminal: 'x', data: '', size: { rows: 2, columns: 3 } },
     { terminal: 'x', data: btoa('a') },
   ])
@@ -208,7 +208,7 @@ t.test('terminals that are being opened count for the limit', async t => {
   await c.settle()
   t.equal(
     await said(c, '/terminal', form),
-    '409 Agent host-1 opens no terminal: no reason was given',
+    '409 Agent host-1 refused to open a terminal: no reason was given',
   )
 })
 

@@ -23,7 +23,7 @@ t.test('a task is shown with what comes next, and says why its command is not kn
     framework: 'test',
     hostname: 'host-1',
     port: 5051,
-    no_command: "its agent's version does not tell",
+    no_command: "its agent's version does not report commands",
     deadlines: [{ what: 'completion', time: running.timestamp + 100 }],
   })
   void scheduler.runtime.shutdown()
@@ -96,7 +96,7 @@ t.test('operations are shown until they are done', async t => {
       role: 'db',
       amounts: { cpus: 2 },
       volumes: { length: 0 },
-      waits_for: 'the agent has not said yet that it is done',
+      waits_for: 'the agent has not reported the result yet',
     },
   ])
   for (const waiting of agent.store.waiting) agent.perform(waiting)

@@ -232,7 +232,7 @@ t.test('of two operators at once, the one who is late hears that things have cha
   const down = [1, 2].map(() => post(c, '/machine/down', [machine(7)]))
   t.match(await Promise.all(down), [
     OK,
-    { status: 409, text: 'The maintenance schedule was changed meanwhile' },
+    { status: 409, text: 'The maintenance schedule was changed concurrently' },
   ])
 })
 
@@ -442,7 +442,7 @@ t.test('a machine is found by its name, its address or both, or it is said why n
   t.same(await post(c, '/maintenance/schedule', windows(...twins)), OK)
   t.match(await post(c, '/machine/down', [{ hostname: 'twin' }]), {
     status: 400,
-    text: /may be any of several in the schedule: .*10\.0\.9\.2.*10\.0\.9\.3/,
+    text: /matches several machines in the schedule: .*10\.0\.9\.2.*10\.0\.9\.3/,
   })
   const [second, third] = twins.map(({ ip }) => ({ ip }))
   t.match(await post(c, '/machine/down', [second, twins[0]]), {

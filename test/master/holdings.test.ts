@@ -89,10 +89,10 @@ t.test('one call gives back what is free, and says what is in use', async t => {
   await c.settle()
   t.strictSame(await giveBack('role=db'), [
     200,
-    `host-1: volume 'data' (disk:100) is in use; end its tasks first
+    `host-1: volume 'data' (disk:100) is in use; stop its tasks first
 host-1: cpus:1 is given back
 host-1: disk:200 is given back
-host-1: cpus:1 is in use; end its tasks first
+host-1: cpus:1 is in use; stop its tasks first
 `,
   ])
   agent.update('t1', 'TASK_FINISHED')
@@ -109,7 +109,7 @@ t.test('agents that are away give back when they return, also to a later master'
   await c.failover()
   t.strictSame(await giveBack('role=db'), [
     200,
-    '1 agent is away, and gives back when it returns\n',
+    '1 agent is disconnected; its reservations are released when it reconnects\n',
   ])
   await c.failover()
   t.match(await c.json('/holdings'), {

@@ -74,7 +74,7 @@ t.test(
     log.voting = [A, C]
     await world.advance(1_000)
     t.strictSame([await health(), membership.lost], [200, undefined])
-    t.equal(logger.messages().at(-1), 'enough masters vote on the registry again')
+    t.equal(logger.messages().at(-1), 'registry quorum restored')
     log.voting = [C]
     await world.advance(1_000)
     t.strictSame([await health(), membership.lost], [200, undefined], 'again after one look')

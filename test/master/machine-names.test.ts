@@ -33,7 +33,7 @@ t.test('a name and an address belong together as agents have them', async t => {
   t.equal(schedule.whyNotTogether({ hostname: 'old', ip: '10.0.0.1' }), undefined, 'as it was')
   t.match(
     schedule.whyNotTogether({ hostname: 'a', ip: '10.0.0.2' }),
-    /^Machine '.*' has a name and an address that do not belong together: there is {"hostname":"a",/,
+    /^Machine '.*' has a host name and an IP address of different machines; a registered agent has {"hostname":"a",/,
   )
   t.match(schedule.whyNotTogether({ hostname: 'c', ip: '10.0.0.2' }), /there is {"hostname":"b",/)
 })
@@ -43,7 +43,7 @@ t.test('a name that may mean several machines, or none, is refused', async t => 
   const x = { hostname: 'x' }
   t.equal(
     two.inSchedule([A, x]),
-    `Machine '{"hostname":"x"}' may be any of several in the schedule: ` +
+    `Machine '{"hostname":"x"}' matches several machines in the schedule: ` +
       '{"hostname":"x","ip":"10.0.0.5"}, {"hostname":"x","ip":"10.0.0.6"}',
   )
   t.strictSame(two.inSchedule([{ ip: '10.0.0.6' }]), [{ hostname: 'x', ip: '10.0.0.6' }])

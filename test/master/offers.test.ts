@@ -64,7 +64,7 @@ t.test('less than --min_allocatable_resources is not offered', async t => {
   await c.world.advance(5_000)
   t.same(scheduler.offers, [])
   t.match(await c.json(`/offers/why?agent_id=${small.id}`), {
-    frameworks: [{ reason: 'what is free is less than the least that is offered' }],
+    frameworks: [{ reason: 'the free resources are below the minimum offer size' }],
   })
   await c.registered({ resources: 'cpus:0.1;mem:512' })
   await c.offer(scheduler)
@@ -315,7 +315,8 @@ t.test(
         {
           operation_id: { value: 'op1' },
           state: 'OPERATION_ERROR',
-          message: /has an older version, which performs no operations. Upgrade it to use RESERVE$/,
+          message:
+            /has an older version, which does not support operations. Upgrade it to use RESERVE$/,
           agent_id: offer.agent_id,
         },
       ],
@@ -387,7 +388,9 @@ t.test('offers/why says what keeps an offer from a framework', async t => {
   t.equal((await c.get('/offers/why?framework_id=nobody')).status, 404)
   const greedy = await c.subscribed({ name: 'greedy' })
   await c.offer(greedy)
-  t.same(await waits(greedy.id!), [{ agents: 1, reason: 'it is offered right now' }])
+  t.same(await waits(greedy.id!), [
+    { agents: 1, reason: 'the agent is currently offered to this framework' },
+  ])
   t.match(await waits(busy.id!), [
     { agents: 1, reason: /offered to framework 'greedy'.*at present/ },
   ])
@@ -415,8 +418,8 @@ t.test('why a framework waits: the most frequent reason first, of a hundred agen
       reason: "its free resources are offered to framework 'web' (other) at present",
       agents: 40,
     },
-    { reason: 'it is offered right now', agents: 1 },
-    { reason: 'nothing is against an offer; other frameworks have their turn before', agents: 1 },
+    { reason: 'the agent is currently offered to this framework', agents: 1 },
+    { reason: 'nothing prevents an offer, but other frameworks are served first', agents: 1 },
   ])
   t.end()
 })

@@ -188,7 +188,7 @@ t.test('an agent that is back has forgotten some operations, and finished others
     [
       [1, "'db' has not acknowledged the end"],
       [2, "'db' has not acknowledged the end"],
-      [3, 'the agent has not said yet that it is done'],
+      [3, 'the agent has not reported the result yet'],
     ],
   )
   t.strictSame(
@@ -207,8 +207,8 @@ t.test('an agent that is back in an older version drops what it was to do', asyn
   db.operate([db.unused.at(-1)!], reserve('cpus:1', 'next'))
   await c.settle()
   t.strictSame(told(db), [
-    'op OPERATION_DROPPED The agent was replaced by an older version, which performs no operations',
-    `next OPERATION_ERROR Agent ${agent.id} has an older version, which performs no operations. Upgrade it to use RESERVE`,
+    'op OPERATION_DROPPED The agent was replaced by an older version, which does not support operations',
+    `next OPERATION_ERROR Agent ${agent.id} has an older version, which does not support operations. Upgrade it to use RESERVE`,
   ])
   t.strictSame(await listed(), [])
   t.ok(c.books.state.agents.get(agent.id!)!.total.reserved().isEmpty)
@@ -231,7 +231,7 @@ t.test('a result waits ten minutes for a framework that a new master does not kn
       waits_for,
     ])
   }
-  const waiting = [db.id, undefined, `'${db.id}' has not acknowledged the end`]
+  const waiting = [db.id, undefined, `'${db.id}' has not acknowledged the result`]
   t.strictSame(await after(599_000), [waiting])
   t.strictSame(await after(1_000), [])
   t.equal(agent.store.operations.size, 0)
@@ -458,7 +458,7 @@ t.test('a role gives back its own reservations, the refined ones first', async t
   await c.world.advance(100_000)
   t.equal(
     await said(c, '/give-back', 'role=db&keep_data=false'),
-    '200 2 agents are away, and give back when they return',
+    '200 2 agents are disconnected; their reservations are released when they reconnect',
   )
 })
 
@@ -468,7 +468,7 @@ t.test('five of the volumes are named that keep a role from giving back', async 
   await operator('CREATE_VOLUMES', { volumes: 'a b c d e f'.split(' ').map(id => volume(id)) })
   t.equal(
     await said(c, '/give-back', 'role=db&keep_data=true'),
-    "409 There is data in volumes of role 'db': a, b, c, d, e",
+    "409 Volumes may hold data for role 'db': a, b, c, d, e",
   )
 })
 

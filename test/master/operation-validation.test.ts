@@ -42,7 +42,7 @@ const OPERATOR = { framework: undefined }
 t.test('what can be reserved, and by whom', async t => {
   const good = reserved('cpus:1')
   t.equal(reserve([good, reserved('mem:10')]), undefined)
-  t.equal(reserve([]), 'Invalid resources: the operation names none')
+  t.equal(reserve([]), 'Invalid resources: the operation has no resources')
   t.match(reserve([good, plain('mem:10')]), /mem:10 is not dynamically reserved$/)
   const foreign = reserved('mem:10', { reservations: [{ ...DYNAMIC, role: 'web' }] })
   t.match(reserve([good, foreign]), /allocated to role 'web', but the framework only has roles/)

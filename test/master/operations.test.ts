@@ -487,7 +487,7 @@ t.test('operations that go on, of frameworks and of operators', async t => {
     ...{ hostname: 'host-1', port: 5051 },
     role: 'db',
     volumes: [],
-    waits_for: 'the agent has not said yet that it is done',
+    waits_for: 'the agent has not reported the result yet',
     ...more,
   })
   const own = { framework_id: db.id, framework: 'db' }
@@ -508,7 +508,7 @@ t.test('operations that go on, of frameworks and of operators', async t => {
   c.world.crash(HOST)
   await c.settle()
   t.match((await shown())[2], {
-    waits_for: 'the agent is away, and is told again when it is back',
+    waits_for: 'the agent is disconnected; the operation is resent when it reconnects',
   })
 })
 

@@ -130,7 +130,7 @@ t.test('an operator names the grace period of a kill in seconds', async t => {
   const missing = "400 Expecting 'framework=' and 'task=' in the request body."
   t.equal(await said(c, '/kill', `framework=${scheduler.id}`), missing)
   for (const grace of ['1.', '.5', '-1', '1x', 'x1', '1.x', '1000000', '1.1234567891']) {
-    const why = `400 Failed to parse grace: '${grace}' is no number of seconds below a million.`
+    const why = `400 Failed to parse grace: '${grace}' is not a number of seconds below 1000000.`
     t.equal(await kill(`&grace=${grace}`), why)
   }
   for (const grace of ['', '0', '999999', '12.000000025', '']) {
@@ -142,7 +142,7 @@ t.test('an operator names the grace period of a kill in seconds', async t => {
     'a kill without one keeps that of the last',
   )
   await c.world.advance(200)
-  const noted = c.log.records.filter(({ message }) => message === 'an operator has it killed')
+  const noted = c.log.records.filter(({ message }) => message === 'kill requested by an operator')
   t.strictSame([...new Set(noted.map(({ fields }) => fields['message']))], [undefined])
   c.world.crash(agent.runtime.address)
   await c.settle()
@@ -169,7 +169,7 @@ t.test('the command of a task comes from its agent, or it is said why not', asyn
   const about = { framework: 'test', hostname: 'host-1', port: 5051, deadlines: [] }
   const without = (no_command: string) => ({ ...about, no_command })
   t.strictSame(await shown('t1'), { ...about, command })
-  t.strictSame(await shown('t2'), without('its agent does not know it any more'))
+  t.strictSame(await shown('t2'), without('its agent no longer has the task'))
   t.equal(
     await said(c, '/task?framework=x'),
     "400 Expecting 'framework=' and 'task=' in the query.",
@@ -180,7 +180,7 @@ t.test('the command of a task comes from its agent, or it is said why not', asyn
   t.ok(c.world.clock.now() - begunMs < 600)
   c.world.crash(agent.runtime.address)
   await c.settle()
-  t.strictSame(await shown('t1'), without('its agent is away'))
+  t.strictSame(await shown('t1'), without('its agent is disconnected'))
 })
 
 t.test('the deadlines of a task come in the order of their times, until it ends', async t => {
@@ -272,7 +272,10 @@ t.test('kept output is shown as text without a cut character, or as it is', asyn
     'the task runs again',
   )
   const none = await Cluster.start({ flags: { kept_tails: '0B' } })
-  t.match(await said(none, '/task/output?framework=F&task=t0'), /^404 This master keeps no output/)
+  t.match(
+    await said(none, '/task/output?framework=F&task=t0'),
+    /^404 This master retains no task output/,
+  )
 })
 
 t.test('a body that is no document of the right kind is refused with the reason', async t => {

@@ -115,7 +115,7 @@ t.test('what is no quota is refused whole, with the reason', async t => {
     ],
     [
       { role, limits: { cpus: value(1) }, lend: false },
-      "Invalid QuotaConfig: 'QuotaConfig.lend' is about what is guaranteed, and there are no guarantees",
+      "Invalid QuotaConfig: 'QuotaConfig.lend' applies to guarantees, and none are set",
     ],
   ]
   for (const [config, why] of cases) {

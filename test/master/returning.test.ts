@@ -53,7 +53,7 @@ t.test('a known agent needs a domain, too, if the master requires one', async t 
   Object.assign(agent.options, { info: {} })
   agent.reregister()
   await c.settle()
-  t.match(agent.of('shutdown'), [{ message: /^this master takes only agents with a domain/ }])
+  t.match(agent.of('shutdown'), [{ message: /^this master accepts only agents with a domain/ }])
 })
 
 t.test('the parts of a registration are taken in their order, up to a limit', async t => {

@@ -616,11 +616,11 @@ t.test('files of an agent that is away: which one it is, and since when', async 
   }
   const name = `Agent host-7:5051 (${agent.id})`
   await c.failover()
-  t.strictSame(await said(), [404, `${name} has not come back since this master was elected.\n`])
+  t.strictSame(await said(), [404, `${name} has not reregistered since this master was elected.\n`])
   await c.reregister(agent)
   c.world.crash(agent.runtime.address)
   await c.settle()
-  t.strictSame(await said(), [502, `${name} is not connected at present.\n`])
+  t.strictSame(await said(), [502, `${name} is not connected.\n`])
   await c.world.advance(100_000)
   const [status, away] = await said()
   t.equal(status, 404)

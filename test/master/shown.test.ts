@@ -439,7 +439,7 @@ t.test('equal reasons of several agents are one, with their sum and the latest e
         agents: 3,
         amounts: { cpus: 12, mem: 12_288 },
         until: why.reasons[0]!.until,
-        remedy: 'the framework can call REVIVE to get them now',
+        remedy: 'the framework can call REVIVE to be offered them immediately',
       },
     ],
   })
@@ -451,11 +451,11 @@ t.test('equal reasons of several agents are one, with their sum and the latest e
   t.strictSame(ofEng.reasons, [
     {
       code: 'offered',
-      reason: `it has been offered to ${name} for 12 s`,
+      reason: `the resources have been offered to ${name} for 12 s`,
       ...about,
       agents: 3,
       amounts: { cpus: 12, mem: 12_288 },
-      remedy: `${name} has to answer the offer`,
+      remedy: `${name} must accept or decline the offer`,
     },
   ])
   const [suppressed] = ((await c.json(`/why?framework=${picky.id}`)) as Why).reasons
@@ -469,7 +469,11 @@ t.test('without a reason a framework is told that its offer comes next', async t
   t.capture(c.books.allocator, 'allocate', () => [])
   const { id } = await c.subscribed({ name: 'web' })
   t.strictSame((await c.json('/why?framework=web')).reasons, [
-    { code: 'next', reason: 'nothing is against an offer: it comes next', agents: 1 },
+    {
+      code: 'next',
+      reason: 'nothing prevents an offer; it will be made in the next allocation',
+      agents: 1,
+    },
   ])
   t.strictSame(await c.json(`/offers/why?framework_id=${id}&agent_id=${agent.id}`), {
     agent_id: agent.id,
@@ -477,7 +481,7 @@ t.test('without a reason a framework is told that its offer comes next', async t
       {
         framework_id: id,
         role: '*',
-        reason: 'nothing is against it; what is free goes to it when its turn comes',
+        reason: 'nothing prevents an offer; the framework is offered free resources in its turn',
       },
     ],
   })
@@ -495,9 +499,9 @@ t.test('a framework that waits is told who has the offer, if that is the reason'
     } as unknown as MasterContext
     return whyNoOffer(m, 'F')[0]?.reason
   }
-  const [full, small] = ['nothing is free on the agent', 'what is free is too little']
+  const [full, small] = ['the agent has no free resources', 'what is free is too little']
   const offered = "its free resources are offered to framework 'other' (G) at present"
-  t.equal(reason([['F', full]], ['G', 'F']), 'it is offered right now')
+  t.equal(reason([['F', full]], ['G', 'F']), 'the agent is currently offered to this framework')
   t.equal(reason([['F', full]], ['G']), offered)
   t.equal(reason([['F'], ['F', small]], ['G']), offered)
   t.equal(reason([['F', full]], []), full)

@@ -72,7 +72,7 @@ t.test("the master's log has each step of a task once", async t => {
   const steps = c.log.records.filter(({ fields }) => fields['task_id'] === 't1')
   t.same(
     steps.map(({ message }) => message),
-    ['launched', 'TASK_RUNNING', 'its framework asks to kill it', 'TASK_KILLED'],
+    ['launched', 'TASK_RUNNING', 'kill requested by the framework', 'TASK_KILLED'],
   )
   t.match(steps[0]!.fields, { agent_id: agent.id, framework_id: scheduler.id })
 })

@@ -154,7 +154,10 @@ t.test('says why there is no terminal', async t => {
   t.equal((await open('&rows=1')).status, 400)
   t.match(saidBy(await post('/terminal', form('t9'))), [404, /has no task 't9'/])
   shell.refusal = 'it does not want to'
-  t.match(saidBy(await open()), [409, 'Agent one opens no terminal: it does not want to\n'])
+  t.match(saidBy(await open()), [
+    409,
+    'Agent one refused to open a terminal: it does not want to\n',
+  ])
   shell.refusal = undefined
 
   const old = await c.registered({ hostname: 'old', resources: 'cpus:1;mem:32' })
@@ -166,7 +169,7 @@ t.test('says why there is no terminal', async t => {
   agent.update('t1', 'TASK_FAILED')
   await c.settle()
   shell.says({ end: 'killed' })
-  t.match((await lines.next()).end, /'t1' has ended, and this shell with it: it is TASK_FAILED/)
+  t.match((await lines.next()).end, /'t1' has ended, which closed this shell: it is TASK_FAILED/)
   t.match(saidBy(await open()), [409, /has ended: it is TASK_FAILED/])
 
   await runs(agent, 't3')
@@ -199,7 +202,7 @@ t.test('a window has a size, and no client shows what it was not sent', async t 
   for (const size of wrong) {
     t.strictSame(saidBy(await open(`&${size}`)), [
       400,
-      "'rows=' and 'columns=' are numbers from 1 to 65535.\n",
+      "'rows=' and 'columns=' must be numbers from 1 to 65535.\n",
     ])
   }
   t.strictSame(shell.opened, [])
@@ -234,7 +237,7 @@ t.test('input that a program does not read is refused above a limit', async t =>
   const most = 'x'.repeat(64 * 1024)
   const typed = [1, 2, 3, 4].map(() => post(path, most))
   await c.settle()
-  const unread = [503, 'The program does not read what is typed.\n']
+  const unread = [503, 'The command is not reading its input.\n']
   t.strictSame(saidBy(await post(path, 'x')), unread)
   read()
   t.equal((await typed[3]!).status, 204)
@@ -265,14 +268,17 @@ t.test('a task without a container has no terminal', async t => {
   const scheduler = await c.subscribed({ name: 'other' })
   const of = (id: string) => post('/terminal', `framework=${scheduler.id}&task=${id}`)
   await c.running(scheduler, agent, 't2')
-  t.strictSame(saidBy(await of('t2')), [409, "The executor of task 't2' names no container.\n"])
+  t.strictSame(saidBy(await of('t2')), [409, "The executor of task 't2' reported no container.\n"])
   const offer = await c.revived(scheduler)
   scheduler.accept([offer], [task('t3', offer)])
   await c.settle()
-  t.strictSame(saidBy(await of('t3')), [409, "Task 't3' does not run yet: it is TASK_STAGING.\n"])
+  t.strictSame(saidBy(await of('t3')), [409, "Task 't3' is not running yet: it is TASK_STAGING.\n"])
   agent.update('t3', 'TASK_STARTING')
   await c.settle()
-  t.strictSame(saidBy(await of('t3')), [409, "Task 't3' does not run yet: it is TASK_STARTING.\n"])
+  t.strictSame(saidBy(await of('t3')), [
+    409,
+    "Task 't3' is not running yet: it is TASK_STARTING.\n",
+  ])
   c.world.pause(agent.runtime.address)
   t.match(saidBy(await post('/terminal', form())), [502, /^Agent one does not answer/])
 })

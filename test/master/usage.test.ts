@@ -68,7 +68,7 @@ t.test('what is known, and who did not answer', async t => {
   t.equal(tasks.length, 3)
   t.strictSame(silent, [
     { slave_id: slow.id, hostname: 'slow', why: 'no answer within 300 ms' },
-    { slave_id: old.id, hostname: 'old', why: 'its version does not tell what tasks use' },
+    { slave_id: old.id, hostname: 'old', why: 'its version does not report task usage' },
   ])
   await c.world.advance(3_000)
   t.equal((await c.json('/usage')).tasks.length, 4, 'an answer that came late is better than none')

@@ -172,7 +172,7 @@ t.test('a question about a task is answered with its agent and its state', async
     offered: [],
     reasons: [{ ...common, ...reason }],
   })
-  const remedy = 'the log of the agent, and the files of its sandbox, say what it waits for'
+  const remedy = 'check the agent log and the sandbox of the task'
   const reason = 'it is launched on host-1, and the agent has not said yet that it runs'
   t.strictSame(await why(), said({ code: 'staging', reason, remedy }))
   agent.update('t1', 'TASK_RUNNING')

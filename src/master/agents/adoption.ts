@@ -14,8 +14,8 @@ import { removeExecutor } from '../tasks/executors.ts'
 import { addTask, removeTask } from '../tasks/tasks.ts'
 
 /**
- * Takes over the agent's tasks and executors. `announce`: schedulers were told that these tasks are lost or unreachable,
- * so each scheduler gets an update that its task is back.
+ * Adds the agent's tasks and executors to the state. `announce`: these tasks were reported as lost
+ * or unreachable, so their schedulers get a status update.
  */
 export function adopt(
   m: MasterContext,
@@ -54,7 +54,7 @@ function meetFramework(
   } else if (id === '' || m.state.removedFrameworks.has(id)) {
     m.tellAgent(agent, 'shutdown_framework', { framework_id })
   } else {
-    m.log.info({ framework_id: id, framework: info.name }, 'framework known again from an agent')
+    m.log.info({ framework_id: id, framework: info.name }, 'recovered framework from an agent')
     recoverFramework(m, id, info)
   }
 }
@@ -78,7 +78,7 @@ function adoptTask(
         agent_id: agent.id,
         on: known.task.agent_id.value,
       },
-      'an agent came back with a second task of this id, killing it',
+      'reregistered agent has a task with a duplicate id, killing it',
     )
     m.tellAgent(agent, 'kill_task', { framework_id, task_id })
     return
@@ -120,7 +120,7 @@ function adoptExecutor(
   m.allocator.adopt(framework.id, agent.id, role, resources)
 }
 
-/** Removes executors that ended while the agent was away. */
+/** Removes executors that exited while the agent was disconnected. */
 function forgetExecutors(m: MasterContext, agent: AgentRecord, alive: ReadonlySet<string>): void {
   for (const framework of m.state.frameworks.values()) {
     for (const id of [...(framework.executors.get(agent.id)?.keys() ?? [])]) {

@@ -1,4 +1,4 @@
-// Registers new agents, pings them, and removes them. For agents that come back see reregistration.ts.
+// Registers, pings and removes agents. Reregistration is in reregistration.ts.
 
 import { formatDuration } from '../../base/duration.ts'
 import { withFields } from '../../base/with-fields.ts'
@@ -17,7 +17,7 @@ import { usedOn } from '../operations/use.ts'
 import { removeExecutor } from '../tasks/executors.ts'
 import { endTask, endUnreachable } from '../tasks/tasks.ts'
 
-/** Registers a new agent. The agent gets its answer after the registry has admitted it. */
+/** Registers a new agent. The response is sent after the registry has admitted the agent. */
 export async function registerAgent(
   m: MasterContext,
   message: RegisterAgent,
@@ -28,7 +28,7 @@ export async function registerAgent(
   if (known?.connected) return tellRegistered(m, known)
   const refusal = validateAgent(m, message.agent, from)
   if (refusal !== undefined) return refuseAgent(m, from, refusal)
-  // An agent without an answer repeats its request.
+  // The agent retries until it gets a response.
   if (state.registering.has(from) || (known && state.registering.has(known.id))) return
   state.registering.add(from)
   const asking = watchAsking(m, from)
@@ -55,8 +55,9 @@ export async function registerAgent(
 }
 
 /**
- * Watches an agent's connection while the registry is written for it. If the connection breaks, another process may have
- * the agent's address afterwards. That process must not get the answer, or it would take the agent's id for its own.
+ * Watches an agent's connection during its registry write. If the connection breaks, another
+ * process may take over the address. That process must not receive the response, or it would adopt
+ * the agent's id.
  */
 export function watchAsking(m: MasterContext, from: Pid): { readonly lost: boolean } {
   const asking = { lost: false }
@@ -87,7 +88,7 @@ function tellRegistered(m: MasterContext, agent: AgentRecord): void {
   })
 }
 
-/** Makes a unique name for an answer to an agent's registration, and stores it as the agent's latest. */
+/** Creates a unique token for a registration response, and stores it as the agent's latest. */
 export function newRegistration(m: MasterContext, agentId: string): string {
   const name = `${m.info.id}-R${m.state.nextRegistration++}`
   m.state.registrations.set(agentId, name)
@@ -95,8 +96,8 @@ export function newRegistration(m: MasterContext, agentId: string): string {
 }
 
 /**
- * How long an agent may hear nothing before it considers this master lost: as long as this master needs to mark the agent
- * unreachable, but at least two ping timeouts. One timeout is the time between two pings, and a ping may be a little late.
+ * The timeout after which an agent considers this master lost: the time this master needs to mark
+ * the agent unreachable, but at least two ping intervals, since a ping may be slightly late.
  */
 export const connection = ({ config }: MasterContext) => ({
   total_ping_timeout_seconds:
@@ -154,7 +155,7 @@ export function addAgent(
 /** Asks the sender of a message to register again: its agent is not connected, or was removed while it was unreachable. */
 export function tellStranger(m: MasterContext, agentId: string, from: Pid): void {
   const { registering } = m.state
-  m.log.debug({ from, agent_id: agentId }, 'message of an agent that is not registered')
+  m.log.debug({ from, agent_id: agentId }, 'ignored message from an unregistered agent')
   if (!registering.has(agentId) && !registering.has(from)) {
     m.tellAgent(from, 'ping', { connected: false })
   }
@@ -210,7 +211,10 @@ interface Loss {
   readonly message: string
 }
 
-/** Pings the agent until it is removed. Pings after which nothing is heard are counted; any message resets the count. */
+/**
+ * Pings the agent until it is removed, and counts consecutive timeouts. Any message from the agent
+ * resets the count.
+ */
 function observe(m: MasterContext, agent: AgentRecord): void {
   m.tellAgent(agent, 'ping', { connected: agent.connected })
   agent.pinged = true
@@ -230,7 +234,7 @@ function observe(m: MasterContext, agent: AgentRecord): void {
       )
       m.metrics.count('slave_unreachable_scheduled')
       silentAgents.add(agent)
-      // If other silent agents are waiting, a timer is set already for the first of them.
+      // If other agents are already queued, a timer is set for the first of them.
       if (silentAgents.size === 1) await endSilent(m)
     }
     // An agent that was to be marked unreachable is still here if it reregistered in time.
@@ -241,7 +245,10 @@ function observe(m: MasterContext, agent: AgentRecord): void {
 const isSilent = (m: MasterContext, agent: AgentRecord): boolean =>
   agent.missedPongs >= m.config.maxAgentPingTimeouts && m.state.agents.get(agent.id) === agent
 
-/** Marks silent agents unreachable, as many as the rate limit allows now. An agent that answers again does not count against the limit. */
+/**
+ * Marks as many unresponsive agents unreachable as the rate limit allows. Agents that respond again
+ * do not count against the limit.
+ */
 async function endSilent(m: MasterContext): Promise<void> {
   const { silentAgents } = m.state
   const ends: Promise<boolean>[] = []
@@ -261,8 +268,8 @@ async function endSilent(m: MasterContext): Promise<void> {
 }
 
 /**
- * Called for each message of a connected agent: all of them prove that it lives. Its pong alone would not be enough, since that waits
- * behind the agent's updates, which are many while the master is busy.
+ * Treats any message as a sign of life. Pongs alone are not enough: on a busy master they queue
+ * behind the agent's status updates.
  */
 export function heard(agent: AgentRecord): void {
   agent.pinged = false
@@ -276,7 +283,7 @@ export function pong(m: MasterContext, agent: AgentRecord, unfit?: string): void
   agent.unfit = unfit
   const fields = { agent_id: agent.id, hostname: agent.info.hostname }
   if (unfit === undefined) m.log.info(fields, 'agent can launch tasks again')
-  else m.log.warn({ ...fields, why: unfit }, 'agent cannot launch anything, and is not offered')
+  else m.log.warn({ ...fields, why: unfit }, 'agent cannot launch tasks, suspending its offers')
   followService(m, agent)
   m.changed()
 }
@@ -307,9 +314,10 @@ async function markUnreachable(
 }
 
 /**
- * Removes an agent for good: it unregistered, another agent took its address, or its machine is down. Schedulers are told
- * that its tasks are gone. An agent that did not unregister may still run them, so the registry marks it as gone, and it
- * cannot bring them back. A task that is launched on a replaced agent meanwhile reaches the agent that has its address now.
+ * Removes an agent permanently: it unregistered, another agent took its address, or its machine is
+ * down. Its tasks are reported as gone. An agent that did not unregister may still run them, so the
+ * registry marks it gone to keep it from reregistering. A task launched on a replaced agent in the
+ * meantime reaches the agent that now has the address.
  */
 export async function dropAgent(m: MasterContext, agent: AgentRecord, why: string): Promise<void> {
   const { agents, registering } = m.state
@@ -352,7 +360,7 @@ export async function replaceAgent(
   m.unlink(agent.pid)
   m.log.warn(
     { agent_id: agent.id, pid: agent.pid },
-    'the address of the agent is that of another machine',
+    'address of the agent now belongs to another host',
   )
   // Port 0 cannot be dialled, so messages for the old agent reach nobody.
   agent.pid = agent.pid.replace(/:\d+$/, ':0') as Pid

@@ -1,6 +1,7 @@
-// Finds out which process has an agent's id. Addresses say nothing about that: a machine gets another one, and two machines may advertise
-// the same. A copy of an agent's work directory, or a clone of its machine, has the id as well. So before an id moves to another address
-// the master pings the old address. If the process there is alive, it keeps the id.
+// Protects an agent id against duplicates, such as a copied work directory or a cloned host.
+// Addresses do not identify an agent: they change, and two hosts may advertise the same one. So
+// before an id moves to a new address, the master pings the old address. If the process there is
+// alive, it keeps the id.
 
 import type { MasterContext } from '../books/context.ts'
 import type { AgentRecord } from '../books/state.ts'
@@ -11,8 +12,8 @@ const ANSWER_LIMIT_MS = 10_000
 const RETRY_MS = 2_000
 
 /**
- * Checks whether an agent's process is alive, and calls `answered` once. Further calls during the check are dropped: the claiming agent repeats its
- * request.
+ * Checks whether an agent's process is alive, and calls `onResult` once. Calls during a check are
+ * dropped: the claiming agent retries.
  */
 export function askHolder(
   m: MasterContext,
@@ -20,7 +21,7 @@ export function askHolder(
   answered: (lives: boolean) => unknown,
 ): void {
   if (agent.holder) return
-  // Another machine has its address by now (`replaceAgent`), so there is nobody to ask.
+  // Another host has taken over the address (`replaceAgent`), so there is nothing to ping.
   if (m.state.agentsByPid.get(agent.pid) !== agent) return void m.delay(0, () => answered(false))
   let questions = 0
   const ask = (): void => {

@@ -1,4 +1,4 @@
-// Agents that a new master expects, because the registry has them, and that do not come back.
+// Agents that a new master recovered from the registry, and that have not reregistered yet.
 
 import { UserError } from '../../base/errors.ts'
 import type { AgentInfo } from '../../messages/agent.ts'
@@ -20,7 +20,7 @@ export function expectAgents(m: MasterContext): void {
   m.delay(m.config.agentReregisterTimeoutMs, () => giveUpRecovered(m))
 }
 
-/** To be called when an expected agent is back, with its tasks, or will not come back. */
+/** Called when an expected agent is back, with its tasks, or will not come back. */
 export function countExpected(m: MasterContext): void {
   const { agentsExpected, recoveredAgents } = m.state
   if (recoveredAgents.size <= agentsExpected * FEW_MISSING) stopExpecting(m)
@@ -33,7 +33,10 @@ function stopExpecting(m: MasterContext): void {
   m.allocateSoon()
 }
 
-/** Marks agents unreachable that did not reregister in time after an election: all at once, so that it takes one write. */
+/**
+ * Marks the agents that missed the reregistration timeout unreachable, concurrently so that it
+ * takes one registry write.
+ */
 async function giveUpRecovered(m: MasterContext): Promise<void> {
   const late = [...m.state.recoveredAgents].filter(([id]) => !m.state.registering.has(id))
   const { recoveryRemovalLimit: limit = 1 } = m.config
@@ -43,8 +46,8 @@ async function giveUpRecovered(m: MasterContext): Promise<void> {
     const percent = Number((limit * 100).toPrecision(12))
     throw new UserError(
       'conflict',
-      `${late.length} of ${all} agents did not come back after the failover, and --recovery_agent_removal_limit allows ${percent}%.`,
-      { hint: 'Look for what keeps them away, or allow more and start the master again.' },
+      `${late.length} of ${all} agents did not reregister after the failover, and --recovery_agent_removal_limit allows ${percent}%.`,
+      { hint: 'Check the agents and the network, or raise the limit and restart the master.' },
     )
   }
   await Promise.all(late.map(([id, info]) => giveUp(m, id, info)))
@@ -69,7 +72,7 @@ async function giveUp(m: MasterContext, id: string, info: AgentInfo): Promise<vo
   const { recoveredAgents, registering } = m.state
   m.log.warn(
     { agent_id: id, hostname: info.hostname },
-    'agent did not come back after the failover in time',
+    'agent did not reregister in time after the failover',
   )
   registering.add(id)
   try {

@@ -10,10 +10,10 @@ export function validateAgent(m: MasterContext, info: AgentInfo, from: Pid): str
   return isOnDownMachine(m, info, from) ? MACHINE_IS_DOWN : whyUnfitting(m, info)
 }
 
-/** Why an agent is refused, whether it is new or not. */
+/** Checks that apply to both registration and reregistration. */
 export function whyUnfitting(m: MasterContext, info: AgentInfo): string | undefined {
   if (m.config.requiresDomain && !info.domain) {
-    return 'this master takes only agents with a domain (--require_agent_domain): start the agent with --domain'
+    return 'this master accepts only agents with a domain (--require_agent_domain): start the agent with --domain'
   }
   return whyTooLong(info)
 }

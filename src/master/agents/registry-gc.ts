@@ -1,10 +1,13 @@
-// Keeps the registry from growing for ever: forgets unreachable and gone agents that are too old or too many.
+// Bounds the size of the registry by pruning unreachable and gone agents by age and count.
 
 import type { MasterContext } from '../books/context.ts'
 
-const FORGOTTEN = { why: 'older, or more, than --registry_max_agent_age and _count allow' }
+const FORGOTTEN = { why: 'exceeded --registry_max_agent_age or --registry_max_agent_count' }
 
-/** Runs every `--registry_gc_interval`. A forgotten agent may still come back: it is then admitted with its old id. */
+/**
+ * Runs every `--registry_gc_interval`. A pruned agent may still reregister, and is then admitted
+ * with its old id.
+ */
 export async function collectGarbage(m: MasterContext): Promise<void> {
   const { unreachable, gone } = m.registryView
   const { registryMaxAgentAgeMs: maxAgeMs, registryMaxAgentCount: maxCount } = m.config
@@ -15,7 +18,7 @@ export async function collectGarbage(m: MasterContext): Promise<void> {
     for (const { value: id } of [...prune.unreachable, ...prune.gone]) {
       m.state.registrations.delete(id)
     }
-    m.log.info({ agents: count }, 'agents that were given up long ago forgotten')
+    m.log.info({ agents: count }, 'pruned old unreachable and gone agents from the registry')
     m.changed()
   }
 }

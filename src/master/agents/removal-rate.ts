@@ -1,5 +1,5 @@
-// How quickly agents that do not answer may be marked unreachable. If many fail at once, the cause is usually the network, and the limit gives an
-// operator time to repair it.
+// Rate limit for marking unresponsive agents unreachable. If many fail together, the cause is
+// usually the network, and the limit gives an operator time to fix it.
 
 /** At most `count` agents are marked unreachable per `perMs`. */
 export interface RemovalRate {
@@ -15,14 +15,14 @@ export class RemovalPace {
     this.#turnMs = rate ? rate.perMs / rate.count : 0
   }
 
-  /** Takes a turn and returns 0, or returns the milliseconds until the next turn. */
+  /** Acquires a permit and returns 0, or returns the milliseconds until the next permit. */
   take(nowMs: number): number {
     const waitMs = this.waitMs(nowMs, 0)
     if (waitMs === 0) this.#nextMs = nowMs + this.#turnMs
     return waitMs
   }
 
-  /** How many milliseconds an agent waits for its turn if `before` agents are ahead of it. */
+  /** The wait for a permit if `before` agents are ahead in the queue. */
   waitMs(nowMs: number, before: number): number {
     return Math.max(0, this.#nextMs - nowMs) + before * this.#turnMs
   }

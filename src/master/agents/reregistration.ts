@@ -37,7 +37,7 @@ export function reregisterPart(m: MasterContext, part: ReregisterPart, from: Pid
   const parts = part.index === 0 ? [] : reregistering.get(from)
   // If an earlier part is missing, this one is ignored, and the agent begins a new attempt.
   if (!parts || parts.length !== part.index || part.index >= MAX_PARTS) {
-    m.log.warn({ agent: from, index: part.index }, 'part of a registration ignored')
+    m.log.warn({ agent: from, index: part.index }, 'ignored unexpected part of a reregistration')
     return false
   }
   parts.push(part)
@@ -61,7 +61,10 @@ function whole(m: MasterContext, message: ReregisterAgent, from: Pid): Reregiste
   }
 }
 
-/** Reregisters an agent. It gets its answer after the registry has recorded it; repeated requests are dropped until then. */
+/**
+ * Reregisters an agent. The response is sent after the registry write; retries are dropped until
+ * then.
+ */
 export async function reregisterAgent(
   m: MasterContext,
   last: ReregisterAgent,
@@ -70,7 +73,7 @@ export async function reregisterAgent(
   const { state } = m
   const message = whole(m, last, from)
   if (!message) {
-    m.log.warn({ agent: from, parts: last.parts }, 'registration ignored: parts of it are missing')
+    m.log.warn({ agent: from, parts: last.parts }, 'ignored reregistration with missing parts')
     return
   }
   const id = message.agent.id?.value
@@ -80,7 +83,7 @@ export async function reregisterAgent(
   return askHolder(m, known, lives => {
     if (!lives) return takeBack(m, id, message, from)
     const where = `${known.info.hostname} (${addressOf(known.pid)})`
-    const why = `Agent ${id} lives on ${where}: this agent has a copy of its work_dir. Start it again, and it registers as a new one`
+    const why = `Agent ${id} is already running on ${where}: this agent has a copy of its work_dir. Restart this agent to register it with a new id`
     return refuseAgent(m, from, why, id)
   })
 }
@@ -99,7 +102,7 @@ async function takeBack(
   if (refusal !== undefined) return refuseAgent(m, from, refusal, id)
   const other = state.agentsByPid.get(from)
   const replaced = other?.id === id ? undefined : other
-  // An agent without an answer repeats its request.
+  // The agent retries until it gets a response.
   if (state.registering.has(id) || (replaced && state.registering.has(replaced.id))) return
   if (tellOutdated(m, id, message, from)) return
   state.registering.add(id)
@@ -127,7 +130,8 @@ async function takeBack(
     if (!wasConnected) adopt(m, agent, message, !failedOver)
     if (failedOver) countExpected(m)
     if (!known) m.history().returned(id)
-    // Forgets the parts of another attempt that the agent began meanwhile: with this answer it gives that attempt up.
+    // Discards the parts of a newer attempt: the agent abandons that attempt when it receives this
+    // response.
     state.reregistering.delete(from)
     if (asking.lost) return disconnectAgent(m, agent)
     const reconciliations = missingTasks(m, agent, message, ended)
@@ -142,7 +146,7 @@ async function takeBack(
     repeatOperations(m, agent, message)
     for (const record of state.tasksOf(agent)) if (record.kill) tellKill(m, agent, record)
     m.metrics.count('slave_reregistrations')
-    m.log.info({ agent_id: id, pid: from, tasks: message.tasks.length }, 'agent registered again')
+    m.log.info({ agent_id: id, pid: from, tasks: message.tasks.length }, 'agent reregistered')
     back = agent
   } finally {
     state.registering.delete(id)
@@ -154,10 +158,11 @@ async function takeBack(
 }
 
 /**
- * Refuses an outdated list of tasks, since the master builds its state from that list. If the agent made the list before it
- * got the master's last answer, tasks launched after that answer are missing; they may be on their way, or run by now.
- * So a ping tells the agent the name of that answer. The ping arrives after everything that was sent before it, so a list
- * that comes with this name is complete.
+ * Rejects an outdated task list, since the master builds its state from that list. A list created
+ * before the agent received the master's last response lacks the tasks launched after that
+ * response, which may be in flight or already running. So a ping sends the agent the token of that
+ * response. The ping arrives after everything sent before it, so a list that carries this token is
+ * complete.
  */
 function tellOutdated(m: MasterContext, id: string, message: ReregisterAgent, from: Pid): boolean {
   const { agents, registrations } = m.state
@@ -176,7 +181,8 @@ const isProcess = (known: AgentRecord, { process }: ReregisterAgent, from: Pid):
 
 async function register(m: MasterContext, id: string, info: AgentInfo, from: Pid): Promise<void> {
   const cause = { by: from, why: 're-registration' }
-  // The registry also admits agents that it does not know: it forgets agents that are away for long.
+  // The registry also admits unknown agents, because it prunes agents that are unreachable for
+  // long.
   await m.registry({ type: 'mark_agent_reachable', info, cause })
   const registered = m.registryView.agents.get(id)
   if (registered && !sameAgent(registered, info))
@@ -196,7 +202,7 @@ function sameTraits(a: AgentInfo, b: AgentInfo): boolean {
   )
 }
 
-/** Updates the record of an agent that was not removed while it was away. */
+/** Updates the record of an agent that was not removed while it was disconnected. */
 function returned(
   m: MasterContext,
   agent: AgentRecord,

@@ -34,7 +34,7 @@ function whyNotInService(
     return drain.state === 'DRAINED' ? 'the agent is drained' : 'the agent is being drained'
   if (deactivation) return 'the agent is deactivated'
   if (whitelist && !whitelist.has(info.hostname)) return 'the agent is not on the whitelist'
-  return unfit === undefined ? undefined : `nothing can be launched on the agent: ${unfit}`
+  return unfit === undefined ? undefined : `the agent cannot launch tasks: ${unfit}`
 }
 
 /** The drain configuration, as a field for a message to the agent; no field if the agent is not drained. */

@@ -5,10 +5,9 @@ import type { MasterContext } from '../books/context.ts'
 import { WHITELIST_INTERVAL_MS } from '../constants.ts'
 import { followService } from './service.ts'
 
-/** Reads the file as text. */
 export type ReadWhitelist = () => Promise<string>
 
-/** `trouble`: the error of the previous read, which is logged already. */
+/** `lastError`: the error of the previous read, which is already logged. */
 export async function followWhitelist(
   m: MasterContext,
   read: ReadWhitelist,
@@ -22,13 +21,13 @@ export async function followWhitelist(
     const before = m.state.whitelist
     if (hosts.size !== before.size || [...hosts].some(host => !before.has(host))) {
       m.state.whitelist = hosts
-      m.log.info({ hosts: hosts.size }, 'only agents on the whitelist are offered')
+      m.log.info({ hosts: hosts.size }, 'loaded the agent whitelist')
       for (const agent of m.state.agents.values()) followService(m, agent)
     }
   } catch (error) {
     reason = messageOf(error)
     if (reason !== trouble) {
-      m.log.error({ reason }, 'the whitelist cannot be read; the last one counts')
+      m.log.error({ reason }, 'failed to read the whitelist, keeping the previous one')
     }
   }
   m.delay(WHITELIST_INTERVAL_MS, () => followWhitelist(m, read, reason))

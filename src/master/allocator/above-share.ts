@@ -1,4 +1,5 @@
-// Resources above a role's share are lent, not given: frameworks that take loans get them as revocable resources.
+// Resources above a role's fair share are lent: frameworks that accept revocable resources are
+// offered them as revocable.
 
 import { covers, type Quantities } from '../../resources/quantities.ts'
 import type { Resources } from '../../resources/resources.ts'
@@ -17,7 +18,7 @@ const ALL = 1 - 1e-9
 /** One GPU, in thousandths. GPUs cannot be divided. */
 const WHOLE = 1_000
 
-/** Whether roles borrow what lies above their shares, and get their shares back. */
+/** Whether resources above a role's fair share are lent, and can be reclaimed. */
 export const sharesCount = ({ options, frameworks }: Books): boolean =>
   options.borrowersOn !== undefined && frameworks.size > 1
 
@@ -28,8 +29,9 @@ export interface Proposal {
 }
 
 /**
- * The offer that a framework gets of these resources: its role's share for good, and the rest as a loan. Its tasks may be larger than
- * either part, and most frameworks use only one of the parts for a task. Then the framework declines the offer, and may borrow all of it.
+ * Builds the offer of these resources: the role's fair share as non-revocable, and the remainder as
+ * a loan. A task may be larger than either part, and most frameworks do not combine the parts. If
+ * the framework declined the split offer, it may borrow all of it.
  */
 export function propose(
   b: Books,
@@ -92,7 +94,10 @@ function lendAboveShare(
   return loan.size > 0 ? lend(resources, loan) : resources
 }
 
-/** The role for which resources of the agent are coming back, if that keeps the framework from borrowing what is free there. */
+/**
+ * The role for which the agent's resources are being reclaimed, if that prevents this offer from
+ * containing loans.
+ */
 export function isKeptFor(agent: AgentSlot, role: string, offer: Resources): string | undefined {
   const { calledFor } = agent
   if (calledFor === undefined || calledFor === role) return undefined

@@ -1,4 +1,5 @@
-// Accounts of roles: their resources, and the guarantees and limits of their quota. A role's account includes all roles below it.
+// Quota accounting: the resources, guarantees and limits of roles. A role's account includes its
+// descendant roles.
 
 import { addQuantities, type Quantities, subtractQuantities } from '../../resources/quantities.ts'
 import { addTo, largest, NOTHING } from './amounts.ts'
@@ -22,7 +23,10 @@ export class Accounts {
   /** The part of `#missing` that must not be lent. */
   readonly #strict = new Map<string, number>()
   readonly #lent = new Map<string, number>()
-  /** Whether tasks may be missing in the accounts, because a new master has not heard of many agents yet. */
+  /**
+   * Whether tasks may be missing from the accounts, because many agents have not reregistered with
+   * a new master yet.
+   */
   isIncomplete = false
 
   get hasQuotas(): boolean {

@@ -1,4 +1,4 @@
-// An agent as the allocator sees it: what it has, who holds how much of it, and what is free.
+// The allocator's state of an agent: its total, allocated and free resources.
 
 import type { Quantities } from '../../resources/quantities.ts'
 import type { Kind } from '../../resources/kind.ts'
@@ -24,7 +24,10 @@ export interface Holding extends Seat {
 
 export class AgentSlot {
   readonly id: string
-  /** A role below its share, for which lent resources of the agent are coming back. Until they are, nothing is lent here. */
+  /**
+   * The role below its fair share for which this agent's loans are being reclaimed. Nothing is lent
+   * here meanwhile.
+   */
   calledFor: string | undefined
   /** A role that is served first in the next allocation, because the free resources were reclaimed for it. */
   returnedFor: string | undefined
@@ -96,7 +99,7 @@ export class AgentSlot {
     return this.#holdings.find(other => other.frameworkId === frameworkId && other.role === role)
   }
 
-  /** Changes what a framework was offered, or uses. */
+  /** Adds to or subtracts from a framework's offered or used resources. */
   change(
     seat: Seat,
     column: 'offered' | 'used',
@@ -141,7 +144,7 @@ export class AgentSlot {
       .scalars()
   }
 
-  /** Resources in the form in which the agent has them: lent resources are revocable only for their holder. */
+  /** Converts lent resources back to non-revocable: they are revocable only for the borrower. */
   own(resources: Resources): Resources {
     if (resources.isCommon || resources.revocable().isEmpty) return resources
     return Resources.of(

@@ -1,6 +1,8 @@
-// One allocation run: decides which frameworks get the free resources of the agents that have changed.
+// One allocation run: decides which frameworks get the free resources of the agents that have
+// changed.
 //
-// Roles whose guarantee is not met come first. Then all roles are served by fair share. The rest is kept for guarantees, and may be lent.
+// Roles with an unmet guarantee come first. Then all roles are served by fair share. The remainder
+// is held back as headroom for guarantees, and may be lent.
 
 import { covers, type Quantities, subtractQuantities } from '../../resources/quantities.ts'
 import { Resources } from '../../resources/resources.ts'
@@ -15,7 +17,10 @@ import { lendable, loanFor, neededHeadroom, portionFor } from './portions.ts'
 import type { Seat } from './role-shares.ts'
 import type { Grant } from './terms.ts'
 
-/** With more newcomers than this, all agents are offered to all frameworks: their order is known, and need not be computed. */
+/**
+ * With more frameworks to reconsider than this, all agents are offered to all frameworks, whose
+ * order is already known.
+ */
 const FEW = 32
 
 type Order = (visit: (seat: Seat) => boolean) => boolean
@@ -81,7 +86,7 @@ export class Allocation {
     return [...this.#grants.values()].flat()
   }
 
-  /** Keeps headroom for guarantees. What is no longer kept can be offered. */
+  /** Adjusts the headroom for guarantees. Released headroom can be offered. */
   #settle(): void {
     const { headroom, changed, agents } = this.#b
     for (const agent of headroom.settle(neededHeadroom(this.#b), changed, agents.values())) {
@@ -121,7 +126,7 @@ export class Allocation {
         : visit => shares.someOf(owner, seat => seat.role === owner && visit(seat)) || some(visit)
     for (let served = false; ; served = true) {
       const { free } = agent
-      // Most agents are simply full. Then there is no need to look at the frameworks.
+      // Most agents are full, so the frameworks need not be visited.
       if (free.isEmpty || (choosy === 0 && !isEnough(free, options.minimum))) return served
       const found: [Seat, Wanted][] = []
       inOrder(seat => {

@@ -1,7 +1,9 @@
-// Decides which framework is offered which resources. Pure: the master reports every change, and asks for grants.
+// Decides which framework is offered which resources. Pure: the master reports every change, and
+// requests grants.
 //
-// Mesos looks at all agents once a second, so free resources stay unused for half a second on average. Here each change
-// marks its agent. The next `allocate`, which follows in the same turn of the event loop, looks at marked agents only.
+// Mesos scans all agents once a second, so free resources stay unused for half a second on average.
+// Here each change marks its agent, and the next `allocate`, in the same turn of the event loop,
+// visits only the marked agents.
 
 import type { Quantities } from '../../resources/quantities.ts'
 import { Resources } from '../../resources/resources.ts'
@@ -59,7 +61,7 @@ export class Allocator {
     this.#b.setTotal(agent, undefined, total)
   }
 
-  /** Forgets an agent, and what frameworks hold there. */
+  /** Removes an agent and its allocations. */
   removeAgent(id: string): void {
     const agent = this.#b.agents.get(id)
     if (!agent) return
@@ -75,7 +77,10 @@ export class Allocator {
     for (const framework of this.#b.frameworks.values()) framework.refusals.forgetAgent(id)
   }
 
-  /** Updates an agent that came back with other resources or attributes. Refusals of it end, for frameworks may want it now. */
+  /**
+   * Updates an agent's resources or attributes. Clears its refusals, since frameworks may want it
+   * now.
+   */
   updateAgent(id: string, total: Resources, traits: AgentTraits): void {
     const agent = this.#b.agents.get(id)
     if (!agent) return
@@ -85,7 +90,7 @@ export class Allocator {
     this.#b.changed.add(agent)
   }
 
-  /** An inactive agent is not offered. `why`: the reason, in words. */
+  /** An inactive agent is not offered. `why` is shown to users. */
   setAgentActive(id: string, active: boolean, why = 'the agent is not connected'): void {
     const agent = this.#b.agents.get(id)
     if (!agent) return
@@ -101,7 +106,7 @@ export class Allocator {
     if (active) this.#welcome(framework)
   }
 
-  /** Forgets a framework. All its resources must have been recovered before. */
+  /** Removes a framework. All its resources must have been recovered before. */
   removeFramework(id: string): void {
     const framework = this.#b.frameworks.get(id)
     if (!framework) return
@@ -150,7 +155,7 @@ export class Allocator {
     this.#b.changed.add(agent)
   }
 
-  /** Offered resources are in use from now on. */
+  /** Marks offered resources as used. */
   used(frameworkId: string, agentId: string, role: string, resources: Resources): void {
     const agent = this.#b.agents.get(agentId)
     if (!agent || resources.isEmpty) return
@@ -159,7 +164,7 @@ export class Allocator {
     if (framework) framework.need = resources.scalars()
   }
 
-  /** Takes back resources that a task or executor has used. */
+  /** Releases the resources of a terminated task or executor. */
   ended(frameworkId: string, agentId: string, role: string, resources: Resources): void {
     this.#b.frameworks.get(frameworkId)?.sawTask(resources.scalars())
     const agent = this.#b.agents.get(agentId)
@@ -167,7 +172,10 @@ export class Allocator {
     this.#takeBack({ frameworkId, role }, agentId, 'used', resources)
   }
 
-  /** Takes back offered resources. `returned`: the framework refused them, and is not offered them for a while. */
+  /**
+   * Recovers offered resources. `returned`: the framework declined them, and is not offered them
+   * for a while.
+   */
   recover(
     frameworkId: string,
     agentId: string,
@@ -188,7 +196,8 @@ export class Allocator {
       const isOwed = !used && awaitsLoans(this.#b, framework, role, resources)
       framework.sawAnswer(resources, used, isOwed)
     }
-    // An offer was taken back because the framework did not answer it. Without a pause the same framework could get it again at once.
+    // The offer was rescinded unanswered. Without a refusal the same framework could immediately be
+    // offered it again.
     else if (!isCalled && (sinceMs === undefined || nowMs - sinceMs < TIMEOUT_MS)) return
     const untilMs = returned
       ? refusedUntilMs(returned, nowMs, this.#b.options.shortestRefusalMs)
@@ -244,7 +253,7 @@ export class Allocator {
     if (!isIncomplete) for (const top of [...this.#b.limited]) this.#relax(top)
   }
 
-  /** Sets a role's weight among its siblings; undefined: the weight that the allocator began with. */
+  /** Sets a role's weight among its siblings; undefined restores the initial weight. */
   setWeight(role: string, weight: number | undefined): void {
     this.#b.shares.setWeight(role, weight)
   }
@@ -278,7 +287,7 @@ export class Allocator {
     return this.#b.agents.get(agentId)?.free ?? Resources.empty
   }
 
-  /** Offered resources in the form in which the agent has them: lent resources are revocable only in the offer. */
+  /** See `AgentSlot.asOwned`. */
   own(agentId: string, offered: Resources): Resources {
     return this.#b.agents.get(agentId)?.own(offered) ?? offered
   }
@@ -312,8 +321,9 @@ export class Allocator {
   }
 
   /**
-   * Resources that frameworks have to give back now: whole offers, or an amount of their tasks' resources. Each reclaim is repeated until the
-   * resources are back. To be called after each allocation, and every few seconds.
+   * Resources to reclaim now: entire offers, or an amount of a framework's task resources. A
+   * reclaim is repeated until the resources are free. Call this after each allocation, and every
+   * few seconds.
    */
   reclaims(): readonly Reclaim[] {
     const forGuarantees = loansToCall(this.#b)
@@ -325,12 +335,15 @@ export class Allocator {
     return [...loans, ...forgottenOffers(this.#b)]
   }
 
-  /** Reasons that keep resources from frameworks, the most important first. */
+  /** The reasons that prevent offers, the most important first. */
   why(question: Question): readonly Against[] {
     return why(this.#b, question)
   }
 
-  /** Says for each framework why it is, or is not, offered an agent's free resources; the next to be served is first. */
+  /**
+   * Explains for each framework whether it is offered an agent's free resources, in allocation
+   * order.
+   */
   explain(agentId: string): Explanation[] {
     return explain(this.#b, agentId)
   }
@@ -363,7 +376,7 @@ export class Allocator {
     this.#relax(topOf(seat.role))
   }
 
-  /** A role that was at its limit may have room again. */
+  /** Reconsiders a role that was at its quota limit, since it may be below it again. */
   #relax(top: string): void {
     if (this.#b.limited.delete(top)) this.#reconsider(top)
   }

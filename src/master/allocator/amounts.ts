@@ -51,8 +51,9 @@ export function common(resources: Resources): Quantities {
 }
 
 /**
- * The part of the resources that has at most the amounts of `most`. Names that are missing there are not limited, and neither is what is
- * reserved or revocable. Ports are divided in the same proportion as the scalars, since the framework that gets the rest needs ports, too.
+ * Caps the resources at the amounts in `limits`. Names missing from `limits`, and reserved or
+ * revocable resources, are not capped. Ports are divided in the same proportion as the scalars,
+ * since the framework that gets the remainder needs ports too.
  */
 export function upTo(resources: Resources, most: Quantities): Resources {
   const before = common(resources)

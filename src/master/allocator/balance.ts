@@ -22,7 +22,10 @@ function groupsOf(role: string): string[] {
 
 export class Balance {
   readonly #b: Books
-  /** Resources that each group lacks of its share after all losses; below 0 where the group has more. */
+  /**
+   * Each group's deficit against its fair share after all preemptions; negative where the group has
+   * more.
+   */
   readonly #lacks = new Map<string, Map<string, number>>()
   /** Resources being reclaimed for each group. Others may end up with them, so they are no reason to take anything from the group. */
   readonly #gains = new Map<string, Quantities>()

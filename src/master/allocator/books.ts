@@ -35,7 +35,7 @@ export class Books {
     this.shares = new RoleShares(() => this.now(), options.weights)
   }
 
-  /** In ms. During an allocation the time stands still. */
+  /** In ms. The time is frozen during an allocation. */
   now(): number {
     return this.atMs ?? this.options.now()
   }
@@ -64,7 +64,7 @@ export class Books {
     this.book(agent, seat, 'used', resources, 1)
   }
 
-  /** Changes what an agent has; undefined: the agent is gone. */
+  /** Changes an agent's total resources; undefined: the agent is removed. */
   setTotal(agent: AgentSlot, before: Resources | undefined, now: Resources | undefined): void {
     this.shares.changeTotal(before?.scalars() ?? new Map(), now?.scalars() ?? new Map())
     for (const [resources, sign] of [
@@ -87,7 +87,7 @@ export class Books {
     this.headroom.forget(agent)
   }
 
-  /** `sign`: 1 if a framework has these terms now, -1 if it had them. */
+  /** `sign`: 1 to add a framework's options to the counts, -1 to remove them. */
   count({ minimum, takesRevocable }: FrameworkTerms, sign: 1 | -1): void {
     if (minimum.size > 0) this.choosy += sign
     if (takesRevocable) this.borrowers += sign

@@ -79,7 +79,7 @@ export class DrfSorter<T> {
 
   add(name: string, value: T, weight = 1): void {
     if (this.#clients.has(name)) return
-    assert(weight > 0, 'a weight is above 0')
+    assert(weight > 0, 'a weight must be positive')
     const client: Client<T> = {
       name,
       value,
@@ -134,7 +134,7 @@ export class DrfSorter<T> {
   setWeight(name: string, weight: number): void {
     const client = this.#clients.get(name)
     if (!client) return
-    assert(weight > 0, 'a weight is above 0')
+    assert(weight > 0, 'a weight must be positive')
     // The client's past use was counted with the old weight, and is to count as if the new one had always held.
     client.past *= client.weight / weight
     client.usedShare *= client.weight / weight

@@ -1,5 +1,6 @@
-// Knows when refusals expire. A refusal lasts up to a year, but may be withdrawn early (REVIVE, or the agent is removed). Its
-// entry then stays here. Entries of withdrawn refusals are removed together, once they may be more than half of all.
+// A queue of refusal expiry times. A refusal lasts up to a year, but may be withdrawn early
+// (REVIVE, or the agent is removed), which leaves a stale entry. Stale entries are swept once they
+// may be more than half of all entries.
 
 import { Heap } from '../../base/heap.ts'
 

@@ -1,4 +1,5 @@
-// Decides whether a framework is offered an agent's resources. Each filter has a name, so that people can see why there was no offer.
+// Filters that decide whether a framework is offered an agent's resources. Each has a name, so that
+// users can see why there was no offer.
 
 import type { FrameworkInfo, OfferFilters } from '../../messages/framework.ts'
 import { coversAny, quantitiesOf } from '../../resources/quantities.ts'

@@ -1,4 +1,4 @@
-// A framework as the allocator sees it.
+// The allocator's state of a framework, with an estimate of its demand.
 
 import { fromMilli } from '../../resources/milli.ts'
 import { covers, type Quantities } from '../../resources/quantities.ts'
@@ -54,7 +54,10 @@ export class FrameworkSlot {
     this.active = active
   }
 
-  /** To be called when the framework has subscribed, or wants offers again. `isAwake`: it has not suppressed them meanwhile. */
+  /**
+   * Called when the framework subscribes or revives offers. `isAwake`: its offers were not
+   * suppressed.
+   */
   wake(nowMs: number, isAwake = false): void {
     // A scheduler with much to do revives its offers all the time. That must not slow down the reclaiming of its guarantee.
     if (!isAwake || !this.wants) this.#wokeMs = nowMs
@@ -64,8 +67,9 @@ export class FrameworkSlot {
   }
 
   /**
-   * The most that others have to give back for the framework's guarantee; undefined: the whole guarantee. The number of tasks that the framework
-   * wants is unknown, and may be just one. So little is reclaimed at first, and more while the framework keeps wanting resources.
+   * The maximum to reclaim for the framework's guarantee; undefined: the entire guarantee. The
+   * framework may want just one task, so little is reclaimed at first, and more while its demand
+   * lasts.
    */
   appetite(nowMs: number): Quantities | undefined {
     const lastedMs = nowMs - this.#wokeMs
@@ -74,12 +78,12 @@ export class FrameworkSlot {
     return new Map([...this.need].map(([name, milli]) => [name, milli * tasks]))
   }
 
-  /** To be called when loans come back for the framework. */
+  /** Called when loans are reclaimed for the framework. */
   help(): void {
     this.#wasHelped = true
   }
 
-  /** To be called when a task or executor of the framework has ended. */
+  /** Called when a task or executor of the framework has ended. */
   sawTask(scalars: Quantities): void {
     this.#needsCpus = scalars.has('cpus') && (this.#needsCpus || this.#largest.size === 0)
     this.#largest = largest(this.#largest, scalars)
@@ -99,7 +103,10 @@ export class FrameworkSlot {
     )
   }
 
-  /** The framework has answered an offer, and left `left` of it. `isOwed`: loans have to come back before it can have what it needs. */
+  /**
+   * Records that the framework answered an offer and left `left` unused. `isOwed`: its next task
+   * fits only after loans are reclaimed.
+   */
   sawAnswer(left: Resources, used: boolean, isOwed = false): void {
     const rest = left.scalars()
     this.wants = used || (this.wants && isOwed)

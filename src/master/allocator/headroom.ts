@@ -1,7 +1,7 @@
-// Where the headroom is: which agents keep how much of their free resources for guarantees that are not met yet.
+// Headroom: the free resources that each agent holds back for unmet quota guarantees.
 //
-// Only the sum matters for a guarantee, but tasks need their resources on one agent. So the headroom is gathered on few agents, and
-// moves there as others become free.
+// Only the sum matters for a guarantee, but a task needs its resources on one agent. So the
+// headroom is concentrated on few agents, and moves to them as they become free.
 
 import { covers, type Quantities, subtractQuantities } from '../../resources/quantities.ts'
 import type { AgentSlot } from './agent-slot.ts'
@@ -44,8 +44,8 @@ export class Headroom {
   }
 
   /**
-   * Keeps as much as `wanted`, or all that is free. `changed`: agents whose free resources have changed. Returns agents that
-   * keep less now, so that the rest can be offered.
+   * Holds back `required`, or all that is free. `changed`: agents whose free resources have
+   * changed. Returns the agents that released headroom, which can now be offered.
    */
   settle(
     wanted: Quantities,
@@ -114,7 +114,9 @@ export class Headroom {
     for (const name of left.keys()) this.#exhausted.add(name)
   }
 
-  /** Moves headroom from agents that keep less to one that keeps more already, and has room. */
+  /**
+   * Moves headroom from agents that hold less of it to this agent, as far as it has free resources.
+   */
   #attract(agent: AgentSlot, released: Set<AgentSlot>): void {
     let looked = 0
     for (const [other, piece] of this.#kept) {

@@ -1,4 +1,4 @@
-// How much of an agent a framework may have: what quota allows, and what the framework can borrow.
+// Quota bounds: how much of an agent a framework may be offered, and how much it may borrow.
 
 import { type Quantities, subtractQuantities } from '../../resources/quantities.ts'
 import { Resources } from '../../resources/resources.ts'
@@ -46,7 +46,10 @@ export function within(resources: Resources, bound: Quantities | undefined): Res
   return isUseless ? part.reserved() : part
 }
 
-/** An agent's resources that a framework may have for good; empty if quota keeps them all. */
+/**
+ * The agent's resources that a framework may be offered as non-revocable; empty if quota allows
+ * none.
+ */
 export function portionFor(
   b: Books,
   agent: AgentSlot,
@@ -62,9 +65,9 @@ export function portionFor(
 }
 
 /**
- * An agent's resources that a framework may have if it takes loans: those kept there for guarantees that nobody uses now, as revocable
- * resources, and all that is not kept. Resources of which the agent has revocable ones itself are not lent, so that the two are never
- * confused.
+ * The agent's resources that a borrowing framework may be offered: the unused headroom as revocable
+ * resources, plus everything that is not headroom. Resources of which the agent itself has
+ * revocable ones are not lent, so that the two kinds are never confused.
  */
 export function loanFor(
   { accounts, headroom }: Books,

@@ -1,5 +1,5 @@
-// Resources that frameworks have to give back: loans that the entitled roles now want, and offers that a framework leaves unanswered while other
-// frameworks wait.
+// Chooses what to reclaim: loans that are needed for quota guarantees, and unanswered offers that
+// other frameworks could use.
 
 import { type Quantities, subtractQuantities } from '../../resources/quantities.ts'
 import type { Resources } from '../../resources/resources.ts'
@@ -15,7 +15,7 @@ import type { Reclaim } from './terms.ts'
 /** An offer without an answer is taken back after this time, in ms, if another framework wants the resources. */
 export const TIMEOUT_MS = 60_000
 
-/** Which loans have to end, so that every role whose frameworks wait gets what it is guaranteed. */
+/** The loans to reclaim so that every waiting role gets its guarantee. */
 export function loansToCall(b: Books): Reclaim[] {
   const found: Reclaim[] = []
   // As long as accounts are incomplete, a role may already have its whole guarantee, on agents that are missing.

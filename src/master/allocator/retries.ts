@@ -1,9 +1,9 @@
-// Roles that have refused an offer, and so are below their guarantees again. Such a role may have its guarantee from any agent that keeps
-// headroom, although these agents have not changed.
+// Roles that declined an offer and so are below their guarantees again. They are retried on all
+// agents with headroom, although those agents have not changed.
 
 /**
- * Pause between two searches of all agents for such roles, in ms. Without it, a framework that declines every offer would be led through all
- * these agents at full speed, with one search for each.
+ * Minimum interval between two such retries. Without it, a framework that declines every offer
+ * would cycle through these agents at full speed, with a full search for each.
  */
 const PAUSE_MS = 1_000
 
@@ -20,7 +20,7 @@ export class Retries {
     return this.#tops.size > 0 ? this.#notBeforeMs : undefined
   }
 
-  /** Returns the top-level roles that are due, and forgets them. */
+  /** Removes and returns the top-level roles that are due. */
   take(nowMs: number): Iterable<string> {
     if (this.#tops.size === 0 || nowMs < this.#notBeforeMs) return []
     const due = this.#tops

@@ -1,7 +1,8 @@
-// When a role that is below its share wants more than is free, loans are reclaimed ("called"): first unanswered offers, then the tasks that lose the
-// least work.
+// Reclaims loans when a role below its fair share needs more than is free: first unanswered offers,
+// then the tasks that lose the least work.
 //
-// Little is taken at first, and more when the role has used that: a role that wants one small task does not cost others half of the cluster.
+// Little is reclaimed at first, and more once the role has used it, so that a role that needs one
+// small task does not preempt half of the cluster.
 
 import { covers, type Quantities, subtractQuantities } from '../../resources/quantities.ts'
 import { Resources } from '../../resources/resources.ts'
@@ -17,15 +18,19 @@ import { portionFor } from './portions.ts'
 import type { Seat } from './role-shares.ts'
 import type { Borrower, Reclaim } from './terms.ts'
 
-/** An offer is reclaimed only after this time, in ms: most offers are answered at once, and rescinding would waste the answer. */
+/**
+ * Minimum age of an offer to reclaim: most offers are answered immediately, and rescinding would
+ * waste the answer.
+ */
 const ANSWER_MS = 1_000
 
 /** Pause after a search that found nothing to reclaim, in ms. */
 const REST_MS = 1_000
 
 /**
- * A loan that takes longer than this to come back, in ms, is no longer waited for, and others are called. The wait grows by this time with each agent
- * called for the role, so that it costs others little even if all tasks end slowly.
+ * After this time a pending reclaim no longer counts, and other loans are reclaimed. The timeout is
+ * multiplied by the number of agents being reclaimed for the role, so that slowly terminating tasks
+ * cause few extra preemptions.
  */
 const LATE_MS = 10_000
 
@@ -35,7 +40,7 @@ const LOOKED_AT = 64
 /** A role gets back this many times the sum of its current use and one more task. */
 const GROWTH = 4
 
-/** Loans that come back from one agent together. */
+/** Tasks to preempt together on one agent. */
 interface Catch {
   readonly agent: AgentSlot
   readonly borrowers: readonly Borrower[]
@@ -50,19 +55,19 @@ export class ShareCalls {
   /** Agents with tasks that were chosen to be killed and have not ended yet, and since when, in ms. */
   readonly #open = new Map<AgentSlot, number>()
   #restUntilMs = 0
-  /** The shares once all loans called so far are back. Rebuilt in each search, and only if it is needed. */
+  /** The shares after all pending reclaims. Rebuilt lazily in each search. */
   #balance: Balance | undefined
 
   constructor(books: Books) {
     this.#b = books
   }
 
-  /** To be called when a framework wants more. Ends the pause before the next search. */
+  /** Called when a framework wants more. Ends the pause before the next search. */
   wake(): void {
     this.#restUntilMs = 0
   }
 
-  /** To be called when a task or executor has ended on an agent. */
+  /** Called when a task or executor has ended on an agent. */
   ended(agent: AgentSlot): void {
     if (!this.#open.has(agent)) return
     agent.returnedFor = agent.calledFor
@@ -79,8 +84,8 @@ export class ShareCalls {
   }
 
   /**
-   * Loans that have to come back now. Each task is returned only once. `served`: top-level roles for whose guarantees loans are being reclaimed
-   * already.
+   * The loans to reclaim now. Each task is returned only once. `served`: top-level roles for whose
+   * guarantees loans are already being reclaimed.
    */
   next(served: ReadonlySet<string>): Reclaim[] {
     const b = this.#b

@@ -1,4 +1,4 @@
-// Types between master and allocator: how the master describes frameworks and roles, and what the allocator answers.
+// The types of the allocator's interface.
 
 import type { Random } from '../../base/random.ts'
 import type { Quantities } from '../../resources/quantities.ts'
@@ -61,7 +61,7 @@ export interface Borrower extends Grant {
   readonly isEnding: boolean
 }
 
-/** Limits what `why` looks at. An absent field matches everything. */
+/** Filter for `why`. An absent field matches everything. */
 export interface Question {
   readonly frameworkId?: string | undefined
   readonly role?: string | undefined
@@ -73,15 +73,15 @@ export interface Against {
   readonly frameworkId: string
   readonly role: string
   readonly agentId: string
-  /** The reason for programs. */
+  /** Machine-readable reason. */
   readonly code: string
-  /** The reason for people, in a sentence. */
+  /** Human-readable reason. */
   readonly text: string
   /** When the reason ends by itself, on the clock of the allocator, in ms. */
   readonly untilMs?: number | undefined
   /** How much of the agent the reason keeps from the framework. */
   readonly amounts?: Quantities | undefined
-  /** Remedy: the step that ends the reason. */
+  /** What the user can do about the reason. */
   readonly remedy?: string | undefined
 }
 
@@ -96,6 +96,9 @@ export interface AllocatorOptions {
   readonly weights: ReadonlyMap<string, number>
   /** Resources that a framework did not use are not offered to it again for at least this long. */
   readonly shortestRefusalMs: number
-  /** The tasks that use lent resources of an agent. Undefined: what lies above the share of a role is not lent, but given for good. */
+  /**
+   * The tasks that use lent resources of an agent. Undefined: resources above a role's fair share
+   * are allocated as non-revocable.
+   */
   readonly borrowersOn?: ((agentId: string) => readonly Borrower[]) | undefined
 }

@@ -61,7 +61,7 @@ const UNFIT: Readonly<Record<Unfit, Reason>> = {
   },
 }
 
-/** All reasons that the question is about, the most important one first. */
+/** All reasons that match the query, the most important first. */
 export function why(b: Books, { frameworkId, role, agentId }: Question): Against[] {
   const frameworks = chosen(b.frameworks, frameworkId)
   const agents = chosen(b.agents, agentId)
@@ -71,7 +71,7 @@ export function why(b: Books, { frameworkId, role, agentId }: Question): Against
       if (role !== undefined && of !== role) continue
       for (const agent of agents) {
         for (const { code, text, untilMs, amounts, remedy } of reasons(b, agent, framework, of)) {
-          // Written out, because a spread takes longer than all else here.
+          // No spread here: it would dominate the run time.
           const { id } = framework
           byCode.get(code)!.push({
             frameworkId: id,
@@ -98,7 +98,7 @@ export function explain(b: Books, agentId: string): Explanation[] {
   const add = (framework: FrameworkSlot, role: string): void => {
     const [reason] = reasons(b, agent, framework, role)
     const isFull = agent.free.isEmpty && agent.withheld === undefined && framework.isServed(role)
-    const text = isFull ? 'nothing is free on the agent' : reason?.text
+    const text = isFull ? 'the agent has no free resources' : reason?.text
     rows.push({ frameworkId: framework.id, role, reason: text })
   }
   b.shares.some(({ frameworkId, role }) => {
@@ -123,7 +123,7 @@ function reasons(b: Books, agent: AgentSlot, framework: FrameworkSlot, role: str
   if (!framework.active) {
     found.push({
       code: 'disconnected',
-      text: 'its scheduler is not connected',
+      text: 'the scheduler of the framework is not connected',
       remedy: "start the framework's scheduler",
     })
   }
@@ -131,7 +131,7 @@ function reasons(b: Books, agent: AgentSlot, framework: FrameworkSlot, role: str
     found.push({
       code: 'suppressed',
       text: `the framework suppressed offers for role '${role}'`,
-      remedy: 'the framework has to call REVIVE when it wants more',
+      remedy: 'the framework must call REVIVE to receive offers again',
     })
   }
   const misfit = unfit(framework, role, agent, options)
@@ -185,16 +185,16 @@ function refused({ untilMs, isForgotten }: Refusal, nowMs: number, resources: Re
       : `the framework refused these resources for another ${leftSeconds} s`,
     untilMs,
     amounts: resources.scalars(),
-    remedy: 'the framework can call REVIVE to get them now',
+    remedy: 'the framework can call REVIVE to be offered them immediately',
   }
 }
 
 function returning(owner: string, amounts: Quantities): Reason {
   return {
     code: 'returning',
-    text: `it is not lent until role '${owner}', which is below its share, has back what was lent on the agent`,
+    text: `resources of the agent are being reclaimed for role '${owner}', which is below its fair share`,
     amounts,
-    remedy: 'wait until the tasks that used it have ended',
+    remedy: 'wait until the preempted tasks have terminated',
   }
 }
 
@@ -209,16 +209,16 @@ function overLimit(b: Books, role: string, free: Resources, limit: Quantities): 
   if (b.accounts.isIncomplete) {
     return {
       code: 'limit',
-      text: `role '${top}' has a limit, and the new master does not know yet what the role uses: it waits for agents`,
+      text: `role '${top}' has a limit, and its usage is unknown until more agents reregister with the new master`,
       amounts: beyond(free, limit),
-      remedy: 'start the agents that are missing, or mark them gone',
+      remedy: 'start the missing agents, or mark them gone',
     }
   }
   return {
     code: 'limit',
-    text: `role '${top}' has all that its limit allows`,
+    text: `role '${top}' has reached its quota limit`,
     amounts: beyond(free, limit),
-    remedy: `raise the limit of role '${top}', or end some of its tasks`,
+    remedy: `raise the limit of role '${top}', or stop some of its tasks`,
   }
 }
 
@@ -233,12 +233,12 @@ function keptFor(
   const names = owners.slice(0, 3).map(top => `'${top}'`)
   const borrowing: string[] = []
   if (!owners.some(top => b.accounts.quota(top)?.lends))
-    borrowing.push('have it lent while it is idle')
+    borrowing.push('allow lending it while it is unused')
   if (!terms.takesRevocable) borrowing.push('give the framework the capability REVOCABLE_RESOURCES')
   if (owners.length > names.length) names.push(`${owners.length - names.length} others`)
   return {
     code: 'guarantee',
-    text: `it is kept for the guarantee of ${names.length > 1 ? 'roles' : 'role'} ${names.join(', ')}`,
+    text: `the resources are held back for the quota guarantee of ${names.length > 1 ? 'roles' : 'role'} ${names.join(', ')}`,
     amounts: beyond(allowed, bound),
     remedy: `lower that guarantee${borrowing.length > 0 ? `, or ${borrowing.join(' and ')}` : ''}`,
   }
@@ -248,17 +248,17 @@ function keptFor(
 function unsuitable(agent: AgentSlot, role: string, total: Resources): Reason[] {
   const reserved = [...agent.total.subtract(total).reservations()].map(([of, resources]) => ({
     code: 'reserved',
-    text: `it is reserved for role '${of}'`,
+    text: `the resources are reserved for role '${of}'`,
     amounts: resources.scalars(),
-    remedy: `unreserve it, or let the framework join role '${of}'`,
+    remedy: `unreserve them, or add the framework to role '${of}'`,
   }))
   if (reserved.length > 0) return reserved
   return [
     {
       code: 'small',
-      text: 'what is free is less than the least that is offered',
+      text: 'the free resources are below the minimum offer size',
       amounts: total.scalars(),
-      remedy: `lower the least that is offered for role '${role}'`,
+      remedy: `lower the minimum offer size (--min_allocatable_resources) for role '${role}'`,
     },
   ]
 }
@@ -290,8 +290,10 @@ function whoHas(
     if (inUse.size === 0) continue
     const isBack = agent.calledFor === role && agent.lentPart(used).size > 0
     const text =
-      `tasks of framework ${frameworkId} use it` +
-      (isBack ? `, and some of them end now because role '${role}' is below its share` : '')
+      `the resources are in use by tasks of framework ${frameworkId}` +
+      (isBack
+        ? `, some of which are being preempted because role '${role}' is below its fair share`
+        : '')
     found.push({ code: 'used', text, amounts: inUse })
   }
   return found
@@ -306,8 +308,8 @@ function offeredTo(
   const whom = holder === framework.id ? 'this framework' : `framework ${holder}`
   return {
     code: 'offered',
-    text: `it has been offered to ${whom} for ${Math.round(forMs / 1000)} s`,
+    text: `the resources have been offered to ${whom} for ${Math.round(forMs / 1000)} s`,
     amounts,
-    remedy: `framework ${holder} has to answer the offer`,
+    remedy: `framework ${holder} must accept or decline the offer`,
   }
 }

@@ -5,11 +5,11 @@ import type { Task } from '../../messages/task.ts'
 import type { FrameworkRecord } from './state.ts'
 
 export interface Noted {
-  /** Changed tasks, each with its framework; undefined if the master has forgotten the task. */
+  /** Changed tasks with their frameworks; undefined if the task was removed from the state. */
   readonly tasks: Map<Task, FrameworkRecord | undefined>
   /** Changed frameworks, each with whether the master still knows it. */
   readonly frameworks: Map<FrameworkRecord, boolean>
-  /** Ids of agents, also of those that were forgotten. */
+  /** Ids of changed agents, including removed ones. */
   readonly agents: Set<string>
   readonly offers: Set<string>
   /** Agents on which a framework's executors have changed. */
@@ -39,7 +39,10 @@ export class Changes {
     this.#noted = undefined
   }
 
-  /** All changes since the last call. Undefined if none are noted at present, or if there were too many. */
+  /**
+   * All changes since the last call. Undefined if tracking is off, or was stopped because there
+   * were too many changes.
+   */
   take(): Noted | undefined {
     const noted = this.#noted
     if (noted) this.#noted = nothing()
@@ -56,7 +59,7 @@ export class Changes {
     this.#noted?.frameworks.set(framework, true)
   }
 
-  /** The master has forgotten a framework and all its tasks. */
+  /** Records that a framework and all its tasks were removed from the state. */
   forgotten(framework: FrameworkRecord): void {
     if (!this.#noted) return
     this.#noted.frameworks.set(framework, false)

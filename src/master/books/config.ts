@@ -26,7 +26,10 @@ export interface MasterConfig {
   /** Limits of regular expressions in offer constraints. */
   readonly patternLimits: PatternLimits
   readonly weights: ReadonlyMap<string, number>
-  /** Whether frameworks that take revocable resources borrow what lies above the share of their role, instead of getting it for good. */
+  /**
+   * Whether resources above a role's fair share are offered as revocable to frameworks that accept
+   * revocable resources.
+   */
   readonly lendUnusedShares: boolean
   /** Whether frameworks may run as root. */
   readonly rootSubmissions: boolean

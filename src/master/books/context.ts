@@ -54,22 +54,22 @@ export interface MasterContext {
   registry(operation: Operation): Promise<boolean>
   /** This master's copy of the registry, with all operations whose writes have finished. */
   readonly registryView: Registry
-  /** To be called after every change that operators can see, for example in `/state`. */
+  /** Called after every change that operators can see, for example in `/state`. */
   changed(): void
   /** Sends an event to subscribers of the operator API. Costs next to nothing without subscribers. */
   publish(happening: Happening): void
   /**
-   * To be called when an agent has returned, or may have become empty. A later turn checks whether a drain is finished, and releases the reservations
-   * and volumes that an operator asked to give back.
+   * Called when an agent has reregistered or may have become empty. A later turn checks whether its
+   * drain is finished, and completes pending releases of reservations and volumes.
    */
   mayBeDrained(agent: AgentRecord): void
   /** History of ended tasks, including those from before this master's election. */
   history(): {
-    /** To be called when an agent has said that a task has ended. */
+    /** Called when an agent reports that a task has terminated. */
     ended(framework: FrameworkRecord, task: Task): void
-    /** To be called when an agent reregisters that is not in this master's state. */
+    /** Called when an agent reregisters that is not in this master's state. */
     returned(agentId: string): void
   }
-  /** To be called when resources may have become free. Offers are made at the end of this turn of the event loop. */
+  /** Called when resources may have become free. Offers are made at the end of this turn of the event loop. */
   allocateSoon(): void
 }

@@ -50,9 +50,9 @@ export class FrameworkCounts {
 /** The counts of one framework: the name of the metric, the label that tells its parts apart, and what the metric means. */
 const COUNTED = [
   ['calls', 'type', 'Calls of the framework.'],
-  ['events', 'type', 'Events that the framework was sent.'],
-  ['operations', 'type', 'Operations on offers that the framework asked for.'],
-  ['offers', 'fate', 'Offers to the framework: sent, and what became of them.'],
+  ['events', 'type', 'Events sent to the framework.'],
+  ['operations', 'type', 'Offer operations requested by the framework.'],
+  ['offers', 'fate', 'Offers sent to the framework, and their outcomes.'],
 ] as const
 
 /** The metrics of one framework. */
@@ -104,7 +104,9 @@ export function* frameworkMetrics(
     yield [
       `${prefix}/roles/${role}/suppressed`,
       Number(suppressed.has(role)),
-      about('role_suppressed', 'Whether the framework wants no offers for the role.', { role }),
+      about('role_suppressed', 'Whether the framework has suppressed offers for the role.', {
+        role,
+      }),
     ]
   }
 }

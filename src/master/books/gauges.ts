@@ -21,19 +21,23 @@ export type Described = readonly [name: string, read: () => number, about: About
 export function* gauges(sources: GaugeSources): IterableIterator<Described> {
   const { context, state, leading } = sources
   const startedAtMs = context.clock.now()
-  yield ['master/elected', () => Number(leading()), 'Whether this master leads.']
+  yield ['master/elected', () => Number(leading()), 'Whether this master is the leader.']
   yield [
     'master/uptime_secs',
     () => (context.clock.now() - startedAtMs) / 1000,
-    'How long this master runs.',
+    'Uptime of this master.',
   ]
-  yield ['master/outstanding_offers', () => state.offers.size, 'Offers that wait for an answer.']
+  yield [
+    'master/outstanding_offers',
+    () => state.offers.size,
+    'Offers that are neither accepted nor declined yet.',
+  ]
   for (const [name, kind] of [
     ['messages', 'message'],
     ['dispatches', 'dispatch'],
     ['http_requests', 'http'],
   ] as const) {
-    const help = `How many ${name.replace('_', ' ')} wait for the master.`
+    const help = `Number of ${name.replace('_', ' ')} in the event queue of the master.`
     yield [`master/event_queue_${name}`, () => context.waiting(kind), help]
   }
   yield* agentGauges(sources)
@@ -63,7 +67,7 @@ function* agentGauges({ state, registry }: GaugeSources): IterableIterator<Descr
   const inMode = (wanted: 'DRAINING' | 'DOWN') => (): number =>
     [...registry.machines.byKey.values()].filter(({ mode }) => mode === wanted).length
   const all: Readonly<Record<string, readonly [read: () => number, help: string]>> = {
-    slaves_active: [agents(isActive), 'Agents that may be offered.'],
+    slaves_active: [agents(isActive), 'Agents whose resources can be offered.'],
     slaves_inactive: [
       agents(agent => !isActive(agent)),
       'Agents that are disconnected, deactivated or drained.',
@@ -77,13 +81,13 @@ function* agentGauges({ state, registry }: GaugeSources): IterableIterator<Descr
     slaves_gone: [() => registry.gone.size, 'Agents that an operator marked as gone.'],
     slaves_deactivated: [
       () => registry.deactivated.size,
-      'Agents that an operator took out of service, drained ones included.',
+      'Agents deactivated by an operator, including drained ones.',
     ],
-    slaves_draining: [inDrain('DRAINING'), 'Agents whose tasks are being ended by a drain.'],
+    slaves_draining: [inDrain('DRAINING'), 'Agents that are being drained.'],
     slaves_drained: [inDrain('DRAINED'), 'Agents whose drain is finished.'],
     slaves_expected: [
       () => state.recoveredAgents.size,
-      'Agents of the registry that have not come back since this master was elected.',
+      'Agents in the registry that have not reregistered since this master was elected.',
     ],
     'maintenance/machines_draining': [
       inMode('DRAINING'),
@@ -107,7 +111,7 @@ function* frameworkGauges({ frameworks }: MasterState): IterableIterator<Describ
   yield [
     'master/frameworks_disconnected',
     count(is => !is.connected),
-    'Frameworks whose scheduler is away.',
+    'Frameworks whose scheduler is disconnected.',
   ]
 }
 

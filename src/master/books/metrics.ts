@@ -66,15 +66,15 @@ export class MasterMetrics {
     )
     this.allocationRuns = metrics.counter(
       'allocator/mesos/allocation_runs',
-      'How often the allocator looked for what it can offer.',
+      'Number of allocation runs.',
     )
     this.allocationRun = metrics.timing(
       'allocator/mesos/allocation_run_ms',
-      'How long one such run takes.',
+      'Duration of an allocation run.',
     )
     this.allocationRunLatency = metrics.timing(
       'allocator/mesos/allocation_run_latency_ms',
-      'How long a change waits for the next run.',
+      'Delay between a change and the next allocation run.',
     )
     for (const [name, read, about] of gauges(view)) metrics.gauge(name, read, about)
     const { allocator, state } = view
@@ -134,7 +134,7 @@ export class MasterMetrics {
     return this.#context.metrics.counter(`master/${state.toLowerCase()}/${v0}`, {
       name: 'master/task_ends',
       labels: { state, source, reason },
-      help: 'Tasks that ended, by state, who said so, and why.',
+      help: 'Terminated tasks, by state, source and reason.',
     })
   }
 }

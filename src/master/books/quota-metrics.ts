@@ -14,10 +14,10 @@ interface Books {
 }
 
 const HELP = {
-  guarantee: 'What the quota guarantees to the role.',
-  limit: 'The most that the role may use.',
-  consumed: 'What the role uses or has reserved.',
-  offered_or_allocated: 'What the role uses, has reserved or is offered.',
+  guarantee: 'Quota guarantee of the role.',
+  limit: 'Quota limit of the role.',
+  consumed: 'Resources that the role uses or has reserved.',
+  offered_or_allocated: 'Resources that the role uses, has reserved or is offered.',
 } as const
 
 /** Each role with its guarantees and limits, what it uses or has reserved, and what it is offered besides. */

@@ -7,9 +7,9 @@ import type { FrameworkRecord } from './state.ts'
 export interface Scheduler {
   /** For the log. */
   readonly name: string
-  /** Undefined if the scheduler is no actor. */
+  /** Undefined for an HTTP scheduler. */
   readonly pid: Pid | undefined
-  /** Sends an event. Nothing is kept for a scheduler that is gone. */
+  /** Sends an event. Events for a disconnected scheduler are dropped. */
   tell(event: Event): void
   /** Binds the scheduler to a framework, which is disconnected when the scheduler is gone. */
   serve(framework: FrameworkRecord): void

@@ -1,5 +1,4 @@
-// The master's state, as plain records. The modules for agents, frameworks, offers and tasks consist of functions over this
-// state, and hold none of their own.
+// The records of the master's state.
 
 import type { Timer } from '../../actors/clock.ts'
 import type { Pid } from '../../actors/pid.ts'
@@ -101,7 +100,7 @@ export interface Asked {
   readonly atMs: number
   /** The inverse offer that waits for an answer; undefined if there is none. */
   readonly offer: string | undefined
-  /** The framework is not asked again before this time. */
+  /** No new inverse offer is sent before this time. */
   readonly quietUntilMs: number
   readonly again: Timer | undefined
 }
@@ -138,9 +137,12 @@ export interface AgentRecord {
   pingTimer: Timer | undefined
   /** Identifies the agent's machine; from the agent's last registration. */
   machineMark?: string | undefined
-  /** The name that the agent's process gave itself. Undefined for older versions. */
+  /** Identifies the agent's process. Undefined for older versions. */
   process: string | undefined
-  /** Resources of tasks and executors that were given up when the connection broke. They come back with the agent. */
+  /**
+   * Resources of tasks and executors that were reported lost on disconnection. They are in use
+   * again when the agent reregisters.
+   */
   awaited: Resources
   /** What the agent can run. Undefined for older versions. */
   containerSupport?: ContainerSupport | undefined
@@ -168,7 +170,7 @@ export class MasterState {
   /** Agents that this master has removed, the latest last. The registry keeps their ids only. */
   readonly formerAgents = new Map<string, AgentInfo>()
   readonly offers = new Map<string, OfferRecord>()
-  /** Agents that do not answer, and wait for their turn to be marked unreachable. */
+  /** Unresponsive agents that wait for the rate limit before they are marked unreachable. */
   readonly silentAgents = new Set<AgentRecord>()
   /** Inverse offers that wait for an answer. */
   readonly inverseOffers = new Map<
@@ -188,8 +190,9 @@ export class MasterState {
   /** Parts of unfinished reregistrations, by the agent's pid. */
   readonly reregistering = new Map<Pid, ReregisterPart[]>()
   /**
-   * The name of the last answer to each agent's registration, by agent id. An agent that reregisters without this name made
-   * its list of tasks before it got the answer, so the list may lack tasks that were launched after the answer.
+   * The token of the last registration response, by agent id. An agent that reregisters without
+   * this token listed its tasks before it received the response, so the list may lack tasks
+   * launched since.
    */
   readonly registrations = new Map<string, string>()
   nextRegistration = 0
@@ -204,12 +207,12 @@ export class MasterState {
     this.completedFrameworks = completed
   }
 
-  /** The description of an agent, also of one that is away or gone, as long as this master remembers it. */
+  /** The info of an agent, including a recovered or recently removed one. */
   agentInfo(id: string): AgentInfo | undefined {
     return this.agents.get(id)?.info ?? this.recoveredAgents.get(id) ?? this.formerAgents.get(id)
   }
 
-  /** To be called when an agent is removed. */
+  /** Called when an agent is removed. */
   rememberAgent(id: string, info: AgentInfo): void {
     this.formerAgents.delete(id)
     this.formerAgents.set(id, info)

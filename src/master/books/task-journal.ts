@@ -1,4 +1,4 @@
-// Logs the steps in the life of each task: launched on an agent, asked to end, and each change of its state. An operator can trace a task by its id.
+// Logs the steps in the life of each task: launched on an agent, kill requested, and each change of its state. An operator can trace a task by its id.
 //
 // A master may see tens of thousands of steps a second, and a line for each would cost more than the steps. So equal steps within a tenth of a second
 // (under load, within a second) share a line. A lone task gets its own lines.

@@ -16,7 +16,10 @@ import { removeExecutor } from '../tasks/executors.ts'
 import { endTask } from '../tasks/tasks.ts'
 import { rolesOf } from '../validation/framework.ts'
 
-/** A framework's wishes for its offers. Each SUBSCRIBE and UPDATE_FRAMEWORK states them anew, in addition to the FrameworkInfo. */
+/**
+ * Offer settings that each SUBSCRIBE and UPDATE_FRAMEWORK replaces, in addition to the
+ * FrameworkInfo.
+ */
 export interface Wishes {
   readonly suppressed: ReadonlySet<string>
   /** Offer constraints: as the framework sent them, for operators, and in the form that the allocator evaluates. */
@@ -203,7 +206,10 @@ function awaitScheduler(m: MasterContext, framework: FrameworkRecord, ms: number
   })
 }
 
-/** Removes a framework for good: its tasks are killed, its resources become free, and its id cannot subscribe again. */
+/**
+ * Removes a framework permanently: its tasks are killed, its resources are freed, and its id cannot
+ * subscribe again.
+ */
 export function removeFramework(m: MasterContext, framework: FrameworkRecord): void {
   framework.failoverTimer?.cancel()
   framework.failoverTimer = undefined
@@ -262,7 +268,7 @@ export function ownRoles(
   if (foreign === undefined) return roles ?? []
   m.log.warn(
     { framework_id: framework.id, role: foreign },
-    'call names a role that is not its own, dropped',
+    'dropped call for a role that the framework does not have',
   )
   return undefined
 }

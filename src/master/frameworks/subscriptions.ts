@@ -1,4 +1,4 @@
-// SUBSCRIBE and UPDATE_FRAMEWORK: what a scheduler says about its framework, and how it takes the framework over.
+// Handles the SUBSCRIBE and UPDATE_FRAMEWORK calls, including scheduler failover.
 
 import { messageOf } from '../../base/errors.ts'
 import { MESOS_VERSION } from '../../base/version.ts'
@@ -66,11 +66,11 @@ export function subscribe(
   m.publish({ type: 'FRAMEWORK_ADDED', framework })
   m.log.info(
     { framework_id: id, framework: info.name, roles: [...framework.roles], scheduler: from.name },
-    inside === undefined ? 'framework subscribed' : 'framework subscribed with an id from before',
+    inside === undefined ? 'framework subscribed' : 'framework subscribed with an existing id',
   )
 }
 
-/** Reads a scheduler's wishes for its offers. Returns the reason as text if they are not valid. */
+/** Parses a scheduler's offer settings. Returns an error message if they are invalid. */
 function wishesOf(
   {
     framework_info: info,
@@ -167,7 +167,7 @@ function resubscribe(
   m.publish({ type: 'FRAMEWORK_UPDATED', framework })
   m.log.info(
     { framework_id: framework.id, framework: info.name, scheduler: from.name },
-    'framework subscribed again',
+    'framework resubscribed',
   )
 }
 

@@ -1,5 +1,5 @@
-// After a failover the new master asks the agents which tasks have ended: its predecessor knew that, and the registry does not. One agent is
-// asked after the other, so that thousands of them cost the master a small part of its time.
+// After a failover, fetches completed tasks from the agents, since the registry does not store
+// them. Agents are queried one at a time, so that thousands of them add little load.
 
 import type { Pid } from '../../actors/pid.ts'
 import { AskError, type Ref } from '../../actors/protocol.ts'
@@ -35,7 +35,7 @@ export class AgentsMemory {
     this.#found = found
   }
 
-  /** To be called when an agent reregisters that is not in this master's state. */
+  /** Called when an agent reregisters that is not in this master's state. */
   returned(agentId: string): void {
     this.#waiting.push(agentId)
     if (this.#isRunning) return

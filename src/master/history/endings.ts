@@ -1,4 +1,4 @@
-// How tasks ended. Pure.
+// Helpers for terminated tasks.
 
 import type { Task } from '../../messages/task.ts'
 
@@ -10,7 +10,7 @@ const FAULTS: ReadonlySet<string | undefined> = new Set([
   'REASON_MAX_COMPLETION_TIME_REACHED',
 ])
 
-/** Whether people will want to know why the task ended. False for a healthy task that was killed on request. */
+/** Whether a task terminated abnormally. False for a healthy task that was killed on request. */
 export function endedBadly({ state, statuses }: Task): boolean {
   switch (state) {
     case 'TASK_FAILED':
@@ -31,7 +31,7 @@ export function endedBadly({ state, statuses }: Task): boolean {
 export const containerOf = ({ statuses }: Task) =>
   statuses?.findLast(({ container_status: at }) => at?.container_id)?.container_status?.container_id
 
-/** Tells the runs of a task apart: its framework may use the id again. */
+/** Identifies one run of a task, since a framework may reuse a task id. */
 export function runOf(task: Task): string {
   const container = containerOf(task)
   const id = container ? `${container.parent?.value ?? ''}.${container.value}` : ''

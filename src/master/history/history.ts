@@ -33,10 +33,10 @@ export class History {
     actor.metrics.gauge(
       'master/kept_tails_bytes',
       () => this.outputs.kept.bytes,
-      'Space that the last output of failed tasks takes.',
+      'Size of the retained output of failed tasks.',
     )
     actor.metrics.gauge('master/kept_tails_missed', () => this.outputs.missed, {
-      help: 'Failed tasks whose last output was not read, since too many failed at once.',
+      help: 'Failed tasks whose output was not retained because too many failed concurrently.',
       counts: true,
     })
     const agent = (of: Pid) => actor.ref(AgentHistory, of)
@@ -45,17 +45,17 @@ export class History {
     })
   }
 
-  /** To be called when an agent reports that a task has ended. */
+  /** Called when an agent reports that a task has ended. */
   ended(framework: FrameworkRecord, task: Task): void {
     if (endedBadly(task)) this.outputs.failed(framework, task)
   }
 
-  /** To be called when an agent reregisters that is not in this master's state. */
+  /** Called when an agent reregisters that is not in this master's state. */
   returned(agentId: string): void {
     this.#agents.returned(agentId)
   }
 
-  /** To be called when this master is elected. Restores failed tasks from the journal, even though their agents may be gone. */
+  /** Called when this master is elected. Restores failed tasks from the journal, even though their agents may be gone. */
   async begin(): Promise<void> {
     this.#restore(await this.#actor.resume(this.#journal.read()))
   }

@@ -1,5 +1,5 @@
-// The last output of tasks that failed, within a bound. A framework whose tasks fail again and again must not displace all others: the
-// framework that takes the most space loses its oldest record.
+// A size-limited store of the last output of failed tasks. The framework that uses the most space
+// loses its oldest record, so that one crash-looping framework cannot evict all others.
 
 import * as v from 'valibot'
 import { decode, encode } from '../../actors/wire/codec.ts'

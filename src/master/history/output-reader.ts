@@ -9,7 +9,7 @@ import { containerOf } from './endings.ts'
 
 export type FilesRef = Ref<(typeof Files)['entries']>
 
-/** Size of the kept end of each stream. */
+/** Size of the retained tail of each stream. */
 export const KEPT_BYTES = 16 * 1024
 
 const ASK_LIMIT_MS = 4_000

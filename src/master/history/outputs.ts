@@ -1,5 +1,5 @@
-// Keeps the last output of tasks that failed, beyond their sandboxes and agents. The master reads the output when it learns of the task's end. The
-// cost is bounded however many tasks fail at once: if too many are waiting, the oldest are dropped, and their output is not kept.
+// Fetches the last output of each failed task from its agent, so that it outlives the sandbox and
+// the agent. The queue is bounded: if too many tasks fail concurrently, the oldest are dropped.
 
 import { addressOf, type Pid, pid } from '../../actors/pid.ts'
 import { onceAWhile } from '../../base/log.ts'
@@ -47,7 +47,7 @@ export class Outputs {
     return this.#missed
   }
 
-  /** To be called when a task has ended badly. `isOld`: the task ended long ago, so it must not displace a task that has just ended. */
+  /** Called when a task has ended badly. `isOld`: the task ended long ago, so it must not displace a task that has just ended. */
   failed(framework: FrameworkRecord, task: Task, isOld = false): void {
     if (this.#o.maxBytes === 0) return
     if (isOld && this.#waiting.size >= MAX_WAITING / 2) return
@@ -59,7 +59,7 @@ export class Outputs {
       this.#waiting.delete(oldest!)
       this.#missed++
       this.#complain(repeats => {
-        const why = 'more tasks fail than outputs can be kept; those of the latest are'
+        const why = 'too many tasks failed concurrently, retaining output of the latest only'
         this.#m.log.warn({ missed: this.#missed, ...repeats }, why)
       })
     }

@@ -1,4 +1,4 @@
-// Lists the masters that keep the registry's log, changes the list for an operator (mesos-log members), and checks whether a
+// Lists the masters that replicate the registry, changes the list for an operator (mesos-log members), and checks whether a
 // quorum of them votes. Every master with a log has this actor, `replicated-log`. Mesos has nothing like it: there the quorum is
 // a flag, and a change needs a restart of all masters.
 
@@ -37,7 +37,7 @@ export class LogMembership extends Actor {
         const address = 'add' in change ? change.add : change.remove
         if (parseAddress(address) === undefined)
           return { type: 'refused', why: `'${address}' is not host:port.` } as const
-        this.log.info({ ...change, from }, 'a change of the members is asked for')
+        this.log.info({ ...change, from }, 'membership change requested')
         return this.#service.ask('change', change, { timeoutMs: CHANGE_LIMIT_MS })
       },
     }),
@@ -80,7 +80,7 @@ export class LogMembership extends Actor {
       // While masters are started one after the other, this is no failure yet.
       const level = this.#hadQuorum ? 'error' : 'warn'
       this.#complain(repeats => this.log[level]({ hint, ...repeats }, why))
-    } else if (before) this.log.info('enough masters vote on the registry again')
+    } else if (before) this.log.info('registry quorum restored')
     this.#lookLater()
   }
 
@@ -101,14 +101,14 @@ export class LogMembership extends Actor {
     const own = () => this.#standings.filter(({ member }) => member === addressOf(this.self))
     const gauge = (name: string, read: () => number, help: string): void =>
       this.metrics.gauge(`registrar/log/${name}`, read, help)
-    gauge('ensemble_size', () => this.#standings.length, 'Masters that keep the registry.')
+    gauge('ensemble_size', () => this.#standings.length, 'Masters that replicate the registry.')
     gauge('recovered', () => this.#voting(own()), 'Whether this master votes on the registry.')
     gauge('voting', () => this.#voting(this.#standings), 'Masters that vote on the registry.')
-    gauge('quorum', () => this.#quorum, 'How many masters must vote on a change of the registry.')
+    gauge('quorum', () => this.#quorum, 'Number of votes required for a registry change.')
     this.#lookLater()
     this.route(
       '/health',
-      '200 while enough masters vote on the registry; otherwise 503, who does not, and what to do.',
+      'Check the registry quorum: 200 if it is met, otherwise 503 with the missing masters and a remedy.',
       ({ method }) => {
         if (method !== 'GET' && method !== 'HEAD') return methodNotAllowed(['GET'], method)
         return healthOf(this.#missing)
@@ -117,7 +117,7 @@ export class LogMembership extends Actor {
     )
     this.route(
       '/members',
-      'The masters that keep the registry, and where each stands.',
+      'List the masters that replicate the registry, with their status.',
       async ({ method }) => {
         if (method !== 'GET' && method !== 'HEAD') return methodNotAllowed(['GET'], method)
         const found = await this.#service.ask('members', {})

@@ -39,8 +39,8 @@ export function missingQuorum(
   return {
     why,
     hint:
-      'Start those that are missing, with the disks that they had. If too many disks are lost for good, restore the ' +
-      'registry from one that is left, or from a backup: mesos-log restore --help. (Not with mesos-log initialize: that ' +
-      'is for new logs, and may forget the registry.)',
+      'Start the missing masters with their existing disks. If too many disks are permanently lost, restore the ' +
+      'registry from a remaining disk or a backup: mesos-log restore --help. (Do not use mesos-log initialize: it ' +
+      'is for new logs, and may lose the registry.)',
   }
 }

@@ -8,7 +8,7 @@ const MOST = 10_000
 export class Waiting {
   #all: { readonly from: Pid; readonly run: () => unknown }[] = []
 
-  /** Keeps a message for later. False if there is no room. */
+  /** Queues a message. False if the queue is full. */
   add(from: Pid, run: () => unknown): boolean {
     if (this.#all.length >= MOST) return false
     this.#all.push({ from, run })

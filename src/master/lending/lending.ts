@@ -1,5 +1,6 @@
-// Resources that a role is guaranteed, or that belong to its share, are lent to others while it does not use them. When the role wants them,
-// they are reclaimed: first from offers, then from the tasks whose kill costs least. The task's kill policy applies, and its status names the role.
+// Unused resources of a role's quota guarantee or fair share are lent to other roles. When the role
+// needs them, they are reclaimed: first by rescinding offers, then by preempting the tasks that
+// lose the least work. The task's kill policy applies, and its status names the role.
 
 import {
   formatQuantities,
@@ -23,7 +24,7 @@ export function takeBack(m: MasterContext): void {
     const { forShare, role, forRole } = reclaim
     if (forShare?.taskId !== undefined) {
       const record = agent.tasks.get(framework.id)?.get(forShare.taskId)
-      const message = `Role '${forRole}' is below its share of the cluster: this task used resources that were lent to role '${role}' above its own share`
+      const message = `Role '${forRole}' is below its share of the cluster: this task was preempted because it used resources lent to role '${role}' above its own share`
       if (record && !record.kill) end(m, agent, record, message)
       continue
     }
@@ -61,10 +62,14 @@ function fromOffers(m: MasterContext, agent: AgentRecord, reclaim: Reclaim): Qua
     // If a loan has to come back, only the revocable part of an offer counts.
     const isLoan = !resources.revocable().isEmpty
     const given = (isLoan ? offer.resources.revocable() : offer.resources).scalars()
-    // An offer with none of the wanted resources would be made again at once, and taken back again, without end.
+    // An offer with none of the required resources would be offered and rescinded again in an
+    // endless loop.
     if (least(left, given).size === 0) continue
     left = subtractQuantities(left, given)
-    m.log.info({ offer_id: offer.id, for_role: forRole }, 'offer taken back, others wait for it')
+    m.log.info(
+      { offer_id: offer.id, for_role: forRole },
+      'rescinded offer to reclaim resources for another role',
+    )
     rescindOffer(m, offer)
   }
   return left
@@ -87,13 +92,13 @@ function fromTasks(
     if (record.kill) left = subtractQuantities(left, lent)
     else borrowers.push({ record, lent, loss: lossOf(agent, record, m.nowSeconds()) })
   }
-  const message = `Role '${forRole}' needs what it is guaranteed: ${formatQuantities(wanted)} of it were lent to this task's framework`
+  const message = `Role '${forRole}' reclaimed its quota guarantee: ${formatQuantities(wanted)} were lent to this task's framework`
   for (const { record } of cheapest(borrowers, left)) end(m, agent, record, message)
 }
 
 function end(m: MasterContext, agent: AgentRecord, record: TaskRecord, message: string): void {
   record.kill = { policy: undefined, why: { reason: 'REASON_CONTAINER_PREEMPTED', message } }
-  m.journal.note('killed, since what it uses was lent', record.task, record.kill.why)
+  m.journal.note('preempted to reclaim lent resources', record.task, record.kill.why)
   if (agent.connected) tellKill(m, agent, record)
 }
 

@@ -63,9 +63,9 @@ export function whyTask(m: MasterContext, id: string): Why | undefined {
     const why = last?.message ? `: ${last.message}` : ''
     const isWaiting = known.state === 'TASK_STAGING'
     const reason = isWaiting
-      ? `it is launched ${at}, and the agent has not said yet that it runs`
-      : `it is ${known.state} ${at}${why}`
-    const remedy = 'the log of the agent, and the files of its sandbox, say what it waits for'
+      ? `the task was launched ${at}, and the agent has not reported it as running yet`
+      : `the task is ${known.state} ${at}${why}`
+    const remedy = 'check the agent log and the sandbox of the task'
     return {
       about: `task '${id}' of ${nameOf(m, framework.id)}`,
       agents: 1,
@@ -97,13 +97,13 @@ function answer(
   const more = questions.length - MAX_FRAMEWORKS
   const reasons = grouped(m, against)
   if (agents === 0) {
-    const remedy = 'start an agent, or look into the log of one that cannot register'
+    const remedy = 'start an agent, or check the log of an agent that fails to register'
     reasons.unshift({ code: 'no_agents', reason: 'no agent is registered', agents, remedy })
   } else if (m.state.frameworks.size === 0) {
-    const reason = 'no framework is there that could be offered anything'
+    const reason = 'no framework is subscribed'
     reasons.push({ code: 'no_frameworks', reason, agents })
   } else if (reasons.length === 0 && offers.length === 0) {
-    const reason = 'nothing is against an offer: it comes next'
+    const reason = 'nothing prevents an offer; it will be made in the next allocation'
     reasons.push({ code: 'next', reason, agents })
   }
   return {

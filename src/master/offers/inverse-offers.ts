@@ -9,7 +9,10 @@ import { machineAt } from '../registry/machines.ts'
 import type { MasterContext } from '../books/context.ts'
 import type { AgentRecord, FrameworkRecord } from '../books/state.ts'
 
-/** Least time between two searches for frameworks to ask, since the use of machines changes all the time. */
+/**
+ * Minimum interval between two rounds of inverse offers, since the use of machines changes
+ * constantly.
+ */
 const PAUSE_MS = 100
 
 export function askForMachinesSoon(m: MasterContext): void {

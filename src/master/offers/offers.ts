@@ -108,7 +108,7 @@ function asSeenBy(framework: FrameworkRecord, role: string, resources: Resources
 export function forgetOffer(m: MasterContext, offer: OfferRecord): void {
   offer.timer?.cancel()
   const known = m.state.offers.delete(offer.id)
-  assert(known, 'an offer is taken off the books once')
+  assert(known, 'an offer is removed only once')
   m.state.frameworks.get(offer.frameworkId)?.offers.delete(offer.id)
   m.state.agents.get(offer.agentId)?.offers.delete(offer.id)
   m.state.changes.offer(offer.id)
@@ -151,7 +151,7 @@ export function decline(
     } else {
       m.log.debug(
         { offer_id: value, framework_id: framework.id },
-        'decline of an offer no longer valid',
+        'ignored decline of an offer that is no longer valid',
       )
     }
   }

@@ -7,7 +7,7 @@ import { makeOffers } from './offers.ts'
 
 /**
  * The pause after an allocation, as a multiple of the time that it took. On a busy master each allocation then covers many changes: it
- * makes a few large offers instead of many small ones, which frameworks would have to answer one by one. A small change is offered at once.
+ * makes a few large offers instead of many small ones, which frameworks would have to answer one by one. A small change is offered immediately.
  */
 const PAUSE = 10
 

@@ -29,15 +29,16 @@ export function whyNoOffer(m: MasterContext, frameworkId: string): readonly Coun
 
 function reasonOf(m: MasterContext, frameworkId: string, agent: AgentRecord): string {
   const open = [...agent.offers.values()]
-  if (open.some(offer => offer.frameworkId === frameworkId)) return 'it is offered right now'
+  if (open.some(offer => offer.frameworkId === frameworkId))
+    return 'the agent is currently offered to this framework'
   const rows = m.allocator.explain(agent.id).filter(row => row.frameworkId === frameworkId)
   const reason = rows.find(row => row.reason !== undefined)?.reason
   if (reason === undefined)
-    return 'nothing is against an offer; other frameworks have their turn before'
+    return 'nothing prevents an offer, but other frameworks are served first'
   const [holder] = open
-  if (holder && /^(nothing|what) is free/.test(reason)) {
+  if (holder && /^the (agent has no )?free resources/.test(reason)) {
     const name = m.state.frameworks.get(holder.frameworkId)?.info.name
-    return `its free resources are offered to framework '${name}' (${holder.frameworkId}) at present`
+    return `the free resources are currently offered to framework '${name}' (${holder.frameworkId})`
   }
   // Drops the duration at the end, which would make equal reasons differ.
   return reason.replace(/ for another \d+ s$/, '')

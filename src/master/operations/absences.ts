@@ -1,4 +1,4 @@
-// Operations of an agent that was away or will not come back.
+// Handles the operations of an agent that reregisters or is removed.
 
 import type { RegisterAgent, ReregisterAgent } from '../../messages/agent-registration.ts'
 import { isFinal, type Operation, type OperationState } from '../../messages/operation.ts'
@@ -33,14 +33,15 @@ export function operationsBack(
   countAnew(m, agent)
 }
 
-const NOT_PERFORMED = 'The agent was replaced by an older version, which performs no operations'
+const NOT_PERFORMED =
+  'The agent was replaced by an older version, which does not support operations'
 
 const recordOf = (operation: Operation): OperationRecord => ({
   operation: { ...operation },
   ended: isFinal(operation.latest_status.state),
 })
 
-/** Resends pending operations that the agent did not list. To be called when the agent has the answer to its registration. */
+/** Resends pending operations that the agent did not list. Called when the agent has the answer to its registration. */
 export function repeatOperations(
   m: MasterContext,
   agent: AgentRecord,

@@ -1,7 +1,8 @@
-// The resources of the offers that one ACCEPT names, while its operations are performed one after the other.
+// The resources of the offers in one ACCEPT call, while its operations are applied in order.
 //
-// RESERVE, UNRESERVE, CREATE and DESTROY change them at once, and later operations of the ACCEPT may use the result. A volume that grows
-// or shrinks is offered again with its new size afterwards, as in Mesos.
+// RESERVE, UNRESERVE, CREATE and DESTROY take effect immediately, so later operations of the call
+// may use the result. A grown or shrunk volume is offered again with its new size afterwards, as in
+// Mesos.
 
 import type { OfferOperation } from '../../messages/operation.ts'
 import { applied, convert, mapResources, resourcesIn } from '../../resources/conversions.ts'
@@ -26,7 +27,7 @@ export class Hand {
   #left: Resources
   /** Shared volumes that were offered. Any number of tasks may use them. */
   #shared: Resources
-  /** Volumes that have another size now. */
+  /** Volumes that were grown or shrunk. */
   #resized = Resources.empty
   #isUsed = false
 
@@ -73,7 +74,7 @@ export class Hand {
     }
   }
 
-  /** Launches something. `run` returns what is left of the resources that it gets. */
+  /** Runs a launch. `run` returns the resources that it did not use. */
   #use(run: (available: Resources) => Resources): void {
     const missing = this.#shared.subtract(this.#left)
     const available = this.#left.add(missing)

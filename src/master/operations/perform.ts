@@ -1,4 +1,4 @@
-// Has an agent perform an operation on reservations or volumes.
+// Sends an operation on reservations or volumes to its agent.
 
 import type { OfferOperation } from '../../messages/operation.ts'
 import type { Conversion } from '../../resources/conversions.ts'
@@ -13,11 +13,12 @@ export interface Holder {
 
 /** The refusal of an operation for an agent whose version is too old for it. */
 export const whyNotPerformed = ({ id }: AgentRecord, type: OfferOperation['type']): string =>
-  `Agent ${id} has an older version, which performs no operations. Upgrade it to use ${type}`
+  `Agent ${id} has an older version, which does not support operations. Upgrade it to use ${type}`
 
 /**
- * The agent's resources have to contain `from`: free, or offered to `holder`. Without a holder the request is an operator's, whom `by` may name.
- * An agent that is away is told when it is back.
+ * The agent's resources must contain `from`, either free or offered to `holder`. Without a holder
+ * the request is an operator's, named by `by`. A disconnected agent receives the operation when it
+ * reregisters.
  */
 export function perform(
   m: MasterContext,

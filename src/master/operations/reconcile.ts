@@ -1,4 +1,4 @@
-// RECONCILE_OPERATIONS, and operations that are refused before an agent hears of them.
+// RECONCILE_OPERATIONS, and operations that are rejected before they reach an agent.
 
 import type { OfferOperation, OperationState } from '../../messages/operation.ts'
 import type { CallOf } from '../../messages/scheduler-api.ts'

@@ -18,7 +18,10 @@ export function store(
   const { id, origins, stored } = agent
   const next = applied(stored, info)
   if ('error' in next) {
-    return m.log.warn({ agent_id: id, error: next.error }, 'an agent did more than it could')
+    return m.log.warn(
+      { agent_id: id, error: next.error },
+      'agent finished an operation that does not apply to its resources',
+    )
   }
   agent.stored = next
   // The agent records the same origin, by its own clock.
@@ -37,7 +40,7 @@ export function countAnew(m: MasterContext, agent: AgentRecord): void {
     if (!('error' in next)) total = next
   }
   if (total.equals(agent.total)) return
-  m.log.info({ agent_id: agent.id, resources: describe(total) }, 'agent has other resources')
+  m.log.info({ agent_id: agent.id, resources: describe(total) }, 'agent resources changed')
   for (const offer of [...agent.offers.values()]) rescindOffer(m, offer)
   agent.total = total
   m.state.changes.agent(agent.id)

@@ -19,7 +19,10 @@ export function usedOn(m: MasterContext, agent: AgentRecord): Resources {
   return Resources.sum(inUse(m, agent)).unallocate()
 }
 
-/** Takes back all offers of the shared volumes among `resources`. They may be offered to several frameworks. */
+/**
+ * Rescinds all offers of the shared volumes among `resources`. They may be offered to several
+ * frameworks.
+ */
 export function takeBackShared(m: MasterContext, agent: AgentRecord, resources: Resources): void {
   const gone = resources.shared()
   if (gone.isEmpty) return

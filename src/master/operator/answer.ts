@@ -1,4 +1,4 @@
-// Answers to operators' requests for changes.
+// The result of an operator's change request.
 
 export interface Answer {
   /** As in HTTP: 202 will be done, 400 invalid request, 404 unknown, 409 conflict with another change, 503 try again. */

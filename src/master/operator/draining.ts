@@ -48,7 +48,7 @@ function whyNotDrained(m: MasterContext, id: string): string | undefined {
   const machine = machineAt(m.registryView.machines.byKey, agent.machine)
   if (machine) {
     const host = machine.id.hostname || machine.id.ip
-    return `Agent ${id} is part of a maintenance schedule under ${machineText(machine.id)}. What takes it out: mesos maintenance schedule --cancel ${host}`
+    return `Agent ${id} is part of a maintenance schedule under ${machineText(machine.id)}. To remove it from the schedule, run: mesos maintenance schedule --cancel ${host}`
   }
   if (agent.capabilities.some(({ type }) => type === 'AGENT_DRAINING')) return undefined
   return `Agent ${id} is not capable of draining`

@@ -1,6 +1,7 @@
-// An operator gives back what a role has reserved, with its volumes and their data: at once on connected agents, and on all others
-// when they return.
+// `/give-back`: releases a role's reservations and destroys its volumes with their data,
+// immediately on connected agents, and on all others when they reregister.
 
+import { plural } from '../../base/plural.ts'
 import type { OfferOperation } from '../../messages/operation.ts'
 import type { Resource } from '../../messages/resource.ts'
 import { Resources } from '../../resources/resources.ts'
@@ -12,7 +13,10 @@ import { usedOn } from '../operations/use.ts'
 import { type Answer, conflict, invalid } from './answer.ts'
 import { operate } from './reservations.ts'
 
-/** The volumes that an agent had when it returned. A pending give-back destroys no later ones. */
+/**
+ * The volumes that an agent had when it reregistered. A pending release does not destroy volumes
+ * created later.
+ */
 const volumesAtReturn = new WeakMap<AgentRecord, ReadonlySet<string>>()
 
 interface GivingBack {
@@ -22,8 +26,8 @@ interface GivingBack {
 }
 
 /**
- * `agentId`: only on this agent. `keepsData`: nothing is given back if that would destroy a volume. The answer says what was given back, what will
- * be, and what is in use.
+ * `agentId`: only on this agent. `keepsData`: release nothing if that would destroy a volume. The
+ * result lists what was released, what is pending, and what is in use.
  */
 export async function giveBack(
   m: MasterContext,
@@ -42,9 +46,7 @@ export async function giveBack(
     .flatMap(id => heldFor(state.agents.get(id), role).list())
     .flatMap(({ disk }) => disk?.persistence?.id ?? [])
   if (keepsData && volumes.length > 0) {
-    return conflict(
-      `There is data in volumes of role '${role}': ${volumes.slice(0, 5).join(', ')}\n`,
-    )
+    return conflict(`Volumes may hold data for role '${role}': ${volumes.slice(0, 5).join(', ')}\n`)
   }
   const lines: string[] = []
   for (const id of meant) {
@@ -55,16 +57,14 @@ export async function giveBack(
   const away = meant.filter(id => !state.agents.get(id)?.connected)
   if (away.length > 0 && keepsData) {
     // The volumes of these agents are unknown.
-    lines.push(
-      `agents that are away: ${away.length}; they keep what they have, since it may be data`,
-    )
+    lines.push(`skipped ${plural(away.length, 'disconnected agent')}, whose volumes may hold data`)
   } else if (away.length > 0) {
     const agent_ids = away.map(value => ({ value }))
     await m.registry({ type: 'give_back', agent_ids, role, cause })
     lines.push(
       away.length === 1
-        ? '1 agent is away, and gives back when it returns'
-        : `${away.length} agents are away, and give back when they return`,
+        ? '1 agent is disconnected; its reservations are released when it reconnects'
+        : `${away.length} agents are disconnected; their reservations are released when they reconnect`,
     )
   }
   m.changed()
@@ -72,7 +72,10 @@ export async function giveBack(
   return { status: 200, message: `${lines.join('\n')}\n` }
 }
 
-/** Completes a give-back that was requested while the agent was away. Resources in use are given back when the agent has no tasks. */
+/**
+ * Completes a release that was requested while the agent was disconnected. Resources in use are
+ * released once the agent has no tasks.
+ */
 export async function settleGivingBack(m: MasterContext, agent: AgentRecord): Promise<void> {
   const roles = m.registryView.sharing.givingBack.get(agent.id)
   if (!roles || !agent.connected || m.state.agents.get(agent.id) !== agent) return
@@ -90,14 +93,14 @@ export async function settleGivingBack(m: MasterContext, agent: AgentRecord): Pr
   await m.registry({ type: 'gave_back', agent_id: { value: agent.id }, cause })
 }
 
-/** Reservations and volumes that can be given back. Static reservations are the agent's own. */
+/** Dynamic reservations and volumes of a role. Static reservations cannot be released. */
 const heldFor = (agent: AgentRecord | undefined, role: string): Resources =>
   (agent?.total ?? Resources.empty).filter(({ reservations }) => {
     const top = reservations.at(-1)
     return top?.type === 'DYNAMIC' && isWithinRole(top.role ?? '', role)
   })
 
-/** Returns what was done, and what was not, as sentences. */
+/** Returns one line of the result for each resource. */
 function giveBackOn(
   m: MasterContext,
   agent: AgentRecord,
@@ -110,9 +113,9 @@ function giveBackOn(
   const done = (held: Resource, operation: (free: Resource[]) => OfferOperation): void => {
     const free = Resources.of([held]).subtract(used).list()
     const [one] = free
-    if (!one) return void lines.push(`${at}: ${inWords(held)} is in use; end its tasks first`)
+    if (!one) return void lines.push(`${at}: ${inWords(held)} is in use; stop its tasks first`)
     const { status, message = '' } = operate(m, agent.id, operation(free))
-    const outcome = status < 300 ? ' is given back' : `: ${message.trim()}`
+    const outcome = status < 300 ? ' was released' : `: ${message.trim()}`
     lines.push(`${at}: ${inWords(one)}${outcome}`)
   }
   // A volume is destroyed first; its disk is then reserved like everything else.

@@ -1,4 +1,4 @@
-// An operator marks an agent as gone for ever: its tasks are gone too, and if it comes back it is told to shut down.
+// Marks an agent as permanently gone. Its tasks are gone too, and it is shut down if it reconnects.
 
 import type { Answer } from './answer.ts'
 import { DONE } from './answer.ts'

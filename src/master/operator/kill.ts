@@ -1,4 +1,4 @@
-// An operator has a task killed, whatever its framework wants.
+// Kills a task at an operator's request.
 
 import { isTerminal } from '../../messages/status.ts'
 import type { MasterContext } from '../books/context.ts'
@@ -31,7 +31,7 @@ export function killByOperator(
   const record = framework.tasks.get(taskId)
   if (!record) {
     return conflict(
-      `Task '${taskId}' is out of reach with its agent ${task.agent_id.value}, so nothing can be killed there now.\n`,
+      `Task '${taskId}' cannot be killed: its agent ${task.agent_id.value} is unreachable.\n`,
     )
   }
   const policy =
@@ -39,13 +39,13 @@ export function killByOperator(
       ? record.kill?.policy
       : { grace_period: { nanoseconds: Math.round(graceSeconds * NANOSECONDS) } }
   record.kill = { policy, why: { message: WHY } }
-  const who = principal === undefined ? undefined : { message: `asked by ${principal}` }
-  m.journal.note('an operator has it killed', task, who)
+  const who = principal === undefined ? undefined : { message: `requested by ${principal}` }
+  m.journal.note('kill requested by an operator', task, who)
   const agent = m.state.agents.get(task.agent_id.value)
   if (agent?.connected) {
     tellKill(m, agent, record)
     return { status: 202 }
   }
-  const message = `Agent ${task.agent_id.value} is not connected; the task is killed when the agent is back.\n`
+  const message = `Agent ${task.agent_id.value} is not connected; the task will be killed when the agent reconnects.\n`
   return { status: 202, message }
 }

@@ -1,5 +1,5 @@
-// Finds the machines that an operator means. Machines can be named by host name, address or both, in the schedule as well as in
-// what an operator asks for. Pure.
+// Resolves the machine ids in an operator's request against the schedule. Either may name a machine
+// by host name, IP address or both.
 
 import type { MachineID } from '../../messages/values.ts'
 import { type Machine, machineAt, machineKey, machineText } from '../registry/machines.ts'
@@ -24,7 +24,7 @@ export class MachineNames {
       const [meant, ...others] = this.#meant(id)
       if (others.length > 0) {
         const all = [meant!, ...others].map(other => JSON.stringify(other)).join(', ')
-        return `${machineText(id)} may be any of several in the schedule: ${all}`
+        return `${machineText(id)} matches several machines in the schedule: ${all}`
       }
       if (!meant) {
         return this.whyNotTogether(id) ?? `${machineText(id)} is not part of a maintenance schedule`
@@ -43,7 +43,7 @@ export class MachineNames {
     const known = this.#agents.like(id)
     const [other] = known
     if (!other || known.some(agent => fits(id, agent))) return undefined
-    return `${machineText(id)} has a name and an address that do not belong together: there is ${JSON.stringify(other)}`
+    return `${machineText(id)} has a host name and an IP address of different machines; a registered agent has ${JSON.stringify(other)}`
   }
 
   #meant(id: MachineID): readonly MachineID[] {

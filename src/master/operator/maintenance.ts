@@ -15,7 +15,7 @@ import { sameJson } from '../validation/task.ts'
 import { askForMachinesSoon, rescindInverseOffers } from '../offers/inverse-offers.ts'
 import { whyNoMachines, whyNoSchedule } from '../validation/schedule.ts'
 
-const OVERTAKEN = conflict('The maintenance schedule was changed meanwhile')
+const OVERTAKEN = conflict('The maintenance schedule was changed concurrently')
 
 export async function updateSchedule(
   m: MasterContext,

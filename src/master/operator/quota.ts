@@ -150,8 +150,8 @@ export function applyQuota({ allocator, registryView }: MasterContext, role: str
 }
 
 /**
- * Takes offers back that were made before a quota changed: those of the role if it could exceed its limits with them, and those of others
- * until the role can get what it is guaranteed.
+ * Rescinds offers made before a quota change: the role's own if they could exceed its limits, and
+ * those of other roles until its guarantee can be met.
  */
 function makeRoom(m: MasterContext, role: string): void {
   const config = m.registryView.sharing.quotas.get(role)

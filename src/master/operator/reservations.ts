@@ -14,7 +14,7 @@ import { inUse, takeBackShared } from '../operations/use.ts'
 import { validateOperation } from '../validation/operation.ts'
 import { type Answer, conflict, invalid } from './answer.ts'
 
-/** The agent has been told, or will be when it is back. */
+/** The operation was sent to the agent, or will be when it reconnects. */
 const TOLD: Answer = { status: 202 }
 
 /** `principal`: the operator's principal, if known. */
@@ -58,7 +58,7 @@ export function operate(
   return TOLD
 }
 
-/** Takes back as many offers as are needed, so that the resources are free. */
+/** Rescinds as many offers as needed to free the resources. */
 function takeBack(m: MasterContext, agent: AgentRecord, wanted: Resources): void {
   for (const offer of [...agent.offers.values()]) {
     const missing = wanted.subtract(m.allocator.free(agent.id))

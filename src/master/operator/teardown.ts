@@ -1,4 +1,4 @@
-// An operator ends a framework.
+// Removes a framework at an operator's request.
 
 import { FRAMEWORK_REMOVED } from '../../messages/scheduler-api.ts'
 import type { MasterContext } from '../books/context.ts'
@@ -8,7 +8,7 @@ import { type Answer, DONE, invalid } from './answer.ts'
 export function teardown(m: MasterContext, frameworkId: string): Answer {
   const framework = m.state.frameworks.get(frameworkId)
   if (!framework) return invalid('No framework found with specified ID')
-  m.log.info({ framework_id: frameworkId }, 'an operator ends the framework')
+  m.log.info({ framework_id: frameworkId }, 'framework teardown requested by an operator')
   // An HTTP scheduler sees its stream end. A scheduler that is an actor has no stream, so it gets an error.
   if (framework.scheduler?.pid !== undefined) {
     m.tellFramework(framework, { type: 'ERROR', error: { message: FRAMEWORK_REMOVED } })

@@ -7,7 +7,7 @@
 import type { LogRange, ReadEntries } from '../../failover/owned-log.ts'
 import { openEntry, Replay, unpack } from './entry.ts'
 
-/** Number of positions that are read at once. Each may hold a large snapshot. */
+/** Number of positions per read. Each may hold a large snapshot. */
 const READ_AT_ONCE = 32
 /** Number of operations that are applied without a pause. */
 const OPERATIONS_AT_ONCE = 1_000

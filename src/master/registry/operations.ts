@@ -46,7 +46,7 @@ export type RoleWeight = v.InferOutput<typeof RoleWeight>
  *   `stop_maintenance`: sets machines to UP, and removes them from the schedule.
  * - `update_quota`: replaces the quota of these roles. One without guarantees and limits is removed.
  * - `update_weights`: replaces the weights of these roles.
- * - `give_back`: an operator gives back what these agents, which are away, have reserved for a role and the roles below it, with the
+ * - `give_back`: an operator releases what these disconnected agents have reserved for a role and the roles below it, with the
  *   volumes there. `gave_back`: the agent has returned, and all of it is free.
  */
 export const Operation = v.variant('type', [

@@ -17,7 +17,7 @@ import {
 } from '../../actors/protocol.ts'
 import { type Deferred, deferred } from '../../base/deferred.ts'
 import { formatDuration } from '../../base/duration.ts'
-import { UserError } from '../../base/errors.ts'
+import { codeOf, UserError } from '../../base/errors.ts'
 import type { LogRange, OwnedLog } from '../../failover/owned-log.ts'
 import { MasterInfo } from '../../messages/agent.ts'
 import { message } from '../../messages/schema.ts'
@@ -113,18 +113,18 @@ export class Registrar extends Actor {
     this.#follow()
     this.#fetch = this.metrics.timing(
       'registrar/state_fetch_ms',
-      'How long a new leader takes to read the registry.',
+      'Time that a new leader takes to read the registry.',
     )
     this.#store = this.metrics.timing(
       'registrar/state_store_ms',
-      'How long a write to the registry takes.',
+      'Duration of a write to the registry.',
     )
     this.metrics.gauge(
       'registrar/queued_operations',
       () => this.#queue.length,
-      'Changes of the registry that wait to be written.',
+      'Registry operations waiting to be written.',
     )
-    this.route('/registry', 'The registry as JSON.', () =>
+    this.route('/registry', 'Return the registry as JSON.', () =>
       this.#recovered
         ? json(this.#replay.registry.snapshot())
         : { status: 503, body: 'The registry is not recovered yet.\n' },
@@ -133,7 +133,7 @@ export class Registrar extends Actor {
 
   protected override exited(pid: Pid): void {
     throw new UserError('store_failed', `The replicated log, ${pid}, has ended.`, {
-      hint: 'The log of this process says why, before this; start again when that is mended.',
+      hint: 'See the earlier log lines for the cause, fix it, and restart the master.',
     })
   }
 
@@ -150,7 +150,7 @@ export class Registrar extends Actor {
         'timeout',
         `The registry was not ${what} the replicated log within ${formatDuration(limitMs)}.`,
         {
-          hint: `Look for what slows the disk of --work_dir (dmesg, iostat), or allow it longer with --${flag}.`,
+          hint: `Check the disk of --work_dir (dmesg, iostat), or raise --${flag}.`,
         },
       )
     })
@@ -180,7 +180,7 @@ export class Registrar extends Actor {
       // This is no reason to end: the leading master may have a newer version, and be able to read these entries.
       this.log.warn(
         { error },
-        'what others write to the registry cannot be read; it is followed no more',
+        'failed to read registry entries of the leader, no longer following the log',
       )
       this.#follower = this.#newFollower()
     })
@@ -324,5 +324,5 @@ export class Registrar extends Actor {
 
 /** Whether reading may succeed later: the entry was just truncated, or is damaged here and can be fetched from others. */
 function mayComeBack(error: unknown): boolean {
-  return (error as { code?: unknown }).code === 'not_found'
+  return codeOf(error) === 'not_found'
 }

@@ -1,4 +1,4 @@
-/** An operation does not fit the current registry. Nothing was changed. */
+/** An operation is invalid for the current registry. Nothing was changed. */
 export class RegistryError extends Error {
   override readonly name = 'RegistryError'
 }

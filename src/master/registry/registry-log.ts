@@ -23,8 +23,8 @@ export function replicatedLog(ref: Ref<(typeof LogService)['entries']>): OwnedLo
 function tooLarge(cause: UserError): UserError {
   return new UserError('too_large', `The registry cannot be written. ${cause.message}`, {
     hint:
-      'Let it remember fewer agents that are unreachable or gone (--registry_max_agent_count, --registry_max_agent_age), ' +
-      'or divide the cluster.',
+      'Retain fewer unreachable and gone agents (--registry_max_agent_count, --registry_max_agent_age), ' +
+      'or split the cluster.',
     cause,
   })
 }

@@ -1,4 +1,4 @@
-// How operators share the cluster: quota and weights of roles, and what is to be given back on agents that are away.
+// The registry's settings for roles: quotas, weights, and pending releases of reservations.
 
 import type { QuotaConfig } from '../../messages/quota.ts'
 import type { RegistrySnapshot, RoleWeight } from './operations.ts'
@@ -8,7 +8,10 @@ export class Sharing {
   readonly quotas = new Map<string, QuotaConfig>()
   /** Weights by role. Roles that are missing here have the weight of the flag `--weights`, or 1. */
   readonly weights = new Map<string, number>()
-  /** Agents that are away, and the roles whose reservations and volumes they give back when they return. */
+  /**
+   * By disconnected agent: the roles whose reservations and volumes are released when it
+   * reregisters.
+   */
   readonly givingBack = new Map<string, readonly string[]>()
 
   restore({ quotas = [], weights = [], giving_back = [] }: RegistrySnapshot): void {

@@ -1,4 +1,4 @@
-// How the master's modules add routes.
+// Helpers for adding routes.
 
 import {
   type HttpHandler,
@@ -10,7 +10,7 @@ import {
 import type { Answer } from '../operator/answer.ts'
 import type { Cause } from '../registry/operations.ts'
 
-/** Why the registry changes, when an operator asks for it over HTTP. */
+/** The cause recorded in the registry for changes requested over HTTP. */
 export const BY_OPERATOR: Cause = { why: 'asked for by an operator' }
 
 const METHODS = ['GET', 'HEAD', 'POST', 'PUT', 'DELETE', 'PATCH', 'OPTIONS'] as const
@@ -19,11 +19,11 @@ type Handlers = Readonly<Partial<Record<(typeof METHODS)[number], HttpHandler>>>
 /** Adds a route that only the leading master serves. Without a realm, `realmOf` decides. */
 export type AddRoute = (path: string, help: string, handlers: Handlers, realm?: Realm) => void
 
-/** For routes that only show something: as in Mesos, all HTTP methods get the same answer. */
+/** For read-only routes: as in Mesos, all HTTP methods get the same response. */
 export const reads = (handler: HttpHandler): Handlers =>
   Object.fromEntries(METHODS.map(method => [method, handler]))
 
-/** A route only shows something if all its methods do the same as GET. */
+/** A route is read-only if all its methods use the GET handler. */
 export function realmOf(handlers: Handlers): Realm {
   return Object.values(handlers).every(handler => handler === handlers.GET)
     ? 'readonly'

@@ -10,7 +10,10 @@ export type FilesRef = typeof Files extends Protocol<infer E> ? Ref<E> : never
 const ASK_LIMIT_MS = 4_000
 const STATUS = { NOT_FOUND: 404, BAD_REQUEST: 400, FORBIDDEN: 403 } as const
 
-/** Finds the files of an agent by its id, or says why they cannot be reached. `isMember`: the agent is registered all the same. */
+/**
+ * Returns an agent's file service, or why it cannot be reached. `isMember`: the agent is
+ * registered, but disconnected.
+ */
 export type FilesOf = (
   agentId: string,
 ) => FilesRef | { readonly why: string; readonly isMember: boolean }

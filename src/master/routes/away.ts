@@ -1,15 +1,15 @@
-// Says why an agent cannot be asked.
+// Error text for a request to an agent that is not connected.
 
 import type { MasterContext } from '../books/context.ts'
 import { hostOf } from '../views/member-rows.ts'
 
-/** A sentence that names the agent by its address too, as far as this master remembers it. */
+/** Includes the agent's address if it is still known. */
 export function whyAway({ state, registryView }: MasterContext, id: string): string {
   const host = hostOf(state.agentInfo(id))
   const name = host ? `Agent ${host.hostname}:${host.port} (${id})` : `Agent '${id}'`
-  if (state.agents.has(id)) return `${name} is not connected at present.`
+  if (state.agents.has(id)) return `${name} is not connected.`
   if (state.recoveredAgents.has(id)) {
-    return `${name} has not come back since this master was elected.`
+    return `${name} has not reregistered since this master was elected.`
   }
   const sinceMs = registryView.unreachable.get(id)
   if (sinceMs !== undefined) {

@@ -20,7 +20,7 @@ const ASK_LIMIT_MS = 500
 export function detailRoutes(m: MasterContext, add: AddRoute, refOf: (to: Pid) => TasksRef): void {
   add(
     '/task',
-    'All that is known of a task, with its command and what comes next: ?framework=&task=',
+    'Return the details of a task, with its command and deadlines: ?framework=&task=',
     reads(async ({ query }): Promise<HttpResponse> => {
       const [frameworkId, taskId] = [query.get('framework'), query.get('task')]
       if (frameworkId === null || taskId === null) {
@@ -34,12 +34,12 @@ export function detailRoutes(m: MasterContext, add: AddRoute, refOf: (to: Pid) =
   )
   add(
     '/drains',
-    'Agents that are drained, which tasks are left there, and what that waits for.',
+    'List draining and drained agents, with their remaining tasks and what each drain is waiting for.',
     reads(() => json(drains(m))),
   )
   add(
     '/operations',
-    'Operations on reservations and volumes that have not ended, or whose end is not acknowledged.',
+    'List reservation and volume operations that are pending or unacknowledged.',
     reads(
       longAnswer(m, function* () {
         const rows = yield* rowsJson(m.state.agents.values(), agent => operationsOn(m, agent))
@@ -55,16 +55,18 @@ async function askCommand(
   refOf: (to: Pid) => TasksRef,
 ): Promise<Pick<TaskDetails, 'command' | 'no_command'>> {
   const agent = m.state.agents.get(agent_id.value)
-  if (!agent?.connected) return { no_command: 'its agent is away' }
+  if (!agent?.connected) return { no_command: 'its agent is disconnected' }
   try {
     const question = { framework_id, task_id }
     const { command } = await refOf(agent.pid).ask('command', question, { timeoutMs: ASK_LIMIT_MS })
-    return command ? { command } : { no_command: 'its agent does not know it any more' }
+    return command ? { command } : { no_command: 'its agent no longer has the task' }
   } catch (error) {
     if (!(error instanceof AskError)) throw error
     const isOld = error.code === 'REFUSED'
     return {
-      no_command: isOld ? "its agent's version does not tell" : 'its agent does not answer',
+      no_command: isOld
+        ? "its agent's version does not report commands"
+        : 'its agent does not answer',
     }
   }
 }

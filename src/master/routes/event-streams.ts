@@ -1,4 +1,4 @@
-// SUBSCRIBE of the operator API: the state of the cluster, and then everything that happens to it.
+// SUBSCRIBE of the operator API: a snapshot of the cluster state, followed by a stream of events.
 
 import type { StreamOptions } from '../../actors/actor.ts'
 import type { HttpResponse } from '../../actors/http.ts'
@@ -106,7 +106,7 @@ export class EventStreams {
       stream.end()
       this.#m.log.warn(
         { most: maxOperatorStreams },
-        'too many operators listen, the oldest is cut off',
+        'too many event subscribers, disconnected the oldest',
       )
     }
   }
@@ -115,7 +115,7 @@ export class EventStreams {
     this.#subscribers.delete(stream)
     if (why === 'gone') return
     const unread = MAX_UNREAD_BYTES
-    this.#m.log.warn({ unread }, 'an operator who listens does not read, disconnected')
+    this.#m.log.warn({ unread }, 'disconnected event subscriber that does not read its events')
   }
 }
 

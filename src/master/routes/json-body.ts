@@ -1,4 +1,4 @@
-// The JSON document that comes with an operator's POST, checked before anything is done with it.
+// Parses and validates the JSON body of an operator's request.
 
 import * as v from 'valibot'
 import { type HttpRequest, type HttpResponse, text } from '../../actors/http.ts'
@@ -24,7 +24,10 @@ export function readJson(
   }
 }
 
-/** The body as `schema` has it, or the answer that says what is wrong with it. `what` names the document. Its media type does not matter. */
+/**
+ * The validated body, or an error response. `what` names the document in errors. The media type is
+ * ignored.
+ */
 export function jsonBody<T>(
   { body }: Pick<HttpRequest, 'body'>,
   schema: v.GenericSchema<unknown, T>,

@@ -1,4 +1,4 @@
-// The last output of a failed task, as the master has kept it: for when the sandbox or the agent is gone.
+// Serves the retained output of a failed task, for when its sandbox or agent is gone.
 
 import { json, text } from '../../actors/http.ts'
 import { BAD_ENCODING, parseEncoding } from '../../messages/files.ts'
@@ -12,7 +12,7 @@ import { type AddRoute, reads } from './adding.ts'
 export function keptOutputRoute(m: MasterContext, add: AddRoute, kept: KeptOutputs): void {
   add(
     '/task/output',
-    'What a failed task wrote last, also if its sandbox is gone: ?framework=&task=&encoding=',
+    'Return the last output of a failed task, even if its sandbox was deleted: ?framework=&task=&encoding=',
     reads(({ query }) => {
       const [frameworkId, taskId] = [query.get('framework'), query.get('task')]
       if (frameworkId === null || taskId === null) {
@@ -20,12 +20,13 @@ export function keptOutputRoute(m: MasterContext, add: AddRoute, kept: KeptOutpu
       }
       const encoding = parseEncoding(query.get('encoding'))
       if (!encoding) return text(400, BAD_ENCODING)
-      if (kept.maxBytes === 0) return text(404, 'This master keeps no output: --kept_tails=0.\n')
+      if (kept.maxBytes === 0)
+        return text(404, 'This master retains no task output: --kept_tails=0.\n')
       const output = kept.find(frameworkId, taskId)
       const latest = findTask(m, frameworkId, taskId)?.task
       // The output of an earlier run would mislead.
       if (!output || (latest && runOf(latest) !== runOf(output.task))) {
-        return text(404, `No output of task '${taskId}' is kept.\n`)
+        return text(404, `No output of task '${taskId}' was retained.\n`)
       }
       const { task, hostname, time, stdout, stderr } = output
       const shown = (end: KeptEnd): KeptEnd =>

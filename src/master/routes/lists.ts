@@ -30,7 +30,7 @@ export function listRoutes(m: MasterContext, add: AddRoute, facts: OverviewFacts
   const answers = new ListAnswers(m)
   add(
     '/list/overview',
-    'How much there is of everything, and what needs attention.',
+    'Return cluster totals and the problems that need attention.',
     reads(request =>
       answers.answer('overview', request, lists =>
         overviewOf(m, lists, facts.times(), facts.refused()),
@@ -46,12 +46,12 @@ export function listRoutes(m: MasterContext, add: AddRoute, facts: OverviewFacts
     const get = reads(request => answers.page(name, kind, listOf, request))
     const filters = Object.keys(kind.filters).map(filter => `${filter}=&`)
     const query = `?search=&${filters.join('')}sort=&offset=&limit=`
-    add(`/list/${name}`, `A page of the ${help}: ${query}`, get)
+    add(`/list/${name}`, `Return a page of the ${help}: ${query}`, get)
   }
   const { tasks, agents, frameworks, offers } = KINDS
-  list('tasks', 'tasks, also unreachable and completed ones', tasks, lists => lists.tasks)
-  list('agents', 'agents, also unreachable and gone ones', agents, lists => lists.agents)
-  list('frameworks', 'frameworks, also completed ones', frameworks, lists => lists.frameworks)
+  list('tasks', 'tasks, including unreachable and completed ones', tasks, lists => lists.tasks)
+  list('agents', 'agents, including unreachable and gone ones', agents, lists => lists.agents)
+  list('frameworks', 'frameworks, including completed ones', frameworks, lists => lists.frameworks)
   list('offers', 'offers', offers, lists => lists.offers)
 }
 

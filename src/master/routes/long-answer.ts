@@ -1,4 +1,5 @@
-// Answers with a row for each of many things. They are made in portions, and requests to a busy master share one answer.
+// Responses with many rows. They are built in time slices, and requests to a busy master share one
+// response.
 
 import { type HttpResponse, jsonText } from '../../actors/http.ts'
 import type { Steps } from '../../base/steps.ts'

@@ -39,29 +39,33 @@ export function operatorRoutes(m: MasterContext, add: AddRoute): void {
     const body = jsonBody(request, schema, what)
     return 'refusal' in body ? body.refusal : serve(body.value)
   }
-  add('/maintenance/schedule', 'The maintenance schedule. POST another one in its place.', {
+  add('/maintenance/schedule', 'Return the maintenance schedule, or replace it with POST.', {
     GET: () => json(m.registryView.machines.schedule),
     POST: request =>
       withBody(request, Schedule, 'a maintenance schedule', async wanted =>
         responseTo(await updateSchedule(m, wanted, BY_OPERATOR)),
       ),
   })
-  add('/maintenance/status', 'Machines under maintenance, and what frameworks answered.', {
-    GET: () => json(maintenanceStatus(m)),
-  })
+  add(
+    '/maintenance/status',
+    'List machines under maintenance, with the responses of frameworks to inverse offers.',
+    {
+      GET: () => json(maintenanceStatus(m)),
+    },
+  )
   const machines =
     (move: typeof startMaintenance): HttpHandler =>
     request =>
       withBody(request, v.array(Machine), 'a list of machines', async ids =>
         responseTo(await move(m, ids, BY_OPERATOR)),
       )
-  add('/machine/down', 'POST machines of the schedule, as JSON: they are down.', {
+  add('/machine/down', 'Start maintenance: POST a JSON list of scheduled machines.', {
     POST: machines(startMaintenance),
   })
-  add('/machine/up', 'POST machines that are down, as JSON: they are up again.', {
+  add('/machine/up', 'Stop maintenance: POST a JSON list of machines that are down.', {
     POST: machines(stopMaintenance),
   })
-  add('/teardown', 'Ends a framework: POST frameworkId=, as a form.', {
+  add('/teardown', 'Tear down a framework: POST a form with frameworkId=.', {
     POST: request => {
       const id = new URLSearchParams(new TextDecoder().decode(request.body)).get('frameworkId')
       if (id === null) {
@@ -72,7 +76,7 @@ export function operatorRoutes(m: MasterContext, add: AddRoute): void {
   })
   add(
     '/kill',
-    'Kills a task: POST framework= and task=, as a form; grace= for seconds between SIGTERM and SIGKILL.',
+    'Kill a task: POST a form with framework=, task= and optionally grace= (seconds between SIGTERM and SIGKILL).',
     { POST: request => kill(m, request) },
   )
 }
@@ -85,7 +89,10 @@ function kill(m: MasterContext, { body, principal }: HttpRequest): HttpResponse 
   }
   // The agent's timers overflow at 24 days: with more, SIGKILL would come at once.
   if (grace && !/^\d{1,6}(\.\d{1,9})?$/.test(grace)) {
-    return text(400, `Failed to parse grace: '${grace}' is no number of seconds below a million.\n`)
+    return text(
+      400,
+      `Failed to parse grace: '${grace}' is not a number of seconds below 1000000.\n`,
+    )
   }
   const graceSeconds = grace ? Number(grace) : undefined
   return responseTo(killByOperator(m, { frameworkId, taskId, graceSeconds, principal }))

@@ -1,12 +1,15 @@
-// A queue of long work for HTTP requests: one job runs at a time, in slices.
+// A queue of long-running jobs for HTTP requests: one job runs at a time, in time slices.
 
 import type { Steps } from '../../base/steps.ts'
 import type { MasterContext } from '../books/context.ts'
 import { inSlices } from './slices.ts'
 
-/** Each millisecond of work calls for this many milliseconds of rest. So all requests together get about a fifth of the time. */
+/**
+ * Idle time owed per millisecond of work, so that all requests together get about a fifth of the
+ * time.
+ */
 const REST = 4
-/** How much rest may be owed before the queue counts as busy. So short work may follow other work at once. */
+/** Idle time that may be owed before the queue counts as busy. This allows short bursts. */
 const CREDIT_MS = 200
 
 export class Portions {
@@ -19,7 +22,10 @@ export class Portions {
     this.#m = m
   }
 
-  /** Whether more than a fifth of the time was spent on such work lately. Then an answer of a moment ago is good enough. */
+  /**
+   * Whether jobs recently took more than a fifth of the time. Callers then serve a slightly stale
+   * response.
+   */
   get isBusy(): boolean {
     return this.#paidAtMs - this.#m.steadyMs() > CREDIT_MS
   }
@@ -47,7 +53,7 @@ export class Portions {
       },
       ended: () => {
         this.#isWorking = false
-        // Many short pieces of work in one turn would keep all others waiting as long as a long one.
+        // Yields between jobs: many short jobs in one turn would block as long as one long job.
         if (this.#waiting.length > 0) this.#m.delay(0, () => this.#next())
       },
     })

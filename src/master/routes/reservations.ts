@@ -63,26 +63,26 @@ export function reservationRoutes(m: MasterContext, add: AddRoute): void {
     field: 'resources' | 'volumes',
     operation: (list: Resource[]) => OfferOperation,
   ): void =>
-    add(path, `${help}: POST slaveId= and ${field}=, a JSON list, as a form.`, {
+    add(path, `${help}: POST a form with slaveId= and ${field}= (a JSON list).`, {
       POST: request => {
         const read = readForm(request, field)
         if ('refusal' in read) return read.refusal
         return responseTo(operate(m, read.agentId, operation(read.list), request.principal))
       },
     })
-  form('/reserve', 'Reserves free resources of an agent for a role', 'resources', resources => ({
+  form('/reserve', 'Reserve free resources of an agent for a role', 'resources', resources => ({
     type: 'RESERVE',
     reserve: { resources },
   }))
-  form('/unreserve', 'Ends reservations', 'resources', resources => ({
+  form('/unreserve', 'Unreserve resources', 'resources', resources => ({
     type: 'UNRESERVE',
     unreserve: { resources },
   }))
-  form('/create-volumes', 'Creates persistent volumes on reserved disk', 'volumes', volumes => ({
+  form('/create-volumes', 'Create persistent volumes on reserved disk', 'volumes', volumes => ({
     type: 'CREATE',
     create: { volumes },
   }))
-  form('/destroy-volumes', 'Destroys persistent volumes and their data', 'volumes', volumes => ({
+  form('/destroy-volumes', 'Destroy persistent volumes and their data', 'volumes', volumes => ({
     type: 'DESTROY',
     destroy: { volumes },
   }))

@@ -70,23 +70,27 @@ export function addRoutes(m: MasterContext, routing: Routing): void {
   // are started one after the other are healthy, and none is restarted again and again.
   const open = (path: string, help: string, handler: HttpHandler): void =>
     routing.route(path, help, handler, 'open')
-  open('/health', '200 until too few masters are left to vote on the registry.', () =>
+  open('/health', 'Check health: 200 unless the registry has lost its quorum.', () =>
     healthOf(routing.lost()),
   )
   // For load balancers, which look at nothing but the status.
-  open('/leading', '200 from the leading master, 503 from all others.', ({ method }) => {
-    if (method !== 'GET' && method !== 'HEAD') return methodNotAllowed(['GET'], method)
-    if (routing.leading()) return text(200, 'This master leads.\n')
-    const leader = routing.leader()
-    return text(
-      503,
-      leader ? `The master at ${leader.hostname}:${leader.port} leads.\n` : NO_LEADER,
-    )
-  })
-  open('/version', 'The version of the program.', () => json(VERSION_INFO))
+  open(
+    '/leading',
+    'Check leadership: 200 on the leading master, 503 on all others.',
+    ({ method }) => {
+      if (method !== 'GET' && method !== 'HEAD') return methodNotAllowed(['GET'], method)
+      if (routing.leading()) return text(200, 'This master leads.\n')
+      const leader = routing.leader()
+      return text(
+        503,
+        leader ? `The master at ${leader.hostname}:${leader.port} leads.\n` : NO_LEADER,
+      )
+    },
+  )
+  open('/version', 'Return the version.', () => json(VERSION_INFO))
   // As in Mesos, the redirection contains the leader's public host name, and no scheme, so that the browser keeps its own.
   // There is nothing below this path.
-  open('/redirect', 'Leads to the dashboard of the leading master.', ({ path }) => {
+  open('/redirect', 'Redirect to the dashboard of the leading master.', ({ path }) => {
     const leader = routing.leader()
     if (!path.endsWith('/redirect')) return { status: 404 }
     return leader ? moved(leader, '') : text(503, NO_LEADER)
@@ -94,7 +98,7 @@ export function addRoutes(m: MasterContext, routing: Routing): void {
   // For the dashboard of a master that does not lead: the page may not follow a redirection to another origin.
   open(
     '/leader',
-    'Whether this master leads, who does, and which masters there are.',
+    'Return the current leader, whether it is this master, and the list of masters.',
     ({ method }) => {
       if (method !== 'GET' && method !== 'HEAD') return methodNotAllowed(['GET'], method)
       return json(leaderJson(m.info, routing), { 'cache-control': 'no-cache' })
@@ -110,17 +114,17 @@ export function addRoutes(m: MasterContext, routing: Routing): void {
   terminalRoutes(m, add, { ...routing.scheduler, refOf: of => routing.terminals(of) })
   keptOutputRoute(m, add, routing.kept)
   const api = new OperatorApi(m, { ...routing, times })
-  add('/api/v1', 'The operator API: POST one call.', { POST: request => api.handle(request) })
+  add('/api/v1', 'Call the operator API with POST.', { POST: request => api.handle(request) })
   filesRoutes(m, routing)
   add(
     '/api/v1/scheduler',
-    'The scheduler API: POST one call; SUBSCRIBE is answered by events.',
+    'Call the scheduler API with POST. SUBSCRIBE returns an event stream.',
     { POST: request => serveScheduler(m, routing.scheduler, request) },
     'scheduler',
   )
   add(
     '/allocator/offer_constraints_debug',
-    'Which agents the offer constraints of each framework exclude, by role.',
+    'List the agents excluded by the offer constraints of each framework, by role.',
     reads(() => {
       const agents = [...m.state.agents.keys()]
       const frameworks = Array.from(m.state.frameworks.values(), ({ id, roles }) => {
@@ -161,18 +165,20 @@ function filesRoutes(m: MasterContext, routing: Routing): void {
   }
   add(
     '/files/browse',
-    'Files in a sandbox: ?agent_id=&path=; without agent_id, of this master.',
+    'List files in a sandbox: ?agent_id=&path=. Without agent_id, list the files of this master.',
     browseOwn,
     browseAgent(filesOf),
   )
   add(
     '/files/read',
-    "Part of a file in a sandbox, or of this master's /master/log. ?agent_id=&path=&offset=&length=&encoding=; offset=-1 gives its length.",
+    "Read part of a sandbox file, or of this master's /master/log: ?agent_id=&path=&offset=&length=&encoding=. offset=-1 returns the file size.",
     readOwn,
     readAgent(filesOf),
   )
-  add('/files/download', "The end of this master's log: ?path=/master/log", downloadOwn)
-  add('/files/debug', 'Which files this master has.', () => json(log ? { [LOG]: 'in memory' } : {}))
+  add('/files/download', "Download the end of this master's log: ?path=/master/log", downloadOwn)
+  add('/files/debug', 'List the files that this master serves.', () =>
+    json(log ? { [LOG]: 'in memory' } : {}),
+  )
 }
 
 function leaderJson({ id }: MasterInfo, routing: Routing): object {

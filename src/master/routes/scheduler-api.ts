@@ -81,7 +81,7 @@ function openStream(
       if (why === 'slow') {
         m.log.warn(
           { framework_id: framework.id, scheduler: scheduler.name, unread: MAX_UNREAD_BYTES },
-          'the scheduler does not read its events, disconnected',
+          'disconnected scheduler that does not read its events',
         )
       }
       disconnectFramework(m, framework)

@@ -1,13 +1,20 @@
-// Answers that take long to make in a large cluster, such as `/state`. All requests that wait share one answer, and an answer is never
-// older than the request. The master serves other events between the steps of the work, and rests after it.
+// Responses that are expensive in a large cluster, such as `/state`. All waiting requests share one
+// response, which is never older than the request. The master handles other events between the
+// steps of building it, and pauses afterwards.
 
 import { atOnce, type Steps } from '../../base/steps.ts'
 import type { MasterContext } from '../books/context.ts'
 import { inSlices } from './slices.ts'
 
-/** After an answer was made, the next waits this many times as long as it took. So polling takes a fifth of the time at most. */
+/**
+ * After a response was built, the next waits this many times the build time, so that polling takes
+ * at most a fifth of the time.
+ */
 const REST = 4
-/** Upper limit of that wait, in ms. On a busy machine an answer takes long even if it needs little CPU time. */
+/**
+ * Upper limit of that wait. On a loaded host a response takes long even if it needs little CPU
+ * time.
+ */
 const MAX_REST_MS = 200
 
 type Context = Pick<MasterContext, 'steadyMs' | 'delay' | 'state' | 'metrics'>
@@ -52,7 +59,10 @@ export class SharedAnswer<T> {
     })
   }
 
-  /** Makes the answer again without pauses, so that it shows one consistent state. This is quick, since records encoded before are cached. */
+  /**
+   * Rebuilds the response without pauses, so that it shows one consistent state. This is fast,
+   * since encoded records are cached.
+   */
   #again(): T {
     const begunMs = this.#m.steadyMs()
     const value = atOnce(this.#make())

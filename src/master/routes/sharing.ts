@@ -24,18 +24,22 @@ import { longAnswer, rowsJson } from './long-answer.ts'
 const refusal = (why: string): HttpResponse => text(400, why)
 
 export function sharingRoutes(m: MasterContext, add: AddRoute): void {
-  add('/quota', 'What roles are guaranteed, and their limits.', {
-    GET: () => json(printed(quotaStatus, quotasOf(m))),
-    POST: request => postQuota(m, request),
-    DELETE: request => deleteQuota(m, request),
-  })
-  add('/weights', 'The weights of roles. PUT a list of others.', {
+  add(
+    '/quota',
+    'Return the quota guarantees and limits of roles. POST sets a quota, DELETE removes it.',
+    {
+      GET: () => json(printed(quotaStatus, quotasOf(m))),
+      POST: request => postQuota(m, request),
+      DELETE: request => deleteQuota(m, request),
+    },
+  )
+  add('/weights', 'Return the weights of roles, or update them with PUT.', {
     GET: () => json(weightsOf(m)),
     PUT: request => putWeights(m, request),
   })
   add(
     '/holdings',
-    'Reservations and volumes, and who may use them.',
+    'List reservations and volumes, with the frameworks that can use them.',
     reads(
       longAnswer(m, function* () {
         const users = usersOf(m)
@@ -46,7 +50,7 @@ export function sharingRoutes(m: MasterContext, add: AddRoute): void {
   )
   add(
     '/give-back',
-    'Gives back what is reserved for a role, with its volumes and their data: POST role= as a form, agent= for one agent only, keep_data=true to stop at volumes.',
+    'Release the reservations of a role and delete its volumes with their data: POST a form with role=, optionally agent= for one agent only, and keep_data=true to refuse if there are volumes.',
     {
       POST: async request => {
         const form = new URLSearchParams(new TextDecoder().decode(request.body))

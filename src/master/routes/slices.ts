@@ -1,4 +1,5 @@
-// Runs long work for HTTP requests in slices so short that frameworks and agents notice nothing.
+// Runs long work for HTTP requests in short time slices, so that it does not delay frameworks and
+// agents.
 
 import type { Steps } from '../../base/steps.ts'
 import type { MasterContext } from '../books/context.ts'

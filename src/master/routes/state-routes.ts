@@ -18,16 +18,20 @@ export function stateRoutes(m: MasterContext, add: AddRoute, times: () => Times)
   const views = new StateViews(m)
   add(
     '/flags',
-    'The flags in force.',
+    'Return the flags of this master.',
     reads(() => json({ flags: m.config.printable })),
   )
-  add('/state', 'Everything: agents, frameworks, tasks, offers.', reads(state(m, views, times)))
+  add(
+    '/state',
+    'Return the full cluster state: agents, frameworks, tasks and offers.',
+    reads(state(m, views, times)),
+  )
   const summary = new SharedAnswer(m, function* () {
     return jsonText(yield* views.summary())
   })
   add(
     '/state-summary',
-    'Agents and frameworks, with the number of their tasks in each state.',
+    'List agents and frameworks, with their task counts by state.',
     reads(() => summary.get()),
   )
   const slaves = new SharedAnswer(m, function* () {
@@ -35,7 +39,7 @@ export function stateRoutes(m: MasterContext, add: AddRoute, times: () => Times)
   })
   add(
     '/slaves',
-    'The agents. ?slave_id= for one of them.',
+    'List agents. ?slave_id= selects one.',
     reads(({ query }) => {
       const id = query.get('slave_id')
       return id === null ? slaves.get() : jsonText(atOnce(views.slaves(agent => agent.id === id)))
@@ -46,7 +50,7 @@ export function stateRoutes(m: MasterContext, add: AddRoute, times: () => Times)
   })
   add(
     '/frameworks',
-    'The frameworks. ?framework_id= for one of them.',
+    'List frameworks. ?framework_id= selects one.',
     reads(({ query }) => {
       const id = query.get('framework_id')
       if (id === null) return frameworks.get()
@@ -56,22 +60,22 @@ export function stateRoutes(m: MasterContext, add: AddRoute, times: () => Times)
   const portions = new Portions(m)
   add(
     '/roles',
-    'The roles, with what their frameworks use.',
+    'List roles and their resource usage.',
     reads(async () => json(await portions.run(() => rolesJson(m)))),
   )
   add(
     '/tasks',
-    'The tasks. ?limit=100&offset=0&order=desc&framework_id=&task_id=',
+    'List tasks: ?limit=100&offset=0&order=desc&framework_id=&task_id=',
     reads(({ query }) => portions.run(() => tasks(m, query)).then(body => jsonText(body))),
   )
   add(
     '/offers/why',
-    'Why each framework is, or is not, offered an agent. ?agent_id=; or ?framework_id= for why one gets no offer.',
+    'Explain which frameworks are offered an agent (?agent_id=), or why a framework receives no offers (?framework_id=).',
     reads(({ query }) => why(m, query)),
   )
   add(
     '/why',
-    'What a framework, role, agent or task is offered, and what keeps the rest from it. ?framework=, ?role=, ?agent= or ?task=',
+    'Show current offers and the reasons that prevent others: ?framework=, ?role=, ?agent= or ?task=',
     reads(({ query }) => explained(m, query)),
   )
 }
@@ -161,7 +165,8 @@ function why(m: MasterContext, query: URLSearchParams): HttpResponse {
     frameworks: rows.map(({ frameworkId, role, reason }) => ({
       framework_id: frameworkId,
       role,
-      reason: reason ?? 'nothing is against it; what is free goes to it when its turn comes',
+      reason:
+        reason ?? 'nothing prevents an offer; the framework is offered free resources in its turn',
     })),
   })
 }

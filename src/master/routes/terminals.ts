@@ -62,12 +62,12 @@ export function terminalRoutes(m: MasterContext, add: AddRoute, tools: TerminalT
   const terminals = new Terminals(m, tools)
   add(
     '/terminal',
-    'Opens a shell in a running task: POST framework=, task=, rows= and columns=, as a form. The answer goes on as long as the shell.',
+    'Open a shell in a running task: POST a form with framework=, task=, rows= and columns=. The response streams until the shell exits.',
     { POST: request => terminals.open(request) },
   )
   add(
     '/terminal/input',
-    'POST what is typed into a terminal: ?terminal=, rows=&columns= for a new size, shown= for how much output was shown.',
+    'Send input to a terminal with POST: ?terminal=. rows=&columns= resize it, and shown= acknowledges displayed output.',
     { POST: request => terminals.type(request) },
   )
 }
@@ -99,16 +99,13 @@ class Terminals {
     if (isTerminal(task.state))
       return text(409, `Task '${taskId}' has ended: it is ${task.state}.\n`)
     if (!agent?.connected) {
-      return text(
-        502,
-        `The agent of task '${taskId}' is not connected at present. Try again later.\n`,
-      )
+      return text(502, `The agent of task '${taskId}' is not connected. Try again later.\n`)
     }
     const container_id = containerOf(task)
     if (task.state === 'TASK_STAGING' || task.state === 'TASK_STARTING') {
-      return text(409, `Task '${taskId}' does not run yet: it is ${task.state}.\n`)
+      return text(409, `Task '${taskId}' is not running yet: it is ${task.state}.\n`)
     }
-    if (!container_id) return text(409, `The executor of task '${taskId}' names no container.\n`)
+    if (!container_id) return text(409, `The executor of task '${taskId}' reported no container.\n`)
     if (this.#open.size + this.#asked >= MAX_TERMINALS) {
       return text(503, `${MAX_TERMINALS} terminals are open at this master. Close one first.\n`)
     }
@@ -120,7 +117,8 @@ class Terminals {
     try {
       const answer = await ref.ask('open', wanted, { timeoutMs: OPEN_LIMIT_MS })
       const { terminal: name, refusal = 'no reason was given' } = answer
-      if (name === undefined) return text(409, `Agent ${hostname} opens no terminal: ${refusal}\n`)
+      if (name === undefined)
+        return text(409, `Agent ${hostname} refused to open a terminal: ${refusal}\n`)
       return this.#begin(task, hostname, {
         by,
         agent: ref,
@@ -146,7 +144,7 @@ class Terminals {
     if (shown !== null && /^\d{1,15}$/.test(shown)) terminal.shown = Number(shown)
     if (body.length === 0 && !size) return { status: 204 }
     if (body.length > MAX_TYPED_BYTES) {
-      return text(413, `Send at most ${MAX_TYPED_BYTES} bytes at once.\n`)
+      return text(413, `Send at most ${MAX_TYPED_BYTES} bytes per request.\n`)
     }
     if (terminal.waitingBytes + body.length > MAX_WAITING_BYTES) return text(503, UNREAD)
     const data = Buffer.from(body).toString('base64')
@@ -223,7 +221,7 @@ class Terminals {
         terminal.sent += said.data?.length ?? 0
       } catch (error) {
         if (!(error instanceof AskError)) throw error
-        return `The connection to agent ${hostname} is lost, and this shell with it.`
+        return `The connection to agent ${hostname} was lost, which closed this shell.`
       }
     }
     return ''
@@ -239,7 +237,7 @@ class Terminals {
     for (;;) {
       const { state } = findTask(this.#m, frameworkId, taskId)?.task ?? task
       if (isTerminal(state))
-        return `Task '${taskId}' has ended, and this shell with it: it is ${state}.`
+        return `Task '${taskId}' has ended, which closed this shell: it is ${state}.`
       if (this.#m.steadyMs() >= untilMs) return 'The shell was killed.'
       await this.#pause(POLL_MS)
     }
@@ -250,8 +248,8 @@ class Terminals {
   }
 }
 
-const BAD_SIZE = `'rows=' and 'columns=' are numbers from 1 to ${MAX_WINDOW}.\n`
-const UNREAD = 'The program does not read what is typed.\n'
+const BAD_SIZE = `'rows=' and 'columns=' must be numbers from 1 to ${MAX_WINDOW}.\n`
+const UNREAD = 'The command is not reading its input.\n'
 
 const write = (stream: BodyStream, line: object): boolean =>
   stream.write(`${JSON.stringify(line)}\n`)
@@ -261,7 +259,7 @@ const callerOf = ({
   principal,
   isOperator,
 }: Pick<HttpRequest, 'principal' | 'isOperator'>): string | undefined =>
-  principal ?? (isOperator ? 'whoever knows the secret of the cluster' : undefined)
+  principal ?? (isOperator ? 'operator with the cluster secret' : undefined)
 
 function sizeIn(form: URLSearchParams): TerminalSize | 'invalid' | undefined {
   const given = [form.get('rows'), form.get('columns')]

@@ -1,4 +1,5 @@
-// Resources in use by tasks: `/usage` and `/usage/history`. The master keeps no figures, and asks the agents on request.
+// Resource usage of tasks: `/usage` and `/usage/history`. The master does not collect usage; it
+// queries the agents on request.
 
 import { type HttpResponse, json, jsonText, Pieces, text } from '../../actors/http.ts'
 import type { Pid } from '../../actors/pid.ts'
@@ -20,7 +21,7 @@ const ASK_LIMIT_MS = 300
 const LATE_LIMIT_MS = 5_000
 /** Requests within this time share one answer from an agent. */
 const SHARED_MS = 2_000
-/** Figures older than this are not shown. */
+/** Cached usage older than this is not shown. */
 const KEPT_MS = 30_000
 /** Rows are encoded in pieces of about this many characters. */
 const PIECE = 64 * 1024
@@ -33,9 +34,9 @@ interface Row {
 
 interface Question {
   readonly askedAtMs: number
-  /** The agent's last answer, possibly to an earlier question. */
+  /** The agent's last response, possibly to an earlier request. */
   rows: readonly Row[]
-  /** Why there is no answer to this question; undefined if there is one. */
+  /** Why this request has no response; undefined if it has one. */
   why: string | undefined
   /** Resolves when the agent has answered, or never will. */
   done: Promise<void>
@@ -59,7 +60,7 @@ export function usageRoutes(m: MasterContext, add: AddRoute, refOf: (to: Pid) =>
   const usage = new Usage(m, refOf)
   add(
     '/usage',
-    'What running tasks use, as their agents say: ?framework=&task=&agent= for some of them.',
+    'Return the resource usage of running tasks, as reported by their agents. Filters: ?framework=&task=&agent=',
     reads(({ query }) =>
       usage.now({
         framework: query.get('framework'),
@@ -70,7 +71,7 @@ export function usageRoutes(m: MasterContext, add: AddRoute, refOf: (to: Pid) =>
   )
   add(
     '/usage/history',
-    'What a task used in the last hour: ?framework=&task=',
+    'Return the resource usage of a task over the last hour: ?framework=&task=',
     reads(({ query }) => {
       const [framework, task] = [query.get('framework'), query.get('task')]
       if (framework !== null && task !== null) return usage.history(framework, task)
@@ -157,7 +158,7 @@ class Usage {
       done: Promise.resolve(),
     }
     if (agent.connected) question.done = this.#hear(agent, question)
-    // Deleted first, so that the map stays ordered by age, the oldest question first.
+    // Deleted first, so that the map stays ordered by age, oldest first.
     this.#questions.delete(agent.id)
     this.#questions.set(agent.id, question)
     return question
@@ -213,7 +214,7 @@ function absentAgents(m: MasterContext, { agent }: Wanted): Silent[] {
     .map(([slave_id, { hostname }]) => ({
       slave_id,
       hostname,
-      why: 'not back since this master was elected',
+      why: 'not reregistered since this master was elected',
     }))
 }
 
@@ -228,6 +229,6 @@ function rowOf(agentId: string, { framework_id, task_id, ...amounts }: TaskUsage
 
 function whySilent(error: unknown): string {
   if (!(error instanceof AskError)) return messageOf(error)
-  if (error.code === 'REFUSED') return 'its version does not tell what tasks use'
+  if (error.code === 'REFUSED') return 'its version does not report task usage'
   return error.code === 'TIMEOUT' ? LATE : AWAY
 }

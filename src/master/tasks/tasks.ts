@@ -221,7 +221,7 @@ function dismiss(m: MasterContext, agent: AgentRecord, update: StatusUpdate): vo
   m.metrics.count('invalid_status_updates')
   m.log.warn(
     { framework_id: framework_id.value, task_id: status.task_id.value, agent_id: agent.id },
-    'update of a second task of this id, not forwarded',
+    'dropped status update of a task with a duplicate id',
   )
   if (uuid === undefined) return
   const { task_id } = status
@@ -284,17 +284,17 @@ export function kill(
   if (agent_id && agent_id.value !== on) {
     m.log.warn(
       { task_id: task_id.value, agent_id: agent_id.value, on },
-      'kill names the wrong agent, ignored',
+      'ignored kill request that names the wrong agent',
     )
     return
   }
-  if (!record.kill) m.journal.note('its framework asks to kill it', record.task)
+  if (!record.kill) m.journal.note('kill requested by the framework', record.task)
   record.kill = { ...record.kill, policy: kill_policy }
   const agent = m.state.agents.get(on)
   if (agent?.connected) tellKill(m, agent, record)
 }
 
-/** Has the agent kill a task, as the scheduler asked or the master decided. */
+/** Sends a task's pending kill to its agent. */
 export function tellKill(
   m: MasterContext,
   agent: AgentRecord,

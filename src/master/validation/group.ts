@@ -133,7 +133,7 @@ function validateMember(
     : undefined
 }
 
-/** Checks that either all tasks of a group share their executor's control groups, or none does. */
+/** Checks that either all tasks of a group share their executor's cgroups, or none does. */
 function validateSharing(tasks: readonly TaskInfo[]): string | undefined {
   const shares = new Set(tasks.map(task => task.container?.linux_info?.share_cgroups !== false))
   return shares.size > 1

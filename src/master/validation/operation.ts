@@ -49,7 +49,7 @@ export function validateOperation(
 }
 
 function validateList(list: readonly Resource[]): string | undefined {
-  if (list.length === 0) return 'Invalid resources: the operation names none'
+  if (list.length === 0) return 'Invalid resources: the operation has no resources'
   const revocable = list.find(it => it.revocable && isDynamic(it))
   return prefixed(
     'Invalid resources: ',

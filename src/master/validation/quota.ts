@@ -1,4 +1,5 @@
-// Whether a quota or a weight makes sense in itself, in Mesos' words. Pure.
+// Validates quotas and weights, independently of the cluster state. The error texts are those of
+// Mesos. Pure.
 
 import type { QuotaConfig, QuotaRequest, WeightInfo } from '../../messages/quota.ts'
 import type { LimitScalar } from '../../messages/values.ts'
@@ -26,7 +27,7 @@ export function whyNoQuota(config: QuotaConfig): string | undefined {
       ? 'Ports have no quota, only amounts such as cpus, mem and disk'
       : undefined) ??
     (lend === false && Object.keys(guarantees).length === 0
-      ? "'QuotaConfig.lend' is about what is guaranteed, and there are no guarantees"
+      ? "'QuotaConfig.lend' applies to guarantees, and none are set"
       : undefined)
   return why && `Invalid QuotaConfig: ${why}`
 }

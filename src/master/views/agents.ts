@@ -1,4 +1,4 @@
-// Agents as operators are shown them: for the unversioned endpoints (`/state`, `/slaves`), and for the v1 API.
+// Serializes agents for the unversioned endpoints (`/state`, `/slaves`) and the v1 API.
 
 import { MESOS_VERSION } from '../../base/version.ts'
 import type { AgentInfo } from '../../messages/agent.ts'

@@ -1,4 +1,4 @@
-// Puts a large message together from pieces that are encoded already, as JSON or as protobuf. Copying them is all the work.
+// Assembles a large JSON or protobuf message from pieces that are already encoded, by copying only.
 
 import { Pieces } from '../../actors/http.ts'
 import type { Form } from '../../messages/v1/exchange.ts'

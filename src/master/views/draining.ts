@@ -1,5 +1,6 @@
 // Agents that an operator drains, with their remaining tasks and what each drain waits for.
 
+import { plural } from '../../base/plural.ts'
 import type { AgentDrain, DrainingTask, Drains } from '../../messages/draining.ts'
 import { isTerminal } from '../../messages/status.ts'
 import { durationMs } from '../../messages/values.ts'
@@ -77,7 +78,7 @@ const awaitsReplacement = ({ task, kill }: TaskRecord): boolean =>
 
 function waitsFor(agent: AgentRecord | undefined, tasks: readonly Left[]): string {
   if (!agent?.connected) {
-    return 'the agent is away; its tasks are killed when it is back. If it never comes back, mark it gone, which gives up the data in its volumes'
+    return 'the agent is disconnected; its tasks will be killed when it reconnects. If it is permanently lost, mark it gone, which abandons the data in its volumes'
   }
   const running = tasks.filter(({ record }) => !isTerminal(record.task.state))
   const delayed = running.filter(({ record }) => awaitsReplacement(record))
@@ -87,7 +88,7 @@ function waitsFor(agent: AgentRecord | undefined, tasks: readonly Left[]): strin
     return `waits for the replacement of ${names.slice(0, MAX_NAMED).join(', ')}${more}`
   }
   if (running.length > 0) {
-    return running.length === 1 ? '1 task has not ended' : `${running.length} tasks have not ended`
+    return `${plural(running.length, 'task has', 'tasks have')} not ended`
   }
   if (tasks.length > 0) {
     const owners = new Set(tasks.map(({ framework }) => framework))
@@ -95,10 +96,10 @@ function waitsFor(agent: AgentRecord | undefined, tasks: readonly Left[]): strin
       owners,
       ({ info, connected }) => `'${info.name}'${connected ? '' : ', which is not connected'}`,
     )
-    const ends = tasks.length === 1 ? 'the end of 1 task' : `the ends of ${tasks.length} tasks`
+    const ends = `the final status of ${plural(tasks.length, 'task')}`
     return `${names.join(' and ')} ${owners.size === 1 ? 'has' : 'have'} not acknowledged ${ends}`
   }
   const open = [...agent.operations.values()].filter(({ ended }) => !ended).length
-  if (open > 0) return `${open === 1 ? '1 operation' : `${open} operations`} on its resources`
+  if (open > 0) return `${plural(open, 'operation')} on its resources`
   return 'the registry is being written'
 }

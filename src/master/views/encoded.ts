@@ -1,5 +1,5 @@
-// All agents, frameworks and tasks, encoded one by one. What has not changed since the last time is not encoded again. For a large
-// cluster this takes long the first time, so it is done in steps: whoever makes an answer may serve other events between two of them.
+// Encodes agents, frameworks and tasks one by one, and caches the unchanged ones. The first pass
+// over a large cluster is slow, so it yields between records.
 
 import type { Steps } from '../../base/steps.ts'
 import type { Task } from '../../messages/task.ts'

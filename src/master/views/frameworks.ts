@@ -1,4 +1,4 @@
-// Frameworks as operators are shown them: for the unversioned endpoints (`/state`, `/frameworks`), and for the v1 API.
+// Serializes frameworks for the unversioned endpoints (`/state`, `/frameworks`) and the v1 API.
 
 import type { CommandInfo } from '../../messages/command.ts'
 import { hasCapability } from '../../messages/framework.ts'

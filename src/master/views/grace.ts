@@ -1,4 +1,4 @@
-// When a task that is being killed ends at the latest.
+// Computes the deadline of a task that is being killed.
 
 import { drainDelayMs, shutdownDelayMs } from '../../messages/kill-delay.ts'
 import type { KillPolicy } from '../../messages/task.ts'

@@ -1,4 +1,4 @@
-// Reservations and volumes with their holders, and whether anybody is left who may use them.
+// `/holdings`: reservations and volumes, with the frameworks that can use them.
 
 import type { Holding, Holdings } from '../../messages/holding.ts'
 import type { Kind } from '../../resources/kind.ts'

@@ -1,5 +1,5 @@
-// Caches records in encoded form. Operators ask for the state of the cluster again and again, and most records have
-// not changed meanwhile.
+// Caches records in encoded form, because the cluster state is polled often and most records do not
+// change.
 
 import { joined, Runs } from './compound.ts'
 

@@ -1,4 +1,4 @@
-// Operations on reservations and volumes that agents still work on, or whose end nobody has acknowledged.
+// `/operations`: reservation and volume operations that are pending or unacknowledged.
 
 import type { ListedOperation } from '../../messages/operation-list.ts'
 import type { OfferOperation } from '../../messages/operation.ts'
@@ -34,10 +34,10 @@ function entryOf(m: MasterContext, agent: AgentRecord, record: OperationRecord):
     ),
     volumes: list.flatMap(({ disk }) => disk?.persistence?.id ?? []),
     waits_for: record.ended
-      ? `'${framework?.info.name ?? frameworkId ?? 'an operator'}' has not acknowledged the end`
+      ? `'${framework?.info.name ?? frameworkId ?? 'an operator'}' has not acknowledged the result`
       : agent.connected
-        ? 'the agent has not said yet that it is done'
-        : 'the agent is away, and is told again when it is back',
+        ? 'the agent has not reported the result yet'
+        : 'the agent is disconnected; the operation is resent when it reconnects',
   }
 }
 

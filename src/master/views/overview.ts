@@ -1,4 +1,4 @@
-// The cluster in one small answer: how much there is of everything, and what an operator should look at.
+// `/list/overview`: cluster totals, and the problems that need an operator's attention.
 
 import type { Steps } from '../../base/steps.ts'
 import { VERSION_INFO } from '../../base/version.ts'

@@ -1,4 +1,4 @@
-// The quota of roles in the forms of the master's answers.
+// Serializes the quota of roles.
 
 import type { QuotaConfig } from '../../messages/quota.ts'
 import type { MasterContext } from '../books/context.ts'

@@ -1,5 +1,5 @@
-// Roles as operators are shown them. A role is known while it has frameworks, resources that are reserved for it, or a weight; and so
-// are all roles above it. A role's resources also count for the roles above it.
+// Serializes roles. A role is listed if it has frameworks, reservations or a weight, and so are its
+// ancestors. A role's resources also count for its ancestors.
 
 import { atOnce, type Steps } from '../../base/steps.ts'
 import { fromMilli } from '../../resources/milli.ts'

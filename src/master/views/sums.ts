@@ -45,7 +45,7 @@ export function ownAmounts(resources: Resources): ListedAmounts {
   }
 }
 
-/** All that a task has, be it revocable or not. */
+/** A task's resources, revocable or not. */
 export function amountsOf(list: readonly Resource[] | undefined): ListedAmounts {
   const out = { ...NO_AMOUNTS }
   for (const { name, scalar } of list ?? []) {

@@ -1,4 +1,4 @@
-// All that operators are told of a single task, but for its command, which the agent has.
+// The details of a single task, except its command, which only the agent has.
 
 import type { Deadline, TaskDetails } from '../../messages/task-details.ts'
 import { isTerminal } from '../../messages/status.ts'
@@ -49,15 +49,19 @@ function deadlines(m: MasterContext, { framework, task }: FoundTask): Deadline[]
   const isKilled = record?.kill !== undefined || task.state === 'TASK_KILLING'
   if (record && isKilled) {
     const time = killedBy(framework, record, { policy: record.kill?.policy })
-    add('kill', time, 'it was told to end, and is killed for good then')
+    add('kill', time, 'the grace period ends and the task is killed with SIGKILL')
   }
   const ran = task.statuses?.find(({ state }) => state === 'TASK_RUNNING')?.timestamp
   const limit = task.max_completion_time
   if (limit && ran !== undefined) {
-    add('completion', ran + durationMs(limit) / 1000, 'its time to complete is over, and it fails')
+    add(
+      'completion',
+      ran + durationMs(limit) / 1000,
+      'the task fails because it exceeds its maximum completion time',
+    )
   }
   if (framework.failoverTimer && framework.failoverAtMs !== undefined) {
-    const text = `it is killed unless its framework '${framework.info.name}' is back`
+    const text = `the task is killed unless framework '${framework.info.name}' reconnects`
     add('failover', framework.failoverAtMs / 1000, text)
   }
   const agent = m.state.agents.get(task.agent_id.value)

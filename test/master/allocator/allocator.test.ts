@@ -383,9 +383,13 @@ t.test('explains who would be offered an agent, and why the others would not', a
   a.addFramework('f3', terms(['b']), false)
   a.addAgent('a1', R('cpus:4;mem:1000'), HOST)
   const reasons = () => Object.fromEntries(a.explain('a1').map(e => [e.frameworkId, e.reason]))
-  t.match(reasons(), { f1: undefined, f2: /suppressed/, f3: 'its scheduler is not connected' })
+  t.match(reasons(), {
+    f1: undefined,
+    f2: /suppressed/,
+    f3: 'the scheduler of the framework is not connected',
+  })
   const grants = a.allocate()
-  t.match(reasons(), { f1: 'nothing is free on the agent' })
+  t.match(reasons(), { f1: 'the agent has no free resources' })
   giveBack(a, grants, 60)
   nowMs = 1_000
   t.match(reasons(), { f1: /refused these resources for another 59 s/ })
@@ -405,7 +409,12 @@ t.test('what an agent is, and who has it, are reasons with a remedy', async t =>
   const why = (agentId: string, frameworkId = 'f1') => a.why({ frameworkId, agentId })
   t.match(why('gpus'), [{ code: 'gpus', remedy: /GPU_RESOURCES/ }])
   t.match(why('far'), [{ code: 'region', remedy: /REGION_AWARE/ }])
-  t.match(why('tiny'), [{ code: 'small', remedy: /lower the least that is offered for role 'a'/ }])
+  t.match(why('tiny'), [
+    {
+      code: 'small',
+      remedy: /lower the minimum offer size (--min_allocatable_resources) for role 'a'/,
+    },
+  ])
   t.same(why('here'), [])
   a.addFramework('f2', terms(['b'], { takesGpus: true, regionAware: true }), true)
   t.same([...why('gpus', 'f2'), ...why('far', 'f2')], [])
@@ -414,7 +423,7 @@ t.test('what an agent is, and who has it, are reasons with a remedy', async t =>
   const [{ frameworkId: holder, role, resources }] = grants as [Grant]
   nowMs = 7_000
   const other = holder === 'f1' ? 'f2' : 'f1'
-  const remedy = new RegExp(`framework ${holder} has to answer the offer`)
+  const remedy = new RegExp(`framework ${holder} must accept or decline the offer`)
   t.match(why('here', holder), [{ code: 'offered', text: /to this framework for 7 s$/, remedy }])
   t.match(why('here', other), [{ code: 'offered', text: new RegExp(`to framework ${holder} `) }])
   a.recover(holder, 'here', role, R('cpus:1'), { refuseSeconds: 60, used: true })

@@ -24,8 +24,8 @@ t.test('what concerns the whole framework is said before what concerns one agent
   bed.join('f', { ...onlyOn('f', 'other'), suppressed: new Set(['f']) }).active = false
   bed.join('g')
   t.strictSame(said(bed), [
-    "disconnected | its scheduler is not connected | start the framework's scheduler",
-    "suppressed | the framework suppressed offers for role 'f' | the framework has to call REVIVE when it wants more",
+    "disconnected | the scheduler of the framework is not connected | start the framework's scheduler",
+    "suppressed | the framework suppressed offers for role 'f' | the framework must call REVIVE to receive offers again",
     "constraints | the framework's offer constraints exclude the agent | change the framework's offer constraints",
     'agent | the agent is drained',
   ])
@@ -42,7 +42,7 @@ t.test('what concerns the whole framework is said before what concerns one agent
 })
 
 const LIMIT =
-  "limit | role 'eng' has all that its limit allows | cpus:4 | raise the limit of role 'eng', or end some of its tasks"
+  "limit | role 'eng' has reached its quota limit | cpus:4 | raise the limit of role 'eng', or stop some of its tasks"
 
 t.test('a limit is named if it keeps the agent away, whoever has the agent now', async t => {
   const limited = (limits: string) => {
@@ -58,7 +58,7 @@ t.test('a limit is named if it keeps the agent away, whoever has the agent now',
   t.strictSame([said(full), said(roomy), said(full, 'g')], [[LIMIT], [], []])
   roomy.books.accounts.isIncomplete = true
   t.strictSame(said(roomy), [
-    "limit | role 'eng' has a limit, and the new master does not know yet what the role uses: it waits for agents | cpus:4 | start the agents that are missing, or mark them gone",
+    "limit | role 'eng' has a limit, and its usage is unknown until more agents reregister with the new master | cpus:4 | start the missing agents, or mark them gone",
   ])
   roomy.books.accounts.isIncomplete = false
   for (const bed of [full, roomy]) bed.use('g', 'a', ALL)
@@ -75,10 +75,10 @@ t.test('a guarantee is named with its owners, and with all that would help', asy
     return said(bed)
   }
   const reason = (whose: string, more = '') => [
-    `guarantee | it is kept for the guarantee of ${whose} | cpus:1 | lower that guarantee${more}`,
+    `guarantee | the resources are held back for the quota guarantee of ${whose} | cpus:1 | lower that guarantee${more}`,
   ]
   const [lend, borrow] = [
-    'have it lent while it is idle',
+    'allow lending it while it is unused',
     'give the framework the capability REVOCABLE_RESOURCES',
   ]
   t.strictSame(kept(['x'], ['x'], BORROWS), reason("role 'x'"))
@@ -100,7 +100,7 @@ t.test('a role is not told that its own guarantee keeps something from it', asyn
   bed.quota('eng', 'cpus:1')
   bed.quota('x', 'cpus:2')
   t.strictSame(said(bed), [
-    "guarantee | it is kept for the guarantee of role 'x' | cpus:2 | lower that guarantee",
+    "guarantee | the resources are held back for the quota guarantee of role 'x' | cpus:2 | lower that guarantee",
   ])
 })
 
@@ -114,13 +114,13 @@ t.test('an agent that would not do if it were empty is reserved, or too small', 
     return said(bed)
   }
   const reserved = (role: string, amounts: string) =>
-    `reserved | it is reserved for role '${role}' | ${amounts} | unreserve it, or let the framework join role '${role}'`
+    `reserved | the resources are reserved for role '${role}' | ${amounts} | unreserve them, or add the framework to role '${role}'`
   t.strictSame(on('cpus(x):1;mem(x):5;cpus(y):2;mem(f):7'), [
     reserved('x', 'cpus:1;mem:5'),
     reserved('y', 'cpus:2'),
   ])
   t.strictSame(on('cpus:0.5;mem:9', 'mem:4'), [
-    "small | what is free is less than the least that is offered | cpus:0.5;mem:9 | lower the least that is offered for role 'f'",
+    "small | the free resources are below the minimum offer size | cpus:0.5;mem:9 | lower the minimum offer size (--min_allocatable_resources) for role 'f'",
   ])
   t.strictSame(on('cpus(f):1;cpus(x):1'), [])
 })
@@ -137,8 +137,8 @@ t.test('holders of a full agent are named with what the framework could use', as
   bed.use('i', 'a', lent('cpus:2'))
   bed.nowMs = 5_400
   const offers = [
-    'offered | it has been offered to this framework for 5 s | cpus:1 | framework f has to answer the offer',
-    'offered | it has been offered to framework g for 3 s | cpus:2 | framework g has to answer the offer',
+    'offered | the resources have been offered to this framework for 5 s | cpus:1 | framework f must accept or decline the offer',
+    'offered | the resources have been offered to framework g for 3 s | cpus:2 | framework g must accept or decline the offer',
     'used | tasks of framework g use it | cpus:1',
   ]
   const usual = [...offers, 'used | tasks of framework i use it | cpus:2']
@@ -148,7 +148,7 @@ t.test('holders of a full agent are named with what the framework could use', as
   agent.calledFor = 'f'
   t.strictSame(said(bed), [
     ...offers,
-    "used | tasks of framework i use it, and some of them end now because role 'f' is below its share | cpus:2",
+    "used | tasks of framework i use it, some of which are being preempted because role 'f' is below its share | cpus:2",
   ])
 })
 
@@ -193,7 +193,7 @@ t.test('an offer that was never answered is told from one that was refused', asy
   const refusal = { role: 'f', resources: R(ALL), untilMs: 5_000, isForgotten: true }
   bed.join('f').refusals.add('a', refusal, 0)
   t.strictSame(said(bed), [
-    `refused | the framework did not answer an offer of these resources; it has to wait for another 5 s | ${ALL} | the framework can call REVIVE to get them now`,
+    `refused | the framework did not answer an offer of these resources; it has to wait for another 5 s | ${ALL} | the framework can call REVIVE to be offered them immediately`,
   ])
 })
 
@@ -206,7 +206,7 @@ t.test('nothing is lent on an agent whose loans come back for another role', asy
   t.strictSame(said(bed), [])
   agent.calledFor = 'g'
   t.strictSame(said(bed), [
-    "returning | it is not lent until role 'g', which is below its share, has back what was lent on the agent | cpus:2;mem:200 | wait until the tasks that used it have ended",
+    "returning | it is not lent until role 'g', which is below its share, has back what was lent on the agent | cpus:2;mem:200 | wait until the preempted tasks have terminated",
   ])
   t.strictSame(said(bed, 'g'), [])
 })
@@ -226,7 +226,7 @@ t.test(
     bed.use('f', 'a', 'cpus:1')
     t.strictSame(rows(), both())
     bed.use('f', 'a', 'cpus:3;mem:400')
-    t.strictSame(rows(), both('nothing is free on the agent'))
+    t.strictSame(rows(), both('the agent has no free resources'))
     agent.withheld = 'the agent is drained'
     t.strictSame(rows(), both('the agent is drained'))
   },

@@ -554,7 +554,10 @@ t.test('a lent agent is explained while its loans come back', async t => {
   world.allocate()
   t.equal(world.takeBack().length, 2)
   t.match(world.allocator.why({ frameworkId: 'web' }), [
-    { code: 'used', text: /batch use it, and some of them end now because role 'web' is below/ },
+    {
+      code: 'used',
+      text: /batch use it, some of which are being preempted because role 'web' is below/,
+    },
   ])
   world.end(world.tasks.find(task => task.isEnding))
   world.allocate()

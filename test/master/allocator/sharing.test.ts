@@ -493,7 +493,7 @@ t.test('a guarantee whose role does not lend lies idle', async t => {
   join(a, 'batch', 'batch', { takesRevocable: true })
   a.addAgent('a1', R('cpus:2;mem:1000'), HOST)
   t.same(a.allocate(), [])
-  const remedy = 'lower that guarantee, or have it lent while it is idle'
+  const remedy = 'lower that guarantee, or allow lending it while it is unused'
   t.match(a.why({ frameworkId: 'batch' }), [{ code: 'guarantee', text: /role 'db'/, remedy }])
 })
 
@@ -570,7 +570,7 @@ t.test('the rest of an agent is explained by those who have what it lacks', asyn
       text: 'the framework refused these resources for another 60 s',
       untilMs: 60_000,
       amounts: parseQuantities('disk:100'),
-      remedy: 'the framework can call REVIVE to get them now',
+      remedy: 'the framework can call REVIVE to be offered them immediately',
     },
   ])
   t.same(a.why({ frameworkId: 'f1', role: 'y' }), [])

@@ -9,8 +9,8 @@ import { Pattern, type PatternLimits } from '../../../base/pattern/pattern.ts'
 export type AgentTraits = Pick<AgentInfo, 'hostname' | 'attributes' | 'domain'>
 
 /**
- * The value of an attribute or of a property: text; `other` for an attribute that is no text, which meets all constraints on text;
- * undefined if the agent has none.
+ * The value of an attribute or property: `other` for a non-text attribute, which meets all text
+ * constraints; undefined if the agent has none.
  */
 type Value = { readonly text: string } | 'other' | undefined
 type Meets = (agent: AgentTraits) => boolean
@@ -18,7 +18,10 @@ type Meets = (agent: AgentTraits) => boolean
 export class AgentConstraints {
   /** By role: an agent is wanted if it meets all constraints of one group. */
   readonly #groups = new Map<string, readonly (readonly Meets[])[]>()
-  /** An agent's traits are a new object whenever they change, so the answers for the old ones are forgotten with them. */
+  /**
+   * Cached results. An agent's traits are a new object whenever they change, which invalidates the
+   * entry.
+   */
   readonly #known = new WeakMap<AgentTraits, Map<string, boolean>>()
 
   /** Throws an `Error` that says what is wrong. */
