@@ -4,7 +4,7 @@
 
 import { SeededRandom } from '../src/base/random.ts'
 import { Allocator } from '../src/master/allocator/allocator.ts'
-import type { FrameworkTerms, Grant } from '../src/master/allocator/terms.ts'
+import type { FrameworkOptions, Grant } from '../src/master/allocator/types.ts'
 import { parseResources } from '../src/resources/parse.ts'
 import { parseAlternatives, parseQuantities } from '../src/resources/quantities.ts'
 import { type Contest, experiment } from './harness.ts'
@@ -73,7 +73,7 @@ const AGENT = parseResources('cpus:24;mem:64000;disk:1000000;ports:[31000-32000]
 const TASK = parseResources('cpus:1;mem:1000')
 const HOST = { hostname: 'host' }
 
-function terms(role: string): FrameworkTerms {
+function terms(role: string): FrameworkOptions {
   return {
     roles: new Set([role]),
     suppressed: new Set(),
@@ -93,7 +93,7 @@ function cluster(agents: number): Allocator {
     minimum: parseAlternatives('cpus:0.01|mem:32'),
     filterGpus: false,
     weights: new Map(),
-    shortestRefusalMs: 1_000,
+    minRefusalMs: 1_000,
     borrowersOn: () => [],
   })
   for (let i = 0; i < agents; i++) allocator.addAgent(`agent-${i}`, AGENT, HOST)
@@ -124,12 +124,12 @@ function openLarge(): Contest<typeof ALL | typeof ONE | typeof WHY> {
       })
       expect(grants.length === AGENTS, 'each agent is offered')
       for (const { frameworkId, agentId, role, resources } of grants) {
-        allocator.used(frameworkId, agentId, role, resources)
+        allocator.markUsed(frameworkId, agentId, role, resources)
       }
       const ends = grants.slice(0, 100)
       const one = time(() => {
         for (const { frameworkId, agentId, role } of ends) {
-          allocator.ended(frameworkId, agentId, role, TASK)
+          allocator.release(frameworkId, agentId, role, TASK)
           expect(allocator.allocate().length === 1, 'what became free is offered')
         }
       })

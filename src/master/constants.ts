@@ -22,7 +22,7 @@ export const REGISTRY_FOLLOW_INTERVAL_MS = 1_000
 /** How long after a snapshot the log before it is truncated. */
 export const TRUNCATE_AFTER_MS = 5_000
 /** How often the master checks whether frameworks must give resources back. It also checks after each allocation. */
-export const TAKE_BACK_INTERVAL_MS = 5_000
+export const RECLAIM_INTERVAL_MS = 5_000
 
 assert(
   REGISTRY_FOLLOW_INTERVAL_MS < TRUNCATE_AFTER_MS,

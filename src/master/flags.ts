@@ -15,7 +15,7 @@ import { masterAddresses } from '../messages/master-address.ts'
 import { parseAlternatives } from '../resources/quantities.ts'
 import { validateRole, validateRoles } from '../resources/roles.ts'
 import type { RemovalRate } from './agents/removal-rate.ts'
-import type { MasterConfig } from './books/config.ts'
+import type { MasterConfig } from './state/config.ts'
 import {
   DEFAULT_AGENT_PING_TIMEOUT_MS,
   DEFAULT_AGENT_REREGISTER_TIMEOUT_MS,

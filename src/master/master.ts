@@ -16,26 +16,26 @@ import { AgentTasks } from '../messages/task-details.ts'
 import {
   disconnectAgent,
   dropAgent,
-  heard,
+  recordActivity,
   pong,
   registerAgent,
-  tellStranger,
+  requestReregistration,
   UNREGISTERED,
 } from './agents/agents.ts'
 import { expectAgents } from './agents/recovered.ts'
-import { RemovalPace } from './agents/removal-rate.ts'
+import { RemovalRateLimiter } from './agents/removal-rate.ts'
 import { collectGarbage } from './agents/registry-gc.ts'
 import { reregisterAgent, reregisterPart } from './agents/reregistration.ts'
-import { followWhitelist, type ReadWhitelist } from './agents/whitelist.ts'
+import { pollWhitelist, type ReadWhitelist } from './agents/whitelist.ts'
 import { Allocator } from './allocator/allocator.ts'
-import type { MasterConfig } from './books/config.ts'
-import type { MasterContext, ToAgent } from './books/context.ts'
-import type { CounterName } from './books/counters.ts'
-import { MasterMetrics } from './books/metrics.ts'
-import type { Scheduler } from './books/scheduler.ts'
-import { type AgentRecord, MasterState } from './books/state.ts'
-import { TaskJournal } from './books/task-journal.ts'
-import { HEARTBEAT_INTERVAL_MS, TAKE_BACK_INTERVAL_MS } from './constants.ts'
+import type { MasterConfig } from './state/config.ts'
+import type { MasterContext, ToAgent } from './state/context.ts'
+import type { CounterName } from './metrics/counters.ts'
+import { MasterMetrics } from './metrics/metrics.ts'
+import type { Scheduler } from './state/scheduler.ts'
+import { type AgentRecord, MasterState } from './state/records.ts'
+import { TaskJournal } from './state/task-journal.ts'
+import { HEARTBEAT_INTERVAL_MS, RECLAIM_INTERVAL_MS } from './constants.ts'
 import { subscribedCall } from './frameworks/calls.ts'
 import { disconnectFramework } from './frameworks/frameworks.ts'
 import { ActorScheduler } from './frameworks/schedulers.ts'
@@ -43,13 +43,13 @@ import { subscribe } from './frameworks/subscriptions.ts'
 import { History } from './history/history.ts'
 import type { Journal } from './history/journal.ts'
 import { assertHeld, type Leadership } from '../failover/leadership.ts'
-import type { Missing } from './leadership/quorum.ts'
-import { Waiting } from './leadership/waiting.ts'
-import { borrowersOn, takeBack } from './lending/lending.ts'
+import type { MissingQuorum } from './leadership/quorum.ts'
+import { PendingMessages } from './leadership/pending-messages.ts'
+import { borrowersOn, reclaimResources } from './preemption/reclaim.ts'
 import { OfferRounds } from './offers/rounds.ts'
 import { operationStatus } from './operations/statuses.ts'
-import { settleDrained } from './operator/draining.ts'
-import { settleGivingBack } from './operator/give-back.ts'
+import { finishDrainIfEmpty } from './operator/draining.ts'
+import { finishPendingRelease } from './operator/release-reservations.ts'
 import { applyQuota } from './operator/quota.ts'
 import { applyWeight } from './operator/weights.ts'
 import { agentsOf, type Operation } from './registry/operations.ts'
@@ -71,82 +71,84 @@ export interface MasterOptions {
   /** The addresses of all masters of the cluster. Default: none, as for a single master. */
   readonly masters?: () => readonly Address[]
   /** Why the registry cannot be written any more. Default: the registry is always writable. */
-  readonly lost?: () => Missing | undefined
+  readonly lost?: () => MissingQuorum | undefined
   /** Absent: all agents are offered. */
   readonly whitelist?: ReadWhitelist
   /** Stores the last output of failed tasks. If absent, a restart loses that output. */
   readonly journal?: Journal
   /** Called once, before the first message. For tests and checkers, which read the master's state and change nothing. */
-  readonly inspect?: (books: MasterContext) => void
+  readonly inspect?: (context: MasterContext) => void
 }
 
 /**
  * Minimum interval between warnings about unsubscribed schedulers. A scheduler that missed its
  * framework's removal may keep calling.
  */
-const COMPLAINT_MS = 10_000
+const WARNING_INTERVAL_MS = 10_000
 
 export class Master extends Actor {
   override readonly idPrefix = 'master'
   override readonly failureEnds = 'process'
 
-  readonly #o: MasterOptions
+  readonly #options: MasterOptions
   readonly #state: MasterState
   #m!: MasterContext
   #streams!: EventStreams
   #history!: History
   #phase: 'standby' | 'recovering' | 'leading' = 'recovering'
   #electedAtMs = 0
-  readonly #waiting = new Waiting()
+  readonly #waiting = new PendingMessages()
   readonly #agents = new Map<Pid, Ref<ToAgent>>()
   readonly #registryView = new Registry()
-  readonly #complain = onceAWhile(() => this.clock.now(), COMPLAINT_MS)
+  readonly #rateLimited = onceAWhile(() => this.clock.now(), WARNING_INTERVAL_MS)
   #offerRounds!: OfferRounds
 
   readonly serves = [
     serve(MasterScheduler, {
-      call: (call, from) => this.#leading(from, undefined, () => this.#call(call, from)),
+      call: (call, from) => this.#whenLeading(from, undefined, () => this.#call(call, from)),
     }),
     serve(MasterAgent, {
       register_agent: (message, from) =>
-        this.#leading(from, 'messages_register_slave', () => registerAgent(this.#m, message, from)),
+        this.#whenLeading(from, 'messages_register_slave', () =>
+          registerAgent(this.#m, message, from),
+        ),
       reregister_part: (part, from) => ({
         taken: this.#leads && reregisterPart(this.#m, part, from),
       }),
       reregister_agent: (message, from) =>
-        this.#leading(from, 'messages_reregister_slave', () =>
+        this.#whenLeading(from, 'messages_reregister_slave', () =>
           reregisterAgent(this.#m, message, from),
         ),
       unregister_agent: ({ agent_id }, from) =>
-        this.#leading(from, 'messages_unregister_slave', async () => {
+        this.#whenLeading(from, 'messages_unregister_slave', async () => {
           const agent = this.#agentOf(agent_id.value, from)
           if (agent) await dropAgent(this.#m, agent, UNREGISTERED)
         }),
       status_update: ({ update }, from) =>
-        this.#leading(from, 'messages_status_update', () => {
-          const agent = this.#speaker(update.agent_id.value, from)
+        this.#whenLeading(from, 'messages_status_update', () => {
+          const agent = this.#connectedSender(update.agent_id.value, from)
           if (agent) statusUpdate(this.#m, agent, update)
           else this.#m.metrics.count('invalid_status_updates')
         }),
       exited_executor: (message, from) =>
-        this.#leading(from, 'messages_exited_executor', () => {
-          const agent = this.#speaker(message.agent_id.value, from)
+        this.#whenLeading(from, 'messages_exited_executor', () => {
+          const agent = this.#connectedSender(message.agent_id.value, from)
           if (agent) exitedExecutor(this.#m, agent, message)
         }),
       executor_message: (message, from) =>
-        this.#leading(from, 'messages_executor_to_framework', () => {
-          if (this.#speaker(message.agent_id.value, from)) executorMessage(this.#m, message)
+        this.#whenLeading(from, 'messages_executor_to_framework', () => {
+          if (this.#connectedSender(message.agent_id.value, from)) executorMessage(this.#m, message)
           else this.#m.metrics.count('invalid_executor_to_framework_messages')
         }),
       pong: ({ agent_id, unfit }, from) => {
         if (!this.#leads) return
         const agent = this.#agentOf(agent_id.value, from)
         if (agent) pong(this.#m, agent, unfit)
-        else tellStranger(this.#m, agent_id.value, from)
+        else requestReregistration(this.#m, agent_id.value, from)
       },
       operation_status: (message, from) =>
-        this.#leading(from, 'messages_operation_status_update', () => {
-          const agent = this.#speaker(message.agent_id.value, from)
+        this.#whenLeading(from, 'messages_operation_status_update', () => {
+          const agent = this.#connectedSender(message.agent_id.value, from)
           this.#m.metrics.count(`${agent ? '' : 'in'}valid_operation_status_updates`)
           if (agent) operationStatus(this.#m, agent, message)
         }),
@@ -155,19 +157,19 @@ export class Master extends Actor {
 
   constructor(options: MasterOptions) {
     super()
-    this.#o = options
+    this.#options = options
     this.#state = new MasterState(new BoundedRing(options.config.maxCompletedFrameworks))
   }
 
   /** Waits until this master is elected, reads the registry, then leads. */
   protected override async initialize(): Promise<void> {
-    const { leadership } = this.#o
+    const { leadership } = this.#options
     this.#m = this.#makeContext()
-    this.#history = new History(this.#m, this.context, this.#o.journal)
+    this.#history = new History(this.#m, this.context, this.#options.journal)
     this.#offerRounds = new OfferRounds(
       this.#m,
       run => this.dispatch(run),
-      () => takeBack(this.#m),
+      () => reclaimResources(this.#m),
     )
     this.#streams = new EventStreams(this.#m, options => this.stream(options))
     this.metrics.gauge(
@@ -175,25 +177,25 @@ export class Master extends Actor {
       () => this.#streams.size,
       'Subscribers to operator API events.',
     )
-    this.#o.inspect?.(this.#m)
+    this.#options.inspect?.(this.#m)
     addRoutes(this.#m, {
       route: (path, help, handler, realm) => this.route(path, help, handler, realm),
       leading: () => this.#leads,
       leader: leadership.leader,
-      masters: this.#o.masters ?? (() => []),
-      lost: () => this.#o.lost?.(),
+      masters: this.#options.masters ?? (() => []),
+      lost: () => this.#options.lost?.(),
       startedAtMs: this.clock.wall(),
       electedAtMs: () => this.#electedAtMs,
       files: of => this.ref(Files, of),
       usage: of => this.ref(AgentUsage, of),
       tasks: of => this.ref(AgentTasks, of),
       terminals: of => this.ref(AgentTerminals, of),
-      kept: this.#history.outputs.kept,
+      outputs: this.#history.outputs.store,
       scheduler: {
         stream: options => this.stream(options),
         uuid: () => this.random.uuid(),
       },
-      facts: this.#o.facts,
+      facts: this.#options.facts,
       streams: this.#streams,
     })
     if (!leadership.holds()) {
@@ -201,24 +203,24 @@ export class Master extends Actor {
       await this.resume(leadership.elected)
       this.#phase = 'recovering'
     }
-    const registrar = this.ref(RegistrarProtocol, this.#o.registrar)
-    const snapshot = await registrar.ask('recover', { master: this.#o.info })
+    const registrar = this.ref(RegistrarProtocol, this.#options.registrar)
+    const snapshot = await registrar.ask('recover', { master: this.#options.info })
     Object.assign(this.#registryView, Registry.of(snapshot))
     for (const info of snapshot.agents) this.#state.recoveredAgents.set(info.id!.value, info)
-    const { quotas, weights } = this.#registryView.sharing
+    const { quotas, weights } = this.#registryView.roleSettings
     for (const role of quotas.keys()) applyQuota(this.#m, role)
     for (const role of weights.keys()) applyWeight(this.#m, role)
     this.#phase = 'leading'
     this.#electedAtMs = this.clock.wall()
     expectAgents(this.#m)
-    const { whitelist } = this.#o
-    if (whitelist) void followWhitelist(this.#m, () => this.resume(whitelist()))
+    const { whitelist } = this.#options
+    if (whitelist) void pollWhitelist(this.#m, () => this.resume(whitelist()))
     this.delay(HEARTBEAT_INTERVAL_MS, () => this.#heartbeat())
-    this.delay(TAKE_BACK_INTERVAL_MS, () => this.#takeBack())
-    this.delay(this.#o.config.registryGcIntervalMs, () => this.#collectGarbage())
+    this.delay(RECLAIM_INTERVAL_MS, () => this.#reclaimPeriodically())
+    this.delay(this.#options.config.registryGcIntervalMs, () => this.#collectGarbage())
     this.log.info(
       {
-        master_id: this.#o.info.id,
+        master_id: this.#options.info.id,
         address: addressOf(this.self),
         agents_expected: this.#state.recoveredAgents.size,
       },
@@ -226,7 +228,7 @@ export class Master extends Actor {
     )
     this.#m.changed()
     for (const run of this.#waiting.take()) this.dispatch(run)
-    await this.#history.begin()
+    await this.#history.start()
   }
 
   protected override exited(pid: Pid): void {
@@ -235,21 +237,25 @@ export class Master extends Actor {
     if (framework) disconnectFramework(this.#m, framework)
     const agent = this.#state.agentsByPid.get(pid)
     if (agent) disconnectAgent(this.#m, agent)
-    const asking = this.#state.asking.get(pid)
+    const asking = this.#state.pendingConnections.get(pid)
     if (asking) asking.lost = true
     this.#state.reregistering.delete(pid)
-    this.#waiting.forget(pid)
+    this.#waiting.dropFrom(pid)
   }
 
   /** After a long pause, a master may get a request before it notices that it lost leadership and exits. It must not answer as the leader. */
   get #leads(): boolean {
-    return this.#phase === 'leading' && this.#o.leadership.holds()
+    return this.#phase === 'leading' && this.#options.leadership.holds()
   }
 
-  #leading(from: Pid, counter: CounterName | undefined, run: () => unknown): void | Promise<void> {
+  #whenLeading(
+    from: Pid,
+    counter: CounterName | undefined,
+    run: () => unknown,
+  ): void | Promise<void> {
     if (counter) this.#m.metrics.count(counter)
     if (this.#phase === 'leading') {
-      assertHeld(this.#o.leadership)
+      assertHeld(this.#options.leadership)
       return run() as void | Promise<void>
     }
     if (this.#phase === 'standby' || !this.#waiting.add(from, run)) {
@@ -264,13 +270,13 @@ export class Master extends Actor {
   }
 
   /** The agent that sent a message, if it is connected. Otherwise it must first register again and list what it runs. */
-  #speaker(id: string, from: Pid): AgentRecord | undefined {
+  #connectedSender(id: string, from: Pid): AgentRecord | undefined {
     const agent = this.#agentOf(id, from)
     if (agent?.connected) {
-      heard(agent)
+      recordActivity(agent)
       return agent
     }
-    tellStranger(this.#m, id, from)
+    requestReregistration(this.#m, id, from)
     return undefined
   }
 
@@ -284,7 +290,7 @@ export class Master extends Actor {
     if (!framework || framework.id !== call.framework_id?.value) {
       m.metrics.count('dropped_messages')
       const fields = { from, call: call.type, framework_id: call.framework_id?.value }
-      this.#complain(repeats => {
+      this.#rateLimited(repeats => {
         this.log.warn(
           { ...fields, ...repeats },
           'dropped call from a scheduler that is not subscribed',
@@ -296,7 +302,7 @@ export class Master extends Actor {
   }
 
   #makeContext(): MasterContext {
-    const { config, info } = this.#o
+    const { config, info } = this.#options
     const allocator = new Allocator({
       random: this.random,
       now: () => this.clock.now(),
@@ -304,7 +310,7 @@ export class Master extends Actor {
       filterGpus: config.filterGpuResources,
       region: info.domain?.fault_domain?.region.name,
       weights: config.weights,
-      shortestRefusalMs: config.allocationIntervalMs,
+      minRefusalMs: config.allocationIntervalMs,
       borrowersOn: config.lendUnusedShares
         ? agentId => borrowersOn(this.#state, agentId, this.clock.wall() / 1000)
         : undefined,
@@ -324,20 +330,20 @@ export class Master extends Actor {
         perFramework: config.publishPerFrameworkMetrics,
       }),
       history: () => this.#history,
-      removals: new RemovalPace(config.agentRemovalRate),
+      removals: new RemovalRateLimiter(config.agentRemovalRate),
       journal: new TaskJournal(this.log, (ms, run) => this.delay(ms, run)),
       registryView: this.#registryView,
       now: () => this.clock.wall(),
-      steadyMs: () => this.clock.now(),
+      monotonicMs: () => this.clock.now(),
       nowSeconds: () => this.clock.wall() / 1000,
       newUuid: () => uuidToBase64(this.random.uuid()),
       delay: (ms, run) => this.delay(ms, run),
-      tellFramework: (framework, event) => {
+      sendToFramework: (framework, event) => {
         if (!framework.connected) return
         framework.counts.events.add(event.type)
-        framework.scheduler?.tell(event)
+        framework.scheduler?.send(event)
       },
-      tellAgent: (agent, name, message) =>
+      sendToAgent: (agent, name, message) =>
         this.#agent(typeof agent === 'string' ? agent : agent.pid).tell(name, message),
       link: pid => this.link(pid),
       unlink: pid => {
@@ -348,10 +354,10 @@ export class Master extends Actor {
       changed: () => {
         this.#state.version++
       },
-      publish: happening => this.#streams.publish(happening),
+      publish: event => this.#streams.publish(event),
       mayBeDrained: agent => {
-        this.dispatch(() => settleDrained(this.#m, agent))
-        this.dispatch(() => settleGivingBack(this.#m, agent))
+        this.dispatch(() => finishDrainIfEmpty(this.#m, agent))
+        this.dispatch(() => finishPendingRelease(this.#m, agent))
       },
       allocateSoon: () => this.#offerRounds.soon(),
     }
@@ -359,20 +365,20 @@ export class Master extends Actor {
 
   /** Returns the same object for a pid as long as that scheduler serves a framework. */
   #scheduler(pid: Pid): Scheduler {
-    const known = this.#state.frameworksByPid.get(pid)?.scheduler
-    return known ?? new ActorScheduler(this.#m, pid, this.ref(SchedulerEvents, pid))
+    const existing = this.#state.frameworksByPid.get(pid)?.scheduler
+    return existing ?? new ActorScheduler(this.#m, pid, this.ref(SchedulerEvents, pid))
   }
 
   #agent(pid: Pid): Ref<ToAgent> {
-    const known = this.#agents.get(pid)
-    if (known) return known
+    const existing = this.#agents.get(pid)
+    if (existing) return existing
     const ref = this.ref(AgentMaster, pid)
     if (this.#state.agentsByPid.has(pid)) this.#agents.set(pid, ref)
     return ref
   }
 
   async #applyToRegistry(operation: Operation): Promise<boolean> {
-    const registrar = this.ref(RegistrarProtocol, this.#o.registrar)
+    const registrar = this.ref(RegistrarProtocol, this.#options.registrar)
     const { changed, error } = await registrar.ask('apply', operation)
     if (error !== undefined)
       this.log.warn({ operation: operation.type, error }, 'registry operation refused')
@@ -385,17 +391,17 @@ export class Master extends Actor {
 
   async #collectGarbage(): Promise<void> {
     await collectGarbage(this.#m)
-    this.delay(this.#o.config.registryGcIntervalMs, () => this.#collectGarbage())
+    this.delay(this.#options.config.registryGcIntervalMs, () => this.#collectGarbage())
   }
 
-  #takeBack(): void {
-    takeBack(this.#m)
-    this.delay(TAKE_BACK_INTERVAL_MS, () => this.#takeBack())
+  #reclaimPeriodically(): void {
+    reclaimResources(this.#m)
+    this.delay(RECLAIM_INTERVAL_MS, () => this.#reclaimPeriodically())
   }
 
   #heartbeat(): void {
     for (const framework of this.#state.frameworks.values()) {
-      this.#m.tellFramework(framework, { type: 'HEARTBEAT' })
+      this.#m.sendToFramework(framework, { type: 'HEARTBEAT' })
     }
     this.delay(HEARTBEAT_INTERVAL_MS, () => this.#heartbeat())
   }

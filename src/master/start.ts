@@ -10,8 +10,8 @@ import { type Log, LogService, type Members } from '../log/log.ts'
 import type { DomainInfo, MasterInfo } from '../messages/agent.ts'
 import { LOG_MEMBERSHIP_ID } from '../messages/log-membership.ts'
 import { DETECTOR_ID } from '../messages/detector.ts'
-import type { MasterConfig } from './books/config.ts'
-import type { MasterContext } from './books/context.ts'
+import type { MasterConfig } from './state/config.ts'
+import type { MasterContext } from './state/context.ts'
 import type { Journal } from './history/journal.ts'
 import { Detector } from './leadership/detector.ts'
 import {
@@ -23,7 +23,7 @@ import {
 import { followLogMembers } from '../failover/zookeeper-log-members.ts'
 import { LogMembership } from './leadership/log-membership.ts'
 import { Master } from './master.ts'
-import type { OwnLog } from './routes/own-files.ts'
+import type { OwnLog } from './routes/master-files.ts'
 import { Registrar } from './registry/registrar.ts'
 import { memoryLog, replicatedLog } from './registry/registry-log.ts'
 
@@ -40,7 +40,7 @@ export interface StartMasterOptions {
   /** Needed with `zookeeper` and a log: the members that the log was opened with, and the size of a quorum. */
   readonly replicas?: { readonly members: Members; readonly quorum: number }
   /** As in `MasterOptions`. */
-  readonly inspect?: (books: MasterContext) => void
+  readonly inspect?: (context: MasterContext) => void
   /** As in `MasterOptions`. */
   readonly whitelist?: () => Promise<string>
   /** As in `MasterOptions`. */
@@ -107,7 +107,7 @@ function leadershipOf(
 ): Leadership<MasterInfo> {
   const about = JSON.stringify(info)
   if (zookeeper) {
-    const terms = {
+    const params = {
       kind: 'master',
       ...zookeeper,
       label: MASTER_LABEL,
@@ -115,7 +115,7 @@ function leadershipOf(
       read: masterInfoIn,
       changed,
     }
-    return leadsThroughZooKeeper(runtime, terms)
+    return leadsThroughZooKeeper(runtime, params)
   }
   if (!masters) return leadsAlone('master', info)
   const able = () => log?.recovered ?? true

@@ -1,10 +1,10 @@
 // Checks a master's books (its in-memory state) after every step: they must be consistent, and a new master must read every registry write
 // that was acknowledged to an earlier master.
 
-import type { MasterContext } from '../master/books/context.ts'
+import type { MasterContext } from '../master/state/context.ts'
 import type { Operation } from '../master/registry/operations.ts'
 import { Registry } from '../master/registry/registry.ts'
-import type { AgentRecord } from '../master/books/state.ts'
+import type { AgentRecord } from '../master/state/records.ts'
 import { Resources } from '../resources/resources.ts'
 
 /** Checks the books of the leading master, and compares its registry with the acknowledged writes of earlier masters. */
@@ -154,7 +154,7 @@ function lookAt(m: MasterContext, agent: AgentRecord, found: string[]): void {
   for (const [frameworkId, tasks] of agent.tasks) {
     const framework = m.state.frameworks.get(frameworkId)
     for (const [id, record] of tasks) {
-      if (record.holding) held.push(record.resources)
+      if (record.holdsResources) held.push(record.resources)
       if (framework?.tasks.get(id) === record) continue
       found.push(`task ${id} of ${frameworkId} is on ${agent.id}, and its framework has another`)
     }
@@ -163,7 +163,7 @@ function lookAt(m: MasterContext, agent: AgentRecord, found: string[]): void {
     for (const { resources } of executors.get(agent.id)?.values() ?? []) held.push(resources)
   }
   // Lent resources are revocable only for their holder.
-  const sum = m.allocator.own(agent.id, Resources.sum(held))
+  const sum = m.allocator.asOwned(agent.id, Resources.sum(held))
   const free = m.allocator.free(agent.id)
   if (!agent.total.contains(sum)) {
     found.push(`agent ${agent.id}: of ${text(agent.total)} it holds ${text(sum)}`)

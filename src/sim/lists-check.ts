@@ -4,7 +4,7 @@ import { atOnce } from '../base/steps.ts'
 import { KINDS, type ListKind } from '../lists/kinds.ts'
 import type { AnyRow, LiveList } from '../lists/live-list.ts'
 import { queryOf } from '../lists/query.ts'
-import type { MasterContext } from '../master/books/context.ts'
+import type { MasterContext } from '../master/state/context.ts'
 import { LiveLists } from '../master/views/live-lists.ts'
 import { overviewOf } from '../master/views/overview.ts'
 import { isTerminal } from '../messages/status.ts'
@@ -30,7 +30,7 @@ export class ListsCheck {
   follow(): void {
     const m = this.#m
     if (!m || (this.#lists && atOnce(this.#lists.refresh()))) return
-    m.state.changes.begin()
+    m.state.changes.start()
     this.#lists = listsOf(m)
   }
 

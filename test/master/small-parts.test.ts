@@ -4,16 +4,16 @@ import t from 'tap'
 import { type Pid, pid } from '../../src/actors/pid.ts'
 import { collectingLogger } from '../../src/base/log.ts'
 import { BoundedRing } from '../../src/base/bounded-ring.ts'
-import type { MasterContext } from '../../src/master/books/context.ts'
-import { MasterState } from '../../src/master/books/state.ts'
-import { TaskJournal } from '../../src/master/books/task-journal.ts'
-import { AgentsMemory } from '../../src/master/history/agents-memory.ts'
-import { remember } from '../../src/master/history/completed.ts'
+import type { MasterContext } from '../../src/master/state/context.ts'
+import { MasterState } from '../../src/master/state/records.ts'
+import { TaskJournal } from '../../src/master/state/task-journal.ts'
+import { CompletedTaskFetcher } from '../../src/master/history/completed-task-fetcher.ts'
+import { mergeCompleted } from '../../src/master/history/completed.ts'
 import { Detector } from '../../src/master/leadership/detector.ts'
-import { Waiting } from '../../src/master/leadership/waiting.ts'
+import { PendingMessages } from '../../src/master/leadership/pending-messages.ts'
 import { agentsOf } from '../../src/master/registry/operations.ts'
-import { Sharing } from '../../src/master/registry/sharing.ts'
-import { SharedAnswer } from '../../src/master/routes/shared-answer.ts'
+import { RoleSettings } from '../../src/master/registry/role-settings.ts'
+import { SharedResponse } from '../../src/master/routes/shared-response.ts'
 import { inSlices } from '../../src/master/routes/slices.ts'
 import { validateId } from '../../src/master/validation/framework.ts'
 import { overlap } from '../../src/master/validation/resources.ts'
@@ -25,11 +25,11 @@ import { World } from '../../src/sim/world.ts'
 import { configOf } from './cluster.ts'
 
 t.test('messages wait for the leadership up to a limit, unless their sender leaves', async t => {
-  const waiting = new Waiting()
+  const waiting = new PendingMessages()
   const [a, b] = ['a@h:1', 'b@h:1'] as unknown as [Pid, Pid]
   const added = Array.from({ length: 10_001 }, (_, i) => waiting.add(i < 2 ? a : b, () => i))
   t.strictSame([added[0], added[9_999], added[10_000]], [true, true, false])
-  waiting.forget(b)
+  waiting.dropFrom(b)
   t.strictSame([waiting.take().map(run => run()), waiting.take()], [[0, 1], []])
 })
 
@@ -79,7 +79,7 @@ t.test('an operation on the registry says which agents it is about', async t => 
 })
 
 t.test('a change of several roles or agents counts if one of them changes', async t => {
-  const sharing = new Sharing()
+  const sharing = new RoleSettings()
   const limits = { cpus: { value: 1 } }
   const [a, b] = [1, 2].map(weight => ({ role: `r${weight}`, weight }))
   t.strictSame(
@@ -87,11 +87,11 @@ t.test('a change of several roles or agents counts if one of them changes', asyn
       sharing.updateWeights([a!]),
       sharing.updateWeights([b!, a!]),
       sharing.updateQuota([{ role: 'a', limits }, { role: 'none' }]),
-      sharing.giveBack(['S'], 'x'),
-      sharing.giveBack(['T', 'S'], 'x'),
-      sharing.giveBack(['S'], 'y'),
-      sharing.giveBack(['S', 'T'], 'x'),
-      sharing.forget('U'),
+      sharing.addPendingRelease(['S'], 'x'),
+      sharing.addPendingRelease(['T', 'S'], 'x'),
+      sharing.addPendingRelease(['S'], 'y'),
+      sharing.addPendingRelease(['S', 'T'], 'x'),
+      sharing.clearPendingRelease('U'),
     ],
     [true, true, true, true, true, true, false, false],
   )
@@ -238,7 +238,7 @@ t.test('a shared answer rests four times as long as it took, a fifth of a second
     const state = { version: 1 }
     let hits = 0
     const context = { ...m, state, metrics: { count: () => hits++ } }
-    const answer = new SharedAnswer(context as never, function* () {
+    const answer = new SharedResponse(context as never, function* () {
       yield void (at.ms += tookMs)
     })
     for (let i = 0; i < 2; i++) answer.take(() => {})
@@ -279,10 +279,10 @@ function forgetful() {
 
 t.test('what is remembered of the past is a change, and so is what it displaces', async t => {
   const { m, state, frameworks } = forgetful()
-  state.changes.begin()
+  state.changes.start()
   const after = (...tasks: Task[]) => {
     const { version } = state
-    const { added, isFull } = remember(m, { frameworks, tasks })
+    const { added, isFull } = mergeCompleted(m, { frameworks, tasks })
     const noted = [...state.changes.take()!.tasks].map(
       ([{ name }, is]) => `${is ? '+' : '-'}${name}`,
     )
@@ -309,7 +309,7 @@ t.test('agents are asked for their past one after the other, while they are ther
       return { frameworks, tasks, left: of === 'one' ? 1 - skip : 5 }
     },
   })
-  const memory = new AgentsMemory(m, refOf as never, (_, { name }) => seen.push(name))
+  const memory = new CompletedTaskFetcher(m, refOf as never, (_, { name }) => seen.push(name))
   const run = async () => {
     const pauses: number[] = []
     for (let timer = timers.shift(); timer; timer = timers.shift()) {

@@ -1,7 +1,7 @@
 // What the checks of a simulated cluster notice: each is shown what it must find.
 
 import t from 'tap'
-import type { MasterContext } from '../../src/master/books/context.ts'
+import type { MasterContext } from '../../src/master/state/context.ts'
 import { Resources } from '../../src/resources/resources.ts'
 import type { TaskStatus } from '../../src/messages/status.ts'
 import { BooksCheck } from '../../src/sim/books.ts'

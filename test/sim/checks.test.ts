@@ -3,7 +3,7 @@
 import { deepEqual } from 'node:assert/strict'
 import t from 'tap'
 import type { LaunchSpec } from '../../src/agent/containers/spec/processes.ts'
-import type { MasterContext } from '../../src/master/books/context.ts'
+import type { MasterContext } from '../../src/master/state/context.ts'
 import type { TaskState, TaskStatus } from '../../src/messages/status.ts'
 import { Resources } from '../../src/resources/resources.ts'
 import { BooksCheck } from '../../src/sim/books.ts'

@@ -1,7 +1,7 @@
 // A virtual cluster that plays a day of the load: the real master with its allocator, agents and schedulers, on simulated machines.
 // Either all teams share one pool, or each has machines of its own.
 
-import type { MasterContext } from '../../../src/master/books/context.ts'
+import type { MasterContext } from '../../../src/master/state/context.ts'
 import { Cluster, MASTER } from '../../../src/sim/cluster.ts'
 import { BatchTeam } from './batch-team.ts'
 import { BuildTeam } from './build-team.ts'
@@ -136,8 +136,8 @@ export class VirtualCluster {
     const used = { builds: zero(), services: zero(), batch: zero() }
     for (const { info, tasks } of this.#books?.state.frameworks.values() ?? []) {
       const sum = used[info.name as Team]
-      for (const { holding, resources } of tasks.values()) {
-        if (!holding) continue
+      for (const { holdsResources, resources } of tasks.values()) {
+        if (!holdsResources) continue
         sum.cpus += resources.get('cpus')
         sum.mem += resources.get('mem')
       }

@@ -5,9 +5,9 @@ import type { FrameworkInfo } from '../../messages/framework.ts'
 import type { ExecutorInfo, Task } from '../../messages/task.ts'
 import { isTerminal } from '../../messages/status.ts'
 import { Resources } from '../../resources/resources.ts'
-import type { MasterContext } from '../books/context.ts'
+import type { MasterContext } from '../state/context.ts'
 import { recoverFramework } from '../frameworks/frameworks.ts'
-import type { AgentRecord, FrameworkRecord, TaskRecord } from '../books/state.ts'
+import type { AgentRecord, FrameworkRecord, TaskRecord } from '../state/records.ts'
 import { masterStatus, recordOf, roleOf, statusOf, withLatest } from '../tasks/status.ts'
 import { sameJson } from '../validation/task.ts'
 import { removeExecutor } from '../tasks/executors.ts'
@@ -23,7 +23,7 @@ export function adopt(
   message: ReregisterAgent,
   announce: boolean,
 ): void {
-  for (const info of message.frameworks) meetFramework(m, agent, info.id?.value ?? '', info)
+  for (const info of message.frameworks) reconcileFramework(m, agent, info.id?.value ?? '', info)
   for (const task of message.tasks) {
     const framework = m.state.frameworks.get(task.framework_id.value)
     if (framework) adoptTask(m, agent, framework, task, announce)
@@ -35,24 +35,24 @@ export function adopt(
     alive.add(`${framework.id} ${info.executor_id.value}`)
     adoptExecutor(m, agent, framework, info)
   }
-  forgetExecutors(m, agent, alive)
+  removeExitedExecutors(m, agent, alive)
 }
 
 /** Handles a framework that the agent reports: it may be new to this master, removed, or have changed its info. */
-function meetFramework(
+function reconcileFramework(
   m: MasterContext,
   agent: AgentRecord,
   id: string,
   info: FrameworkInfo,
 ): void {
   const framework_id = { value: id }
-  const known = m.state.frameworks.get(id)
-  if (known) {
-    if (!known.recovered && !sameJson(known.info, info)) {
-      m.tellAgent(agent, 'update_framework', { framework: known.info })
+  const existing = m.state.frameworks.get(id)
+  if (existing) {
+    if (!existing.recovered && !sameJson(existing.info, info)) {
+      m.sendToAgent(agent, 'update_framework', { framework: existing.info })
     }
   } else if (id === '' || m.state.removedFrameworks.has(id)) {
-    m.tellAgent(agent, 'shutdown_framework', { framework_id })
+    m.sendToAgent(agent, 'shutdown_framework', { framework_id })
   } else {
     m.log.info({ framework_id: id, framework: info.name }, 'recovered framework from an agent')
     recoverFramework(m, id, info)
@@ -67,20 +67,20 @@ function adoptTask(
   announce: boolean,
 ): void {
   const { framework_id, task_id } = task
-  const known = framework.tasks.get(task_id.value)
-  if (known) {
-    if (known.task.agent_id.value === agent.id) return
+  const existing = framework.tasks.get(task_id.value)
+  if (existing) {
+    if (existing.task.agent_id.value === agent.id) return
     // The scheduler reused the id on another agent, after this task was reported lost or a master's failover forgot it.
     m.log.warn(
       {
         framework_id: framework.id,
         task_id: task_id.value,
         agent_id: agent.id,
-        on: known.task.agent_id.value,
+        on: existing.task.agent_id.value,
       },
       'reregistered agent has a task with a duplicate id, killing it',
     )
-    m.tellAgent(agent, 'kill_task', { framework_id, task_id })
+    m.sendToAgent(agent, 'kill_task', { framework_id, task_id })
     return
   }
   const role = roleOf(task)
@@ -95,12 +95,12 @@ function adoptTask(
     })
   }
   addTask(m, framework, agent, record)
-  if (!record.holding) return
+  if (!record.holdsResources) return
   m.allocator.adopt(framework.id, agent.id, role, resources)
   if (!announce) return
   const message = `Agent ${agent.info.hostname} is back`
   const status = statusOf(task, task.state, 'REASON_AGENT_REREGISTERED', message, m.nowSeconds())
-  m.tellFramework(framework, { type: 'UPDATE', update: { status: withLatest(status, task) } })
+  m.sendToFramework(framework, { type: 'UPDATE', update: { status: withLatest(status, task) } })
 }
 
 function adoptExecutor(
@@ -121,7 +121,11 @@ function adoptExecutor(
 }
 
 /** Removes executors that exited while the agent was disconnected. */
-function forgetExecutors(m: MasterContext, agent: AgentRecord, alive: ReadonlySet<string>): void {
+function removeExitedExecutors(
+  m: MasterContext,
+  agent: AgentRecord,
+  alive: ReadonlySet<string>,
+): void {
   for (const framework of m.state.frameworks.values()) {
     for (const id of [...(framework.executors.get(agent.id)?.keys() ?? [])]) {
       if (!alive.has(`${framework.id} ${id}`)) removeExecutor(m, framework, agent.id, id)
@@ -130,7 +134,7 @@ function forgetExecutors(m: MasterContext, agent: AgentRecord, alive: ReadonlySe
 }
 
 /** The agent's tasks that are known to have ended. */
-export function endedTasks(
+export function terminalTasks(
   m: MasterContext,
   agent: AgentRecord | undefined,
 ): ReadonlySet<TaskRecord> {

@@ -7,12 +7,12 @@ import type { RegisterAgent } from '../../messages/agent-registration.ts'
 import type { AgentInfo } from '../../messages/agent.ts'
 import { stateFor } from '../../messages/status.ts'
 import { Resources } from '../../resources/resources.ts'
-import type { MasterContext } from '../books/context.ts'
-import { giveUpReplaced, tellFailure } from './recovered.ts'
+import type { MasterContext } from '../state/context.ts'
+import { expireReplaced, broadcastAgentFailure } from './recovered.ts'
 import { refuseAgent, validateAgent } from './refusals.ts'
-import { drainOf, followService, isOnDownMachine, machineOf } from './service.ts'
-import type { AgentRecord, FrameworkRecord } from '../books/state.ts'
-import { operationsBack, operationsGone } from '../operations/absences.ts'
+import { drainOf, updateAvailability, isOnDownMachine, machineOf } from './availability.ts'
+import type { AgentRecord, FrameworkRecord } from '../state/records.ts'
+import { mergeAgentOperations, abandonOperations } from '../operations/recovery.ts'
 import { usedOn } from '../operations/use.ts'
 import { removeExecutor } from '../tasks/executors.ts'
 import { endTask, endUnreachable } from '../tasks/tasks.ts'
@@ -24,17 +24,17 @@ export async function registerAgent(
   from: Pid,
 ): Promise<void> {
   const { state } = m
-  const known = state.agentsByPid.get(from)
-  if (known?.connected) return tellRegistered(m, known)
+  const existing = state.agentsByPid.get(from)
+  if (existing?.connected) return sendRegistered(m, existing)
   const refusal = validateAgent(m, message.agent, from)
   if (refusal !== undefined) return refuseAgent(m, from, refusal)
   // The agent retries until it gets a response.
-  if (state.registering.has(from) || (known && state.registering.has(known.id))) return
+  if (state.registering.has(from) || (existing && state.registering.has(existing.id))) return
   state.registering.add(from)
-  const asking = watchAsking(m, from)
+  const watch = watchConnection(m, from)
   try {
-    if (known) {
-      await replaceAgent(m, known, message)
+    if (existing) {
+      await replaceAgent(m, existing, message)
       // Dropping the old agent removed the link to this address, which the new agent needs.
       m.link(from)
     }
@@ -42,15 +42,15 @@ export async function registerAgent(
     const info: AgentInfo = withFields(message.agent, { id: { value: id } })
     await m.registry({ type: 'admit_agent', info, cause: { by: from, why: 'registration' } })
     const agent = addAgent(m, info, from, message)
-    if (asking.lost) disconnectAgent(m, agent)
-    else tellRegistered(m, agent)
+    if (watch.lost) disconnectAgent(m, agent)
+    else sendRegistered(m, agent)
     m.metrics.count('slave_registrations')
     m.log.info({ agent_id: id, pid: from, hostname: info.hostname }, 'agent registered')
-    await endOnDownMachine(m, agent)
-    await giveUpReplaced(m, info)
+    await shutDownIfMachineDown(m, agent)
+    await expireReplaced(m, info)
   } finally {
     state.registering.delete(from)
-    state.asking.delete(from)
+    state.pendingConnections.delete(from)
   }
 }
 
@@ -59,11 +59,11 @@ export async function registerAgent(
  * process may take over the address. That process must not receive the response, or it would adopt
  * the agent's id.
  */
-export function watchAsking(m: MasterContext, from: Pid): { readonly lost: boolean } {
-  const asking = { lost: false }
-  m.state.asking.set(from, asking)
+export function watchConnection(m: MasterContext, from: Pid): { readonly lost: boolean } {
+  const watch = { lost: false }
+  m.state.pendingConnections.set(from, watch)
   m.link(from)
-  return asking
+  return watch
 }
 
 /** Reasons for dropping an agent. */
@@ -79,10 +79,10 @@ function newId(m: MasterContext): string {
   }
 }
 
-function tellRegistered(m: MasterContext, agent: AgentRecord): void {
-  m.tellAgent(agent, 'registered', {
+function sendRegistered(m: MasterContext, agent: AgentRecord): void {
+  m.sendToAgent(agent, 'registered', {
     agent_id: { value: agent.id },
-    connection: connection(m),
+    connection: connectionInfo(m),
     registration: newRegistration(m, agent.id),
     ...drainOf(m, agent.id),
   })
@@ -99,7 +99,7 @@ export function newRegistration(m: MasterContext, agentId: string): string {
  * The timeout after which an agent considers this master lost: the time this master needs to mark
  * the agent unreachable, but at least two ping intervals, since a ping may be slightly late.
  */
-export const connection = ({ config }: MasterContext) => ({
+export const connectionInfo = ({ config }: MasterContext) => ({
   total_ping_timeout_seconds:
     (config.agentPingTimeoutMs * Math.max(config.maxAgentPingTimeouts, MIN_PINGS)) / 1000,
 })
@@ -120,21 +120,21 @@ export function addAgent(
     version: from.version,
     capabilities: from.agent_capabilities,
     containerSupport: from.container_support,
-    machineMark: from.machine,
+    machineFingerprint: from.machine,
     process: from.process,
     total: Resources.of(info.resources),
     stored: Resources.empty,
     origins: undefined,
     operations: new Map(),
-    performs: false,
+    supportsOperations: false,
     connected: true,
     registeredAtMs: m.now(),
     reregisteredAtMs: undefined,
     offers: new Map(),
     tasks: new Map(),
     machine: machineOf(info, pid),
-    asked: new Map(),
-    awaited: Resources.empty,
+    inverseOffers: new Map(),
+    lostResources: Resources.empty,
     pinged: false,
     missedPongs: 0,
     pingTimer: undefined,
@@ -142,31 +142,31 @@ export function addAgent(
   m.state.agents.set(agent.id, agent)
   m.state.agentsByPid.set(pid, agent)
   m.allocator.addAgent(agent.id, agent.total, info)
-  operationsBack(m, agent, from)
+  mergeAgentOperations(m, agent, from)
   m.link(pid)
   // The first ping must follow the answer to the registration: the agent's pong contains the id from that answer.
-  agent.pingTimer = m.delay(0, () => observe(m, agent))
-  followService(m, agent)
+  agent.pingTimer = m.delay(0, () => pingLoop(m, agent))
+  updateAvailability(m, agent)
   m.changed()
   m.publish({ type: 'AGENT_ADDED', agent })
   return agent
 }
 
 /** Asks the sender of a message to register again: its agent is not connected, or was removed while it was unreachable. */
-export function tellStranger(m: MasterContext, agentId: string, from: Pid): void {
+export function requestReregistration(m: MasterContext, agentId: string, from: Pid): void {
   const { registering } = m.state
   m.log.debug({ from, agent_id: agentId }, 'ignored message from an unregistered agent')
   if (!registering.has(agentId) && !registering.has(from)) {
-    m.tellAgent(from, 'ping', { connected: false })
+    m.sendToAgent(from, 'ping', { connected: false })
   }
 }
 
 /** Handles a broken connection. The agent may be back soon, so only tasks of frameworks without checkpointing are ended. */
 export function disconnectAgent(m: MasterContext, agent: AgentRecord): void {
-  agent.holder?.(false)
+  agent.onProbeResult?.(false)
   if (!agent.connected) return
   agent.connected = false
-  followService(m, agent)
+  updateAvailability(m, agent)
   m.log.warn({ agent_id: agent.id, pid: agent.pid }, 'agent disconnected')
   const before = usedOn(m, agent)
   for (const framework of m.state.frameworks.values()) {
@@ -177,7 +177,7 @@ export function disconnectAgent(m: MasterContext, agent: AgentRecord): void {
       message: `Agent ${agent.info.hostname} disconnected`,
     })
   }
-  agent.awaited = m.allocator.own(agent.id, before.subtract(usedOn(m, agent)))
+  agent.lostResources = m.allocator.asOwned(agent.id, before.subtract(usedOn(m, agent)))
   m.changed()
 }
 
@@ -215,14 +215,14 @@ interface Loss {
  * Pings the agent until it is removed, and counts consecutive timeouts. Any message from the agent
  * resets the count.
  */
-function observe(m: MasterContext, agent: AgentRecord): void {
-  m.tellAgent(agent, 'ping', { connected: agent.connected })
+function pingLoop(m: MasterContext, agent: AgentRecord): void {
+  m.sendToAgent(agent, 'ping', { connected: agent.connected })
   agent.pinged = true
   agent.pingTimer = m.delay(m.config.agentPingTimeoutMs, async () => {
     if (agent.pinged) agent.missedPongs++
-    const { silentAgents } = m.state
-    if (isSilent(m, agent) && !silentAgents.has(agent)) {
-      const waitMs = m.removals.waitMs(m.steadyMs(), silentAgents.size)
+    const { unresponsiveAgents } = m.state
+    if (isUnresponsive(m, agent) && !unresponsiveAgents.has(agent)) {
+      const waitMs = m.removals.waitMs(m.monotonicMs(), unresponsiveAgents.size)
       m.log.warn(
         {
           agent_id: agent.id,
@@ -233,36 +233,38 @@ function observe(m: MasterContext, agent: AgentRecord): void {
         'agent does not answer pings',
       )
       m.metrics.count('slave_unreachable_scheduled')
-      silentAgents.add(agent)
+      unresponsiveAgents.add(agent)
       // If other agents are already queued, a timer is set for the first of them.
-      if (silentAgents.size === 1) await endSilent(m)
+      if (unresponsiveAgents.size === 1) await removeUnresponsive(m)
     }
     // An agent that was to be marked unreachable is still here if it reregistered in time.
-    if (m.state.agents.get(agent.id) === agent) observe(m, agent)
+    if (m.state.agents.get(agent.id) === agent) pingLoop(m, agent)
   })
 }
 
-const isSilent = (m: MasterContext, agent: AgentRecord): boolean =>
+const isUnresponsive = (m: MasterContext, agent: AgentRecord): boolean =>
   agent.missedPongs >= m.config.maxAgentPingTimeouts && m.state.agents.get(agent.id) === agent
 
 /**
  * Marks as many unresponsive agents unreachable as the rate limit allows. Agents that respond again
  * do not count against the limit.
  */
-async function endSilent(m: MasterContext): Promise<void> {
-  const { silentAgents } = m.state
-  const ends: Promise<boolean>[] = []
-  for (const agent of silentAgents) {
-    const isLost = isSilent(m, agent)
-    const waitMs = isLost ? m.removals.take(m.steadyMs()) : 0
+async function removeUnresponsive(m: MasterContext): Promise<void> {
+  const { unresponsiveAgents } = m.state
+  const removals: Promise<boolean>[] = []
+  for (const agent of unresponsiveAgents) {
+    const isLost = isUnresponsive(m, agent)
+    const waitMs = isLost ? m.removals.take(m.monotonicMs()) : 0
     if (waitMs > 0) {
-      m.delay(waitMs, () => endSilent(m))
+      m.delay(waitMs, () => removeUnresponsive(m))
       break
     }
-    silentAgents.delete(agent)
-    ends.push(isLost ? markUnreachable(m, agent, 'health check timed out') : Promise.resolve(false))
+    unresponsiveAgents.delete(agent)
+    removals.push(
+      isLost ? markUnreachable(m, agent, 'health check timed out') : Promise.resolve(false),
+    )
   }
-  for (const done of await Promise.all(ends)) {
+  for (const done of await Promise.all(removals)) {
     m.metrics.count(done ? 'slave_unreachable_completed' : 'slave_unreachable_canceled')
   }
 }
@@ -271,20 +273,20 @@ async function endSilent(m: MasterContext): Promise<void> {
  * Treats any message as a sign of life. Pongs alone are not enough: on a busy master they queue
  * behind the agent's status updates.
  */
-export function heard(agent: AgentRecord): void {
+export function recordActivity(agent: AgentRecord): void {
   agent.pinged = false
   agent.missedPongs = 0
 }
 
 export function pong(m: MasterContext, agent: AgentRecord, unfit?: string): void {
-  heard(agent)
-  agent.holder?.(true)
+  recordActivity(agent)
+  agent.onProbeResult?.(true)
   if (agent.unfit === unfit) return
   agent.unfit = unfit
   const fields = { agent_id: agent.id, hostname: agent.info.hostname }
   if (unfit === undefined) m.log.info(fields, 'agent can launch tasks again')
   else m.log.warn({ ...fields, why: unfit }, 'agent cannot launch tasks, suspending its offers')
-  followService(m, agent)
+  updateAvailability(m, agent)
   m.changed()
 }
 
@@ -324,11 +326,11 @@ export async function dropAgent(m: MasterContext, agent: AgentRecord, why: strin
   if (registering.has(agent.id) || agents.get(agent.id) !== agent) return
   registering.add(agent.id)
   try {
-    const its = { agent_id: { value: agent.id }, cause: { by: agent.pid, why } }
+    const fields = { agent_id: { value: agent.id }, cause: { by: agent.pid, why } }
     await m.registry(
       why === UNREGISTERED || (why === REPLACED && !hasTasks(m, agent))
-        ? { type: 'remove_agent', ...its }
-        : { type: 'mark_agent_gone', time_ms: m.now(), ...its },
+        ? { type: 'remove_agent', ...fields }
+        : { type: 'mark_agent_gone', time_ms: m.now(), ...fields },
     )
     const message = `Agent ${agent.info.hostname} removed: ${why}`
     removeAgent(m, agent, { state: 'TASK_GONE', reason: 'REASON_AGENT_REMOVED', message })
@@ -351,7 +353,7 @@ export async function replaceAgent(
   agent: AgentRecord,
   by: Pick<RegisterAgent, 'machine'>,
 ): Promise<void> {
-  const { machineMark: mark } = agent
+  const { machineFingerprint: mark } = agent
   if (mark === undefined || by.machine === undefined || mark === by.machine) {
     return dropAgent(m, agent, REPLACED)
   }
@@ -375,10 +377,10 @@ function hasTasks({ state }: MasterContext, { id, tasks }: AgentRecord): boolean
 }
 
 /** Shuts an agent down if an operator declared its machine DOWN, which may have happened during the registration. */
-export async function endOnDownMachine(m: MasterContext, agent: AgentRecord): Promise<void> {
+export async function shutDownIfMachineDown(m: MasterContext, agent: AgentRecord): Promise<void> {
   if (!isOnDownMachine(m, agent.info, agent.pid)) return
   m.allocator.setAgentActive(agent.id, false, 'the machine is down')
-  m.tellAgent(agent, 'shutdown', { message: "Operator initiated 'Machine DOWN'" })
+  m.sendToAgent(agent, 'shutdown', { message: "Operator initiated 'Machine DOWN'" })
   await dropAgent(m, agent, "Operator initiated 'Machine DOWN'")
 }
 
@@ -387,15 +389,15 @@ export function removeAgent(m: MasterContext, agent: AgentRecord, loss: Loss): v
   const { state } = m
   agent.pingTimer?.cancel()
   agent.connected = false
-  followService(m, agent)
+  updateAvailability(m, agent)
   for (const framework of state.frameworks.values()) loseTasks(m, agent, framework, loss)
-  operationsGone(m, agent, loss.state === 'TASK_UNREACHABLE')
+  abandonOperations(m, agent, loss.state === 'TASK_UNREACHABLE')
   m.allocator.removeAgent(agent.id)
   state.agents.delete(agent.id)
   state.rememberAgent(agent.id, agent.info)
   state.agentsByPid.delete(agent.pid)
   m.unlink(agent.pid)
-  tellFailure(m, agent.id)
+  broadcastAgentFailure(m, agent.id)
   m.metrics.count('slave_removals')
   m.log.warn({ agent_id: agent.id, pid: agent.pid }, loss.message)
   m.changed()

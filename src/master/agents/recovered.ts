@@ -2,28 +2,28 @@
 
 import { UserError } from '../../base/errors.ts'
 import type { AgentInfo } from '../../messages/agent.ts'
-import type { MasterContext } from '../books/context.ts'
+import type { MasterContext } from '../state/context.ts'
 import { EXPECTED_AGENTS_MS } from '../constants.ts'
 
 /** Quota is applied in full once at most this fraction of the expected agents is missing. */
-const FEW_MISSING = 0.2
+const MAX_MISSING_FRACTION = 0.2
 
 /** A new master expects the agents of the registry. Most of them are back within seconds. */
 export function expectAgents(m: MasterContext): void {
   const { changes, recoveredAgents } = m.state
   // Lists that were built before the registry was read lack its entries. Ending change tracking forces a rebuild.
-  changes.end()
+  changes.stop()
   if (recoveredAgents.size === 0) return
   m.state.agentsExpected = recoveredAgents.size
   m.allocator.setIncomplete(true)
   m.delay(EXPECTED_AGENTS_MS, () => stopExpecting(m))
-  m.delay(m.config.agentReregisterTimeoutMs, () => giveUpRecovered(m))
+  m.delay(m.config.agentReregisterTimeoutMs, () => expireRecovered(m))
 }
 
 /** Called when an expected agent is back, with its tasks, or will not come back. */
 export function countExpected(m: MasterContext): void {
   const { agentsExpected, recoveredAgents } = m.state
-  if (recoveredAgents.size <= agentsExpected * FEW_MISSING) stopExpecting(m)
+  if (recoveredAgents.size <= agentsExpected * MAX_MISSING_FRACTION) stopExpecting(m)
 }
 
 function stopExpecting(m: MasterContext): void {
@@ -37,7 +37,7 @@ function stopExpecting(m: MasterContext): void {
  * Marks the agents that missed the reregistration timeout unreachable, concurrently so that it
  * takes one registry write.
  */
-async function giveUpRecovered(m: MasterContext): Promise<void> {
+async function expireRecovered(m: MasterContext): Promise<void> {
   const late = [...m.state.recoveredAgents].filter(([id]) => !m.state.registering.has(id))
   const { recoveryRemovalLimit: limit = 1 } = m.config
   const all = m.registryView.agents.size
@@ -50,14 +50,14 @@ async function giveUpRecovered(m: MasterContext): Promise<void> {
       { hint: 'Check the agents and the network, or raise the limit and restart the master.' },
     )
   }
-  await Promise.all(late.map(([id, info]) => giveUp(m, id, info)))
+  await Promise.all(late.map(([id, info]) => expireAgent(m, id, info)))
 }
 
 /**
  * Stops waiting for the expected agents whose host name and port a new agent has. The registry has no
  * IP addresses, so they are only marked unreachable, and may still come back.
  */
-export async function giveUpReplaced(
+export async function expireReplaced(
   m: MasterContext,
   { hostname, port }: AgentInfo,
 ): Promise<void> {
@@ -65,10 +65,10 @@ export async function giveUpReplaced(
     ([id, info]) =>
       info.hostname === hostname && info.port === port && !m.state.registering.has(id),
   )
-  await Promise.all(replaced.map(([id, info]) => giveUp(m, id, info)))
+  await Promise.all(replaced.map(([id, info]) => expireAgent(m, id, info)))
 }
 
-async function giveUp(m: MasterContext, id: string, info: AgentInfo): Promise<void> {
+async function expireAgent(m: MasterContext, id: string, info: AgentInfo): Promise<void> {
   const { recoveredAgents, registering } = m.state
   m.log.warn(
     { agent_id: id, hostname: info.hostname },
@@ -86,15 +86,15 @@ async function giveUp(m: MasterContext, id: string, info: AgentInfo): Promise<vo
     m.state.rememberAgent(id, info)
     countExpected(m)
     m.metrics.count('recovery_slave_removals')
-    tellFailure(m, id)
+    broadcastAgentFailure(m, id)
     m.changed()
   } finally {
     registering.delete(id)
   }
 }
 
-export function tellFailure(m: MasterContext, agentId: string): void {
+export function broadcastAgentFailure(m: MasterContext, agentId: string): void {
   for (const framework of m.state.frameworks.values()) {
-    m.tellFramework(framework, { type: 'FAILURE', failure: { agent_id: { value: agentId } } })
+    m.sendToFramework(framework, { type: 'FAILURE', failure: { agent_id: { value: agentId } } })
   }
 }

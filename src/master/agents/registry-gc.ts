@@ -1,8 +1,8 @@
 // Bounds the size of the registry by pruning unreachable and gone agents by age and count.
 
-import type { MasterContext } from '../books/context.ts'
+import type { MasterContext } from '../state/context.ts'
 
-const FORGOTTEN = { why: 'exceeded --registry_max_agent_age or --registry_max_agent_count' }
+const PRUNE_CAUSE = { why: 'exceeded --registry_max_agent_age or --registry_max_agent_count' }
 
 /**
  * Runs every `--registry_gc_interval`. A pruned agent may still reregister, and is then admitted
@@ -14,7 +14,7 @@ export async function collectGarbage(m: MasterContext): Promise<void> {
   const limits = { before: m.now() - maxAgeMs, maxCount }
   const prune = { unreachable: tooOld(unreachable, limits), gone: tooOld(gone, limits) }
   const count = prune.unreachable.length + prune.gone.length
-  if (count > 0 && (await m.registry({ type: 'prune', ...prune, cause: FORGOTTEN }))) {
+  if (count > 0 && (await m.registry({ type: 'prune', ...prune, cause: PRUNE_CAUSE }))) {
     for (const { value: id } of [...prune.unreachable, ...prune.gone]) {
       m.state.registrations.delete(id)
     }

@@ -5,28 +5,28 @@ import { addressOf, type Pid } from '../../actors/pid.ts'
 import type { ReregisterAgent, ReregisterPart } from '../../messages/agent-registration.ts'
 import type { AgentInfo } from '../../messages/agent.ts'
 import { Resources } from '../../resources/resources.ts'
-import { adopt, endedTasks, missingTasks } from './adoption.ts'
+import { adopt, terminalTasks, missingTasks } from './adoption.ts'
 import {
   addAgent,
-  connection,
+  connectionInfo,
   disconnectAgent,
-  heard,
+  recordActivity,
   newRegistration,
   replaceAgent,
   registerAgent,
-  watchAsking,
-  endOnDownMachine,
+  watchConnection,
+  shutDownIfMachineDown,
 } from './agents.ts'
-import type { MasterContext } from '../books/context.ts'
+import type { MasterContext } from '../state/context.ts'
 import { rescindOffer } from '../offers/offers.ts'
-import { operationsBack, repeatOperations } from '../operations/absences.ts'
-import { askHolder } from './holder.ts'
+import { mergeAgentOperations, resendOperations } from '../operations/recovery.ts'
+import { probeRegisteredProcess } from './id-conflict.ts'
 import { countExpected } from './recovered.ts'
-import { refuseAgent, whyUnfitting } from './refusals.ts'
-import { drainOf, followService, machineOf } from './service.ts'
-import type { AgentRecord } from '../books/state.ts'
+import { refuseAgent, validateAgentInfo } from './refusals.ts'
+import { drainOf, updateAvailability, machineOf } from './availability.ts'
+import type { AgentRecord } from '../state/records.ts'
 import { sameJson } from '../validation/task.ts'
-import { tellKill } from '../tasks/tasks.ts'
+import { sendKill } from '../tasks/tasks.ts'
 
 /** Maximum number of parts of one reregistration. Only a faulty agent sends more. */
 const MAX_PARTS = 1024
@@ -47,7 +47,11 @@ export function reregisterPart(m: MasterContext, part: ReregisterPart, from: Pid
 }
 
 /** Joins the last message with the parts that came before it; undefined if parts are missing. */
-function whole(m: MasterContext, message: ReregisterAgent, from: Pid): ReregisterAgent | undefined {
+function joinParts(
+  m: MasterContext,
+  message: ReregisterAgent,
+  from: Pid,
+): ReregisterAgent | undefined {
   const parts = m.state.reregistering.get(from) ?? []
   m.state.reregistering.delete(from)
   if (!message.parts) return message
@@ -71,25 +75,25 @@ export async function reregisterAgent(
   from: Pid,
 ): Promise<void> {
   const { state } = m
-  const message = whole(m, last, from)
+  const message = joinParts(m, last, from)
   if (!message) {
     m.log.warn({ agent: from, parts: last.parts }, 'ignored reregistration with missing parts')
     return
   }
   const id = message.agent.id?.value
   if (id === undefined || id === '') return registerAgent(m, message, from)
-  const known = state.agents.get(id)
-  if (!known || known.pid === from) return takeBack(m, id, message, from)
-  return askHolder(m, known, lives => {
-    if (!lives) return takeBack(m, id, message, from)
-    const where = `${known.info.hostname} (${addressOf(known.pid)})`
+  const existing = state.agents.get(id)
+  if (!existing || existing.pid === from) return readmit(m, id, message, from)
+  return probeRegisteredProcess(m, existing, isAlive => {
+    if (!isAlive) return readmit(m, id, message, from)
+    const where = `${existing.info.hostname} (${addressOf(existing.pid)})`
     const why = `Agent ${id} is already running on ${where}: this agent has a copy of its work_dir. Restart this agent to register it with a new id`
     return refuseAgent(m, from, why, id)
   })
 }
 
 /** Reregisters the agent, once it is certain that no other live process has its id. */
-async function takeBack(
+async function readmit(
   m: MasterContext,
   id: string,
   message: ReregisterAgent,
@@ -98,63 +102,63 @@ async function takeBack(
   const { state } = m
   const refusal = m.registryView.gone.has(id)
     ? 'Agent has been marked gone'
-    : whyUnfitting(m, message.agent)
+    : validateAgentInfo(m, message.agent)
   if (refusal !== undefined) return refuseAgent(m, from, refusal, id)
   const other = state.agentsByPid.get(from)
   const replaced = other?.id === id ? undefined : other
   // The agent retries until it gets a response.
   if (state.registering.has(id) || (replaced && state.registering.has(replaced.id))) return
-  if (tellOutdated(m, id, message, from)) return
+  if (rejectIfOutdated(m, id, message, from)) return
   state.registering.add(id)
-  const asking = watchAsking(m, from)
-  let back: AgentRecord | undefined
+  const watch = watchConnection(m, from)
+  let readmitted: AgentRecord | undefined
   try {
     // While an agent is registering, nothing else adds or removes it, but its connection may break.
-    const known = state.agents.get(id)
-    const ended = endedTasks(m, known)
-    if (known && !isProcess(known, message, from)) disconnectAgent(m, known)
-    const wasConnected = known?.connected ?? false
+    const existing = state.agents.get(id)
+    const ended = terminalTasks(m, existing)
+    if (existing && !isSameProcess(existing, message, from)) disconnectAgent(m, existing)
+    const wasConnected = existing?.connected ?? false
     if (replaced) {
       await replaceAgent(m, replaced, message)
       m.link(from)
     }
     await register(m, id, message.agent, from)
-    if (wasConnected && !known?.connected) return
+    if (wasConnected && !existing?.connected) return
     const failedOver = state.recoveredAgents.delete(id)
-    const agent = known
-      ? returned(m, known, message, from)
+    const agent = existing
+      ? reconnect(m, existing, message, from)
       : addAgent(m, message.agent, from, message)
     agent.reregisteredAtMs = m.now()
     state.changes.agent(id)
     // If the agent stayed connected, the master's state of it is complete, and newer than this message.
     if (!wasConnected) adopt(m, agent, message, !failedOver)
     if (failedOver) countExpected(m)
-    if (!known) m.history().returned(id)
+    if (!existing) m.history().returned(id)
     // Discards the parts of a newer attempt: the agent abandons that attempt when it receives this
     // response.
     state.reregistering.delete(from)
-    if (asking.lost) return disconnectAgent(m, agent)
+    if (watch.lost) return disconnectAgent(m, agent)
     const reconciliations = missingTasks(m, agent, message, ended)
-    m.tellAgent(agent, 'reregistered', {
+    m.sendToAgent(agent, 'reregistered', {
       agent_id: { value: id },
-      connection: connection(m),
+      connection: connectionInfo(m),
       reconciliations,
       ...(message.process !== undefined && { process: message.process }),
       registration: newRegistration(m, id),
       ...drainOf(m, id),
     })
-    repeatOperations(m, agent, message)
-    for (const record of state.tasksOf(agent)) if (record.kill) tellKill(m, agent, record)
+    resendOperations(m, agent, message)
+    for (const record of state.tasksOf(agent)) if (record.kill) sendKill(m, agent, record)
     m.metrics.count('slave_reregistrations')
     m.log.info({ agent_id: id, pid: from, tasks: message.tasks.length }, 'agent reregistered')
-    back = agent
+    readmitted = agent
   } finally {
     state.registering.delete(id)
-    state.asking.delete(from)
+    state.pendingConnections.delete(from)
   }
-  if (!back) return
-  m.mayBeDrained(back)
-  await endOnDownMachine(m, back)
+  if (!readmitted) return
+  m.mayBeDrained(readmitted)
+  await shutDownIfMachineDown(m, readmitted)
 }
 
 /**
@@ -164,20 +168,25 @@ async function takeBack(
  * response. The ping arrives after everything sent before it, so a list that carries this token is
  * complete.
  */
-function tellOutdated(m: MasterContext, id: string, message: ReregisterAgent, from: Pid): boolean {
+function rejectIfOutdated(
+  m: MasterContext,
+  id: string,
+  message: ReregisterAgent,
+  from: Pid,
+): boolean {
   const { agents, registrations } = m.state
-  const known = agents.get(id)
+  const existing = agents.get(id)
   const last = registrations.get(id)
   // If the agent stayed connected, the master's state of it is right.
   if (last === undefined || message.registration === last) return false
-  if (known?.connected && isProcess(known, message, from)) return false
-  m.tellAgent(from, 'ping', { connected: false, registration: last })
+  if (existing?.connected && isSameProcess(existing, message, from)) return false
+  m.sendToAgent(from, 'ping', { connected: false, registration: last })
   return true
 }
 
 /** Whether the process that sent the message is the one that the master has registered. */
-const isProcess = (known: AgentRecord, { process }: ReregisterAgent, from: Pid): boolean =>
-  known.pid === from && known.process === process
+const isSameProcess = (existing: AgentRecord, { process }: ReregisterAgent, from: Pid): boolean =>
+  existing.pid === from && existing.process === process
 
 async function register(m: MasterContext, id: string, info: AgentInfo, from: Pid): Promise<void> {
   const cause = { by: from, why: 're-registration' }
@@ -203,7 +212,7 @@ function sameTraits(a: AgentInfo, b: AgentInfo): boolean {
 }
 
 /** Updates the record of an agent that was not removed while it was disconnected. */
-function returned(
+function reconnect(
   m: MasterContext,
   agent: AgentRecord,
   message: ReregisterAgent,
@@ -215,27 +224,27 @@ function returned(
     agent.pid = from
     m.state.agentsByPid.set(from, agent)
   }
-  const isOther =
+  const hasChanged =
     !sameTraits(agent.info, message.agent) ||
     !sameJson(agent.containerSupport, message.container_support)
   agent.info = message.agent
   agent.containerSupport = message.container_support
   // If the agent stayed connected, operations may have changed its resources since it made the list, and this master knows them.
-  if (!agent.connected || !agent.performs) operationsBack(m, agent, message)
-  if (isOther) {
+  if (!agent.connected || !agent.supportsOperations) mergeAgentOperations(m, agent, message)
+  if (hasChanged) {
     for (const offer of [...agent.offers.values()]) rescindOffer(m, offer)
     m.allocator.updateAgent(agent.id, agent.total, agent.info)
   }
   agent.machine = machineOf(agent.info, from)
   agent.version = message.version
-  agent.machineMark = message.machine
+  agent.machineFingerprint = message.machine
   agent.process = message.process
-  agent.awaited = Resources.empty
+  agent.lostResources = Resources.empty
   agent.capabilities = message.agent_capabilities
   agent.connected = true
-  heard(agent)
+  recordActivity(agent)
   m.link(from)
-  followService(m, agent)
+  updateAvailability(m, agent)
   m.changed()
   return agent
 }

@@ -2,8 +2,8 @@
 // descendant roles.
 
 import { addQuantities, type Quantities, subtractQuantities } from '../../resources/quantities.ts'
-import { addTo, largest, NOTHING } from './amounts.ts'
-import type { Quota } from './terms.ts'
+import { addTo, largest, NO_QUANTITIES } from './amounts.ts'
+import type { Quota } from './types.ts'
 
 /**
  * `used`: held by tasks and executors. `offered`: in unanswered offers. `reserved`: the role's reservations on all agents, in use or not. `lent`:
@@ -41,7 +41,7 @@ export class Accounts {
     this.#setUnmet(top, undefined)
     if (quota) this.#quotas.set(top, quota)
     else this.#quotas.delete(top)
-    this.#review(top)
+    this.#updateUnmet(top)
   }
 
   change(role: string, column: Column, scalars: Quantities, sign: 1 | -1): void {
@@ -60,13 +60,13 @@ export class Accounts {
       at = at.slice(0, slash)
     }
     if (column === 'lent') addTo(this.#lent, scalars, sign)
-    else this.#review(at)
+    else this.#updateUnmet(at)
   }
 
   /** The resources that the role uses or has reserved. Open offers do not count. */
   consumed(role: string): Quantities {
     const account = this.#accounts.get(role)
-    return account ? addQuantities(account.used, account.reserved) : NOTHING
+    return account ? addQuantities(account.used, account.reserved) : NO_QUANTITIES
   }
 
   /** The resources that the role lacks of its guarantee; undefined if the role lacks nothing. */
@@ -79,7 +79,7 @@ export class Accounts {
   }
 
   /** How much more the role may have of the resources that it has a limit for; undefined if it has no limits. */
-  room(top: string): Quantities | undefined {
+  remainingLimit(top: string): Quantities | undefined {
     const quota = this.#quotas.get(top)
     if (!quota || quota.limits.size === 0) return undefined
     // The role's use on the missing agents is unknown.
@@ -108,7 +108,7 @@ export class Accounts {
     return subtractQuantities(this.#lent, subtractQuantities(this.#missing, this.#strict))
   }
 
-  #review(top: string): void {
+  #updateUnmet(top: string): void {
     const quota = this.#quotas.get(top)
     if (!quota) return
     const account = this.#accounts.get(top)
@@ -137,7 +137,7 @@ export class Accounts {
 }
 
 /** The top of the hierarchy above a role: `eng` for `eng/dev`. Quota is set there. */
-export function topOf(role: string): string {
+export function topLevelRole(role: string): string {
   const slash = role.indexOf('/')
   return slash === -1 ? role : role.slice(0, slash)
 }

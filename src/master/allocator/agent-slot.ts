@@ -4,13 +4,13 @@ import type { Quantities } from '../../resources/quantities.ts'
 import type { Kind } from '../../resources/kind.ts'
 import { Resources } from '../../resources/resources.ts'
 import { isStrictSubrole } from '../../resources/roles.ts'
-import { common, NOTHING } from './amounts.ts'
-import type { AgentTraits } from './constraints/agent-constraints.ts'
-import type { Seat } from './role-shares.ts'
-import type { FrameworkTerms } from './terms.ts'
+import { commonScalars, NO_QUANTITIES } from './amounts.ts'
+import type { AgentTraits } from './agent-constraints.ts'
+import type { FrameworkRole } from './role-shares.ts'
+import type { FrameworkOptions } from './types.ts'
 
 /** The resources that a framework holds on an agent for one of its roles. */
-export interface Holding extends Seat {
+export interface Holding extends FrameworkRole {
   /** Offers that the framework has not answered yet. */
   offered: Resources
   /** The resources that the tasks and executors of the framework use. */
@@ -19,7 +19,7 @@ export interface Holding extends Seat {
   offeredSinceMs: number
   usedSinceMs: number
   /** Whether the framework's offers here are being reclaimed, because a role is below its share. */
-  isCalled: boolean
+  isReclaimed: boolean
 }
 
 export class AgentSlot {
@@ -28,14 +28,14 @@ export class AgentSlot {
    * The role below its fair share for which this agent's loans are being reclaimed. Nothing is lent
    * here meanwhile.
    */
-  calledFor: string | undefined
+  reclaimingFor: string | undefined
   /** A role that is served first in the next allocation, because the free resources were reclaimed for it. */
-  returnedFor: string | undefined
+  reclaimedFor: string | undefined
   /** The agent's host name, attributes and domain. Frameworks choose agents by these. */
   traits: AgentTraits
   /** Whether the agent has GPUs. Such agents may be kept for frameworks that can use GPUs. */
   gpus!: boolean
-  #withheld: string | undefined
+  #inactiveReason: string | undefined
   #total!: Resources
   readonly #holdings: Holding[] = []
   /** Resources that frameworks hold: more than the total if the agent came back with fewer resources. */
@@ -66,18 +66,18 @@ export class AgentSlot {
     )
     this.gpus = total.get('gpus') > 0
     const held = this.#holdings.flatMap(({ offered, used }) => [offered, used])
-    this.#held = Resources.sum(held.map(resources => this.own(resources)))
-    this.#forgetFree()
+    this.#held = Resources.sum(held.map(resources => this.asOwned(resources)))
+    this.#invalidateFree()
   }
 
   /** Why the agent is not offered; undefined if it is. */
-  get withheld(): string | undefined {
-    return this.#withheld
+  get inactiveReason(): string | undefined {
+    return this.#inactiveReason
   }
 
-  set withheld(why: string | undefined) {
-    this.#withheld = why
-    this.#forgetFree()
+  set inactiveReason(why: string | undefined) {
+    this.#inactiveReason = why
+    this.#invalidateFree()
   }
 
   get free(): Resources {
@@ -86,8 +86,8 @@ export class AgentSlot {
   }
 
   /** The free scalars that are neither reserved nor revocable; nothing if the agent is not offered. */
-  get freeForAll(): Quantities {
-    this.#common ??= this.#withheld === undefined ? common(this.free) : NOTHING
+  get freeCommon(): Quantities {
+    this.#common ??= this.#inactiveReason === undefined ? commonScalars(this.free) : NO_QUANTITIES
     return this.#common
   }
 
@@ -95,13 +95,13 @@ export class AgentSlot {
     return this.#holdings
   }
 
-  holding({ role, frameworkId }: Seat): Holding | undefined {
+  holding({ role, frameworkId }: FrameworkRole): Holding | undefined {
     return this.#holdings.find(other => other.frameworkId === frameworkId && other.role === role)
   }
 
   /** Adds to or subtracts from a framework's offered or used resources. */
   change(
-    seat: Seat,
+    seat: FrameworkRole,
     column: 'offered' | 'used',
     resources: Resources,
     sign: 1 | -1,
@@ -112,13 +112,13 @@ export class AgentSlot {
       const { role, frameworkId } = seat
       const none = Resources.empty
       const sinceMs = { offeredSinceMs: 0, usedSinceMs: 0 }
-      holding = { role, frameworkId, offered: none, used: none, ...sinceMs, isCalled: false }
+      holding = { role, frameworkId, offered: none, used: none, ...sinceMs, isReclaimed: false }
       this.#holdings.push(holding)
     }
     if (column === 'offered') {
       if (holding.offered.isEmpty) holding.offeredSinceMs = nowMs
       holding.offered = changed(holding.offered, resources, sign)
-      if (holding.offered.isEmpty) holding.isCalled = false
+      if (holding.offered.isEmpty) holding.isReclaimed = false
     } else {
       if (holding.used.isEmpty) holding.usedSinceMs = nowMs
       holding.used = changed(holding.used, resources, sign)
@@ -126,8 +126,8 @@ export class AgentSlot {
     if (holding.offered.isEmpty && holding.used.isEmpty) {
       this.#holdings.splice(this.#holdings.indexOf(holding), 1)
     }
-    this.#held = changed(this.#held, this.own(resources), sign)
-    this.#forgetFree()
+    this.#held = changed(this.#held, this.asOwned(resources), sign)
+    this.#invalidateFree()
   }
 
   /** Whether revocable resources of this name belong to others, who have lent them. */
@@ -137,7 +137,7 @@ export class AgentSlot {
 
   /** Those scalars of the resources that are lent. */
   lentPart(resources: Resources): Quantities {
-    if (resources.isCommon) return NOTHING
+    if (resources.isCommon) return NO_QUANTITIES
     return resources
       .revocable()
       .filter(({ name }) => this.isLent(name))
@@ -145,7 +145,7 @@ export class AgentSlot {
   }
 
   /** Converts lent resources back to non-revocable: they are revocable only for the borrower. */
-  own(resources: Resources): Resources {
+  asOwned(resources: Resources): Resources {
     if (resources.isCommon || resources.revocable().isEmpty) return resources
     return Resources.of(
       resources.list().map(resource => {
@@ -157,23 +157,23 @@ export class AgentSlot {
   }
 
   /** Free resources that a framework may have for a role: unreserved ones, and those reserved for the role or a role above it. */
-  offerable(role: string, terms: FrameworkTerms): Resources {
+  offerable(role: string, terms: FrameworkOptions): Resources {
     const { free } = this
     if (this.#total.isCommon) return free
-    const mine = free.filter(kind => !kind.shared && isOfferable(kind, role, terms))
-    if (mine.isEmpty || !terms.takesShared) return mine
+    const offerable = free.filter(kind => !kind.shared && isOfferable(kind, role, terms))
+    if (offerable.isEmpty || !terms.takesShared) return offerable
     // A shared volume is offered beside free resources, also while others use it.
-    return mine.add(this.#total.shared().filter(kind => isOfferable(kind, role, terms)))
+    return offerable.add(this.#total.shared().filter(kind => isOfferable(kind, role, terms)))
   }
 
-  #forgetFree(): void {
+  #invalidateFree(): void {
     this.#free = undefined
     this.#common = undefined
   }
 }
 
 /** Whether a framework may have this kind of resource for a role: it is unreserved, or reserved for the role or a role above it. */
-export function isOfferable(kind: Kind, role: string, terms: FrameworkTerms): boolean {
+export function isOfferable(kind: Kind, role: string, terms: FrameworkOptions): boolean {
   const { isReserved, reservationRole, reservations } = kind
   if (isReserved && role !== reservationRole && !isStrictSubrole(role, reservationRole))
     return false

@@ -7,74 +7,74 @@
 
 import type { Quantities } from '../../resources/quantities.ts'
 import { Resources } from '../../resources/resources.ts'
-import { topOf } from './accounts.ts'
+import { topLevelRole } from './accounts.ts'
 import { AgentSlot } from './agent-slot.ts'
 import { Allocation } from './allocation.ts'
-import { Books } from './books.ts'
-import type { AgentTraits } from './constraints/agent-constraints.ts'
+import { AllocatorState } from './state.ts'
+import type { AgentTraits } from './agent-constraints.ts'
 import { Expiries } from './expiries.ts'
 import { FrameworkSlot } from './framework-slot.ts'
-import { awaitsLoans } from './portions.ts'
-import { forgottenOffers, loansToCall, TIMEOUT_MS } from './reclaims.ts'
-import { refusedUntilMs, type Return } from './refusals.ts'
-import { ShareCalls } from './share-calls.ts'
+import { awaitsLoans } from './quota-bounds.ts'
+import { staleOffers, reclaimsForGuarantees, UNANSWERED_OFFER_TIMEOUT_MS } from './reclaims.ts'
+import { refusedUntilMs, type Decline } from './refusals.ts'
+import { ShareReclaimer } from './share-reclaimer.ts'
 import { Retries } from './retries.ts'
-import type { Seat } from './role-shares.ts'
+import type { FrameworkRole } from './role-shares.ts'
 import type {
-  Against,
+  OfferBlocker,
   AllocatorOptions,
-  FrameworkTerms,
+  FrameworkOptions,
   Grant,
-  Question,
+  BlockerQuery,
   Quota,
   Reclaim,
-} from './terms.ts'
+} from './types.ts'
 import { type Explanation, explain, why } from './why.ts'
 
 /** Interval between checks for unanswered offers, in ms. */
 const POLL_MS = 5_000
 
 /** After an offer is rescinded for a role below its share, the framework that held it is not offered those resources for this time, in ms. */
-const CALLED_MS = 5_000
+const RECLAIM_REFUSAL_MS = 5_000
 
 export class Allocator {
-  readonly #b: Books
+  readonly #state: AllocatorState
   /** Frameworks that may want any agent now, whether it has changed or not. */
-  readonly #newcomers = new Set<FrameworkSlot>()
+  readonly #reconsidered = new Set<FrameworkSlot>()
   readonly #expiries = new Expiries(() => this.#refusals())
   readonly #retries = new Retries()
-  readonly #calls: ShareCalls
+  readonly #shareReclaimer: ShareReclaimer
 
   /** Earliest time of the next check for unanswered offers, in ms. */
-  #nextLookMs = 0
+  #nextPollMs = 0
 
   constructor(options: AllocatorOptions) {
-    this.#b = new Books(options)
-    this.#calls = new ShareCalls(this.#b)
+    this.#state = new AllocatorState(options)
+    this.#shareReclaimer = new ShareReclaimer(this.#state)
   }
 
   /** Adds an agent. Resources that are in use there already are reported with `adopt`. */
   addAgent(id: string, total: Resources, traits: AgentTraits): void {
     this.removeAgent(id)
     const agent = new AgentSlot(id, total, traits)
-    this.#b.agents.set(id, agent)
-    this.#b.setTotal(agent, undefined, total)
+    this.#state.agents.set(id, agent)
+    this.#state.setTotal(agent, undefined, total)
   }
 
   /** Removes an agent and its allocations. */
   removeAgent(id: string): void {
-    const agent = this.#b.agents.get(id)
+    const agent = this.#state.agents.get(id)
     if (!agent) return
     for (const holding of [...agent.holdings]) {
       for (const column of ['offered', 'used'] as const) {
-        this.#b.book(agent, holding, column, holding[column], -1)
+        this.#state.record(agent, holding, column, holding[column], -1)
       }
       this.#leaveIfIdle(holding)
     }
-    this.#b.setTotal(agent, agent.total, undefined)
-    this.#b.forget(agent)
-    this.#calls.forget(agent)
-    for (const framework of this.#b.frameworks.values()) framework.refusals.forgetAgent(id)
+    this.#state.setTotal(agent, agent.total, undefined)
+    this.#state.removeAgent(agent)
+    this.#shareReclaimer.remove(agent)
+    for (const framework of this.#state.frameworks.values()) framework.refusals.clearAgent(id)
   }
 
   /**
@@ -82,94 +82,94 @@ export class Allocator {
    * now.
    */
   updateAgent(id: string, total: Resources, traits: AgentTraits): void {
-    const agent = this.#b.agents.get(id)
+    const agent = this.#state.agents.get(id)
     if (!agent) return
     agent.traits = traits
-    if (!total.equals(agent.total)) this.#b.setTotal(agent, agent.total, total)
-    for (const framework of this.#b.frameworks.values()) framework.refusals.forgetAgent(id)
-    this.#b.changed.add(agent)
+    if (!total.equals(agent.total)) this.#state.setTotal(agent, agent.total, total)
+    for (const framework of this.#state.frameworks.values()) framework.refusals.clearAgent(id)
+    this.#state.changed.add(agent)
   }
 
   /** An inactive agent is not offered. `why` is shown to users. */
   setAgentActive(id: string, active: boolean, why = 'the agent is not connected'): void {
-    const agent = this.#b.agents.get(id)
+    const agent = this.#state.agents.get(id)
     if (!agent) return
-    agent.withheld = active ? undefined : why
-    this.#b.changed.add(agent)
+    agent.inactiveReason = active ? undefined : why
+    this.#state.changed.add(agent)
   }
 
-  addFramework(id: string, terms: FrameworkTerms, active: boolean): void {
+  addFramework(id: string, terms: FrameworkOptions, active: boolean): void {
     const framework = new FrameworkSlot(id, terms, active)
-    this.#b.frameworks.set(id, framework)
-    this.#b.count(terms, 1)
-    this.#seat(framework)
-    if (active) this.#welcome(framework)
+    this.#state.frameworks.set(id, framework)
+    this.#state.countOptions(terms, 1)
+    this.#enterRoles(framework)
+    if (active) this.#wake(framework)
   }
 
   /** Removes a framework. All its resources must have been recovered before. */
   removeFramework(id: string): void {
-    const framework = this.#b.frameworks.get(id)
+    const framework = this.#state.frameworks.get(id)
     if (!framework) return
-    this.#b.frameworks.delete(id)
-    this.#newcomers.delete(framework)
-    this.#b.count(framework.terms, -1)
-    for (const role of this.#b.shares.roles) this.#b.shares.leave(role, id)
+    this.#state.frameworks.delete(id)
+    this.#reconsidered.delete(framework)
+    this.#state.countOptions(framework.options, -1)
+    for (const role of this.#state.shares.roles) this.#state.shares.leave(role, id)
   }
 
-  updateFramework(id: string, terms: FrameworkTerms): void {
-    const framework = this.#b.frameworks.get(id)
+  updateFramework(id: string, terms: FrameworkOptions): void {
+    const framework = this.#state.frameworks.get(id)
     if (!framework) return
-    const before = framework.terms
-    this.#b.count(before, -1)
-    this.#b.count(terms, 1)
-    framework.terms = terms
-    const wanted = [...framework.suppressed].filter(role => !terms.suppressed.has(role))
-    if (wanted.length > 0) framework.refusals.forgetRoles(new Set(wanted))
+    const before = framework.options
+    this.#state.countOptions(before, -1)
+    this.#state.countOptions(terms, 1)
+    framework.options = terms
+    const revived = [...framework.suppressed].filter(role => !terms.suppressed.has(role))
+    if (revived.length > 0) framework.refusals.clearRoles(new Set(revived))
     framework.suppressed = new Set(terms.suppressed)
-    this.#seat(framework)
+    this.#enterRoles(framework)
     for (const role of before.roles) {
       if (terms.roles.has(role)) continue
-      this.#b.shares.setActive(role, id, false)
+      this.#state.shares.setActive(role, id, false)
       this.#leaveIfIdle({ role, frameworkId: id })
     }
-    this.#welcome(framework)
+    this.#wake(framework)
   }
 
   setFrameworkActive(id: string, active: boolean): void {
-    const framework = this.#b.frameworks.get(id)
+    const framework = this.#state.frameworks.get(id)
     if (!framework) return
     framework.active = active
     // A scheduler that reconnects may want resources that its predecessor refused.
     framework.refusals.clear()
-    this.#seat(framework)
-    if (active) this.#welcome(framework)
+    this.#enterRoles(framework)
+    if (active) this.#wake(framework)
   }
 
   /** Counts resources that a framework uses already, for tasks and executors of an agent that came back. */
   adopt(frameworkId: string, agentId: string, role: string, resources: Resources): void {
-    const agent = this.#b.agents.get(agentId)
+    const agent = this.#state.agents.get(agentId)
     if (!agent) return
-    const framework = this.#b.frameworks.get(frameworkId)
-    this.#b.shares.enter(role, frameworkId, framework?.isServed(role) ?? false)
-    this.#b.book(agent, { frameworkId, role }, 'used', resources, 1)
-    this.#b.changed.add(agent)
+    const framework = this.#state.frameworks.get(frameworkId)
+    this.#state.shares.enter(role, frameworkId, framework?.isServed(role) ?? false)
+    this.#state.record(agent, { frameworkId, role }, 'used', resources, 1)
+    this.#state.changed.add(agent)
   }
 
   /** Marks offered resources as used. */
-  used(frameworkId: string, agentId: string, role: string, resources: Resources): void {
-    const agent = this.#b.agents.get(agentId)
+  markUsed(frameworkId: string, agentId: string, role: string, resources: Resources): void {
+    const agent = this.#state.agents.get(agentId)
     if (!agent || resources.isEmpty) return
-    this.#b.use(agent, { frameworkId, role }, resources)
-    const framework = this.#b.frameworks.get(frameworkId)
-    if (framework) framework.need = resources.scalars()
+    this.#state.use(agent, { frameworkId, role }, resources)
+    const framework = this.#state.frameworks.get(frameworkId)
+    if (framework) framework.lastTaskSize = resources.scalars()
   }
 
   /** Releases the resources of a terminated task or executor. */
-  ended(frameworkId: string, agentId: string, role: string, resources: Resources): void {
-    this.#b.frameworks.get(frameworkId)?.sawTask(resources.scalars())
-    const agent = this.#b.agents.get(agentId)
-    if (agent) this.#calls.ended(agent)
-    this.#takeBack({ frameworkId, role }, agentId, 'used', resources)
+  release(frameworkId: string, agentId: string, role: string, resources: Resources): void {
+    this.#state.frameworks.get(frameworkId)?.recordTask(resources.scalars())
+    const agent = this.#state.agents.get(agentId)
+    if (agent) this.#shareReclaimer.ended(agent)
+    this.#release({ frameworkId, role }, agentId, 'used', resources)
   }
 
   /**
@@ -181,67 +181,68 @@ export class Allocator {
     agentId: string,
     role: string,
     resources: Resources,
-    returned?: Return,
+    returned?: Decline,
   ): void {
     const seat = { frameworkId, role }
-    const holding = this.#b.agents.get(agentId)?.holding(seat)
+    const holding = this.#state.agents.get(agentId)?.holding(seat)
     const sinceMs = holding?.offered.isEmpty === false ? holding.offeredSinceMs : undefined
-    const isCalled = holding?.isCalled ?? false
-    this.#takeBack(seat, agentId, 'offered', resources)
-    const framework = this.#b.frameworks.get(frameworkId)
+    const isCalled = holding?.isReclaimed ?? false
+    this.#release(seat, agentId, 'offered', resources)
+    const framework = this.#state.frameworks.get(frameworkId)
     if (!framework) return
-    const nowMs = this.#b.now()
+    const nowMs = this.#state.now()
     if (returned) {
       const { used = false } = returned
-      const isOwed = !used && awaitsLoans(this.#b, framework, role, resources)
-      framework.sawAnswer(resources, used, isOwed)
+      const isOwed = !used && awaitsLoans(this.#state, framework, role, resources)
+      framework.recordResponse(resources, used, isOwed)
     }
     // The offer was rescinded unanswered. Without a refusal the same framework could immediately be
     // offered it again.
-    else if (!isCalled && (sinceMs === undefined || nowMs - sinceMs < TIMEOUT_MS)) return
+    else if (!isCalled && (sinceMs === undefined || nowMs - sinceMs < UNANSWERED_OFFER_TIMEOUT_MS))
+      return
     const untilMs = returned
-      ? refusedUntilMs(returned, nowMs, this.#b.options.shortestRefusalMs)
-      : nowMs + (isCalled ? CALLED_MS : TIMEOUT_MS)
-    if (untilMs === undefined || resources.isEmpty || !this.#b.agents.has(agentId)) return
+      ? refusedUntilMs(returned, nowMs, this.#state.options.minRefusalMs)
+      : nowMs + (isCalled ? RECLAIM_REFUSAL_MS : UNANSWERED_OFFER_TIMEOUT_MS)
+    if (untilMs === undefined || resources.isEmpty || !this.#state.agents.has(agentId)) return
     const refusal = { role, resources, untilMs, isForgotten: !returned }
     if (framework.refusals.add(agentId, refusal, nowMs)) {
       this.#expiries.add(untilMs, agentId)
     }
-    const top = topOf(role)
-    if (this.#b.headroom.sum.size > 0 && this.#b.accounts.unmet(top)) this.#retries.add(top)
+    const top = topLevelRole(role)
+    if (this.#state.headroom.sum.size > 0 && this.#state.accounts.unmet(top)) this.#retries.add(top)
   }
 
   /** Stops offers for these roles, or for all roles of the framework if none is named. */
   suppress(frameworkId: string, roles: readonly string[]): void {
-    const framework = this.#b.frameworks.get(frameworkId)
+    const framework = this.#state.frameworks.get(frameworkId)
     if (!framework) return
-    for (const role of roles.length > 0 ? roles : framework.terms.roles)
+    for (const role of roles.length > 0 ? roles : framework.options.roles)
       framework.suppressed.add(role)
-    this.#seat(framework)
+    this.#enterRoles(framework)
   }
 
   /** Resumes offers for these roles, or for all roles if none is named, and forgets their refusals. */
   revive(frameworkId: string, roles: readonly string[]): void {
-    const framework = this.#b.frameworks.get(frameworkId)
+    const framework = this.#state.frameworks.get(frameworkId)
     if (!framework) return
-    const revived = new Set(roles.length > 0 ? roles : framework.terms.roles)
+    const revived = new Set(roles.length > 0 ? roles : framework.options.roles)
     const isAwake = ![...revived].some(role => framework.suppressed.has(role))
     for (const role of revived) framework.suppressed.delete(role)
-    framework.refusals.forgetRoles(revived)
-    this.#seat(framework)
-    this.#welcome(framework, isAwake)
+    framework.refusals.clearRoles(revived)
+    this.#enterRoles(framework)
+    this.#wake(framework, isAwake)
   }
 
   /** Sets the guarantees and limits of a top-level role; undefined: the role has no quota. */
   setQuota(role: string, quota: Quota | undefined): void {
-    this.#b.accounts.setQuota(role, quota)
+    this.#state.accounts.setQuota(role, quota)
     // A framework whose last offer was too small was owed nothing without a guarantee. The new quota may change that.
-    this.#b.shares.someOf(role, ({ frameworkId }) => {
-      const framework = this.#b.frameworks.get(frameworkId)!
-      framework.wants ||= framework.isHungry
+    this.#state.shares.someOf(role, ({ frameworkId }) => {
+      const framework = this.#state.frameworks.get(frameworkId)!
+      framework.hasDemand ||= framework.mayPreempt
       return false
     })
-    for (const agent of this.#b.agents.values()) this.#b.changed.add(agent)
+    for (const agent of this.#state.agents.values()) this.#state.changed.add(agent)
   }
 
   /**
@@ -249,27 +250,27 @@ export class Allocator {
    * nothing more, and no lent resources are reclaimed.
    */
   setIncomplete(isIncomplete: boolean): void {
-    this.#b.accounts.isIncomplete = isIncomplete
-    if (!isIncomplete) for (const top of [...this.#b.limited]) this.#relax(top)
+    this.#state.accounts.isIncomplete = isIncomplete
+    if (!isIncomplete) for (const top of [...this.#state.limited]) this.#recheckLimit(top)
   }
 
   /** Sets a role's weight among its siblings; undefined restores the initial weight. */
   setWeight(role: string, weight: number | undefined): void {
-    this.#b.shares.setWeight(role, weight)
+    this.#state.shares.setWeight(role, weight)
   }
 
   /** Resources that are used by tasks and executors of a role and all roles below it, or reserved for these roles. Offers do not count. */
   consumed(role: string): Quantities {
-    return this.#b.accounts.consumed(role)
+    return this.#state.accounts.consumed(role)
   }
 
   /** Converts resources of an agent, for example by reserving them. They are free, or in an offer that `holder` has. */
-  convert(agentId: string, from: Resources, to: Resources, holder?: Seat): void {
-    const agent = this.#b.agents.get(agentId)
+  convert(agentId: string, from: Resources, to: Resources, holder?: FrameworkRole): void {
+    const agent = this.#state.agents.get(agentId)
     if (!agent) return
-    if (holder) this.#b.book(agent, holder, 'offered', from, -1)
-    this.#b.setTotal(agent, agent.total, agent.total.subtract(from).add(to))
-    if (holder) this.#b.book(agent, holder, 'offered', to, 1)
+    if (holder) this.#state.record(agent, holder, 'offered', from, -1)
+    this.#state.setTotal(agent, agent.total, agent.total.subtract(from).add(to))
+    if (holder) this.#state.record(agent, holder, 'offered', to, 1)
   }
 
   /** When the next refusal expires or a role is due for a retry, in ms; undefined if there is neither. */
@@ -280,43 +281,43 @@ export class Allocator {
 
   /** Dominant share of a role, divided by its weight. */
   share(role: string): number {
-    return this.#b.shares.share(role)
+    return this.#state.shares.share(role)
   }
 
   free(agentId: string): Resources {
-    return this.#b.agents.get(agentId)?.free ?? Resources.empty
+    return this.#state.agents.get(agentId)?.free ?? Resources.empty
   }
 
   /** See `AgentSlot.asOwned`. */
-  own(agentId: string, offered: Resources): Resources {
-    return this.#b.agents.get(agentId)?.own(offered) ?? offered
+  asOwned(agentId: string, offered: Resources): Resources {
+    return this.#state.agents.get(agentId)?.asOwned(offered) ?? offered
   }
 
   /** Whether the revocable resources of this name in the agent's offers are lent by other roles. */
   isLent(agentId: string, name: string): boolean {
-    return this.#b.agents.get(agentId)?.isLent(name) ?? false
+    return this.#state.agents.get(agentId)?.isLent(name) ?? false
   }
 
   /** Roles with frameworks or allocations. */
   get roles(): readonly string[] {
-    return this.#b.shares.roles
+    return this.#state.shares.roles
   }
 
   /** Grants the free resources of changed agents. Frameworks that are new or want more are considered for all agents. */
   allocate(): Grant[] {
-    const nowMs = this.#b.options.now()
+    const nowMs = this.#state.options.now()
     for (const agentId of this.#expiries.take(nowMs)) {
-      const agent = this.#b.agents.get(agentId)
-      if (agent) this.#b.changed.add(agent)
+      const agent = this.#state.agents.get(agentId)
+      if (agent) this.#state.changed.add(agent)
     }
     for (const top of this.#retries.take(nowMs)) {
-      if (this.#b.accounts.unmet(top)) this.#reconsider(top)
+      if (this.#state.accounts.unmet(top)) this.#reconsider(top)
     }
-    if (this.#b.changed.size === 0 && this.#newcomers.size === 0) return []
-    this.#b.atMs = nowMs
-    const grants = new Allocation(this.#b, this.#newcomers).run()
-    this.#b.atMs = undefined
-    this.#newcomers.clear()
+    if (this.#state.changed.size === 0 && this.#reconsidered.size === 0) return []
+    this.#state.atMs = nowMs
+    const grants = new Allocation(this.#state, this.#reconsidered).run()
+    this.#state.atMs = undefined
+    this.#reconsidered.clear()
     return grants
   }
 
@@ -326,18 +327,18 @@ export class Allocator {
    * few seconds.
    */
   reclaims(): readonly Reclaim[] {
-    const forGuarantees = loansToCall(this.#b)
+    const forGuarantees = reclaimsForGuarantees(this.#state)
     const served = new Set(forGuarantees.map(({ forRole }) => forRole))
-    const loans = [...forGuarantees, ...this.#calls.next(served)]
-    const nowMs = this.#b.now()
-    if (nowMs < this.#nextLookMs) return loans
-    this.#nextLookMs = nowMs + POLL_MS
-    return [...loans, ...forgottenOffers(this.#b)]
+    const loans = [...forGuarantees, ...this.#shareReclaimer.next(served)]
+    const nowMs = this.#state.now()
+    if (nowMs < this.#nextPollMs) return loans
+    this.#nextPollMs = nowMs + POLL_MS
+    return [...loans, ...staleOffers(this.#state)]
   }
 
   /** The reasons that prevent offers, the most important first. */
-  why(question: Question): readonly Against[] {
-    return why(this.#b, question)
+  why(query: BlockerQuery): readonly OfferBlocker[] {
+    return why(this.#state, query)
   }
 
   /**
@@ -345,67 +346,72 @@ export class Allocator {
    * order.
    */
   explain(agentId: string): Explanation[] {
-    return explain(this.#b, agentId)
+    return explain(this.#state, agentId)
   }
 
   suppressedRoles(frameworkId: string): ReadonlySet<string> {
-    return this.#b.frameworks.get(frameworkId)?.suppressed ?? new Set()
+    return this.#state.frameworks.get(frameworkId)?.suppressed ?? new Set()
   }
 
   /** Whether a framework's offer constraints exclude an agent. */
   excludes(frameworkId: string, role: string, agentId: string): boolean {
-    const traits = this.#b.agents.get(agentId)?.traits
-    const constraints = this.#b.frameworks.get(frameworkId)?.terms.constraints
+    const traits = this.#state.agents.get(agentId)?.traits
+    const constraints = this.#state.frameworks.get(frameworkId)?.options.constraints
     return traits !== undefined && (constraints?.excludes(role, traits) ?? false)
   }
 
   *#refusals(): IterableIterator<{ untilMs: number; agentId: string }> {
-    for (const { refusals } of this.#b.frameworks.values()) yield* refusals.expiries()
+    for (const { refusals } of this.#state.frameworks.values()) yield* refusals.expiries()
   }
 
-  #takeBack(seat: Seat, agentId: string, column: 'offered' | 'used', resources: Resources): void {
-    const agent = this.#b.agents.get(agentId)
+  #release(
+    seat: FrameworkRole,
+    agentId: string,
+    column: 'offered' | 'used',
+    resources: Resources,
+  ): void {
+    const agent = this.#state.agents.get(agentId)
     if (!agent || resources.isEmpty) return
     const holding = agent.holding(seat)
     const other = column === 'offered' ? 'used' : 'offered'
     const isOther =
       holding && !holding[column].contains(resources) && holding[other].contains(resources)
-    this.#b.book(agent, seat, isOther ? other : column, resources, -1)
+    this.#state.record(agent, seat, isOther ? other : column, resources, -1)
     this.#leaveIfIdle(seat)
-    this.#b.changed.add(agent)
-    this.#relax(topOf(seat.role))
+    this.#state.changed.add(agent)
+    this.#recheckLimit(topLevelRole(seat.role))
   }
 
   /** Reconsiders a role that was at its quota limit, since it may be below it again. */
-  #relax(top: string): void {
-    if (this.#b.limited.delete(top)) this.#reconsider(top)
+  #recheckLimit(top: string): void {
+    if (this.#state.limited.delete(top)) this.#reconsider(top)
   }
 
   /** The role's frameworks are considered for all agents in the next allocation. */
   #reconsider(top: string): void {
-    this.#b.shares.someOf(top, ({ frameworkId }) => {
-      this.#newcomers.add(this.#b.frameworks.get(frameworkId)!)
+    this.#state.shares.someOf(top, ({ frameworkId }) => {
+      this.#reconsidered.add(this.#state.frameworks.get(frameworkId)!)
       return false
     })
   }
 
   /** Enters a framework into the fair-share order of each of its roles. */
-  #seat(framework: FrameworkSlot): void {
-    for (const role of framework.terms.roles) {
-      this.#b.shares.enter(role, framework.id, framework.isServed(role))
+  #enterRoles(framework: FrameworkSlot): void {
+    for (const role of framework.options.roles) {
+      this.#state.shares.enter(role, framework.id, framework.isServed(role))
     }
   }
 
-  #welcome(framework: FrameworkSlot, isAwake = false): void {
-    framework.wake(this.#b.now(), isAwake)
-    this.#calls.wake()
-    if (framework.active) this.#newcomers.add(framework)
+  #wake(framework: FrameworkSlot, isAwake = false): void {
+    framework.wake(this.#state.now(), isAwake)
+    this.#shareReclaimer.wake()
+    if (framework.active) this.#reconsidered.add(framework)
   }
 
   /** Removes a framework from a role that it left, unless it still has resources there. */
-  #leaveIfIdle(seat: Seat): void {
-    const framework = this.#b.frameworks.get(seat.frameworkId)
-    if (framework?.terms.roles.has(seat.role) || !this.#b.shares.isIdle(seat)) return
-    this.#b.shares.leave(seat.role, seat.frameworkId)
+  #leaveIfIdle(seat: FrameworkRole): void {
+    const framework = this.#state.frameworks.get(seat.frameworkId)
+    if (framework?.options.roles.has(seat.role) || !this.#state.shares.isIdle(seat)) return
+    this.#state.shares.leave(seat.role, seat.frameworkId)
   }
 }

@@ -6,7 +6,7 @@ import { Resources } from '../../resources/resources.ts'
 import { toMilli, fromMilli } from '../../resources/milli.ts'
 import type { Resource } from '../../messages/resource.ts'
 
-export const NOTHING: Quantities = new Map()
+export const NO_QUANTITIES: Quantities = new Map()
 
 /** Resources that every task needs. If quota leaves a role nothing of one of them, the agent's other unreserved resources are not offered either. */
 export const ESSENTIAL = ['cpus', 'mem']
@@ -21,32 +21,32 @@ export function addTo(sums: Map<string, number>, amounts: Quantities, sign: 1 | 
 }
 
 /** The smaller of both amounts, for each name. */
-export function least(a: Quantities, b: Quantities): Quantities {
+export function minAmounts(a: Quantities, state: Quantities): Quantities {
   const out = new Map<string, number>()
   for (const [name, milli] of a) {
-    const both = Math.min(milli, b.get(name) ?? 0)
+    const both = Math.min(milli, state.get(name) ?? 0)
     if (both > 0) out.set(name, both)
   }
   return out
 }
 
 /** The larger of both amounts, for each name. */
-export function largest(a: Quantities, b: Quantities): Quantities {
-  if (b.size === 0) return a
+export function largest(a: Quantities, state: Quantities): Quantities {
+  if (state.size === 0) return a
   const out = new Map(a)
-  for (const [name, milli] of b) out.set(name, Math.max(milli, out.get(name) ?? 0))
+  for (const [name, milli] of state) out.set(name, Math.max(milli, out.get(name) ?? 0))
   return out
 }
 
 /** How much of `whole` the amounts are, as the sum of the fractions of all names. */
-export function sizeIn(amounts: Quantities, whole: Quantities): number {
+export function relativeSize(amounts: Quantities, whole: Quantities): number {
   let size = 0
   for (const [name, milli] of whole) size += Math.min(1, (amounts.get(name) ?? 0) / milli)
   return size
 }
 
 /** Scalars that count for quota: unreserved, and not revocable. */
-export function common(resources: Resources): Quantities {
+export function commonScalars(resources: Resources): Quantities {
   return resources.isCommon ? resources.scalars() : resources.unreserved().nonRevocable().scalars()
 }
 
@@ -55,10 +55,10 @@ export function common(resources: Resources): Quantities {
  * revocable resources, are not capped. Ports are divided in the same proportion as the scalars,
  * since the framework that gets the remainder needs ports too.
  */
-export function upTo(resources: Resources, most: Quantities): Resources {
-  const before = common(resources)
-  if ([...most].every(([name, milli]) => (before.get(name) ?? 0) <= milli)) return resources
-  const left = new Map(most)
+export function upTo(resources: Resources, limits: Quantities): Resources {
+  const before = commonScalars(resources)
+  if ([...limits].every(([name, milli]) => (before.get(name) ?? 0) <= milli)) return resources
+  const left = new Map(limits)
   const list: Resource[] = []
   for (const resource of resources.list()) {
     const milli = toMilli(resource.scalar?.value ?? 0)
@@ -74,17 +74,17 @@ export function upTo(resources: Resources, most: Quantities): Resources {
     }
   }
   const part = Resources.of(list)
-  return withPorts(part, largestPart(common(part), before, most))
+  return withPorts(part, largestPart(commonScalars(part), before, limits))
 }
 
 /** The revocable scalars, at most these amounts of each. */
-export function revocableUpTo(resources: Resources, most: Quantities): Resources {
+export function revocableUpTo(resources: Resources, limits: Quantities): Resources {
   return Resources.of(
     resources
       .revocable()
       .list()
       .flatMap(resource => {
-        const milli = Math.min(toMilli(resource.scalar?.value ?? 0), most.get(resource.name) ?? 0)
+        const milli = Math.min(toMilli(resource.scalar?.value ?? 0), limits.get(resource.name) ?? 0)
         return milli > 0 ? { ...resource, scalar: { value: fromMilli(milli) } } : []
       }),
   )

@@ -18,15 +18,15 @@ interface Client<T> {
   /** Use until the last change of `usedShare`: see `#weightOfNow`. */
   past: number
   /** The client's place in the order, least first. */
-  claim: number
+  priority: number
   /** Whether the client stands in the order, at the position determined by `claim` and `count`. */
   placed: boolean
 }
 
 /** After this time, in ms, past use counts e times less. */
-const MEMORY_MS = 30_000
+const DECAY_MS = 30_000
 
-/** Weights of the current share, relative to the average of the last `MEMORY_MS`: up to a fair share, and above it. */
+/** Weights of the current share, relative to the average of the last `DECAY_MS`: up to a fair share, and above it. */
 const BELOW_FAIR = 0.1
 const ABOVE_FAIR = 10
 
@@ -37,7 +37,7 @@ const STEP_MS = 100
 const TOLERANCE = 0.05
 
 /** If more than this fraction of the clients has changed, all are sorted anew. */
-const MANY = 1 / 8
+const RESORT_FRACTION = 1 / 8
 
 /**
  * Orders clients by their current and past use. A dominant share is the largest, over all scalar resources, of held ÷ total, divided by the
@@ -60,7 +60,7 @@ export class DrfSorter<T> {
   /** The sum of the weights of all clients. */
   weights = 0
   /** The part of the cluster that all clients together are entitled to. */
-  whole = 1
+  entitlement = 1
   /** Fair share of an active client of weight 1 when the order was made. */
   #fair = 0
   /** The time, in ms, at which use has the weight 1. */
@@ -90,7 +90,7 @@ export class DrfSorter<T> {
       used: [],
       usedShare: 0,
       past: 0,
-      claim: 0,
+      priority: 0,
       placed: false,
     }
     this.#clients.set(name, client)
@@ -174,13 +174,13 @@ export class DrfSorter<T> {
   /** The part of the cluster that a client is entitled to beside its active siblings. */
   entitledTo(name: string): number {
     const weight = this.#clients.get(name)?.weight ?? 0
-    return this.whole * Math.min(1, weight / Math.max(this.#activeWeight, weight))
+    return this.entitlement * Math.min(1, weight / Math.max(this.#activeWeight, weight))
   }
 
   /** Whether `a` is served before `b`. Both are active clients. */
-  isBefore(a: string, b: string): boolean {
+  isBefore(a: string, state: string): boolean {
     this.#sort()
-    return compare(this.#clients.get(a)!, this.#clients.get(b)!) < 0
+    return compare(this.#clients.get(a)!, this.#clients.get(state)!) < 0
   }
 
   /** Calls `visit` with active clients, the next to be served first, until it returns true. It must not change the sorter. */
@@ -206,7 +206,7 @@ export class DrfSorter<T> {
    */
   #weightOfNow(): number {
     const nowMs = this.#now()
-    const weight = Math.exp((nowMs - this.#epochMs) / MEMORY_MS)
+    const weight = Math.exp((nowMs - this.#epochMs) / DECAY_MS)
     if (weight < 1e100) return weight
     this.#epochMs = nowMs
     for (const client of this.#clients.values()) client.past /= weight
@@ -228,7 +228,7 @@ export class DrfSorter<T> {
   #sort(): void {
     const nowMs = this.#now()
     const isOld = nowMs - this.#atMs >= STEP_MS
-    const fair = this.whole / this.#activeWeight
+    const fair = this.entitlement / this.#activeWeight
     const isOther =
       this.#version !== this.#totals.version || Math.abs(fair - this.#fair) > TOLERANCE * fair
     if (!isOld && !isOther && this.#moved.size === 0) return
@@ -236,17 +236,17 @@ export class DrfSorter<T> {
     if (isOld) this.#atMs = nowMs
     if (isOld || isOther) this.#fair = fair
     this.#version = this.#totals.version
-    const weight = Math.exp((this.#atMs - this.#epochMs) / MEMORY_MS)
+    const weight = Math.exp((this.#atMs - this.#epochMs) / DECAY_MS)
     const claim = (client: Client<T>): void => {
       const { usedShare, past } = client
       const share = shareOf(client, this.#totals.rounded)
-      const ofNow = BELOW_FAIR * share + ABOVE_FAIR * Math.max(0, share - this.#fair)
-      const exact = ofNow + usedShare + past / weight
+      const current = BELOW_FAIR * share + ABOVE_FAIR * Math.max(0, share - this.#fair)
+      const exact = current + usedShare + past / weight
       // Rounded, so that floating-point errors do not affect the order.
-      client.claim = Math.round(exact * 1e9)
+      client.priority = Math.round(exact * 1e9)
       client.placed = client.active
     }
-    if (isOld || isOther || this.#moved.size > this.#order.length * MANY) {
+    if (isOld || isOther || this.#moved.size > this.#order.length * RESORT_FRACTION) {
       for (const client of this.#moved) if (client.active) this.#order.push(client)
       for (const client of this.#order) claim(client)
       this.#order.sort(compare)
@@ -280,6 +280,6 @@ function shareOf<T>({ offered, used, weight }: Client<T>, totals: Vector): numbe
 const isZero = (milli: number): boolean => milli === 0
 
 /** Never 0, because names differ. */
-function compare<T>(a: Client<T>, b: Client<T>): number {
-  return a.claim - b.claim || a.count - b.count || (a.name < b.name ? -1 : 1)
+function compare<T>(a: Client<T>, state: Client<T>): number {
+  return a.priority - state.priority || a.count - state.count || (a.name < state.name ? -1 : 1)
 }

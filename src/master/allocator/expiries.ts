@@ -10,12 +10,12 @@ interface Expiry {
 }
 
 /** Up to this many entries, none are removed early. */
-const FEW = 1024
+const MIN_SWEEP_SIZE = 1024
 
 export class Expiries {
   readonly #live: () => Iterable<Expiry>
-  readonly #heap = new Heap<Expiry>((a, b) => a.untilMs - b.untilMs)
-  #sweepAbove = FEW
+  readonly #heap = new Heap<Expiry>((a, state) => a.untilMs - state.untilMs)
+  #sweepAbove = MIN_SWEEP_SIZE
 
   /** `live`: the refusals that were not withdrawn. */
   constructor(live: () => Iterable<Expiry>) {
@@ -29,7 +29,7 @@ export class Expiries {
     for (const { untilMs: atMs, agentId: of } of this.#live()) {
       this.#heap.push({ untilMs: atMs, agentId: of })
     }
-    this.#sweepAbove = Math.max(FEW, 2 * this.#heap.size)
+    this.#sweepAbove = Math.max(MIN_SWEEP_SIZE, 2 * this.#heap.size)
   }
 
   get nextMs(): number | undefined {

@@ -8,41 +8,41 @@ import type { AgentSlot } from './agent-slot.ts'
 import { ESSENTIAL } from './amounts.ts'
 import type { FrameworkSlot } from './framework-slot.ts'
 import type { Refusal } from './refusals.ts'
-import type { AllocatorOptions, Alternatives } from './terms.ts'
+import type { AllocatorOptions, Alternatives } from './types.ts'
 
 /** Why an agent cannot be offered to a framework, whatever is free there. */
-export type Unfit = 'gpus' | 'region' | 'constraints'
+export type Mismatch = 'gpus' | 'region' | 'constraints'
 
-export function unfit(
-  { terms }: FrameworkSlot,
+export function findMismatch(
+  { options: terms }: FrameworkSlot,
   role: string,
   agent: AgentSlot,
   options: AllocatorOptions,
-): Unfit | undefined {
+): Mismatch | undefined {
   if (agent.gpus && !terms.takesGpus && options.filterGpus) return 'gpus'
   const region = agent.traits.domain?.fault_domain?.region.name
-  if (region !== undefined && !terms.regionAware && isElsewhere(region, options)) return 'region'
+  if (region !== undefined && !terms.regionAware && isRemoteRegion(region, options)) return 'region'
   return terms.constraints?.excludes(role, agent.traits) ? 'constraints' : undefined
 }
 
 /** A key: frameworks with the same key are unfit for the same agents. */
-export function demandsOf({ id, terms }: FrameworkSlot, role: string): string {
-  const { constraints, regionAware, takesGpus } = terms
+export function requirementsKey({ id, options }: FrameworkSlot, role: string): string {
+  const { constraints, regionAware, takesGpus } = options
   return `${takesGpus} ${regionAware} ${constraints ? `${id} ${role}` : ''}`
 }
 
 /** If the master has no region, no agent is in another one. */
-function isElsewhere(region: string, { region: here }: AllocatorOptions): boolean {
+function isRemoteRegion(region: string, { region: here }: AllocatorOptions): boolean {
   return here !== undefined && region !== here
 }
 
 /** Minimum of an offer. A framework can set its own for each role. */
 export function minimumOf(
-  { terms }: FrameworkSlot,
+  { options }: FrameworkSlot,
   role: string,
   { minimum }: AllocatorOptions,
 ): Alternatives {
-  return terms.minimum.get(role) ?? minimum
+  return options.minimum.get(role) ?? minimum
 }
 
 export function isEnough(resources: Resources, minimum: Alternatives): boolean {
@@ -60,11 +60,11 @@ export function refusalOf(
   offer: Resources,
   nowMs: number,
 ): Refusal | undefined {
-  const own = agent.own(offer)
+  const own = agent.asOwned(offer)
   for (const refusal of refusals.of(agent.id)) {
     if (refusal.role !== role || refusal.untilMs <= nowMs) continue
     if (refusal.resources.contains(offer)) return refusal
-    const refused = agent.own(refusal.resources)
+    const refused = agent.asOwned(refusal.resources)
     // Without loans there is nothing else to compare.
     if (own === offer && refused === refusal.resources) continue
     if (refused.contains(own) && !isBetter(offer, refusal.resources)) return refusal
@@ -74,13 +74,13 @@ export function refusalOf(
 
 /** Whether an offer has non-revocable CPUs or memory where the refused offer had none, or room for a larger task. */
 const isBetter = (offer: Resources, refused: Resources): boolean => {
-  const [forGood, before] = [offer.nonRevocable(), refused.nonRevocable()]
+  const [nonRevocable, before] = [offer.nonRevocable(), refused.nonRevocable()]
   const largest = (all: Resources, rest: Resources, name: string): number =>
     Math.max(rest.get(name), all.revocable().get(name))
   return ESSENTIAL.some(
     name =>
-      (forGood.get(name) > 0 && before.get(name) === 0) ||
-      largest(offer, forGood, name) > largest(refused, before, name),
+      (nonRevocable.get(name) > 0 && before.get(name) === 0) ||
+      largest(offer, nonRevocable, name) > largest(refused, before, name),
   )
 }
 

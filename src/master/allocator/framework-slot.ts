@@ -3,15 +3,15 @@
 import { fromMilli } from '../../resources/milli.ts'
 import { covers, type Quantities } from '../../resources/quantities.ts'
 import type { Resources } from '../../resources/resources.ts'
-import { ESSENTIAL, largest, NOTHING } from './amounts.ts'
+import { ESSENTIAL, largest, NO_QUANTITIES } from './amounts.ts'
 import { Refusals } from './refusals.ts'
-import type { FrameworkTerms } from './terms.ts'
+import type { FrameworkOptions } from './types.ts'
 
 /** Resources that are enough for most tasks. */
-const USUAL: Quantities = new Map([['cpus', 1_000]])
+const DEFAULT_TASK_SIZE: Quantities = new Map([['cpus', 1_000]])
 
 /** However small a fair share is, an offer has room for this many tasks. */
-const SEVERAL = 4
+const MIN_TASKS_PER_OFFER = 4
 
 /** The amount reclaimed for a guarantee grows by this factor each second, as long as the framework wants more. */
 const GROWTH = 4
@@ -20,7 +20,7 @@ const ALL_AFTER_MS = 5_000
 
 export class FrameworkSlot {
   readonly id: string
-  terms: FrameworkTerms
+  options: FrameworkOptions
   suppressed: Set<string>
   active: boolean
   readonly refusals = new Refusals()
@@ -29,28 +29,28 @@ export class FrameworkSlot {
    * Declining an offer that is too small for its next task does not count while loans must be reclaimed for its role. Tasks that run on a role's lent
    * resources are killed only for such frameworks.
    */
-  wants = true
+  hasDemand = true
   /**
    * Whether other frameworks' tasks may be killed to give this framework's role its share: it has subscribed or revived its offers, and has not left
    * room for another of its tasks in an offer since.
    */
-  isHungry = true
+  mayPreempt = true
   /** Whether loans were reclaimed for the framework since it subscribed or revived its offers. */
-  #wasHelped = false
+  #wasReclaimedFor = false
   /** Since when the framework has wanted offers without a pause. */
   #wokeMs = 0
   /** Resources of the last task that was launched; empty before the first. The next task is probably like it. */
-  need: Quantities = NOTHING
+  lastTaskSize: Quantities = NO_QUANTITIES
   /** The largest amounts that one of its tasks or executors had; empty until the first has ended. */
-  #largest: Quantities = NOTHING
+  #largest: Quantities = NO_QUANTITIES
   #needsCpus = false
   /** Whether the framework used so much of its last offer that its largest task would not fit into the rest. */
-  #isGreedy = false
+  #fillsOffers = false
 
-  constructor(id: string, terms: FrameworkTerms, active: boolean) {
+  constructor(id: string, options: FrameworkOptions, active: boolean) {
     this.id = id
-    this.terms = terms
-    this.suppressed = new Set(terms.suppressed)
+    this.options = options
+    this.suppressed = new Set(options.suppressed)
     this.active = active
   }
 
@@ -60,10 +60,10 @@ export class FrameworkSlot {
    */
   wake(nowMs: number, isAwake = false): void {
     // A scheduler with much to do revives its offers all the time. That must not slow down the reclaiming of its guarantee.
-    if (!isAwake || !this.wants) this.#wokeMs = nowMs
-    this.wants = true
-    this.isHungry = true
-    this.#wasHelped = false
+    if (!isAwake || !this.hasDemand) this.#wokeMs = nowMs
+    this.hasDemand = true
+    this.mayPreempt = true
+    this.#wasReclaimedFor = false
   }
 
   /**
@@ -71,20 +71,20 @@ export class FrameworkSlot {
    * framework may want just one task, so little is reclaimed at first, and more while its demand
    * lasts.
    */
-  appetite(nowMs: number): Quantities | undefined {
+  reclaimLimit(nowMs: number): Quantities | undefined {
     const lastedMs = nowMs - this.#wokeMs
-    if (this.need.size === 0 || lastedMs >= ALL_AFTER_MS) return undefined
-    const tasks = SEVERAL * GROWTH ** Math.floor(lastedMs / 1_000)
-    return new Map([...this.need].map(([name, milli]) => [name, milli * tasks]))
+    if (this.lastTaskSize.size === 0 || lastedMs >= ALL_AFTER_MS) return undefined
+    const tasks = MIN_TASKS_PER_OFFER * GROWTH ** Math.floor(lastedMs / 1_000)
+    return new Map([...this.lastTaskSize].map(([name, milli]) => [name, milli * tasks]))
   }
 
   /** Called when loans are reclaimed for the framework. */
-  help(): void {
-    this.#wasHelped = true
+  markReclaimedFor(): void {
+    this.#wasReclaimedFor = true
   }
 
   /** Called when a task or executor of the framework has ended. */
-  sawTask(scalars: Quantities): void {
+  recordTask(scalars: Quantities): void {
     this.#needsCpus = scalars.has('cpus') && (this.#needsCpus || this.#largest.size === 0)
     this.#largest = largest(this.#largest, scalars)
   }
@@ -95,9 +95,9 @@ export class FrameworkSlot {
   }
 
   /** Names of the resources of which `resources` probably has too little for the framework's next task. */
-  lacks(resources: Resources): string[] {
+  insufficientNames(resources: Resources): string[] {
     const all = resources.scalars()
-    const need = this.need.size > 0 ? this.need : USUAL
+    const need = this.lastTaskSize.size > 0 ? this.lastTaskSize : DEFAULT_TASK_SIZE
     return [...new Set([...need.keys(), ...ESSENTIAL])].filter(
       name => (all.get(name) ?? 0) < (need.get(name) ?? 1),
     )
@@ -107,19 +107,20 @@ export class FrameworkSlot {
    * Records that the framework answered an offer and left `left` unused. `isOwed`: its next task
    * fits only after loans are reclaimed.
    */
-  sawAnswer(left: Resources, used: boolean, isOwed = false): void {
+  recordResponse(left: Resources, used: boolean, isOwed = false): void {
     const rest = left.scalars()
-    this.wants = used || (this.wants && isOwed)
-    if (this.#isRoomy(left, rest)) this.isHungry = false
-    else if (used) this.isHungry = true
-    this.#isGreedy = used && this.#largest.size > 0 && !covers(rest, this.#largest)
+    this.hasDemand = used || (this.hasDemand && isOwed)
+    if (this.#fitsAnotherTask(left, rest)) this.mayPreempt = false
+    else if (used) this.mayPreempt = true
+    this.#fillsOffers = used && this.#largest.size > 0 && !covers(rest, this.#largest)
   }
 
   /** Whether another task fits into what the framework left of an offer. The size of its tasks is unknown until its first launch. */
-  #isRoomy(left: Resources, rest: Quantities): boolean {
-    if (this.need.size > 0) return covers(rest, this.need) && hasRoom(left, this.need)
+  #fitsAnotherTask(left: Resources, rest: Quantities): boolean {
+    if (this.lastTaskSize.size > 0)
+      return covers(rest, this.lastTaskSize) && hasRoom(left, this.lastTaskSize)
     if (ESSENTIAL.some(name => !rest.has(name))) return false
-    return this.#wasHelped || covers(rest, USUAL)
+    return this.#wasReclaimedFor || covers(rest, DEFAULT_TASK_SIZE)
   }
 
   /**
@@ -127,18 +128,18 @@ export class FrameworkSlot {
    * Only a framework that fills whatever it is offered with small tasks gets less: with one large offer it would keep many others waiting.
    * Once it leaves room for another of its tasks, its next offer is a large one again.
    */
-  helping(fair: Quantities): Quantities | undefined {
-    if (!this.#isGreedy) return undefined
-    const helping = new Map<string, number>()
+  offerLimit(fair: Quantities): Quantities | undefined {
+    if (!this.#fillsOffers) return undefined
+    const limit = new Map<string, number>()
     for (const [name, milli] of this.#largest) {
-      helping.set(name, Math.max(SEVERAL * milli, fair.get(name) ?? 0))
+      limit.set(name, Math.max(MIN_TASKS_PER_OFFER * milli, fair.get(name) ?? 0))
     }
-    return helping
+    return limit
   }
 
   /** Whether the framework gets offers for the role. A framework that left the role keeps its resources there, but gets no more. */
   isServed(role: string): boolean {
-    return this.active && this.terms.roles.has(role) && !this.suppressed.has(role)
+    return this.active && this.options.roles.has(role) && !this.suppressed.has(role)
   }
 }
 

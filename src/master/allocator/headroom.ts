@@ -5,20 +5,20 @@
 
 import { covers, type Quantities, subtractQuantities } from '../../resources/quantities.ts'
 import type { AgentSlot } from './agent-slot.ts'
-import { addTo, least, NOTHING, sizeIn } from './amounts.ts'
+import { addTo, minAmounts, NO_QUANTITIES, relativeSize } from './amounts.ts'
 
 /** How many agents `#attract` searches for smaller pieces of headroom to merge. */
-const LOOKED_AT = 32
+const MAX_MERGE_CANDIDATES = 32
 
 export class Headroom {
-  readonly #kept = new Map<AgentSlot, Quantities>()
+  readonly #byAgent = new Map<AgentSlot, Quantities>()
   readonly #sum = new Map<string, number>()
   /** Names of resources of which every free amount is kept as headroom already. Only agents that change can have more of them. */
   readonly #exhausted = new Set<string>()
 
   /** Free resources of an agent that are kept for guarantees. */
   of(agent: AgentSlot): Quantities {
-    return this.#kept.get(agent) ?? NOTHING
+    return this.#byAgent.get(agent) ?? NO_QUANTITIES
   }
 
   /** Resources that all agents together keep for guarantees. */
@@ -27,20 +27,20 @@ export class Headroom {
   }
 
   /** Resources that these agents keep together. */
-  on(isMeant: (agent: AgentSlot) => boolean): Quantities {
+  on(includes: (agent: AgentSlot) => boolean): Quantities {
     const sum = new Map<string, number>()
-    for (const [agent, kept] of this.#kept) if (isMeant(agent)) addTo(sum, kept, 1)
+    for (const [agent, held] of this.#byAgent) if (includes(agent)) addTo(sum, held, 1)
     return sum
   }
 
   /** Reduces the agent's headroom by amounts that were granted out of it. */
-  took(agent: AgentSlot, amounts: Quantities): void {
-    const kept = this.#kept.get(agent)
-    if (kept) this.#keep(agent, subtractQuantities(kept, amounts))
+  consume(agent: AgentSlot, amounts: Quantities): void {
+    const held = this.#byAgent.get(agent)
+    if (held) this.#set(agent, subtractQuantities(held, amounts))
   }
 
-  forget(agent: AgentSlot): void {
-    this.#keep(agent, NOTHING)
+  remove(agent: AgentSlot): void {
+    this.#set(agent, NO_QUANTITIES)
   }
 
   /**
@@ -48,45 +48,45 @@ export class Headroom {
    * changed. Returns the agents that released headroom, which can now be offered.
    */
   settle(
-    wanted: Quantities,
+    required: Quantities,
     changed: Iterable<AgentSlot>,
     all: Iterable<AgentSlot>,
   ): ReadonlySet<AgentSlot> {
     const released = new Set<AgentSlot>()
-    if (wanted.size === 0 && this.#kept.size === 0) return released
+    if (required.size === 0 && this.#byAgent.size === 0) return released
     for (const agent of changed) {
-      const kept = this.#kept.get(agent)
-      if (kept) this.#keep(agent, least(kept, agent.freeForAll))
+      const held = this.#byAgent.get(agent)
+      if (held) this.#set(agent, minAmounts(held, agent.freeCommon))
     }
-    const surplus = subtractQuantities(this.#sum, wanted)
+    const surplus = subtractQuantities(this.#sum, required)
     if (surplus.size > 0) this.#release(surplus, released)
-    const missing = subtractQuantities(wanted, this.#sum)
+    const missing = subtractQuantities(required, this.#sum)
     for (const name of this.#exhausted) if (!missing.has(name)) this.#exhausted.delete(name)
     if (missing.size > 0) {
       const isKnown = [...missing.keys()].every(name => this.#exhausted.has(name))
       this.#gather(missing, isKnown ? changed : all)
     }
-    for (const agent of changed) this.#attract(agent, released)
+    for (const agent of changed) this.#consolidate(agent, released)
     return released
   }
 
-  #keep(agent: AgentSlot, amounts: Quantities): void {
+  #set(agent: AgentSlot, amounts: Quantities): void {
     addTo(this.#sum, this.of(agent), -1)
     addTo(this.#sum, amounts, 1)
-    if (amounts.size > 0) this.#kept.set(agent, amounts)
-    else this.#kept.delete(agent)
+    if (amounts.size > 0) this.#byAgent.set(agent, amounts)
+    else this.#byAgent.delete(agent)
   }
 
   #release(surplus: Quantities, released: Set<AgentSlot>): void {
     let left = surplus
-    const smallestFirst = [...this.#kept].sort(
-      ([, a], [, b]) => sizeIn(a, this.#sum) - sizeIn(b, this.#sum),
+    const smallestFirst = [...this.#byAgent].sort(
+      ([, a], [, state]) => relativeSize(a, this.#sum) - relativeSize(state, this.#sum),
     )
-    for (const [agent, kept] of smallestFirst) {
+    for (const [agent, held] of smallestFirst) {
       if (left.size === 0) return
-      const part = least(kept, left)
+      const part = minAmounts(held, left)
       if (part.size === 0) continue
-      this.#keep(agent, subtractQuantities(kept, part))
+      this.#set(agent, subtractQuantities(held, part))
       left = subtractQuantities(left, part)
       released.add(agent)
     }
@@ -96,19 +96,19 @@ export class Headroom {
   #gather(missing: Quantities, agents: Iterable<AgentSlot>): void {
     const found: { readonly agent: AgentSlot; readonly size: number }[] = []
     for (const agent of agents) {
-      const size = sizeIn(agent.freeForAll, missing)
+      const size = relativeSize(agent.freeCommon, missing)
       if (size > 0) found.push({ agent, size })
     }
-    found.sort((a, b) => b.size - a.size)
+    found.sort((a, state) => state.size - a.size)
     let left = missing
     for (const { agent } of found) {
       if (left.size === 0) return
-      const kept = this.of(agent)
-      const part = least(subtractQuantities(agent.freeForAll, kept), left)
+      const held = this.of(agent)
+      const part = minAmounts(subtractQuantities(agent.freeCommon, held), left)
       if (part.size === 0) continue
-      const sum = new Map(kept)
+      const sum = new Map(held)
       addTo(sum, part, 1)
-      this.#keep(agent, sum)
+      this.#set(agent, sum)
       left = subtractQuantities(left, part)
     }
     for (const name of left.keys()) this.#exhausted.add(name)
@@ -117,19 +117,19 @@ export class Headroom {
   /**
    * Moves headroom from agents that hold less of it to this agent, as far as it has free resources.
    */
-  #attract(agent: AgentSlot, released: Set<AgentSlot>): void {
-    let looked = 0
-    for (const [other, piece] of this.#kept) {
-      if (looked++ === LOOKED_AT) return
-      const kept = this.#kept.get(agent)
-      if (!kept) return
-      if (other === agent || !covers(kept, piece)) continue
-      const part = least(piece, subtractQuantities(agent.freeForAll, kept))
+  #consolidate(agent: AgentSlot, released: Set<AgentSlot>): void {
+    let visited = 0
+    for (const [other, piece] of this.#byAgent) {
+      if (visited++ === MAX_MERGE_CANDIDATES) return
+      const held = this.#byAgent.get(agent)
+      if (!held) return
+      if (other === agent || !covers(held, piece)) continue
+      const part = minAmounts(piece, subtractQuantities(agent.freeCommon, held))
       if (part.size === 0) continue
-      const sum = new Map(kept)
+      const sum = new Map(held)
       addTo(sum, part, 1)
-      this.#keep(other, subtractQuantities(piece, part))
-      this.#keep(agent, sum)
+      this.#set(other, subtractQuantities(piece, part))
+      this.#set(agent, sum)
       released.add(other)
     }
   }

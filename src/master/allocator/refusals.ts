@@ -7,11 +7,11 @@ export interface Refusal {
   readonly resources: Resources
   readonly untilMs: number
   /** Whether the framework never answered the offer, so that it was taken back. */
-  readonly isForgotten: boolean
+  readonly wasUnanswered: boolean
 }
 
 /** How a framework gave resources back. */
-export interface Return {
+export interface Decline {
   /** Undefined or an invalid value: Mesos' default. */
   readonly refuseSeconds: number | undefined
   /** Whether the framework used another part of the offer. */
@@ -19,19 +19,19 @@ export interface Return {
 }
 
 const DEFAULT_REFUSE_SECONDS = 5
-const LONGEST_REFUSE_SECONDS = 31_536_000
+const MAX_REFUSE_SECONDS = 31_536_000
 const NONE: readonly Refusal[] = []
 
 /** Until when returned resources are not offered to the framework again; undefined if they may be offered at once. */
 export function refusedUntilMs(
-  { refuseSeconds, used }: Return,
+  { refuseSeconds, used }: Decline,
   nowMs: number,
   shortestMs: number,
 ): number | undefined {
   const given = refuseSeconds ?? DEFAULT_REFUSE_SECONDS
   // Only a framework that used a part of the offer may get the rest at once. A framework that declines everything would get endless offers.
   if (given === 0 && used) return undefined
-  const seconds = given >= 0 ? Math.min(given, LONGEST_REFUSE_SECONDS) : DEFAULT_REFUSE_SECONDS
+  const seconds = given >= 0 ? Math.min(given, MAX_REFUSE_SECONDS) : DEFAULT_REFUSE_SECONDS
   const ms = Math.max(seconds * 1000, shortestMs)
   return ms > 0 ? nowMs + ms : undefined
 }
@@ -47,18 +47,18 @@ export class Refusals {
   /** Adds a refusal. False if another one covers it already; so refusals do not pile up, however long they last. */
   add(agentId: string, refusal: Refusal, nowMs: number): boolean {
     const others = this.of(agentId).filter(
-      other => other.untilMs > nowMs && !saysAll(refusal, other),
+      other => other.untilMs > nowMs && !subsumes(refusal, other),
     )
-    const news = !others.some(other => saysAll(other, refusal))
-    this.#byAgent.set(agentId, news ? [...others, refusal] : others)
-    return news
+    const isNew = !others.some(other => subsumes(other, refusal))
+    this.#byAgent.set(agentId, isNew ? [...others, refusal] : others)
+    return isNew
   }
 
-  forgetAgent(agentId: string): void {
+  clearAgent(agentId: string): void {
     this.#byAgent.delete(agentId)
   }
 
-  forgetRoles(roles: ReadonlySet<string>): void {
+  clearRoles(roles: ReadonlySet<string>): void {
     for (const [agentId, refusals] of this.#byAgent) {
       const rest = refusals.filter(refusal => !roles.has(refusal.role))
       if (rest.length > 0) this.#byAgent.set(agentId, rest)
@@ -78,6 +78,8 @@ export class Refusals {
 }
 
 /** Whether `a` covers `b`: the same role, at least the same resources, at least as long. */
-function saysAll(a: Refusal, b: Refusal): boolean {
-  return a.role === b.role && a.untilMs >= b.untilMs && a.resources.contains(b.resources)
+function subsumes(a: Refusal, state: Refusal): boolean {
+  return (
+    a.role === state.role && a.untilMs >= state.untilMs && a.resources.contains(state.resources)
+  )
 }

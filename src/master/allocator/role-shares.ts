@@ -2,7 +2,7 @@
 // together count as one more child of it.
 
 import type { Quantities } from '../../resources/quantities.ts'
-import { ESSENTIAL, NOTHING } from './amounts.ts'
+import { ESSENTIAL, NO_QUANTITIES } from './amounts.ts'
 import { DrfSorter } from './drf-sorter.ts'
 import { Totals, type Vector } from './totals.ts'
 
@@ -17,7 +17,7 @@ interface RoleNode {
 }
 
 /** A framework in one of its roles. */
-export interface Seat {
+export interface FrameworkRole {
   readonly frameworkId: string
   readonly role: string
 }
@@ -64,22 +64,27 @@ export class RoleShares {
   }
 
   /** Resources that a role lacks of its part of the cluster, without the roles below it; below 0 where the role has more. */
-  lacks(role: string): Map<string, number> {
+  deficit(role: string): Map<string, number> {
     const held = this.#nodes.get(role)?.children
     const offered = held?.held(OWN, 'offered') ?? []
-    return this.#totals.partAbove(this.part(role), offered, held?.held(OWN, 'used') ?? [], NOTHING)
+    return this.#totals.partAbove(
+      this.part(role),
+      offered,
+      held?.held(OWN, 'used') ?? [],
+      NO_QUANTITIES,
+    )
   }
 
   /** As `lacks`, ignoring offers too small for any task: a role that holds only such offers still needs its part. */
-  needs(role: string): Map<string, number> {
-    return this.#needs(this.part(role), this.#nodes.get(role)?.children, OWN, NOTHING)
+  effectiveDeficit(role: string): Map<string, number> {
+    return this.#deficit(this.part(role), this.#nodes.get(role)?.children, OWN, NO_QUANTITIES)
   }
 
   /** As `needs`, for a role and all roles below it. `guarantees` count instead of the role's part where they are larger. */
-  needTogether(role: string, guarantees: Quantities): Map<string, number> {
+  subtreeDeficit(role: string, guarantees: Quantities): Map<string, number> {
     const node = this.#nodes.get(role)
     const siblings = node && this.#siblings(node)
-    return this.#needs(node ? this.#partOf(node) : 0, siblings, role, guarantees)
+    return this.#deficit(node ? this.#partOf(node) : 0, siblings, role, guarantees)
   }
 
   /** Resources in use by tasks of a role, without the roles below it. */
@@ -88,7 +93,7 @@ export class RoleShares {
   }
 
   /** Whether the framework has unanswered offers that may be large enough for a task. */
-  hasOffers({ role, frameworkId }: Seat): boolean {
+  hasOffers({ role, frameworkId }: FrameworkRole): boolean {
     return this.#haveRoom(this.#nodes.get(role)?.frameworks.held(frameworkId, 'offered') ?? [])
   }
 
@@ -129,7 +134,7 @@ export class RoleShares {
   }
 
   /** Whether the framework holds nothing for the role. */
-  isIdle({ role, frameworkId }: Seat): boolean {
+  isIdle({ role, frameworkId }: FrameworkRole): boolean {
     return this.#nodes.get(role)?.frameworks.isIdle(frameworkId) ?? false
   }
 
@@ -147,7 +152,7 @@ export class RoleShares {
 
   /** `sign`: 1 if the framework got these amounts, -1 if it gave them back. */
   change(
-    { role, frameworkId }: Seat,
+    { role, frameworkId }: FrameworkRole,
     column: 'offered' | 'used',
     scalars: Quantities,
     sign: 1 | -1,
@@ -164,24 +169,29 @@ export class RoleShares {
 
   /**
    * Calls `visit` with active frameworks, the next to be served first, until it returns true. Nothing may change meanwhile. Only top-level roles that
-   * satisfy `isMeant` are visited.
+   * satisfy `includesRole` are visited.
    */
-  some(visit: (seat: Seat) => boolean, isMeant?: (top: string) => boolean): boolean {
-    return this.#top.some((node, role) => (!isMeant || isMeant(role)) && this.#enter(node!, visit))
+  some(
+    visit: (member: FrameworkRole) => boolean,
+    includesRole?: (top: string) => boolean,
+  ): boolean {
+    return this.#top.some(
+      (node, role) => (!includesRole || includesRole(role)) && this.#enter(node!, visit),
+    )
   }
 
   /** As `some`, for the frameworks of one role and all roles below it. */
-  someOf(role: string, visit: (seat: Seat) => boolean): boolean {
+  someOf(role: string, visit: (member: FrameworkRole) => boolean): boolean {
     const node = this.#nodes.get(role)
     return node !== undefined && this.#enter(node, visit)
   }
 
   /** Sorts a few active frameworks as `some` would visit them. */
-  sort(seats: readonly Seat[]): Seat[] {
-    return seats.toSorted((a, b) => {
-      if (a.role === b.role)
-        return this.#order(this.#nodes.get(a.role)!.frameworks, a.frameworkId, b.frameworkId)
-      const [ofA, ofB] = [this.#path(a.role), this.#path(b.role)]
+  sort(members: readonly FrameworkRole[]): FrameworkRole[] {
+    return members.toSorted((a, state) => {
+      if (a.role === state.role)
+        return this.#order(this.#nodes.get(a.role)!.frameworks, a.frameworkId, state.frameworkId)
+      const [ofA, ofB] = [this.#path(a.role), this.#path(state.role)]
       let depth = 0
       while (ofA[depth] === ofB[depth]) depth++
       const parent = ofA[depth - 1]
@@ -193,19 +203,19 @@ export class RoleShares {
     })
   }
 
-  #enter(node: RoleNode, visit: (seat: Seat) => boolean): boolean {
+  #enter(node: RoleNode, visit: (member: FrameworkRole) => boolean): boolean {
     const { role, children, frameworks } = node
-    children.whole = this.#siblings(node).entitledTo(role)
+    children.entitlement = this.#siblings(node).entitledTo(role)
     return children.some(child => {
       if (child) return this.#enter(child, visit)
-      frameworks.whole = children.entitledTo(OWN)
+      frameworks.entitlement = children.entitledTo(OWN)
       return frameworks.some((_, frameworkId) => visit({ role, frameworkId }))
     })
   }
 
-  #order<T>(sorter: DrfSorter<T>, a: string, b: string): number {
-    if (a === b) return 0
-    return sorter.isBefore(a, b) ? -1 : 1
+  #order<T>(sorter: DrfSorter<T>, a: string, state: string): number {
+    if (a === state) return 0
+    return sorter.isBefore(a, state) ? -1 : 1
   }
 
   /** The nodes from the top-level role down to this role. */
@@ -215,7 +225,7 @@ export class RoleShares {
     return path
   }
 
-  #needs(
+  #deficit(
     part: number,
     of: DrfSorter<unknown> | undefined,
     name: string,
@@ -247,8 +257,8 @@ export class RoleShares {
   }
 
   #node(role: string): RoleNode {
-    const known = this.#nodes.get(role)
-    if (known) return known
+    const existing = this.#nodes.get(role)
+    if (existing) return existing
     const slash = role.lastIndexOf('/')
     const parent = slash === -1 ? undefined : this.#node(role.slice(0, slash))
     const node: RoleNode = {

@@ -3,16 +3,16 @@
 
 import { type Quantities, subtractQuantities } from '../../resources/quantities.ts'
 import type { Resources } from '../../resources/resources.ts'
-import { topOf } from './accounts.ts'
+import { topLevelRole } from './accounts.ts'
 import { type AgentSlot, isOfferable } from './agent-slot.ts'
-import { isKeptFor, propose } from './above-share.ts'
-import { common, ESSENTIAL, NOTHING } from './amounts.ts'
-import type { Books } from './books.ts'
-import { isEnough, minimumOf, type Unfit, unfit } from './filters.ts'
+import { reclaimingRole, propose } from './above-share.ts'
+import { commonScalars, ESSENTIAL, NO_QUANTITIES } from './amounts.ts'
+import type { AllocatorState } from './state.ts'
+import { isEnough, minimumOf, type Mismatch, findMismatch } from './filters.ts'
 import type { FrameworkSlot } from './framework-slot.ts'
-import { boundsOf, within } from './portions.ts'
+import { boundsOf, within } from './quota-bounds.ts'
 import type { Refusal } from './refusals.ts'
-import type { Against, Question } from './terms.ts'
+import type { OfferBlocker, BlockerQuery } from './types.ts'
 
 export interface Explanation {
   readonly frameworkId: string
@@ -21,7 +21,7 @@ export interface Explanation {
   readonly reason: string | undefined
 }
 
-type Reason = Omit<Against, 'frameworkId' | 'role' | 'agentId'>
+type Reason = Omit<OfferBlocker, 'frameworkId' | 'role' | 'agentId'>
 
 /** The codes of reasons, the most important one first: what concerns the whole framework comes before what concerns one agent. */
 const CODES = [
@@ -43,7 +43,7 @@ const CODES = [
 
 export type Code = (typeof CODES)[number]
 
-const UNFIT: Readonly<Record<Unfit, Reason>> = {
+const MISMATCH_REASONS: Readonly<Record<Mismatch, Reason>> = {
   gpus: {
     code: 'gpus',
     text: 'the agent has GPUs and the framework lacks the capability GPU_RESOURCES',
@@ -62,15 +62,23 @@ const UNFIT: Readonly<Record<Unfit, Reason>> = {
 }
 
 /** All reasons that match the query, the most important first. */
-export function why(b: Books, { frameworkId, role, agentId }: Question): Against[] {
-  const frameworks = chosen(b.frameworks, frameworkId)
-  const agents = chosen(b.agents, agentId)
-  const byCode = new Map<string, Against[]>(CODES.map(code => [code, []]))
+export function why(
+  state: AllocatorState,
+  { frameworkId, role, agentId }: BlockerQuery,
+): OfferBlocker[] {
+  const frameworks = chosen(state.frameworks, frameworkId)
+  const agents = chosen(state.agents, agentId)
+  const byCode = new Map<string, OfferBlocker[]>(CODES.map(code => [code, []]))
   for (const framework of frameworks) {
-    for (const of of framework.terms.roles) {
+    for (const of of framework.options.roles) {
       if (role !== undefined && of !== role) continue
       for (const agent of agents) {
-        for (const { code, text, untilMs, amounts, remedy } of reasons(b, agent, framework, of)) {
+        for (const { code, text, untilMs, amounts, remedy } of reasons(
+          state,
+          agent,
+          framework,
+          of,
+        )) {
           // No spread here: it would dominate the run time.
           const { id } = framework
           byCode.get(code)!.push({
@@ -91,22 +99,23 @@ export function why(b: Books, { frameworkId, role, agentId }: Question): Against
 }
 
 /** A row for each framework, the next to be served first. */
-export function explain(b: Books, agentId: string): Explanation[] {
-  const agent = b.agents.get(agentId)
+export function explain(state: AllocatorState, agentId: string): Explanation[] {
+  const agent = state.agents.get(agentId)
   if (!agent) return []
   const rows: Explanation[] = []
   const add = (framework: FrameworkSlot, role: string): void => {
-    const [reason] = reasons(b, agent, framework, role)
-    const isFull = agent.free.isEmpty && agent.withheld === undefined && framework.isServed(role)
+    const [reason] = reasons(state, agent, framework, role)
+    const isFull =
+      agent.free.isEmpty && agent.inactiveReason === undefined && framework.isServed(role)
     const text = isFull ? 'the agent has no free resources' : reason?.text
     rows.push({ frameworkId: framework.id, role, reason: text })
   }
-  b.shares.some(({ frameworkId, role }) => {
-    add(b.frameworks.get(frameworkId)!, role)
+  state.shares.some(({ frameworkId, role }) => {
+    add(state.frameworks.get(frameworkId)!, role)
     return false
   })
-  for (const framework of b.frameworks.values()) {
-    for (const role of framework.terms.roles) if (!framework.isServed(role)) add(framework, role)
+  for (const framework of state.frameworks.values()) {
+    for (const role of framework.options.roles) if (!framework.isServed(role)) add(framework, role)
   }
   return rows
 }
@@ -117,8 +126,13 @@ function chosen<T>(all: ReadonlyMap<string, T>, id: string | undefined): T[] {
   return one === undefined ? [] : [one]
 }
 
-function reasons(b: Books, agent: AgentSlot, framework: FrameworkSlot, role: string): Reason[] {
-  const { options } = b
+function reasons(
+  state: AllocatorState,
+  agent: AgentSlot,
+  framework: FrameworkSlot,
+  role: string,
+): Reason[] {
+  const { options } = state
   const found: Reason[] = []
   if (!framework.active) {
     found.push({
@@ -134,53 +148,53 @@ function reasons(b: Books, agent: AgentSlot, framework: FrameworkSlot, role: str
       remedy: 'the framework must call REVIVE to receive offers again',
     })
   }
-  const misfit = unfit(framework, role, agent, options)
-  if (misfit) found.push(UNFIT[misfit])
-  if (agent.withheld !== undefined) found.push({ code: 'agent', text: agent.withheld })
+  const mismatch = findMismatch(framework, role, agent, options)
+  if (mismatch) found.push(MISMATCH_REASONS[mismatch])
+  if (agent.inactiveReason !== undefined) found.push({ code: 'agent', text: agent.inactiveReason })
 
   const minimum = minimumOf(framework, role, options)
   const isOffer = (resources: Resources): boolean =>
     !resources.isEmpty && isEnough(resources, minimum)
-  const free = agent.offerable(role, framework.terms)
-  const { limit, headroom } = boundsOf(b, agent, role)
+  const free = agent.offerable(role, framework.options)
+  const { limit, headroom } = boundsOf(state, agent, role)
   const allowed = within(free, limit)
   const left = within(allowed, headroom)
   const total = agent.total.isCommon
     ? agent.total
-    : agent.total.filter(kind => isOfferable(kind, role, framework.terms))
+    : agent.total.filter(kind => isOfferable(kind, role, framework.options))
   if (isOffer(left)) {
-    const { offer, refusal } = propose(b, agent, framework, role, left)
+    const { offer, refusal } = propose(state, agent, framework, role, left)
     // A full agent may still have memory or disk left. The framework then waits for resources that others hold.
     if (refusal || !framework.canUse(left)) {
       const lacking = ESSENTIAL.filter(name => left.get(name) === 0)
       if (limit && lacking.some(name => limit.get(name) === 0)) {
-        found.push(overLimit(b, role, free, limit))
+        found.push(overLimit(state, role, free, limit))
       }
       if (lacking.some(name => total.get(name) > 0)) {
-        found.push(...whoHas(b, agent, framework, role, lacking))
+        found.push(...heldByOthers(state, agent, framework, role, lacking))
       } else if (!refusal) found.push(...unsuitable(agent, role, total))
     }
-    if (refusal) found.push(refused(refusal, b.now(), left))
-    const owner = isKeptFor(agent, role, offer)
-    if (owner !== undefined) found.push(returning(owner, agent.lentPart(offer)))
+    if (refusal) found.push(refused(refusal, state.now(), left))
+    const owner = reclaimingRole(agent, role, offer)
+    if (owner !== undefined) found.push(beingReclaimed(owner, agent.lentPart(offer)))
     return found
   }
   if (limit) {
     // If other frameworks hold the agent's resources, the limit is reported only if it would block even the whole agent.
     const most = isOffer(free) ? allowed : within(total, limit)
-    if (!isOffer(most)) found.push(overLimit(b, role, free, limit))
+    if (!isOffer(most)) found.push(overLimit(state, role, free, limit))
   }
   if (!isOffer(total)) found.push(...unsuitable(agent, role, total))
-  else if (!isOffer(free)) found.push(...whoHas(b, agent, framework, role))
-  else if (isOffer(allowed)) found.push(keptFor(b, framework, role, allowed, headroom))
+  else if (!isOffer(free)) found.push(...heldByOthers(state, agent, framework, role))
+  else if (isOffer(allowed)) found.push(heldForGuarantee(state, framework, role, allowed, headroom))
   return found
 }
 
-function refused({ untilMs, isForgotten }: Refusal, nowMs: number, resources: Resources): Reason {
+function refused({ untilMs, wasUnanswered }: Refusal, nowMs: number, resources: Resources): Reason {
   const leftSeconds = Math.ceil((untilMs - nowMs) / 1000)
   return {
     code: 'refused',
-    text: isForgotten
+    text: wasUnanswered
       ? `the framework did not answer an offer of these resources; it has to wait for another ${leftSeconds} s`
       : `the framework refused these resources for another ${leftSeconds} s`,
     untilMs,
@@ -189,7 +203,7 @@ function refused({ untilMs, isForgotten }: Refusal, nowMs: number, resources: Re
   }
 }
 
-function returning(owner: string, amounts: Quantities): Reason {
+function beingReclaimed(owner: string, amounts: Quantities): Reason {
   return {
     code: 'returning',
     text: `resources of the agent are being reclaimed for role '${owner}', which is below its fair share`,
@@ -200,13 +214,18 @@ function returning(owner: string, amounts: Quantities): Reason {
 
 /** Amounts beyond a bound, of the resources that are bounded. */
 function beyond(resources: Resources, bound: Quantities): Quantities {
-  const more = subtractQuantities(common(resources), bound)
+  const more = subtractQuantities(commonScalars(resources), bound)
   return new Map([...more].filter(([name]) => bound.has(name)))
 }
 
-function overLimit(b: Books, role: string, free: Resources, limit: Quantities): Reason {
-  const top = topOf(role)
-  if (b.accounts.isIncomplete) {
+function overLimit(
+  state: AllocatorState,
+  role: string,
+  free: Resources,
+  limit: Quantities,
+): Reason {
+  const top = topLevelRole(role)
+  if (state.accounts.isIncomplete) {
     return {
       code: 'limit',
       text: `role '${top}' has a limit, and its usage is unknown until more agents reregister with the new master`,
@@ -222,19 +241,20 @@ function overLimit(b: Books, role: string, free: Resources, limit: Quantities): 
   }
 }
 
-function keptFor(
-  b: Books,
-  { terms }: FrameworkSlot,
+function heldForGuarantee(
+  state: AllocatorState,
+  { options }: FrameworkSlot,
   role: string,
   allowed: Resources,
-  bound: Quantities = NOTHING,
+  bound: Quantities = NO_QUANTITIES,
 ): Reason {
-  const owners = [...b.accounts.unmetRoles.keys()].filter(top => top !== topOf(role))
+  const owners = [...state.accounts.unmetRoles.keys()].filter(top => top !== topLevelRole(role))
   const names = owners.slice(0, 3).map(top => `'${top}'`)
   const borrowing: string[] = []
-  if (!owners.some(top => b.accounts.quota(top)?.lends))
+  if (!owners.some(top => state.accounts.quota(top)?.lends))
     borrowing.push('allow lending it while it is unused')
-  if (!terms.takesRevocable) borrowing.push('give the framework the capability REVOCABLE_RESOURCES')
+  if (!options.takesRevocable)
+    borrowing.push('give the framework the capability REVOCABLE_RESOURCES')
   if (owners.length > names.length) names.push(`${owners.length - names.length} others`)
   return {
     code: 'guarantee',
@@ -264,19 +284,19 @@ function unsuitable(agent: AgentSlot, role: string, total: Resources): Reason[] 
 }
 
 /** Holders of the resources that the framework could use. `names`: only these resources; undefined: all. */
-function whoHas(
-  b: Books,
+function heldByOthers(
+  state: AllocatorState,
   agent: AgentSlot,
   framework: FrameworkSlot,
   role: string,
   names?: readonly string[],
 ): Reason[] {
   const found: Reason[] = []
-  const nowMs = b.now()
+  const nowMs = state.now()
   const usable = (resources: Resources): Quantities => {
     const own = resources.isCommon
       ? resources
-      : agent.own(resources).filter(kind => isOfferable(kind, role, framework.terms))
+      : agent.asOwned(resources).filter(kind => isOfferable(kind, role, framework.options))
     const all = own.scalars()
     return names ? new Map([...all].filter(([name]) => names.includes(name))) : all
   }
@@ -288,7 +308,7 @@ function whoHas(
     }
     const inUse = usable(used)
     if (inUse.size === 0) continue
-    const isBack = agent.calledFor === role && agent.lentPart(used).size > 0
+    const isBack = agent.reclaimingFor === role && agent.lentPart(used).size > 0
     const text =
       `the resources are in use by tasks of framework ${frameworkId}` +
       (isBack

@@ -1,7 +1,7 @@
 // Passes each call of a subscribed scheduler to the function that handles it.
 
 import type { Call } from '../../messages/scheduler-api.ts'
-import type { MasterContext } from '../books/context.ts'
+import type { MasterContext } from '../state/context.ts'
 import { frameworkMessage, shutdownExecutor } from '../tasks/executors.ts'
 import { ownRoles, removeFramework } from './frameworks.ts'
 import { updateFrameworkCall } from './subscriptions.ts'
@@ -10,7 +10,7 @@ import { decline } from '../offers/offers.ts'
 import { accept } from '../operations/accept.ts'
 import { reconcileOperations } from '../operations/reconcile.ts'
 import { acknowledgeOperation } from '../operations/statuses.ts'
-import type { FrameworkRecord } from '../books/state.ts'
+import type { FrameworkRecord } from '../state/records.ts'
 import { acknowledge, kill, reconcile } from '../tasks/tasks.ts'
 
 export function countCall(m: MasterContext, framework: FrameworkRecord, call: Call): void {

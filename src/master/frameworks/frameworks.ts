@@ -3,15 +3,15 @@
 import { BoundedRing } from '../../base/bounded-ring.ts'
 import { type FrameworkInfo, hasCapability } from '../../messages/framework.ts'
 import type { OfferConstraints } from '../../messages/constraint.ts'
-import type { FrameworkTerms } from '../allocator/terms.ts'
-import type { AgentConstraints } from '../allocator/constraints/agent-constraints.ts'
+import type { FrameworkOptions } from '../allocator/types.ts'
+import type { AgentConstraints } from '../allocator/agent-constraints.ts'
 import { minimumByRole } from '../allocator/filters.ts'
 import { MAX_REMOVED_FRAMEWORKS } from '../constants.ts'
-import type { MasterContext } from '../books/context.ts'
-import { FrameworkCounts } from '../books/framework-counts.ts'
-import { forgetAnswers, forgetInverseOffers } from '../offers/inverse-offers.ts'
+import type { MasterContext } from '../state/context.ts'
+import { FrameworkCounts } from '../metrics/framework-metrics.ts'
+import { removeInverseOfferState, removeInverseOffers } from '../offers/inverse-offers.ts'
 import { rescindOffer, returnOffer } from '../offers/offers.ts'
-import type { AgentRecord, FrameworkRecord } from '../books/state.ts'
+import type { AgentRecord, FrameworkRecord } from '../state/records.ts'
 import { removeExecutor } from '../tasks/executors.ts'
 import { endTask } from '../tasks/tasks.ts'
 import { rolesOf } from '../validation/framework.ts'
@@ -20,13 +20,13 @@ import { rolesOf } from '../validation/framework.ts'
  * Offer settings that each SUBSCRIBE and UPDATE_FRAMEWORK replaces, in addition to the
  * FrameworkInfo.
  */
-export interface Wishes {
+export interface OfferSettings {
   readonly suppressed: ReadonlySet<string>
   /** Offer constraints: as the framework sent them, for operators, and in the form that the allocator evaluates. */
   readonly constraints?: { readonly given: OfferConstraints; readonly compiled: AgentConstraints }
 }
 
-const NO_WISHES: Wishes = { suppressed: new Set() }
+const DEFAULT_OFFER_SETTINGS: OfferSettings = { suppressed: new Set() }
 
 /**
  * Adds a framework that this master knows only from an agent. Its scheduler may come back within --agent_reregister_timeout,
@@ -48,16 +48,16 @@ export function addFramework(
   m: MasterContext,
   id: string,
   given: FrameworkInfo,
-  wishes = NO_WISHES,
+  settings = DEFAULT_OFFER_SETTINGS,
 ): FrameworkRecord {
   const framework = recordOf(m, id, given, {
-    constraints: wishes.constraints?.given,
-    completedTasks: forgetPast(m, id)?.completedTasks,
+    constraints: settings.constraints?.given,
+    completedTasks: takeCompleted(m, id)?.completedTasks,
   })
   m.state.frameworks.set(id, framework)
   m.state.changes.framework(framework)
   for (const task of framework.completedTasks) m.state.changes.task(task, framework)
-  m.allocator.addFramework(id, termsOf(framework, wishes), false)
+  m.allocator.addFramework(id, allocatorOptions(framework, settings), false)
   m.changed()
   return framework
 }
@@ -66,7 +66,7 @@ export function addFramework(
  * Adds a framework of which nothing is left but tasks that have ended. Unlike a removed framework it may subscribe again, and then leaves the
  * completed frameworks. Undefined if that list is full of frameworks that ended later.
  */
-export function pastFramework(
+export function addCompletedFramework(
   m: MasterContext,
   info: FrameworkInfo,
   endedAtMs: number,
@@ -76,15 +76,15 @@ export function pastFramework(
   framework.unregisteredAtMs = endedAtMs
   m.state.changes.framework(framework)
   const dropped = m.state.completedFrameworks.merge([framework], past => past.unregisteredAtMs ?? 0)
-  for (const oldest of dropped) m.state.changes.forgotten(oldest)
+  for (const oldest of dropped) m.state.changes.frameworkRemoved(oldest)
   return dropped.includes(framework) ? undefined : framework
 }
 
-function forgetPast({ state }: MasterContext, id: string): FrameworkRecord | undefined {
+function takeCompleted({ state }: MasterContext, id: string): FrameworkRecord | undefined {
   const past = state.completedFrameworks.findLast(framework => framework.id === id)
   if (!past) return undefined
   state.completedFrameworks.remove(framework => framework === past)
-  state.changes.forgotten(past)
+  state.changes.frameworkRemoved(past)
   return past
 }
 
@@ -123,7 +123,10 @@ function recordOf(
   }
 }
 
-function termsOf(framework: FrameworkRecord, { suppressed, constraints }: Wishes): FrameworkTerms {
+function allocatorOptions(
+  framework: FrameworkRecord,
+  { suppressed, constraints }: OfferSettings,
+): FrameworkOptions {
   return {
     roles: framework.roles,
     suppressed,
@@ -142,7 +145,7 @@ export function updateFramework(
   m: MasterContext,
   framework: FrameworkRecord,
   given: FrameworkInfo,
-  wishes: Wishes,
+  settings: OfferSettings,
 ): void {
   const { user, checkpoint } = framework.info
   const { checkpoint: _, ...rest } = given
@@ -154,13 +157,13 @@ export function updateFramework(
   }
   framework.roles = new Set(rolesOf(framework.info))
   m.state.changes.framework(framework)
-  framework.offerConstraints = wishes.constraints?.given
+  framework.offerConstraints = settings.constraints?.given
   for (const offer of [...framework.offers.values()]) {
     if (!framework.roles.has(offer.role)) rescindOffer(m, offer)
   }
-  m.allocator.updateFramework(framework.id, termsOf(framework, wishes))
+  m.allocator.updateFramework(framework.id, allocatorOptions(framework, settings))
   for (const agent of agentsOf(m, framework)) {
-    m.tellAgent(agent, 'update_framework', { framework: framework.info })
+    m.sendToAgent(agent, 'update_framework', { framework: framework.info })
   }
   m.allocateSoon()
   m.changed()
@@ -183,7 +186,7 @@ export function disconnectFramework(m: MasterContext, framework: FrameworkRecord
   framework.active = false
   m.allocator.setFrameworkActive(framework.id, false)
   for (const offer of [...framework.offers.values()]) returnOffer(m, offer)
-  forgetInverseOffers(m, framework)
+  removeInverseOffers(m, framework)
   const failoverMs = failoverTimeoutMs(framework.info)
   m.log.info(
     { framework_id: framework.id, framework: framework.info.name, failover_timeout_ms: failoverMs },
@@ -216,10 +219,10 @@ export function removeFramework(m: MasterContext, framework: FrameworkRecord): v
   if (framework.active) m.allocator.setFrameworkActive(framework.id, false)
   framework.active = false
   for (const agent of agentsOf(m, framework)) {
-    m.tellAgent(agent, 'shutdown_framework', { framework_id: { value: framework.id } })
+    m.sendToAgent(agent, 'shutdown_framework', { framework_id: { value: framework.id } })
   }
   for (const offer of [...framework.offers.values()]) returnOffer(m, offer)
-  forgetAnswers(m, framework)
+  removeInverseOfferState(m, framework)
   // The scheduler is gone or asked for the removal, so it gets no update for each task.
   framework.connected = false
   for (const record of [...framework.tasks.values()]) {
@@ -241,7 +244,7 @@ export function removeFramework(m: MasterContext, framework: FrameworkRecord): v
   remember(m.state.removedFrameworks, framework.id)
   m.state.changes.framework(framework)
   const oldest = m.state.completedFrameworks.push(framework)
-  if (oldest) m.state.changes.forgotten(oldest)
+  if (oldest) m.state.changes.frameworkRemoved(oldest)
   m.allocator.removeFramework(framework.id)
   m.allocateSoon()
   m.changed()

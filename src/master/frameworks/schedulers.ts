@@ -4,9 +4,9 @@ import type { BodyStream } from '../../actors/http-stream.ts'
 import type { Pid } from '../../actors/pid.ts'
 import type { Ref } from '../../actors/protocol.ts'
 import type { Event, SchedulerEvents } from '../../messages/scheduler-api.ts'
-import type { MasterContext } from '../books/context.ts'
-import type { Scheduler } from '../books/scheduler.ts'
-import type { FrameworkRecord } from '../books/state.ts'
+import type { MasterContext } from '../state/context.ts'
+import type { Scheduler } from '../state/scheduler.ts'
+import type { FrameworkRecord } from '../state/records.ts'
 
 /** A scheduler that is an actor. `Master.exited` disconnects its framework when the link to it ends. */
 export class ActorScheduler implements Scheduler {
@@ -24,7 +24,7 @@ export class ActorScheduler implements Scheduler {
     return this.pid
   }
 
-  tell(event: Event): void {
+  send(event: Event): void {
     this.#ref.tell('event', event)
   }
 
@@ -62,7 +62,7 @@ export class HttpScheduler implements Scheduler {
     return this.#framework?.scheduler === this ? this.#framework : undefined
   }
 
-  tell(event: Event): void {
+  send(event: Event): void {
     if (!this.#body.isOpen) return
     this.#body.write(this.#encode(event))
     // Nothing follows an error, so the client need not find out by itself that it has to subscribe anew.

@@ -5,13 +5,13 @@ import { MESOS_VERSION } from '../../base/version.ts'
 import type { FrameworkInfo } from '../../messages/framework.ts'
 import { type CallOf, FRAMEWORK_REMOVED } from '../../messages/scheduler-api.ts'
 import { whyTooLarge } from '../../messages/size.ts'
-import { AgentConstraints } from '../allocator/constraints/agent-constraints.ts'
-import type { MasterConfig } from '../books/config.ts'
-import type { MasterContext } from '../books/context.ts'
-import type { Scheduler } from '../books/scheduler.ts'
-import type { FrameworkRecord } from '../books/state.ts'
+import { AgentConstraints } from '../allocator/agent-constraints.ts'
+import type { MasterConfig } from '../state/config.ts'
+import type { MasterContext } from '../state/context.ts'
+import type { Scheduler } from '../state/scheduler.ts'
+import type { FrameworkRecord } from '../state/records.ts'
 import { HEARTBEAT_INTERVAL_MS } from '../constants.ts'
-import { forgetInverseOffers } from '../offers/inverse-offers.ts'
+import { removeInverseOffers } from '../offers/inverse-offers.ts'
 import { rescindOffer, returnOffer } from '../offers/offers.ts'
 import {
   prefixed,
@@ -20,7 +20,12 @@ import {
   validateFramework,
   validateSuppressed,
 } from '../validation/framework.ts'
-import { addFramework, disconnectFramework, updateFramework, type Wishes } from './frameworks.ts'
+import {
+  addFramework,
+  disconnectFramework,
+  updateFramework,
+  type OfferSettings,
+} from './frameworks.ts'
 
 type Subscription = CallOf<'SUBSCRIBE'>['subscribe']
 
@@ -35,61 +40,61 @@ export function subscribe(
   from: Scheduler,
 ): void {
   const info = subscription.framework_info
-  const inside = info.id?.value === '' ? undefined : info.id?.value
+  const infoId = info.id?.value === '' ? undefined : info.id?.value
   const refuse = (message: string): void => {
     m.log.warn(
       { framework: info.name, scheduler: from.name, reason: message },
       'subscription refused',
     )
-    from.tell({ type: 'ERROR', error: { message } })
+    from.send({ type: 'ERROR', error: { message } })
   }
-  if (inside !== (frameworkId === '' ? undefined : frameworkId)) {
+  if (infoId !== (frameworkId === '' ? undefined : frameworkId)) {
     return refuse("'framework_id' differs from 'subscribe.framework_info.id'")
   }
   const invalid = validateFramework(info, m.config)
   if (invalid !== undefined) return refuse(invalid)
-  if (inside !== undefined && m.state.removedFrameworks.has(inside)) {
+  if (infoId !== undefined && m.state.removedFrameworks.has(infoId)) {
     return refuse(FRAMEWORK_REMOVED)
   }
-  const wishes = wishesOf(subscription, m.config)
-  if (typeof wishes === 'string') return refuse(wishes)
-  const existing = inside === undefined ? servedBy(m, from) : m.state.frameworks.get(inside)
+  const settings = parseOfferSettings(subscription, m.config)
+  if (typeof settings === 'string') return refuse(settings)
+  const existing = infoId === undefined ? servedBy(m, from) : m.state.frameworks.get(infoId)
   if (existing) {
     const change = validateChange(existing.info, info, { strict: false })
     if (change !== undefined) return refuse(change)
-    resubscribe(m, existing, info, wishes, from)
+    resubscribe(m, existing, info, settings, from)
     return
   }
-  const id = inside ?? newId(m)
-  const framework = addFramework(m, id, info, wishes)
+  const id = infoId ?? newId(m)
+  const framework = addFramework(m, id, info, settings)
   connect(m, framework, from)
   m.publish({ type: 'FRAMEWORK_ADDED', framework })
   m.log.info(
     { framework_id: id, framework: info.name, roles: [...framework.roles], scheduler: from.name },
-    inside === undefined ? 'framework subscribed' : 'framework subscribed with an existing id',
+    infoId === undefined ? 'framework subscribed' : 'framework subscribed with an existing id',
   )
 }
 
 /** Parses a scheduler's offer settings. Returns an error message if they are invalid. */
-function wishesOf(
+function parseOfferSettings(
   {
     framework_info: info,
     suppressed_roles: suppressed = [],
     offer_constraints: given,
   }: Subscription,
   config: MasterConfig,
-): Wishes | string {
+): OfferSettings | string {
   const invalid =
     validateSuppressed(info, suppressed) ??
     (given &&
       (validateConstrainedRoles(info, given) ??
         prefixed('The call with these offer constraints ', whyTooLarge('constraints', given))))
   if (invalid !== undefined) return invalid
-  const wishes = { suppressed: new Set(suppressed) }
-  if (!given) return wishes
+  const settings = { suppressed: new Set(suppressed) }
+  if (!given) return settings
   try {
     const compiled = new AgentConstraints(given, config.patternLimits)
-    return { ...wishes, constraints: { given, compiled } }
+    return { ...settings, constraints: { given, compiled } }
   } catch (error) {
     return `Offer constraints are not valid: ${messageOf(error)}`
   }
@@ -122,7 +127,7 @@ function connect(m: MasterContext, framework: FrameworkRecord, scheduler: Schedu
   m.state.changes.framework(framework)
   scheduler.serve(framework)
   framework.counts.calls.add('SUBSCRIBE')
-  m.tellFramework(framework, {
+  m.sendToFramework(framework, {
     type: 'SUBSCRIBED',
     subscribed: {
       framework_id: { value: framework.id },
@@ -130,7 +135,7 @@ function connect(m: MasterContext, framework: FrameworkRecord, scheduler: Schedu
       master_info: { ...m.info, version: MESOS_VERSION },
     },
   })
-  m.tellFramework(framework, { type: 'HEARTBEAT' })
+  m.sendToFramework(framework, { type: 'HEARTBEAT' })
   m.allocator.setFrameworkActive(framework.id, true)
   m.allocateSoon()
   m.changed()
@@ -140,15 +145,15 @@ function resubscribe(
   m: MasterContext,
   framework: FrameworkRecord,
   info: FrameworkInfo,
-  wishes: Wishes,
+  settings: OfferSettings,
   from: Scheduler,
 ): void {
   const { scheduler: before } = framework
   if (before !== undefined && before !== from) {
     // The new scheduler never saw these offers, and the old one is told to stop: nothing needs to be rescinded.
     for (const offer of [...framework.offers.values()]) returnOffer(m, offer)
-    forgetInverseOffers(m, framework)
-    before.tell({ type: 'ERROR', error: { message: 'Framework failed over' } })
+    removeInverseOffers(m, framework)
+    before.send({ type: 'ERROR', error: { message: 'Framework failed over' } })
     before.close()
   }
   if (framework.reregisteredAtMs !== undefined || !framework.recovered) {
@@ -160,9 +165,9 @@ function resubscribe(
   // it still has these offers, so they are always rescinded.
   if (before === from) {
     for (const offer of [...framework.offers.values()]) rescindOffer(m, offer)
-    forgetInverseOffers(m, framework, true)
+    removeInverseOffers(m, framework, true)
   }
-  updateFramework(m, framework, info, wishes)
+  updateFramework(m, framework, info, settings)
   connect(m, framework, from)
   m.publish({ type: 'FRAMEWORK_UPDATED', framework })
   m.log.info(
@@ -192,11 +197,11 @@ export function updateFrameworkCall(
   if (invalid !== undefined) return refuse(`Supplied FrameworkInfo is not valid: ${invalid}`)
   const change = validateChange(framework.info, info, { strict: true })
   if (change !== undefined) return refuse(`FrameworkInfo update is not valid: ${change}`)
-  const wishes = wishesOf(subscription, m.config)
-  if (typeof wishes === 'string') {
-    return refuse(`'UpdateFramework' call is not valid: ${wishes}`)
+  const settings = parseOfferSettings(subscription, m.config)
+  if (typeof settings === 'string') {
+    return refuse(`'UpdateFramework' call is not valid: ${settings}`)
   }
-  updateFramework(m, framework, info, wishes)
+  updateFramework(m, framework, info, settings)
   m.publish({ type: 'FRAMEWORK_UPDATED', framework })
   return undefined
 }

@@ -4,39 +4,44 @@
 import type { FrameworkInfo } from '../../messages/framework.ts'
 import { isTerminal } from '../../messages/status.ts'
 import type { Task } from '../../messages/task.ts'
-import type { MasterContext } from '../books/context.ts'
-import type { FrameworkRecord } from '../books/state.ts'
-import { pastFramework } from '../frameworks/frameworks.ts'
+import type { MasterContext } from '../state/context.ts'
+import type { FrameworkRecord } from '../state/records.ts'
+import { addCompletedFramework } from '../frameworks/frameworks.ts'
 import { statusOf } from '../tasks/status.ts'
-import { endOf, runOf } from './endings.ts'
+import { endTime, runKey } from './terminated-tasks.ts'
 
-export interface Past {
+export interface CompletedTasks {
   readonly frameworks: readonly FrameworkInfo[]
   readonly tasks: readonly Task[]
 }
 
-export interface Remembered {
+export interface MergeResult {
   /** Tasks that were unknown before, and were added. */
   readonly added: readonly (readonly [FrameworkRecord, Task])[]
   /** Whether some tasks were left out for lack of room. */
   readonly isFull: boolean
 }
 
-export function remember(m: MasterContext, { frameworks, tasks }: Past): Remembered {
+export function mergeCompleted(
+  m: MasterContext,
+  { frameworks, tasks }: CompletedTasks,
+): MergeResult {
   const added: [FrameworkRecord, Task][] = []
   let isFull = false
   for (const [id, own] of byFramework(tasks)) {
     const info = frameworks.find(each => each.id?.value === id)
     const known = m.state.frameworks.get(id) ?? completed(m, id)
-    const framework = known ?? (info && pastFramework(m, info, endOf(own[0]!) * 1000))
+    const framework = known ?? (info && addCompletedFramework(m, info, endTime(own[0]!) * 1000))
     if (!framework) {
       isFull = true
       continue
     }
-    const news = unknown(framework, own).map(task => (isTerminal(task.state) ? task : ended(task)))
-    if (news.length === 0) continue
-    const dropped = new Set(framework.completedTasks.merge(news, endOf))
-    for (const task of news) {
+    const newTasks = unknown(framework, own).map(task =>
+      isTerminal(task.state) ? task : asKilled(task),
+    )
+    if (newTasks.length === 0) continue
+    const dropped = new Set(framework.completedTasks.merge(newTasks, endTime))
+    for (const task of newTasks) {
       if (dropped.has(task)) isFull = true
       else {
         added.push([framework, task])
@@ -65,20 +70,20 @@ const completed = ({ state }: MasterContext, id: string): FrameworkRecord | unde
 
 function unknown(framework: FrameworkRecord, tasks: readonly Task[]): Task[] {
   const known = new Set<string>()
-  for (const task of framework.completedTasks) known.add(runOf(task))
+  for (const task of framework.completedTasks) known.add(runKey(task))
   return tasks.filter(task => {
-    const run = runOf(task)
+    const run = runKey(task)
     const running = framework.tasks.get(task.task_id.value)?.task
-    if (known.has(run) || (running && runOf(running) === run)) return false
+    if (known.has(run) || (running && runKey(running) === run)) return false
     known.add(run)
     return true
   })
 }
 
 /** Marks a task as killed. The agent killed it when its framework was removed, and nobody waited for a final status. */
-function ended(task: Task): Task {
+function asKilled(task: Task): Task {
   const [state, reason] = ['TASK_KILLED', 'REASON_FRAMEWORK_REMOVED'] as const
   const why = `Framework ${task.framework_id.value} removed`
-  const status = statusOf(task, state, reason, why, endOf(task))
+  const status = statusOf(task, state, reason, why, endTime(task))
   return { ...task, state, statuses: [...(task.statuses ?? []), status] }
 }

@@ -5,23 +5,23 @@ import { Files } from '../../messages/files.ts'
 import { AgentHistory } from '../../messages/history.ts'
 import type { Pid } from '../../actors/pid.ts'
 import type { Task } from '../../messages/task.ts'
-import type { MasterContext } from '../books/context.ts'
-import type { FrameworkRecord } from '../books/state.ts'
-import { AgentsMemory } from './agents-memory.ts'
-import { remember } from './completed.ts'
-import { endedBadly } from './endings.ts'
+import type { MasterContext } from '../state/context.ts'
+import type { FrameworkRecord } from '../state/records.ts'
+import { CompletedTaskFetcher } from './completed-task-fetcher.ts'
+import { mergeCompleted } from './completed.ts'
+import { endedAbnormally } from './terminated-tasks.ts'
 import { type Journal, noJournal } from './journal.ts'
-import { Outputs } from './outputs.ts'
+import { OutputCollector } from './output-collector.ts'
 
 /** Number of records restored in one step. Between steps the master handles other messages. */
 const STEP = 5
 
 export class History {
-  readonly outputs: Outputs
+  readonly outputs: OutputCollector
   readonly #m: MasterContext
   readonly #actor: Context
   readonly #journal: Journal
-  readonly #agents: AgentsMemory
+  readonly #agents: CompletedTaskFetcher
 
   /** `actor`: the context of the master's actor. */
   constructor(m: MasterContext, actor: Context, journal = noJournal) {
@@ -29,10 +29,10 @@ export class History {
     this.#actor = actor
     this.#journal = journal
     const filesOf = (of: Pid) => actor.ref(Files, of)
-    this.outputs = new Outputs(m, { maxBytes: m.config.keptTailsBytes, journal, filesOf })
+    this.outputs = new OutputCollector(m, { maxBytes: m.config.keptTailsBytes, journal, filesOf })
     actor.metrics.gauge(
       'master/kept_tails_bytes',
-      () => this.outputs.kept.bytes,
+      () => this.outputs.store.bytes,
       'Size of the retained output of failed tasks.',
     )
     actor.metrics.gauge('master/kept_tails_missed', () => this.outputs.missed, {
@@ -40,14 +40,14 @@ export class History {
       counts: true,
     })
     const agent = (of: Pid) => actor.ref(AgentHistory, of)
-    this.#agents = new AgentsMemory(m, agent, (framework, task) => {
-      if (endedBadly(task)) this.outputs.failed(framework, task, true)
+    this.#agents = new CompletedTaskFetcher(m, agent, (framework, task) => {
+      if (endedAbnormally(task)) this.outputs.failed(framework, task, true)
     })
   }
 
   /** Called when an agent reports that a task has ended. */
   ended(framework: FrameworkRecord, task: Task): void {
-    if (endedBadly(task)) this.outputs.failed(framework, task)
+    if (endedAbnormally(task)) this.outputs.failed(framework, task)
   }
 
   /** Called when an agent reregisters that is not in this master's state. */
@@ -56,16 +56,16 @@ export class History {
   }
 
   /** Called when this master is elected. Restores failed tasks from the journal, even though their agents may be gone. */
-  async begin(): Promise<void> {
+  async start(): Promise<void> {
     this.#restore(await this.#actor.resume(this.#journal.read()))
   }
 
   #restore(records: readonly Uint8Array[]): void {
     for (const record of records.slice(0, STEP)) {
-      const output = this.outputs.kept.restore(record)
+      const output = this.outputs.store.restore(record)
       if (!output) continue
       const { framework, task, hostname, port } = output
-      remember(this.#m, { frameworks: [framework], tasks: [task] })
+      mergeCompleted(this.#m, { frameworks: [framework], tasks: [task] })
       const agentId = task.agent_id.value
       if (hostname === undefined || this.#m.state.agentInfo(agentId)) continue
       const info = { hostname, id: { value: agentId }, ...(port !== undefined && { port }) }

@@ -5,22 +5,22 @@ import type { Files, ReadResponse } from '../../messages/files.ts'
 import type { KeptEnd } from '../../messages/history.ts'
 import { taskDirectory } from '../../messages/sandbox-path.ts'
 import type { Task } from '../../messages/task.ts'
-import { containerOf } from './endings.ts'
+import { containerOf } from './terminated-tasks.ts'
 
 export type FilesRef = Ref<(typeof Files)['entries']>
 
 /** Size of the retained tail of each stream. */
-export const KEPT_BYTES = 16 * 1024
+export const TAIL_BYTES = 16 * 1024
 
-const ASK_LIMIT_MS = 4_000
+const REQUEST_TIMEOUT_MS = 4_000
 
-export interface Ends {
+export interface Tails {
   readonly stdout?: KeptEnd
   readonly stderr?: KeptEnd
 }
 
 /** Reads the tails of stdout and stderr. A stream is left out if it has no file, or if the agent did not send it in time. */
-export async function readEnds(files: FilesRef, task: Task): Promise<Ends> {
+export async function readTails(files: FilesRef, task: Task): Promise<Tails> {
   const directory = taskDirectory({
     frameworkId: task.framework_id.value,
     executorId: task.executor_id?.value,
@@ -28,38 +28,38 @@ export async function readEnds(files: FilesRef, task: Task): Promise<Ends> {
     container: containerOf(task),
   })
   const [stdout, stderr] = await Promise.all([
-    readEnd(files, `${directory}/stdout`),
-    readEnd(files, `${directory}/stderr`),
+    readTail(files, `${directory}/stdout`),
+    readTail(files, `${directory}/stderr`),
   ])
   return { ...(stdout && { stdout }), ...(stderr && { stderr }) }
 }
 
-async function readEnd(files: FilesRef, path: string): Promise<KeptEnd | undefined> {
+async function readTail(files: FilesRef, path: string): Promise<KeptEnd | undefined> {
   // A logger may have rotated the file just before the task ended: then the end of the old file is part of the last output.
   const old = `${path}.1`
-  const [first, before] = await Promise.all([ask(files, path, 0), ask(files, old, -1)])
+  const [first, before] = await Promise.all([readChunk(files, path, 0), readChunk(files, old, -1)])
   if (!first) return undefined
   const { total = 0 } = first
-  if (total > KEPT_BYTES) {
-    const last = await ask(files, path, total - KEPT_BYTES)
+  if (total > TAIL_BYTES) {
+    const last = await readChunk(files, path, total - TAIL_BYTES)
     return last && { data: last.data, total }
   }
-  const missing = KEPT_BYTES - total
+  const missing = TAIL_BYTES - total
   if (!before?.total || missing === 0) return { data: first.data, total }
-  const rest = await ask(files, old, Math.max(0, before.total - missing))
+  const rest = await readChunk(files, old, Math.max(0, before.total - missing))
   const parts = [rest?.data ?? '', first.data].map(data => Buffer.from(data, 'base64'))
   return { data: Buffer.concat(parts).toString('base64'), total: total + before.total }
 }
 
-async function ask(
+async function readChunk(
   files: FilesRef,
   path: string,
   offset: number,
 ): Promise<Extract<ReadResponse, { ok: true }> | undefined> {
   try {
-    const request = { path, offset, length: KEPT_BYTES, encoding: 'base64' as const }
-    const answer = await files.ask('read', request, { timeoutMs: ASK_LIMIT_MS })
-    return answer.ok ? answer : undefined
+    const request = { path, offset, length: TAIL_BYTES, encoding: 'base64' as const }
+    const response = await files.ask('read', request, { timeoutMs: REQUEST_TIMEOUT_MS })
+    return response.ok ? response : undefined
   } catch (error) {
     if (error instanceof AskError) return undefined
     throw error

@@ -9,7 +9,7 @@ import { type Detected, DETECT_LIMIT_MS, MasterDetector } from '../../messages/d
 
 /** Maximum number of requests that wait for a change of the leader. Further ones are answered at once, and their senders ask again. */
 const MAX_WAITING = 100_000
-const LONGEST_WAIT_MS = minutes(10)
+const MAX_WAIT_MS = minutes(10)
 
 export interface DetectorOptions {
   /** The id of this master. */
@@ -21,15 +21,15 @@ export interface DetectorOptions {
 
 export class Detector extends Actor {
   override readonly idPrefix = 'detector'
-  readonly #o: DetectorOptions
+  readonly #options: DetectorOptions
   #leader: MasterInfo | undefined
   /** Ends the wait of each request that waits for a change. */
   readonly #waiting = new Set<() => void>()
-  readonly serves = [serve(MasterDetector, { detect: question => this.#detect(question) })]
+  readonly serves = [serve(MasterDetector, { detect: request => this.#detect(request) })]
 
   constructor(options: DetectorOptions) {
     super()
-    this.#o = options
+    this.#options = options
     this.#leader = options.leader
   }
 
@@ -52,20 +52,20 @@ export class Detector extends Actor {
     wait_ms = DETECT_LIMIT_MS,
   }: RequestOf<(typeof MasterDetector)['entries']['detect']>): Promise<Detected> {
     if (known === this.#leader?.id && this.#waiting.size < MAX_WAITING) {
-      await this.#change(Math.min(wait_ms, LONGEST_WAIT_MS))
+      await this.#change(Math.min(wait_ms, MAX_WAIT_MS))
     }
-    const { id, masters } = this.#o
+    const { id, masters } = this.#options
     return { ...(this.#leader && { leader: this.#leader }), id, masters: [...masters()] }
   }
 
-  #change(limitMs: number): Promise<void> {
+  #change(timeoutMs: number): Promise<void> {
     return new Promise(resolve => {
       const end = (): void => {
         timer.cancel()
         this.#waiting.delete(end)
         resolve()
       }
-      const timer = this.delay(limitMs, end)
+      const timer = this.delay(timeoutMs, end)
       this.#waiting.add(end)
     })
   }

@@ -10,24 +10,24 @@ import { seconds } from '../../base/duration.ts'
 import { onceAWhile } from '../../base/log.ts'
 import { LogService, type MemberStanding } from '../../log/log.ts'
 import { LogMembershipService } from '../../messages/log-membership.ts'
-import { healthOf, type Missing, missingQuorum } from './quorum.ts'
+import { healthOf, type MissingQuorum, missingQuorum } from './quorum.ts'
 
 /** Time limit of a change. The members need seconds at most to get the last positions (reconfigure.ts). */
-const CHANGE_LIMIT_MS = seconds(30)
+const CHANGE_TIMEOUT_MS = seconds(30)
 
 /** The pause between two checks of the members. A member that does not answer adds another second. */
 const POLL_MS = seconds(1)
-const COMPLAINT_MS = seconds(30)
+const WARNING_INTERVAL_MS = seconds(30)
 
 export class LogMembership extends Actor {
   readonly #log: Pid
-  readonly #complain = onceAWhile(() => this.clock.now(), COMPLAINT_MS)
+  readonly #rateLimited = onceAWhile(() => this.clock.now(), WARNING_INTERVAL_MS)
   #standings: readonly MemberStanding[] = []
   #quorum = 1
   /** The result of the last check. */
-  #seen: Missing | undefined
+  #lastResult: MissingQuorum | undefined
   /** Why the registry cannot be written; undefined if it can. */
-  #missing: Missing | undefined
+  #missing: MissingQuorum | undefined
   /** Whether enough masters have voted since this process started. */
   #hadQuorum = false
   readonly serves = [
@@ -38,7 +38,7 @@ export class LogMembership extends Actor {
         if (parseAddress(address) === undefined)
           return { type: 'refused', why: `'${address}' is not host:port.` } as const
         this.log.info({ ...change, from }, 'membership change requested')
-        return this.#service.ask('change', change, { timeoutMs: CHANGE_LIMIT_MS })
+        return this.#service.ask('change', change, { timeoutMs: CHANGE_TIMEOUT_MS })
       },
     }),
   ]
@@ -52,7 +52,7 @@ export class LogMembership extends Actor {
    * Why the registry cannot be written any more; undefined if it can, or never could since this process started. May be read in any
    * actor's turn.
    */
-  get lost(): Missing | undefined {
+  get lost(): MissingQuorum | undefined {
     return this.#hadQuorum ? this.#missing : undefined
   }
 
@@ -61,32 +61,32 @@ export class LogMembership extends Actor {
   }
 
   /** Checks the quorum. Members may just be starting, so it counts as missing only after two failed checks in a row. */
-  async #look(): Promise<void> {
+  async #poll(): Promise<void> {
     const { members, quorum } = await this.#service.ask('members', {})
     this.#quorum = quorum
     this.#standings = await this.#service.ask('standings', {})
     if (members.length === 0) {
       // Without a member list there are never other members, and a replica that has begun to vote keeps voting.
-      if (this.#voting(this.#standings) === 0) this.#lookLater()
+      if (this.#voting(this.#standings) === 0) this.#schedulePoll()
       return
     }
     const found = missingQuorum(this.#standings, quorum, addressOf(this.self))
     this.#hadQuorum ||= found === undefined
     const before = this.#missing
-    this.#missing = found && this.#seen && found
-    this.#seen = found
+    this.#missing = found && this.#lastResult && found
+    this.#lastResult = found
     if (this.#missing) {
       const { why, hint } = this.#missing
       // While masters are started one after the other, this is no failure yet.
       const level = this.#hadQuorum ? 'error' : 'warn'
-      this.#complain(repeats => this.log[level]({ hint, ...repeats }, why))
+      this.#rateLimited(repeats => this.log[level]({ hint, ...repeats }, why))
     } else if (before) this.log.info('registry quorum restored')
-    this.#lookLater()
+    this.#schedulePoll()
   }
 
-  #lookLater(): void {
+  #schedulePoll(): void {
     this.delay(POLL_MS, () =>
-      this.#look().catch((error: unknown) => {
+      this.#poll().catch((error: unknown) => {
         // The log has ended, and so does this process.
         if (!(error instanceof AskError)) throw error
       }),
@@ -105,7 +105,7 @@ export class LogMembership extends Actor {
     gauge('recovered', () => this.#voting(own()), 'Whether this master votes on the registry.')
     gauge('voting', () => this.#voting(this.#standings), 'Masters that vote on the registry.')
     gauge('quorum', () => this.#quorum, 'Number of votes required for a registry change.')
-    this.#lookLater()
+    this.#schedulePoll()
     this.route(
       '/health',
       'Check the registry quorum: 200 if it is met, otherwise 503 with the missing masters and a remedy.',

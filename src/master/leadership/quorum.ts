@@ -11,14 +11,14 @@ const STANDINGS: Readonly<Record<Exclude<Standing, 'VOTING'>, string>> = {
   RECOVERING: 'is recovering its log',
 }
 
-export interface Missing {
+export interface MissingQuorum {
   /** Which members do not vote, and why. */
   readonly why: string
   readonly hint: string
 }
 
 /** The response to a health check: 503 with the reason if there is no quorum. */
-export const healthOf = (missing: Missing | undefined): HttpResponse =>
+export const healthOf = (missing: MissingQuorum | undefined): HttpResponse =>
   missing ? text(503, `${missing.why}\n${missing.hint}\n`) : { status: 200 }
 
 /** Undefined if a quorum votes. `self`: the address of this master. */
@@ -26,7 +26,7 @@ export function missingQuorum(
   members: readonly MemberStanding[],
   quorum: number,
   self: string,
-): Missing | undefined {
+): MissingQuorum | undefined {
   const others = members.filter(({ standing }) => standing !== 'VOTING')
   const voting = members.length - others.length
   if (voting >= quorum) return undefined

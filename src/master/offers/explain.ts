@@ -6,9 +6,9 @@ import { fromMilli } from '../../resources/milli.ts'
 import { addQuantities, type Quantities } from '../../resources/quantities.ts'
 import { addressText } from '../../lists/address.ts'
 import { isWithinRole } from '../../resources/roles.ts'
-import type { Against, Question } from '../allocator/terms.ts'
-import type { MasterContext } from '../books/context.ts'
-import type { FrameworkRecord, OfferRecord } from '../books/state.ts'
+import type { OfferBlocker, BlockerQuery } from '../allocator/types.ts'
+import type { MasterContext } from '../state/context.ts'
+import type { FrameworkRecord, OfferRecord } from '../state/records.ts'
 
 /** Maximum number of frameworks in one answer, since the allocator examines every agent for each framework. */
 const MAX_FRAMEWORKS = 10
@@ -16,26 +16,26 @@ const MAX_FRAMEWORKS = 10
 /** `name`: a framework's id, or a name that several frameworks may share. Undefined if no framework matches. */
 export function whyFramework(m: MasterContext, name: string): Why | undefined {
   const one = m.state.frameworks.get(name)
-  const meant = one
+  const matches = one
     ? [one]
     : [...m.state.frameworks.values()].filter(({ info }) => info.name === name)
-  const [first] = meant
+  const [first] = matches
   if (!first) return undefined
   const about =
-    meant.length === 1 ? nameOf(m, first.id) : `${meant.length} frameworks named '${name}'`
-  const offers = meant.flatMap(framework => [...framework.offers.values()])
-  const questions = meant.map(({ id }) => ({ frameworkId: id }))
-  return answer(m, about, offers, questions)
+    matches.length === 1 ? nameOf(m, first.id) : `${matches.length} frameworks named '${name}'`
+  const offers = matches.flatMap(framework => [...framework.offers.values()])
+  const queries = matches.map(({ id }) => ({ frameworkId: id }))
+  return buildExplanation(m, about, offers, queries)
 }
 
 /** Explains the offers of all frameworks in a role and in the roles below it. Undefined if there are none. */
 export function whyRole(m: MasterContext, role: string): Why | undefined {
-  const questions = [...m.state.frameworks.values()].flatMap(framework =>
+  const queries = [...m.state.frameworks.values()].flatMap(framework =>
     rolesWithin(framework, role).map(each => ({ frameworkId: framework.id, role: each })),
   )
-  if (questions.length === 0) return undefined
+  if (queries.length === 0) return undefined
   const offers = [...m.state.offers.values()].filter(offer => isWithinRole(offer.role, role))
-  return answer(m, `role '${role}'`, offers, questions)
+  return buildExplanation(m, `role '${role}'`, offers, queries)
 }
 
 const rolesWithin = ({ roles }: FrameworkRecord, role: string): readonly string[] =>
@@ -47,7 +47,7 @@ export function whyAgent(m: MasterContext, name: string): Why | undefined {
   const agent = agents.get(name) ?? [...agents.values()].find(({ info }) => info.hostname === name)
   if (!agent) return undefined
   const about = `agent ${agent.info.hostname} (${agent.id})`
-  return answer(m, about, [...agent.offers.values()], [{ agentId: agent.id }])
+  return buildExplanation(m, about, [...agent.offers.values()], [{ agentId: agent.id }])
 }
 
 /** Undefined if the master knows no such task: the framework has not launched it, or it ended long ago. */
@@ -85,17 +85,17 @@ export function whyTask(m: MasterContext, id: string): Why | undefined {
   return undefined
 }
 
-function answer(
+function buildExplanation(
   m: MasterContext,
   about: string,
   offers: readonly OfferRecord[],
-  questions: readonly Question[],
+  queries: readonly BlockerQuery[],
 ): Why {
-  const asksOne = questions[0]?.agentId !== undefined
-  const agents = asksOne ? 1 : m.state.agents.size
-  const against = questions.slice(0, MAX_FRAMEWORKS).flatMap(question => m.allocator.why(question))
-  const more = questions.length - MAX_FRAMEWORKS
-  const reasons = grouped(m, against)
+  const isOneAgent = queries[0]?.agentId !== undefined
+  const agents = isOneAgent ? 1 : m.state.agents.size
+  const blockers = queries.slice(0, MAX_FRAMEWORKS).flatMap(query => m.allocator.why(query))
+  const more = queries.length - MAX_FRAMEWORKS
+  const reasons = grouped(m, blockers)
   if (agents === 0) {
     const remedy = 'start an agent, or check the log of an agent that fails to register'
     reasons.unshift({ code: 'no_agents', reason: 'no agent is registered', agents, remedy })
@@ -134,13 +134,13 @@ function offered(m: MasterContext, offers: readonly OfferRecord[]): WhyOffered[]
 }
 
 /** A duration at the end of a reason. It differs between agents, so it is ignored when reasons are grouped. */
-const FOR_A_TIME = / for (?:another )?\d+ s$/
+const DURATION_SUFFIX = / for (?:another )?\d+ s$/
 
 /** Each reason once, in the order of the allocator, with the sum of its amounts. */
-function grouped(m: MasterContext, all: readonly Against[]): WhyReason[] {
-  const groups = new Map<string, { last: Against; agents: Set<string>; sum: Quantities }>()
+function grouped(m: MasterContext, all: readonly OfferBlocker[]): WhyReason[] {
+  const groups = new Map<string, { last: OfferBlocker; agents: Set<string>; sum: Quantities }>()
   for (const each of all) {
-    const key = `${each.code} ${each.frameworkId} ${each.role} ${each.text.replace(FOR_A_TIME, '')}`
+    const key = `${each.code} ${each.frameworkId} ${each.role} ${each.text.replace(DURATION_SUFFIX, '')}`
     const group = groups.get(key) ?? { last: each, agents: new Set(), sum: new Map() }
     groups.set(key, group)
     group.agents.add(each.agentId)
@@ -149,7 +149,7 @@ function grouped(m: MasterContext, all: readonly Against[]): WhyReason[] {
   }
   return Array.from(groups.values(), ({ last, agents, sum }) => {
     const { code, text, frameworkId, role, untilMs } = last
-    const remedy = last.remedy ?? backIntoService(m, last)
+    const remedy = last.remedy ?? reactivateCommand(m, last)
     return {
       code,
       reason: withNames(m, text),
@@ -158,14 +158,14 @@ function grouped(m: MasterContext, all: readonly Against[]): WhyReason[] {
       role,
       agents: agents.size,
       ...(sum.size > 0 && { amounts: plain(sum) }),
-      ...(untilMs !== undefined && { until: (m.now() + untilMs - m.steadyMs()) / 1000 }),
+      ...(untilMs !== undefined && { until: (m.now() + untilMs - m.monotonicMs()) / 1000 }),
       ...(remedy !== undefined && { remedy: withNames(m, remedy) }),
     }
   })
 }
 
 /** The command that puts an agent back into service after an operator took it out. */
-function backIntoService(m: MasterContext, { code, agentId }: Against): string | undefined {
+function reactivateCommand(m: MasterContext, { code, agentId }: OfferBlocker): string | undefined {
   const deactivation = code === 'agent' ? m.registryView.deactivated.get(agentId) : undefined
   const isOut = deactivation && deactivation.drain_info?.state !== 'DRAINING'
   const agent = m.state.agents.get(agentId)

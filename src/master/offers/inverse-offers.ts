@@ -6,8 +6,8 @@ import type { InverseOffer } from '../../messages/offer.ts'
 import type { CallOf } from '../../messages/scheduler-api.ts'
 import { refusedUntilMs } from '../allocator/refusals.ts'
 import { machineAt } from '../registry/machines.ts'
-import type { MasterContext } from '../books/context.ts'
-import type { AgentRecord, FrameworkRecord } from '../books/state.ts'
+import type { MasterContext } from '../state/context.ts'
+import type { AgentRecord, FrameworkRecord } from '../state/records.ts'
 
 /**
  * Minimum interval between two rounds of inverse offers, since the use of machines changes
@@ -15,17 +15,17 @@ import type { AgentRecord, FrameworkRecord } from '../books/state.ts'
  */
 const PAUSE_MS = 100
 
-export function askForMachinesSoon(m: MasterContext): void {
+export function scheduleInverseOffers(m: MasterContext): void {
   const { state } = m
-  if (state.asksSoon || m.registryView.machines.size === 0) return
-  state.asksSoon = true
+  if (state.inverseOffersScheduled || m.registryView.machines.size === 0) return
+  state.inverseOffersScheduled = true
   m.delay(PAUSE_MS, () => {
-    state.asksSoon = false
-    askForMachines(m)
+    state.inverseOffersScheduled = false
+    sendInverseOffers(m)
   })
 }
 
-function askForMachines(m: MasterContext): void {
+function sendInverseOffers(m: MasterContext): void {
   const byFramework = new Map<FrameworkRecord, InverseOffer[]>()
   for (const agent of m.state.agents.values()) {
     const machine = machineAt(m.registryView.machines.byKey, agent.machine)
@@ -33,16 +33,16 @@ function askForMachines(m: MasterContext): void {
     if (m.registryView.deactivated.has(agent.id)) continue
     for (const framework of m.state.frameworks.values()) {
       if (!framework.active || !uses(framework, agent)) continue
-      const asked = agent.asked.get(framework.id)
-      if (asked?.offer || (asked && asked.quietUntilMs > m.steadyMs())) continue
-      const offer = ask(m, agent, framework, machine)
+      const previous = agent.inverseOffers.get(framework.id)
+      if (previous?.offer || (previous && previous.quietUntilMs > m.monotonicMs())) continue
+      const offer = createInverseOffer(m, agent, framework, machine)
       const list = byFramework.get(framework)
       if (list) list.push(offer)
       else byFramework.set(framework, [offer])
     }
   }
   for (const [framework, offers] of byFramework) {
-    m.tellFramework(framework, {
+    m.sendToFramework(framework, {
       type: 'INVERSE_OFFERS',
       inverse_offers: { inverse_offers: offers },
     })
@@ -52,7 +52,7 @@ function askForMachines(m: MasterContext): void {
 const uses = (framework: FrameworkRecord, agent: AgentRecord): boolean =>
   agent.tasks.has(framework.id) || framework.executors.has(agent.id)
 
-function ask(
+function createInverseOffer(
   m: MasterContext,
   agent: AgentRecord,
   framework: FrameworkRecord,
@@ -69,13 +69,13 @@ function ask(
     unavailability,
     resources: [],
   }
-  const before = agent.asked.get(framework.id)
-  agent.asked.set(framework.id, {
+  const before = agent.inverseOffers.get(framework.id)
+  agent.inverseOffers.set(framework.id, {
     status: before?.status ?? 'UNKNOWN',
     atMs: before?.atMs ?? m.now(),
     quietUntilMs: 0,
     offer: id,
-    again: undefined,
+    retryTimer: undefined,
   })
   m.state.inverseOffers.set(id, { frameworkId: framework.id, agentId: agent.id })
   return offer
@@ -92,42 +92,48 @@ export function answerInverseOffers(
   }: CallOf<'ACCEPT_INVERSE_OFFERS'>['accept_inverse_offers'],
 ): void {
   for (const { value: id } of ids) {
-    const known = m.state.inverseOffers.get(id)
-    const agent = known && m.state.agents.get(known.agentId)
-    if (!agent || known.frameworkId !== framework.id) {
+    const outstanding = m.state.inverseOffers.get(id)
+    const agent = outstanding && m.state.agents.get(outstanding.agentId)
+    if (!agent || outstanding.frameworkId !== framework.id) {
       m.log.debug({ offer_id: id, framework_id: framework.id }, 'inverse offer no longer valid')
       continue
     }
     m.state.inverseOffers.delete(id)
-    const nowMs = m.steadyMs()
+    const nowMs = m.monotonicMs()
     const quietUntilMs =
       refusedUntilMs(
         { refuseSeconds: filters?.refuse_seconds },
         nowMs,
         m.config.allocationIntervalMs,
       ) ?? nowMs
-    const again = m.delay(quietUntilMs - nowMs, () => askForMachinesSoon(m))
-    agent.asked.set(framework.id, { status, atMs: m.now(), quietUntilMs, offer: undefined, again })
+    const retryTimer = m.delay(quietUntilMs - nowMs, () => scheduleInverseOffers(m))
+    agent.inverseOffers.set(framework.id, {
+      status,
+      atMs: m.now(),
+      quietUntilMs,
+      offer: undefined,
+      retryTimer,
+    })
   }
 }
 
 /** Rescinds an agent's inverse offers and forgets all answers: the agent is out of service, or its schedule has changed. */
 export function rescindInverseOffers(m: MasterContext, agent: AgentRecord): void {
-  for (const [frameworkId, { offer, again }] of agent.asked) {
-    again?.cancel()
+  for (const [frameworkId, { offer, retryTimer }] of agent.inverseOffers) {
+    retryTimer?.cancel()
     const framework = m.state.frameworks.get(frameworkId)
     if (offer === undefined) continue
     m.state.inverseOffers.delete(offer)
-    if (framework) tellRescinded(m, framework, offer)
+    if (framework) sendRescind(m, framework, offer)
   }
-  agent.asked.clear()
+  agent.inverseOffers.clear()
 }
 
 /**
  * Forgets a framework's open inverse offers, because its scheduler has changed or disconnected; they are made again later.
  * `rescind`: the scheduler may still be the same one, so it is told.
  */
-export function forgetInverseOffers(
+export function removeInverseOffers(
   m: MasterContext,
   framework: FrameworkRecord,
   rescind = false,
@@ -135,24 +141,24 @@ export function forgetInverseOffers(
   for (const [id, { frameworkId, agentId }] of [...m.state.inverseOffers]) {
     if (frameworkId !== framework.id) continue
     m.state.inverseOffers.delete(id)
-    m.state.agents.get(agentId)?.asked.delete(framework.id)
-    if (rescind) tellRescinded(m, framework, id)
+    m.state.agents.get(agentId)?.inverseOffers.delete(framework.id)
+    if (rescind) sendRescind(m, framework, id)
   }
 }
 
 /** Forgets the inverse offers and answers of a removed framework. */
-export function forgetAnswers(m: MasterContext, framework: FrameworkRecord): void {
-  forgetInverseOffers(m, framework)
+export function removeInverseOfferState(m: MasterContext, framework: FrameworkRecord): void {
+  removeInverseOffers(m, framework)
   // Without a maintenance schedule there are no answers.
   if (m.registryView.machines.size === 0) return
-  for (const { asked } of m.state.agents.values()) {
-    asked.get(framework.id)?.again?.cancel()
-    asked.delete(framework.id)
+  for (const { inverseOffers } of m.state.agents.values()) {
+    inverseOffers.get(framework.id)?.retryTimer?.cancel()
+    inverseOffers.delete(framework.id)
   }
 }
 
-function tellRescinded(m: MasterContext, framework: FrameworkRecord, value: string): void {
-  m.tellFramework(framework, {
+function sendRescind(m: MasterContext, framework: FrameworkRecord, value: string): void {
+  m.sendToFramework(framework, {
     type: 'RESCIND_INVERSE_OFFER',
     rescind_inverse_offer: { inverse_offer_id: { value } },
   })

@@ -7,10 +7,10 @@ import type { Offer } from '../../messages/offer.ts'
 import type { Resource } from '../../messages/resource.ts'
 import { toPreRefinement } from '../../resources/reservations.ts'
 import type { Resources } from '../../resources/resources.ts'
-import type { Grant } from '../allocator/terms.ts'
+import type { Grant } from '../allocator/types.ts'
 import { machineAt } from '../registry/machines.ts'
-import type { MasterContext } from '../books/context.ts'
-import type { AgentRecord, FrameworkRecord, OfferRecord } from '../books/state.ts'
+import type { MasterContext } from '../state/context.ts'
+import type { AgentRecord, FrameworkRecord, OfferRecord } from '../state/records.ts'
 
 /** Maximum number of offers in one event. Each offer contains its agent's attributes, and all together must fit into one message. */
 const MAX_OFFERS = 100
@@ -33,7 +33,7 @@ export function makeOffers(m: MasterContext, grants: readonly Grant[]): void {
   for (const [framework, offers] of byFramework) {
     for (let i = 0; i < offers.length; i += MAX_OFFERS) {
       const some = offers.slice(i, i + MAX_OFFERS)
-      m.tellFramework(framework, { type: 'OFFERS', offers: { offers: some } })
+      m.sendToFramework(framework, { type: 'OFFERS', offers: { offers: some } })
       framework.counts.offers.add('sent', some.length)
     }
   }
@@ -105,10 +105,10 @@ function asSeenBy(framework: FrameworkRecord, role: string, resources: Resources
 }
 
 /** Removes an offer from the master's state. The caller must use or return its resources, once. */
-export function forgetOffer(m: MasterContext, offer: OfferRecord): void {
+export function removeOffer(m: MasterContext, offer: OfferRecord): void {
   offer.timer?.cancel()
-  const known = m.state.offers.delete(offer.id)
-  assert(known, 'an offer is removed only once')
+  const existed = m.state.offers.delete(offer.id)
+  assert(existed, 'an offer is removed only once')
   m.state.frameworks.get(offer.frameworkId)?.offers.delete(offer.id)
   m.state.agents.get(offer.agentId)?.offers.delete(offer.id)
   m.state.changes.offer(offer.id)
@@ -121,7 +121,7 @@ export function returnOffer(
   offer: OfferRecord,
   refusal?: { readonly refuseSeconds: number | undefined },
 ): void {
-  forgetOffer(m, offer)
+  removeOffer(m, offer)
   m.allocator.recover(offer.frameworkId, offer.agentId, offer.role, offer.resources, refusal)
   m.allocateSoon()
 }
@@ -132,7 +132,7 @@ export function rescindOffer(m: MasterContext, offer: OfferRecord): void {
   returnOffer(m, offer)
   if (framework) {
     framework.counts.offers.add('rescinded')
-    m.tellFramework(framework, { type: 'RESCIND', rescind: { offer_id: { value: offer.id } } })
+    m.sendToFramework(framework, { type: 'RESCIND', rescind: { offer_id: { value: offer.id } } })
   }
 }
 

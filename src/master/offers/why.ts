@@ -1,8 +1,8 @@
 // Why a framework that waits for an offer gets none: the reasons of all agents, each once. The allocator knows what prevents an offer, and the
 // master's state shows who holds the resources.
 
-import type { MasterContext } from '../books/context.ts'
-import type { AgentRecord } from '../books/state.ts'
+import type { MasterContext } from '../state/context.ts'
+import type { AgentRecord } from '../state/records.ts'
 
 export interface CountedReason {
   readonly reason: string

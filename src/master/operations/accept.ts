@@ -4,11 +4,11 @@ import type { OfferOperation } from '../../messages/operation.ts'
 import type { Call } from '../../messages/scheduler-api.ts'
 import { stateFor, type TaskState, type TaskStatusReason } from '../../messages/status.ts'
 import { Resources } from '../../resources/resources.ts'
-import type { MasterContext } from '../books/context.ts'
-import type { AgentRecord, FrameworkRecord, OfferRecord } from '../books/state.ts'
+import type { MasterContext } from '../state/context.ts'
+import type { AgentRecord, FrameworkRecord, OfferRecord } from '../state/records.ts'
 import { refuse } from '../tasks/launch.ts'
-import { forgetOffer } from '../offers/offers.ts'
-import { Hand } from './hand.ts'
+import { removeOffer } from '../offers/offers.ts'
+import { OfferedResources } from './offered-resources.ts'
 import { dropOperation } from './reconcile.ts'
 
 type Accept = Extract<Call, { type: 'ACCEPT' }>['accept']
@@ -19,10 +19,10 @@ export function accept(m: MasterContext, framework: FrameworkRecord, call: Accep
   const chosen = chooseOffers(m, framework, ids)
   // An answered offer is used up, even if the call is refused. An offer that is named twice is removed once.
   const offers = [...new Set(ids)].flatMap(id => framework.offers.get(id) ?? [])
-  for (const offer of offers) forgetOffer(m, offer)
+  for (const offer of offers) removeOffer(m, offer)
 
   if ('error' in chosen) {
-    giveBack(m, framework, offers)
+    recoverOffers(m, framework, offers)
     const message = `Task launched with invalid offers: ${chosen.error}`
     refuseAll(
       m,
@@ -41,7 +41,7 @@ export function accept(m: MasterContext, framework: FrameworkRecord, call: Accep
   }
   const { agent, role } = chosen
   if (!agent.connected) {
-    giveBack(m, framework, offers)
+    recoverOffers(m, framework, offers)
     refuseAll(
       m,
       framework,
@@ -58,9 +58,9 @@ export function accept(m: MasterContext, framework: FrameworkRecord, call: Accep
   }
   framework.counts.offers.add('accepted', offers.length)
   const offered = Resources.sum(offers.map(offer => offer.resources))
-  const hand = new Hand(m, { framework, agent, role }, offered)
-  for (const operation of operations) hand.play(operation)
-  const { converted, unused, isUsed } = hand.rest()
+  const resources = new OfferedResources(m, { framework, agent, role }, offered)
+  for (const operation of operations) resources.apply(operation)
+  const { converted, unused, isUsed } = resources.remaining()
   m.allocator.recover(framework.id, agent.id, role, converted)
   m.allocator.recover(framework.id, agent.id, role, unused, {
     refuseSeconds: call.filters?.refuse_seconds,
@@ -107,7 +107,7 @@ function chooseOffers(
   return { agent, role: first!.role }
 }
 
-function giveBack(
+function recoverOffers(
   m: MasterContext,
   framework: FrameworkRecord,
   offers: readonly OfferRecord[],

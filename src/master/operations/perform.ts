@@ -2,17 +2,17 @@
 
 import type { OfferOperation } from '../../messages/operation.ts'
 import type { Conversion } from '../../resources/conversions.ts'
-import type { MasterContext } from '../books/context.ts'
-import type { AgentRecord, FrameworkRecord, OperationRecord } from '../books/state.ts'
+import type { MasterContext } from '../state/context.ts'
+import type { AgentRecord, FrameworkRecord, OperationRecord } from '../state/records.ts'
 
 /** A framework that performs operations on resources which it was offered for a role. */
-export interface Holder {
+export interface OfferHolder {
   readonly framework: FrameworkRecord
   readonly role: string
 }
 
 /** The refusal of an operation for an agent whose version is too old for it. */
-export const whyNotPerformed = ({ id }: AgentRecord, type: OfferOperation['type']): string =>
+export const unsupportedOperation = ({ id }: AgentRecord, type: OfferOperation['type']): string =>
   `Agent ${id} has an older version, which does not support operations. Upgrade it to use ${type}`
 
 /**
@@ -25,7 +25,7 @@ export function perform(
   agent: AgentRecord,
   info: OfferOperation,
   { from, to }: Conversion,
-  holder?: Holder,
+  holder?: OfferHolder,
   by = holder?.framework.info.name,
 ): void {
   const frameworkId = holder?.framework.id
@@ -59,16 +59,16 @@ export function perform(
     { agent_id: agent.id, framework_id: frameworkId, operation: info.type },
     'operation sent to its agent',
   )
-  if (agent.connected) tellOperation(m, agent, record)
+  if (agent.connected) sendOperation(m, agent, record)
   m.changed()
 }
 
-export function tellOperation(
+export function sendOperation(
   m: MasterContext,
   agent: AgentRecord,
   { by, operation: { framework_id, info, uuid } }: OperationRecord,
 ): void {
-  m.tellAgent(agent, 'apply_operation', {
+  m.sendToAgent(agent, 'apply_operation', {
     ...(framework_id && { framework_id }),
     ...(by !== undefined && { by }),
     uuid: uuid.value,

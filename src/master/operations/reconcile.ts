@@ -2,9 +2,9 @@
 
 import type { OfferOperation, OperationState } from '../../messages/operation.ts'
 import type { CallOf } from '../../messages/scheduler-api.ts'
-import type { MasterContext } from '../books/context.ts'
-import type { FrameworkRecord, OperationRecord } from '../books/state.ts'
-import { tellStatus } from './statuses.ts'
+import type { MasterContext } from '../state/context.ts'
+import type { FrameworkRecord, OperationRecord } from '../state/records.ts'
+import { sendOperationStatus } from './statuses.ts'
 
 /** Refuses an operation. The framework is told if the operation has an id. `agentId`: undefined if the offers were not valid. */
 export function dropOperation(
@@ -16,7 +16,7 @@ export function dropOperation(
 ): void {
   m.log.warn({ framework_id: framework.id, operation: type, reason: message }, 'operation dropped')
   if (!id) return
-  tellStatus(m, framework, {
+  sendOperationStatus(m, framework, {
     operation_id: id,
     state: 'OPERATION_ERROR',
     message,
@@ -31,15 +31,16 @@ export function reconcileOperations(
   { operations = [] }: CallOf<'RECONCILE_OPERATIONS'>['reconcile_operations'],
 ): void {
   const known = operationsOf(m, framework.id)
-  if (operations.length === 0) for (const record of known.values()) tellLatest(m, framework, record)
+  if (operations.length === 0)
+    for (const record of known.values()) sendLatestStatus(m, framework, record)
   for (const { operation_id, agent_id, resource_provider_id } of operations) {
     const record = known.get(operation_id.value)
     if (record) {
-      tellLatest(m, framework, record)
+      sendLatestStatus(m, framework, record)
       continue
     }
-    const [state, message] = fateOn(m, agent_id?.value)
-    tellStatus(m, framework, {
+    const [state, message] = unknownOperationStatus(m, agent_id?.value)
+    sendOperationStatus(m, framework, {
       operation_id,
       state,
       message: `Reconciliation: ${message}`,
@@ -62,17 +63,17 @@ function operationsOf({ state }: MasterContext, frameworkId: string): Map<string
 }
 
 /** Sends an operation's latest status. It has no uuid, because this answer is not repeated. */
-function tellLatest(
+function sendLatestStatus(
   m: MasterContext,
   framework: FrameworkRecord,
   { operation }: OperationRecord,
 ): void {
   const { uuid: _, ...status } = operation.latest_status
-  tellStatus(m, framework, status)
+  sendOperationStatus(m, framework, status)
 }
 
 /** Status of an unknown operation, as far as the state of its agent tells. */
-function fateOn(
+function unknownOperationStatus(
   { state, registryView }: MasterContext,
   agentId: string | undefined,
 ): readonly [OperationState, string] {

@@ -5,9 +5,9 @@ import type { OperationStatusUpdate } from '../../messages/agent-registration.ts
 import { isFinal, type OperationStatus } from '../../messages/operation.ts'
 import type { CallOf } from '../../messages/scheduler-api.ts'
 import { ORPHANED_OPERATION_MS } from '../constants.ts'
-import type { MasterContext } from '../books/context.ts'
-import type { AgentRecord, FrameworkRecord, OperationRecord } from '../books/state.ts'
-import { countAnew, store } from './totals.ts'
+import type { MasterContext } from '../state/context.ts'
+import type { AgentRecord, FrameworkRecord, OperationRecord } from '../state/records.ts'
+import { recomputeTotal, applyToStored } from './totals.ts'
 
 export function operationStatus(
   m: MasterContext,
@@ -17,22 +17,22 @@ export function operationStatus(
   const record = agent.operations.get(operation_uuid)
   // The result was acknowledged before, but the acknowledgement did not arrive.
   if (!record) return acknowledgeTo(m, agent, operation_uuid, status.uuid?.value)
-  follow(m, agent, record, status)
+  recordStatus(m, agent, record, status)
   const { framework_id, info, latest_status } = record.operation
   if (info.id && framework_id) {
     const framework = m.state.frameworks.get(framework_id.value)
     if (framework && !framework.recovered) {
-      return tellStatus(m, framework, { ...latest_status, operation_id: info.id })
+      return sendOperationStatus(m, framework, { ...latest_status, operation_id: info.id })
     }
     if (mayReturn(m, agent, framework_id.value)) return
   }
   if (!isFinal(latest_status.state)) return
-  forget(m, agent, record)
+  removeOperation(m, agent, record)
   acknowledgeTo(m, agent, operation_uuid, status.uuid?.value)
 }
 
 /** Records an operation's status. The agent stores a result before it reports it. */
-export function follow(
+export function recordStatus(
   m: MasterContext,
   agent: AgentRecord,
   record: OperationRecord,
@@ -48,13 +48,13 @@ export function follow(
   record.ended = true
   m.metrics.operations.ended(operation.info.type, status.state)
   m.mayBeDrained(agent)
-  if (status.state === 'OPERATION_FINISHED') return store(m, agent, record)
+  if (status.state === 'OPERATION_FINISHED') return applyToStored(m, agent, record)
   const { type } = operation.info
   m.log.warn(
     { agent_id: agent.id, operation: type, state: status.state, reason: status.message },
     'operation failed',
   )
-  countAnew(m, agent)
+  recomputeTotal(m, agent)
 }
 
 /** Whether the framework's scheduler may still come for a result. After a failover, agents may be back before schedulers. */
@@ -63,7 +63,11 @@ export function mayReturn(m: MasterContext, agent: AgentRecord, frameworkId: str
   return m.now() - (agent.reregisteredAtMs ?? agent.registeredAtMs) < ORPHANED_OPERATION_MS
 }
 
-function forget(m: MasterContext, agent: AgentRecord, { operation }: OperationRecord): void {
+function removeOperation(
+  m: MasterContext,
+  agent: AgentRecord,
+  { operation }: OperationRecord,
+): void {
   agent.operations.delete(operation.uuid.value)
   m.changed()
 }
@@ -75,15 +79,15 @@ function acknowledgeTo(
   status_uuid: string | undefined,
 ): void {
   if (status_uuid === undefined) return
-  m.tellAgent(agent, 'operation_status_acknowledgement', { operation_uuid, status_uuid })
+  m.sendToAgent(agent, 'operation_status_acknowledgement', { operation_uuid, status_uuid })
 }
 
-export function tellStatus(
+export function sendOperationStatus(
   m: MasterContext,
   framework: FrameworkRecord,
   status: OperationStatus,
 ): void {
-  m.tellFramework(framework, {
+  m.sendToFramework(framework, {
     type: 'UPDATE_OPERATION_STATUS',
     update_operation_status: { status },
   })
@@ -111,6 +115,6 @@ export function acknowledgeOperation(
   // The agent repeats a status whose acknowledgement is lost.
   if (!record) return m.metrics.count('invalid_operation_status_update_acknowledgements')
   m.metrics.count('valid_operation_status_update_acknowledgements')
-  if (record.ended) forget(m, agent, record)
+  if (record.ended) removeOperation(m, agent, record)
   acknowledgeTo(m, agent, record.operation.uuid.value, uuid)
 }

@@ -4,13 +4,13 @@
 import { applied, toBeStored } from '../../resources/conversions.ts'
 import { originNow, originsAfter } from '../../resources/origins.ts'
 import { describe } from '../../resources/format.ts'
-import type { MasterContext } from '../books/context.ts'
-import type { AgentRecord, OperationRecord } from '../books/state.ts'
+import type { MasterContext } from '../state/context.ts'
+import type { AgentRecord, OperationRecord } from '../state/records.ts'
 import { rescindOffer } from '../offers/offers.ts'
 import { releaseTask } from '../tasks/tasks.ts'
 
 /** Applies an operation that the agent has finished to the agent's stored resources. */
-export function store(
+export function applyToStored(
   m: MasterContext,
   agent: AgentRecord,
   { by, operation: { framework_id, info } }: OperationRecord,
@@ -33,7 +33,7 @@ export function store(
  * Recomputes an agent's resources after an operation has failed or the agent came back. Its offers may contain resources that do not exist, so they
  * are rescinded. The agent refuses tasks that were launched on such resources, so these tasks hold nothing from now on.
  */
-export function countAnew(m: MasterContext, agent: AgentRecord): void {
+export function recomputeTotal(m: MasterContext, agent: AgentRecord): void {
   let total = agent.stored
   for (const { operation, ended } of agent.operations.values()) {
     const next = ended ? total : applied(total, operation.info)
@@ -46,7 +46,7 @@ export function countAnew(m: MasterContext, agent: AgentRecord): void {
   m.state.changes.agent(agent.id)
   m.allocator.updateAgent(agent.id, total, agent.info)
   for (const record of m.state.tasksOf(agent)) {
-    if (!record.holding || total.contains(toBeStored(record.resources))) continue
+    if (!record.holdsResources || total.contains(toBeStored(record.resources))) continue
     releaseTask(m, record)
     m.state.changes.task(record.task, m.state.frameworks.get(record.task.framework_id.value))
   }

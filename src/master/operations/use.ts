@@ -1,13 +1,13 @@
 // Resources of frameworks on an agent.
 
 import { Resources } from '../../resources/resources.ts'
-import type { MasterContext } from '../books/context.ts'
-import type { AgentRecord } from '../books/state.ts'
+import type { MasterContext } from '../state/context.ts'
+import type { AgentRecord } from '../state/records.ts'
 import { rescindOffer } from '../offers/offers.ts'
 
 /** Resources that tasks and executors use. An ended task uses nothing, even if its end is not acknowledged. */
 export function inUse({ state }: MasterContext, agent: AgentRecord): Resources[] {
-  const tasks = state.tasksOf(agent).filter(({ holding }) => holding)
+  const tasks = state.tasksOf(agent).filter(({ holdsResources }) => holdsResources)
   const executors = [...state.frameworks.values()].flatMap(framework => [
     ...(framework.executors.get(agent.id)?.values() ?? []),
   ])
@@ -23,10 +23,14 @@ export function usedOn(m: MasterContext, agent: AgentRecord): Resources {
  * Rescinds all offers of the shared volumes among `resources`. They may be offered to several
  * frameworks.
  */
-export function takeBackShared(m: MasterContext, agent: AgentRecord, resources: Resources): void {
-  const gone = resources.shared()
-  if (gone.isEmpty) return
+export function rescindSharedOffers(
+  m: MasterContext,
+  agent: AgentRecord,
+  resources: Resources,
+): void {
+  const shared = resources.shared()
+  if (shared.isEmpty) return
   for (const offer of [...agent.offers.values()]) {
-    if (!offer.resources.subtract(gone).equals(offer.resources)) rescindOffer(m, offer)
+    if (!offer.resources.subtract(shared).equals(offer.resources)) rescindOffer(m, offer)
   }
 }

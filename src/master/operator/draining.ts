@@ -5,13 +5,13 @@
 //   DRAINING ─────▶ the agent kills its tasks ──▶ DRAINED, or gone, when schedulers have acknowledged all ends
 
 import type { DrainConfig } from '../../messages/agent.ts'
-import { type Answer, conflict, DONE, invalid } from './answer.ts'
-import type { MasterContext } from '../books/context.ts'
+import { type OperatorResult, conflict, DONE, invalid } from './result.ts'
+import type { MasterContext } from '../state/context.ts'
 import { markGone } from './gone.ts'
 import { machineAt, machineText } from '../registry/machines.ts'
 import type { Cause } from '../registry/operations.ts'
-import { deactivationOf, drainOf, followService } from '../agents/service.ts'
-import type { AgentRecord } from '../books/state.ts'
+import { deactivationOf, drainOf, updateAvailability } from '../agents/availability.ts'
+import type { AgentRecord } from '../state/records.ts'
 
 const UNKNOWN = invalid('Unknown agent')
 const REMOVED = conflict('Agent removed while processing the call')
@@ -24,7 +24,7 @@ export async function drainAgent(
   id: string,
   config: DrainConfig,
   cause: Cause,
-): Promise<Answer> {
+): Promise<OperatorResult> {
   if (!isKnown(m, id)) return UNKNOWN
   const refusal = whyNotDrained(m, id)
   if (refusal !== undefined) return invalid(refusal)
@@ -35,8 +35,8 @@ export async function drainAgent(
   m.changed()
   const agent = m.state.agents.get(id)
   if (!agent) return DONE
-  followService(m, agent)
-  if (agent.connected) m.tellAgent(agent, 'drain', drainOf(m, id))
+  updateAvailability(m, agent)
+  if (agent.connected) m.sendToAgent(agent, 'drain', drainOf(m, id))
   m.mayBeDrained(agent)
   return DONE
 }
@@ -54,18 +54,26 @@ function whyNotDrained(m: MasterContext, id: string): string | undefined {
   return `Agent ${id} is not capable of draining`
 }
 
-export async function deactivateAgent(m: MasterContext, id: string, cause: Cause): Promise<Answer> {
+export async function deactivateAgent(
+  m: MasterContext,
+  id: string,
+  cause: Cause,
+): Promise<OperatorResult> {
   if (!isKnown(m, id)) return UNKNOWN
   await m.registry({ type: 'deactivate_agent', agent_id: { value: id }, cause })
   if (!deactivationOf(m, id)) return REMOVED
   m.log.info({ agent_id: id }, 'agent deactivated')
   m.changed()
   const agent = m.state.agents.get(id)
-  if (agent) followService(m, agent)
+  if (agent) updateAvailability(m, agent)
   return DONE
 }
 
-export async function reactivateAgent(m: MasterContext, id: string, cause: Cause): Promise<Answer> {
+export async function reactivateAgent(
+  m: MasterContext,
+  id: string,
+  cause: Cause,
+): Promise<OperatorResult> {
   const before = deactivationOf(m, id)
   if (!before) return invalid('Agent is not deactivated')
   if (before.drain_info?.state === 'DRAINING') {
@@ -78,8 +86,8 @@ export async function reactivateAgent(m: MasterContext, id: string, cause: Cause
   m.changed()
   const agent = m.state.agents.get(id)
   if (!agent) return DONE
-  if (agent.connected && before.drain_info) m.tellAgent(agent, 'drain', {})
-  followService(m, agent)
+  if (agent.connected && before.drain_info) m.sendToAgent(agent, 'drain', {})
+  updateAvailability(m, agent)
   return DONE
 }
 
@@ -90,21 +98,21 @@ const DRAINED: Cause = { why: 'drained' }
  * acknowledged the end. The tasks of an absent agent are unknown, so the agent is checked again when it is back. It is also
  * checked later if another change of it is being written.
  */
-export async function settleDrained(m: MasterContext, agent: AgentRecord): Promise<void> {
-  const { agents, registering, settling } = m.state
+export async function finishDrainIfEmpty(m: MasterContext, agent: AgentRecord): Promise<void> {
+  const { agents, registering, finishingDrains } = m.state
   const { id } = agent
   const drain = deactivationOf(m, id)?.drain_info
   if (drain?.state !== 'DRAINING' || !agent.connected || agent.tasks.size > 0) return
   if ([...agent.operations.values()].some(({ ended }) => !ended)) return
-  if (agents.get(id) !== agent || registering.has(id) || settling.has(id)) return
+  if (agents.get(id) !== agent || registering.has(id) || finishingDrains.has(id)) return
   if (drain.config.mark_gone) return void (await markGone(m, id, DRAINED))
-  settling.add(id)
+  finishingDrains.add(id)
   try {
     await m.registry({ type: 'mark_agent_drained', agent_id: { value: id }, cause: DRAINED })
   } finally {
-    settling.delete(id)
+    finishingDrains.delete(id)
   }
   m.log.info({ agent_id: id }, 'agent drained')
   m.changed()
-  if (agents.get(id) === agent) followService(m, agent)
+  if (agents.get(id) === agent) updateAvailability(m, agent)
 }

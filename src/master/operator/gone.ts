@@ -1,14 +1,18 @@
 // Marks an agent as permanently gone. Its tasks are gone too, and it is shut down if it reconnects.
 
-import type { Answer } from './answer.ts'
-import { DONE } from './answer.ts'
+import type { OperatorResult } from './result.ts'
+import { DONE } from './result.ts'
 import { removeAgent } from '../agents/agents.ts'
 import { countExpected } from '../agents/recovered.ts'
-import type { MasterContext } from '../books/context.ts'
+import type { MasterContext } from '../state/context.ts'
 import type { Cause } from '../registry/operations.ts'
 import { endUnreachable } from '../tasks/tasks.ts'
 
-export async function markGone(m: MasterContext, id: string, cause: Cause): Promise<Answer> {
+export async function markGone(
+  m: MasterContext,
+  id: string,
+  cause: Cause,
+): Promise<OperatorResult> {
   const { registryView: registry } = m
   const { agents, recoveredAgents, registering, registrations } = m.state
   if (registry.gone.has(id)) return DONE
@@ -35,7 +39,7 @@ export async function markGone(m: MasterContext, id: string, cause: Cause): Prom
     }
     const agent = agents.get(id)
     if (agent) {
-      m.tellAgent(agent, 'shutdown', { message: 'Agent has been marked gone' })
+      m.sendToAgent(agent, 'shutdown', { message: 'Agent has been marked gone' })
       removeAgent(m, agent, loss)
     }
     endUnreachable(m, id, loss)

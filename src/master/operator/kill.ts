@@ -1,15 +1,15 @@
 // Kills a task at an operator's request.
 
 import { isTerminal } from '../../messages/status.ts'
-import type { MasterContext } from '../books/context.ts'
-import { tellKill } from '../tasks/tasks.ts'
+import type { MasterContext } from '../state/context.ts'
+import { sendKill } from '../tasks/tasks.ts'
 import { findTask } from '../views/task-details.ts'
-import { type Answer, conflict } from './answer.ts'
+import { type OperatorResult, conflict } from './result.ts'
 
 const NANOSECONDS = 1e9
-const WHY = 'Killed by an operator'
+const KILL_MESSAGE = 'Killed by an operator'
 
-interface Wanted {
+interface KillRequest {
   readonly frameworkId: string
   readonly taskId: string
   /** Grace period between SIGTERM and SIGKILL; absent: as the task or its framework says. */
@@ -20,8 +20,8 @@ interface Wanted {
 
 export function killByOperator(
   m: MasterContext,
-  { frameworkId, taskId, graceSeconds, principal }: Wanted,
-): Answer {
+  { frameworkId, taskId, graceSeconds, principal }: KillRequest,
+): OperatorResult {
   const found = findTask(m, frameworkId, taskId)
   if (!found) {
     return { status: 404, message: `Framework '${frameworkId}' has no task '${taskId}'.\n` }
@@ -38,12 +38,12 @@ export function killByOperator(
     graceSeconds === undefined
       ? record.kill?.policy
       : { grace_period: { nanoseconds: Math.round(graceSeconds * NANOSECONDS) } }
-  record.kill = { policy, why: { message: WHY } }
+  record.kill = { policy, why: { message: KILL_MESSAGE } }
   const who = principal === undefined ? undefined : { message: `requested by ${principal}` }
   m.journal.note('kill requested by an operator', task, who)
   const agent = m.state.agents.get(task.agent_id.value)
   if (agent?.connected) {
-    tellKill(m, agent, record)
+    sendKill(m, agent, record)
     return { status: 202 }
   }
   const message = `Agent ${task.agent_id.value} is not connected; the task will be killed when the agent reconnects.\n`

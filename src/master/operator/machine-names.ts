@@ -21,48 +21,48 @@ export class MachineNames {
     const found: MachineID[] = []
     const seen = new Set<string>()
     for (const id of ids) {
-      const [meant, ...others] = this.#meant(id)
+      const [resolved, ...others] = this.#resolve(id)
       if (others.length > 0) {
-        const all = [meant!, ...others].map(other => JSON.stringify(other)).join(', ')
+        const all = [resolved!, ...others].map(other => JSON.stringify(other)).join(', ')
         return `${machineText(id)} matches several machines in the schedule: ${all}`
       }
-      if (!meant) {
-        return this.whyNotTogether(id) ?? `${machineText(id)} is not part of a maintenance schedule`
+      if (!resolved) {
+        return this.validatePair(id) ?? `${machineText(id)} is not part of a maintenance schedule`
       }
-      const key = machineKey(meant)
+      const key = machineKey(resolved)
       if (seen.has(key)) return `${machineText(id)} appears more than once`
       seen.add(key)
-      found.push(meant)
+      found.push(resolved)
     }
     return found
   }
 
   /** Why a name and an address cannot belong to one machine, as far as the agents tell; undefined if they can. */
-  whyNotTogether(id: MachineID): string | undefined {
+  validatePair(id: MachineID): string | undefined {
     if (this.#scheduled.has(machineKey(id))) return undefined
-    const known = this.#agents.like(id)
+    const known = this.#agents.matching(id)
     const [other] = known
-    if (!other || known.some(agent => fits(id, agent))) return undefined
+    if (!other || known.some(agent => isCompatible(id, agent))) return undefined
     return `${machineText(id)} has a host name and an IP address of different machines; a registered agent has ${JSON.stringify(other)}`
   }
 
-  #meant(id: MachineID): readonly MachineID[] {
+  #resolve(id: MachineID): readonly MachineID[] {
     const same = this.#scheduled.get(machineKey(id))
     if (same) return [same.id]
-    const meant = new Map<string, MachineID>()
-    const add = (each: MachineID): unknown => meant.set(machineKey(each), each)
-    for (const machine of this.#machines.like(id)) if (fits(id, machine)) add(machine)
+    const resolved = new Map<string, MachineID>()
+    const add = (each: MachineID): unknown => resolved.set(machineKey(each), each)
+    for (const machine of this.#machines.matching(id)) if (isCompatible(id, machine)) add(machine)
     // Only a registered agent shows that a host name and an address belong to the same machine.
-    for (const agent of this.#agents.like(id)) {
-      const machine = fits(id, agent) ? machineAt(this.#scheduled, agent) : undefined
+    for (const agent of this.#agents.matching(id)) {
+      const machine = isCompatible(id, agent) ? machineAt(this.#scheduled, agent) : undefined
       if (machine) add(machine.id)
     }
-    return [...meant.values()]
+    return [...resolved.values()]
   }
 }
 
 /** Whether two machine ids agree in the fields that both have. */
-function fits(one: MachineID, other: MachineID): boolean {
+function isCompatible(one: MachineID, other: MachineID): boolean {
   const hasName = one.hostname && other.hostname
   if (hasName && one.hostname!.toLowerCase() !== other.hostname!.toLowerCase()) return false
   return !(one.ip && other.ip) || one.ip === other.ip
@@ -83,7 +83,7 @@ class ByName {
   }
 
   /** Machines with the host name or the address of `id`. */
-  like(id: MachineID): readonly MachineID[] {
+  matching(id: MachineID): readonly MachineID[] {
     return keysOf(id).flatMap(key => this.#byName.get(key) ?? [])
   }
 }

@@ -11,11 +11,11 @@ import {
 } from '../../resources/quantities.ts'
 import { Resources } from '../../resources/resources.ts'
 import { isWithinRole } from '../../resources/roles.ts'
-import type { MasterContext } from '../books/context.ts'
+import type { MasterContext } from '../state/context.ts'
 import { rescindOffer } from '../offers/offers.ts'
 import type { Cause } from '../registry/operations.ts'
-import { whyNoQuota, whyNoRequest } from '../validation/quota.ts'
-import { type Answer, conflict, DONE, invalid } from './answer.ts'
+import { validateQuotaConfig, validateQuotaRequest } from '../validation/quota.ts'
+import { type OperatorResult, conflict, DONE, invalid } from './result.ts'
 
 export interface QuotaUpdate {
   readonly force?: boolean | undefined
@@ -30,17 +30,17 @@ export async function updateQuota(
   m: MasterContext,
   { force = false, quota_configs: configs = [] }: QuotaUpdate,
   cause: Cause,
-): Promise<Answer> {
+): Promise<OperatorResult> {
   for (const config of configs) {
-    const why = whyNoQuota(config)
+    const why = validateQuotaConfig(config)
     if (why !== undefined) return invalid(why)
   }
   if (!force) {
     for (const config of configs) {
-      const why = whyBelowUse(m, config)
+      const why = validateAboveUsage(m, config)
       if (why !== undefined) return invalid(`Invalid QuotaConfig: ${why}`)
     }
-    const why = whyOvercommitted(m, configs)
+    const why = validateCapacity(m, configs)
     if (why !== undefined)
       return invalid(`Invalid QuotaConfig: total${why} (use 'force' flag to bypass this check)`)
   }
@@ -53,12 +53,12 @@ export async function setQuota(
   m: MasterContext,
   request: QuotaRequest,
   cause: Cause,
-): Promise<Answer> {
+): Promise<OperatorResult> {
   const { force = false, role = '', guarantee = [] } = request
-  const taken = m.registryView.sharing.quotas.has(role)
+  const taken = m.registryView.roleSettings.quotas.has(role)
     ? `Cannot set quota for role '${role}' which already has quota`
     : undefined
-  const why = whyNoRequest(request) ?? taken
+  const why = validateQuotaRequest(request) ?? taken
   if (why !== undefined) return invalid(`Failed to validate set quota request: ${why}`)
   if (role.includes('/'))
     return invalid(`Setting quota on nested role '${role}' is not supported yet`)
@@ -66,9 +66,9 @@ export async function setQuota(
     guarantee.map(({ name, scalar }) => [name, { value: scalar?.value ?? 0 }]),
   )
   const config: QuotaConfig = { role, guarantees: amounts, limits: amounts }
-  const wrong = whyNoQuota(config)
+  const wrong = validateQuotaConfig(config)
   if (wrong !== undefined) return invalid(wrong)
-  const overcommitted = force ? undefined : whyOvercommitted(m, [config])
+  const overcommitted = force ? undefined : validateCapacity(m, [config])
   if (overcommitted !== undefined) {
     return conflict(
       `Quota guarantees overcommit the cluster (use 'force' to bypass this check): Total${overcommitted}`,
@@ -83,17 +83,17 @@ export async function removeQuota(
   m: MasterContext,
   role: string,
   cause: Cause,
-): Promise<Answer | undefined> {
-  if (!m.registryView.sharing.quotas.has(role)) return undefined
+): Promise<OperatorResult | undefined> {
+  if (!m.registryView.roleSettings.quotas.has(role)) return undefined
   await write(m, [{ role }], cause)
   return DONE
 }
 
-export const hasNoQuota = (role: string): Answer =>
+export const hasNoQuota = (role: string): OperatorResult =>
   invalid(`Failed to remove quota: Role '${role}' has no quota set`)
 
 /** A limit below what the role uses would be broken from the start. */
-function whyBelowUse(m: MasterContext, { role, limits }: QuotaConfig): string | undefined {
+function validateAboveUsage(m: MasterContext, { role, limits }: QuotaConfig): string | undefined {
   const consumed = m.allocator.consumed(role)
   const allowed = amountsOf(limits)
   if (isWithin(consumed, allowed)) return undefined
@@ -107,8 +107,8 @@ function whyBelowUse(m: MasterContext, { role, limits }: QuotaConfig): string | 
  * Checks the guarantees against the cluster's capacity. Disconnected agents count, since most are soon back, and so do agents that a new master still
  * expects.
  */
-function whyOvercommitted(m: MasterContext, configs: readonly QuotaConfig[]): string | undefined {
-  const quotas = new Map(m.registryView.sharing.quotas)
+function validateCapacity(m: MasterContext, configs: readonly QuotaConfig[]): string | undefined {
+  const quotas = new Map(m.registryView.roleSettings.quotas)
   for (const config of configs) quotas.set(config.role, config)
   let guaranteed: Quantities = new Map()
   for (const { guarantees } of quotas.values()) {
@@ -130,7 +130,7 @@ async function write(
   await m.registry({ type: 'update_quota', configs: [...configs], cause })
   const roles = new Set(configs.map(({ role }) => role))
   for (const role of roles) applyQuota(m, role)
-  for (const role of roles) makeRoom(m, role)
+  for (const role of roles) rescindForQuota(m, role)
   m.log.info({ roles: [...roles] }, 'quota changed')
   m.allocateSoon()
   m.changed()
@@ -138,7 +138,7 @@ async function write(
 
 /** Tells the allocator what the registry says about a role. */
 export function applyQuota({ allocator, registryView }: MasterContext, role: string): void {
-  const config = registryView.sharing.quotas.get(role)
+  const config = registryView.roleSettings.quotas.get(role)
   allocator.setQuota(
     role,
     config && {
@@ -153,8 +153,8 @@ export function applyQuota({ allocator, registryView }: MasterContext, role: str
  * Rescinds offers made before a quota change: the role's own if they could exceed its limits, and
  * those of other roles until its guarantee can be met.
  */
-function makeRoom(m: MasterContext, role: string): void {
-  const config = m.registryView.sharing.quotas.get(role)
+function rescindForQuota(m: MasterContext, role: string): void {
+  const config = m.registryView.roleSettings.quotas.get(role)
   if (!config) return
   const [limits, guarantees] = [amountsOf(config.limits), amountsOf(config.guarantees)]
   const offers = [...m.state.offers.values()]

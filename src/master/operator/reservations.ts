@@ -6,16 +6,16 @@ import { describe } from '../../resources/format.ts'
 import { toRefinement } from '../../resources/reservations.ts'
 import { Resources } from '../../resources/resources.ts'
 import { validateResources } from '../../resources/validate.ts'
-import type { MasterContext } from '../books/context.ts'
-import type { AgentRecord } from '../books/state.ts'
+import type { MasterContext } from '../state/context.ts'
+import type { AgentRecord } from '../state/records.ts'
 import { rescindOffer } from '../offers/offers.ts'
-import { perform, whyNotPerformed } from '../operations/perform.ts'
-import { inUse, takeBackShared } from '../operations/use.ts'
+import { perform, unsupportedOperation } from '../operations/perform.ts'
+import { inUse, rescindSharedOffers } from '../operations/use.ts'
 import { validateOperation } from '../validation/operation.ts'
-import { type Answer, conflict, invalid } from './answer.ts'
+import { type OperatorResult, conflict, invalid } from './result.ts'
 
 /** The operation was sent to the agent, or will be when it reconnects. */
-const TOLD: Answer = { status: 202 }
+const ACCEPTED: OperatorResult = { status: 202 }
 
 /** `principal`: the operator's principal, if known. */
 export function operate(
@@ -23,14 +23,14 @@ export function operate(
   agentId: string,
   given: OfferOperation,
   principal?: string,
-): Answer {
+): OperatorResult {
   const agent = m.state.agents.get(agentId)
   if (!agent) return invalid('No agent found with specified ID')
   const malformed = validateResources(resourcesIn(given))
   if (malformed !== undefined) return invalid(malformed)
   const { type } = given
-  if (!agent.performs) {
-    return conflict(whyNotPerformed(agent, type))
+  if (!agent.supportsOperations) {
+    return conflict(unsupportedOperation(agent, type))
   }
   const operation = mapResources(given, toRefinement)
   const setting = { total: agent.total, used: inUse(m, agent), framework: undefined }
@@ -42,40 +42,41 @@ export function operate(
   const conversion = convert(operation)
   if ('error' in conversion) return invalid(conversion.error)
   const parts = [...agent.offers.values()].map(({ resources }) =>
-    m.allocator.own(agentId, resources),
+    m.allocator.asOwned(agentId, resources),
   )
   // Shared volumes are offered as long as they are there, even if tasks use them.
   const single = Resources.sum([m.allocator.free(agentId), ...parts])
-    .subtract(agent.awaited)
+    .subtract(agent.lostResources)
     .filter(it => !it.shared)
   const free = single.add(agent.total.shared())
-  const fits = applied(free, operation)
-  if ('error' in fits) return conflict(whyNot(agent, free, conversion.from, fits.error))
-  takeBackShared(m, agent, conversion.from)
-  takeBack(m, agent, conversion.from)
+  const result = applied(free, operation)
+  if ('error' in result)
+    return conflict(explainConflict(agent, free, conversion.from, result.error))
+  rescindSharedOffers(m, agent, conversion.from)
+  rescindUntilFree(m, agent, conversion.from)
   perform(m, agent, operation, conversion, undefined, principal)
   m.allocateSoon()
-  return TOLD
+  return ACCEPTED
 }
 
 /** Rescinds as many offers as needed to free the resources. */
-function takeBack(m: MasterContext, agent: AgentRecord, wanted: Resources): void {
+function rescindUntilFree(m: MasterContext, agent: AgentRecord, required: Resources): void {
   for (const offer of [...agent.offers.values()]) {
-    const missing = wanted.subtract(m.allocator.free(agent.id))
+    const missing = required.subtract(m.allocator.free(agent.id))
     if (missing.isEmpty) return
-    const rest = missing.subtract(m.allocator.own(agent.id, offer.resources))
+    const rest = missing.subtract(m.allocator.asOwned(agent.id, offer.resources))
     if (!rest.equals(missing)) rescindOffer(m, offer)
   }
 }
 
-function whyNot(
+function explainConflict(
   { id, total }: AgentRecord,
   free: Resources,
-  wanted: Resources,
+  required: Resources,
   error: string,
 ): string {
-  if (free.contains(wanted)) return error
-  return total.contains(wanted)
+  if (free.contains(required)) return error
+  return total.contains(required)
     ? `${error}: tasks on agent ${id} use the rest`
     : `${error}, and neither do all resources of agent ${id}: ${describe(total)}`
 }

@@ -1,19 +1,19 @@
 // Operators set the weights of roles while the master runs. Such a weight overrides `--weights`, also for later masters.
 
 import type { WeightInfo } from '../../messages/quota.ts'
-import type { MasterContext } from '../books/context.ts'
+import type { MasterContext } from '../state/context.ts'
 import { rescindOffer } from '../offers/offers.ts'
 import type { Cause } from '../registry/operations.ts'
-import { whyNoWeight } from '../validation/quota.ts'
-import { type Answer, DONE, invalid } from './answer.ts'
+import { validateWeight } from '../validation/quota.ts'
+import { type OperatorResult, DONE, invalid } from './result.ts'
 
 export async function updateWeights(
   m: MasterContext,
   infos: readonly WeightInfo[],
   cause: Cause,
-): Promise<Answer> {
+): Promise<OperatorResult> {
   for (const info of infos) {
-    const why = whyNoWeight(info)
+    const why = validateWeight(info)
     if (why !== undefined) return invalid(`Failed to validate update weights request JSON${why}`)
   }
   const weights = infos.map(({ role = '', weight }) => ({ role: role.trim(), weight }))
@@ -33,7 +33,7 @@ export async function updateWeights(
 
 /** Tells the allocator what the registry says about a role. */
 export function applyWeight({ allocator, registryView }: MasterContext, role: string): void {
-  allocator.setWeight(role, registryView.sharing.weights.get(role))
+  allocator.setWeight(role, registryView.roleSettings.weights.get(role))
 }
 
 const isInUse = ({ state }: MasterContext, role: string): boolean =>

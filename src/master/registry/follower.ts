@@ -8,9 +8,9 @@ import type { LogRange, ReadEntries } from '../../failover/owned-log.ts'
 import { openEntry, Replay, unpack } from './entry.ts'
 
 /** Number of positions per read. Each may hold a large snapshot. */
-const READ_AT_ONCE = 32
+const READ_BATCH_SIZE = 32
 /** Number of operations that are applied without a pause. */
-const OPERATIONS_AT_ONCE = 1_000
+const OPERATIONS_PER_SLICE = 1_000
 
 export class Follower {
   readonly replay = new Replay()
@@ -39,7 +39,7 @@ export class Follower {
     if (!this.#hasRead) this.#next = begin
     if (begin > this.#next) return false
     while (this.#next <= end) {
-      const last = Math.min(end, this.#next + READ_AT_ONCE - 1)
+      const last = Math.min(end, this.#next + READ_BATCH_SIZE - 1)
       for (const bytes of await this.#read(this.#next, last)) {
         await this.#apply(bytes)
         this.#hasRead = true
@@ -63,7 +63,7 @@ export class Follower {
         const operations = value.operations?.length ?? 0
         this.sinceSnapshot += operations
         this.#sincePause += operations
-        if (this.#sincePause < OPERATIONS_AT_ONCE) return
+        if (this.#sincePause < OPERATIONS_PER_SLICE) return
         this.#sincePause = 0
         return this.#pause()
       }

@@ -77,7 +77,7 @@ export class Registrar extends Actor {
   override readonly idPrefix = 'registrar'
   override readonly failureEnds = 'process'
 
-  readonly #o: RegistrarOptions
+  readonly #options: RegistrarOptions
   #log!: OwnedLog
   /** Set once the registry is recovered. */
   #replay!: Replay
@@ -102,11 +102,11 @@ export class Registrar extends Actor {
 
   constructor(options: RegistrarOptions) {
     super()
-    this.#o = options
+    this.#options = options
   }
 
   protected override initialize(): void {
-    const { makeLog, logPid } = this.#o
+    const { makeLog, logPid } = this.#options
     if (logPid) this.link(logPid)
     this.#log = makeLog((definition, to) => this.ref(definition, to))
     this.#follower = this.#newFollower()
@@ -138,17 +138,17 @@ export class Registrar extends Actor {
   }
 
   /** Ends the process if `work` takes longer than the flag allows. */
-  async #within<T>(
+  async #withTimeout<T>(
     flag: 'registry_fetch_timeout' | 'registry_store_timeout',
     work: () => Promise<T>,
   ): Promise<T> {
     const fetches = flag === 'registry_fetch_timeout'
-    const limitMs = fetches ? this.#o.fetchTimeoutMs : this.#o.storeTimeoutMs
-    const timer = this.delay(limitMs, () => {
+    const timeoutMs = fetches ? this.#options.fetchTimeoutMs : this.#options.storeTimeoutMs
+    const timer = this.delay(timeoutMs, () => {
       const what = fetches ? 'read from' : 'written to'
       throw new UserError(
         'timeout',
-        `The registry was not ${what} the replicated log within ${formatDuration(limitMs)}.`,
+        `The registry was not ${what} the replicated log within ${formatDuration(timeoutMs)}.`,
         {
           hint: `Check the disk of --work_dir (dmesg, iostat), or raise --${flag}.`,
         },
@@ -176,7 +176,7 @@ export class Registrar extends Actor {
     this.#following = this.#readLearned().then(again, (error: unknown) => {
       // The log's actor has ended, which `exited` handles.
       if (error instanceof AskError) return
-      if (mayComeBack(error)) return again()
+      if (isRetryable(error)) return again()
       // This is no reason to end: the leading master may have a newer version, and be able to read these entries.
       this.log.warn(
         { error },
@@ -195,12 +195,12 @@ export class Registrar extends Actor {
   }
 
   /** Reads up to `end`. Tries again if entries are truncated or repaired meanwhile. */
-  async #catchUpInTheEnd({ begin, end }: LogRange): Promise<void> {
+  async #catchUpWithRetries({ begin, end }: LogRange): Promise<void> {
     for (;;) {
       try {
         return await this.#catchUp({ begin, end })
       } catch (error) {
-        if (!mayComeBack(error)) throw error
+        if (!isRetryable(error)) throw error
         await this.sleep(REGISTRY_FOLLOW_INTERVAL_MS)
         begin = (await this.resume(this.#log.learned())).begin
       }
@@ -209,11 +209,11 @@ export class Registrar extends Actor {
 
   async #recover(master: MasterInfo): Promise<RegistrySnapshot> {
     const startMs = this.clock.now()
-    await this.#within('registry_fetch_timeout', async () => {
+    await this.#withTimeout('registry_fetch_timeout', async () => {
       const range = await this.#log.recover()
       await this.#following
       this.#followTimer?.cancel()
-      await this.#catchUpInTheEnd(range)
+      await this.#catchUpWithRetries(range)
     })
     this.#fetch.record(this.clock.now() - startMs)
     this.#replay = this.#follower.replay
@@ -299,12 +299,12 @@ export class Registrar extends Actor {
   }
 
   async #truncate(position: number): Promise<void> {
-    await this.#within('registry_store_timeout', () => this.#log.truncate(position))
+    await this.#withTimeout('registry_store_timeout', () => this.#log.truncate(position))
     this.log.info({ position }, 'log truncated up to a registry snapshot')
   }
 
   #append(entry: Uint8Array): Promise<number> {
-    return this.#within('registry_store_timeout', () => this.#log.append(entry))
+    return this.#withTimeout('registry_store_timeout', () => this.#log.append(entry))
   }
 
   #entry(
@@ -323,6 +323,6 @@ export class Registrar extends Actor {
 }
 
 /** Whether reading may succeed later: the entry was just truncated, or is damaged here and can be fetched from others. */
-function mayComeBack(error: unknown): boolean {
+function isRetryable(error: unknown): boolean {
   return codeOf(error) === 'not_found'
 }

@@ -5,7 +5,7 @@ import type { AgentInfo, MasterInfo } from '../../messages/agent.ts'
 import { Machines } from './machines.ts'
 import type { Deactivation, Operation, RegistrySnapshot } from './operations.ts'
 import { RegistryError } from './registry-error.ts'
-import { Sharing } from './sharing.ts'
+import { RoleSettings } from './role-settings.ts'
 
 export { RegistryError }
 
@@ -19,7 +19,7 @@ export class Registry {
   /** Agents, admitted or unreachable, that an operator took out of service. */
   readonly deactivated = new Map<string, Deactivation>()
   readonly machines = new Machines()
-  readonly sharing = new Sharing()
+  readonly roleSettings = new RoleSettings()
 
   static of(snapshot: RegistrySnapshot): Registry {
     const registry = new Registry()
@@ -30,7 +30,7 @@ export class Registry {
     for (const { id, ...how } of snapshot.deactivated ?? []) registry.deactivated.set(id.value, how)
     if (snapshot.schedule) registry.machines.update(snapshot.schedule)
     if (snapshot.down) registry.machines.start(snapshot.down)
-    registry.sharing.restore(snapshot)
+    registry.roleSettings.restore(snapshot)
     return registry
   }
 
@@ -47,7 +47,7 @@ export class Registry {
       }),
       ...(this.machines.size > 0 && { schedule: this.machines.schedule }),
       ...(this.machines.down.length > 0 && { down: [...this.machines.down] }),
-      ...this.sharing.snapshot(),
+      ...this.roleSettings.snapshot(),
     }
   }
 
@@ -90,7 +90,7 @@ export class Registry {
         if (!this.agents.delete(id) && !this.unreachable.delete(id)) {
           throw new RegistryError(`Agent ${id} is not known`)
         }
-        this.#forget(id)
+        this.#clearSettings(id)
         return true
       }
       case 'mark_agent_gone': {
@@ -99,7 +99,7 @@ export class Registry {
         if (!this.agents.delete(id) && !this.unreachable.delete(id)) {
           throw new RegistryError(`Agent ${id} is not known`)
         }
-        this.#forget(id)
+        this.#clearSettings(id)
         this.gone.set(id, operation.time_ms)
         return true
       }
@@ -107,20 +107,20 @@ export class Registry {
         let changed = false
         for (const { value } of operation.unreachable) {
           if (!this.unreachable.delete(value)) continue
-          this.#forget(value)
+          this.#clearSettings(value)
           changed = true
         }
         for (const { value } of operation.gone) changed = this.gone.delete(value) || changed
         return changed
       }
       case 'drain_agent': {
-        const id = this.#known(operation.agent_id.value)
+        const id = this.#requireKnown(operation.agent_id.value)
         const drain_info = { state: 'DRAINING' as const, config: operation.config }
         this.deactivated.set(id, { drain_info, since_ms: operation.time_ms })
         return true
       }
       case 'mark_agent_drained': {
-        const id = this.#known(operation.agent_id.value)
+        const id = this.#requireKnown(operation.agent_id.value)
         const how = this.deactivated.get(id)
         if (how?.drain_info?.state !== 'DRAINING') {
           throw new RegistryError(`Agent ${id} is not DRAINING`)
@@ -129,13 +129,13 @@ export class Registry {
         return true
       }
       case 'deactivate_agent': {
-        const id = this.#known(operation.agent_id.value)
+        const id = this.#requireKnown(operation.agent_id.value)
         if (this.deactivated.has(id)) return false
         this.deactivated.set(id, {})
         return true
       }
       case 'reactivate_agent': {
-        const id = this.#known(operation.agent_id.value)
+        const id = this.#requireKnown(operation.agent_id.value)
         if (this.deactivated.get(id)?.drain_info?.state === 'DRAINING') {
           throw new RegistryError(`Agent ${id} is still in the DRAINING state`)
         }
@@ -151,27 +151,27 @@ export class Registry {
         this.machines.stop(operation.machine_ids)
         return true
       case 'update_quota':
-        return this.sharing.updateQuota(operation.configs)
+        return this.roleSettings.updateQuota(operation.configs)
       case 'update_weights':
-        return this.sharing.updateWeights(operation.weights)
+        return this.roleSettings.updateWeights(operation.weights)
       case 'give_back':
-        return this.sharing.giveBack(
-          operation.agent_ids.map(({ value }) => this.#known(value)),
+        return this.roleSettings.addPendingRelease(
+          operation.agent_ids.map(({ value }) => this.#requireKnown(value)),
           operation.role,
         )
       case 'gave_back':
-        return this.sharing.forget(operation.agent_id.value)
+        return this.roleSettings.clearPendingRelease(operation.agent_id.value)
     }
   }
 
   /** Removes what operators set for an agent that does not return. */
-  #forget(id: string): void {
+  #clearSettings(id: string): void {
     this.deactivated.delete(id)
-    this.sharing.forget(id)
+    this.roleSettings.clearPendingRelease(id)
   }
 
   /** Returns the id of an admitted or unreachable agent. Throws for any other id. */
-  #known(id: string): string {
+  #requireKnown(id: string): string {
     if (this.agents.has(id) || this.unreachable.has(id)) return id
     throw new RegistryError(`Agent ${id} is not known`)
   }

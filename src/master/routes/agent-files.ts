@@ -7,7 +7,7 @@ import { BAD_ENCODING, type Files, MAX_READ_BYTES, parseEncoding } from '../../m
 export type FilesRef = typeof Files extends Protocol<infer E> ? Ref<E> : never
 
 /** Timeout for asking the agent. It is shorter than the commands' timeout for the master, so that their error names the agent. */
-const ASK_LIMIT_MS = 4_000
+const REQUEST_TIMEOUT_MS = 4_000
 const STATUS = { NOT_FOUND: 404, BAD_REQUEST: 400, FORBIDDEN: 403 } as const
 
 /**
@@ -20,14 +20,14 @@ export type FilesOf = (
 
 /** `/files/browse?agent_id=` */
 export const browseAgent = (filesOf: FilesOf): HttpHandler =>
-  asking(filesOf, async (files, path) => {
-    const answer = await files.ask('browse', { path }, { timeoutMs: ASK_LIMIT_MS })
-    return answer.ok ? json(answer.files) : text(STATUS[answer.code], answer.message)
+  agentFileHandler(filesOf, async (files, path) => {
+    const response = await files.ask('browse', { path }, { timeoutMs: REQUEST_TIMEOUT_MS })
+    return response.ok ? json(response.files) : text(STATUS[response.code], response.message)
   })
 
 /** `/files/read?agent_id=` */
 export const readAgent = (filesOf: FilesOf): HttpHandler =>
-  asking(filesOf, async (files, path, query) => {
+  agentFileHandler(filesOf, async (files, path, query) => {
     const offset = integer(query.get('offset'), -1)
     const length = integer(query.get('length'), MAX_READ_BYTES)
     if (offset === undefined || offset < -1)
@@ -37,12 +37,12 @@ export const readAgent = (filesOf: FilesOf): HttpHandler =>
     const encoding = parseEncoding(query.get('encoding'))
     if (!encoding) return text(400, BAD_ENCODING)
     const request = { path, offset, length, encoding }
-    const answer = await files.ask('read', request, { timeoutMs: ASK_LIMIT_MS })
-    if (!answer.ok) return text(STATUS[answer.code], answer.message)
-    return json({ offset: answer.offset, data: answer.data })
+    const response = await files.ask('read', request, { timeoutMs: REQUEST_TIMEOUT_MS })
+    if (!response.ok) return text(STATUS[response.code], response.message)
+    return json({ offset: response.offset, data: response.data })
   })
 
-function asking(
+function agentFileHandler(
   filesOf: FilesOf,
   ask: (files: FilesRef, path: string, query: URLSearchParams) => Promise<HttpResponse>,
 ): HttpHandler {

@@ -5,17 +5,17 @@ import type { Pid } from '../../actors/pid.ts'
 import { AskError, type Protocol, type Ref } from '../../actors/protocol.ts'
 import type { AgentTasks, TaskDetails } from '../../messages/task-details.ts'
 import { taskJson } from '../../resources/task-json.ts'
-import type { MasterContext } from '../books/context.ts'
+import type { MasterContext } from '../state/context.ts'
 import { drains } from '../views/draining.ts'
 import { operationsOn } from '../views/operations.ts'
 import { findTask, type FoundTask, taskDetails } from '../views/task-details.ts'
-import { type AddRoute, reads } from './adding.ts'
-import { longAnswer, rowsJson } from './long-answer.ts'
+import { type AddRoute, reads } from './add-route.ts'
+import { slicedResponse, rowsJson } from './sliced-response.ts'
 
 export type TasksRef = typeof AgentTasks extends Protocol<infer E> ? Ref<E> : never
 
 /** Timeout for asking the agent. After it the answer is sent without the task's command. */
-const ASK_LIMIT_MS = 500
+const REQUEST_TIMEOUT_MS = 500
 
 export function detailRoutes(m: MasterContext, add: AddRoute, refOf: (to: Pid) => TasksRef): void {
   add(
@@ -28,7 +28,7 @@ export function detailRoutes(m: MasterContext, add: AddRoute, refOf: (to: Pid) =
       }
       const found = findTask(m, frameworkId, taskId)
       if (!found) return text(404, `Framework '${frameworkId}' has no task '${taskId}'.\n`)
-      const command = await askCommand(m, found, refOf)
+      const command = await fetchCommand(m, found, refOf)
       return json({ task: taskJson(found.task), ...taskDetails(m, found), ...command })
     }),
   )
@@ -41,7 +41,7 @@ export function detailRoutes(m: MasterContext, add: AddRoute, refOf: (to: Pid) =
     '/operations',
     'List reservation and volume operations that are pending or unacknowledged.',
     reads(
-      longAnswer(m, function* () {
+      slicedResponse(m, function* () {
         const rows = yield* rowsJson(m.state.agents.values(), agent => operationsOn(m, agent))
         return `{"operations":${rows}}`
       }),
@@ -49,7 +49,7 @@ export function detailRoutes(m: MasterContext, add: AddRoute, refOf: (to: Pid) =
   )
 }
 
-async function askCommand(
+async function fetchCommand(
   m: MasterContext,
   { task: { framework_id, task_id, agent_id } }: FoundTask,
   refOf: (to: Pid) => TasksRef,
@@ -57,8 +57,10 @@ async function askCommand(
   const agent = m.state.agents.get(agent_id.value)
   if (!agent?.connected) return { no_command: 'its agent is disconnected' }
   try {
-    const question = { framework_id, task_id }
-    const { command } = await refOf(agent.pid).ask('command', question, { timeoutMs: ASK_LIMIT_MS })
+    const request = { framework_id, task_id }
+    const { command } = await refOf(agent.pid).ask('command', request, {
+      timeoutMs: REQUEST_TIMEOUT_MS,
+    })
     return command ? { command } : { no_command: 'its agent no longer has the task' }
   } catch (error) {
     if (!(error instanceof AskError)) throw error

@@ -7,13 +7,13 @@ import { encodeRecord } from '../../base/record-io.ts'
 import { isTerminal } from '../../messages/status.ts'
 import { type Answer, masterEvent } from '../../messages/v1/codecs.ts'
 import { type Form, record, TYPES } from '../../messages/v1/exchange.ts'
-import type { MasterContext } from '../books/context.ts'
-import type { Happening } from '../books/happenings.ts'
+import type { MasterContext } from '../state/context.ts'
+import type { MasterEvent } from '../state/events.ts'
 import { HEARTBEAT_INTERVAL_MS } from '../constants.ts'
 import { agentEntryOf, agentView } from '../views/agents.ts'
 import { ApiState, subscribedBody } from '../views/api-state.ts'
 import { frameworkEntryOf, frameworkView } from '../views/frameworks.ts'
-import { SharedAnswer } from './shared-answer.ts'
+import { SharedResponse } from './shared-response.ts'
 
 /** A subscriber that leaves this much unread, beside the state of the cluster, is disconnected. */
 const MAX_UNREAD_BYTES = 32 * 1024 * 1024
@@ -21,7 +21,7 @@ const MAX_UNREAD_BYTES = 32 * 1024 * 1024
 interface Subscriber {
   readonly form: Form
   /** Whether the subscriber asked for health changes and scheduler disconnects, which Mesos does not send. */
-  readonly hearsHealth: boolean
+  readonly includesHealth: boolean
 }
 
 export class EventStreams {
@@ -29,11 +29,11 @@ export class EventStreams {
   readonly #stream: (options: StreamOptions) => BodyStream
   /** First event of subscriptions, and answer to GET_STATE. */
   readonly states: Readonly<Record<Form, ApiState>>
-  readonly #snapshots: Readonly<Record<Form, SharedAnswer<Uint8Array>>>
+  readonly #snapshots: Readonly<Record<Form, SharedResponse<Uint8Array>>>
   /** Subscribers, the oldest first. */
   readonly #subscribers = new Map<BodyStream, Subscriber>()
   /** Whether the heartbeat timer is set. All subscribers share one timer, even if the last one leaves and another comes before it fires. */
-  #isBeating = false
+  #hasHeartbeatTimer = false
 
   constructor(m: MasterContext, stream: (options: StreamOptions) => BodyStream) {
     this.#m = m
@@ -41,7 +41,7 @@ export class EventStreams {
     this.states = { json: new ApiState(m, 'json'), protobuf: new ApiState(m, 'protobuf') }
     const snapshot = (form: Form) => {
       const of = this.states[form]
-      return new SharedAnswer(m, function* () {
+      return new SharedResponse(m, function* () {
         const state = yield* of.part('GET_STATE')
         return encodeRecord(subscribedBody(form, state, HEARTBEAT_INTERVAL_MS / 1000).joined())
       })
@@ -54,7 +54,7 @@ export class EventStreams {
   }
 
   /** The subscriber is added in the turn to which its snapshot belongs. So nothing is missing between the two, and nothing comes twice. */
-  subscribe(form: Form, hearsHealth = false): Promise<HttpResponse> {
+  subscribe(form: Form, includesHealth = false): Promise<HttpResponse> {
     return new Promise(resolve => {
       this.#snapshots[form].take(snapshot => {
         const stream = this.#stream({
@@ -63,42 +63,41 @@ export class EventStreams {
         })
         stream.write(snapshot)
         stream.write(record(masterEvent, form, HEARTBEAT))
-        if (!this.#isBeating) this.#beat()
-        this.#subscribers.set(stream, { form, hearsHealth })
-        this.#endOldest()
+        if (!this.#hasHeartbeatTimer) this.#scheduleHeartbeat()
+        this.#subscribers.set(stream, { form, includesHealth })
+        this.#evictOldest()
         resolve({ status: 200, headers: { 'content-type': TYPES[form] }, stream })
       })
     })
   }
 
-  publish(happening: Happening): void {
+  publish(event: MasterEvent): void {
     const isUnknownToMesos =
-      ('isHealthOnly' in happening && happening.isHealthOnly) ||
-      ('isLossOnly' in happening && happening.isLossOnly)
-    if (this.#subscribers.size > 0) this.#send(eventOf(this.#m, happening), isUnknownToMesos)
+      ('isHealthOnly' in event && event.isHealthOnly) || ('isLossOnly' in event && event.isLossOnly)
+    if (this.#subscribers.size > 0) this.#send(eventOf(this.#m, event), isUnknownToMesos)
   }
 
   /** An event is encoded once for each form, and its bytes are shared by all subscribers. */
   #send(event: Answer, isUnknownToMesos = false): void {
     const encoded: Partial<Record<Form, Uint8Array>> = {}
-    for (const [stream, { form, hearsHealth }] of this.#subscribers) {
-      if (isUnknownToMesos && !hearsHealth) continue
+    for (const [stream, { form, includesHealth }] of this.#subscribers) {
+      if (isUnknownToMesos && !includesHealth) continue
       stream.write((encoded[form] ??= record(masterEvent, form, event)))
     }
   }
 
-  #beat(): void {
-    this.#isBeating = true
+  #scheduleHeartbeat(): void {
+    this.#hasHeartbeatTimer = true
     this.#m.delay(HEARTBEAT_INTERVAL_MS, () => {
-      this.#isBeating = false
+      this.#hasHeartbeatTimer = false
       if (this.#subscribers.size === 0) return
       this.#send(HEARTBEAT)
-      this.#beat()
+      this.#scheduleHeartbeat()
     })
   }
 
   /** As in Mesos, a new subscriber above the limit takes the place of the oldest. */
-  #endOldest(): void {
+  #evictOldest(): void {
     const { maxOperatorStreams } = this.#m.config
     for (const stream of this.#subscribers.keys()) {
       if (this.#subscribers.size <= maxOperatorStreams) return
@@ -123,33 +122,33 @@ export class EventStreams {
 const NEVER = { nanoseconds: 0 }
 const HEARTBEAT: Answer = { type: 'HEARTBEAT' }
 
-function eventOf(m: MasterContext, happening: Happening): Answer {
-  const { type } = happening
+function eventOf(m: MasterContext, event: MasterEvent): Answer {
+  const { type } = event
   switch (type) {
     case 'TASK_ADDED':
-      return { type, task_added: { task: happening.task } }
+      return { type, task_added: { task: event.task } }
     case 'TASK_UPDATED': {
-      const { task, status } = happening
+      const { task, status } = event
       const { framework_id } = task
       // The agent may know of a later state already, whose status is on its way. Only a terminal state is sent ahead of its status.
       const state = isTerminal(task.state) ? task.state : status.state
       return { type, task_updated: { framework_id, status, state } }
     }
     case 'AGENT_ADDED': {
-      const agent = agentEntryOf(agentView(m, happening.agent))
+      const agent = agentEntryOf(agentView(m, event.agent))
       return { type, agent_added: { agent } }
     }
     case 'AGENT_REMOVED':
-      return { type, agent_removed: { agent_id: { value: happening.agent.id } } }
+      return { type, agent_removed: { agent_id: { value: event.agent.id } } }
     case 'FRAMEWORK_ADDED':
     case 'FRAMEWORK_UPDATED': {
       const { offer_constraints: _, ...framework } = frameworkEntryOf(
-        frameworkView(happening.framework),
+        frameworkView(event.framework),
       )
       const { unregistered_time = NEVER } = framework
       return { type, [type.toLowerCase()]: { framework: { ...framework, unregistered_time } } }
     }
     case 'FRAMEWORK_REMOVED':
-      return { type, framework_removed: { framework_info: happening.framework.info } }
+      return { type, framework_removed: { framework_info: event.framework.info } }
   }
 }

@@ -7,19 +7,19 @@ import type { Overview } from '../../messages/list.ts'
 import { KINDS, type ListKind } from '../../lists/kinds.ts'
 import type { AnyRow, LiveList } from '../../lists/live-list.ts'
 import { queryOf } from '../../lists/query.ts'
-import type { MasterContext } from '../books/context.ts'
+import type { MasterContext } from '../state/context.ts'
 import { LiveLists } from '../views/live-lists.ts'
 import { overviewOf } from '../views/overview.ts'
 import type { Times } from '../views/state.ts'
-import { type AddRoute, reads } from './adding.ts'
-import { Portions } from './portions.ts'
+import { type AddRoute, reads } from './add-route.ts'
+import { WorkQueue } from './work-queue.ts'
 
 /** All rows are forgotten after this time without a request. */
 const IDLE_MS = 60_000
 /** How long sort orders and search results are cached after their last request. */
 const SELECTION_IDLE_MS = 15_000
 /** Maximum number of cached answers. They show whether the next answer is the same. */
-const MAX_KEPT = 200
+const MAX_CACHED = 200
 
 export interface OverviewFacts {
   times(): Times
@@ -27,12 +27,12 @@ export interface OverviewFacts {
 }
 
 export function listRoutes(m: MasterContext, add: AddRoute, facts: OverviewFacts): void {
-  const answers = new ListAnswers(m)
+  const responses = new ListResponses(m)
   add(
     '/list/overview',
     'Return cluster totals and the problems that need attention.',
     reads(request =>
-      answers.answer('overview', request, lists =>
+      responses.respond('overview', request, lists =>
         overviewOf(m, lists, facts.times(), facts.refused()),
       ),
     ),
@@ -43,7 +43,7 @@ export function listRoutes(m: MasterContext, add: AddRoute, facts: OverviewFacts
     kind: ListKind<Row>,
     listOf: (lists: LiveLists) => LiveList<Row>,
   ): void => {
-    const get = reads(request => answers.page(name, kind, listOf, request))
+    const get = reads(request => responses.page(name, kind, listOf, request))
     const filters = Object.keys(kind.filters).map(filter => `${filter}=&`)
     const query = `?search=&${filters.join('')}sort=&offset=&limit=`
     add(`/list/${name}`, `Return a page of the ${help}: ${query}`, get)
@@ -55,26 +55,26 @@ export function listRoutes(m: MasterContext, add: AddRoute, facts: OverviewFacts
   list('offers', 'offers', offers, lists => lists.offers)
 }
 
-interface KeptAnswer {
+interface CachedResponse {
   /** Version of the list; absent if the answer depends on the time, too. */
   readonly version: number | undefined
   readonly body: string
   readonly etag: string
 }
 
-class ListAnswers {
+class ListResponses {
   readonly #m: MasterContext
-  readonly #portions: Portions
+  readonly #queue: WorkQueue
   #lists: LiveLists | undefined
   /** Cached answers by path and query; the latest last. */
-  readonly #kept = new Map<string, KeptAnswer>()
+  readonly #cache = new Map<string, CachedResponse>()
   #bodies = 0
-  #askedAtMs = 0
+  #lastRequestMs = 0
   #isWatched = false
 
   constructor(m: MasterContext) {
     this.#m = m
-    this.#portions = new Portions(m)
+    this.#queue = new WorkQueue(m)
   }
 
   async page<Row extends AnyRow>(
@@ -85,23 +85,23 @@ class ListAnswers {
   ): Promise<HttpResponse> {
     const query = queryOf(kind, request.query)
     if (typeof query === 'string') return text(400, `${query}\n`)
-    return this.answer(
+    return this.respond(
       `${name}?${request.query.toString()}`,
       request,
-      lists => listOf(lists).page(query, this.#m.steadyMs()),
+      lists => listOf(lists).page(query, this.#m.monotonicMs()),
       lists => listOf(lists).version,
     )
   }
 
   /** `key`: equal for equal requests. */
-  async answer(
+  async respond(
     key: string,
     { headers }: HttpRequest,
     make: (lists: LiveLists) => Steps<object>,
     versionOf?: (lists: LiveLists) => number,
   ): Promise<HttpResponse> {
     this.#watch()
-    const { body, etag } = await this.#portions.run(() => this.#steps(key, make, versionOf))
+    const { body, etag } = await this.#queue.run(() => this.#steps(key, make, versionOf))
     if (headers['if-none-match'] === etag) return { status: 304, headers: { etag } }
     return jsonText(body, { etag, 'cache-control': 'no-cache' })
   }
@@ -110,57 +110,57 @@ class ListAnswers {
     key: string,
     make: (lists: LiveLists) => Steps<object>,
     versionOf?: (lists: LiveLists) => number,
-  ): Steps<KeptAnswer> {
+  ): Steps<CachedResponse> {
     const lists = yield* this.#current()
     const version = versionOf?.(lists)
-    const known = this.#kept.get(key)
-    if (known && version !== undefined && known.version === version) return known
+    const cached = this.#cache.get(key)
+    if (cached && version !== undefined && cached.version === version) return cached
     const body = JSON.stringify(yield* make(lists))
-    const etag = known?.body === body ? known.etag : `"${this.#m.info.id}-${++this.#bodies}"`
-    const kept = { version, body, etag }
-    this.#kept.delete(key)
-    this.#kept.set(key, kept)
-    for (const oldest of this.#kept.keys()) {
-      if (this.#kept.size <= MAX_KEPT) break
-      this.#kept.delete(oldest)
+    const etag = cached?.body === body ? cached.etag : `"${this.#m.info.id}-${++this.#bodies}"`
+    const entry = { version, body, etag }
+    this.#cache.delete(key)
+    this.#cache.set(key, entry)
+    for (const oldest of this.#cache.keys()) {
+      if (this.#cache.size <= MAX_CACHED) break
+      this.#cache.delete(oldest)
     }
-    return kept
+    return entry
   }
 
   *#current(): Steps<LiveLists> {
     const lists = this.#lists
     if (lists) {
-      if (this.#portions.isBusy) return lists
-      lists.forget(this.#m.steadyMs() - SELECTION_IDLE_MS)
+      if (this.#queue.isBusy) return lists
+      lists.evictUnused(this.#m.monotonicMs() - SELECTION_IDLE_MS)
       if (yield* lists.refresh()) return lists
     }
-    this.#forget()
-    this.#m.state.changes.begin()
-    const anew = new LiveLists(this.#m)
-    yield* anew.fill()
-    this.#lists = anew
-    return anew
+    this.#clear()
+    this.#m.state.changes.start()
+    const rebuilt = new LiveLists(this.#m)
+    yield* rebuilt.fill()
+    this.#lists = rebuilt
+    return rebuilt
   }
 
-  #forget(): void {
-    this.#m.state.changes.end()
+  #clear(): void {
+    this.#m.state.changes.stop()
     this.#lists = undefined
-    this.#kept.clear()
+    this.#cache.clear()
   }
 
   #watch(): void {
-    this.#askedAtMs = this.#m.steadyMs()
+    this.#lastRequestMs = this.#m.monotonicMs()
     if (this.#isWatched) return
     this.#isWatched = true
-    this.#endLater(IDLE_MS)
+    this.#scheduleIdleCheck(IDLE_MS)
   }
 
-  #endLater(ms: number): void {
+  #scheduleIdleCheck(ms: number): void {
     this.#m.delay(ms, () => {
-      const leftMs = this.#askedAtMs + IDLE_MS - this.#m.steadyMs()
-      if (leftMs > 0) return this.#endLater(leftMs)
+      const leftMs = this.#lastRequestMs + IDLE_MS - this.#m.monotonicMs()
+      if (leftMs > 0) return this.#scheduleIdleCheck(leftMs)
       this.#isWatched = false
-      this.#forget()
+      this.#clear()
     })
   }
 }

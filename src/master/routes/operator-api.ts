@@ -15,8 +15,8 @@ import {
   readCall,
 } from '../../messages/v1/exchange.ts'
 import { durationMs } from '../../messages/values.ts'
-import type { MasterContext } from '../books/context.ts'
-import type { Answer } from '../operator/answer.ts'
+import type { MasterContext } from '../state/context.ts'
+import type { OperatorResult } from '../operator/result.ts'
 import { deactivateAgent, drainAgent, reactivateAgent } from '../operator/draining.ts'
 import { markGone } from '../operator/gone.ts'
 import {
@@ -32,10 +32,10 @@ import type { PartType } from '../views/api-state.ts'
 import { quotasOf } from '../views/quota.ts'
 import { roleEntries, weightsOf } from '../views/roles.ts'
 import type { Times } from '../views/state.ts'
-import { BY_OPERATOR, responseTo } from './adding.ts'
+import { BY_OPERATOR, responseTo } from './add-route.ts'
 import type { EventStreams } from './event-streams.ts'
-import { SharedAnswer } from './shared-answer.ts'
-import { lengthOf, LOG, type OwnLog } from './own-files.ts'
+import { SharedResponse } from './shared-response.ts'
+import { lengthOf, LOG, type OwnLog } from './master-files.ts'
 import { reservationCall } from './reservations.ts'
 
 /** The master's process, as the calls use it. */
@@ -55,7 +55,7 @@ export interface OperatorApiOptions {
 }
 
 /** Calls that change something, and return no data. */
-type Changing = Extract<
+type MutatingCall = Extract<
   OperatorCall,
   {
     type:
@@ -76,22 +76,22 @@ type Changing = Extract<
 
 export class OperatorApi {
   readonly #m: MasterContext
-  readonly #o: OperatorApiOptions
-  readonly #parts = new Map<string, SharedAnswer<HttpResponse>>()
+  readonly #options: OperatorApiOptions
+  readonly #parts = new Map<string, SharedResponse<HttpResponse>>()
 
   constructor(m: MasterContext, options: OperatorApiOptions) {
     this.#m = m
-    this.#o = options
+    this.#options = options
   }
 
   handle(request: HttpRequest): HttpResponse | Promise<HttpResponse> {
     const read = readCall(withCurrentNames(request), masterCall, 'master::Call')
     if ('refusal' in read) return read.refusal
     const form = answerForm(request)
-    return typeof form === 'string' ? this.#answer(read.value, form, request) : form
+    return typeof form === 'string' ? this.#respond(read.value, form, request) : form
   }
 
-  #answer(
+  #respond(
     call: OperatorCall,
     form: Form,
     { principal, query }: HttpRequest,
@@ -108,7 +108,7 @@ export class OperatorApi {
       case 'GET_TASKS':
         return this.#part(type, form)
       case 'SUBSCRIBE':
-        return this.#o.streams.subscribe(form, query.get('health') === 'true')
+        return this.#options.streams.subscribe(form, query.get('health') === 'true')
       case 'GET_HEALTH':
         return named({ healthy: true })
       case 'GET_FLAGS':
@@ -117,18 +117,18 @@ export class OperatorApi {
         return named({ version_info: VERSION_INFO })
       case 'GET_METRICS': {
         const { timeout } = call.get_metrics
-        return this.#o.facts
+        return this.#options.facts
           .metrics(timeout && durationMs(timeout))
           .then(metrics => named({ metrics: pairs(metrics) }))
       }
       case 'GET_LOGGING_LEVEL':
-        return named({ level: this.#o.facts.logLevel.verbosity })
+        return named({ level: this.#options.facts.logLevel.verbosity })
       case 'SET_LOGGING_LEVEL': {
         const { level, duration } = call.set_logging_level
-        return this.#o.facts.logLevel.set(level, durationMs(duration))
+        return this.#options.facts.logLevel.set(level, durationMs(duration))
       }
       case 'GET_MASTER': {
-        const { startedAtMs, electedAtMs } = this.#o.times()
+        const { startedAtMs, electedAtMs } = this.#options.times()
         return named({
           master_info: { ...m.info, version: MESOS_VERSION },
           start_time: startedAtMs / 1000,
@@ -158,7 +158,7 @@ export class OperatorApi {
         return text(404, '')
       case 'READ_FILE': {
         const { path, offset, length = -1 } = call.read_file
-        const { log } = this.#o.facts
+        const { log } = this.#options.facts
         if (!log || path !== LOG) return text(404, '')
         const data = Buffer.from(log.read(offset, lengthOf(length)).bytes).toString('base64')
         return named({ size: log.total, data })
@@ -181,8 +181,8 @@ export class OperatorApi {
     const key = `${type} ${form}`
     let part = this.#parts.get(key)
     if (!part) {
-      const state = this.#o.streams.states[form]
-      part = new SharedAnswer(this.#m, function* () {
+      const state = this.#options.streams.states[form]
+      part = new SharedResponse(this.#m, function* () {
         return encodedAnswer(form, yield* state.answer(type))
       })
       this.#parts.set(key, part)
@@ -208,7 +208,7 @@ function pairs<T>(values: Readonly<Record<string, T>>): { name: string; value: T
   return Object.entries(values).map(([name, value]) => ({ name, value }))
 }
 
-async function change(m: MasterContext, call: Changing): Promise<Answer> {
+async function change(m: MasterContext, call: MutatingCall): Promise<OperatorResult> {
   switch (call.type) {
     case 'DRAIN_AGENT': {
       const { agent_id, max_grace_period, mark_gone = false } = call.drain_agent

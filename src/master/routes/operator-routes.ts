@@ -12,7 +12,7 @@ import { MaintenanceSchedule } from '../../messages/agent.ts'
 import { messageNamed } from '../../messages/v1/description/types.ts'
 import { fit } from '../../messages/v1/json-in.ts'
 import { MachineID } from '../../messages/values.ts'
-import type { MasterContext } from '../books/context.ts'
+import type { MasterContext } from '../state/context.ts'
 import {
   maintenanceStatus,
   startMaintenance,
@@ -21,7 +21,7 @@ import {
 } from '../operator/maintenance.ts'
 import { killByOperator } from '../operator/kill.ts'
 import { teardown } from '../operator/teardown.ts'
-import { type AddRoute, BY_OPERATOR, responseTo } from './adding.ts'
+import { type AddRoute, BY_OPERATOR, responseTo } from './add-route.ts'
 import { jsonBody } from './json-body.ts'
 
 /** These messages are read as the v1 API reads them: numbers may come as text, and `null` means absent. */

@@ -7,10 +7,10 @@ import type { OfferOperation } from '../../messages/operation.ts'
 import type { OperatorCall } from '../../messages/operator-api.ts'
 import { Resource } from '../../messages/resource.ts'
 import { syntaxError } from '../../messages/v1/json-syntax.ts'
-import type { MasterContext } from '../books/context.ts'
-import type { Answer } from '../operator/answer.ts'
+import type { MasterContext } from '../state/context.ts'
+import type { OperatorResult } from '../operator/result.ts'
 import { operate } from '../operator/reservations.ts'
-import { type AddRoute, responseTo } from './adding.ts'
+import { type AddRoute, responseTo } from './add-route.ts'
 
 type CallType =
   | 'RESERVE_RESOURCES'
@@ -27,7 +27,7 @@ export function reservationCall(
   m: MasterContext,
   call: ReservationCall,
   principal: string | undefined,
-): Answer {
+): OperatorResult {
   switch (call.type) {
     case 'RESERVE_RESOURCES': {
       const { agent_id, ...reserve } = call.reserve_resources

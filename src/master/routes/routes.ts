@@ -12,22 +12,22 @@ import {
 import { type Address, type Pid, pid, addressOf } from '../../actors/pid.ts'
 import { VERSION_INFO } from '../../base/version.ts'
 import type { MasterInfo } from '../../messages/agent.ts'
-import type { MasterContext } from '../books/context.ts'
-import type { KeptOutputs } from '../history/kept-outputs.ts'
-import { healthOf, type Missing } from '../leadership/quorum.ts'
-import { type AddRoute, byMethod, reads, realmOf } from './adding.ts'
+import type { MasterContext } from '../state/context.ts'
+import type { OutputStore } from '../history/output-store.ts'
+import { healthOf, type MissingQuorum } from '../leadership/quorum.ts'
+import { type AddRoute, byMethod, reads, realmOf } from './add-route.ts'
 import { type SchedulerApi, serveScheduler } from './scheduler-api.ts'
 import { browseAgent, type FilesOf, type FilesRef, readAgent } from './agent-files.ts'
-import { whyAway } from './away.ts'
+import { agentUnavailableMessage } from './agent-unavailable.ts'
 import { detailRoutes, type TasksRef } from './detail-routes.ts'
 import type { EventStreams } from './event-streams.ts'
 import { OperatorApi, type ProcessFacts } from './operator-api.ts'
-import { keptOutputRoute } from './kept-output.ts'
+import { taskOutputRoute } from './task-output.ts'
 import { listRoutes } from './lists.ts'
 import { operatorRoutes } from './operator-routes.ts'
-import { browseOwn, downloadOwn, LOG, type OwnLog, readOwn } from './own-files.ts'
+import { browseOwn, downloadOwn, LOG, type OwnLog, readOwn } from './master-files.ts'
 import { reservationRoutes } from './reservations.ts'
-import { sharingRoutes } from './sharing.ts'
+import { sharingRoutes } from './role-routes.ts'
 import { stateRoutes } from './state-routes.ts'
 import { type TerminalsRef, terminalRoutes } from './terminals.ts'
 import { type UsageRef, usageRoutes } from './usage.ts'
@@ -39,14 +39,14 @@ export interface Routing {
   leader(): MasterInfo | undefined
   masters(): readonly Address[]
   /** Why the registry cannot be written any more; undefined if it can. */
-  lost(): Missing | undefined
+  lost(): MissingQuorum | undefined
   readonly startedAtMs: number
   electedAtMs(): number
   files(of: Pid): FilesRef
   usage(of: Pid): UsageRef
   tasks(of: Pid): TasksRef
   terminals(of: Pid): TerminalsRef
-  readonly kept: KeptOutputs
+  readonly outputs: OutputStore
   readonly scheduler: SchedulerApi
   readonly facts: ProcessFacts
   readonly streams: EventStreams
@@ -58,7 +58,8 @@ export function addRoutes(m: MasterContext, routing: Routing): void {
     routing.route(
       path,
       help,
-      request => (routing.leading() ? serve(request) : elsewhere(m, routing.leader(), request)),
+      request =>
+        routing.leading() ? serve(request) : redirectToLeader(m, routing.leader(), request),
       realm,
     )
   }
@@ -112,7 +113,7 @@ export function addRoutes(m: MasterContext, routing: Routing): void {
   usageRoutes(m, add, of => routing.usage(of))
   detailRoutes(m, add, of => routing.tasks(of))
   terminalRoutes(m, add, { ...routing.scheduler, refOf: of => routing.terminals(of) })
-  keptOutputRoute(m, add, routing.kept)
+  taskOutputRoute(m, add, routing.outputs)
   const api = new OperatorApi(m, { ...routing, times })
   add('/api/v1', 'Call the operator API with POST.', { POST: request => api.handle(request) })
   filesRoutes(m, routing)
@@ -148,7 +149,7 @@ function filesRoutes(m: MasterContext, routing: Routing): void {
   const filesOf: FilesOf = id => {
     const agent = m.state.agents.get(id)
     if (agent?.connected) return routing.files(pid('files', addressOf(agent.pid)))
-    return { why: whyAway(m, id), isMember: agent !== undefined }
+    return { why: agentUnavailableMessage(m, id), isMember: agent !== undefined }
   }
   /** Files of an agent, if one is named, or else this master's own. Only the leader knows the agents. */
   const add = (
@@ -159,7 +160,7 @@ function filesRoutes(m: MasterContext, routing: Routing): void {
   ): void => {
     const serve: HttpHandler = request => {
       if (!ofAgent || !request.query.has('agent_id')) return own(log, request.query)
-      return routing.leading() ? ofAgent(request) : elsewhere(m, routing.leader(), request)
+      return routing.leading() ? ofAgent(request) : redirectToLeader(m, routing.leader(), request)
     }
     routing.route(path, help, byMethod(reads(serve)), 'readonly')
   }
@@ -194,7 +195,7 @@ function leaderJson({ id }: MasterInfo, routing: Routing): object {
 }
 
 /** The answer of a master that does not lead: a redirection to the leader, or 503 if there is none. */
-function elsewhere(
+function redirectToLeader(
   { info }: MasterContext,
   leader: MasterInfo | undefined,
   { path, query }: HttpRequest,

@@ -2,7 +2,7 @@
 // agents.
 
 import type { Steps } from '../../base/steps.ts'
-import type { MasterContext } from '../books/context.ts'
+import type { MasterContext } from '../state/context.ts'
 
 /** How long the master works without serving other events. */
 const SLICE_MS = 4
@@ -23,22 +23,22 @@ export function inSlices<T>(
   steps: Steps<T>,
   worker: Worker<T>,
 ): void {
-  let stepsToLook = 1
+  let stepsPerPoll = 1
   const work = (hasPaused: boolean): void => {
-    const begunMs = m.steadyMs()
-    for (let lookedAtMs = begunMs; ; ) {
-      for (let i = 0; i < stepsToLook; i++) {
+    const startMs = m.monotonicMs()
+    for (let polledAtMs = startMs; ; ) {
+      for (let i = 0; i < stepsPerPoll; i++) {
         const { done, value } = steps.next()
         if (!done) continue
-        worker.spent(m.steadyMs() - begunMs)
+        worker.spent(m.monotonicMs() - startMs)
         return worker.ended(value, hasPaused)
       }
-      const nowMs = m.steadyMs()
-      const fitting = Math.floor((stepsToLook * POLL_MS) / (nowMs - lookedAtMs))
-      stepsToLook = Math.max(1, Math.min(fitting, 2 * stepsToLook, MAX_STEPS))
-      lookedAtMs = nowMs
-      if (nowMs - begunMs < SLICE_MS) continue
-      worker.spent(nowMs - begunMs)
+      const nowMs = m.monotonicMs()
+      const fitting = Math.floor((stepsPerPoll * POLL_MS) / (nowMs - polledAtMs))
+      stepsPerPoll = Math.max(1, Math.min(fitting, 2 * stepsPerPoll, MAX_STEPS))
+      polledAtMs = nowMs
+      if (nowMs - startMs < SLICE_MS) continue
+      worker.spent(nowMs - startMs)
       m.delay(0, () => work(true))
       return
     }

@@ -4,15 +4,15 @@ import { type HttpHandler, type HttpResponse, json, jsonText, text } from '../..
 import { atOnce, type Steps } from '../../base/steps.ts'
 import type { Task } from '../../messages/task.ts'
 import { taskJson } from '../../resources/task-json.ts'
-import type { MasterContext } from '../books/context.ts'
+import type { MasterContext } from '../state/context.ts'
 import { whyAgent, whyFramework, whyRole, whyTask } from '../offers/explain.ts'
 import { whyNoOffer } from '../offers/why.ts'
 import { rolesJson } from '../views/roles.ts'
 import { StateViews, type Times } from '../views/state.ts'
-import { type AddRoute, reads } from './adding.ts'
-import { rowsJson } from './long-answer.ts'
-import { Portions } from './portions.ts'
-import { SharedAnswer } from './shared-answer.ts'
+import { type AddRoute, reads } from './add-route.ts'
+import { rowsJson } from './sliced-response.ts'
+import { WorkQueue } from './work-queue.ts'
+import { SharedResponse } from './shared-response.ts'
 
 export function stateRoutes(m: MasterContext, add: AddRoute, times: () => Times): void {
   const views = new StateViews(m)
@@ -26,7 +26,7 @@ export function stateRoutes(m: MasterContext, add: AddRoute, times: () => Times)
     'Return the full cluster state: agents, frameworks, tasks and offers.',
     reads(state(m, views, times)),
   )
-  const summary = new SharedAnswer(m, function* () {
+  const summary = new SharedResponse(m, function* () {
     return jsonText(yield* views.summary())
   })
   add(
@@ -34,7 +34,7 @@ export function stateRoutes(m: MasterContext, add: AddRoute, times: () => Times)
     'List agents and frameworks, with their task counts by state.',
     reads(() => summary.get()),
   )
-  const slaves = new SharedAnswer(m, function* () {
+  const slaves = new SharedResponse(m, function* () {
     return jsonText(yield* views.slaves(() => true))
   })
   add(
@@ -45,7 +45,7 @@ export function stateRoutes(m: MasterContext, add: AddRoute, times: () => Times)
       return id === null ? slaves.get() : jsonText(atOnce(views.slaves(agent => agent.id === id)))
     }),
   )
-  const frameworks = new SharedAnswer(m, function* () {
+  const frameworks = new SharedResponse(m, function* () {
     return jsonText(yield* views.frameworks(() => true))
   })
   add(
@@ -57,16 +57,16 @@ export function stateRoutes(m: MasterContext, add: AddRoute, times: () => Times)
       return jsonText(atOnce(views.frameworks(framework => framework.id === id)))
     }),
   )
-  const portions = new Portions(m)
+  const queue = new WorkQueue(m)
   add(
     '/roles',
     'List roles and their resource usage.',
-    reads(async () => json(await portions.run(() => rolesJson(m)))),
+    reads(async () => json(await queue.run(() => rolesJson(m)))),
   )
   add(
     '/tasks',
     'List tasks: ?limit=100&offset=0&order=desc&framework_id=&task_id=',
-    reads(({ query }) => portions.run(() => tasks(m, query)).then(body => jsonText(body))),
+    reads(({ query }) => queue.run(() => tasks(m, query)).then(body => jsonText(body))),
   )
   add(
     '/offers/why',
@@ -83,11 +83,11 @@ export function stateRoutes(m: MasterContext, add: AddRoute, times: () => Times)
 const EXPLAINED = { framework: whyFramework, role: whyRole, agent: whyAgent, task: whyTask }
 
 function explained(m: MasterContext, query: URLSearchParams): HttpResponse {
-  const asked = Object.entries(EXPLAINED).flatMap(([what, explain]) => {
+  const selected = Object.entries(EXPLAINED).flatMap(([what, explain]) => {
     const id = query.get(what)
     return id === null ? [] : [{ what, id, explain }]
   })
-  const [one, ...others] = asked
+  const [one, ...others] = selected
   if (!one || others.length > 0) {
     return text(400, "Expecting one of 'framework', 'role', 'agent' and 'task' in the query.\n")
   }
@@ -102,7 +102,7 @@ function explained(m: MasterContext, query: URLSearchParams): HttpResponse {
 /** `/state` is requested again and again. A client that has the current state already gets a short answer, 304. */
 function state(m: MasterContext, views: StateViews, times: () => Times): HttpHandler {
   const current = (): string => `"${m.info.id}-${m.state.version}"`
-  const answer = new SharedAnswer(m, function* () {
+  const answer = new SharedResponse(m, function* () {
     const body = yield* views.state(times())
     return jsonText(body, { etag: current(), 'cache-control': 'no-cache' })
   })

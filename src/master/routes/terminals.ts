@@ -11,34 +11,34 @@ import { seconds } from '../../base/duration.ts'
 import { isTerminal } from '../../messages/status.ts'
 import type { Task } from '../../messages/task.ts'
 import type { AgentTerminals, TerminalEnd, TerminalSize } from '../../messages/terminal.ts'
-import type { MasterContext } from '../books/context.ts'
-import { containerOf } from '../history/endings.ts'
+import type { MasterContext } from '../state/context.ts'
+import { containerOf } from '../history/terminated-tasks.ts'
 import { findTask } from '../views/task-details.ts'
-import type { AddRoute } from './adding.ts'
+import type { AddRoute } from './add-route.ts'
 
 export type TerminalsRef = typeof AgentTerminals extends Protocol<infer E> ? Ref<E> : never
 
 /** Maximum number of open terminals of one master. Agents have limits of their own. */
 const MAX_TERMINALS = 100
 /** Timeout for opening a terminal. Entering a container that is just being started takes two seconds at most. */
-const OPEN_LIMIT_MS = seconds(15)
+const OPEN_TIMEOUT_MS = seconds(15)
 /** Timeout for reading output. An agent answers after 10 s even without output. */
-const READ_LIMIT_MS = seconds(30)
+const READ_TIMEOUT_MS = seconds(30)
 /** Timeout for a program to read its input. */
-const WRITE_LIMIT_MS = seconds(10)
+const WRITE_TIMEOUT_MS = seconds(10)
 /**
  * While more than this is unread by the browser, the agent is not asked for more output. The network in between may buffer megabytes. So a client
  * that reports how much it has shown is sent at most this much ahead, and its Ctrl-C takes effect soon.
  */
 const MAX_UNREAD_BYTES = 128 * 1024
 const POLL_MS = 20
-const MAX_TYPED_BYTES = 64 * 1024
+const MAX_INPUT_BYTES = 64 * 1024
 /** Maximum input of one terminal that the agent has not taken yet. */
 const MAX_WAITING_BYTES = 256 * 1024
 /** How long to wait for the task's final status, which may come after the end of its shells. */
-const STATUS_LIMIT_MS = seconds(1)
+const STATUS_TIMEOUT_MS = seconds(1)
 const MAX_WINDOW = 65_535
-const USUAL: TerminalSize = { rows: 24, columns: 80 }
+const DEFAULT_SIZE: TerminalSize = { rows: 24, columns: 80 }
 
 export interface TerminalTools {
   refOf(agent: Pid): TerminalsRef
@@ -77,7 +77,7 @@ class Terminals {
   readonly #tools: TerminalTools
   readonly #open = new Map<string, Terminal>()
   /** Number of requests to open a terminal that agents have not answered yet. */
-  #asked = 0
+  #opening = 0
 
   constructor(m: MasterContext, tools: TerminalTools) {
     this.#m = m
@@ -106,20 +106,20 @@ class Terminals {
       return text(409, `Task '${taskId}' is not running yet: it is ${task.state}.\n`)
     }
     if (!container_id) return text(409, `The executor of task '${taskId}' reported no container.\n`)
-    if (this.#open.size + this.#asked >= MAX_TERMINALS) {
+    if (this.#open.size + this.#opening >= MAX_TERMINALS) {
       return text(503, `${MAX_TERMINALS} terminals are open at this master. Close one first.\n`)
     }
     const { hostname } = agent.info
     const ref = this.#tools.refOf(agent.pid)
     const by = callerOf(request)
-    const wanted = { container_id, size: size ?? USUAL, ...(by !== undefined && { by }) }
-    this.#asked++
+    const params = { container_id, size: size ?? DEFAULT_SIZE, ...(by !== undefined && { by }) }
+    this.#opening++
     try {
-      const answer = await ref.ask('open', wanted, { timeoutMs: OPEN_LIMIT_MS })
-      const { terminal: name, refusal = 'no reason was given' } = answer
+      const response = await ref.ask('open', params, { timeoutMs: OPEN_TIMEOUT_MS })
+      const { terminal: name, refusal = 'no reason was given' } = response
       if (name === undefined)
         return text(409, `Agent ${hostname} refused to open a terminal: ${refusal}\n`)
-      return this.#begin(task, hostname, {
+      return this.#start(task, hostname, {
         by,
         agent: ref,
         name,
@@ -128,9 +128,9 @@ class Terminals {
         shown: undefined,
       })
     } catch (error) {
-      return text(502, `${whySilent(error, hostname, taskId)}\n`)
+      return text(502, `${describeFailure(error, hostname, taskId)}\n`)
     } finally {
-      this.#asked--
+      this.#opening--
     }
   }
 
@@ -143,15 +143,15 @@ class Terminals {
     const shown = query.get('shown')
     if (shown !== null && /^\d{1,15}$/.test(shown)) terminal.shown = Number(shown)
     if (body.length === 0 && !size) return { status: 204 }
-    if (body.length > MAX_TYPED_BYTES) {
-      return text(413, `Send at most ${MAX_TYPED_BYTES} bytes per request.\n`)
+    if (body.length > MAX_INPUT_BYTES) {
+      return text(413, `Send at most ${MAX_INPUT_BYTES} bytes per request.\n`)
     }
     if (terminal.waitingBytes + body.length > MAX_WAITING_BYTES) return text(503, UNREAD)
     const data = Buffer.from(body).toString('base64')
     const typed = { terminal: terminal.name, data, ...(size && { size }) }
     terminal.waitingBytes += body.length
     try {
-      const { end } = await terminal.agent.ask('write', typed, { timeoutMs: WRITE_LIMIT_MS })
+      const { end } = await terminal.agent.ask('write', typed, { timeoutMs: WRITE_TIMEOUT_MS })
       return end === undefined ? { status: 204 } : text(404, 'This terminal is closed.\n')
     } catch (error) {
       if (!(error instanceof AskError)) throw error
@@ -161,10 +161,10 @@ class Terminals {
     }
   }
 
-  #begin(task: Task, hostname: string, terminal: Terminal): HttpResponse {
+  #start(task: Task, hostname: string, terminal: Terminal): HttpResponse {
     const { log } = this.#m
     const id = this.#tools.uuid()
-    const begunMs = this.#m.steadyMs()
+    const startMs = this.#m.monotonicMs()
     const who = {
       principal: terminal.by,
       framework_id: task.framework_id.value,
@@ -173,22 +173,22 @@ class Terminals {
       hostname,
       terminal: terminal.name,
     }
-    const over = (): void => {
+    const close = (): void => {
       if (!this.#open.delete(id)) return
       terminal.agent.tell('close', { terminal: terminal.name })
       log.info(
-        { ...who, seconds: Math.round((this.#m.steadyMs() - begunMs) / 1000) },
+        { ...who, seconds: Math.round((this.#m.monotonicMs() - startMs) / 1000) },
         'terminal closed',
       )
     }
-    const stream = this.#tools.stream({ onClosed: over })
+    const stream = this.#tools.stream({ onClosed: close })
     this.#open.set(id, terminal)
     log.info(who, 'terminal opened')
     write(stream, { terminal: id })
-    void this.#pass(task, hostname, terminal, stream).then(end => {
+    void this.#relay(task, hostname, terminal, stream).then(end => {
       write(stream, { end })
       stream.end()
-      over()
+      close()
     })
     const headers = {
       'content-type': 'application/x-ndjson',
@@ -200,7 +200,7 @@ class Terminals {
   }
 
   /** Relays the shell's output, as fast as the browser reads it. Resolves with the reason why the output ended. */
-  async #pass(
+  async #relay(
     task: Task,
     hostname: string,
     terminal: Terminal,
@@ -214,11 +214,11 @@ class Terminals {
         continue
       }
       try {
-        const said = await agent.ask('read', { terminal: name }, { timeoutMs: READ_LIMIT_MS })
+        const output = await agent.ask('read', { terminal: name }, { timeoutMs: READ_TIMEOUT_MS })
         if (!stream.isOpen) return ''
-        if (said.end !== undefined) return await this.#whyEnded(said.end, task)
-        write(stream, said.data === undefined ? {} : { data: said.data })
-        terminal.sent += said.data?.length ?? 0
+        if (output.end !== undefined) return await this.#whyEnded(output.end, task)
+        write(stream, output.data === undefined ? {} : { data: output.data })
+        terminal.sent += output.data?.length ?? 0
       } catch (error) {
         if (!(error instanceof AskError)) throw error
         return `The connection to agent ${hostname} was lost, which closed this shell.`
@@ -233,12 +233,12 @@ class Terminals {
     if (end === 'no shell') {
       return `There is no shell in the container of task '${taskId}': /bin/sh could not be started.`
     }
-    const untilMs = this.#m.steadyMs() + STATUS_LIMIT_MS
+    const untilMs = this.#m.monotonicMs() + STATUS_TIMEOUT_MS
     for (;;) {
       const { state } = findTask(this.#m, frameworkId, taskId)?.task ?? task
       if (isTerminal(state))
         return `Task '${taskId}' has ended, which closed this shell: it is ${state}.`
-      if (this.#m.steadyMs() >= untilMs) return 'The shell was killed.'
+      if (this.#m.monotonicMs() >= untilMs) return 'The shell was killed.'
       await this.#pause(POLL_MS)
     }
   }
@@ -269,7 +269,7 @@ function sizeIn(form: URLSearchParams): TerminalSize | 'invalid' | undefined {
   return isValid ? { rows: rows!, columns: columns! } : 'invalid'
 }
 
-function whySilent(error: unknown, hostname: string, taskId: string): string {
+function describeFailure(error: unknown, hostname: string, taskId: string): string {
   if (!(error instanceof AskError)) throw error
   if (error.code === 'REFUSED') {
     return `Agent ${hostname} has an earlier version, without terminals for the dashboard. Use: mesos task exec -it ${taskId} sh`

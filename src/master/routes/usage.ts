@@ -7,22 +7,22 @@ import { AskError, type Protocol, type Ref } from '../../actors/protocol.ts'
 import { messageOf } from '../../base/errors.ts'
 import type { Steps } from '../../base/steps.ts'
 import type { AgentUsage, TaskUsage } from '../../messages/usage.ts'
-import type { MasterContext } from '../books/context.ts'
-import type { AgentRecord } from '../books/state.ts'
+import type { MasterContext } from '../state/context.ts'
+import type { AgentRecord } from '../state/records.ts'
 import { findTask } from '../views/task-details.ts'
-import { type AddRoute, reads } from './adding.ts'
-import { Portions } from './portions.ts'
+import { type AddRoute, reads } from './add-route.ts'
+import { WorkQueue } from './work-queue.ts'
 
 export type UsageRef = typeof AgentUsage extends Protocol<infer E> ? Ref<E> : never
 
 /** How long a request waits for an agent. */
-const ASK_LIMIT_MS = 300
+const REQUEST_TIMEOUT_MS = 300
 /** How long a late answer is still accepted. The next request gets it if that agent is late again. */
-const LATE_LIMIT_MS = 5_000
+const LATE_TIMEOUT_MS = 5_000
 /** Requests within this time share one answer from an agent. */
 const SHARED_MS = 2_000
 /** Cached usage older than this is not shown. */
-const KEPT_MS = 30_000
+const MAX_AGE_MS = 30_000
 /** Rows are encoded in pieces of about this many characters. */
 const PIECE = 64 * 1024
 
@@ -32,8 +32,8 @@ interface Row {
   readonly json: string
 }
 
-interface Question {
-  readonly askedAtMs: number
+interface UsageRequest {
+  readonly sentAtMs: number
   /** The agent's last response, possibly to an earlier request. */
   rows: readonly Row[]
   /** Why this request has no response; undefined if it has one. */
@@ -42,15 +42,15 @@ interface Question {
   done: Promise<void>
 }
 
-type Asked = readonly [AgentRecord, Question]
+type AgentRequest = readonly [AgentRecord, UsageRequest]
 
-interface Silent {
+interface UnresponsiveAgent {
   readonly slave_id: string
   readonly hostname: string
   readonly why: string
 }
 
-interface Wanted {
+interface UsageFilter {
   readonly framework: string | null
   readonly task: string | null
   readonly agent: string | null
@@ -83,40 +83,40 @@ export function usageRoutes(m: MasterContext, add: AddRoute, refOf: (to: Pid) =>
 class Usage {
   readonly #m: MasterContext
   readonly #refOf: (to: Pid) => UsageRef
-  readonly #portions: Portions
-  readonly #questions = new Map<string, Question>()
+  readonly #queue: WorkQueue
+  readonly #requests = new Map<string, UsageRequest>()
 
   constructor(m: MasterContext, refOf: (to: Pid) => UsageRef) {
     this.#m = m
-    this.#portions = new Portions(m)
+    this.#queue = new WorkQueue(m)
     this.#refOf = refOf
   }
 
-  async now(wanted: Wanted): Promise<HttpResponse> {
-    const asked = await this.#portions.run(() => this.#askAll(wanted))
-    const late = new Promise<void>(resolve => this.#m.delay(ASK_LIMIT_MS, resolve))
-    await Promise.race([Promise.all(asked.map(([, { done }]) => done)), late])
-    return jsonText(new Pieces(await this.#portions.run(() => this.#answer(asked, wanted))))
+  async now(filter: UsageFilter): Promise<HttpResponse> {
+    const requests = await this.#queue.run(() => this.#requestAll(filter))
+    const late = new Promise<void>(resolve => this.#m.delay(REQUEST_TIMEOUT_MS, resolve))
+    await Promise.race([Promise.all(requests.map(([, { done }]) => done)), late])
+    return jsonText(new Pieces(await this.#queue.run(() => this.#render(requests, filter))))
   }
 
-  *#askAll(wanted: Wanted): Steps<readonly Asked[]> {
-    const asked: Asked[] = []
-    for (const agent of agentsOf(this.#m, wanted)) {
-      asked.push([agent, this.#ask(agent)])
+  *#requestAll(filter: UsageFilter): Steps<readonly AgentRequest[]> {
+    const requests: AgentRequest[] = []
+    for (const agent of agentsOf(this.#m, filter)) {
+      requests.push([agent, this.#request(agent)])
       yield
     }
-    return asked
+    return requests
   }
 
-  *#answer(asked: readonly Asked[], wanted: Wanted): Steps<readonly Uint8Array[]> {
-    const silent = absentAgents(this.#m, wanted)
+  *#render(requests: readonly AgentRequest[], filter: UsageFilter): Steps<readonly Uint8Array[]> {
+    const silent = absentAgents(this.#m, filter)
     const pieces: Uint8Array[] = []
     let text = '{"tasks":['
     let comma = ''
-    for (const [{ id, info }, { rows, why }] of asked) {
+    for (const [{ id, info }, { rows, why }] of requests) {
       if (why !== undefined) silent.push({ slave_id: id, hostname: info.hostname, why })
       for (const row of rows) {
-        if (!fits(row, wanted)) continue
+        if (!matches(row, filter)) continue
         text += comma + row.json
         comma = ','
       }
@@ -134,62 +134,65 @@ class Usage {
     const task = findTask(this.#m, frameworkId, taskId)?.task
     if (!task) return text(404, `Framework '${frameworkId}' has no task '${taskId}'.\n`)
     const agent = this.#m.state.agents.get(task.agent_id.value)
-    if (!agent?.connected) return text(502, `Agent ${task.agent_id.value} is ${AWAY}.\n`)
+    if (!agent?.connected) return text(502, `Agent ${task.agent_id.value} is ${NOT_CONNECTED}.\n`)
     try {
       const { framework_id, task_id } = task
-      const question = { framework_id, task_id }
-      const limit = { timeoutMs: ASK_LIMIT_MS }
-      return json(await this.#refOf(agent.pid).ask('history', question, limit))
+      const request = { framework_id, task_id }
+      const limit = { timeoutMs: REQUEST_TIMEOUT_MS }
+      return json(await this.#refOf(agent.pid).ask('history', request, limit))
     } catch (error) {
-      return text(502, `Agent ${agent.id} (${agent.info.hostname}): ${whySilent(error)}.\n`)
+      return text(502, `Agent ${agent.id} (${agent.info.hostname}): ${describeFailure(error)}.\n`)
     }
   }
 
-  #ask(agent: AgentRecord): Question {
-    const now = this.#m.steadyMs()
-    const before = this.#questions.get(agent.id)
-    if (before && now - before.askedAtMs < SHARED_MS) return before
-    if (this.#questions.size === 0) this.#m.delay(KEPT_MS, () => this.#forget())
-    const rows = before && now - before.askedAtMs < KEPT_MS ? before.rows : []
-    const question: Question = {
-      askedAtMs: now,
+  #request(agent: AgentRecord): UsageRequest {
+    const now = this.#m.monotonicMs()
+    const before = this.#requests.get(agent.id)
+    if (before && now - before.sentAtMs < SHARED_MS) return before
+    if (this.#requests.size === 0) this.#m.delay(MAX_AGE_MS, () => this.#evictExpired())
+    const rows = before && now - before.sentAtMs < MAX_AGE_MS ? before.rows : []
+    const request: UsageRequest = {
+      sentAtMs: now,
       rows,
-      why: agent.connected ? LATE : AWAY,
+      why: agent.connected ? LATE : NOT_CONNECTED,
       done: Promise.resolve(),
     }
-    if (agent.connected) question.done = this.#hear(agent, question)
+    if (agent.connected) request.done = this.#fetch(agent, request)
     // Deleted first, so that the map stays ordered by age, oldest first.
-    this.#questions.delete(agent.id)
-    this.#questions.set(agent.id, question)
-    return question
+    this.#requests.delete(agent.id)
+    this.#requests.set(agent.id, request)
+    return request
   }
 
-  async #hear(agent: AgentRecord, question: Question): Promise<void> {
+  async #fetch(agent: AgentRecord, request: UsageRequest): Promise<void> {
     try {
-      const limit = { timeoutMs: LATE_LIMIT_MS }
+      const limit = { timeoutMs: LATE_TIMEOUT_MS }
       const { tasks = [] } = await this.#refOf(agent.pid).ask('now', {}, limit)
-      question.rows = tasks.map(task => rowOf(agent.id, task))
-      question.why = undefined
+      request.rows = tasks.map(task => rowOf(agent.id, task))
+      request.why = undefined
     } catch (error) {
-      question.why = whySilent(error)
+      request.why = describeFailure(error)
     }
   }
 
-  #forget(): void {
-    const now = this.#m.steadyMs()
-    for (const [id, { askedAtMs }] of this.#questions) {
-      if (now - askedAtMs < KEPT_MS) break
-      this.#questions.delete(id)
+  #evictExpired(): void {
+    const now = this.#m.monotonicMs()
+    for (const [id, { sentAtMs }] of this.#requests) {
+      if (now - sentAtMs < MAX_AGE_MS) break
+      this.#requests.delete(id)
     }
-    if (this.#questions.size > 0) this.#m.delay(KEPT_MS, () => this.#forget())
+    if (this.#requests.size > 0) this.#m.delay(MAX_AGE_MS, () => this.#evictExpired())
   }
 }
 
-const AWAY = 'not connected'
-const LATE = `no answer within ${ASK_LIMIT_MS} ms`
+const NOT_CONNECTED = 'not connected'
+const LATE = `no answer within ${REQUEST_TIMEOUT_MS} ms`
 
 /** The agents that run the requested tasks. */
-function* agentsOf(m: MasterContext, { framework, task, agent }: Wanted): Generator<AgentRecord> {
+function* agentsOf(
+  m: MasterContext,
+  { framework, task, agent }: UsageFilter,
+): Generator<AgentRecord> {
   const { agents, frameworks } = m.state
   if (task !== null) {
     const owners = framework === null ? frameworks.values() : [frameworks.get(framework)]
@@ -208,7 +211,7 @@ function* agentsOf(m: MasterContext, { framework, task, agent }: Wanted): Genera
 }
 
 /** Agents that a new master has not seen yet. Their tasks are not known, so these agents may run requested tasks. */
-function absentAgents(m: MasterContext, { agent }: Wanted): Silent[] {
+function absentAgents(m: MasterContext, { agent }: UsageFilter): UnresponsiveAgent[] {
   return Array.from(m.state.recoveredAgents)
     .filter(([id]) => (agent ?? id) === id)
     .map(([slave_id, { hostname }]) => ({
@@ -218,7 +221,7 @@ function absentAgents(m: MasterContext, { agent }: Wanted): Silent[] {
     }))
 }
 
-const fits = (row: Row, { framework, task }: Wanted): boolean =>
+const matches = (row: Row, { framework, task }: UsageFilter): boolean =>
   (framework ?? row.framework) === row.framework && (task ?? row.task) === row.task
 
 function rowOf(agentId: string, { framework_id, task_id, ...amounts }: TaskUsage): Row {
@@ -227,8 +230,8 @@ function rowOf(agentId: string, { framework_id, task_id, ...amounts }: TaskUsage
   return { framework, task, json: JSON.stringify(shown) }
 }
 
-function whySilent(error: unknown): string {
+function describeFailure(error: unknown): string {
   if (!(error instanceof AskError)) return messageOf(error)
   if (error.code === 'REFUSED') return 'its version does not report task usage'
-  return error.code === 'TIMEOUT' ? LATE : AWAY
+  return error.code === 'TIMEOUT' ? LATE : NOT_CONNECTED
 }

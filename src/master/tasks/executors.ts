@@ -3,8 +3,8 @@
 
 import type { ExecutorMessage, ExitedExecutor } from '../../messages/agent-registration.ts'
 import type { CallOf } from '../../messages/scheduler-api.ts'
-import type { MasterContext } from '../books/context.ts'
-import type { AgentRecord, FrameworkRecord } from '../books/state.ts'
+import type { MasterContext } from '../state/context.ts'
+import type { AgentRecord, FrameworkRecord } from '../state/records.ts'
 
 /** An agent reports that a custom executor has ended: its resources become free, and its scheduler is told. */
 export function exitedExecutor(
@@ -23,7 +23,7 @@ export function exitedExecutor(
   const { launchedFor } = known
   if (launchedFor !== undefined && launched_for && launched_for.value !== launchedFor) return
   removeExecutor(m, framework, agent.id, executorId)
-  m.tellFramework(framework, {
+  m.sendToFramework(framework, {
     type: 'FAILURE',
     failure: { agent_id: { value: agent.id }, executor_id: { value: executorId }, status },
   })
@@ -40,7 +40,7 @@ export function removeExecutor(
   const { role, resources } = executors.get(executorId)!
   executors.delete(executorId)
   if (executors.size === 0) framework.executors.delete(agentId)
-  m.allocator.ended(framework.id, agentId, role, resources)
+  m.allocator.release(framework.id, agentId, role, resources)
   m.allocateSoon()
   m.state.changes.executors(framework, agentId)
   m.changed()
@@ -52,7 +52,7 @@ export function executorMessage(m: MasterContext, message: ExecutorMessage): voi
   if (!framework) return m.metrics.count('invalid_executor_to_framework_messages')
   m.metrics.count('valid_executor_to_framework_messages')
   const { agent_id, executor_id, data } = message
-  m.tellFramework(framework, { type: 'MESSAGE', message: { agent_id, executor_id, data } })
+  m.sendToFramework(framework, { type: 'MESSAGE', message: { agent_id, executor_id, data } })
 }
 
 /** MESSAGE: forwards a scheduler's message to an executor. */
@@ -64,7 +64,7 @@ export function frameworkMessage(
   const agent = m.state.agents.get(agent_id.value)
   if (!agent?.connected) return m.metrics.count('invalid_framework_to_executor_messages')
   m.metrics.count('valid_framework_to_executor_messages')
-  m.tellAgent(agent, 'framework_message', {
+  m.sendToAgent(agent, 'framework_message', {
     agent_id,
     framework_id: { value: framework.id },
     executor_id,
@@ -80,5 +80,5 @@ export function shutdownExecutor(
 ): void {
   const agent = m.state.agents.get(agent_id.value)
   if (!agent?.connected) return
-  m.tellAgent(agent, 'shutdown_executor', { framework_id: { value: framework.id }, executor_id })
+  m.sendToAgent(agent, 'shutdown_executor', { framework_id: { value: framework.id }, executor_id })
 }

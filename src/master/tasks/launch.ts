@@ -4,11 +4,11 @@ import type { OfferOperation } from '../../messages/operation.ts'
 import type { TaskState, TaskStatusReason } from '../../messages/status.ts'
 import type { ExecutorInfo, TaskInfo } from '../../messages/task.ts'
 import { Resources } from '../../resources/resources.ts'
-import type { MasterContext } from '../books/context.ts'
+import type { MasterContext } from '../state/context.ts'
 import { validateGroup } from '../validation/group.ts'
-import type { AgentRecord, FrameworkRecord } from '../books/state.ts'
+import type { AgentRecord, FrameworkRecord } from '../state/records.ts'
 import { masterStatus, newTask } from './status.ts'
-import { type TaskNeeds, type TaskSetting, validateTask } from '../validation/task.ts'
+import { type TaskNeeds, type TaskContext, validateTask } from '../validation/task.ts'
 import { addTask } from './tasks.ts'
 
 type LaunchGroup = Extract<OfferOperation, { type: 'LAUNCH_GROUP' }>
@@ -27,7 +27,7 @@ export function launch(
   const checked =
     operationId !== undefined
       ? { ok: false as const, error: 'The `id` field cannot be set on LAUNCH operations' }
-      : validateTask(task, settingOf(m, framework, agent, role, available))
+      : validateTask(task, validationContext(m, framework, agent, role, available))
   if (!checked.ok) {
     refuse(m, framework, task, 'TASK_ERROR', 'REASON_TASK_INVALID', checked.error)
     return available
@@ -40,7 +40,7 @@ export function launch(
   const launchedFor =
     executor &&
     countExecutor(m, framework, agent, role, executor, needs.newExecutor, task.task_id.value)
-  m.tellAgent(agent, 'run_task', {
+  m.sendToAgent(agent, 'run_task', {
     framework: framework.info,
     task: {
       ...task,
@@ -70,11 +70,11 @@ export function launchGroup(
   { launch_group: { executor, task_group: group }, id }: LaunchGroup,
 ): Resources {
   const tasks = group.tasks ?? []
-  const setting = settingOf(m, framework, agent, role, available)
+  const context = validationContext(m, framework, agent, role, available)
   const checked =
     id !== undefined
       ? { ok: false as const, error: 'The `id` field cannot be set on LAUNCH_GROUP operations' }
-      : validateGroup(executor, tasks, setting)
+      : validateGroup(executor, tasks, context)
   if (!checked.ok) {
     for (const task of tasks) {
       refuse(m, framework, task, 'TASK_ERROR', 'REASON_TASK_GROUP_INVALID', checked.error)
@@ -98,7 +98,7 @@ export function launchGroup(
     checked.newExecutor,
     first.value,
   )
-  m.tellAgent(agent, 'run_task_group', {
+  m.sendToAgent(agent, 'run_task_group', {
     framework: framework.info,
     executor: executorFor(executor, framework, role),
     task_group: {
@@ -113,13 +113,13 @@ export function launchGroup(
   return available.subtract(checked.total)
 }
 
-function settingOf(
+function validationContext(
   m: MasterContext,
   framework: FrameworkRecord,
   agent: AgentRecord,
   role: string,
   available: Resources,
-): TaskSetting {
+): TaskContext {
   return {
     frameworkId: framework.id,
     agentId: agent.id,
@@ -167,7 +167,7 @@ function executorFor(
   }
 }
 
-function taskOf(framework: FrameworkRecord, id: string): ReturnType<TaskSetting['task']> {
+function taskOf(framework: FrameworkRecord, id: string): ReturnType<TaskContext['task']> {
   const known = framework.tasks.get(id)?.task
   if (known) return { state: known.state, known: true }
   const unreachable = framework.unreachableTasks.get(id)
@@ -189,5 +189,5 @@ export function refuse(
   )
   const status = masterStatus(task_id.value, agent_id.value, state, reason, message, m.nowSeconds())
   m.metrics.ended(status)
-  m.tellFramework(framework, { type: 'UPDATE', update: { status } })
+  m.sendToFramework(framework, { type: 'UPDATE', update: { status } })
 }

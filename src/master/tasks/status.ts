@@ -14,7 +14,7 @@ import type { Task, TaskInfo } from '../../messages/task.ts'
 import type { Resources } from '../../resources/resources.ts'
 import { DEFAULT_ROLE } from '../../resources/roles.ts'
 import { allocationRole } from '../../resources/task-json.ts'
-import type { TaskRecord } from '../books/state.ts'
+import type { TaskRecord } from '../state/records.ts'
 import { allocatedTo } from '../validation/resources.ts'
 
 /** A status from the master itself. It has no uuid, so it is neither acknowledged nor repeated. */
@@ -99,7 +99,7 @@ export function recordOf(task: Task, role: string, resources: Resources): TaskRe
     role,
     resources,
     statuses,
-    holding: !isTerminal(task.state),
+    holdsResources: !isTerminal(task.state),
     kill: undefined,
   }
 }
@@ -113,11 +113,11 @@ export function roleOf(task: Task): string {
  * Applies an update to a task's record. `state` becomes the latest state that the agent knows; `status_update_state` is the
  * state that the scheduler was told last (`told`). A terminal task never changes state again.
  */
-export function follow(record: TaskRecord, update: StatusUpdate, told: boolean): void {
+export function applyUpdate(record: TaskRecord, update: StatusUpdate, wasForwarded: boolean): void {
   const { task, statuses } = record
   const { status } = update
   if (!isTerminal(task.state)) task.state = update.latest_state ?? status.state
-  if (told && update.uuid !== undefined) {
+  if (wasForwarded && update.uuid !== undefined) {
     task.status_update_state = status.state
     task.status_update_uuid = update.uuid
   }

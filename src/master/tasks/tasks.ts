@@ -10,9 +10,9 @@ import {
   type TaskStatusReason,
 } from '../../messages/status.ts'
 import type { Task } from '../../messages/task.ts'
-import type { MasterContext } from '../books/context.ts'
-import type { AgentRecord, FrameworkRecord, TaskRecord } from '../books/state.ts'
-import { follow, masterStatus, statusOf, withLatest } from './status.ts'
+import type { MasterContext } from '../state/context.ts'
+import type { AgentRecord, FrameworkRecord, TaskRecord } from '../state/records.ts'
+import { applyUpdate, masterStatus, statusOf, withLatest } from './status.ts'
 
 export function addTask(
   m: MasterContext,
@@ -22,7 +22,7 @@ export function addTask(
 ): void {
   const id = record.task.task_id.value
   framework.tasks.set(id, record)
-  forgetUnreachable(m, framework, id)
+  removeUnreachable(m, framework, id)
   let tasks = agent.tasks.get(framework.id)
   if (!tasks) agent.tasks.set(framework.id, (tasks = new Map()))
   tasks.set(id, record)
@@ -33,10 +33,10 @@ export function addTask(
 
 /** Returns a task's resources to the allocator. A second call does nothing. */
 export function releaseTask(m: MasterContext, record: TaskRecord): void {
-  if (!record.holding) return
-  record.holding = false
+  if (!record.holdsResources) return
+  record.holdsResources = false
   const { task, role, resources } = record
-  m.allocator.ended(task.framework_id.value, task.agent_id.value, role, resources)
+  m.allocator.release(task.framework_id.value, task.agent_id.value, role, resources)
   m.allocateSoon()
 }
 
@@ -68,7 +68,7 @@ function rememberCompleted(m: MasterContext, framework: FrameworkRecord, task: T
   if (oldest) m.state.changes.task(oldest, undefined)
 }
 
-function forgetUnreachable(m: MasterContext, framework: FrameworkRecord, id: string): void {
+function removeUnreachable(m: MasterContext, framework: FrameworkRecord, id: string): void {
   const task = framework.unreachableTasks.get(id)
   if (!task) return
   framework.unreachableTasks.delete(id)
@@ -76,13 +76,13 @@ function forgetUnreachable(m: MasterContext, framework: FrameworkRecord, id: str
 }
 
 function rememberUnreachable(m: MasterContext, framework: FrameworkRecord, task: Task): void {
-  forgetUnreachable(m, framework, task.task_id.value)
+  removeUnreachable(m, framework, task.task_id.value)
   framework.unreachableTasks.set(task.task_id.value, task)
   m.state.changes.task(task, framework)
   const { maxUnreachableTasksPerFramework: most } = m.config
   for (const id of framework.unreachableTasks.keys()) {
     if (framework.unreachableTasks.size <= most) break
-    forgetUnreachable(m, framework, id)
+    removeUnreachable(m, framework, id)
   }
 }
 
@@ -110,13 +110,13 @@ export function endTask(
   if (state === 'TASK_UNREACHABLE') status.unreachable_time = nanoseconds(m.now())
   if (!ended) {
     const { framework_id, agent_id } = task
-    follow(record, { framework_id, agent_id, status, timestamp: m.nowSeconds() }, true)
+    applyUpdate(record, { framework_id, agent_id, status, timestamp: m.nowSeconds() }, true)
     m.publish({ type: 'TASK_UPDATED', task, status })
     m.metrics.ended(status, framework)
     m.journal.noteStatus(task, status)
   }
   removeTask(m, framework, record, mayReturn && !ended ? 'unreachable' : 'completed')
-  m.tellFramework(framework, { type: 'UPDATE', update: { status } })
+  m.sendToFramework(framework, { type: 'UPDATE', update: { status } })
 }
 
 const nanoseconds = (ms: number) => ({ nanoseconds: Math.round(ms) * 1_000_000 })
@@ -126,10 +126,10 @@ export function endUnreachable(m: MasterContext, agentId: string, end: Unreachab
   for (const framework of m.state.frameworks.values()) {
     for (const task of framework.unreachableTasks.values()) {
       if (task.agent_id.value !== agentId) continue
-      const news = !isTerminal(task.state)
+      const wasActive = !isTerminal(task.state)
       const status = settleUnreachable(m, framework, task, end)
       // A framework that was told TASK_LOST considers the task ended since then, and gets no second end.
-      if (news) m.tellFramework(framework, { type: 'UPDATE', update: { status } })
+      if (wasActive) m.sendToFramework(framework, { type: 'UPDATE', update: { status } })
     }
   }
 }
@@ -173,22 +173,23 @@ export function statusUpdate(m: MasterContext, agent: AgentRecord, update: Statu
       'update for an unknown framework',
     )
     if (m.state.removedFrameworks.has(framework_id.value)) {
-      m.tellAgent(agent, 'shutdown_framework', { framework_id })
+      m.sendToAgent(agent, 'shutdown_framework', { framework_id })
     }
     return
   }
   const record = framework.tasks.get(status.task_id.value)
-  if (record && record.task.agent_id.value !== agent.id) return dismiss(m, agent, update)
+  if (record && record.task.agent_id.value !== agent.id)
+    return dropDuplicateUpdate(m, agent, update)
   m.metrics.count('valid_status_updates')
   if (record) {
     const ran = !isTerminal(record.task.state)
     // Updates may be repeated, and some only report a health check.
     const last = record.statuses.at(-1)
-    const isNews = last?.state !== status.state
-    const isHealthOnly = !isNews && last.healthy !== status.healthy
-    if (isNews) m.journal.noteStatus(record.task, status)
-    follow(record, update, framework.connected)
-    if (isNews || isHealthOnly)
+    const isNewState = last?.state !== status.state
+    const isHealthOnly = !isNewState && last.healthy !== status.healthy
+    if (isNewState) m.journal.noteStatus(record.task, status)
+    applyUpdate(record, update, framework.connected)
+    if (isNewState || isHealthOnly)
       m.publish({ type: 'TASK_UPDATED', task: record.task, status, isHealthOnly })
     if (isTerminal(record.task.state)) {
       // The agent's latest state may be terminal before the update with that state arrives. Then the reason is not known yet.
@@ -198,15 +199,15 @@ export function statusUpdate(m: MasterContext, agent: AgentRecord, update: Statu
           state === status.state ? status : { task_id: status.task_id, state },
           framework,
         )
-      } else if (isNews && isTerminal(status.state)) m.metrics.endedBecause(status)
+      } else if (isNewState && isTerminal(status.state)) m.metrics.endedBecause(status)
       releaseTask(m, record)
       // The history is told again when the status with the reason arrives.
-      if (ran || (isNews && isTerminal(status.state))) m.history().ended(framework, record.task)
+      if (ran || (isNewState && isTerminal(status.state))) m.history().ended(framework, record.task)
     }
     m.state.changes.task(record.task, framework)
     m.changed()
   }
-  m.tellFramework(framework, {
+  m.sendToFramework(framework, {
     type: 'UPDATE',
     update: { status: uuid === undefined || status.uuid === uuid ? status : { ...status, uuid } },
   })
@@ -216,7 +217,7 @@ export function statusUpdate(m: MasterContext, agent: AgentRecord, update: Statu
  * Drops an update of a task that was not adopted, because a task with the same id runs on another agent. The scheduler must
  * not mistake one for the other. The agent gets an acknowledgement, so that it does not repeat the update.
  */
-function dismiss(m: MasterContext, agent: AgentRecord, update: StatusUpdate): void {
+function dropDuplicateUpdate(m: MasterContext, agent: AgentRecord, update: StatusUpdate): void {
   const { agent_id, framework_id, status, uuid } = update
   m.metrics.count('invalid_status_updates')
   m.log.warn(
@@ -225,7 +226,7 @@ function dismiss(m: MasterContext, agent: AgentRecord, update: StatusUpdate): vo
   )
   if (uuid === undefined) return
   const { task_id } = status
-  m.tellAgent(agent, 'status_update_acknowledgement', { agent_id, framework_id, task_id, uuid })
+  m.sendToAgent(agent, 'status_update_acknowledgement', { agent_id, framework_id, task_id, uuid })
 }
 
 /** ACKNOWLEDGE: removes an ended task from the master's state, and lets the agent send the task's next update. */
@@ -260,7 +261,7 @@ export function acknowledge(
   ) {
     removeTask(m, framework, record, 'completed')
   }
-  m.tellAgent(agent, 'status_update_acknowledgement', {
+  m.sendToAgent(agent, 'status_update_acknowledgement', {
     agent_id,
     framework_id: { value: framework.id },
     task_id,
@@ -291,18 +292,18 @@ export function kill(
   if (!record.kill) m.journal.note('kill requested by the framework', record.task)
   record.kill = { ...record.kill, policy: kill_policy }
   const agent = m.state.agents.get(on)
-  if (agent?.connected) tellKill(m, agent, record)
+  if (agent?.connected) sendKill(m, agent, record)
 }
 
 /** Sends a task's pending kill to its agent. */
-export function tellKill(
+export function sendKill(
   m: MasterContext,
   agent: AgentRecord,
   { task, kill: asked }: TaskRecord,
 ): void {
   const { framework_id, task_id } = task
   const { policy, why } = asked ?? {}
-  m.tellAgent(agent, 'kill_task', {
+  m.sendToAgent(agent, 'kill_task', {
     framework_id,
     task_id,
     ...(policy && { kill_policy: policy }),
@@ -321,7 +322,7 @@ export function reconcile(
       reconcileTask(m, framework, task_id.value, agent_id?.value)
     return
   }
-  for (const record of framework.tasks.values()) tellLatest(m, framework, record.task)
+  for (const record of framework.tasks.values()) sendLatestStatus(m, framework, record.task)
 }
 
 /**
@@ -329,7 +330,7 @@ export function reconcile(
  * way. About a task that ended while its agent had no master, the scheduler was told nothing yet. If its end were sent here,
  * the updates about its start would arrive after the end.
  */
-function tellLatest(m: MasterContext, framework: FrameworkRecord, task: Task): void {
+function sendLatestStatus(m: MasterContext, framework: FrameworkRecord, task: Task): void {
   const status = statusOf(
     task,
     task.status_update_state ?? 'TASK_STAGING',
@@ -337,7 +338,7 @@ function tellLatest(m: MasterContext, framework: FrameworkRecord, task: Task): v
     'Reconciliation: Latest task state',
     m.nowSeconds(),
   )
-  m.tellFramework(framework, { type: 'UPDATE', update: { status: withLatest(status, task) } })
+  m.sendToFramework(framework, { type: 'UPDATE', update: { status: withLatest(status, task) } })
 }
 
 /** Handles the six cases of Mesos' docs/reconciliation.md, in that order, and tasks that are known to be unreachable. */
@@ -348,23 +349,23 @@ function reconcileTask(
   agentId: string | undefined,
 ): void {
   const record = framework.tasks.get(taskId)
-  if (record) return tellLatest(m, framework, record.task)
+  if (record) return sendLatestStatus(m, framework, record.task)
   const { state, registryView } = m
   const known = framework.unreachableTasks.get(taskId)
   const lost = agentId === undefined || known?.agent_id.value === agentId ? known : undefined
   const on = agentId ?? lost?.agent_id.value
   // After a failover, an agent that is still to reregister may report this task: no answer is better than a wrong one.
   if (on === undefined ? state.recoveredAgents.size > 0 : state.recoveredAgents.has(on)) return
-  const answer = (name: TaskState, text: string, sinceMs?: number): void => {
+  const reply = (name: TaskState, text: string, sinceMs?: number): void => {
     const to = stateFor(framework.info, name)
     const status = masterStatus(taskId, on, to, 'REASON_RECONCILIATION', text, m.nowSeconds())
     if (sinceMs !== undefined) status.unreachable_time = nanoseconds(sinceMs)
-    m.tellFramework(framework, { type: 'UPDATE', update: { status } })
+    m.sendToFramework(framework, { type: 'UPDATE', update: { status } })
   }
   if (on !== undefined) {
     const agent = state.agents.get(on)
     if (agent && !agent.connected) {
-      if (lost) answer('TASK_UNREACHABLE', 'Reconciliation: Task is unreachable')
+      if (lost) reply('TASK_UNREACHABLE', 'Reconciliation: Task is unreachable')
       // Otherwise the scheduler hears later: an update may wait for the agent to be back, or the agent becomes unreachable.
       return
     }
@@ -372,15 +373,15 @@ function reconcileTask(
       const text = 'Reconciliation: Task is unknown to the agent'
       if (lost)
         settleUnreachable(m, framework, lost, { reason: 'REASON_RECONCILIATION', message: text })
-      return answer('TASK_GONE', text)
+      return reply('TASK_GONE', text)
     }
     const unreachableSince = registryView.unreachable.get(on)
     if (unreachableSince !== undefined) {
-      return answer('TASK_UNREACHABLE', 'Reconciliation: Task is unreachable', unreachableSince)
+      return reply('TASK_UNREACHABLE', 'Reconciliation: Task is unreachable', unreachableSince)
     }
     if (registryView.gone.has(on)) {
-      return answer('TASK_GONE_BY_OPERATOR', 'Reconciliation: Task is gone')
+      return reply('TASK_GONE_BY_OPERATOR', 'Reconciliation: Task is gone')
     }
   }
-  answer('TASK_UNKNOWN', 'Reconciliation: Task is unknown')
+  reply('TASK_UNKNOWN', 'Reconciliation: Task is unknown')
 }

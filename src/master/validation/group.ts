@@ -10,8 +10,8 @@ import { allocatedTo, describeOffered, isFor, mixesRevocable, overlap } from './
 import {
   sameJson,
   type TaskNeeds,
-  type TaskSetting,
-  validateAlone,
+  type TaskContext,
+  validateCommonRules,
   validateExecutorInfo,
   validateExecutorPlace,
 } from './task.ts'
@@ -34,25 +34,25 @@ export type GroupVerdict =
 export function validateGroup(
   executor: ExecutorInfo,
   tasks: readonly TaskInfo[],
-  setting: TaskSetting,
+  context: TaskContext,
 ): GroupVerdict {
-  const { available, role } = setting
+  const { available, role } = context
   const resources = tasks.map(task => Resources.of(task.resources).unallocate())
   const own = Resources.of(executor.resources).unallocate()
-  const isNew = !setting.executor(executor.executor_id.value)
+  const isNew = !context.executor(executor.executor_id.value)
   const list = [...tasks, ...(isNew ? [executor] : [])].flatMap(it => it.resources ?? [])
   const total = Resources.sum(isNew ? [...resources, own] : resources)
   const error =
     validateResources([...tasks, executor].flatMap(it => it.resources ?? [])) ??
-    validateMembers(executor, tasks, resources, setting) ??
-    validateGroupExecutor(executor, tasks, setting) ??
+    validateMembers(executor, tasks, resources, context) ??
+    validateGroupExecutor(executor, tasks, context) ??
     (overlap([...resources, own])
       ? "There are overlapping resources in the task group's task resources " +
         `${resources.map(describe).join(', ')} and/or executor resources ${describe(own)}`
       : undefined) ??
     prefixed(
       'Task group and executor mix revocable and non-revocable resources: ',
-      mixesRevocable(total, setting.isLent),
+      mixesRevocable(total, context.isLent),
     ) ??
     (isFor(role, list) && available.contains(total)
       ? undefined
@@ -60,14 +60,14 @@ export function validateGroup(
         `executor are more than available ${describeOffered(available.allocate(role))}`) ??
     validateSharing(tasks)
   if (error !== undefined) return { ok: false, error }
-  const info = { ...executor, framework_id: { value: setting.frameworkId } }
+  const info = { ...executor, framework_id: { value: context.frameworkId } }
   return { ok: true, resources, newExecutor: isNew ? { info, resources: own } : undefined, total }
 }
 
 function validateGroupExecutor(
   executor: ExecutorInfo,
   tasks: readonly TaskInfo[],
-  setting: TaskSetting,
+  context: TaskContext,
 ): string | undefined {
   const id = executor.executor_id.value
   const other = tasks.find(task => task.executor && !sameJson(task.executor, executor))
@@ -75,7 +75,7 @@ function validateGroupExecutor(
     validateExecutorInfo(executor) ??
     prefixed('ExecutorInfo ', whyTooLarge('task', executor)) ??
     (executor.framework_id ? undefined : "'ExecutorInfo.framework_id' must be set") ??
-    validateExecutorPlace(executor, setting) ??
+    validateExecutorPlace(executor, context) ??
     (executor.type === undefined ? "'ExecutorInfo.type' must be set" : undefined) ??
     (executor.container?.type === 'DOCKER'
       ? 'Docker ContainerInfo is not supported on the executor'
@@ -102,7 +102,7 @@ function validateMembers(
   executor: ExecutorInfo,
   tasks: readonly TaskInfo[],
   resources: readonly Resources[],
-  setting: TaskSetting,
+  context: TaskContext,
 ): string | undefined {
   if (tasks.length === 0) return 'Task group is empty'
   const seen = new Set<string>()
@@ -110,7 +110,7 @@ function validateMembers(
     const id = task.task_id.value
     const why =
       (seen.has(id) ? `Task has duplicate ID: ${id}` : undefined) ??
-      validateAlone(task, resources[index]!, setting) ??
+      validateCommonRules(task, resources[index]!, context) ??
       validateMember(task, executor)
     if (why !== undefined) return `Task '${id}' is invalid: ${why}`
     seen.add(id)

@@ -14,7 +14,7 @@ import { validateResources } from '../../resources/validate.ts'
 import { prefixed, rolesOf } from './framework.ts'
 import { validateSingleRole, validateUse } from './resources.ts'
 
-export interface OperationSetting {
+export interface OperationContext {
   /** Resources of the agent, not allocated to a role. */
   readonly total: Resources
   /** Resources that tasks and executors use there. */
@@ -28,17 +28,17 @@ type Of<T extends OfferOperation['type']> = Extract<OfferOperation, { type: T }>
 /** Why an operation is refused; undefined if it is not. The form of its resources must have been validated before. */
 export function validateOperation(
   operation: OfferOperation,
-  setting: OperationSetting,
+  context: OperationContext,
 ): string | undefined {
   switch (operation.type) {
     case 'RESERVE':
-      return validateReserve(operation.reserve, setting.framework)
+      return validateReserve(operation.reserve, context.framework)
     case 'UNRESERVE':
       return validateUnreserve(operation.unreserve.resources ?? [])
     case 'CREATE':
-      return validateCreate(operation.create.volumes ?? [], setting)
+      return validateCreate(operation.create.volumes ?? [], context)
     case 'DESTROY':
-      return validateDestroy(operation.destroy.volumes ?? [], setting)
+      return validateDestroy(operation.destroy.volumes ?? [], context)
     case 'GROW_VOLUME':
       return validateGrow(operation.grow_volume)
     case 'SHRINK_VOLUME':
@@ -152,17 +152,17 @@ function validateUnreserve(resources: readonly Resource[]): string | undefined {
 
 function validateCreate(
   volumes: readonly Resource[],
-  { framework, total }: OperationSetting,
+  { framework, total }: OperationContext,
 ): string | undefined {
   return (
     validateList(volumes) ??
-    prefixed('Not a persistent volume: ', first(volumes, whyNoVolume)) ??
+    prefixed('Not a persistent volume: ', first(volumes, validatePersistentVolume)) ??
     validateUnique([...total.list(), ...volumes]) ??
     (framework && first(volumes, volume => validateCreator(volume, framework)))
   )
 }
 
-function whyNoVolume(volume: Resource): string | undefined {
+function validatePersistentVolume(volume: Resource): string | undefined {
   const { disk } = volume
   if (!disk) return `Resource ${describeResource(volume)} does not have DiskInfo`
   if (!disk.persistence) return "'persistence' is not set in DiskInfo"
@@ -200,14 +200,16 @@ function validateCreator(volume: Resource, framework: FrameworkInfo): string | u
 
 function validateDestroy(
   volumes: readonly Resource[],
-  { total, used }: OperationSetting,
+  { total, used }: OperationContext,
 ): string | undefined {
-  const wanted = volumes.map(volume => Resources.of([volume]).unallocate())
+  const requested = volumes.map(volume => Resources.of([volume]).unallocate())
   return (
     validateList(volumes) ??
-    prefixed('Not a persistent volume: ', first(volumes, whyNoVolume)) ??
-    (wanted.every(volume => total.contains(volume)) ? undefined : 'Persistent volumes not found') ??
-    (wanted.some(volume => used.some(part => part.contains(volume)))
+    prefixed('Not a persistent volume: ', first(volumes, validatePersistentVolume)) ??
+    (requested.every(volume => total.contains(volume))
+      ? undefined
+      : 'Persistent volumes not found') ??
+    (requested.some(volume => used.some(part => part.contains(volume)))
       ? 'Persistent volumes in use'
       : undefined)
   )
@@ -218,7 +220,7 @@ function validateGrow({ volume, addition }: Of<'GROW_VOLUME'>['grow_volume']): s
     return "The size of 'GrowVolume.addition' field must be greater than zero"
   }
   if (volume.provider_id) return 'Growing a volume from a resource provider is not supported'
-  const why = validateUse([volume]) ?? whyNoVolume(volume)
+  const why = validateUse([volume]) ?? validatePersistentVolume(volume)
   if (why !== undefined) {
     return `Invalid persistent volume in the 'GrowVolume.volume' field: ${why}`
   }
@@ -244,7 +246,7 @@ function validateShrink({
   if (volume.disk?.source?.type === 'MOUNT') {
     return 'Shrinking a volume on a MOUNT disk is not supported'
   }
-  const why = validateUse([volume]) ?? whyNoVolume(volume)
+  const why = validateUse([volume]) ?? validatePersistentVolume(volume)
   if (why !== undefined) {
     return `Invalid persistent volume in the 'ShrinkVolume.volume' field: ${why}`
   }

@@ -12,7 +12,7 @@ type Amounts = Readonly<Record<string, LimitScalar>>
 const EXABYTE = 1024 ** 4
 const TRILLION = 1e12
 
-export function whyNoQuota(config: QuotaConfig): string | undefined {
+export function validateQuotaConfig(config: QuotaConfig): string | undefined {
   const { role, guarantees = {}, limits = {}, lend } = config
   if (role.includes('/')) return `Updating quota on nested role '${role}' is not supported yet`
   const invalid = validateRole(role)
@@ -35,8 +35,8 @@ export function whyNoQuota(config: QuotaConfig): string | undefined {
 function tooLarge(field: 'guarantees' | 'limits', amounts: Amounts): string | undefined {
   for (const [name, { value }] of Object.entries(amounts)) {
     const isOfBytes = name === 'mem' || name === 'disk'
-    const most = isOfBytes ? EXABYTE : TRILLION
-    if (value <= most) continue
+    const max = isOfBytes ? EXABYTE : TRILLION
+    if (value <= max) continue
     const words = isOfBytes ? `1 exabyte (${EXABYTE})` : `1 trillion (${TRILLION})`
     const hint = value === Number.POSITIVE_INFINITY ? `; leave out '${name}' for no limit` : ''
     return `Invalid 'QuotaConfig.${field}': {'${name}': ${value}} is invalid: values greater than ${words} are not supported${hint}`
@@ -67,7 +67,7 @@ const inBraces = (amounts: Amounts): string =>
     .join(', ')} }`
 
 /** Why a quota request in the older form (SET_QUOTA) is invalid; undefined if it is valid. */
-export function whyNoRequest({ role, guarantee = [] }: QuotaRequest): string | undefined {
+export function validateQuotaRequest({ role, guarantee = [] }: QuotaRequest): string | undefined {
   const invalid = validateResources(guarantee)
   if (invalid !== undefined) return `QuotaInfo with invalid resource: ${invalid}`
   if (role === undefined) return 'QuotaInfo must specify a role'
@@ -95,7 +95,7 @@ export function whyNoRequest({ role, guarantee = [] }: QuotaRequest): string | u
   return undefined
 }
 
-export function whyNoWeight({ role = '', weight }: WeightInfo): string | undefined {
+export function validateWeight({ role = '', weight }: WeightInfo): string | undefined {
   const name = role.trim()
   const invalid = validateRole(name)
   if (invalid !== undefined) return `: Invalid role '${name}': ${invalid}`

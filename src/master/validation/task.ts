@@ -25,7 +25,7 @@ import {
 } from './resources.ts'
 
 /** Facts that the validation of a task depends on. */
-export interface TaskSetting {
+export interface TaskContext {
   readonly frameworkId: string
   readonly agentId: string
   /** The role that the offers are for. */
@@ -50,27 +50,27 @@ export interface TaskNeeds {
 /** Validates a task of LAUNCH. Returns the resources it needs, or why it is refused. The rules are in Mesos' order. */
 export function validateTask(
   task: TaskInfo,
-  setting: TaskSetting,
+  context: TaskContext,
 ):
   | { readonly ok: true; readonly needs: TaskNeeds }
   | { readonly ok: false; readonly error: string } {
   const resources = Resources.of(task.resources).unallocate()
   const error =
     validateResources([...(task.resources ?? []), ...(task.executor?.resources ?? [])]) ??
-    validateAlone(task, resources, setting) ??
-    validateExecutor(task, setting)
+    validateCommonRules(task, resources, context) ??
+    validateExecutor(task, context)
   if (error !== undefined) return { ok: false, error }
-  return withinOffer(task, resources, setting)
+  return withinOffer(task, resources, context)
 }
 
 /** Rules for every task, whatever its executor. `resources`: the task's own, not allocated to a role. */
-export function validateAlone(
+export function validateCommonRules(
   task: TaskInfo,
   resources: Resources,
-  setting: TaskSetting,
+  context: TaskContext,
 ): string | undefined {
   return (
-    validateIdentity(task, setting) ??
+    validateIdentity(task, context) ??
     validatePolicies(task) ??
     prefixed('TaskInfo ', whyTooLarge('task', task)) ??
     prefixed('Task uses invalid check: ', task.check && validateCheck(task.check)) ??
@@ -78,7 +78,7 @@ export function validateAlone(
       'Task uses invalid health check: ',
       task.health_check && validateHealthCheck(task.health_check),
     ) ??
-    validateTaskResources(task, resources, setting) ??
+    validateTaskResources(task, resources, context) ??
     prefixed("Task's `CommandInfo` is invalid: ", task.command && validateCommand(task.command)) ??
     prefixed(
       "Task's `ContainerInfo` is invalid: ",
@@ -91,7 +91,7 @@ export function validateAlone(
 function withinOffer(
   task: TaskInfo,
   resources: Resources,
-  { available, executor, frameworkId, role, isLent }: TaskSetting,
+  { available, executor, frameworkId, role, isLent }: TaskContext,
 ): ReturnType<typeof validateTask> {
   const info = task.executor && { ...task.executor, framework_id: { value: frameworkId } }
   const ofExecutor = Resources.of(info?.resources).unallocate()
@@ -116,21 +116,21 @@ function withinOffer(
   return { ok: true, needs: { resources, newExecutor, total } }
 }
 
-function validateIdentity(task: TaskInfo, setting: TaskSetting): string | undefined {
+function validateIdentity(task: TaskInfo, context: TaskContext): string | undefined {
   const { value: id } = task.task_id
   const invalid = validateId(id)
   if (invalid !== undefined) return invalid
-  const other = setting.task(id)
+  const other = context.task(id)
   if (other?.known) return `Task has duplicate ID: ${id}`
   // A framework that was told TASK_LOST considers the task ended, and may have no other id to use.
   if (other && !isTerminal(other.state)) return `Task reuses the ID of an unreachable task: ${id}`
-  if (task.agent_id.value !== setting.agentId) {
-    return `Task uses invalid agent ${task.agent_id.value} while agent ${setting.agentId} is expected`
+  if (task.agent_id.value !== context.agentId) {
+    return `Task uses invalid agent ${task.agent_id.value} while agent ${context.agentId} is expected`
   }
   return undefined
 }
 
-function validateExecutor(task: TaskInfo, setting: TaskSetting): string | undefined {
+function validateExecutor(task: TaskInfo, context: TaskContext): string | undefined {
   const { executor } = task
   if ((task.command !== undefined) === (executor !== undefined)) {
     return 'Task should have at least one (but not both) of CommandInfo or ExecutorInfo present'
@@ -142,7 +142,7 @@ function validateExecutor(task: TaskInfo, setting: TaskSetting): string | undefi
   }
   return (
     validateExecutorInfo(executor) ??
-    validateExecutorPlace(executor, setting) ??
+    validateExecutorPlace(executor, context) ??
     (executor.type === 'DEFAULT' ? "'ExecutorInfo.type' must be 'CUSTOM'" : undefined) ??
     (executor.command ? undefined : "'ExecutorInfo.command' must be set")
   )
@@ -179,7 +179,7 @@ function validateExecutorType({ type, command, container }: ExecutorInfo): strin
 /** Validates an executor's resources, and that it is the same as a running executor with its id. */
 export function validateExecutorPlace(
   executor: ExecutorInfo,
-  { frameworkId, role, executor: known, isLent }: TaskSetting,
+  { frameworkId, role, executor: known, isLent }: TaskContext,
 ): string | undefined {
   if (executor.framework_id && executor.framework_id.value !== frameworkId) {
     return (
@@ -223,7 +223,7 @@ function sameExecutor(existing: ExecutorInfo, named: ExecutorInfo): boolean {
 function validateTaskResources(
   { resources: list }: TaskInfo,
   resources: Resources,
-  { role, isLent }: TaskSetting,
+  { role, isLent }: TaskContext,
 ): string | undefined {
   if (!list || list.length === 0) return 'Task uses no resources'
   return (

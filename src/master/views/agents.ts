@@ -6,8 +6,8 @@ import type { Resource } from '../../messages/resource.ts'
 import { stateAttributes, stateReservations, stateResources } from '../../resources/format.ts'
 import { toBothForms } from '../../resources/reservations.ts'
 import { Resources } from '../../resources/resources.ts'
-import type { MasterContext } from '../books/context.ts'
-import type { AgentRecord, ExecutorRecord, OfferRecord } from '../books/state.ts'
+import type { MasterContext } from '../state/context.ts'
+import type { AgentRecord, ExecutorRecord, OfferRecord } from '../state/records.ts'
 
 export const DEFAULT_PORT = 5051
 
@@ -52,7 +52,7 @@ export function agentView(
 ): AgentView {
   const holders: AgentView['holders'][number][] = []
   for (const tasks of agent.tasks.values()) {
-    for (const task of tasks.values()) if (task.holding) holders.push(task)
+    for (const task of tasks.values()) if (task.holdsResources) holders.push(task)
   }
   holders.push(...executors)
   return { agent, holders, deactivation: m.registryView.deactivated.get(agent.id) }
@@ -70,7 +70,7 @@ export function addAgentSources(
   to.push(m.registryView.deactivated.get(agent.id))
   for (const offer of agent.offers.values()) to.push(offer)
   for (const tasks of agent.tasks.values()) {
-    for (const task of tasks.values()) if (task.holding) to.push(task)
+    for (const task of tasks.values()) if (task.holdsResources) to.push(task)
   }
   for (const executor of executors) to.push(executor)
 }

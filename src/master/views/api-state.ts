@@ -16,13 +16,13 @@ import {
   taskEntry,
 } from '../../messages/v1/codecs.ts'
 import type { Form } from '../../messages/v1/exchange.ts'
-import type { MasterContext } from '../books/context.ts'
-import type { ExecutorRecord, FrameworkRecord } from '../books/state.ts'
+import type { MasterContext } from '../state/context.ts'
+import type { ExecutorRecord, FrameworkRecord } from '../state/records.ts'
 import { agentEntryOf, infoEntryOf } from './agents.ts'
 import { Compound, encodeCompound, type Field, type Runs } from './compound.ts'
 import { EncodedRecords } from './encoded.ts'
 import { frameworkEntryOf } from './frameworks.ts'
-import { Kept, type Piece } from './kept.ts'
+import { EncodingCache, type Piece } from './encoding-cache.ts'
 
 /** Protobuf field numbers of the answers in `master.Response`. */
 const PARTS = {
@@ -42,8 +42,8 @@ export class ApiState {
   readonly #m: MasterContext
   readonly #form: Form
   readonly #records: EncodedRecords
-  readonly #executors = new Kept<ExecutorRecord>()
-  readonly #recovered = new Kept<AgentInfo>()
+  readonly #executors = new EncodingCache<ExecutorRecord>()
+  readonly #recovered = new EncodingCache<AgentInfo>()
   readonly #nothing: Piece
 
   constructor(m: MasterContext, form: Form) {

@@ -4,10 +4,10 @@ import { plural } from '../../base/plural.ts'
 import type { AgentDrain, DrainingTask, Drains } from '../../messages/draining.ts'
 import { isTerminal } from '../../messages/status.ts'
 import { durationMs } from '../../messages/values.ts'
-import type { MasterContext } from '../books/context.ts'
-import type { AgentRecord, FrameworkRecord, TaskRecord } from '../books/state.ts'
+import type { MasterContext } from '../state/context.ts'
+import type { AgentRecord, FrameworkRecord, TaskRecord } from '../state/records.ts'
 import type { Deactivation } from '../registry/operations.ts'
-import { killedBy } from './grace.ts'
+import { killDeadline } from './grace.ts'
 import { hostOf } from './member-rows.ts'
 
 /** Number of listed tasks of an agent; the others are counted. */
@@ -30,11 +30,11 @@ function drainOn(
 ): AgentDrain {
   const agent = m.state.agents.get(id)
   const { max_grace_period: longest, mark_gone = false } = config
-  const longestMs = longest && durationMs(longest)
+  const maxGraceMs = longest && durationMs(longest)
   const isDrained = state === 'DRAINED'
   const tasks = agent ? tasksOn(m, agent) : []
   const listed = tasks.map(({ framework, record }) => {
-    const until = killedBy(framework, record, { longestMs, sinceMs })
+    const until = killDeadline(framework, record, { maxGraceMs, sinceMs })
     return { ...entryOf(framework, record), ...(until !== undefined && { until }) }
   })
   const last = listed.reduce((most, { until = 0 }) => Math.max(most, until), 0)
@@ -44,7 +44,7 @@ function drainOn(
     ...hostOf(m.state.agentInfo(id)),
     state: isDrained ? 'drained' : 'draining',
     ...(sinceMs !== undefined && { since: sinceMs / 1000 }),
-    ...(longestMs !== undefined && { max_grace_period: longestMs / 1000 }),
+    ...(maxGraceMs !== undefined && { max_grace_period: maxGraceMs / 1000 }),
     mark_gone,
     tasks: tasks.length,
     left: listed.slice(0, MAX_LISTED),
@@ -53,12 +53,12 @@ function drainOn(
   }
 }
 
-interface Left {
+interface RemainingTask {
   readonly framework: FrameworkRecord
   readonly record: TaskRecord
 }
 
-const tasksOn = ({ state }: MasterContext, { tasks }: AgentRecord): Left[] =>
+const tasksOn = ({ state }: MasterContext, { tasks }: AgentRecord): RemainingTask[] =>
   [...tasks].flatMap(([frameworkId, records]) => {
     const framework = state.frameworks.get(frameworkId)
     return framework ? [...records.values()].map(record => ({ framework, record })) : []
@@ -76,7 +76,7 @@ const entryOf = ({ id, info }: FrameworkRecord, { task }: TaskRecord): DrainingT
 const awaitsReplacement = ({ task, kill }: TaskRecord): boolean =>
   task.state === 'TASK_RUNNING' && !kill && (task.kill_policy?.drain_delay?.nanoseconds ?? 0) > 0
 
-function waitsFor(agent: AgentRecord | undefined, tasks: readonly Left[]): string {
+function waitsFor(agent: AgentRecord | undefined, tasks: readonly RemainingTask[]): string {
   if (!agent?.connected) {
     return 'the agent is disconnected; its tasks will be killed when it reconnects. If it is permanently lost, mark it gone, which abandons the data in its volumes'
   }

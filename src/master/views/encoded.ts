@@ -3,12 +3,12 @@
 
 import type { Steps } from '../../base/steps.ts'
 import type { Task } from '../../messages/task.ts'
-import type { MasterContext } from '../books/context.ts'
-import type { AgentRecord, ExecutorRecord, FrameworkRecord } from '../books/state.ts'
+import type { MasterContext } from '../state/context.ts'
+import type { AgentRecord, ExecutorRecord, FrameworkRecord } from '../state/records.ts'
 import { addAgentSources, type AgentView, agentView, executorsByAgent } from './agents.ts'
 import type { Runs } from './compound.ts'
 import { frameworkSources, type FrameworkView, frameworkView } from './frameworks.ts'
-import { Kept, type Piece } from './kept.ts'
+import { EncodingCache, type Piece } from './encoding-cache.ts'
 
 /** How records of each kind are encoded. */
 export interface Encoders {
@@ -19,14 +19,14 @@ export interface Encoders {
 
 const NONE: readonly ExecutorRecord[] = []
 
-type Wanted = (record: { readonly id: string }) => boolean
+type RecordFilter = (record: { readonly id: string }) => boolean
 
 export class EncodedRecords {
   readonly #m: MasterContext
   readonly #encoders: Encoders
-  readonly #agents = new Kept<AgentRecord>()
-  readonly #frameworks = new Kept<FrameworkRecord>()
-  readonly #tasks = new Kept<Task>()
+  readonly #agents = new EncodingCache<AgentRecord>()
+  readonly #frameworks = new EncodingCache<FrameworkRecord>()
+  readonly #tasks = new EncodingCache<Task>()
 
   constructor(m: MasterContext, encoders: Encoders) {
     this.#m = m
@@ -34,10 +34,10 @@ export class EncodedRecords {
   }
 
   /** `number`: as in `Field`. */
-  *agents(number: number, wanted: Wanted): Steps<Runs> {
+  *agents(number: number, filter: RecordFilter): Steps<Runs> {
     const list = this.#agents.list(number)
     for (const [agent, sources, encode] of this.#sourcesOfAgents()) {
-      if (wanted(agent)) list.add(agent, sources, encode)
+      if (filter(agent)) list.add(agent, sources, encode)
       yield
     }
     return list.end()

@@ -6,7 +6,7 @@ import { withoutCommandSecrets } from '../../messages/redacted.ts'
 import { environmentPart, printed } from '../../messages/v1/codecs.ts'
 import { stateResources } from '../../resources/format.ts'
 import { Resources } from '../../resources/resources.ts'
-import type { ExecutorRecord, FrameworkRecord, OfferRecord } from '../books/state.ts'
+import type { ExecutorRecord, FrameworkRecord, OfferRecord } from '../state/records.ts'
 import { inFull, offered, seconds, timeInfo } from './agents.ts'
 
 /** A framework with what it holds. */
@@ -17,7 +17,7 @@ export interface FrameworkView {
 
 export function frameworkView(framework: FrameworkRecord): FrameworkView {
   const holders: FrameworkView['holders'][number][] = []
-  for (const task of framework.tasks.values()) if (task.holding) holders.push(task)
+  for (const task of framework.tasks.values()) if (task.holdsResources) holders.push(task)
   for (const executors of framework.executors.values()) holders.push(...executors.values())
   return { framework, holders }
 }

@@ -6,14 +6,14 @@ import { fromMilli } from '../../resources/milli.ts'
 import { originOf } from '../../resources/origins.ts'
 import { Resources } from '../../resources/resources.ts'
 import { isWithinRole } from '../../resources/roles.ts'
-import type { MasterContext } from '../books/context.ts'
-import type { AgentRecord } from '../books/state.ts'
+import type { MasterContext } from '../state/context.ts'
+import type { AgentRecord } from '../state/records.ts'
 import { mayReturn } from '../operations/statuses.ts'
 import { usedOn } from '../operations/use.ts'
 import { hostOf } from './member-rows.ts'
 
-export const givingBack = (m: MasterContext): Holdings['giving_back'] =>
-  Array.from(m.registryView.sharing.givingBack, ([agent_id, roles]) => {
+export const pendingReleases = (m: MasterContext): Holdings['giving_back'] =>
+  Array.from(m.registryView.roleSettings.pendingReleases, ([agent_id, roles]) => {
     return { agent_id, ...hostOf(m.registryView.agents.get(agent_id)), roles: [...roles] }
   })
 
@@ -21,14 +21,14 @@ type Users = Holding['frameworks']
 
 /** The frameworks that may use what is reserved for a role. Remembers them, since many agents have reservations for the same roles. */
 export function usersOf(m: MasterContext): (role: string) => Users {
-  const known = new Map<string, Users>()
+  const cache = new Map<string, Users>()
   return role => {
-    let users = known.get(role)
+    let users = cache.get(role)
     if (!users) {
       users = [...m.state.frameworks.values()]
         .filter(({ roles }) => [...roles].some(each => isWithinRole(each, role)))
         .map(({ id, info }) => ({ id, name: info.name }))
-      known.set(role, users)
+      cache.set(role, users)
     }
     return users
   }

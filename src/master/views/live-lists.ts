@@ -9,10 +9,10 @@ import type { ListedAgent, ListedAmounts, Lists } from '../../messages/list.ts'
 import { isTerminal } from '../../messages/status.ts'
 import type { Task } from '../../messages/task.ts'
 import type { Resources } from '../../resources/resources.ts'
-import { type Noted, nothing } from '../books/changes.ts'
-import type { MasterContext } from '../books/context.ts'
-import type { FrameworkRecord } from '../books/state.ts'
-import { agentRow, awayRow, frameworkRow, Held, hostOf } from './member-rows.ts'
+import { type ChangeSet, emptyChangeSet } from '../state/changes.ts'
+import type { MasterContext } from '../state/context.ts'
+import type { FrameworkRecord } from '../state/records.ts'
+import { agentRow, absentAgentRow, frameworkRow, Held, hostOf } from './member-rows.ts'
 import { ownAmounts, Sums } from './sums.ts'
 import { taskRow } from './task-rows.ts'
 
@@ -53,14 +53,14 @@ export class LiveLists {
 
   /** Applies the tracked changes. False if the lists fell too far behind, and must be rebuilt. */
   *refresh(): Steps<boolean> {
-    const noted = this.#m.state.changes.take()
-    if (!noted) return false
-    yield* this.#apply(noted)
+    const changes = this.#m.state.changes.take()
+    if (!changes) return false
+    yield* this.#apply(changes)
     return true
   }
 
   /** Forgets sort orders and searches that were not requested since `beforeMs`. */
-  forget(beforeMs: number): void {
+  evictUnused(beforeMs: number): void {
     for (const list of [this.tasks, this.agents, this.frameworks, this.offers]) {
       list.forget(beforeMs)
     }
@@ -69,7 +69,7 @@ export class LiveLists {
   /** Builds all rows by a full scan. Change tracking must have begun before. */
   *fill(): Steps<void> {
     const { state, registryView } = this.#m
-    const all = nothing()
+    const all = emptyChangeSet()
     let seen = 0
     for (const framework of [...state.frameworks.values(), ...state.completedFrameworks]) {
       all.frameworks.set(framework, true)
@@ -89,7 +89,7 @@ export class LiveLists {
     yield* this.#apply(all)
   }
 
-  *#apply({ tasks, frameworks, agents, offers, executors }: Noted): Steps<void> {
+  *#apply({ tasks, frameworks, agents, offers, executors }: ChangeSet): Steps<void> {
     yield* this.#findMoved(agents, frameworks, tasks, offers)
     const changed = { agents: new Set(agents), frameworks: new Set(frameworks.keys()) }
     let seen = 0
@@ -172,7 +172,7 @@ export class LiveLists {
     if (!framework) return undefined
     const record = framework.tasks.get(task.task_id.value)
     if (record?.task !== task) return { framework, agentId, tasks: 0 }
-    const used = record.holding ? this.#amountsOf(record.resources) : undefined
+    const used = record.holdsResources ? this.#amountsOf(record.resources) : undefined
     return { framework, agentId, used, tasks: isTerminal(task.state) ? 0 : 1 }
   }
 
@@ -232,11 +232,11 @@ export class LiveLists {
       return agentRow(agent, deactivation, this.#amountsOf(agent.total), held)
     }
     const info = state.agentInfo(id)
-    if (state.recoveredAgents.has(id)) return awayRow('awaited', id, info)
+    if (state.recoveredAgents.has(id)) return absentAgentRow('awaited', id, info)
     const unreachableMs = registryView.unreachable.get(id)
-    if (unreachableMs !== undefined) return awayRow('unreachable', id, info, unreachableMs)
+    if (unreachableMs !== undefined) return absentAgentRow('unreachable', id, info, unreachableMs)
     const goneMs = registryView.gone.get(id)
-    return goneMs === undefined ? undefined : awayRow('gone', id, info, goneMs)
+    return goneMs === undefined ? undefined : absentAgentRow('gone', id, info, goneMs)
   }
 
   #sum(row: Lists['agents'], times: 1 | -1): void {

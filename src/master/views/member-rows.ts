@@ -10,7 +10,7 @@ import type {
 } from '../../messages/list.ts'
 import { stateAttributes } from '../../resources/format.ts'
 import { Resources } from '../../resources/resources.ts'
-import type { AgentRecord, FrameworkRecord } from '../books/state.ts'
+import type { AgentRecord, FrameworkRecord } from '../state/records.ts'
 import type { Deactivation } from '../registry/operations.ts'
 import { DEFAULT_PORT, seconds } from './agents.ts'
 import { NO_AMOUNTS, ownAmounts, Sums } from './sums.ts'
@@ -68,7 +68,7 @@ function stateOf(
 }
 
 /** An agent that this master has no connection with. `info`: undefined if only the id is known. */
-export function awayRow(
+export function absentAgentRow(
   state: AgentState,
   id: string,
   info: AgentInfo | undefined,

@@ -6,8 +6,8 @@ import type { Resource } from '../../messages/resource.ts'
 import { fromMilli } from '../../resources/milli.ts'
 import { Resources } from '../../resources/resources.ts'
 import { DEFAULT_ROLE } from '../../resources/roles.ts'
-import type { MasterContext } from '../books/context.ts'
-import type { AgentRecord, OperationRecord } from '../books/state.ts'
+import type { MasterContext } from '../state/context.ts'
+import type { AgentRecord, OperationRecord } from '../state/records.ts'
 import { hostOf } from './member-rows.ts'
 
 export const operationsOn = (m: MasterContext, agent: AgentRecord): ListedOperation[] =>

@@ -5,7 +5,7 @@ import { VERSION_INFO } from '../../base/version.ts'
 import { KINDS, type ListKind } from '../../lists/kinds.ts'
 import { type ListQuery, queryOf } from '../../lists/query.ts'
 import { type Overview, RECENT_SECONDS } from '../../messages/list.ts'
-import type { MasterContext } from '../books/context.ts'
+import type { MasterContext } from '../state/context.ts'
 import { seconds } from './agents.ts'
 import type { LiveLists } from './live-lists.ts'
 import type { Times } from './state.ts'
@@ -14,16 +14,16 @@ import type { Times } from './state.ts'
 const MAX_NAMED = 5
 const DISCONNECTED = `state=disconnected&limit=${MAX_NAMED}`
 
-const known = <Row>(kind: ListKind<Row>, query: string): ListQuery<Row> =>
+const fixedQuery = <Row>(kind: ListKind<Row>, query: string): ListQuery<Row> =>
   queryOf(kind, new URLSearchParams(query)) as ListQuery<Row>
 
 /** Tasks that went wrong, the latest first. */
-const FAILED = known(
+const FAILED = fixedQuery(
   KINDS.tasks,
   'state=failed,error,lost,dropped,gone,gone_by_operator&sort=-ended&limit=1',
 )
-const AWAY_AGENTS = known(KINDS.agents, DISCONNECTED)
-const AWAY_FRAMEWORKS = known(KINDS.frameworks, DISCONNECTED)
+const DISCONNECTED_AGENTS = fixedQuery(KINDS.agents, DISCONNECTED)
+const DISCONNECTED_FRAMEWORKS = fixedQuery(KINDS.frameworks, DISCONNECTED)
 
 export function* overviewOf(
   m: MasterContext,
@@ -33,12 +33,12 @@ export function* overviewOf(
 ): Steps<Overview> {
   const { info, config } = m
   const { tasks, agents, frameworks, offers, active } = lists
-  const nowMs = m.steadyMs()
+  const nowMs = m.monotonicMs()
   const since = m.nowSeconds() - RECENT_SECONDS
   const failed = yield* tasks.countFirst(FAILED, ({ ended = 0 }) => ended >= since, nowMs)
   const latest = (yield* tasks.page(FAILED, nowMs)).rows[0]
-  const awayAgents = yield* agents.page(AWAY_AGENTS, nowMs)
-  const awayFrameworks = yield* frameworks.page(AWAY_FRAMEWORKS, nowMs)
+  const disconnectedAgents = yield* agents.page(DISCONNECTED_AGENTS, nowMs)
+  const disconnectedFrameworks = yield* frameworks.page(DISCONNECTED_FRAMEWORKS, nowMs)
   return {
     version: VERSION_INFO.version,
     id: info.id,
@@ -56,8 +56,12 @@ export function* overviewOf(
       offered: active.offered.amounts,
     },
     failed: { count: failed, ...(failed > 0 && latest && { latest }) },
-    disconnected_agents: awayAgents.rows.map(({ id, hostname, port }) => ({ id, hostname, port })),
-    disconnected_frameworks: awayFrameworks.rows.map(row => ({
+    disconnected_agents: disconnectedAgents.rows.map(({ id, hostname, port }) => ({
+      id,
+      hostname,
+      port,
+    })),
+    disconnected_frameworks: disconnectedFrameworks.rows.map(row => ({
       id: row.id,
       name: row.name,
       tasks: row.tasks,

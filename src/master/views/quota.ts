@@ -1,11 +1,11 @@
 // Serializes the quota of roles.
 
 import type { QuotaConfig } from '../../messages/quota.ts'
-import type { MasterContext } from '../books/context.ts'
+import type { MasterContext } from '../state/context.ts'
 
 /** As `QuotaStatus` of the v1 API: `configs`, and `infos` for programs that know only guarantees. */
 export function quotasOf({ registryView }: MasterContext): object {
-  const configs = [...registryView.sharing.quotas.values()]
+  const configs = [...registryView.roleSettings.quotas.values()]
   if (configs.length === 0) return {}
   const infos = configs.map(({ role, guarantees = {} }) => ({
     role,
@@ -23,7 +23,7 @@ export function plainQuota(
   { registryView }: MasterContext,
   role: string,
 ): { readonly guarantee: object; readonly limit: object } {
-  const config = registryView.sharing.quotas.get(role)
+  const config = registryView.roleSettings.quotas.get(role)
   return { guarantee: plain(config?.guarantees), limit: plain(config?.limits) }
 }
 

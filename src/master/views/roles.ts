@@ -5,7 +5,7 @@ import { atOnce, type Steps } from '../../base/steps.ts'
 import { fromMilli } from '../../resources/milli.ts'
 import { countRanges } from '../../resources/ranges.ts'
 import type { Resources } from '../../resources/resources.ts'
-import type { MasterContext } from '../books/context.ts'
+import type { MasterContext } from '../state/context.ts'
 import { frameworkView } from './frameworks.ts'
 import { plainQuota } from './quota.ts'
 
@@ -111,7 +111,7 @@ function* rolesOf(m: MasterContext): Steps<ReadonlyMap<string, Role>> {
     }
   }
   for (const [name, weight] of weights(m)) if (weight !== DEFAULT_WEIGHT) eachUp(name, () => {})
-  for (const name of m.registryView.sharing.quotas.keys()) role(name)
+  for (const name of m.registryView.roleSettings.quotas.keys()) role(name)
   return roles
 }
 
@@ -119,7 +119,7 @@ const DEFAULT_WEIGHT = 1
 
 /** Weights by role. Weights that operators set at run time override `--weights`. */
 const weights = ({ config, registryView }: MasterContext): ReadonlyMap<string, number> =>
-  new Map([...config.weights, ...registryView.sharing.weights])
+  new Map([...config.weights, ...registryView.roleSettings.weights])
 
 /** As `WeightInfo` of the v1 API. */
 export const weightsOf = (m: MasterContext) =>

@@ -6,13 +6,13 @@ import { VERSION_INFO } from '../../base/version.ts'
 import type { AgentInfo } from '../../messages/agent.ts'
 import type { Task } from '../../messages/task.ts'
 import { taskJson } from '../../resources/task-json.ts'
-import type { MasterContext } from '../books/context.ts'
-import type { ExecutorRecord, FrameworkRecord, OfferRecord } from '../books/state.ts'
+import type { MasterContext } from '../state/context.ts'
+import type { ExecutorRecord, FrameworkRecord, OfferRecord } from '../state/records.ts'
 import { agentDetailsJson, agentJson, recoveredAgentJson, seconds } from './agents.ts'
 import { Compound, encodeCompound, type Field, type Runs } from './compound.ts'
 import { EncodedRecords } from './encoded.ts'
 import { executorJson, type FrameworkView, frameworkJson, offerJson } from './frameworks.ts'
-import { Kept } from './kept.ts'
+import { EncodingCache } from './encoding-cache.ts'
 import { type Summaries, summary } from './summary.ts'
 
 /** When the master's process started, and when it was elected. */
@@ -21,18 +21,18 @@ export interface Times {
   readonly electedAtMs: number
 }
 
-type Wanted = (record: { readonly id: string }) => boolean
-const ALL: Wanted = () => true
+type RecordFilter = (record: { readonly id: string }) => boolean
+const ALL: RecordFilter = () => true
 
 export class StateViews {
   readonly #m: MasterContext
   readonly #records: EncodedRecords
   /** The same with agents as in `/slaves`. */
   readonly #details: EncodedRecords
-  readonly #summaries: Summaries = new Kept()
-  readonly #offers = new Kept<OfferRecord>()
-  readonly #executors = new Kept<ExecutorRecord>()
-  readonly #recoveredAgents = new Kept<AgentInfo>()
+  readonly #summaries: Summaries = new EncodingCache()
+  readonly #offers = new EncodingCache<OfferRecord>()
+  readonly #executors = new EncodingCache<ExecutorRecord>()
+  readonly #recoveredAgents = new EncodingCache<AgentInfo>()
 
   constructor(m: MasterContext) {
     this.#m = m
@@ -67,19 +67,19 @@ export class StateViews {
     return summary(this.#m, this.#records, this.#summaries)
   }
 
-  *slaves(wanted: Wanted): Steps<Pieces> {
-    const slaves = yield* this.#details.agents(0, wanted)
+  *slaves(filter: RecordFilter): Steps<Pieces> {
+    const slaves = yield* this.#details.agents(0, filter)
     return encodeCompound(
       'json',
       new Compound(JSON.stringify({}), [
         ['slaves', 0, slaves],
-        ['recovered_slaves', 0, this.#recovered(wanted)],
+        ['recovered_slaves', 0, this.#recovered(filter)],
       ]),
     )
   }
 
-  *frameworks(wanted: Wanted): Steps<Pieces> {
-    const frameworks = yield* this.#frameworks(wanted)
+  *frameworks(filter: RecordFilter): Steps<Pieces> {
+    const frameworks = yield* this.#frameworks(filter)
     return encodeCompound(
       'json',
       new Compound(JSON.stringify({ unregistered_frameworks: [] }), frameworks),
@@ -114,21 +114,21 @@ export class StateViews {
     }
   }
 
-  #recovered(wanted: Wanted): Runs {
+  #recovered(filter: RecordFilter): Runs {
     const list = this.#recoveredAgents.list(0)
     for (const [id, info] of this.#m.state.recoveredAgents) {
-      if (wanted({ id })) list.add(info, [], () => JSON.stringify(recoveredAgentJson(id, info)))
+      if (filter({ id })) list.add(info, [], () => JSON.stringify(recoveredAgentJson(id, info)))
     }
     return list.end()
   }
 
-  *#frameworks(wanted: Wanted): Steps<readonly Field[]> {
+  *#frameworks(filter: RecordFilter): Steps<readonly Field[]> {
     const { frameworks, completedFrameworks } = this.#m.state
     const lists: Compound[][] = []
     for (const list of [frameworks.values(), completedFrameworks]) {
       const some: Compound[] = []
       for (const framework of list) {
-        if (wanted(framework)) some.push(yield* this.#framework(framework))
+        if (filter(framework)) some.push(yield* this.#framework(framework))
       }
       lists.push(some)
     }

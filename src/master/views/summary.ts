@@ -4,12 +4,12 @@ import type { Pieces } from '../../actors/http.ts'
 import type { Steps } from '../../base/steps.ts'
 import type { TaskState } from '../../messages/status.ts'
 import type { Task } from '../../messages/task.ts'
-import type { MasterContext } from '../books/context.ts'
-import type { AgentRecord, FrameworkRecord } from '../books/state.ts'
+import type { MasterContext } from '../state/context.ts'
+import type { AgentRecord, FrameworkRecord } from '../state/records.ts'
 import { Compound, encodeCompound, joined, Runs } from './compound.ts'
 import type { EncodedRecords } from './encoded.ts'
 import { frameworkJson, frameworkView } from './frameworks.ts'
-import type { Kept } from './kept.ts'
+import type { EncodingCache } from './encoding-cache.ts'
 
 /** States that are counted, as in Mesos. */
 const COUNTED = [
@@ -50,12 +50,12 @@ class AgentTally extends Tally {
 const NONE = new AgentTally()
 
 /** Agents with their counts. */
-export type Summaries = Kept<AgentRecord>
+export type Summaries = EncodingCache<AgentRecord>
 
 export function* summary(
   m: MasterContext,
   records: EncodedRecords,
-  kept: Summaries,
+  cache: Summaries,
 ): Steps<Pieces> {
   const byAgent = new Map<string, AgentTally>()
   const rows: string[] = []
@@ -66,15 +66,15 @@ export function* summary(
       const agentId = agent_id.value
       tally.add(state)
       agentIds.add(agentId)
-      let its = byAgent.get(agentId)
-      if (!its) byAgent.set(agentId, (its = new AgentTally()))
-      its.add(state)
-      if (its.frameworks.at(-1) !== framework.id) its.frameworks.push(framework.id)
+      let agentTally = byAgent.get(agentId)
+      if (!agentTally) byAgent.set(agentId, (agentTally = new AgentTally()))
+      agentTally.add(state)
+      if (agentTally.frameworks.at(-1) !== framework.id) agentTally.frameworks.push(framework.id)
       yield
     }
     rows.push(frameworkRow(framework, [...agentIds], tally.text))
   }
-  const slaves = kept.list(0)
+  const slaves = cache.list(0)
   for (const [agent, piece] of records.eachAgent()) {
     const { frameworks, text } = byAgent.get(agent.id) ?? NONE
     const more = `,"framework_ids":${JSON.stringify(frameworks)},${text}}`

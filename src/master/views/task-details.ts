@@ -4,10 +4,10 @@ import type { Deadline, TaskDetails } from '../../messages/task-details.ts'
 import { isTerminal } from '../../messages/status.ts'
 import type { Task } from '../../messages/task.ts'
 import { durationMs } from '../../messages/values.ts'
-import type { MasterContext } from '../books/context.ts'
-import type { FrameworkRecord } from '../books/state.ts'
+import type { MasterContext } from '../state/context.ts'
+import type { FrameworkRecord } from '../state/records.ts'
 import { machineAt } from '../registry/machines.ts'
-import { killedBy } from './grace.ts'
+import { killDeadline } from './grace.ts'
 
 export interface FoundTask {
   readonly framework: FrameworkRecord
@@ -48,7 +48,7 @@ function deadlines(m: MasterContext, { framework, task }: FoundTask): Deadline[]
   const record = framework.tasks.get(task.task_id.value)
   const isKilled = record?.kill !== undefined || task.state === 'TASK_KILLING'
   if (record && isKilled) {
-    const time = killedBy(framework, record, { policy: record.kill?.policy })
+    const time = killDeadline(framework, record, { policy: record.kill?.policy })
     add('kill', time, 'the grace period ends and the task is killed with SIGKILL')
   }
   const ran = task.statuses?.find(({ state }) => state === 'TASK_RUNNING')?.timestamp

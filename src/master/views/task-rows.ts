@@ -6,7 +6,7 @@ import { isTerminal } from '../../messages/status.ts'
 import type { Task } from '../../messages/task.ts'
 import { DEFAULT_ROLE } from '../../resources/roles.ts'
 import { allocationRole } from '../../resources/task-json.ts'
-import type { FrameworkRecord } from '../books/state.ts'
+import type { FrameworkRecord } from '../state/records.ts'
 import { hostOf } from './member-rows.ts'
 import { amountsOf } from './sums.ts'
 

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { Accounts, topOf } from '../../../src/master/allocator/accounts.ts'
+import { Accounts, topLevelRole } from '../../../src/master/allocator/accounts.ts'
 import { parseLimits, parseQuantities } from '../../../src/resources/quantities.ts'
 
 const Q = parseQuantities
@@ -21,7 +21,7 @@ t.test('a role consumes what it and the roles below it use or have reserved', as
   t.strictSame(consumed(), [Q('cpus:3;mem:5'), Q('cpus:2'), Q(''), Q('')])
   accounts.change('eng/dev', 'used', Q('cpus:2'), -1)
   t.strictSame(consumed(), [Q('cpus:1;mem:5'), Q(''), Q(''), Q('')])
-  t.strictSame(['eng/dev/ui', 'eng'].map(topOf), ['eng', 'eng'])
+  t.strictSame(['eng/dev/ui', 'eng'].map(topLevelRole), ['eng', 'eng'])
 })
 
 t.test('a guarantee is met by what is used, offered and reserved, but not by loans', async t => {
@@ -46,19 +46,23 @@ t.test('a guarantee is met by what is used, offered and reserved, but not by loa
 
 t.test('a limit holds for everything that a role has, loans included', async t => {
   const accounts = new Accounts()
-  t.equal(accounts.room('db'), undefined)
+  t.equal(accounts.remainingLimit('db'), undefined)
   accounts.setQuota('db', quota('cpus:1'))
-  t.equal(accounts.room('db'), undefined)
+  t.equal(accounts.remainingLimit('db'), undefined)
   accounts.setQuota('db', quota('', 'cpus:10;gpus:0'))
-  t.strictSame(accounts.room('db'), parseLimits('cpus:10;gpus:0'))
+  t.strictSame(accounts.remainingLimit('db'), parseLimits('cpus:10;gpus:0'))
   for (const column of ['used', 'offered', 'reserved', 'lent'] as const)
     accounts.change('db', column, Q('cpus:2;mem:1'), 1)
-  t.strictSame(accounts.room('db'), parseLimits('cpus:2;gpus:0'))
+  t.strictSame(accounts.remainingLimit('db'), parseLimits('cpus:2;gpus:0'))
   accounts.change('db', 'used', Q('cpus:5;gpus:1'), 1)
-  t.strictSame(accounts.room('db'), parseLimits('cpus:0;gpus:0'))
+  t.strictSame(accounts.remainingLimit('db'), parseLimits('cpus:0;gpus:0'))
   accounts.change('db', 'used', Q('cpus:5;gpus:1'), -1)
   accounts.isIncomplete = true
-  t.strictSame(accounts.room('db'), parseLimits('cpus:0;gpus:0'), 'nobody knows what it has')
+  t.strictSame(
+    accounts.remainingLimit('db'),
+    parseLimits('cpus:0;gpus:0'),
+    'nobody knows what it has',
+  )
 })
 
 t.test('loans stand in for the headroom of roles that lend, and for no other', async t => {

@@ -28,7 +28,7 @@ t.test('an agent knows since when frameworks hold offers, and use resources', as
     }))
   change('offered', 4, 1, 10)
   change('offered', 2, 1, 20)
-  agent.holding(seat)!.isCalled = true
+  agent.holding(seat)!.isReclaimed = true
   change('used', 1, 1, 30)
   change('used', 1, 1, 40)
   const both = { ...seat, offered: 6, used: 2, offeredSinceMs: 10, usedSinceMs: 30, isCalled: true }
@@ -58,13 +58,13 @@ t.test('what is lent is revocable for its holder only; what the agent has so sta
     [true, false],
   )
   t.strictSame(new Map(agent.lentPart(held)), parseQuantities('cpus:2'))
-  t.equal(describe(agent.own(held)), 'cpus:2; mem{REV}:50')
+  t.equal(describe(agent.asOwned(held)), 'cpus:2; mem{REV}:50')
   agent.change({ role: 'r', frameworkId: 'f' }, 'used', held, 1, 0)
   t.equal(describe(agent.free), 'cpus:2; mem{REV}:50')
-  t.strictSame(new Map(agent.freeForAll), parseQuantities('cpus:2'))
-  agent.withheld = 'it is away'
-  t.equal(agent.freeForAll.size, 0)
-  agent.withheld = undefined
+  t.strictSame(new Map(agent.freeCommon), parseQuantities('cpus:2'))
+  agent.inactiveReason = 'it is away'
+  t.equal(agent.freeCommon.size, 0)
+  agent.inactiveReason = undefined
   agent.total = R('cpus:3;mem:100')
   t.equal(describe(agent.free), 'cpus:1; mem:50', 'the memory is lent now')
 })

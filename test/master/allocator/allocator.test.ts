@@ -5,9 +5,9 @@ import { Allocator } from '../../../src/master/allocator/allocator.ts'
 import { minimumByRole } from '../../../src/master/allocator/filters.ts'
 import type {
   AllocatorOptions,
-  FrameworkTerms,
+  FrameworkOptions,
   Grant,
-} from '../../../src/master/allocator/terms.ts'
+} from '../../../src/master/allocator/types.ts'
 import { parseResources } from '../../../src/resources/parse.ts'
 import { parseAlternatives } from '../../../src/resources/quantities.ts'
 import { Resources } from '../../../src/resources/resources.ts'
@@ -25,7 +25,7 @@ function allocator(options: Partial<AllocatorOptions> = {}): Allocator {
     minimum: parseAlternatives('cpus:0.01|mem:32'),
     filterGpus: true,
     weights: new Map(),
-    shortestRefusalMs: 1_000,
+    minRefusalMs: 1_000,
     ...options,
   })
 }
@@ -35,8 +35,8 @@ const HOST = { hostname: 'h' }
 
 const terms = (
   roles: readonly string[] = ['*'],
-  more: Partial<FrameworkTerms> = {},
-): FrameworkTerms => ({
+  more: Partial<FrameworkOptions> = {},
+): FrameworkOptions => ({
   roles: new Set(roles),
   suppressed: new Set(),
   takesGpus: false,
@@ -266,9 +266,9 @@ t.test('news of agents and frameworks that are gone change nothing', async t => 
   a.addAgent('a1', R('cpus:4;mem:1000'), HOST)
   const [cpu, none] = [R('cpus:1'), Resources.empty]
   a.adopt('f1', 'gone', '*', cpu)
-  a.used('f1', 'gone', '*', cpu)
-  a.used('f1', 'a1', '*', none)
-  a.ended('f1', 'gone', '*', cpu)
+  a.markUsed('f1', 'gone', '*', cpu)
+  a.markUsed('f1', 'a1', '*', none)
+  a.release('f1', 'gone', '*', cpu)
   a.recover('f1', 'gone', '*', cpu, { refuseSeconds: 5 })
   a.convert('gone', cpu, R('cpus(x):1'))
   a.updateAgent('gone', cpu, HOST)
@@ -286,7 +286,7 @@ t.test('news of agents and frameworks that are gone change nothing', async t => 
       free: a.free('gone').isEmpty,
       suppressed: a.suppressedRoles('gone'),
       lent: a.isLent('gone', 'cpus'),
-      own: a.own('gone', cpu),
+      own: a.asOwned('gone', cpu),
       excluded: a.excludes('gone', '*', 'a1') || a.excludes('f1', '*', 'gone'),
       grants: shown(a.allocate()),
     },
@@ -606,10 +606,10 @@ function sharesOf(crowd: Crowd): readonly number[] {
       const endMs = nowMs + taskMs(framework) * (0.5 + random.next())
       usedMs[framework]! += Math.max(0, Math.min(endMs, untilMs) - nowMs)
       const atMs = Math.ceil(endMs / newsEachMs) * newsEachMs
-      events.push({ atMs, run: () => a.ended(frameworkId, agentId, role, task) })
+      events.push({ atMs, run: () => a.release(frameworkId, agentId, role, task) })
     }
     const used = !left.equals(resources)
-    a.used(frameworkId, agentId, role, resources.subtract(left))
+    a.markUsed(frameworkId, agentId, role, resources.subtract(left))
     a.recover(frameworkId, agentId, role, left, { refuseSeconds: 1, used })
   }
   let busyUntilMs = 0

@@ -1,12 +1,12 @@
 import t from 'tap'
 import {
   addTo,
-  common,
+  commonScalars,
   largest,
-  least,
+  minAmounts,
   lend,
   revocableUpTo,
-  sizeIn,
+  relativeSize,
   upTo,
 } from '../../../src/master/allocator/amounts.ts'
 import { describe } from '../../../src/resources/format.ts'
@@ -45,18 +45,18 @@ t.test('sums forget names of which nothing is left', async t => {
 
 t.test('the smaller and the larger of two amounts, name by name', async t => {
   const [a, b] = [Q('cpus:1;mem:5;gpus:2'), Q('cpus:3;mem:2;disk:7')]
-  t.strictSame(least(a, b), Q('cpus:1;mem:2'))
+  t.strictSame(minAmounts(a, b), Q('cpus:1;mem:2'))
   t.strictSame(largest(a, b), Q('cpus:3;mem:5;gpus:2;disk:7'))
   t.strictSame(largest(a, Q('')), a)
 })
 
 t.test('a size is the sum of fractions, of which none is above 1', async t => {
-  t.equal(sizeIn(Q('cpus:1;mem:100;disk:9'), Q('cpus:4;mem:50;gpus:1')), 1.25)
-  t.equal(sizeIn(Q('cpus:1'), Q('')), 0)
+  t.equal(relativeSize(Q('cpus:1;mem:100;disk:9'), Q('cpus:4;mem:50;gpus:1')), 1.25)
+  t.equal(relativeSize(Q('cpus:1'), Q('')), 0)
 })
 
 t.test('for quota counts what is neither reserved nor revocable', async t => {
-  t.strictSame(common(R('cpus:1;cpus(a):2').add(revocable('cpus:4;mem:5'))), Q('cpus:1'))
+  t.strictSame(commonScalars(R('cpus:1;cpus(a):2').add(revocable('cpus:4;mem:5'))), Q('cpus:1'))
 })
 
 t.test('a part of resources: reserved and revocable ones are whole, and ports in proportion', t => {

@@ -6,11 +6,11 @@ import { Expiries } from '../../../src/master/allocator/expiries.ts'
 import { refusedUntilMs } from '../../../src/master/allocator/refusals.ts'
 import type {
   AllocatorOptions,
-  FrameworkTerms,
+  FrameworkOptions,
   Grant,
-} from '../../../src/master/allocator/terms.ts'
+} from '../../../src/master/allocator/types.ts'
 import { dominantShare, Totals } from '../../../src/master/allocator/totals.ts'
-import { BORROWS, lent, onlyOn, optionsOf, Q, R, shown, termsOf, told } from './bed.ts'
+import { BORROWS, lent, onlyOn, optionsOf, Q, R, shown, termsOf, told } from './fixture.ts'
 
 const ALL = 'cpus:8;mem:800'
 
@@ -24,7 +24,7 @@ function allocator(options: Partial<AllocatorOptions> = {}) {
     a,
     at,
     agent,
-    join: (id: string, terms: Partial<FrameworkTerms> = {}, role = id) =>
+    join: (id: string, terms: Partial<FrameworkOptions> = {}, role = id) =>
       a.addFramework(id, termsOf([role], terms), true),
     quota: (role: string, guarantees: string, limits = '') =>
       a.setQuota(role, { guarantees: Q(guarantees), limits: Q(limits), lends: true }),
@@ -144,15 +144,15 @@ t.test('resources come back from where they are, whatever the master calls them'
   const { a, join } = allocator()
   join('f')
   a.allocate()
-  a.used('f', 'a', 'f', R('cpus:6;mem:100'))
+  a.markUsed('f', 'a', 'f', R('cpus:6;mem:100'))
   const books = () => [shown(a.consumed('f')), told(a.free('a'))]
   a.recover('f', 'a', 'f', R('cpus:1'))
   t.strictSame(books(), ['cpus:6;mem:100', 'cpus:1'])
   a.recover('f', 'a', 'f', R('cpus:2'))
   t.strictSame(books(), ['cpus:4;mem:100', 'cpus:3'], 'so many are not offered')
-  a.ended('f', 'a', 'f', R('mem:200'))
+  a.release('f', 'a', 'f', R('mem:200'))
   t.strictSame(books(), ['cpus:4;mem:100', 'cpus:3;mem:200'], 'so much is not used')
-  a.ended('f', 'a', 'f', R('mem:50'))
+  a.release('f', 'a', 'f', R('mem:50'))
   t.strictSame(books(), ['cpus:4;mem:50', 'cpus:3;mem:250'])
   a.removeAgent('a')
   t.strictSame([...books(), a.share('f')], ['', '', 0])
@@ -180,7 +180,7 @@ t.test('a role is known while a framework is in it, or holds something for it', 
 
   a.adopt('stranger', 'a', 'x', R('cpus:2'))
   t.strictSame([a.roles, a.share('x'), grants()], [['x'], 0.25, []])
-  a.ended('stranger', 'a', 'x', R('cpus:2'))
+  a.release('stranger', 'a', 'x', R('cpus:2'))
   t.strictSame(a.roles, [])
 })
 
@@ -196,14 +196,14 @@ t.test('questions about agents and frameworks that are not there have plain answ
   t.strictSame([[...a.suppressedRoles('f')], [...a.suppressedRoles('no')]], [['f'], []])
   t.strictSame([a.isLent('a', 'cpus'), a.isLent('no', 'cpus')], [true, false])
   t.strictSame(
-    ['a', 'no'].map(id => told(a.own(id, lent('cpus:1')))),
+    ['a', 'no'].map(id => told(a.asOwned(id, lent('cpus:1')))),
     ['cpus:1', 'lent cpus:1'],
   )
   for (const tell of [
     () => a.convert('no', R('cpus:1'), R('cpus(x):1')),
-    () => a.used('f', 'no', 'f', R('cpus:1')),
+    () => a.markUsed('f', 'no', 'f', R('cpus:1')),
     () => a.adopt('f', 'no', 'f', R('cpus:1')),
-    () => a.ended('f', 'no', 'f', R('cpus:1')),
+    () => a.release('f', 'no', 'f', R('cpus:1')),
     () => a.updateAgent('no', R(ALL), { hostname: 'no' }),
     () => a.updateFramework('no', termsOf(['x'])),
     () => a.setFrameworkActive('no', true),
@@ -307,7 +307,7 @@ t.test('what comes back for a role goes to it first, once', async t => {
   join('b')
   at.ms = 100
   tasks.pop()
-  a.ended('f', 'a', 'f', resources)
+  a.release('f', 'a', 'f', resources)
   t.strictSame(grants(), ['z a cpus:2;mem:200'])
   a.recover('z', 'a', 'z', R('cpus:2;mem:200'))
   t.strictSame(grants(), ['b a cpus:2;mem:200'])
@@ -368,7 +368,7 @@ t.test('frameworks that take turns are told apart by their offers, not their tas
   }
   for (let i = 0; i < 3; i++) {
     a.adopt('f', 'a', 'x', R('cpus:1'))
-    a.ended('f', 'a', 'x', R('cpus:1'))
+    a.release('f', 'a', 'x', R('cpus:1'))
   }
   t.strictSame([next(), next(), next()], ['f', 'g', 'f'])
 })

@@ -138,13 +138,13 @@ t.test('a fair share that changes little by little is followed, too', async t =>
   const others = Object.fromEntries(Array.from({ length: 8 }, (_, i) => [`other ${i}`, 1]))
   const { sorter } = sorterOf(scalars(1_000, 1_000), { old: 1, new: 1, ...others })
   const last = () => order(sorter).slice(-2)
-  sorter.whole = 0.5
+  sorter.entitlement = 0.5
   sorter.change('old', 'used', scalars(52, 0), 1)
   nowMs += 600_000
   sorter.change('new', 'used', scalars(60, 0), 1)
   t.same(last(), ['old', 'new'], 'both have more than a twentieth')
   for (let i = 0; i < 7; i++) {
-    sorter.whole *= 1.04
+    sorter.entitlement *= 1.04
     sorter.change('old', 'used', scalars(0, 1), 1)
     order(sorter)
   }
@@ -157,7 +157,7 @@ t.test('a client is entitled to its part beside its active siblings', async t =>
   sorter.add('small', undefined, 1)
   const parts = () => ['a', 'b', 'asleep', 'small', 'nobody'].map(name => sorter.entitledTo(name))
   t.strictSame(parts(), [0.25, 0.75, 1, 0.25, 0])
-  sorter.whole = 0.5
+  sorter.entitlement = 0.5
   t.strictSame(parts(), [0.125, 0.375, 0.5, 0.125, 0])
   sorter.setWeight('a', 5)
   sorter.remove('b')

@@ -1,7 +1,7 @@
 import t from 'tap'
 import { AgentSlot } from '../../../src/master/allocator/agent-slot.ts'
-import { AgentConstraints } from '../../../src/master/allocator/constraints/agent-constraints.ts'
-import { isEnough, refusalOf, unfit } from '../../../src/master/allocator/filters.ts'
+import { AgentConstraints } from '../../../src/master/allocator/agent-constraints.ts'
+import { isEnough, refusalOf, findMismatch } from '../../../src/master/allocator/filters.ts'
 import { FrameworkSlot } from '../../../src/master/allocator/framework-slot.ts'
 import { SeededRandom } from '../../../src/base/random.ts'
 import { parseResources } from '../../../src/resources/parse.ts'
@@ -73,7 +73,7 @@ t.test('GPUs, regions and constraints make agents unfit', async t => {
   ] as const) {
     const framework = new FrameworkSlot('f', { ...TERMS, ...terms }, true)
     const agent = new AgentSlot('a1', R(resources), traits)
-    t.equal(unfit(framework, 'a', agent, { ...options, ...more }), expected)
+    t.equal(findMismatch(framework, 'a', agent, { ...options, ...more }), expected)
   }
 })
 

@@ -42,10 +42,10 @@ t.test('the agents with most keep what is wanted, and those with least give back
   )
   t.strictSame(settle(4.5), [{ b: 4, c: 0.5 }, ['c']])
   t.strictSame(settle(3), [{ b: 3 }, ['c', 'b']])
-  headroom.took(byId['b']!, Q('cpus:1;mem:5'))
-  headroom.took(byId['a']!, Q('cpus:1'))
+  headroom.consume(byId['b']!, Q('cpus:1;mem:5'))
+  headroom.consume(byId['a']!, Q('cpus:1'))
   t.strictSame(kept(), { b: 2 })
-  headroom.forget(byId['b']!)
+  headroom.remove(byId['b']!)
   t.strictSame([kept(), new Map(headroom.sum)], [{}, Q('')])
   t.end()
 })
@@ -56,9 +56,9 @@ t.test('an agent keeps no more than is free, and others keep the rest', async t 
   const seat = { role: 'r', frameworkId: 'f' }
   byId['a']!.change(seat, 'used', parseResources('cpus:3'), 1, 0)
   t.strictSame(settle(4, ['a']), [{ a: 1, b: 3 }, []])
-  byId['b']!.withheld = 'it is away'
+  byId['b']!.inactiveReason = 'it is away'
   t.strictSame(settle(4, ['b']), [{ a: 1 }, []])
-  byId['b']!.withheld = undefined
+  byId['b']!.inactiveReason = undefined
   t.strictSame(settle(4, ['b']), [{ a: 1, b: 3 }, []])
 })
 

@@ -1,7 +1,7 @@
 // What is lent, what is kept for guarantees, and which loans come back for them.
 
 import t from 'tap'
-import { isKeptFor, missingShare, propose } from '../../../src/master/allocator/above-share.ts'
+import { reclaimingRole, missingShare, propose } from '../../../src/master/allocator/above-share.ts'
 import {
   awaitsLoans,
   boundsOf,
@@ -10,11 +10,11 @@ import {
   neededHeadroom,
   portionFor,
   within,
-} from '../../../src/master/allocator/portions.ts'
-import { forgottenOffers, loansToCall } from '../../../src/master/allocator/reclaims.ts'
-import type { FrameworkTerms, Reclaim } from '../../../src/master/allocator/terms.ts'
+} from '../../../src/master/allocator/quota-bounds.ts'
+import { staleOffers, reclaimsForGuarantees } from '../../../src/master/allocator/reclaims.ts'
+import type { FrameworkOptions, Reclaim } from '../../../src/master/allocator/types.ts'
 import type { Resources } from '../../../src/resources/resources.ts'
-import { Bed, BORROWS, lent, onlyOn, Q, R, shown, told } from './bed.ts'
+import { Bed, BORROWS, lent, onlyOn, Q, R, shown, told } from './fixture.ts'
 
 const ALL = 'cpus:8;mem:800'
 
@@ -31,12 +31,12 @@ function borrowed() {
     bed.use('x', id, lent('cpus:2'))
   }
   bed.nowMs = 60_000
-  const wants = (role: string, guarantee: string, terms: Partial<FrameworkTerms> = {}) => {
+  const wants = (role: string, guarantee: string, terms: Partial<FrameworkOptions> = {}) => {
     const framework = bed.join(role, terms)
     bed.quota(role, guarantee)
     return framework
   }
-  return { bed, wants, called: () => named(loansToCall(bed.books)) }
+  return { bed, wants, called: () => named(reclaimsForGuarantees(bed.books)) }
 }
 
 t.test('for a guarantee offers come back first, then the youngest loans', async t => {
@@ -77,9 +77,9 @@ t.test('loans come back only from agents that the owner can use', async t => {
   bed.addAgent('free', 'cpus:1')
   wants('a', 'cpus:1', onlyOn('a', 'old'))
   wants('b', 'cpus:1', onlyOn('b', 'middle'))
-  bed.join('idle', {}, 'a').wants = false
+  bed.join('idle', {}, 'a').hasDemand = false
   t.strictSame(called(), ['x old lent cpus:1 for a', 'x middle lent cpus:1 for b'])
-  bed.agent('old').withheld = 'away'
+  bed.agent('old').inactiveReason = 'away'
   t.strictSame(called(), ['x middle lent cpus:1 for b'])
 })
 
@@ -90,8 +90,8 @@ t.test('roles that can use the same agents are told from those that cannot', asy
   wants('a', 'cpus:1')
   wants('b', 'cpus:1', { takesGpus: true })
   wants('c', 'cpus:1')
-  bed.join('idle in b', {}, 'b').wants = false
-  bed.join('idle in c', { takesGpus: true }, 'c').wants = false
+  bed.join('idle in b', {}, 'b').hasDemand = false
+  bed.join('idle in c', { takesGpus: true }, 'c').hasDemand = false
   t.strictSame(called(), [
     'x young lent cpus:1 for a',
     'x gpu lent cpus:1 for b',
@@ -105,11 +105,11 @@ t.test('nothing comes back for an owner that sleeps, or from the owner itself', 
   bed.books.accounts.isIncomplete = true
   t.strictSame(called(), [])
   bed.books.accounts.isIncomplete = false
-  db.wants = false
+  db.hasDemand = false
   t.strictSame(called(), [])
   bed.quota('x', 'cpus:1')
   t.strictSame(called(), [])
-  db.wants = true
+  db.hasDemand = true
   bed.use('x', 'young', lent('cpus:2'), -1)
   bed.use('x', 'young', 'cpus:2')
   t.strictSame(called(), ['x middle lent cpus:1 for db'])
@@ -123,20 +123,20 @@ t.test('what comes back grows each second for which the owner goes on wanting', 
   const { bed, wants } = borrowed()
   const db = wants('db', 'cpus:5')
   const idle = bed.join('idle', {}, 'db')
-  idle.wants = false
-  db.need = Q('cpus:0.001')
+  idle.hasDemand = false
+  db.lastTaskSize = Q('cpus:0.001')
   db.wake(60_000)
   const at = (ms: number) => {
     bed.nowMs = 60_000 + ms
-    return loansToCall(bed.books).reduce((sum, it) => sum + it.resources.get('cpus'), 0)
+    return reclaimsForGuarantees(bed.books).reduce((sum, it) => sum + it.resources.get('cpus'), 0)
   }
   t.strictSame([0, 999, 1_000, 4_999, 5_000].map(at), [0.004, 0.004, 0.016, 1.024, 5])
   db.wake(65_000, true)
   t.equal(at(5_000), 5, 'it has only asked again')
-  db.wants = false
+  db.hasDemand = false
   db.wake(65_000, true)
   t.equal(at(5_000), 0.004, 'it had declined an offer')
-  idle.need = Q('cpus:0.5')
+  idle.lastTaskSize = Q('cpus:0.5')
   idle.wake(65_000)
   t.equal(at(5_000), 2.004)
   t.equal(at(6_000), 5, 'never more than the guarantee')
@@ -151,7 +151,7 @@ t.test('an old offer is taken back only for somebody who would get it', async t 
     bed.offer('holder', 'a', total)
     bed.nowMs = 60_000
     change(bed)
-    return named(forgottenOffers(bed.books))
+    return named(staleOffers(bed.books))
   }
   const same = () => {}
   t.strictSame(after(same), [`holder a ${ALL} for f`])
@@ -160,8 +160,8 @@ t.test('an old offer is taken back only for somebody who would get it', async t 
     [`holder a ${ALL} for f`],
   )
   for (const [why, found] of Object.entries({
-    'the agent is away': after(bed => (bed.agent('a').withheld = 'away')),
-    'it has declined its last offer': after(bed => (bed.framework('f').wants = false)),
+    'the agent is away': after(bed => (bed.agent('a').inactiveReason = 'away')),
+    'it has declined its last offer': after(bed => (bed.framework('f').hasDemand = false)),
     'it has refused this one': after(bed => bed.refuse('f', 'a', ALL)),
     'it is at its limit': after(bed => bed.quota('f', '', 'cpus:0')),
     'it wants another host': after(same, onlyOn('f', 'b')),
@@ -183,10 +183,10 @@ t.test('a bound that leaves no CPUs or no memory leaves only what is reserved', 
 t.test('a role may have what its limit allows and the guarantees of others leave', async t => {
   const bed = new Bed()
   const agent = bed.addAgent('a', ALL)
-  const { terms } = bed.join('f')
+  const { options } = bed.join('f')
   const bounds = (role: string) => {
     const { limit, headroom } = boundsOf(bed.books, agent, role)
-    return [shown(limit), shown(headroom), told(portionFor(bed.books, agent, role, terms))]
+    return [shown(limit), shown(headroom), told(portionFor(bed.books, agent, role, options))]
   }
   t.strictSame(bounds('f'), [undefined, undefined, ALL])
   bed.quota('eng', '', 'cpus:7')
@@ -224,7 +224,7 @@ t.test('headroom is lent as far as its owners sleep, beside all that is not kept
   bed.join('f', BORROWS)
   bed.use('f', 'a', lent('cpus:2'))
   t.equal(shown(neededHeadroom(bed.books)), 'cpus:4;mem:100')
-  db.wants = false
+  db.hasDemand = false
   t.equal(shown(neededHeadroom(bed.books)), 'cpus:2;mem:100')
 })
 
@@ -235,7 +235,7 @@ t.test('an owner that declines too little waits only if loans have to come back'
     bed.join('x', BORROWS)
     bed.use('x', 'a', lent('cpus:4'))
     const db = bed.join('db')
-    db.need = Q('cpus:2;mem:100')
+    db.lastTaskSize = Q('cpus:2;mem:100')
     bed.quota('db', guarantee)
     change?.(bed)
     return awaitsLoans(bed.books, db, 'db', R(left))
@@ -250,13 +250,13 @@ t.test('an owner that declines too little waits only if loans have to come back'
   t.notOk(waits('cpus:1;mem:100', 'cpus:2', bed => bed.books.lenders.clear()))
   const declined = (bed: Bed) => {
     bed.join('twin', {}, 'db')
-    bed.framework('db').wants = false
+    bed.framework('db').hasDemand = false
   }
   t.notOk(waits('cpus:1;mem:100', 'cpus:2', declined))
 })
 
 /** Two roles share an agent. `offer` is what `f` gets if all that is free goes to it. */
-function shared(total: string | Resources = ALL, terms: Partial<FrameworkTerms> = BORROWS) {
+function shared(total: string | Resources = ALL, terms: Partial<FrameworkOptions> = BORROWS) {
   const bed = new Bed()
   const agent = bed.addAgent('a', total)
   const f = bed.join('f', terms)
@@ -294,9 +294,9 @@ t.test('who declines an offer in two parts may borrow all of it', async t => {
   const { bed, f, offer } = shared()
   bed.refuse('f', 'a', mixed)
   t.equal(offer(), `lent ${ALL}`)
-  f.need = Q('cpus:9')
+  f.lastTaskSize = Q('cpus:9')
   t.equal(offer(), `refused: ${told(mixed)}`, 'its task would not fit')
-  f.need = Q('cpus:8')
+  f.lastTaskSize = Q('cpus:8')
   bed.refuse('f', 'a', lent(ALL))
   t.equal(offer(), `refused: ${told(mixed)}`)
 
@@ -319,12 +319,12 @@ t.test('a role that has its share of one resource misses nothing', async t => {
 t.test('an agent whose loans come back for a role is lent to that role only', async t => {
   const agent = shared().bed.agent('a')
   const keptFor = () => [
-    isKeptFor(agent, 'f', lent('cpus:1')),
-    isKeptFor(agent, 'f', R('cpus:1')),
-    isKeptFor(agent, 'g', lent('cpus:1')),
+    reclaimingRole(agent, 'f', lent('cpus:1')),
+    reclaimingRole(agent, 'f', R('cpus:1')),
+    reclaimingRole(agent, 'g', lent('cpus:1')),
   ]
   t.strictSame(keptFor(), [undefined, undefined, undefined])
-  agent.calledFor = 'g'
+  agent.reclaimingFor = 'g'
   t.strictSame(keptFor(), ['g', undefined, undefined])
 })
 

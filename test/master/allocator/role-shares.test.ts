@@ -1,10 +1,10 @@
 import t from 'tap'
-import { RoleShares, type Seat } from '../../../src/master/allocator/role-shares.ts'
+import { RoleShares, type FrameworkRole } from '../../../src/master/allocator/role-shares.ts'
 import { parseQuantities } from '../../../src/resources/quantities.ts'
 
 const Q = parseQuantities
 
-const seat = (role: string, frameworkId: string): Seat => ({ role, frameworkId })
+const seat = (role: string, frameworkId: string): FrameworkRole => ({ role, frameworkId })
 
 /** Shares of a cluster with 36 CPUs and 36 MB, and these frameworks, each given as `role framework`. */
 function sharesOf(names: readonly string[], weights: Readonly<Record<string, number>> = {}) {
@@ -17,7 +17,7 @@ function sharesOf(names: readonly string[], weights: Readonly<Record<string, num
   return shares
 }
 
-const visited = (visit: (each: (seat: Seat) => boolean) => boolean) => {
+const visited = (visit: (each: (seat: FrameworkRole) => boolean) => boolean) => {
   const seen: string[] = []
   visit(({ role, frameworkId }) => seen.push(`${role} ${frameworkId}`) === 0)
   return seen
@@ -48,9 +48,9 @@ t.test('a part is divided among siblings that have frameworks, by weight', async
 t.test('offers without room for a task count for what a role lacks, and not for its needs', t => {
   const shares = sharesOf(['eng/dev d', 'eng e', 'ops o'])
   const of = (role: string) => ({
-    lacks: shares.lacks(role),
-    needs: shares.needs(role),
-    together: shares.needTogether(role, Q('')),
+    lacks: shares.deficit(role),
+    needs: shares.effectiveDeficit(role),
+    together: shares.subtreeDeficit(role, Q('')),
   })
   const dev = seat('eng/dev', 'd')
   shares.change(dev, 'used', Q('cpus:2;mem:1'), 1)
@@ -73,9 +73,9 @@ t.test('offers without room for a task count for what a role lacks, and not for 
     needs: Q('cpus:9;mem:9'),
     together: Q('cpus:15;mem:14'),
   })
-  t.strictSame(shares.needTogether('eng', Q('cpus:20;mem:5')), Q('cpus:17;mem:14'))
+  t.strictSame(shares.subtreeDeficit('eng', Q('cpus:20;mem:5')), Q('cpus:17;mem:14'))
   shares.change(dev, 'used', Q('cpus:10'), 1)
-  t.strictSame(shares.needs('eng/dev').get('cpus'), -4_000, 'it has more than its part')
+  t.strictSame(shares.effectiveDeficit('eng/dev').get('cpus'), -4_000, 'it has more than its part')
   t.strictSame(
     ['eng/dev', 'eng', 'no'].map(role => shares.uses(role)),
     [Q('cpus:12;mem:1'), Q(''), Q('')],

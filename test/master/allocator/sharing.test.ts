@@ -6,10 +6,10 @@ import { Allocator } from '../../../src/master/allocator/allocator.ts'
 import type {
   AllocatorOptions,
   Borrower,
-  FrameworkTerms,
+  FrameworkOptions,
   Grant,
   Quota,
-} from '../../../src/master/allocator/terms.ts'
+} from '../../../src/master/allocator/types.ts'
 import { parseResources } from '../../../src/resources/parse.ts'
 import { parseAlternatives, parseQuantities } from '../../../src/resources/quantities.ts'
 import { countRanges } from '../../../src/resources/ranges.ts'
@@ -28,13 +28,13 @@ function allocator(options: Partial<AllocatorOptions> = {}): Allocator {
     minimum: parseAlternatives('cpus:0.01|mem:32'),
     filterGpus: true,
     weights: new Map(),
-    shortestRefusalMs: 1_000,
+    minRefusalMs: 1_000,
     ...options,
   })
 }
 
-function join(a: Allocator, id: string, role: string, more: Partial<FrameworkTerms> = {}): void {
-  const terms: FrameworkTerms = {
+function join(a: Allocator, id: string, role: string, more: Partial<FrameworkOptions> = {}): void {
+  const terms: FrameworkOptions = {
     roles: new Set([role]),
     suppressed: new Set(),
     takesGpus: false,
@@ -59,12 +59,12 @@ const shown = (grants: readonly Grant[]) =>
 
 /** Uses all that was granted. */
 function use(a: Allocator, grants: readonly Grant[]): readonly Grant[] {
-  for (const g of grants) a.used(g.frameworkId, g.agentId, g.role, g.resources)
+  for (const g of grants) a.markUsed(g.frameworkId, g.agentId, g.role, g.resources)
   return grants
 }
 
 const end = (a: Allocator, { frameworkId, agentId, role }: Grant, text: string) =>
-  a.ended(frameworkId, agentId, role, R(text))
+  a.release(frameworkId, agentId, role, R(text))
 
 /** How many CPUs each framework gets of twenty-four agents with one each. */
 function parts(a: Allocator): Record<string, number> {
@@ -282,7 +282,7 @@ t.test('a shared volume is offered again while others use it', async t => {
   a.addAgent('a1', R('cpus:4;mem:1000').add(volume), HOST)
   const [grant] = a.allocate()
   t.ok(grant?.resources.contains(volume))
-  a.used('f1', 'a1', 'x', R('cpus:1').add(volume))
+  a.markUsed('f1', 'a1', 'x', R('cpus:1').add(volume))
   a.recover('f1', 'a1', 'x', R('cpus:3;mem:1000'), { refuseSeconds: 0, used: true })
   t.ok(a.allocate()[0]?.resources.contains(volume))
 })
@@ -309,7 +309,7 @@ t.test('what sleeps is lent, and comes back when its owner wakes', async t => {
   )
   t.match(back[0], { frameworkId: 'batch', forRole: 'db' })
   for (const { frameworkId, agentId, role, resources } of back) {
-    a.ended(frameworkId, agentId, role, resources)
+    a.release(frameworkId, agentId, role, resources)
   }
   const met = a.allocate()
   t.ok(met.every(({ frameworkId }) => frameworkId === 'db'))
@@ -341,7 +341,7 @@ function testWaiting(t: Test, promised: string): void {
   a.revive('db', [])
   const [own] = a.allocate()
   a.setQuota('asleep', quota(promised))
-  a.used('db', 'a2', 'db', R('cpus:1;mem:100'))
+  a.markUsed('db', 'a2', 'db', R('cpus:1;mem:100'))
   const rest = own!.resources.subtract(R('cpus:1;mem:100'))
   a.recover('db', 'a2', 'db', rest, { refuseSeconds: 100, used: true })
 
@@ -369,7 +369,7 @@ t.test('what another role can use is not free for one that cannot', async t => {
   join(a, 'web', 'web', { takesGpus: true })
   const [own] = a.allocate()
   const task = R('cpus:1;mem:100')
-  a.used('web', 'a2', 'web', task)
+  a.markUsed('web', 'a2', 'web', task)
   const rest = own!.resources.subtract(task)
   a.recover('web', 'a2', 'web', rest, { refuseSeconds: 100, used: true })
   join(a, 'db', 'db')
@@ -401,7 +401,7 @@ function declinedRest(owner: string, promised: string): Allocator {
   const [{ resources }] = a.allocate() as [Grant]
   const task = resources.find({ cpus: 2, mem: 400 })!
   t.notOk(task.revocable().isEmpty)
-  a.used('batch', 'a1', 'batch', task)
+  a.markUsed('batch', 'a1', 'batch', task)
   a.recover('batch', 'a1', 'batch', resources.subtract(task), { refuseSeconds: 1_000, used: true })
   a.setIncomplete(true)
   join(a, 'db', 'db')
@@ -464,7 +464,7 @@ t.test('an owner still waits for its loans after it has declined too little', as
   const [back] = a.reclaims()
   t.match(back, { frameworkId: 'batch', forRole: 'db' })
   t.equal(back?.resources.get('cpus'), 2)
-  a.ended('batch', 'a1', 'batch', back!.resources)
+  a.release('batch', 'a1', 'batch', back!.resources)
   const [own] = a.allocate()
   t.match(own, { frameworkId: 'db' })
   t.equal(own?.resources.get('cpus'), 2)
@@ -532,7 +532,7 @@ t.test('a full agent is explained by those who use it, not by what is left of it
   a.addAgent('a1', R('cpus:2;mem:1000'), HOST)
   const [grant] = a.allocate()
   const rest = { refuseSeconds: 5, used: true }
-  a.used('batch', 'a1', 'batch', R('cpus:2;mem:500'))
+  a.markUsed('batch', 'a1', 'batch', R('cpus:2;mem:500'))
   a.recover('batch', 'a1', 'batch', grant!.resources.subtract(R('cpus:2;mem:500')), rest)
   const isUsed = { code: 'used', text: /framework batch/, amounts: parseQuantities('cpus:2') }
   t.match(a.why({ role: 'batch' }), [isUsed, { code: 'refused' }])
@@ -549,7 +549,7 @@ t.test('the rest of an agent is explained by those who have what it lacks', asyn
   a.suppress('f2', [])
   a.addAgent('a1', R('cpus:2;disk:100'), HOST)
   a.allocate()
-  a.used('f1', 'a1', 'x', R('cpus:2'))
+  a.markUsed('f1', 'a1', 'x', R('cpus:2'))
   a.recover('f1', 'a1', 'x', R('disk:100'), { refuseSeconds: 60, used: true })
   t.strictSame(a.why({ frameworkId: 'f1' }), [
     {
@@ -586,7 +586,7 @@ t.test('a reason names only those resources that it keeps away', async t => {
   a.addAgent('a1', R('cpus:2;mem:1000;disk:100'), HOST)
   const [grant] = use(a, a.allocate())
   t.equal(grant!.resources.get('cpus'), 1)
-  a.ended(grant!.frameworkId, 'a1', grant!.role, grant!.resources.subtract(R('cpus:1')))
+  a.release(grant!.frameworkId, 'a1', grant!.role, grant!.resources.subtract(R('cpus:1')))
   const amounts = parseQuantities('cpus:1')
   for (const { code, amounts: kept } of a.why({})) {
     t.match(code, /^(limit|guarantee|used)$/)

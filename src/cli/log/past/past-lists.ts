@@ -3,7 +3,7 @@
 import { VERSION } from '../../../base/version.ts'
 import type { ListedAgent, ListPage, Overview } from '../../../messages/list.ts'
 import { Sums } from '../../../master/views/sums.ts'
-import { awayRow } from '../../../master/views/member-rows.ts'
+import { absentAgentRow } from '../../../master/views/member-rows.ts'
 import type { Registry } from '../../../master/registry/registry.ts'
 import { KINDS } from '../../../lists/kinds.ts'
 import { pageOfRows } from '../../../lists/live-list.ts'
@@ -61,8 +61,8 @@ function pastAgents({ agents, deactivated, unreachable, gone }: Registry): Liste
         : 'deactivated'
   }
   return [
-    ...Array.from(agents, ([id, info]) => awayRow(stateOf(id), id, info)),
-    ...Array.from(unreachable, ([id, atMs]) => awayRow('unreachable', id, undefined, atMs)),
-    ...Array.from(gone, ([id, atMs]) => awayRow('gone', id, undefined, atMs)),
+    ...Array.from(agents, ([id, info]) => absentAgentRow(stateOf(id), id, info)),
+    ...Array.from(unreachable, ([id, atMs]) => absentAgentRow('unreachable', id, undefined, atMs)),
+    ...Array.from(gone, ([id, atMs]) => absentAgentRow('gone', id, undefined, atMs)),
   ]
 }

@@ -1,0 +1,112 @@
+// Counts of a framework's calls, events and tasks, for the metrics of each framework: `master/frameworks/<name>/<id>/…`, as in Mesos.
+
+import type { NamedGauge } from '../../actors/metrics.ts'
+import { OfferOperation } from '../../messages/operation.ts'
+import { Call, Event } from '../../messages/scheduler-api.ts'
+import { isTerminal, TASK_STATES, type TaskState } from '../../messages/status.ts'
+import type { FrameworkRecord } from '../state/records.ts'
+
+const typesOf = <T>(
+  options: readonly { readonly entries: { readonly type: { readonly literal: T } } }[],
+): readonly T[] => options.map(({ entries }) => entries.type.literal)
+
+const CALLS: readonly Call['type'][] = typesOf(Call.options)
+const EVENTS: readonly Event['type'][] = typesOf(Event.options)
+const OPERATIONS: readonly OfferOperation['type'][] = typesOf(OfferOperation.options)
+const ENDS = TASK_STATES.filter(isTerminal)
+const OFFERS = ['sent', 'accepted', 'declined', 'rescinded'] as const
+
+/** Counts by name. Every name is there from the start, since dashboards miss a metric that only appears with its first event. */
+class Tally<K extends string> {
+  readonly #counts: Map<K, number>
+
+  constructor(names: readonly K[]) {
+    this.#counts = new Map(names.map(name => [name, 0]))
+  }
+
+  add(name: K, by = 1): void {
+    this.#counts.set(name, (this.#counts.get(name) ?? 0) + by)
+  }
+
+  get total(): number {
+    let total = 0
+    for (const count of this.#counts.values()) total += count
+    return total
+  }
+
+  *[Symbol.iterator](): IterableIterator<readonly [K, number]> {
+    yield* this.#counts
+  }
+}
+
+export class FrameworkCounts {
+  readonly calls = new Tally(CALLS)
+  readonly events = new Tally(EVENTS)
+  readonly operations = new Tally(OPERATIONS)
+  readonly offers = new Tally(OFFERS)
+  readonly ends = new Tally<TaskState>(ENDS)
+}
+
+/** The counts of one framework: the name of the metric, the label that tells its parts apart, and what the metric means. */
+const COUNTED = [
+  ['calls', 'type', 'Calls of the framework.'],
+  ['events', 'type', 'Events sent to the framework.'],
+  ['operations', 'type', 'Offer operations requested by the framework.'],
+  ['offers', 'fate', 'Offers sent to the framework, and their outcomes.'],
+] as const
+
+/** The metrics of one framework. */
+export function* frameworkMetrics(
+  framework: FrameworkRecord,
+  suppressed: ReadonlySet<string>,
+): IterableIterator<NamedGauge> {
+  const { id, info, active, counts, roles, tasks } = framework
+  const prefix = `master/frameworks/${encodeURIComponent(info.name)}/${id}`
+  const one = { framework_id: id, framework: info.name }
+  const about = (name: string, help: string, labels = {}, isCount = false) => ({
+    name: `master/framework_${name}`,
+    labels: { ...one, ...labels },
+    help,
+    counts: isCount,
+  })
+  yield [
+    `${prefix}/subscribed`,
+    Number(active),
+    about('subscribed', 'Whether the framework is subscribed.'),
+  ]
+  for (const [kind, label, help] of COUNTED) {
+    if (kind !== 'offers') yield [`${prefix}/${kind}`, counts[kind].total, null]
+    for (const [name, count] of counts[kind]) {
+      yield [
+        `${prefix}/${kind}/${name.toLowerCase()}`,
+        count,
+        about(kind, help, { [label]: name }, true),
+      ]
+    }
+  }
+  for (const [state, count] of counts.ends) {
+    yield [
+      `${prefix}/tasks/terminal/${state.toLowerCase()}`,
+      count,
+      about('tasks_ended', 'Tasks of the framework that have ended.', { state }, true),
+    ]
+  }
+  const running = new Tally(TASK_STATES.filter(state => !isTerminal(state)))
+  for (const { task } of tasks.values()) if (!isTerminal(task.state)) running.add(task.state)
+  for (const [state, count] of running) {
+    yield [
+      `${prefix}/tasks/active/${state.toLowerCase()}`,
+      count,
+      about('tasks', 'Tasks of the framework that have not ended.', { state }),
+    ]
+  }
+  for (const role of roles) {
+    yield [
+      `${prefix}/roles/${role}/suppressed`,
+      Number(suppressed.has(role)),
+      about('role_suppressed', 'Whether the framework has suppressed offers for the role.', {
+        role,
+      }),
+    ]
+  }
+}

@@ -1,0 +1,233 @@
+// Each reason that keeps an agent from a framework, with its words, its amounts and its remedy.
+
+import t from 'tap'
+import { explain, why } from '../../../src/master/allocator/why.ts'
+import { Bed, BORROWS, lent, onlyOn, Q, R, shown } from './fixture.ts'
+
+const ALL = 'cpus:4;mem:400'
+
+const said = (bed: Bed, frameworkId = 'f', agentId = 'a') =>
+  why(bed.books, { frameworkId, agentId }).map(({ code, text, amounts, remedy }) =>
+    [code, text, shown(amounts), remedy].filter(part => part !== undefined).join(' | '),
+  )
+const codes = (bed: Bed, frameworkId = 'f') =>
+  why(bed.books, { frameworkId, agentId: 'a' }).map(
+    ({ code, amounts }) => `${code} ${shown(amounts)}`,
+  )
+
+t.test('what concerns the whole framework is said before what concerns one agent', async t => {
+  const bed = new Bed({ region: 'eu' })
+  const domain = { fault_domain: { region: { name: 'us' }, zone: { name: 'z' } } }
+  bed.addAgent('a', ALL).inactiveReason = 'the agent is drained'
+  bed.addAgent('far', ALL, { domain })
+  bed.addAgent('gpu', `${ALL};gpus:1`)
+  bed.join('f', { ...onlyOn('f', 'other'), suppressed: new Set(['f']) }).active = false
+  bed.join('g')
+  t.strictSame(said(bed), [
+    "disconnected | the scheduler of the framework is not connected | start the framework's scheduler",
+    "suppressed | the framework suppressed offers for role 'f' | the framework must call REVIVE to receive offers again",
+    "constraints | the framework's offer constraints exclude the agent | change the framework's offer constraints",
+    'agent | the agent is drained',
+  ])
+  const all = (question: object) =>
+    why(bed.books, question).map(it => `${it.code} ${it.frameworkId} ${it.role} ${it.agentId}`)
+  t.strictSame(all({ role: 'g' }), ['gpus g g gpu', 'region g g far', 'agent g g a'])
+  t.strictSame(all({ agentId: 'far' }), [
+    'disconnected f f far',
+    'suppressed f f far',
+    'region f f far',
+    'region g g far',
+  ])
+  t.strictSame(all({ agentId: 'nobody' }), [])
+})
+
+const LIMIT =
+  "limit | role 'eng' has reached its quota limit | cpus:4 | raise the limit of role 'eng', or stop some of its tasks"
+
+t.test('a limit is named if it keeps the agent away, whoever has the agent now', async t => {
+  const limited = (limits: string) => {
+    const bed = new Bed()
+    for (const id of ['a', 'b']) bed.addAgent(id, ALL)
+    bed.join('f', {}, 'eng/dev')
+    bed.join('g')
+    bed.use('f', 'b', 'cpus:1;mem:100')
+    bed.quota('eng', '', limits)
+    return bed
+  }
+  const [full, roomy] = [limited('cpus:1'), limited('cpus:2')]
+  t.strictSame([said(full), said(roomy), said(full, 'g')], [[LIMIT], [], []])
+  roomy.books.accounts.isIncomplete = true
+  t.strictSame(said(roomy), [
+    "limit | role 'eng' has a limit, and its usage is unknown until more agents reregister with the new master | cpus:4 | start the missing agents, or mark them gone",
+  ])
+  roomy.books.accounts.isIncomplete = false
+  for (const bed of [full, roomy]) bed.use('g', 'a', ALL)
+  t.strictSame(codes(full), ['limit ', `used ${ALL}`])
+  t.strictSame(codes(roomy), [`used ${ALL}`])
+})
+
+t.test('a guarantee is named with its owners, and with all that would help', async t => {
+  const kept = (owners: readonly string[], lenders: readonly string[], terms = {}) => {
+    const bed = new Bed()
+    bed.addAgent('a', 'cpus:1;mem:400')
+    bed.join('f', terms)
+    for (const owner of owners) bed.quota(owner, 'cpus:1', '', lenders.includes(owner))
+    return said(bed)
+  }
+  const reason = (whose: string, more = '') => [
+    `guarantee | the resources are held back for the quota guarantee of ${whose} | cpus:1 | lower that guarantee${more}`,
+  ]
+  const [lend, borrow] = [
+    'allow lending it while it is unused',
+    'give the framework the capability REVOCABLE_RESOURCES',
+  ]
+  t.strictSame(kept(['x'], ['x'], BORROWS), reason("role 'x'"))
+  t.strictSame(kept(['x'], [], BORROWS), reason("role 'x'", `, or ${lend}`))
+  t.strictSame(kept(['x'], []), reason("role 'x'", `, or ${lend} and ${borrow}`))
+  t.strictSame(kept(['x', 'y'], ['y']), reason("roles 'x', 'y'", `, or ${borrow}`))
+  t.strictSame(kept(['x', 'y', 'z'], ['x'], BORROWS), reason("roles 'x', 'y', 'z'"))
+  t.strictSame(
+    kept(['v', 'w', 'x', 'y', 'z'], ['x'], BORROWS),
+    reason("roles 'v', 'w', 'x', 2 others"),
+  )
+  t.strictSame(kept(['f'], []), [], 'nothing is kept from its owner')
+})
+
+t.test('a role is not told that its own guarantee keeps something from it', async t => {
+  const bed = new Bed()
+  bed.addAgent('a', 'cpus:3;mem:400')
+  bed.join('f', { ...BORROWS, minimum: new Map([['eng/dev', [Q('cpus:2')]]]) }, 'eng/dev')
+  bed.quota('eng', 'cpus:1')
+  bed.quota('x', 'cpus:2')
+  t.strictSame(said(bed), [
+    "guarantee | the resources are held back for the quota guarantee of role 'x' | cpus:2 | lower that guarantee",
+  ])
+})
+
+t.test('an agent that would not do if it were empty is reserved, or too small', async t => {
+  const on = (total: string, usedByOthers = '') => {
+    const bed = new Bed({ minimum: [Q('cpus:1')] })
+    bed.addAgent('a', total)
+    bed.join('f')
+    bed.join('g')
+    bed.use('g', 'a', usedByOthers)
+    return said(bed)
+  }
+  const reserved = (role: string, amounts: string) =>
+    `reserved | the resources are reserved for role '${role}' | ${amounts} | unreserve them, or add the framework to role '${role}'`
+  t.strictSame(on('cpus(x):1;mem(x):5;cpus(y):2;mem(f):7'), [
+    reserved('x', 'cpus:1;mem:5'),
+    reserved('y', 'cpus:2'),
+  ])
+  t.strictSame(on('cpus:0.5;mem:9', 'mem:4'), [
+    "small | the free resources are below the minimum offer size | cpus:0.5;mem:9 | lower the minimum offer size (--min_allocatable_resources) for role 'f'",
+  ])
+  t.strictSame(on('cpus(f):1;cpus(x):1'), [])
+})
+
+t.test('holders of a full agent are named with what the framework could use', async t => {
+  const bed = new Bed({ minimum: [Q('cpus:1')] })
+  const agent = bed.addAgent('a', 'cpus:6;cpus(g):2;cpus(h):1')
+  for (const id of ['f', 'g', 'h', 'i']) bed.join(id)
+  bed.offer('f', 'a', 'cpus:1')
+  bed.nowMs = 2_000
+  bed.offer('g', 'a', 'cpus:2;cpus(g):2')
+  bed.use('g', 'a', 'cpus:1')
+  bed.use('h', 'a', 'cpus(h):1')
+  bed.use('i', 'a', lent('cpus:2'))
+  bed.nowMs = 5_400
+  const offers = [
+    'offered | the resources have been offered to this framework for 5 s | cpus:1 | framework f must accept or decline the offer',
+    'offered | the resources have been offered to framework g for 3 s | cpus:2 | framework g must accept or decline the offer',
+    'used | tasks of framework g use it | cpus:1',
+  ]
+  const usual = [...offers, 'used | tasks of framework i use it | cpus:2']
+  t.strictSame(said(bed), usual)
+  agent.reclaimingFor = 'h'
+  t.strictSame(said(bed), usual)
+  agent.reclaimingFor = 'f'
+  t.strictSame(said(bed), [
+    ...offers,
+    "used | tasks of framework i use it, some of which are being preempted because role 'f' is below its share | cpus:2",
+  ])
+})
+
+t.test('memory alone is explained by whatever keeps the CPUs away', async t => {
+  const needingCpus = (total: string) => {
+    const bed = new Bed()
+    bed.addAgent('a', total)
+    bed.join('f').recordTask(Q('cpus:1;mem:1'))
+    bed.join('g')
+    return bed
+  }
+  const full = needingCpus(ALL)
+  full.use('g', 'a', 'cpus:4;mem:100')
+  t.strictSame(codes(full), ['used cpus:4'])
+  full.quota('f', '', 'cpus:1')
+  t.strictSame(codes(full), ['used cpus:4'], 'the limit leaves room')
+  full.quota('f', '', 'cpus:0')
+  t.strictSame(codes(full), ['limit ', 'used cpus:4'])
+  t.strictSame(codes(needingCpus('mem:400;cpus(g):1')), ['reserved cpus:1'])
+  const small = needingCpus('mem:400')
+  t.strictSame(codes(small), ['small mem:400'])
+  small.refuse('f', 'a', 'mem:400')
+  t.strictSame(codes(small), ['refused mem:400'])
+})
+
+t.test('disk alone is explained by each resource that it lacks', async t => {
+  const bed = new Bed()
+  bed.addAgent('a', 'cpus:1;disk:9')
+  bed.join('f')
+  bed.join('g')
+  bed.use('g', 'a', 'cpus:1;disk:4')
+  t.strictSame(codes(bed), [], 'it may have a use for the disk')
+  bed.refuse('f', 'a', 'disk:5')
+  bed.quota('f', '', 'cpus:0')
+  t.strictSame(codes(bed), ['limit ', 'used cpus:1', 'refused disk:5'])
+})
+
+t.test('an offer that was never answered is told from one that was refused', async t => {
+  const bed = new Bed()
+  bed.addAgent('a', ALL)
+  bed.nowMs = 900
+  const refusal = { role: 'f', resources: R(ALL), untilMs: 5_000, isForgotten: true }
+  bed.join('f').refusals.add('a', refusal, 0)
+  t.strictSame(said(bed), [
+    `refused | the framework did not answer an offer of these resources; it has to wait for another 5 s | ${ALL} | the framework can call REVIVE to be offered them immediately`,
+  ])
+})
+
+t.test('nothing is lent on an agent whose loans come back for another role', async t => {
+  const bed = new Bed()
+  const agent = bed.addAgent('a', ALL)
+  bed.join('f', BORROWS)
+  bed.join('g')
+  bed.use('f', 'a', 'cpus:1;mem:100')
+  t.strictSame(said(bed), [])
+  agent.reclaimingFor = 'g'
+  t.strictSame(said(bed), [
+    "returning | it is not lent until role 'g', which is below its share, has back what was lent on the agent | cpus:2;mem:200 | wait until the preempted tasks have terminated",
+  ])
+  t.strictSame(said(bed, 'g'), [])
+})
+
+t.test(
+  'an agent is explained for those who are served, in their order, then for others',
+  async t => {
+    const bed = new Bed()
+    const agent = bed.addAgent('a', ALL)
+    bed.join('asleep', { suppressed: new Set(['asleep']) })
+    bed.join('f')
+    bed.join('g')
+    const rows = () =>
+      explain(bed.books, 'a').map(({ frameworkId, role, reason }) => [frameworkId, role, reason])
+    const asleep = ['asleep', 'asleep', "the framework suppressed offers for role 'asleep'"]
+    const both = (reason?: string) => [['g', 'g', reason], ['f', 'f', reason], asleep]
+    bed.use('f', 'a', 'cpus:1')
+    t.strictSame(rows(), both())
+    bed.use('f', 'a', 'cpus:3;mem:400')
+    t.strictSame(rows(), both('the agent has no free resources'))
+    agent.inactiveReason = 'the agent is drained'
+    t.strictSame(rows(), both('the agent is drained'))
+  },
+)

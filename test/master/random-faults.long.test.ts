@@ -1,0 +1,3 @@
+// The storm with more seeds.
+
+await import('./random-faults.test.ts')

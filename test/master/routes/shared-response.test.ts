@@ -1,0 +1,85 @@
+import t from 'tap'
+import { SharedResponse } from '../../../src/master/routes/shared-response.ts'
+
+/** An answer about a state that changes, whose every step takes some time. */
+function shared(steps: number, stepMs: number) {
+  const timers: { atMs: number; run: () => unknown }[] = []
+  const state = { version: 1 }
+  const seen = { nowMs: 0, hits: 0, made: 0, longestMs: 0, looks: 0 }
+  const m = {
+    state,
+    steadyMs: () => {
+      seen.looks++
+      return seen.nowMs
+    },
+    delay: (ms: number, run: () => unknown) => {
+      timers.push({ atMs: seen.nowMs + ms, run })
+      return { cancel: () => {} }
+    },
+    metrics: { count: () => seen.hits++ },
+  }
+  const encoded = new Set<number>()
+  const answer = new SharedResponse<number>(m as never, function* () {
+    const { version } = state
+    for (let i = 0; i < steps; i++) {
+      if (!encoded.has(i)) seen.nowMs += stepMs
+      encoded.add(i)
+      yield
+    }
+    seen.made++
+    return version
+  })
+  const told: number[] = []
+  const ask = () => turn(() => answer.take(value => told.push(value)))
+  const turn = (run: () => unknown) => {
+    const begunMs = seen.nowMs
+    run()
+    seen.longestMs = Math.max(seen.longestMs, seen.nowMs - begunMs)
+  }
+  /** Runs the next timer. */
+  const wait = () => {
+    const timer = timers.shift()!
+    seen.nowMs = Math.max(seen.nowMs, timer.atMs)
+    turn(timer.run)
+  }
+  return { state, seen, told, ask, wait, timers }
+}
+
+t.test('a state that has not changed is answered at once', async t => {
+  const { state, seen, told, ask } = shared(10, 0)
+  ask()
+  ask()
+  state.version++
+  ask()
+  t.strictSame([told, seen.made, seen.hits], [[1, 1, 2], 2, 1])
+})
+
+t.test('a long answer leaves time for others, and says how things are at its end', async t => {
+  const { state, seen, told, ask, wait, timers } = shared(10_000, 0.1)
+  ask()
+  state.version++
+  ask()
+  t.strictSame(told, [], 'all wait')
+  while (timers.length > 0) wait()
+  t.strictSame(told, [2, 2])
+  t.ok(seen.longestMs < 7, `${seen.longestMs} ms without a pause`)
+  t.ok(seen.looks < 1_000, 'the clock is not looked at in each step')
+})
+
+t.test(
+  'after a long answer the next one is made later, once for all who ask meanwhile',
+  async t => {
+    const { state, seen, told, ask, wait } = shared(12, 0.25)
+    ask()
+    t.equal(seen.nowMs, 3)
+    for (let i = 0; i < 20; i++) {
+      state.version++
+      ask()
+    }
+    t.strictSame(told, [1])
+    wait()
+    t.equal(seen.nowMs, 15)
+    t.strictSame(told.slice(1), Array(20).fill(21))
+    t.equal(seen.made, 2)
+  },
+)

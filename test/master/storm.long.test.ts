@@ -1,3 +1,0 @@
-// The storm with more seeds.
-
-await import('./storm.test.ts')
