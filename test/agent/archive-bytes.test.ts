@@ -1,11 +1,17 @@
 // Low-level archive reading: exact reads from a stream, header numbers, file ranges and
 // compression.
 
+import { EventEmitter } from 'node:events'
+import fs from 'node:fs'
 import { open } from 'node:fs/promises'
-import { Readable } from 'node:stream'
+import { Readable, PassThrough } from 'node:stream'
 import t from 'tap'
 import { ByteReader } from '../../src/agent/containers/images/byte-reader.ts'
-import { byProgram, compressionOf } from '../../src/agent/containers/images/compression.ts'
+import {
+  byProgram,
+  compressionOf,
+  decompressed,
+} from '../../src/agent/containers/images/compression.ts'
 import { readAt, streamOf } from '../../src/agent/containers/images/file-part.ts'
 import {
   decimal,
@@ -16,6 +22,7 @@ import {
   timeText,
 } from '../../src/agent/containers/images/tar-numbers.ts'
 import { spawnPiped } from '../../src/agent/machine/processes/spawn-piped.ts'
+import { replace, turns } from './pretended-machine.ts'
 
 function reader(...chunks: string[]) {
   let seen = ''
@@ -167,4 +174,78 @@ t.test('reports a decompressor that fails at the end', async t => {
   broken.push('te')
   setImmediate(() => broken.destroy(new Error('the connection is gone')))
   await t.rejects(through('cat', broken), { message: 'the connection is gone' })
+})
+
+t.test('detects compression only at the start of a file', async t => {
+  const nameOf = (text: string) => compressionOf(Buffer.from(text, 'latin1'))?.name
+  const starts = [
+    '\x1f\x8b\x08',
+    'BZh91AY&SY',
+    'BZh1\x17rE8P\x90',
+    '\xfd7zXZ\0',
+    '\x28\xb5\x2f\xfd',
+    'P*M\x18',
+  ]
+  t.strictSame(starts.map(nameOf), ['gzip', 'bzip2', 'bzip2', 'xz', 'zstd', 'zstd'])
+  for (const start of starts) t.equal(nameOf(`x${start}`), undefined)
+  const exists = replace(
+    t,
+    fs,
+    'existsSync',
+    (path: string) => !path.endsWith('/xz') && exists(path),
+  )
+  const archive = Readable.from([Buffer.from(`${starts[3]} and more`, 'latin1')], {
+    objectMode: false,
+  })
+  await t.rejects(
+    decompressed(archive, () => program() as never, 'it'),
+    {
+      code: 'not_found',
+      message: "it is compressed with xz, but the command 'xz' is not installed on the agent",
+    },
+  )
+})
+
+/** A program that a test speaks for. It ends when it is killed. */
+function program() {
+  const [stdin, stdout, stderr] = [new PassThrough(), new PassThrough(), new PassThrough()]
+  const child = Object.assign(new EventEmitter(), {
+    stdin,
+    stdout,
+    stderr,
+    isKilled: false,
+    end: async (code: number | null, said = '') => {
+      stdout.end()
+      stderr.end(said)
+      await turns()
+      stdin.destroy()
+      child.emit('close', code)
+    },
+    kill: () => {
+      child.isKilled = true
+      setImmediate(() => child.emit('close', null))
+    },
+  })
+  return child
+}
+
+t.test('decompression fails if the command or its input fails', async t => {
+  const outcome = async (code: number, said: string, failure?: Error): Promise<string> => {
+    const [child, archive] = [program(), new PassThrough()]
+    const reading = Readable.from(byProgram(archive, () => child as never, 'xz')).toArray()
+    const why = reading.then(
+      () => 'fine',
+      ({ message }) => message,
+    )
+    await turns()
+    if (failure) archive.destroy(failure)
+    await child.end(code, said)
+    await why
+    t.ok(child.isKilled)
+    return why
+  }
+  t.equal(await outcome(0, 'a warning'), 'fine')
+  t.equal(await outcome(1, '\n'), 'xz exited with 1')
+  t.equal(await outcome(1, ` ${'x'.repeat(400)}`), 'x'.repeat(299))
+  t.equal(await outcome(0, '', new Error('cut')), 'cut')
 })

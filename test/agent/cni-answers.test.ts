@@ -5,6 +5,7 @@ import t from 'tap'
 import { addLoopback, attach, detach } from '../../src/agent/containers/networks/attach.ts'
 import { isAtLeast, parseNetworkConfig } from '../../src/agent/containers/networks/config.ts'
 import { type Answer, Plugins, type Run } from '../../src/agent/containers/networks/plugins.ts'
+import { type Child, PretendedMachine, turns } from './pretended-machine.ts'
 
 const TO = { id: 'c1', netns: '/run/c1/ns' }
 const config = parseNetworkConfig(
@@ -166,4 +167,44 @@ t.test('uses the first directory in which a plugin is executable', async t => {
     all.run({ argv: [all.find(name)], input: 'hello', env: { MINE: 'yes' } })
   t.strictSame(await run('bridge'), { ok: true, stdout: 'hello yes\n', stderr: '' })
   t.strictSame(await run('refuses'), { ok: false, stdout: '', stderr: 'why' })
+})
+
+const network = (more: object) =>
+  parseNetworkConfig(JSON.stringify({ name: 'n', type: 'bridge', ...more }))
+
+t.test('truncates and trims the error of a plugin', async t => {
+  const failing = (stdout: string, stderr = '') => {
+    const plugins = { directories: [], find: String, run: async () => ({ stdout, stderr }) }
+    const one = { ifName: 'eth0', info: {}, config: network({}) }
+    return attach(plugins as never, { id: 'c', netns: '/ns' }, one, async () => {})
+  }
+  await t.rejects(failing(' no \n'), { code: 'internal', message: /ADD: no$/ })
+  await t.rejects(failing('', 'bad'), { message: /ADD: bad$/ })
+  await t.rejects(failing('x'.repeat(999), 'bad'), { message: /ADD: bad; x{995}$/ })
+})
+
+function answer(child: Child, code: number, stdout = '', stderr = ''): void {
+  child.stdout.end(stdout)
+  child.stderr.end(stderr)
+  setImmediate(() => {
+    child.exit(code)
+    child.emit('close')
+  })
+}
+
+t.test('runs eight plugins concurrently, with time and output limits', async t => {
+  const machine = new PretendedMachine(t)
+  const plugins = new Plugins([], '/path')
+  const runs = Array.from({ length: 9 }, () => plugins.run({ argv: ['p'], env: { A: 'b' } }))
+  await turns()
+  t.strictSame(machine.time.due, Array<number>(8).fill(60_000))
+  const [first, second, third] = machine.children as [Child, Child, Child]
+  t.strictSame(first.options.env, { PATH: '/path', A: 'b' })
+  answer(first, 0, 'out', ' note\n')
+  t.strictSame(await runs[0], { ok: true, stdout: 'out', stderr: 'note' })
+  answer(second, 0, 'x'.repeat(2 ** 20))
+  t.equal((await runs[1])?.ok, true)
+  answer(third, 0, 'x'.repeat(2 ** 20 + 1), 'note')
+  t.strictSame(await runs[2], { ok: false, stdout: '', stderr: 'it said too much; note' })
+  t.equal(machine.children.length, 9)
 })

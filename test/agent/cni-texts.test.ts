@@ -1,27 +1,29 @@
 // Formats of network/cni: configurations, plugin input and output, generated files, and validation
 // of requests.
 
-import { unlinkSync, writeFileSync } from 'node:fs'
+import fs, { unlinkSync, writeFileSync } from 'node:fs'
 import t from 'tap'
 import {
   mapsPorts,
   parseNetworkConfig,
   pluginInput,
 } from '../../src/agent/containers/networks/config.ts'
-import {
-  whyMalformedNetworks,
-  whyNoNetworks,
-} from '../../src/agent/containers/spec/network-demands.ts'
 import { NetworkConfigs } from '../../src/agent/containers/networks/configs.ts'
 import { cniErrors } from '../../src/agent/containers/networks/flags.ts'
 import { addNetworkUsage } from '../../src/agent/containers/networks/net-dev.ts'
 import { hostsText, resolvText } from '../../src/agent/containers/networks/network-files.ts'
 import { joinedInfo, parseError, parseResult } from '../../src/agent/containers/networks/result.ts'
 import type { Isolation } from '../../src/agent/containers/spec/isolation.ts'
+import {
+  whyMalformedNetworks,
+  whyNoNetworks,
+} from '../../src/agent/containers/spec/network-demands.ts'
 import { whyGroupRefused, whyRefused } from '../../src/agent/tasks/refusals.ts'
-import { collectingLogger } from '../../src/base/log.ts'
+import { collectingLogger, silentLogger } from '../../src/base/log.ts'
 import type { ContainerInfo, NetworkInfo } from '../../src/messages/container.ts'
 import type { ExecutorInfo, TaskInfo } from '../../src/messages/task.ts'
+import { flagsOf } from './flags.ts'
+import { opened, replace } from './pretended-machine.ts'
 
 t.test('parses single-plugin and list configurations, and rejects invalid ones', async t => {
   const parse = (config: object) => parseNetworkConfig(JSON.stringify(config))
@@ -300,4 +302,93 @@ t.test('validates combinations of network flags', async t => {
   t.same(cniErrors(flags), [])
   t.match(cniErrors({ ...flags, network_cni_config_dir: undefined }), [/needs '--network_cni_con/])
   t.match(cniErrors({ ...flags, isolation: 'posix/cpu' }), [/plugins_dir/, /config_dir/])
+})
+
+const network = (more: object) =>
+  parseNetworkConfig(JSON.stringify({ name: 'n', type: 'bridge', ...more }))
+
+t.test('validates names and versions in a network configuration', t => {
+  for (const name of ['a', '0', 'A_b.c-9', 'x'.repeat(128)]) t.equal(network({ name }).name, name)
+  for (const name of ['', '-a', '.a', 'a b', 'a/b', 'x'.repeat(129)]) {
+    t.throws(() => network({ name }), { message: /is not a valid name/ }, name)
+  }
+  for (const cniVersion of ['1.0', 'v1.0.0', '1.0.0x', '1.x.0', '1.0.x']) {
+    t.throws(() => network({ cniVersion }), { message: /is not a valid version/ }, cniVersion)
+  }
+  const chosen: [string, string[], string][] = [
+    ['10.20.30', [], '10.20.30'],
+    ['0.3.1', ['1.1.0', '0.4.0'], '1.1.0'],
+    ['1.1.0', ['0.3.1', '1.2.0', '1.0.0'], '1.1.0'],
+    ['1.2.0', ['0.4.0', '0.10.0', '0.3.1'], '0.10.0'],
+    ['1.3.0', ['1.2.0'], '1.3.0'],
+  ]
+  for (const [cniVersion, cniVersions, used] of chosen) {
+    t.equal(network({ cniVersion, cniVersions }).cniVersion, used)
+  }
+  const plugins = (length: number) => Array.from({ length }, () => ({ type: 'p' }))
+  t.equal(network({ plugins: plugins(32) }).plugins.length, 32)
+  t.throws(() => network({ plugins: plugins(33) }), { code: 'invalid_value' })
+  for (const text of ['null', '7', '"plugins"', '{']) {
+    t.throws(() => parseNetworkConfig(text), { code: 'invalid_value' }, text)
+  }
+  t.end()
+})
+
+t.test('parses addresses and errors in plugin output', t => {
+  const ips = (...all: string[]) =>
+    parseResult(JSON.stringify({ ips: all.map(address => ({ address })) }))
+  for (const good of ['10.0.0.1', '10.0.0.1/8', 'fd00::1/128']) t.ok(ips(good), good)
+  for (const bad of ['x/8', '10.0.0.1/', '10.0.0.1/x', '10.0.0.1/1234', '10.0.0.1/8/8']) {
+    t.equal(ips(bad), undefined, bad)
+  }
+  t.ok(ips(...Array<string>(64).fill('10.0.0.1')))
+  t.equal(ips(...Array<string>(65).fill('10.0.0.1')), undefined)
+  for (const bad of ['{"ip4":{}}', '{"ip6":{"ip":"x"}}', '{"ips":[{}]}']) {
+    t.equal(parseResult(bad), undefined, bad)
+  }
+  t.equal(parseError(JSON.stringify({ code: 1, msg: 'x'.repeat(2_000) }))?.message.length, 1_000)
+  t.equal(parseError('{"msg":"no code"}'), undefined)
+  t.end()
+})
+
+t.test('resolv.conf omits empty settings', t => {
+  const dns = (more: object) => ({ dns: { nameservers: ['a'], search: [], options: [], ...more } })
+  t.equal(resolvText([dns({})]), 'nameserver a\n')
+  t.equal(resolvText([{}, dns({ nameservers: [], domain: 'd' })]), undefined)
+  t.equal(
+    resolvText([dns({ domain: 'c' }), dns({ domain: 'd' }), dns({ domain: '' }), dns({})]),
+    `domain d\n${'nameserver a\n'.repeat(4)}`,
+  )
+  t.end()
+})
+
+t.test('parses /proc/net/dev with any spacing and with missing columns', t => {
+  const statistics = { net_rx_bytes: 1 }
+  const text = 'x eth0: 9 9\neth0:10  20\n    eth1:    100    200 3\n'
+  addNetworkUsage(text, new Set(['eth0', 'eth1']), statistics)
+  t.match(statistics, { net_rx_bytes: 111, net_rx_packets: 220, net_rx_errors: 3, net_tx_bytes: 0 })
+  t.end()
+})
+
+t.test('validates network flags', t => {
+  t.throws(() => flagsOf('--network_cni_plugins_dir=/a:b'), { message: /absolute path/ })
+  const flags = flagsOf('--network_cni_plugins_dir=/a::/b:')
+  t.equal(cniErrors(flags).length, 1)
+  t.strictSame(cniErrors({ ...flags, isolation: 'unknown' }), [])
+  t.end()
+})
+
+t.test('reads network files in name order, up to a size limit', async t => {
+  const file = (name: string, size = 0) => JSON.stringify({ name, type: 'p' }).padEnd(size)
+  const top = t.testdir({ a: file('a', 2 ** 20), b: file('b', 2 ** 20 + 1), c: file('c') })
+  const readdir = replace(t, fs.promises, 'readdir', async (path: string) =>
+    (await readdir(path, { withFileTypes: true })).toReversed(),
+  )
+  const configs = new NetworkConfigs(top, silentLogger)
+  await configs.load()
+  t.strictSame(configs.names, ['a', 'c'])
+  t.strictSame(opened(top), [])
+  writeFileSync(`${top}/d`, file('d'))
+  await configs.find('c')
+  t.strictSame(configs.names, ['a', 'c'], 'a known network is read alone')
 })

@@ -1,15 +1,19 @@
 // Defaults for containers: --default_container_info and --default_container_dns.
 
 import t from 'tap'
+import * as v from 'valibot'
 import {
   type ContainerDns,
   defaultContainerErrors,
   dnsFor,
+  containedGroup,
 } from '../../src/agent/containers/spec/default-container.ts'
-import { agentFlags } from '../../src/agent/flags.ts'
+import { Dns } from '../../src/agent/containers/spec/dns.ts'
 import { parseIsolation, type Isolation } from '../../src/agent/containers/spec/isolation.ts'
+import { agentFlags } from '../../src/agent/flags.ts'
 import { parseFlags, printableFlags } from '../../src/base/flags.ts'
 import type { ContainerInfo } from '../../src/messages/container.ts'
+import { flagsOf } from './flags.ts'
 import { AWARE, command, custom, podExecutor, type Scene, scene } from './world.ts'
 
 const VOLUME = { container_path: '/tmp', host_path: 'tmp', mode: 'RW' as const }
@@ -125,4 +129,44 @@ t.test('selects DNS settings by network name, then by mode', async t => {
     [{ mesos: [{ ...cni, dns: { nameservers: ['a b'] } }] }, /is not valid in resolv.conf/],
   ]
   for (const [dns, why] of wrong) t.match(errors(flag(dns), ...both), why)
+})
+
+t.test('validates values for resolv.conf', t => {
+  t.strictSame(v.parse(Dns, { search: null, domain: '' }), {
+    nameservers: [],
+    domain: '',
+    search: [],
+    options: [],
+  })
+  const is = (...search: string[]) => v.is(Dns, { search })
+  t.ok(is('fe80::1%eth0', 'a-b.c/d', 'x'.repeat(253)))
+  for (const word of ['', 'a b', 'a\n', '\na', 'x'.repeat(254)]) t.notOk(is(word))
+  t.strictSame(
+    [64, 65].map(length => is(...Array<string>(length).fill('a'))),
+    [true, false],
+  )
+  t.end()
+})
+
+t.test('validates default DNS entries', t => {
+  const read = (dns: object) =>
+    flagsOf(`--default_container_dns=${JSON.stringify(dns)}`).default_container_dns
+  const dns = { nameservers: ['a'], search: [], options: [] }
+  const user = { network_mode: 'USER', network_name: 'n', dns }
+  const bridge = { network_mode: 'BRIDGE', dns }
+  t.strictSame(read({}), { mesos: [], docker: [] })
+  t.strictSame(read({ docker: [user, bridge] }), { mesos: [], docker: [user, bridge] })
+  t.throws(() => read({ mesos: [bridge] }), { message: /network_mode/ })
+  t.throws(() => read({ docker: [bridge, bridge] }), { message: /duplicate entry 'BRIDGE'/ })
+  const withDomain = { ...user, dns: { domain: 'd' } }
+  t.throws(() => read({ docker: [bridge, withDomain] }), { message: /does not support `domain`/ })
+  t.end()
+})
+
+t.test('a default executor gets only the network settings of the default container', t => {
+  const executor = { executor_id: { value: 'e' }, type: 'DEFAULT' } as const
+  const of = (more: object) => containedGroup(executor, [], { type: 'MESOS', ...more })
+  t.strictSame(of({}).executor.container, { type: 'MESOS' })
+  t.strictSame(of({ hostname: 'h' }).executor.container, { type: 'MESOS', hostname: 'h' })
+  t.end()
 })

@@ -12,12 +12,7 @@ import {
   commandLine,
   executorEnvironment,
 } from '../../src/agent/containers/spec/environment.ts'
-import { isolationErrors } from '../../src/agent/containers/spec/isolation-flags.ts'
-import {
-  type Isolation,
-  parseIsolation,
-  whyNotUnder,
-} from '../../src/agent/containers/spec/isolation.ts'
+import { type Isolation, parseIsolation } from '../../src/agent/containers/spec/isolation.ts'
 import { normal, placeOf } from '../../src/agent/containers/spec/mount.ts'
 import {
   inSandboxWith,
@@ -26,8 +21,6 @@ import {
 } from '../../src/agent/containers/spec/persistent-volumes.ts'
 import { requireFree } from '../../src/agent/containers/spec/volume-places.ts'
 import { VolumeUse } from '../../src/agent/containers/spec/volume-use.ts'
-import { agentFlags } from '../../src/agent/flags.ts'
-import { parseFlags } from '../../src/base/flags.ts'
 import type { ContainerInfo } from '../../src/messages/container.ts'
 import type { Resource } from '../../src/messages/resource.ts'
 import { VOLUME } from './volume.ts'
@@ -126,57 +119,6 @@ t.test('a default executor may have a network, but no process settings', async t
   t.equal(wrong({ tty_info: {} }), 'tty_info')
   const fine = { linux_info: { share_cgroups: true }, volumes: [], rlimit_info: {}, mesos: {} }
   t.equal(wrong({ ...fine, network_infos: [{ name: 'net1' }] }), undefined)
-})
-
-t.test('isolator flags report invalid values', async t => {
-  const errors = (isolation: string, ...argv: string[]): string => {
-    const given = ['--master=a:1', `--isolation=${isolation}`, ...argv]
-    const parsed = parseFlags(agentFlags, { argv: given, env: {}, readFile: () => '' })
-    return (parsed.ok ? isolationErrors(parsed.values, argv.length > 1) : parsed.errors).join()
-  }
-  const devices = (...list: unknown[]) =>
-    `--allowed_devices=${JSON.stringify({ allowed_devices: list })}`
-  const fuse = { device: { path: '/dev/fuse' }, access: { mknod: true } }
-  for (const [isolation, flag, why] of [
-    ['process', '--cgroups_root=a/b-c.d', ''],
-    ['process', '--cgroups_root=a//b', 'is not a valid cgroup name'],
-    ['gpu/nvidia,cgroups/devices', '--nvidia_gpu_devices=0, 12', ''],
-    ['gpu/nvidia,cgroups/devices', '--nvidia_gpu_devices=0,0', 'list of distinct numbers'],
-    ['gpu/nvidia,cgroups/devices', '--nvidia_gpu_devices=0,x', 'list of distinct numbers'],
-    ['gpu/nvidia', '--nvidia_gpu_devices=0', "needs 'cgroups/devices'"],
-    ['volume/host_path', '--host_path_volume_force_creation=/a::/b', ''],
-    ['volume/host_path', '--host_path_volume_force_creation=/a:b', 'must be an absolute path'],
-    ['network/ports', '--container_ports_isolated_range=[1-9]', ''],
-    ['network/ports', '--container_ports_isolated_range=[]', 'the range is empty'],
-    ['network/ports', '--container_ports_isolated_range=1-x', 'container_ports_isolated_range'],
-    ['cgroups/devices', devices(fuse), ''],
-    ['cgroups/devices', devices({}), 'a device has no path'],
-    ['cgroups/devices', devices(null), 'a device has no path'],
-    ['cgroups/devices', devices({ device: { path: '/dev/x' } }), 'needs at least one of read'],
-    ['cgroups/devices', '--allowed_devices={}', 'is missing'],
-    ['cgroups/devices', '--allowed_devices=null', 'is missing'],
-    ['linux/capabilities', '--effective_capabilities={"capabilities":["KILL"]}', ''],
-    ['linux/capabilities', '--effective_capabilities={"capabilities":"KILL"}', 'is missing'],
-    ['linux/capabilities', '--effective_capabilities=null', 'is missing'],
-    ['process', '--sandbox_directory=/box', "requires the isolator 'filesystem/linux'"],
-    ['process', '--enforce_container_ports', "requires the isolator 'network/ports'"],
-  ] as const) {
-    const said = errors(isolation, flag)
-    if (why === '') t.equal(said, '', flag)
-    else t.match(said, why, flag)
-  }
-  const docker = ['--sandbox_directory=/box', '--cgroups_enable_cfs']
-  t.equal(errors('process', ...docker), '', 'Docker has them, too')
-  t.match(
-    errors('process', ...docker, '--cgroups_limit_swap'),
-    /^Flag '--cgroups_limit_swap' requires/,
-  )
-
-  t.equal(whyNotUnder('posix', isolationOf('process,disk/du,posix/rlimits')), undefined)
-  t.match(whyNotUnder('posix', isolationOf('filesystem/linux')), /'filesystem\/linux' needs/)
-  t.equal(whyNotUnder('linux', isolationOf('filesystem/linux')), undefined)
-  t.ok(isolationOf('filesystem/linux').has('volume/sandbox_path'))
-  t.strictSame([...isolationOf('filesystem/posix')], [])
 })
 
 t.test('executors get the documented environment variables', async t => {

@@ -22,23 +22,22 @@ import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { gzipSync } from 'node:zlib'
 import t, { type Test } from 'tap'
-import { CacheSpace } from '../../src/agent/containers/fetcher/cache-space.ts'
 import { Fetcher, type FetcherOptions } from '../../src/agent/containers/fetcher/fetcher.ts'
 import { fetcherFlags } from '../../src/agent/containers/fetcher/flags.ts'
-import { startFetcher } from '../../src/agent/containers/fetcher/start.ts'
-import { parseFlags } from '../../src/base/flags.ts'
-import { sandboxFetch } from '../../src/agent/containers/fetcher/sandbox-fetch.ts'
-import { SandboxEntries } from '../../src/agent/containers/fetcher/sandbox-entries.ts'
 import { place as placeFile } from '../../src/agent/containers/fetcher/placing.ts'
+import { SandboxEntries } from '../../src/agent/containers/fetcher/sandbox-entries.ts'
+import { sandboxFetch } from '../../src/agent/containers/fetcher/sandbox-fetch.ts'
+import { startFetcher } from '../../src/agent/containers/fetcher/start.ts'
 import { wantedOf } from '../../src/agent/containers/fetcher/uri.ts'
-import type { TarHeader } from '../../src/agent/containers/images/tar.ts'
 import { END_OF_ARCHIVE, headerBlocks } from '../../src/agent/containers/images/tar-writer.ts'
+import type { TarHeader } from '../../src/agent/containers/images/tar.ts'
 import { WebClient } from '../../src/agent/containers/transfer/client.ts'
+import { SystemAccounts } from '../../src/agent/machine/accounts.ts'
+import { parseFlags } from '../../src/base/flags.ts'
 import { silentLogger } from '../../src/base/log.ts'
 import type { CommandURI } from '../../src/messages/command.ts'
 import { nextContainerizer, scriptSpec, skip, until } from './containers.ts'
 import { localRuntime, spawned } from './local-runtime.ts'
-import { SystemAccounts } from '../../src/agent/machine/accounts.ts'
 
 const NOBODY = { uid: 65534, gid: 65534, groups: [65534] }
 const isRoot = process.getuid?.() === 0
@@ -134,87 +133,6 @@ function tar(...entries: Entry[]): Buffer {
   }
   return Buffer.concat([...parts, END_OF_ARCHIVE])
 }
-
-t.test('parses URIs', t => {
-  const of = (value: string, more: object = {}, home?: string) =>
-    wantedOf({ value, ...more }, { home })
-  t.match(of('http://h/a/b.tar.gz?x=1#y'), {
-    name: 'b.tar.gz',
-    packing: 'tar',
-    cached: false,
-    isExecutable: false,
-  })
-  t.match(of('file:///a/b.zip'), { source: { path: '/a/b.zip' }, packing: 'zip' })
-  t.match(of('/a/b.gz'), { source: { path: '/a/b.gz' }, packing: 'gz' })
-  t.equal(of('/a/B.TAR.ZST').packing, 'tar')
-  t.equal(of('/a/download?x=b.zip', { output_file: 'b.zip' }).packing, 'zip')
-  t.equal(of('/a/b.zip', { output_file: 'b' }).packing, undefined, 'its name in the sandbox counts')
-  t.equal(of('/a/b.tgz', { extract: false }).packing, undefined)
-  t.equal(of('/a/b.tgz', { executable: true }).packing, undefined, 'a program is no archive')
-  t.match(of('/a/b', { output_file: 'c/d', cache: true, executable: true }), {
-    name: 'c/d',
-    cached: true,
-    isExecutable: true,
-  })
-  t.match(of('apps/x', {}, '/home/'), { source: { path: '/home/apps/x' } })
-  t.equal(of('http://h/a%20b').name, 'a b')
-  t.equal(of('http://h/%e9%zz').name, '%e9%zz', 'a name that is not UTF-8')
-  t.match(of(' file://localhost/a/b.zip'), { source: { path: '/a/b.zip' } })
-  t.match(of('http://h/get?id=1', { output_file: 'a.tgz' }), { packing: 'tar' })
-  t.match(of('http://h/a.tgz', { output_file: 'a.packed' }), { packing: undefined })
-  const secret = of('http://me:secret@h/a?sig=secret')
-  t.equal(secret.uri, 'http://***@h/a?sig=***')
-  t.match(secret, { source: { url: { password: 'secret', search: '?sig=secret' } } })
-  const sha = 'AB'.repeat(32)
-  t.strictSame(of('/a', { checksum: `sha256:${sha}` }).checksum, {
-    algorithm: 'sha256',
-    hex: sha.toLowerCase(),
-  })
-  for (const [value, more, why] of [
-    ['', {}, /is empty/],
-    ['gopher://h/a', {}, /has the unsupported scheme 'gopher'/],
-    ['hdfs://h/a', {}, /has the unsupported scheme 'hdfs'.*WebHDFS/],
-    ['a/b', {}, /has no --frameworks_home/],
-    ['http://', {}, /is malformed/],
-    ['http://h/', {}, /has no file name/],
-    ['file://h/a', {}, /no absolute path/],
-    ['/a/..', {}, /has no file name/],
-    ['/a', { output_file: '../b' }, /output_file '\.\.\/b'/],
-    ['/a', { output_file: '/b' }, /output_file '\/b'/],
-    ['/a', { checksum: 'sha256:12' }, /has the invalid checksum 'sha256:12'/],
-    ['/a', { checksum: 'md5:12' }, /has the invalid checksum/],
-  ] as const) {
-    t.throws(() => of(value, more), why, value)
-  }
-  t.end()
-})
-
-t.test('the cache evicts the least recently used file', t => {
-  const space = new CacheSpace(100)
-  const none = () => false
-  const full = new CacheSpace(100)
-  for (const [key, bytes] of [['a', 40] as const, ['b', 60] as const]) {
-    t.strictSame(full.admit(key, bytes, none), [], 'to the last byte')
-  }
-  t.strictSame(space.admit('a', 40, none), [])
-  t.strictSame(space.admit('b', 40, none), [])
-  space.touch('a')
-  t.strictSame(space.admit('c', 40, none), ['b'], 'what was not used for the longest time goes')
-  t.equal(space.usedBytes, 80)
-  t.equal(space.admit('d', 101, none), undefined)
-  t.equal(
-    space.admit('d', 70, key => key === 'a'),
-    undefined,
-    'what is in use stays',
-  )
-  t.equal(space.usedBytes, 80)
-  t.strictSame(
-    space.admit('d', 60, key => key === 'a'),
-    ['c'],
-  )
-  t.equal(space.usedBytes, 100)
-  t.end()
-})
 
 t.test('exports fetcher metrics', async t => {
   const parsed = parseFlags(fetcherFlags, { argv: [], env: {}, readFile: () => '' })
@@ -523,28 +441,6 @@ t.test('a fetch fails when it is cancelled or the server stalls', async t => {
   t.ok(asked.length > 0 && held.length > 0 && served && there && cached().length === 0)
 })
 
-t.test('normalizes and limits archive entries', t => {
-  const entries = new SandboxEntries({ entries: 3, bytes: 100 })
-  t.equal(entries.place('a//./b'), 'a/b')
-  const file = {
-    name: 'f',
-    type: 'file' as const,
-    linkName: '',
-    mode: 0o6777,
-    uid: 1,
-    gid: 1,
-    size: 10,
-    mtime: 0,
-    xattrs: new Map([['security.capability', Buffer.alloc(1)]]),
-  }
-  t.match(entries.take(file), { mode: 0o777, uid: 0, gid: 0, xattrs: new Map() })
-  t.throws(() => new SandboxEntries({ entries: 3, bytes: 9 }).take(file), /larger than 9 bytes/)
-  entries.take(file)
-  entries.take(file)
-  t.throws(() => entries.take(file), /more than 3 files/)
-  t.end()
-})
-
 t.test(
   'URIs are fetched before the container starts, and its log files cannot be redirected',
   skip,
@@ -581,3 +477,30 @@ t.test(
     t.notOk(existsSync(`${top}/files/victim`))
   },
 )
+
+t.test("files are fetched as the task's user", async t => {
+  const done: unknown[] = []
+  const ann = { uid: 7, gid: 8, groups: [8] }
+  const accounts = {
+    find: async (name: string) => (done.push(`find ${name}`), ann),
+    give: async () => void done.push('give'),
+  }
+  const { signal } = new AbortController()
+  const fetcher = {
+    fetch: async (what: object, stop: AbortSignal) => void done.push(what, stop === signal),
+  }
+  const fetch = async (more: object) => {
+    await sandboxFetch(fetcher, accounts)(
+      { containerId: 'c', cwd: '/box', ...more } as never,
+      signal,
+    )
+    return done.splice(0)
+  }
+  const uris = [{ value: '/a' }]
+  const asked = { containerId: 'c', uris, sandbox: '/box' }
+  t.strictSame(await fetch({}), [])
+  t.strictSame(await fetch({ user: 'ann', command: { uris: [] } }), [])
+  t.strictSame(await fetch({ command: { uris } }), [{ ...asked, account: undefined }, true])
+  const given = await fetch({ user: 'ann', command: { uris } })
+  t.strictSame(given, ['find ann', 'give', { ...asked, account: ann }, true])
+})

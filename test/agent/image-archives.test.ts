@@ -6,8 +6,10 @@ import type { Readable } from 'node:stream'
 import { gzipSync } from 'node:zlib'
 import t, { type Test } from 'tap'
 import { directoryRegistry, findImage } from '../../src/agent/containers/images/archive.ts'
+import { readManifest } from '../../src/agent/containers/images/manifest.ts'
 import { parseReference } from '../../src/agent/containers/spec/image-reference.ts'
-import { tarOf } from './image-files.ts'
+import { tarOf, sha256 } from './image-files.ts'
+import { opened, soon } from './pretended-machine.ts'
 
 async function textOf(stream: Readable | undefined) {
   if (!stream) return undefined
@@ -133,4 +135,59 @@ t.test('file names cannot escape a layout', async t => {
   }
   t.equal(await read('link', 6), 'inside')
   await t.rejects(read('link', 5), { code: 'too_large' })
+})
+
+t.test('compares names in an index without default prefixes', async t => {
+  const files = new Map<string, string>()
+  const blob = (json: object) => {
+    const digest = sha256(JSON.stringify(json))
+    files.set(`blobs/${digest.replace(':', '/')}`, JSON.stringify(json))
+    return { digest }
+  }
+  const image = (name: string, cmd = name) => {
+    const config = blob({
+      config: { Cmd: [cmd] },
+      rootfs: { type: 'layers', diff_ids: [sha256('')] },
+    })
+    return {
+      ...blob({ config, layers: [config] }),
+      annotations: { 'io.containerd.image.name': name },
+    }
+  }
+  const read = async (name: string) => (files.has(name) ? Buffer.from(files.get(name)!) : undefined)
+  const taken = (name: string) =>
+    readManifest({ read }, parseReference(name), 'amd64').then(
+      ({ config }) => config.cmd[0],
+      ({ message }) => message.split(': ').at(-1),
+    )
+  const names = ['index.docker.io/a:1', 'x/library/b:1', 'x/localhost/c:1', 'localhost/d:1']
+  const windows = { ...image('a:1', 'windows'), platform: { os: 'windows', architecture: 'amd64' } }
+  const manifests = [windows, ...names.map(name => image(name)), image('d:1', 'second')]
+  files.set('index.json', JSON.stringify({ manifests }))
+  const none = 'its index contains several manifests, but none with this name'
+  t.strictSame(await Promise.all(['a:1', 'x/b:1', 'x/c:1', 'd:1'].map(taken)), [
+    names[0],
+    none,
+    none,
+    names[3],
+  ])
+  const saved = (Config: string) =>
+    files.set('manifest.json', JSON.stringify([{ Config, Layers: [] }]))
+  saved('x'.repeat(1_024))
+  t.equal(await taken('a'), `it has no file '${'x'.repeat(200)}'`)
+  for (const name of ['x'.repeat(1_025), 'x\0', '\0x']) {
+    saved(name)
+    t.match(await taken('a'), /'manifest.json' is invalid/)
+  }
+})
+
+t.test('closes image files, also invalid ones', async t => {
+  const top = t.testdir({ 'a:1': { 'oci-layout': 'x', dir: {} }, 'b:1.tar': gzipSync('x') })
+  await t.rejects(findImage(top, parseReference('b:1')), /compressed with gzip/)
+  const files = (await findImage(top, parseReference('a:1')))!
+  await files.read('dir', 9)
+  await files.read('oci-layout', 9)
+  await (await files.stream('oci-layout'))!.toArray()
+  await soon(() => opened(top).length === 0, 'all are closed')
+  t.pass()
 })

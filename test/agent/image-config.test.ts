@@ -1,6 +1,9 @@
 // How docker/runtime merges an image's configuration with a command; image names; image flags.
 
 import t from 'tap'
+import * as v from 'valibot'
+import { imageErrors } from '../../src/agent/containers/images/flags.ts'
+import { dockerRuntimeIsolator } from '../../src/agent/containers/images/isolator.ts'
 import {
   ImageConfig,
   mergeRuntime,
@@ -8,12 +11,9 @@ import {
   runtimeConfig,
 } from '../../src/agent/containers/spec/image-config.ts'
 import { parseReference, referenceText } from '../../src/agent/containers/spec/image-reference.ts'
-import { dockerRuntimeIsolator } from '../../src/agent/containers/images/isolator.ts'
 import { emptyPlan, type LaunchPlan } from '../../src/agent/containers/spec/launch-plan.ts'
-import { imageErrors } from '../../src/agent/containers/images/flags.ts'
 import { agentFlags } from '../../src/agent/flags.ts'
 import { parseFlags } from '../../src/base/flags.ts'
-import * as v from 'valibot'
 import type { CommandInfo } from '../../src/messages/command.ts'
 
 const made = (entrypoint: string[], cmd: string[]): RuntimeConfig => ({
@@ -185,5 +185,58 @@ t.test('validates image flags and their combinations', t => {
     ),
     [],
   )
+  t.end()
+})
+
+t.test("docker/runtime applies the image's configuration unless it is ignored", async t => {
+  const image = { entrypoint: ['/e'], cmd: ['c'], env: ['A=b'], workingDir: '/w', user: '' }
+  const planned = async (ignores: boolean, config: object, root: object | undefined = {}) => {
+    const plan = { ...emptyPlan(), root } as never as ReturnType<typeof emptyPlan>
+    await dockerRuntimeIsolator(ignores).prepare(config as never, plan)
+    return [plan.program?.argv, plan.env, plan.root]
+  }
+  const command = { shell: false }
+  t.strictSame(await planned(false, { image, command }), [
+    ['/e', 'c'],
+    { A: 'b' },
+    { workingDirectory: '/w' },
+  ])
+  t.strictSame(await planned(true, { image, command: { ...command, value: '/own' } }), [
+    ['/own'],
+    {},
+    {},
+  ])
+  await t.rejects(planned(true, { image, command }), 'nothing says what runs')
+  t.strictSame(await planned(false, { command }), [undefined, {}, {}])
+  t.strictSame(await planned(false, { image, command }, null as never), [undefined, {}, null])
+})
+
+t.test('validates the parts of an image name', t => {
+  const good = ['ab..cd__ef', 'ab-_cd.ef:12345/gh', 'ab.cd/ef', 'x'.repeat(255)]
+  for (const name of good) t.strictSame(parseReference(name), { name, tag: 'latest' })
+  t.equal(parseReference(`a:_${'.'.repeat(127)}`).tag?.length, 128)
+  const digest = `sha256:${'0'.repeat(64)}`
+  const bad = ['-a', 'a-', '-a/b', 'a-/b', 'a:123456/b', 'a:x/b', 'a/b:1/c', 'x'.repeat(256)]
+  const more = ['a:.b', 'a:b+', `a:${'b'.repeat(129)}`, `a@x${digest}`, `a@${digest}0`]
+  for (const text of [...bad, ...more, `a@${digest}@`]) {
+    t.throws(() => parseReference(text), { code: 'invalid_value' }, text)
+  }
+  t.throws(() => parseReference('x'.repeat(999)), { message: /'x{255}'/ })
+  t.end()
+})
+
+t.test("validates strings in an image's configuration", t => {
+  const rootfs = { type: 'layers', diff_ids: [] }
+  for (const User of ['\0a', 'a\0']) t.notOk(v.is(ImageConfig, { rootfs, config: { User } }))
+  const image = { entrypoint: [''], cmd: ['c', 'd'], env: [], workingDir: '', user: '' }
+  const run = (more: object) => mergeRuntime({ ...image, ...more }, { shell: false })
+  t.strictSame(run({ env: ['A=', 'MY_MESOS_A=b=c', 'MESOS_A=b'] }), {
+    argv: ['c', 'd'],
+    env: { A: '', MY_MESOS_A: 'b=c' },
+  })
+  t.throws(() => run({ cmd: [''] }), { message: /no Entrypoint or Cmd/ })
+  t.throws(() => run({ env: [`=${'x'.repeat(200)}`] }), {
+    message: /entry '=x{1,100}' is not NAME=VALUE/,
+  })
   t.end()
 })

@@ -1,6 +1,7 @@
 // The image store: unpacking, recovery and garbage collection. images.test.ts runs real containers.
 
 import { execFileSync, spawn } from 'node:child_process'
+import { once } from 'node:events'
 import {
   existsSync,
   mkdirSync,
@@ -14,23 +15,20 @@ import {
 } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { Readable } from 'node:stream'
-import { once } from 'node:events'
 import t, { type Test } from 'tap'
 import { findImage } from '../../src/agent/containers/images/archive.ts'
 import { copyLayers } from '../../src/agent/containers/images/copy-layers.ts'
-import { readGcConfig, watchImages } from '../../src/agent/containers/images/garbage.ts'
 import { LayerEntries } from '../../src/agent/containers/images/layer-entries.ts'
 import { readManifest } from '../../src/agent/containers/images/manifest.ts'
 import { ImageProvisioner } from '../../src/agent/containers/images/provisioner.ts'
 import type { EntryType, TarHeader } from '../../src/agent/containers/images/tar.ts'
-import { parseReference } from '../../src/agent/containers/spec/image-reference.ts'
 import { unpackLayer } from '../../src/agent/containers/images/unpack.ts'
+import { parseReference } from '../../src/agent/containers/spec/image-reference.ts'
 import { silentLogger } from '../../src/base/log.ts'
-import { VirtualClock } from '../../src/sim/virtual-clock.ts'
 import { until } from './containers.ts'
 import { directory, layoutImage, saveImage, sha256, tarOf } from './image-files.ts'
-import { spawned } from './local-runtime.ts'
 import { IMAGE_STORE_HOST, openStore } from './image-store-host.ts'
+import { spawned } from './local-runtime.ts'
 
 /** tar(1) is told to keep owners. */
 const asRoot = {
@@ -407,38 +405,4 @@ t.test('an agent without images removes what an earlier agent left', asRoot, asy
   await next.destroy('goes-on')
   t.strictSame(readdirSync(`${top}/provisioner/containers`), [])
   await next.close()
-})
-
-t.test('prunes images when the disk is full', async t => {
-  const clock = new VirtualClock()
-  const config = readGcConfig({
-    image_disk_headroom: 0.2,
-    image_disk_watch_interval: { nanoseconds: 60e9 },
-    excluded_images: [{ type: 'DOCKER', docker: { name: 'kept' } }],
-  })
-  const pruned: string[][] = []
-  let used = 0.7
-  const stop = watchImages({
-    config,
-    clock,
-    usage: () => Promise.resolve(used),
-    prune: kept => {
-      pruned.push([...kept])
-      return Promise.resolve(1)
-    },
-    log: silentLogger,
-  })
-  await clock.advance(60_000)
-  t.strictSame(pruned, [])
-  used = 0.81
-  await clock.advance(60_000)
-  t.strictSame(pruned, [['kept:latest']])
-  stop()
-  await clock.advance(600_000)
-  t.equal(pruned.length, 1)
-  const excluding = (image: object) => () => readGcConfig({ excluded_images: [image] })
-  for (const image of [{ type: 'DOCKER' }, { type: 'APPC', docker: { name: 'a' } }]) {
-    t.throws(excluding(image), /only images of type DOCKER/)
-  }
-  t.strictSame(readGcConfig({}), { headroom: 0.1, intervalMs: 3_600_000, excluded: [] })
 })

@@ -1,6 +1,8 @@
 // Symlink resolution and directory times in layer archives, without a file system.
 
+import { readdirSync, readFileSync, statSync } from 'node:fs'
 import t from 'tap'
+import { copyLayers } from '../../src/agent/containers/images/copy-layers.ts'
 import { LateDirectories } from '../../src/agent/containers/images/late-directories.ts'
 import { Links } from '../../src/agent/containers/images/links.ts'
 import type { EntryType } from '../../src/agent/containers/images/tar.ts'
@@ -62,4 +64,36 @@ t.test('rewrites directories that an archive revisits', async t => {
   t.strictSame(again('a/', 'a/b/', 'c', 'a/b/x', 'a/y'), ['a/b/'])
   t.strictSame(again('a/', 'ab/', 'a/x'), ['a/'], 'a name may begin as another')
   t.strictSame(again('b', 'none/x', 'x'), [], 'a directory without an entry has no time')
+})
+
+t.test('whiteouts remove files of lower layers, but not of their own', async t => {
+  const top = t.testdir({
+    one: { a: { b: { gone: '', stays: '' }, full: { old: '' }, file: {} }, first: '' },
+    two: { a: { full: { new: '' }, file: 'x', b: { added: '' } } },
+    root: {},
+  })
+  const layers = [
+    { path: `${top}/one`, whiteouts: [], opaques: [] },
+    {
+      path: `${top}/two`,
+      whiteouts: ['a/b/gone', 'a/none', 'none/x'],
+      opaques: ['a/full', 'first'],
+    },
+  ]
+  await copyLayers(layers, `${top}/root`, `${top}/aside`, { cp: 'cp', rm: 'rm' })
+  const names = readdirSync(`${top}/root`, { recursive: true, encoding: 'utf8' }).toSorted()
+  t.strictSame(names, [
+    'a',
+    'a/b',
+    'a/b/added',
+    'a/b/stays',
+    'a/file',
+    'a/full',
+    'a/full/new',
+    'first',
+  ])
+  t.strictSame(
+    [statSync(`${top}/root/a/file`).isFile(), readFileSync(`${top}/root/a/file`, 'utf8')],
+    [true, 'x'],
+  )
 })

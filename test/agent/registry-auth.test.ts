@@ -1,12 +1,13 @@
 // Challenges, tokens and URLs of image registries, and which of Docker's credentials are for them.
 
 import t from 'tap'
+import { isUrl } from '../../src/agent/containers/images/flags.ts'
 import {
   credentialsFor,
   parseChallenges,
   tokenIn,
 } from '../../src/agent/containers/images/registry-auth.ts'
-import { whyNoRegistryUrl } from '../../src/agent/containers/images/registry-url.ts'
+import { whyNoRegistryUrl, remoteOf } from '../../src/agent/containers/images/registry-url.ts'
 
 const base64 = (text: string): string => Buffer.from(text).toString('base64')
 
@@ -82,4 +83,23 @@ t.test('validates registry URLs', async t => {
   ] as const) {
     t.match(whyNoRegistryUrl(text), why, text)
   }
+})
+
+t.test('parses registry names, and challenges with spaces', async t => {
+  const baseOf = (host: string) => remoteOf({ name: `${host}/a` }, 'http://usual.test//').base
+  for (const host of ['localhost:5000', '127.10.20.30']) t.equal(baseOf(host), `http://${host}`)
+  for (const host of ['my.localhost', 'localhost.test', '127.0.0.1.test', '127.x.y.z']) {
+    t.equal(baseOf(host), `https://${host}`)
+  }
+  t.equal(baseOf('team'), 'http://usual.test')
+  t.equal(remoteOf({ name: 'app.v2' }, 'http://usual.test').repository, 'app.v2')
+  for (const url of ['xhttp://r.test', 'httpss://r.test'])
+    t.match(whyNoRegistryUrl(url), /not an http or https URL/)
+  t.strictSame(['http://r', '/images/a://b'].map(isUrl), [true, false])
+  const auth = btoa('a:b')
+  t.equal(credentialsFor({ auths: { 'r.http://test': { auth } } }, 'r.test'), undefined)
+  t.strictSame(parseChallenges('  Bearer  a  =  1 ,, b=2, X'), [
+    { scheme: 'bearer', params: { a: '1', b: '2' } },
+    { scheme: 'x', params: {} },
+  ])
 })

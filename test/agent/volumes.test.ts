@@ -2,9 +2,17 @@
 
 import t from 'tap'
 import type { ContainerConfig } from '../../src/agent/containers/spec/container.ts'
-import type { PersistentVolume } from '../../src/agent/containers/spec/persistent-volumes.ts'
-import { kindOf, volumeMounts, whyNoVolumes } from '../../src/agent/containers/spec/volumes.ts'
-import type { MachinePaths } from '../../src/agent/machine/disk/machine-paths.ts'
+import {
+  type PersistentVolume,
+  persistentVolumes,
+} from '../../src/agent/containers/spec/persistent-volumes.ts'
+import {
+  kindOf,
+  volumeMounts,
+  whyNoVolumes,
+  persistentMounts,
+} from '../../src/agent/containers/spec/volumes.ts'
+import { type MachinePaths, machinePaths } from '../../src/agent/machine/disk/machine-paths.ts'
 
 t.test('maps volumes to the isolators that they require', async t => {
   const of = (volume: object) => kindOf({ mode: 'RW', container_path: 'x', ...volume })
@@ -140,4 +148,14 @@ t.test("tasks of a group share a directory, but not their siblings' sandboxes", 
     t.throws(() => mountsOf(path), /of the parent is reserved/, path)
   }
   t.throws(() => mountsOf('/etc'), /is not relative/)
+})
+
+t.test('a container without volumes has no mounts for them', t => {
+  t.strictSame(persistentMounts({}, machinePaths), [])
+  t.strictSame(volumeMounts('host_path', {} as never, machinePaths), [])
+  const disks = [{ persistence: { id: 'p' } }, { volume: { container_path: 'd', mode: 'RW' } }]
+  const halves = disks.map(disk => ({ name: 'disk', type: 'SCALAR', disk }))
+  t.strictSame(persistentVolumes(halves as never, '/work'), [])
+  t.strictSame(persistentVolumes(undefined, '/work'), [])
+  t.end()
 })
