@@ -1,4 +1,5 @@
-// The containerizer without real containers: the order in which it calls launchers, isolators and all others, and what it tells them.
+// The Mesos containerizer with mocks: the order and arguments of its calls to the launcher,
+// isolators and provisioner.
 
 import t from 'tap'
 import {
@@ -119,7 +120,7 @@ function scene(more: Partial<ContainerizerOptions> = {}, isolators?: readonly Is
   return { processes, news, note, end, launched, configs, isolator, world, log, launcher }
 }
 
-t.test('a container is made step by step, and cleared away in reverse', async t => {
+t.test('prepares a container in order, and cleans up in reverse order', async t => {
   const s = scene()
   const command = { value: 'run it', environment: { variables: [{ name: 'B', value: '2' }] } }
   const asked = {
@@ -166,7 +167,7 @@ t.test('a container is made step by step, and cleared away in reverse', async t 
   t.notOk('presence' in process, 'it is on the network of the machine')
 })
 
-t.test('a container that asks for nothing gets nothing', async t => {
+t.test('a minimal container gets an empty plan', async t => {
   const s = scene({ provisioner: undefined!, fetch: undefined!, setpriv: undefined! })
   await s.processes.launch(spec())
   const nothing = { resources: { cpus: 0, memMb: 0 }, limits: {}, info: undefined }
@@ -175,11 +176,11 @@ t.test('a container that asks for nothing gets nothing', async t => {
   s.news()
   await t.rejects(s.processes.launch(spec({ containerId: 'i', container: OF_IMAGE })), {
     code: 'not_implemented',
-    message: 'this agent provides no images',
+    message: 'this agent does not support container images; see --image_providers',
   })
   await t.rejects(s.processes.launch(spec({ containerId: 'u', user: 'ann' })), {
     code: 'not_found',
-    message: /there is no setpriv/,
+    message: /setpriv\(1\) is missing/,
   })
   t.notOk(s.news().some(each => each.startsWith('launch')))
 })
@@ -190,7 +191,7 @@ t.test('a volume that is a link in the sandbox is not mounted', async t => {
   t.strictSame(s.launched[0]![1], emptyPlan())
 })
 
-t.test('isolators and images say how the program is started', async t => {
+t.test('isolators and images determine the command and environment', async t => {
   const terminal = { type: 'MESOS' as const, tty_info: {} }
   const plans = scene({}, [
     {
@@ -220,7 +221,7 @@ t.test('isolators and images say how the program is started', async t => {
   t.strictSame(plans.launched[1]![1].terminal, size)
 })
 
-t.test('nothing is left of a launch that fails, wherever that is', async t => {
+t.test('a launch that fails at any step is cleaned up', async t => {
   const no = (): never => {
     throw new Error('no')
   }
@@ -243,7 +244,7 @@ t.test('nothing is left of a launch that fails, wherever that is', async t => {
   t.strictSame(s.news().slice(-6), [...cleared, ended])
 })
 
-t.test('an isolator that cannot clean up is counted, and stops nothing', async t => {
+t.test('a failed isolator cleanup is counted, and the others still run', async t => {
   let errors = 0
   const made = scene()
   const broken = made.isolator('broken', {
@@ -258,10 +259,10 @@ t.test('an isolator that cannot clean up is counted, and stops nothing', async t
   t.equal(await exited, 3)
   t.strictSame(s.news().slice(-2), ['destroy c', 'logged c'])
   t.equal(errors, 1)
-  t.strictSame(s.log.messages('warn'), ['broken could not clean up'])
+  t.strictSame(s.log.messages('warn'), ['failed to clean up isolator broken'])
 })
 
-t.test('a launch that is no longer wanted stops where it is', async t => {
+t.test('a cancelled launch stops after its current step', async t => {
   let go = () => {}
   const waits = () => new Promise<void>(resolve => (go = resolve))
   const made = scene()
@@ -276,7 +277,7 @@ t.test('a launch that is no longer wanted stops where it is', async t => {
     s.processes.abandon('other')
     s.processes.abandon('c')
     go()
-    await t.rejects(launching, { code: 'unavailable', message: 'It is not wanted any more.' })
+    await t.rejects(launching, { code: 'unavailable', message: 'The launch was cancelled.' })
     t.notOk(s.news().includes('launch c'))
     t.ok(s.launched.length === 0 && s.configs.length === 0 && made.configs.length === 0)
   }
@@ -287,7 +288,7 @@ t.test('a launch that is no longer wanted stops where it is', async t => {
   t.equal(s.launched.length, 1, 'a later launch is another one')
 })
 
-t.test('statistics say what a container may use, and what isolators know of it', async t => {
+t.test('statistics contain the limits and the usage that isolators report', async t => {
   const isolators: Isolator[] = [
     {
       name: 'cgroups/cpu',
@@ -352,7 +353,7 @@ t.test('an idle container is measured again when it has new resources', async t 
   t.not(await usageOf(unknowing.processes, 'c'), await usageOf(unknowing.processes, 'c'))
 })
 
-t.test('a container that takes too much is killed once, and the reason is kept', async t => {
+t.test('a container that exceeds a limit is killed once, and the reason is reported', async t => {
   let asked = 0
   const limitation: Limitation = {
     reason: 'REASON_CONTAINER_LIMITATION_DISK',
@@ -422,7 +423,7 @@ t.test(
   },
 )
 
-t.test('containers of the agent before are watched again, and can be entered', async t => {
+t.test('recovered containers are monitored again, and can be entered', async t => {
   const prepared: string[] = []
   const planned: ContainerConfig[] = []
   const isolator = (name: string, more: Partial<Isolator>): Isolator => ({
@@ -486,7 +487,7 @@ t.test('containers of the agent before are watched again, and can be entered', a
   ])
   const all = ['plain', 'full', 'odd'].map(id => `linux/nnp ${id}`)
   t.strictSame(prepared, [...all, 'cgroups/mem has all', 'network/cni has all'])
-  t.strictSame(s.log.messages('warn'), ['no program can be run in a container of before'])
+  t.strictSame(s.log.messages('warn'), ['cannot exec in a recovered container'])
   const { signal } = new AbortController()
   const exec = (containerId: string) =>
     s.processes.exec({ containerId, argv: ['check'], env: {} }, signal)
@@ -504,7 +505,7 @@ t.test('containers of the agent before are watched again, and can be entered', a
   t.notOk('rootfs' in without.configs[0]!)
 })
 
-t.test('a container inside of another one has less, and ends with it', async t => {
+t.test('a nested container is limited by its host, and is killed with it', async t => {
   const made = scene()
   const isolators = [made.isolator('groups', { controllers: ['memory'] }), made.isolator('other')]
   const s = scene({}, isolators)
@@ -539,11 +540,11 @@ t.test('a container inside of another one has less, and ends with it', async t =
   )
   await t.rejects(s.processes.launch(spec({ containerId: 'c..3', ...inside })), {
     code: 'not_found',
-    message: 'The container that it is to be in does not run.',
+    message: 'The parent container is not running.',
   })
 })
 
-t.test('a container whose host ended meanwhile is killed at once', async t => {
+t.test('a container whose host exited during the launch is killed immediately', async t => {
   const s = scene()
   const host = await s.processes.launch(spec())
   const { launch } = s.launcher
@@ -556,7 +557,7 @@ t.test('a container whose host ended meanwhile is killed at once', async t => {
   t.equal(s.news().at(-1), 'kill 2 SIGKILL')
 })
 
-t.test('input, holds, kills and the pruning of images are passed on', async t => {
+t.test('forwards input, holds, kills and image pruning', async t => {
   const held: string[] = []
   const hold = (name: string) => (id: string) => {
     held.push(`${name} ${id}`)
@@ -588,7 +589,7 @@ t.test('input, holds, kills and the pruning of images are passed on', async t =>
   t.equal(await usageOf(s.processes, 'c'), undefined)
 })
 
-t.test('when the agent ends, launches that are under way stop', async t => {
+t.test('closing cancels launches in progress', async t => {
   let go = () => {}
   const s = scene({ fetch: () => new Promise(resolve => (go = resolve)) })
   const launching = s.processes.launch(spec())

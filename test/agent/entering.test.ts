@@ -1,4 +1,5 @@
-// Programs that enter containers, without any container: their command lines, and how long they wait for a container that is being started.
+// Running commands in a mocked container: their command lines, and the wait for a container that is
+// still starting.
 
 import t from 'tap'
 import { type Enterable, Entering } from '../../src/agent/containers/containerizer/entering.ts'
@@ -69,23 +70,20 @@ const command = { environment: { variables: [{ name: 'B', value: 'own' }] } }
 const PROGRAM = { containerId: 'c', argv: ['check', 'it'], env: { A: '0', C: '0' } } as const
 const { signal } = new AbortController()
 
-t.test(
-  "a program has the container's environment, and its own variables replace those",
-  async t => {
-    const { entering, runs, status } = scene(FULL)
-    status.is = 3
-    t.equal(await entering.exec({ ...PROGRAM, command }, signal), 3)
-    const env = { A: 'container', B: 'own', C: '0', OF: 'image', MARK: 'c' }
-    const argv = ['enter', 'setpriv', '--', 'check', 'it']
-    t.strictSame(runs, [{ argv, env, cwd: '/box' }])
-    t.equal(await entering.exec(PROGRAM, AbortSignal.abort()), 9)
-    const loud = { ...PROGRAM, env: { LD_PRELOAD: 'x' } }
-    await entering.exec(loud, signal)
-    t.match(runs[2], { argv: ['enter', 'setpriv', '--', /env$/], env: { LD_PRELOAD: undefined } })
-  },
-)
+t.test("a command gets the container's environment, overridden by its own variables", async t => {
+  const { entering, runs, status } = scene(FULL)
+  status.is = 3
+  t.equal(await entering.exec({ ...PROGRAM, command }, signal), 3)
+  const env = { A: 'container', B: 'own', C: '0', OF: 'image', MARK: 'c' }
+  const argv = ['enter', 'setpriv', '--', 'check', 'it']
+  t.strictSame(runs, [{ argv, env, cwd: '/box' }])
+  t.equal(await entering.exec(PROGRAM, AbortSignal.abort()), 9)
+  const loud = { ...PROGRAM, env: { LD_PRELOAD: 'x' } }
+  await entering.exec(loud, signal)
+  t.match(runs[2], { argv: ['enter', 'setpriv', '--', /env$/], env: { LD_PRELOAD: undefined } })
+})
 
-t.test('a program joins the namespaces that are there', async t => {
+t.test('a session joins the existing namespaces', async t => {
   const launched: unknown[] = []
   const prepared: LaunchSpec[] = []
   let end: (status: number) => void = () => {}
@@ -128,7 +126,7 @@ t.test('a program joins the namespaces that are there', async t => {
   t.notOk('argv0' in (launched[1] as object[])[0]!)
 })
 
-t.test('a joined program that never ran does not count as a success', async t => {
+t.test('a session that never ran exits with status 125', async t => {
   const { entering, done } = scene(
     {},
     {
@@ -144,7 +142,7 @@ t.test('a joined program that never ran does not count as a success', async t =>
   t.strictSame(done, ['release c..n'])
 })
 
-t.test('nothing is left of a program that cannot join, or comes too late', async t => {
+t.test('a session is cleaned up if it fails to start, or if the container has exited', async t => {
   const failing = scene({}, { launch: () => Promise.reject(new Error('no room')) })
   await t.rejects(failing.entering.join({ ...PROGRAM, name: 'n' }), { message: 'no room' })
   t.strictSame(failing.done, ['release c..n'])
@@ -162,50 +160,47 @@ t.test('nothing is left of a program that cannot join, or comes too late', async
   t.strictSame(late.done, ['SIGKILL 2', 'release c..n'])
 })
 
-t.test(
-  'a program waits for a container that is being started, for two seconds at most',
-  async t => {
-    const refused = {
-      code: 'not_found',
-      message: 'The container does not run, or cannot be entered.',
-    }
-    let looks = 0
-    const opensAt = (look: number) =>
-      scene(
-        {},
-        {
-          entrance: () => (++looks < look ? undefined : { front: ['enter'], env: {}, pid: 1 }),
-        },
-      )
-    const soon = opensAt(3)
-    const started = soon.entering.exec(PROGRAM, signal)
-    await soon.world.advance(39)
-    t.strictSame([looks, soon.runs.length], [2, 0])
-    await soon.world.advance(1)
-    t.equal(await started, 0)
+t.test('a command waits up to two seconds for a starting container', async t => {
+  const refused = {
+    code: 'not_found',
+    message: 'The container is not running, or cannot be entered.',
+  }
+  let looks = 0
+  const opensAt = (look: number) =>
+    scene(
+      {},
+      {
+        entrance: () => (++looks < look ? undefined : { front: ['enter'], env: {}, pid: 1 }),
+      },
+    )
+  const soon = opensAt(3)
+  const started = soon.entering.exec(PROGRAM, signal)
+  await soon.world.advance(39)
+  t.strictSame([looks, soon.runs.length], [2, 0])
+  await soon.world.advance(1)
+  t.equal(await started, 0)
 
-    const never = opensAt(Infinity)
-    looks = 0
-    const refusal = t.rejects(never.entering.exec(PROGRAM, signal), refused)
-    await never.world.advance(10_000)
-    await refusal
-    t.equal(looks, 100)
+  const never = opensAt(Infinity)
+  looks = 0
+  const refusal = t.rejects(never.entering.exec(PROGRAM, signal), refused)
+  await never.world.advance(10_000)
+  await refusal
+  t.equal(looks, 100)
 
-    const ending = opensAt(Infinity)
-    const gone = t.rejects(ending.entering.exec(PROGRAM, signal), refused)
-    ending.containers.set('c', { ...ending.container, pid: 2 })
-    looks = 0
-    await ending.world.advance(10_000)
-    await gone
-    t.equal(looks, 0, 'another container has its name')
+  const ending = opensAt(Infinity)
+  const gone = t.rejects(ending.entering.exec(PROGRAM, signal), refused)
+  ending.containers.set('c', { ...ending.container, pid: 2 })
+  looks = 0
+  await ending.world.advance(10_000)
+  await gone
+  t.equal(looks, 0, 'another container has its name')
 
-    await t.rejects(scene({ isClosed: true }).entering.exec(PROGRAM, signal), refused)
-    await t.rejects(scene().entering.exec({ ...PROGRAM, containerId: 'x' }, signal), refused)
-  },
-)
+  await t.rejects(scene({ isClosed: true }).entering.exec(PROGRAM, signal), refused)
+  await t.rejects(scene().entering.exec({ ...PROGRAM, containerId: 'x' }, signal), refused)
+})
 
 t.test(
-  'later volumes are mounted where the container has mounts, and linked elsewhere',
+  'added volumes are mounted if the container has a mount namespace, and linked otherwise',
   async t => {
     const used: string[] = []
     const uses = {
@@ -226,7 +221,7 @@ t.test(
     t.strictSame(used.splice(0), ['c links in nowhere'])
 
     mounting.status.is = 1
-    const failed = { code: 'not_permitted', message: /nothing could be mounted at 'data' for it/ }
+    const failed = { code: 'not_permitted', message: /failed to mount a volume at 'data'/ }
     await t.rejects(add(mounting), failed)
     await t.rejects(add(scene({ namespaces, isClosed: true })), failed)
     await t.rejects(add(scene({ namespaces }, { mounting: undefined! })), failed)

@@ -1,4 +1,4 @@
-// What the containerizer is put together of. Its launchers start nothing, and its control groups are only names.
+// How the containerizer is assembled, with mocked launchers and cgroups.
 
 import fs, { chmodSync } from 'node:fs'
 import t, { type Test } from 'tap'
@@ -74,7 +74,7 @@ function scene(t: Test) {
   return { start, log, guarded, measured, tree }
 }
 
-t.test('the guard is told the token, and how long containers may be alone', async t => {
+t.test('passes the token and the recovery timeout to the guard', async t => {
   const { start, guarded, log } = scene(t)
   await start({})
   await start({ token: 'me', recoveryTimeoutMs: 7 })
@@ -86,7 +86,7 @@ t.test('the guard is told the token, and how long containers may be alone', asyn
   t.strictSame(log.records, [])
 })
 
-t.test('a containerizer fetches, prunes and counts with what it was given', async t => {
+t.test('uses the given fetcher, provisioner and metrics', async t => {
   const { start } = scene(t)
   const workDir = t.testdir({ provisioner: {} })
   const done: string[] = []
@@ -100,7 +100,7 @@ t.test('a containerizer fetches, prunes and counts with what it was given', asyn
   t.strictSame(done, ['prune', 'containerizer/mesos/container_destroy_errors'])
 })
 
-t.test('the start names a closed work directory to root, and a missing rm', async t => {
+t.test('startup warns about an inaccessible work directory and a missing rm', async t => {
   const { start, log } = scene(t)
   const workDir = t.testdir()
   chmodSync(workDir, 0o700)
@@ -112,10 +112,10 @@ t.test('the start names a closed work directory to root, and a missing rm', asyn
   t.match(log.records, [{ level: 'warn', fields: { closed: [workDir] } }])
   const exists = replace(t, fs, 'existsSync', (at: string) => !at.endsWith('/rm') && exists(at))
   await start({})
-  t.strictSame(log.messages('error'), ['old sandboxes and checkpoints cannot be removed'])
+  t.strictSame(log.messages('error'), ['cannot remove old sandboxes and checkpoints'])
 })
 
-t.test('under the linux launcher idle containers are known by their processor time', async t => {
+t.test('the linux launcher detects idle containers by their CPU time', async t => {
   const { start, guarded, measured, tree } = scene(t)
   const twice = async (isolation: string) => {
     const containerizer = await start({}, '--launcher=linux', `--isolation=${isolation}`)
@@ -133,7 +133,7 @@ t.test('under the linux launcher idle containers are known by their processor ti
   t.strictSame(await twice('cgroups/cpu'), [true, 'c cpuacct cpuacct.usage'])
 })
 
-t.test('containers of other accounts can be launched if the machine has setpriv', async t => {
+t.test('launching as another user requires setpriv', async t => {
   const { start } = scene(t)
   replace(t, SystemAccounts.prototype, 'find', async () => ({ uid: 7, gid: 8, groups: [] }))
   replace(t, SystemAccounts.prototype, 'give', async () => {})
@@ -145,5 +145,5 @@ t.test('containers of other accounts can be launched if the machine has setpriv'
     'existsSync',
     (at: string) => !at.endsWith('/setpriv') && exists(at),
   )
-  await t.rejects(launch(), { message: /there is no setpriv/ })
+  await t.rejects(launch(), { message: /setpriv\(1\) is missing/ })
 })

@@ -1,4 +1,4 @@
-// The isolators that an agent starts, as its flags want them. The control groups only remember what is written to them.
+// Creating isolators from the flags, with mocked cgroups.
 
 import { existsSync } from 'node:fs'
 import t from 'tap'
@@ -63,7 +63,7 @@ async function planned(isolators: Awaited<ReturnType<typeof start>>, more: objec
   return plan
 }
 
-t.test('isolators are made in their own order', async t => {
+t.test('isolators are created in a fixed order', async t => {
   const { tree } = groups(1)
   const all =
     'linux/nnp,linux/capabilities,posix/rlimits,disk/du,network/ports,cgroups/all,namespaces/ipc,namespaces/pid,namespaces/mnt,docker/runtime,process'
@@ -92,7 +92,7 @@ t.test('isolators are made in their own order', async t => {
   )
 })
 
-t.test('isolators that cannot work here are errors of the start', async t => {
+t.test('startup fails if the host cannot support an isolator', async t => {
   await t.rejects(start(undefined, 'cgroups/cpu'), {
     code: 'invalid_flags',
     message: "The isolator 'cgroups/cpu' needs '--launcher=linux'.",
@@ -112,7 +112,7 @@ t.test('isolators that cannot work here are errors of the start', async t => {
   await t.rejects(start(tree, 'linux/capabilities', ...wrong), /has KILL, which --bounding/)
 })
 
-t.test('the flags of control groups', async t => {
+t.test('applies the cgroup flags', async t => {
   const written = async (...argv: string[]) => {
     const { files, tree } = groups(2)
     await planned(await start(tree, 'cgroups/cpu,cgroups/mem,cgroups/pids', ...argv))
@@ -140,7 +140,7 @@ t.test('the flags of control groups', async t => {
   )
 })
 
-t.test('the flags of namespaces and privileges', async t => {
+t.test('applies the namespace and privilege flags', async t => {
   const { tree } = groups(2)
   const info = (linux_info: object) => ({ info: { type: 'MESOS', linux_info } })
   const shared = info({ share_pid_namespace: true })
@@ -164,7 +164,7 @@ t.test('the flags of namespaces and privileges', async t => {
   ])
 })
 
-t.test('the flags of ports say which of them are looked at, and how often', async t => {
+t.test('the port flags set which ports are checked, and how often', async t => {
   const listening = new Map([5, 20, 30].map(port => [`socket ${port}`, port]))
   replace(t, systemSockets, 'listening', async () => listening)
   replace(t, systemSockets, 'of', async () => [...listening.keys()])
@@ -191,7 +191,7 @@ t.test('the flags of ports say which of them are looked at, and how often', asyn
   t.equal(await found(enforced, '--container_ports_isolated_range=[10-25]'), '20')
 })
 
-t.test('a container with a GPU may open its device, and those for control', async t => {
+t.test('a container with a GPU may open its device and the control devices', async t => {
   const opened = async (more: Partial<ContainerizerStart>, gpus: number) => {
     const written: string[] = []
     const of = () => ({ write: (_: string, entry: string) => void written.push(entry) })
@@ -206,7 +206,7 @@ t.test('a container with a GPU may open its device, and those for control', asyn
   await t.rejects(opened({}, 1), { message: /only 0 are free/ })
 })
 
-t.test('isolators for volumes and networks get their places from the agent', async t => {
+t.test('volume and network isolators get their directories from the agent', async t => {
   const top = t.testdir({ made: {} })
   const isolation = new Set(['volume/secret', 'volume/host_path', 'volume/sandbox_path'] as const)
   const made = await startWith(

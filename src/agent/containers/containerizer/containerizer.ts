@@ -1,9 +1,11 @@
-// Containers as the agent knows them. A launcher starts and ends them; isolators say how they are started, and watch them.
+// The Mesos containerizer. A launcher starts and kills containers; isolators configure and monitor
+// them. It runs in the turns of the actor in containerizer-actor.ts.
 //
-//   launch    the sandbox is filled, an image provisioned ─▶ the launcher makes control groups ─▶ isolators prepare, in order ─▶
-//             the launcher starts the first process
-//   life      isolators are asked whether the container exceeded a limit, and what it uses
-//   end       isolators are asked a last time ─▶ the launcher kills and removes what is left ─▶ isolators clean up, in reverse order
+//   launch   fetch URIs ─▶ provision the image ─▶ create cgroups ─▶ isolators prepare, in order ─▶
+//            start the first process
+//   running  poll isolators for exceeded limits and for resource usage
+//   exit     poll the limits once more ─▶ kill remaining processes, remove cgroups ─▶
+//            isolators clean up, in reverse order
 
 import type { Clock } from '../../../actors/clock.ts'
 import { messageOf, UserError } from '../../../base/errors.ts'
@@ -48,7 +50,7 @@ const USUAL_WINDOW: WindowSize = { rows: 24, columns: 80 }
 
 const MB = 2 ** 20
 const NOTHING: Amounts = { cpus: 0, memMb: 0 }
-const notWanted = () => new UserError('unavailable', 'It is not wanted any more.')
+const notWanted = () => new UserError('unavailable', 'The launch was cancelled.')
 
 interface Container extends Enterable, Watched {
   readonly volumes: ContainerConfig['volumes']
@@ -104,7 +106,7 @@ export class Containerizer implements Processes {
 
   async launch(spec: LaunchSpec): Promise<LaunchedProcess> {
     const { accounts, launcher, resume } = this.#o
-    // Made before anything is awaited, so that `abandon` finds it.
+    // Created before anything is awaited, so that `abandon` finds it.
     const stop = new AbortController()
     this.#launching.set(spec.containerId, stop)
     try {
@@ -135,7 +137,7 @@ export class Containerizer implements Processes {
     return this.#o.resume(work, `container ${containerId}: ${step}`)
   }
 
-  /** Has the isolators complete the plan, and the launcher carry it out. */
+  /** Lets the isolators complete the plan, and the launcher execute it. */
   async #start(
     spec: LaunchSpec,
     config: ContainerConfig,
@@ -185,7 +187,11 @@ export class Containerizer implements Processes {
 
   async #provisioned(config: ContainerConfig, image: Image): Promise<ContainerConfig> {
     const { provisioner, resume } = this.#o
-    if (!provisioner) throw new UserError('not_implemented', 'this agent provides no images')
+    if (!provisioner)
+      throw new UserError(
+        'not_implemented',
+        'this agent does not support container images; see --image_providers',
+      )
     return { ...config, ...(await resume(provisioner.provision(config.containerId, image))) }
   }
 
@@ -194,7 +200,7 @@ export class Containerizer implements Processes {
     if (setpriv !== undefined) return setpriv
     throw new UserError(
       'not_found',
-      'there is no setpriv(1) that can change the user; the machine needs util-linux 2.23 or newer',
+      'cannot switch the user: setpriv(1) is missing or too old; install util-linux 2.23 or newer',
     )
   }
 
@@ -228,7 +234,7 @@ export class Containerizer implements Processes {
     return found
   }
 
-  /** Rebuilds the plan of a container that an earlier agent started, as far as programs that enter the container later need the plan. */
+  /** Rebuilds the plan of a recovered container, as far as `exec` and `join` need it. */
   async #planBefore(config: ContainerConfig, user: string | undefined): Promise<LaunchPlan> {
     const { accounts, isolators, resume, log } = this.#o
     const plan = emptyPlan()
@@ -243,7 +249,7 @@ export class Containerizer implements Processes {
       return plan
     } catch (error) {
       const fields = { container_id: config.containerId, error: messageOf(error) }
-      log.warn(fields, 'no program can be run in a container of before')
+      log.warn(fields, 'cannot exec in a recovered container')
       return { ...plan, isClosed: true }
     }
   }
@@ -365,7 +371,7 @@ export class Containerizer implements Processes {
     if (work) return this.#o.resume(work)
   }
 
-  /** Removes all that is left of a container. */
+  /** Releases all resources of a container. */
   async #clear(id: string): Promise<void> {
     const { launcher, isolators, volumes, provisioner, destroyErrors, log } = this.#o
     if (launcher.release) await this.#step({ containerId: id }, 'destroying', launcher.release(id))
@@ -379,9 +385,9 @@ export class Containerizer implements Processes {
       }
     }
     for (const isolator of isolators.toReversed()) {
-      await tidy(() => isolator.cleanup?.(id), `${isolator.name} could not clean up`)
+      await tidy(() => isolator.cleanup?.(id), `failed to clean up isolator ${isolator.name}`)
     }
-    await tidy(() => provisioner?.destroy(id), 'a root file system could not be removed')
+    await tidy(() => provisioner?.destroy(id), 'failed to remove root file system')
   }
 }
 

@@ -1,7 +1,9 @@
-// Runs programs in containers that already run: a check, which only gives an exit status, or an interactive session.
+// Runs commands in running containers: checks, which only yield an exit status, and interactive
+// sessions.
 //
-// Such a program gets what the container's own program got: the same environment, the same account, no more privileges. It enters the
-// container's control groups and namespaces before it runs anything that the container could have changed.
+// Such a command gets the environment, user and privileges of the container's own command. It
+// enters the container's cgroups and namespaces before it runs anything that the container could
+// have changed.
 
 import type { Clock } from '../../../actors/clock.ts'
 import { UserError } from '../../../base/errors.ts'
@@ -25,7 +27,6 @@ const MAX_LOOKS = 100
 /** Exit status of a program that could not be started in a container, as in other tools of this kind. */
 const NEVER_RAN = 125
 
-/** A container that runs. */
 export interface Enterable {
   readonly id: string
   readonly pid: number
@@ -42,7 +43,7 @@ export interface EnteringOptions {
   readonly clock: Clock
   readonly resume: Resume
   readonly run: typeof runProgram
-  /** The containers that run, by their ids. */
+  /** The running containers, by id. */
   readonly containers: ReadonlyMap<string, Enterable>
 }
 
@@ -121,7 +122,7 @@ export class Entering {
       if (status === 0) continue
       throw new UserError(
         'not_permitted',
-        `its executor runs already, and nothing could be mounted at '${mount.at.path}' for it: the place may be a link or a file`,
+        `failed to mount a volume at '${mount.at.path}' in the running executor; the path may be a symlink or a file`,
       )
     }
   }
@@ -131,7 +132,7 @@ export class Entering {
     const container = this.#o.containers.get(spec.containerId)
     const entrance = container && (await this.#entrance(container))
     if (!entrance) {
-      throw new UserError('not_found', 'The container does not run, or cannot be entered.')
+      throw new UserError('not_found', 'The container is not running, or cannot be entered.')
     }
     const { plan, cwd, command } = container
     // The variables of the container's command, overridden by those of this command.

@@ -1,4 +1,4 @@
-// Containers that run inside of another one, their *host*. Their control groups are below the host's, so the host's limits apply to them,
+// Containers that run inside of another one, their *host*. Their cgroups are below the host's, so the host's limits apply to them,
 // and they are found and killed with it.
 
 import { UserError } from '../../../base/errors.ts'
@@ -21,7 +21,7 @@ export function amountsInside(
   { resources, limits = {} }: Pick<LaunchSpec, 'resources' | 'limits'>,
   host: Host | undefined,
 ): { readonly resources: Amounts; readonly limits: Partial<Amounts> } {
-  if (!host) throw new UserError('not_found', 'The container that it is to be in does not run.')
+  if (!host) throw new UserError('not_found', 'The parent container is not running.')
   if (!resources) return { resources: host.resources, limits: host.limits }
   // For a resource that the container did not request, the host's amounts apply. Ports belong to the machine: the container may use its host's.
   const { cpus, memMb, diskMb = 0, ports } = host.resources
@@ -40,7 +40,7 @@ export function amountsInside(
   }
 }
 
-/** Whether an isolator has nothing to do because the host's control groups already limit the container, which has no limit of its own. */
+/** Whether an isolator has nothing to do because the host's cgroups already limit the container, which has no limit of its own. */
 export function isLeftToHost(
   { controllers }: Pick<Isolator, 'controllers'>,
   { inside, resources }: LaunchSpec,
@@ -48,7 +48,7 @@ export function isLeftToHost(
   return inside !== undefined && resources === undefined && controllers !== undefined
 }
 
-/** Makes sure that a started container is killed when its host ends. `lives`: whether the host still runs; it may have ended during the launch. */
+/** Makes sure that a started container is killed when its host ends. `isRunning`: whether the host still runs; it may have ended during the launch. */
 export function endWith(
   { joined }: Host,
   { pid, exited }: LaunchedProcess,

@@ -22,7 +22,7 @@ export interface Watched {
 
 export interface LimitWatchOptions {
   readonly isolators: readonly Isolator[]
-  /** The containers that run. When there are none, the watch pauses. */
+  /** The running containers. Polling pauses while there are none. */
   readonly containers: ReadonlyMap<string, Watched>
   readonly launcher: Pick<Launcher, 'killTree'>
   readonly resume: Resume
@@ -47,7 +47,7 @@ export class LimitWatch {
     this.#lookIn(WATCH_MS)
   }
 
-  /** The limit that a container exceeded; undefined if there is none, or if its control groups have just been removed. */
+  /** The limit that a container exceeded; undefined if there is none, or if its cgroups have just been removed. */
   async limitationOf(id: string): Promise<Limitation | undefined> {
     for (const isolator of this.#isolators) {
       try {
@@ -75,7 +75,10 @@ export class LimitWatch {
       if (!limitation || containers.get(container.id) !== container) continue
       container.limitation = limitation
       const { reason } = limitation
-      log.info({ container_id: container.id, reason }, 'a container took too much; ending it')
+      log.info(
+        { container_id: container.id, reason },
+        'killing container that exceeded a resource limit',
+      )
       launcher.killTree(container.pid, 'SIGKILL')
     }
     this.#isRunning = containers.size > 0

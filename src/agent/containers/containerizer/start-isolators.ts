@@ -1,4 +1,4 @@
-// Makes the isolators that `--isolation` names.
+// Creates the isolators of `--isolation`.
 
 import { UserError } from '../../../base/errors.ts'
 import type { Ranges } from '../../../resources/ranges.ts'
@@ -47,7 +47,7 @@ type OnLinux = Extract<
 >
 
 /**
- * Resolves with the isolators in their order, after each has inspected the machine. `cgroups`: the control groups of the linux launcher, if
+ * Resolves with the isolators in their order, after each has inspected the machine. `cgroups`: the cgroups of the linux launcher, if
  * that is used. Rejects with a `UserError` if the machine lacks what an isolator needs.
  */
 export async function startIsolators(
@@ -171,7 +171,7 @@ function underLinuxLauncher(
   }
 }
 
-/** Ports that network/ports looks at; undefined: all. */
+/** Ports that network/ports checks; undefined: all. */
 function checkedPorts(flags: IsolationFlags, offered: Ranges): Ranges | undefined {
   const { check_agent_port_range_only, container_ports_isolated_range: text } = flags
   if (check_agent_port_range_only) return offered
@@ -181,7 +181,7 @@ function checkedPorts(flags: IsolationFlags, offered: Ranges): Ranges | undefine
 function noController(isolator: string, controller: string, hierarchy: string): UserError {
   return new UserError(
     'not_found',
-    `The isolator '${isolator}' needs the controller '${controller}', which the control groups at '${hierarchy}' do not have.`,
-    { hint: "Leave it out of '--isolation', or name another '--cgroups_hierarchy'." },
+    `The isolator '${isolator}' needs the cgroup controller '${controller}', which is not available at '${hierarchy}'.`,
+    { hint: "Remove it from '--isolation', or set another '--cgroups_hierarchy'." },
   )
 }

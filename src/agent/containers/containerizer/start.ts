@@ -1,4 +1,4 @@
-// Puts together the containerizer that the flags ask for, and makes sure that the machine has what it needs.
+// Creates the Mesos containerizer from the flags, and checks that the host supports it.
 
 import type { MetricsScope } from '../../../actors/metrics.ts'
 import type { Runtime } from '../../../actors/runtime/runtime.ts'
@@ -89,12 +89,12 @@ export async function startContainerizer(start: ContainerizerStart): Promise<Con
   if (closed.length > 0) {
     log.warn(
       { closed },
-      'tasks of other accounts cannot reach their sandboxes: chmod o+x is needed',
+      'tasks of other users cannot reach their sandboxes; run chmod o+x on these directories',
     )
   }
   if (programAt('rm') === undefined) {
     const needed = 'coreutils 6.6 or newer: this rm has no option --one-file-system'
-    log.error({ needed }, 'old sandboxes and checkpoints cannot be removed')
+    log.error({ needed }, 'cannot remove old sandboxes and checkpoints')
   }
   const common = {
     isCpuBounded: flags.cgroups_enable_cfs,
@@ -108,7 +108,7 @@ export async function startContainerizer(start: ContainerizerStart): Promise<Con
     ...(metrics && {
       destroyErrors: metrics.counter(
         'containerizer/mesos/container_destroy_errors',
-        'What could not be removed after the end of a container.',
+        'Number of errors while cleaning up containers.',
       ),
     }),
     ...(start.fetch && { fetch: start.fetch }),
@@ -150,7 +150,7 @@ export async function startContainerizer(start: ContainerizerStart): Promise<Con
 
 const isRoot = (): boolean => process.geteuid?.() === 0
 
-/** Reads how much processor time a container has had so far; undefined without a controller that counts it. */
+/** Reads how much CPU time a container has had so far; undefined without a controller that counts it. */
 function activityIn(
   tree: CgroupTree,
   controllers: readonly string[],

@@ -1,6 +1,7 @@
-// Containers as the rest of the agent uses them: it launches them, kills them as whole process trees, and waits for them to exit.
+// The interface through which the agent launches containers, kills their process trees and waits
+// for them to exit.
 //
-// `Processes` is implemented by the containerizers, and in the simulator by virtual processes.
+// The containerizers implement `Processes`, and so do the simulator's virtual processes.
 
 import type { CommandInfo } from '../../../messages/command.ts'
 import type { ContainerInfo, NetworkInfo } from '../../../messages/container.ts'
@@ -136,7 +137,7 @@ export interface Processes {
    */
   forget?(containerId: string): void
   /**
-   * Runs a program in a container: in the container's namespaces and control groups, under its account, with no more privileges than the
+   * Runs a program in a container: in the container's namespaces and cgroups, under its account, with no more privileges than the
    * container's own program has. Resolves with the program's wait(2) status, and rejects with a `UserError` if it cannot be started. `stop`
    * kills the program and its process group; processes that left the group end with the container.
    */
