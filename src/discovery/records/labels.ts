@@ -40,7 +40,7 @@ function trimTrailingHyphens(label: string): string {
   return label.slice(0, end)
 }
 
-/** Philip Zimmermann's base 32, which avoids letters that people mix up. */
+/** The z-base-32 alphabet, which avoids easily confused characters. */
 const ALPHABET = 'ybndrfg8ejkmcpqxot1uwisza345h769'
 const HASH_LENGTH = 5
 
