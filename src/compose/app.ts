@@ -1,4 +1,4 @@
-// A service as the definition of an app.
+// Converts a Compose service to an app definition.
 
 import type { Given } from '../services/definition/given.ts'
 import type { Draft } from './draft.ts'
@@ -8,7 +8,7 @@ import { mappingsOf } from './ports.ts'
 import { lineOf, wordsIn } from './units.ts'
 import { isGlobal, updateLabels, upgradeStrategyOf } from './update.ts'
 
-/** One of the file's volumes. `driver` names a volume plugin, which finds the data from every agent. */
+/** A top-level volume. `driver` names a volume plugin, which reaches the data from every agent. */
 export type Volume =
   | { readonly mebibytes: number; readonly name: string }
   | {
@@ -19,7 +19,7 @@ export type Volume =
 
 export interface Terms {
   readonly id: string
-  /** Instances of an app for which the file gives no number. */
+  /** Number of instances if the file specifies none. */
   readonly instances: number
   readonly containerizer: 'DOCKER' | 'MESOS'
   readonly volumes: ReadonlyMap<string, Volume>
@@ -28,7 +28,7 @@ export interface Terms {
   readonly notes: Notes
 }
 
-/** Processors of a service that says nothing of resources. As in Compose it may use more. */
+/** Default CPU request. As in Compose, the service may use more. */
 const CPUS = 0.1
 const MEMORY_MIB = 128
 /** Compose's default for `stop_grace_period`. The agent's own default is shorter. */
@@ -74,7 +74,7 @@ function commandOf(
   { image, command, entrypoint }: Draft,
   type: Container['type'],
 ): Pick<Given, 'cmd' | 'args'> {
-  // Without an image there is a shell on the agent, and nothing else.
+  // Without an image, the command runs in a shell on the agent.
   if (image === undefined && typeof command === 'string' && !entrypoint) return { cmd: command }
   const words = typeof command === 'string' ? (wordsIn(command) ?? []) : (command ?? [])
   if (type === 'MESOS' && entrypoint) return { cmd: lineOf([...entrypoint, ...words]) }
@@ -91,7 +91,7 @@ function resourcesOf(
 ): Pick<Given, 'cpus' | 'mem' | 'resourceLimits'> {
   const cpus = requests.cpus ?? limits.cpus ?? CPUS
   const mem = requests.mem ?? limits.mem ?? MEMORY_MIB
-  if ((limits.cpus ?? cpus) < cpus) notes.refuse(place, 'reserves more processors than its limit')
+  if ((limits.cpus ?? cpus) < cpus) notes.refuse(place, 'reserves more CPUs than its limit')
   if ((limits.mem ?? mem) < mem) notes.refuse(place, 'reserves more memory than its limit')
   // Agents need control groups for a limit, unless Docker runs the container.
   const mostMem = limits.mem ?? (type === 'DOCKER' ? ('unlimited' as const) : mem)
@@ -102,7 +102,7 @@ function resourcesOf(
   return { cpus, mem, ...(Object.keys(resourceLimits).length > 0 && { resourceLimits }) }
 }
 
-/** Whether an instance needs certain ports of its machine, and so has no place beside an old one. */
+/** Whether an instance needs fixed host ports, and so cannot run beside an old one. */
 const isFixed = ({ image, network, ports }: Draft): boolean =>
   ports.some(({ isOnMachine }) => isOnMachine) ||
   (image !== undefined && network.mode === 'host' && ports.length > 0)
@@ -110,7 +110,7 @@ const isFixed = ({ image, network, ports }: Draft): boolean =>
 function networkOf(draft: Draft): Pick<Given, 'networks' | 'portDefinitions' | 'requirePorts'> {
   const { image, network, ports } = draft
   if (image !== undefined && network.mode !== 'host') return { networks: [network] }
-  // A program in a container has its port built in. A program without a container listens where $PORT says.
+  // An image listens on a fixed port. A command without an image listens on $PORT.
   const requirePorts = isFixed(draft)
   const portDefinitions = ports.map(({ target, published, protocol, name }) => ({
     port: image === undefined ? (published ?? (requirePorts ? target : 0)) : target,
@@ -169,7 +169,7 @@ function volumesOf(
     if (!found) {
       notes.refuse(
         place,
-        `names the volume '${volume}', which has to stand below 'volumes' at the end of the file`,
+        `refers to volume '${volume}', which is not declared in the top-level 'volumes'`,
       )
       return []
     }
@@ -177,7 +177,7 @@ function volumesOf(
       const options = { 'dvdi/driver': found.driver, ...found.options }
       return [{ ...mount, external: { provider: 'dvdi', name: found.name, options } }]
     }
-    // A persistent volume is in the sandbox; from there it is mounted where the container wants it.
+    // A persistent volume is in the sandbox, and is bind-mounted from there to its target.
     const inSandbox = [{ ...mount, hostPath: volume }]
     if (persistent.has(volume)) return inSandbox
     persistent.add(volume)

@@ -1,4 +1,4 @@
-// A Compose file as a group of apps. Pure: variables and other files come in by argument.
+// Converts a Compose file to a group of apps. Variables and other files come in by argument.
 
 import { messageOf } from '../base/errors.ts'
 import type { Given } from '../services/definition/given.ts'
@@ -21,17 +21,17 @@ export interface Surroundings {
   /** Name of the group if no other is given: the name of the file's directory. */
   readonly directory?: string
   readonly profiles?: readonly string[]
-  /** How many instances an app has now. It keeps them if the file does not say. */
+  /** The current number of instances of an app, which applies if the file specifies none. */
   readonly instancesOf?: (id: string) => number | undefined
   readonly containerizer?: 'docker' | 'mesos'
 }
 
 export interface Converted {
-  /** The id of the group. It is known for many files that are refused, too. Absent if the name has a variable that is not set. */
+  /** The id of the group, also for most invalid files. Absent if the name has an unset variable. */
   readonly id?: string
-  /** Absent if a note refuses the file. */
+  /** Absent if a note is an error. */
   readonly group?: { readonly id: string; readonly apps: readonly Given[] }
-  /** Parts of the file that are not possible or have no effect in a cluster, in file order. */
+  /** Errors and warnings, in file order. */
   readonly notes: readonly Note[]
   /** Where each app of `group` is defined, by its index. Errors of the scheduler point there. */
   readonly origins?: readonly Origin[]
@@ -43,10 +43,10 @@ export interface Origin {
   readonly volume: Place | undefined
 }
 
-/** Never throws for a file, whatever is in it. */
+/** Never throws, whatever the file contains. */
 export function readCompose(source: string, surroundings: Surroundings): Converted {
   const notes = new Notes()
-  /** Texts with a variable that is not set, each after its line. */
+  /** Values with an unset variable, each prefixed with its line number. */
   const partial = new Set<string>()
   const change = (text: string, place: Place): string => {
     const { text: expanded, unset, mistake } = expand(text, surroundings.variables)
@@ -55,7 +55,7 @@ export function readCompose(source: string, surroundings: Surroundings): Convert
     for (const name of unset) {
       notes.leaveOut(
         place,
-        `the variable ${name} is not set, and stands for nothing; write \${${name}:-default} for another value`,
+        `the variable ${name} is not set and defaults to an empty string; write \${${name}:-default} for another value`,
       )
     }
     return expanded
@@ -71,7 +71,7 @@ export function readCompose(source: string, surroundings: Surroundings): Convert
     isIdSure = !file.name || !partial.has(`${file.name.line} ${file.name.text}`)
   } catch (error) {
     if (!(error instanceof NotYaml)) throw error
-    notes.refuse({ line: error.line, path: '' }, `no YAML that can be read: ${messageOf(error)}`)
+    notes.refuse({ line: error.line, path: '' }, `invalid YAML: ${messageOf(error)}`)
   }
   return {
     ...(group && isIdSure && { id: group.id }),
@@ -92,7 +92,7 @@ class File {
   readonly #reader: Reader
   readonly #expand: (text: string, place: Place) => string
   readonly #volumes = new Map<string, Volume>()
-  /** Networks that agents have; others are only names in the file. */
+  /** Top-level networks, each with its name on the agents if it is external. */
   readonly #networks = new Map<string, string | undefined>([['default', undefined]])
 
   constructor(
@@ -111,13 +111,12 @@ class File {
   group(): Converted['group'] {
     const reader = this.#reader
     if (isFirstForm(this.#root.node)) {
-      this.#notes.refuse(this.#root, "the services have to stand below 'services:'")
+      this.#notes.refuse(this.#root, "services must be declared under 'services:'")
       return undefined
     }
     let services: Field | undefined
     let name: string | undefined
-    const whole =
-      "is not read here: 'docker compose config' writes the whole file, and that can be deployed"
+    const whole = "is not supported: deploy the output of 'docker compose config' instead"
     reader.each(this.#root, {
       services: at => (services = at),
       name: at => {
@@ -128,14 +127,14 @@ class File {
       volumes: at => this.#readVolumes(at),
       networks: at => this.#readNetworks(at),
       include: at => this.#notes.refuse(at, whole),
-      // Each service that uses them says so, and is refused.
+      // Reported at each service that uses them.
       configs: () => {},
       secrets: () => {},
       models: () => {},
       version: () => {},
     })
     if (!services) {
-      this.#notes.refuse(this.#root, "there is no 'services' in the file")
+      this.#notes.refuse(this.#root, "the file has no 'services' key")
       return undefined
     }
     const { project, directory = 'app' } = this.#surroundings
@@ -143,7 +142,7 @@ class File {
     const mistake = mistakeInId(id)
     if (mistake !== undefined) {
       const advice = "choose another one with 'name:' or '--project_name'"
-      this.#notes.refuse(this.#root, `the name of the project ${mistake}; ${advice}`)
+      this.#notes.refuse(this.#root, `the project name ${mistake}; ${advice}`)
       return undefined
     }
     return { id, apps: this.#apps(id, services) }
@@ -174,15 +173,15 @@ class File {
       if (mistake !== undefined) this.#notes.refuse(field, `the name ${mistake}`)
       const other = ids.get(id)
       if (other !== undefined)
-        this.#notes.refuse(field, `is ${id} in the cluster, and so is '${other}'`)
+        this.#notes.refuse(field, `maps to the id ${id}, and so does '${other}'`)
       ids.set(id, name)
       const draft = readService(field, this.#reader, sources)
       this.#join(draft)
       this.#noteShared(draft, name, owners)
       const dependencies = draft.dependencies.flatMap(place => {
         if (chosen.has(place.name)) return [`${group}/${slug(place.name)}`]
-        const why = all.has(place.name) ? 'has a profile that is not chosen' : 'is not in the file'
-        this.#notes.refuse(place, `needs '${place.name.slice(0, 60)}', which ${why}`)
+        const why = all.has(place.name) ? 'is not in an active profile' : 'is not in the file'
+        this.#notes.refuse(place, `depends on '${place.name.slice(0, 60)}', which ${why}`)
         return []
       })
       const terms = {
@@ -212,7 +211,7 @@ class File {
     return own.length === 0 || chosen.includes('*') || own.some(name => chosen.includes(name))
   }
 
-  /** Services that share a volume in Compose would each find one of their own. `owners`: the service that has each volume, by the volume's name. */
+  /** Rejects a volume that two services share. `owners`: the first service of each volume. */
   #noteShared({ mounts }: Draft, service: string, owners: Map<string, string>): void {
     for (const { place, volume = '' } of mounts) {
       const found = this.#volumes.get(volume)
@@ -222,18 +221,18 @@ class File {
       if (owner === service) continue
       this.#notes.refuse(
         place,
-        `cannot be the '${volume}' of '${owner}': a service has its volume on the agent where it runs. Use a directory that all agents share, or a volume with a 'driver'`,
+        `cannot share volume '${volume}' with '${owner}': a volume is local to the agent of one service. Use a directory that all agents share, or a volume with a 'driver'`,
       )
     }
   }
 
-  /** Joins a service to the network that it names, if that is a network on the agents (`external`). */
+  /** Attaches a service to the external network that it names, if any. */
   #join(draft: Draft): void {
     for (const place of draft.networks) {
       if (!this.#networks.has(place.name)) {
         this.#notes.refuse(
           place,
-          `names the network '${place.name.slice(0, 60)}', which has to stand below 'networks' at the end of the file`,
+          `refers to network '${place.name.slice(0, 60)}', which is not declared in the top-level 'networks'`,
         )
       }
     }
@@ -243,7 +242,7 @@ class File {
     if (new Set(real).size > 1) {
       this.#notes.refuse(
         draft.networks[1]!,
-        'cannot be a second network: a container of Docker joins one',
+        'is not supported: a container can join only one external network',
       )
     }
   }
@@ -276,18 +275,18 @@ class File {
         if (isExternal) {
           this.#notes.refuse(
             volume,
-            "cannot be a volume that Docker has on one machine. Replace 'external' by 'name:' for a volume of the cluster that is independent of the project (unlike an external one, 'mesos down --volumes' deletes it with its service), or name a 'driver'",
+            "cannot be an external Docker volume, which exists on one host only. Replace 'external' by 'name:' for a cluster volume that is independent of the project (unlike an external one, 'mesos down --volumes' deletes it with its service), or specify a 'driver'",
           )
         } else if (options['device'] !== undefined) {
           this.#notes.refuse(
             volume,
-            'is known to one machine only: mount it on all agents, and name its path in the service; or name the driver that finds it from everywhere',
+            "exists on one host only: mount the device on all agents and bind-mount its path, or specify a 'driver' that reaches it from every agent",
           )
         }
         if (size === undefined) {
           this.#notes.leaveOut(
             volume,
-            `gets ${DEFAULT_MIB} MiB of an agent's disk for each instance; say 'driver_opts: {size: 10g}' for more`,
+            `gets ${DEFAULT_MIB} MiB of an agent's disk for each instance; set 'driver_opts: {size: 10g}' for more`,
           )
         }
         // As in Compose, an explicit name is not scoped to the project.
@@ -319,16 +318,16 @@ class File {
       if (!isExternal && key !== 'default') {
         this.#notes.leaveOut(
           network,
-          "separates nothing: all services reach each other. Make a network on all agents, and say 'external: true' here",
+          "provides no isolation: all services can reach each other. Create a network on all agents, and set 'external: true' here",
         )
       } else
         for (const option of options)
-          this.#notes.leaveOut(option, 'has no effect: the network is set up on the agents')
+          this.#notes.leaveOut(option, 'has no effect: the network is configured on the agents')
     }
   }
 }
 
-/** Whether services stand at the top, as in version 1 of the Compose format. */
+/** Whether services are at the top level, as in version 1 of the Compose format. */
 const isFirstForm = (node: Node): boolean =>
   node.kind === 'map' &&
   !node.entries.has('services') &&
@@ -337,7 +336,7 @@ const isFirstForm = (node: Node): boolean =>
       value.kind === 'map' && (value.entries.has('image') || value.entries.has('build')),
   )
 
-/** A name of Compose as a part of an id: `My_Shop` becomes `my-shop`. */
+/** Converts a Compose name to a segment of an id: `My_Shop` becomes `my-shop`. */
 export const slug = (name: string): string =>
   name
     .toLowerCase()

@@ -1,4 +1,4 @@
-// Keys of a service that are options of Docker, word for word.
+// Service keys that map directly to options of `docker create`.
 
 import type { Draft } from './draft.ts'
 import type { Field, Reader } from './fields.ts'
@@ -51,7 +51,7 @@ export function dockerOptions(
   const put = ({ line, path }: Field, key: string, value: string): void => {
     if (/^(service|container):/.test(value)) {
       const message =
-        'cannot share anything with another container: they may be on different agents'
+        'cannot share a namespace with another container, which may run on a different agent'
       reader.notes.refuse({ line, path }, message)
     } else draft.options.push({ line, path, key, value })
   }

@@ -1,4 +1,4 @@
-// A service of a Compose file as it is read, before it becomes an app.
+// A parsed Compose service, before it is converted to an app.
 
 import type { Given } from '../services/definition/given.ts'
 import type { Place } from './notes.ts'
@@ -6,7 +6,7 @@ import type { Place } from './notes.ts'
 export interface Port {
   /** The port inside of the container. */
   readonly target: number
-  /** The port by which others know the service. */
+  /** The port under which clients reach the service. */
   readonly published?: number
   readonly protocol: 'tcp' | 'udp'
   readonly name?: string
@@ -18,13 +18,13 @@ export interface Mount {
   readonly place: Place
   readonly target: string
   readonly isReadOnly: boolean
-  /** A directory of the machine. */
+  /** A host path. */
   readonly directory?: string
-  /** One of the file's volumes. */
+  /** The name of a top-level volume. */
   readonly volume?: string
 }
 
-/** Processors, and memory in MiB. */
+/** CPUs, and memory in MiB. */
 export interface Amounts {
   cpus?: number | undefined
   mem?: number | undefined
@@ -52,7 +52,7 @@ export interface Draft {
   /** Options of `docker create`. */
   readonly options: (Place & { readonly key: string; readonly value: string })[]
   network: Network
-  /** The file's networks that the service is in. */
+  /** The top-level networks that the service joins. */
   readonly networks: (Place & { readonly name: string })[]
   instances?: number | undefined
   readonly requests: Amounts
@@ -69,7 +69,7 @@ export interface Draft {
   }
   graceSeconds?: number | undefined
   backoffSeconds?: number | undefined
-  /** Fields of the app's definition that the file gives as they are, in `x-marathon`. */
+  /** Fields of the app definition, verbatim from `x-marathon`. */
   own?: Readonly<Record<string, unknown>> | undefined
 }
 

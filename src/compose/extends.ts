@@ -10,7 +10,7 @@ type Services = ReadonlyMap<string, Entry>
 /** A file with services. */
 interface Source {
   readonly services: Services
-  /** Empty for the file that is deployed, whose lines people see in notes. */
+  /** Empty for the main file, to whose lines the notes refer. */
   readonly path: string
 }
 
@@ -44,7 +44,7 @@ export class Extender {
     this.#own = { services: entriesOf(services), path: '' }
   }
 
-  /** The service with all that it inherits. */
+  /** The service merged with everything that it inherits. */
   whole(field: Field): Field {
     const { node } = field
     if (node.kind !== 'map' || !node.entries.has('extends')) return field
@@ -62,7 +62,7 @@ export class Extender {
     if (!said) return rest
     const at = depth === 0 ? { line: said.line, path: `${place.path}.extends` } : place
     if (depth === MAX_DEPTH) {
-      this.#world.notes.refuse(at, 'leads in a circle, or through too many services')
+      this.#world.notes.refuse(at, 'is circular, or has a chain of more than 20 services')
       return rest
     }
     const { name, file } = wanted(said.value)
@@ -70,7 +70,10 @@ export class Extender {
     const base = from?.services.get(name)?.value
     if (!base) {
       if (from)
-        this.#world.notes.refuse(at, `names the service '${name.slice(0, 60)}', which is not there`)
+        this.#world.notes.refuse(
+          at,
+          `refers to service '${name.slice(0, 60)}', which does not exist`,
+        )
       return rest
     }
     const found = this.#whole(base, from, at, depth + 1)
@@ -84,7 +87,7 @@ export class Extender {
     const text = readFile(path)
     let source: Source | undefined
     if (text === undefined) {
-      notes.refuse(place, `names the file '${path.slice(0, 200)}', which cannot be read`)
+      notes.refuse(place, `refers to '${path.slice(0, 200)}', which cannot be read`)
     } else {
       try {
         const root = readTree(text, value => expand(value, place))
@@ -93,7 +96,7 @@ export class Extender {
         if (!(error instanceof NotYaml)) throw error
         notes.refuse(
           place,
-          `names ${path.slice(0, 200)}:${error.line}, which is no YAML: ${messageOf(error)}`,
+          `refers to invalid YAML at ${path.slice(0, 200)}:${error.line}: ${messageOf(error)}`,
         )
       }
     }
@@ -122,7 +125,7 @@ export class Extender {
     return { ...second, entries }
   }
 
-  /** A value of another file, at the line of this file that names it. */
+  /** Gives a value from another file the line of this file that refers to it. */
   #moved(node: Node, line: number): Node {
     this.#count(1)
     if (node.kind === 'list') {
@@ -140,7 +143,7 @@ export class Extender {
     if (this.#copied > MAX_VALUES) {
       throw new NotYaml(
         1,
-        `with all that services extend, the file has more than ${MAX_VALUES} values`,
+        `the file has more than ${MAX_VALUES} values after 'extends' is resolved`,
       )
     }
   }
@@ -161,7 +164,7 @@ function wanted(node: Node): { readonly name: string; readonly file?: string } {
   }
 }
 
-/** A path in the file `from`, as the file that is deployed would name it. */
+/** Resolves a path in the file `from` relative to the main file. */
 const beside = (from: string, path: string): string =>
   path.startsWith('/') ? path : from.slice(0, from.lastIndexOf('/') + 1) + path
 
@@ -176,7 +179,7 @@ function located(node: Node, from: string): Node {
   return { ...node, entries: new Map(node.entries).set('path', moved) }
 }
 
-/** The form in which two values of a key can be put together. */
+/** Normalizes a value, so that two values of the key can be merged. */
 function shaped(key: string, node: Node): Node {
   if (TEXTS.has(key) && node.kind === 'text')
     return { kind: 'list', line: node.line, items: [node] }

@@ -1,11 +1,12 @@
-// Reads values of a Compose file in each of the forms that they may have. A value of any other form is refused, with its line.
+// Typed readers for the values of a Compose file. A value of the wrong type is reported with its
+// line.
 
 import { nearest } from '../base/nearest.ts'
 import type { Notes, Place } from './notes.ts'
 import type { Entry, Node } from './tree.ts'
 import { mebibytes, secondsIn } from './units.ts'
 
-/** A value with its place. */
+/** A value and its location. */
 export interface Field extends Place {
   readonly node: Node
 }
@@ -16,7 +17,7 @@ export const fieldOf = (parent: Place, name: string, { line, value }: Entry): Fi
   node: value,
 })
 
-/** Texts by name. Null: named without a value. */
+/** Values by name. Null: the name has no value. */
 export type Pairs = ReadonlyMap<string, { readonly text: string | null; readonly place: Place }>
 
 export class Reader {
@@ -28,17 +29,17 @@ export class Reader {
 
   text(field: Field): string | undefined {
     if (field.node.kind === 'text') return field.node.text
-    if (field.node.kind !== 'nothing') this.notes.refuse(field, 'has to be a text')
+    if (field.node.kind !== 'nothing') this.notes.refuse(field, 'must be a string')
     return undefined
   }
 
-  /** As `text`, for a text that `read` has to understand. */
+  /** Parses a string with `read`, and reports it if that fails. */
   #read<T>(field: Field, read: (text: string) => T | undefined, expected: string): T | undefined {
     const text = this.text(field)
     if (text === undefined) return undefined
     const found = read(text)
     if (found === undefined)
-      this.notes.refuse(field, `has to be ${expected}, not '${text.slice(0, 60)}'`)
+      this.notes.refuse(field, `must be ${expected}, not '${text.slice(0, 60)}'`)
     return found
   }
 
@@ -78,7 +79,7 @@ export class Reader {
     return this.#read(
       field,
       text => (/^\d{1,9}$/.test(text) ? Number(text) : undefined),
-      'a whole number',
+      'an integer',
     )
   }
 
@@ -96,7 +97,7 @@ export class Reader {
     if (node.kind === 'map') {
       return new Map([...node.entries].map(([name, entry]) => [name, fieldOf(field, name, entry)]))
     }
-    if (node.kind !== 'nothing') this.notes.refuse(field, 'has to be a mapping: name: value')
+    if (node.kind !== 'nothing') this.notes.refuse(field, 'must be a mapping (name: value)')
     return new Map()
   }
 
@@ -134,7 +135,7 @@ export class Reader {
     return new Map(items)
   }
 
-  /** Gives each entry of a mapping to the function for its name. Names that begin with `x-` are free for other programs. */
+  /** Passes each entry of a mapping to the reader for its key. Keys with `x-` are extensions. */
   each(field: Field, readers: Readonly<Record<string, (field: Field) => void>>): void {
     for (const [name, value] of this.map(field)) {
       if (Object.hasOwn(readers, name)) readers[name]!(value)
@@ -145,7 +146,7 @@ export class Reader {
   #unknown(place: Place, name: string, known: readonly string[]): void {
     if (this.notes.isFull) return
     const guess = name.length < 60 ? nearest(name, known) : undefined
-    const advice = guess === undefined ? '' : `; is '${guess}' meant?`
-    this.notes.refuse(place, `is no key that is known here${advice}`)
+    const advice = guess === undefined ? '' : `; did you mean '${guess}'?`
+    this.notes.refuse(place, `is an unknown key${advice}`)
   }
 }

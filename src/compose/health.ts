@@ -21,7 +21,7 @@ export function readHealth(field: Field, reader: Reader): Draft['healthCheck'] {
       else
         reader.notes.refuse(
           at,
-          'has to be a text, or a list that begins with CMD, CMD-SHELL or NONE',
+          'must be a string, or a list that starts with CMD, CMD-SHELL or NONE',
         )
     },
     disable: at => (isOff = reader.flag(at) ?? false),
@@ -33,14 +33,14 @@ export function readHealth(field: Field, reader: Reader): Draft['healthCheck'] {
     start_interval: at =>
       reader.notes.leaveOut(
         at,
-        "has no effect: checks begin at once, and are 'interval' apart from then on",
+        "has no effect: checks start immediately and repeat every 'interval'",
       ),
   })
   if (isOff) return undefined
   if (!command) {
     reader.notes.leaveOut(
       field,
-      "has no 'test' of its own, and that of the image is not known here: write it down",
+      "has no effect without 'test': the health check of the image is not used",
     )
     return undefined
   }

@@ -32,14 +32,17 @@ function shortMount(field: Field, reader: Reader): readonly Mount[] {
   if (parts.length > 3 || !target.startsWith('/')) {
     reader.notes.refuse(
       field,
-      `has to be like 'data:/var/lib/data' or '/srv/files:/files:ro', not '${text.slice(0, 60)}'`,
+      `must have the form 'data:/var/lib/data' or '/srv/files:/files:ro', not '${text.slice(0, 60)}'`,
     )
     return []
   }
   const words = modes === '' ? [] : modes.split(',')
   for (const mode of words) {
     if (!NO_MODES.has(mode))
-      reader.notes.leaveOut(field, `is mounted without '${mode}'; set that up on the agents`)
+      reader.notes.leaveOut(
+        field,
+        `is mounted without the option '${mode}'; configure that on the agents`,
+      )
   }
   const source = parts.length === 1 ? '' : first
   return sourced(field, source, { target, isReadOnly: words.includes('ro') }, reader)
@@ -60,7 +63,7 @@ function longMount(
     consistency: at => reader.text(at),
     bind: none('has no effect: the directory is mounted as it is on the agent'),
     volume: none('has no effect: the volume is mounted as a whole'),
-    tmpfs: none("has no effect; 'tmpfs' beside 'volumes' takes a size: /run:size=64m"),
+    tmpfs: none("has no effect; use the service key 'tmpfs' to set a size: /run:size=64m"),
   })
   if (!target.startsWith('/')) {
     reader.notes.refuse(field, "needs a 'target', an absolute path in the container")
@@ -83,7 +86,7 @@ function sourced(
   if (source === '') {
     reader.notes.leaveOut(
       place,
-      "is in the container, and goes with it. Name a volume for data that has to stay: 'data:" +
+      "is an anonymous volume, whose data is deleted with the container. Use a named volume for persistent data: 'data:" +
         `${target}'`,
     )
     return []
@@ -93,7 +96,7 @@ function sourced(
     if (isHostData(bind)) {
       reader.notes.leaveOut(
         place,
-        `is ${source} of whichever machine an instance runs on; what it writes there does not follow it. Use a named volume, or a directory that all agents share`,
+        `mounts ${source} of the host that runs the instance; the data does not follow the instance to another host. Use a named volume, or a directory that all agents share`,
       )
     }
     return [bind]
@@ -101,7 +104,7 @@ function sourced(
   if (/^[.~]/.test(source) || source.includes('/')) {
     reader.notes.refuse(
       place,
-      `names '${source.slice(0, 60)}' beside this file, which the agents do not have. Put it into the image, or into a directory of all agents and name that with its whole path`,
+      `refers to the relative path '${source.slice(0, 60)}', which the agents do not have. Add the files to the image, or put them on all agents and use an absolute path`,
     )
     return []
   }

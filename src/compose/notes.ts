@@ -1,4 +1,4 @@
-// Remarks about a Compose file: where, what is wrong or not kept, and what to do instead.
+// Errors and warnings about a Compose file, each with its location.
 
 export interface Note {
   readonly line: number
@@ -6,28 +6,28 @@ export interface Note {
   readonly path: string
   /** Ends the sentence that begins with the path. */
   readonly message: string
-  /** True: nothing is deployed until the file says something else. False: it is deployed without this. */
+  /** True: an error, which prevents the deployment. False: a warning. */
   readonly isRefused: boolean
 }
 
-/** A place in the file. */
+/** A location in the file. */
 export interface Place {
   readonly line: number
   readonly path: string
 }
 
-/** Limit on the number of notes. A file with so many mistakes is no Compose file, and nobody reads them all. */
+/** A file with more problems is probably not a Compose file. */
 const MOST = 200
 
 export class Notes {
   readonly #notes = new Map<string, Note>()
 
-  /** The file cannot be deployed as it is. */
+  /** Reports an error: the file cannot be deployed. */
   refuse(place: Place, message: string): void {
     this.#add(place, message, true)
   }
 
-  /** A part of the file has no effect in a cluster. */
+  /** Reports a warning: a part of the file has no effect in a cluster. */
   leaveOut(place: Place, message: string): void {
     this.#add(place, message, false)
   }
@@ -47,7 +47,7 @@ export class Notes {
   }
 
   #add({ line, path }: Place, message: string, isRefused: boolean): void {
-    // The first refusal is kept however many notes come before it.
+    // The first error is recorded, however many warnings precede it.
     if (this.#notes.size < MOST || (isRefused && !this.isRefused)) {
       this.#notes.set(`${line} ${path} ${message}`, { line, path, message, isRefused })
     }

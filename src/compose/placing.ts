@@ -1,4 +1,4 @@
-// `deploy`: how many instances, how large, where, and how they are replaced.
+// `deploy`: replicas, resources, restart policy and placement.
 
 import { ON_EVERY_AGENT } from '../services/model/app.ts'
 import type { Amounts, Draft } from './draft.ts'
@@ -28,16 +28,16 @@ export function readDeploy(field: Field, draft: Draft, reader: Reader): void {
         },
         delay: of => (draft.backoffSeconds = reader.seconds(of)),
         max_attempts: none(
-          'has no effect: a service is started again for ever, after longer and longer pauses',
+          'has no effect: instances are restarted indefinitely, with exponential backoff',
         ),
         window: none(
-          'has no effect: a service is started again for ever, after longer and longer pauses',
+          'has no effect: instances are restarted indefinitely, with exponential backoff',
         ),
       }),
     update_config: at => readUpdate(at, draft, reader),
-    rollback_config: none("has no effect: the way back is taken as 'update_config' says"),
+    rollback_config: none("has no effect: a rollback uses 'update_config'"),
     placement: at => readPlacement(at, draft, reader),
-    endpoint_mode: none('has no effect: each instance has an address of its own'),
+    endpoint_mode: none('has no effect: each instance has its own address'),
   })
 }
 
@@ -45,17 +45,17 @@ export function textsOf(field: Field, reader: Reader): Record<string, string> {
   return Object.fromEntries([...reader.pairs(field)].map(([name, { text }]) => [name, text ?? '']))
 }
 
-/** Services are always started again. */
+/** Reports restart policies other than `always`, the only one that services have. */
 export function noteRestart(at: Field, condition: string, reader: Reader): void {
   if (condition === 'on-failure') {
     reader.notes.leaveOut(
       at,
-      'has the effect of always: an instance that ends is replaced, whatever its exit status',
+      "is treated as 'always': an instance that exits is replaced, whatever its exit status",
     )
   } else if (condition === 'none' || condition === 'no') {
     reader.notes.refuse(
       at,
-      'is for programs that end, and a service is started again. Take it out of this file, and make it a job of mesos-chronos',
+      'is not supported: services are always restarted. Run a one-off command as a job of mesos-chronos',
     )
   }
 }
@@ -71,12 +71,12 @@ function readAmounts(field: Field, amounts: Amounts, draft: Draft, reader: Reade
     devices: at =>
       reader.notes.refuse(
         at,
-        "has another form in a cluster: 'x-marathon: {gpus: 1}' beside 'image'",
+        "is not supported; for GPUs add 'x-marathon: {gpus: 1}' to the service",
       ),
     generic_resources: at =>
       reader.notes.refuse(
         at,
-        "has another form in a cluster: 'x-marathon: {gpus: 1}' beside 'image'",
+        "is not supported; for GPUs add 'x-marathon: {gpus: 1}' to the service",
       ),
   })
 }
@@ -99,7 +99,7 @@ function readPlacement(field: Field, draft: Draft, reader: Reader): void {
         if (name === undefined) {
           notes.refuse(
             each,
-            "has to ask for 'node.hostname' or 'node.labels.NAME', an attribute of the agents (--attributes)",
+            "must use 'node.hostname' or 'node.labels.NAME', an attribute of the agents (--attributes)",
           )
         } else if (operator === '==') draft.constraints.push([name, 'IS', value.trim()])
         else draft.constraints.push([name, 'UNLIKE', quoted(value.trim())])
@@ -111,7 +111,7 @@ function readPlacement(field: Field, draft: Draft, reader: Reader): void {
           spread: of => {
             const name = attribute(reader.text(of) ?? '')
             if (name === undefined)
-              notes.refuse(of, "has to be 'node.labels.NAME', an attribute of the agents")
+              notes.refuse(of, "must be 'node.labels.NAME', an attribute of the agents")
             else draft.constraints.push([name, 'GROUP_BY'])
           },
         })

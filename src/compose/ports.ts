@@ -4,7 +4,7 @@ import type { Port } from './draft.ts'
 import type { Field, Reader } from './fields.ts'
 
 const PROTOCOLS = ['tcp', 'udp'] as const
-/** A range of more ports is a mistake, or needs a network of its own. */
+/** A larger range is a typo, or needs a container network. */
 const MAX_IN_RANGE = 100
 
 /** `8000` or `8000-8005`. */
@@ -15,7 +15,7 @@ function range(text: string): readonly number[] | undefined {
   return Array.from({ length: high - low + 1 }, (_, i) => low + i)
 }
 
-const EXPECTED = "has to be like '80', '8080:80' or '8000-8005:80-85/udp'"
+const EXPECTED = "must have the form '80', '8080:80' or '8000-8005:80-85/udp'"
 
 export function readPorts(field: Field, reader: Reader): readonly Port[] {
   return reader
@@ -29,7 +29,7 @@ export function readExposed(field: Field, reader: Reader): readonly Port[] {
     const [, text = '', protocol = 'tcp'] =
       /^([\d-]+)(?:\/(tcp|udp))?$/.exec(reader.text(item) ?? '') ?? []
     const targets = range(text)
-    if (!targets) reader.notes.refuse(item, "has to be a port such as '80' or '53/udp'")
+    if (!targets) reader.notes.refuse(item, "must be a port such as '80' or '53/udp'")
     return (targets ?? []).map(target => ({
       target,
       protocol: protocol as 'tcp',
@@ -69,7 +69,7 @@ function longPort(field: Field, reader: Reader): readonly Port[] {
     const text = reader.text(at)
     const [first] = range(text ?? '') ?? []
     if (first === undefined && text !== undefined)
-      reader.notes.refuse(at, 'has to be a port from 1 to 65535')
+      reader.notes.refuse(at, 'must be a port from 1 to 65535')
     return first
   }
   reader.each(field, {
@@ -102,11 +102,11 @@ function noteAddress(field: Field, address: string, reader: Reader): void {
   if (address === '0.0.0.0' || address === '[::]' || address === '') return
   reader.notes.leaveOut(
     field,
-    `is not bound to ${address}: whoever reaches the agents reaches this port. Keep others away by a firewall, or use 'expose' for a port that only services need`,
+    `is not bound to ${address}: the port is open on all addresses of the agent. Restrict access with a firewall, or use 'expose' for a port that only other services need`,
   )
 }
 
-/** The ports of an app whose container has a network of its own. A port for both protocols becomes one mapping. */
+/** Port mappings for a container network. A port for both protocols becomes one mapping. */
 export function mappingsOf(ports: readonly Port[]) {
   const all = new Map<string, Port & { readonly protocols: string[] }>()
   for (const port of ports) {

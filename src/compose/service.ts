@@ -1,4 +1,4 @@
-// One service of a Compose file. Each key has a function that reads it, or says why a cluster cannot keep it.
+// Parses one service of a Compose file. Each key has a reader, or a reason why it is unsupported.
 
 import { dockerOptions } from './docker-options.ts'
 import { type Draft, newDraft } from './draft.ts'
@@ -16,16 +16,15 @@ export interface Sources {
   readonly variables: Lookup
   /** The content of a file beside the Compose file. Undefined if it cannot be read. */
   readonly readFile: (path: string) => string | undefined
-  /** All services in the file, with the names by which mesos-dns knows them. */
+  /** All services in the file, with their DNS names. */
   readonly services: ReadonlyMap<string, string>
 }
 
 const NOT_KEPT: Readonly<Record<string, string>> = {
   annotations: "has no effect; use 'labels'",
-  attach: 'has no effect: mesos service logs shows what a service says',
-  blkio_config: 'has no effect: disks are not shared out by weight',
-  container_name:
-    'has no effect: each instance has an id of its own, which mesos service list shows',
+  attach: "has no effect: use 'mesos service logs' to read the output",
+  blkio_config: 'has no effect: block I/O is not limited',
+  container_name: "has no effect: each instance has a generated id; see 'mesos service list'",
   cpu_count: "has no effect; use 'deploy.resources.limits.cpus'",
   cpu_percent: "has no effect; use 'deploy.resources.limits.cpus'",
   cpu_period: "has no effect; use 'deploy.resources.limits.cpus'",
@@ -33,28 +32,29 @@ const NOT_KEPT: Readonly<Record<string, string>> = {
   cpu_rt_period: "has no effect; use 'deploy.resources.limits.cpus'",
   cpu_rt_runtime: "has no effect; use 'deploy.resources.limits.cpus'",
   cpu_shares: "has no effect; use 'deploy.resources.reservations.cpus'",
-  develop: 'has no effect: it is for work on the sources',
-  external_links: 'has no effect: give the address of the other service as a variable',
+  develop: 'has no effect: it applies to local development only',
+  external_links: 'has no effect: pass the address of the other service in an environment variable',
   isolation: 'has no effect on Linux',
-  logging: 'has no effect: agents keep what a service says, and mesos service logs shows it',
-  oom_score_adj: "has no effect: agents set it by 'deploy.resources'",
+  logging: "has no effect: agents store the logs; read them with 'mesos service logs'",
+  oom_score_adj: "has no effect: agents derive it from 'deploy.resources'",
   tty: 'has no effect: a service has no terminal',
 }
 
 const REFUSED: Readonly<Record<string, string>> = {
-  configs: 'is not possible: put the file into the image, or its content into a variable',
+  configs:
+    'is not supported: add the file to the image, or pass its content in an environment variable',
   credential_spec: 'is for Windows, and agents run Linux',
-  gpus: "has another form in a cluster: 'x-marathon: {gpus: 1}' beside 'image'",
-  label_file: "is not read here: write the labels below 'labels'",
-  models: 'is not possible: run the model as a service, and give its address as a variable',
-  post_start: 'is not possible: let the command of the service do it',
-  pre_stop: 'is not possible: let the service do it when it gets SIGTERM',
-  provider: 'is not possible: only containers and commands run in a cluster',
-  secrets:
-    "is not possible: give the value as a variable, such as 'PASSWORD: ${PASSWORD}' below 'environment'",
-  use_api_socket: 'is not possible: agents give no service their Docker',
+  gpus: "is not supported: add 'x-marathon: {gpus: 1}' to the service",
+  label_file: "is not supported: list the labels under 'labels'",
+  models:
+    'is not supported: run the model as a service, and pass its address in an environment variable',
+  post_start: 'is not supported: do this in the command of the service',
+  pre_stop: 'is not supported: handle SIGTERM in the service',
+  provider: 'is not supported: only containers and commands run in a cluster',
+  secrets: "is not supported: pass the value under 'environment', such as 'PASSWORD: ${PASSWORD}'",
+  use_api_socket: "is not supported: services have no access to the agent's Docker API",
   volumes_from:
-    'is not possible: the other container may be on another agent. Name the same directory in both',
+    'is not supported: the other container may run on another agent. Mount the same directory in both',
 }
 
 export function readService(field: Field, reader: Reader, sources: Sources): Draft {
@@ -66,7 +66,7 @@ export function readService(field: Field, reader: Reader, sources: Sources): Dra
   const words = (at: Field): readonly string[] | undefined => {
     if (at.node.kind === 'list') return reader.texts(at)
     const found = wordsIn(reader.text(at) ?? '')
-    if (!found) notes.refuse(at, 'has a quote that is not closed')
+    if (!found) notes.refuse(at, 'has an unclosed quote')
     return found
   }
   reader.each(field, {
@@ -96,7 +96,7 @@ export function readService(field: Field, reader: Reader, sources: Sources): Dra
         if (host === undefined) continue
         notes.leaveOut(
           place,
-          `names '${host}', which is no host in a cluster: write ${sources.services.get(host)}, which mesos-dns answers, and give '${host}' a port of its agent (ports: [{target: …, published: …, mode: host}])`,
+          `refers to the host '${host}', which does not resolve in a cluster: use ${sources.services.get(host)}, which mesos-dns resolves, and give '${host}' a host port (ports: [{target: …, published: …, mode: host}])`,
         )
       }
     },
@@ -120,7 +120,7 @@ export function readService(field: Field, reader: Reader, sources: Sources): Dra
         if (alias !== name)
           notes.leaveOut(
             link,
-            `does not make the name '${alias}' known: give the address as a variable`,
+            `does not create the alias '${alias}': pass the address in an environment variable`,
           )
       }
     },
@@ -129,7 +129,7 @@ export function readService(field: Field, reader: Reader, sources: Sources): Dra
       const mode = reader.text(at) ?? ''
       if (mode === 'host') draft.network = { mode }
       else if (mode !== 'bridge' && mode !== 'default') {
-        notes.refuse(at, `is not possible as '${mode.slice(0, 60)}': use 'host' or 'bridge'`)
+        notes.refuse(at, `is not supported as '${mode.slice(0, 60)}': use 'host' or 'bridge'`)
       }
     },
     restart: at => noteRestart(at, (reader.text(at) ?? '').replace(/:\d+$/, ''), reader),
@@ -149,15 +149,15 @@ export function readService(field: Field, reader: Reader, sources: Sources): Dra
     cpus: at => (draft.limits.cpus = reader.number(at)),
     mem_limit: at => (draft.limits.mem = reader.mebibytes(at)),
     mem_reservation: at => (draft.requests.mem = reader.mebibytes(at)),
-    // Services with other profiles than the chosen ones are not read at all.
+    // Services of inactive profiles are skipped earlier.
     profiles: () => {},
     'x-marathon': at => {
       if (at.node.kind === 'map')
         draft.own = plainValue(at.node) as Readonly<Record<string, unknown>>
-      else notes.refuse(at, "has to be a mapping with fields of an app's definition")
+      else notes.refuse(at, 'must be a mapping with fields of an app definition')
     },
   })
-  // If two files have the same variable, the later one counts.
+  // If two files define a variable, the later one wins.
   for (const file of files.toReversed()) readEnvironmentFile(file, draft, reader, sources)
   // A command without an image or an entry point goes to a shell as it is. All others are split into words.
   const isSplit = draft.image !== undefined || draft.entrypoint !== undefined
@@ -176,12 +176,12 @@ function noteBuild(build: Field, draft: Draft, { notes }: Reader): void {
     draft.image = 'missing'
     notes.refuse(
       build,
-      "is not possible: agents have no sources. Name an 'image' as well, build it, and push it to a registry: docker compose build --push",
+      "is not supported: agents do not build images. Add an 'image', then build it and push it to a registry: docker compose build --push",
     )
   } else {
     notes.leaveOut(
       build,
-      `is not done here: agents pull ${image.slice(0, 200)}. Push it first: docker compose build --push`,
+      `is skipped: agents pull ${image.slice(0, 200)}. Push it first: docker compose build --push`,
     )
   }
 }
@@ -207,7 +207,7 @@ function readEnvironmentFile(
   if (content !== undefined) {
     for (const [name, value] of readVariables(content, variables)) draft.env[name] ??= value
   } else if (isRequired !== false)
-    reader.notes.refuse(field, `names the file '${path.slice(0, 200)}', which cannot be read`)
+    reader.notes.refuse(field, `refers to '${path.slice(0, 200)}', which cannot be read`)
 }
 
 function readDependencies(field: Field, draft: Draft, reader: Reader): void {
@@ -231,7 +231,7 @@ function readDependencies(field: Field, draft: Draft, reader: Reader): void {
         if (condition !== 'service_completed_successfully') return
         reader.notes.refuse(
           at,
-          'is not possible: services do not end. Let the command of this service do that work first',
+          'is not supported: services are always restarted. Do that work first in the command of this service',
         )
       },
       restart: at => {
@@ -248,7 +248,7 @@ function readDependencies(field: Field, draft: Draft, reader: Reader): void {
   }
 }
 
-/** Names of networks are kept; the file says elsewhere which of them agents have. */
+/** Records network names; the top-level `networks` says which of them are external. */
 function readNetworks(field: Field, draft: Draft, reader: Reader): void {
   const items =
     field.node.kind === 'map'

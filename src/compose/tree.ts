@@ -1,4 +1,5 @@
-// YAML as a tree that knows its lines. Anchors and merge keys are resolved; values stay texts, as they are written.
+// Parses YAML into a tree with line numbers. Anchors and merge keys are resolved; scalars stay
+// strings.
 
 import {
   type Event,
@@ -22,7 +23,7 @@ export interface Entry {
   readonly value: Node
 }
 
-/** The text is no YAML that can be read. */
+/** The text is not valid YAML, or exceeds a limit. */
 export class NotYaml extends Error {
   readonly line: number
 
@@ -34,11 +35,11 @@ export class NotYaml extends Error {
 
 /** No hand-written file is longer. */
 const MAX_LENGTH = 1_000_000
-/** Values that a file may have once all aliases are written out: a few lines of aliases can stand for billions. */
+/** Limit after alias expansion: a few lines of aliases can expand to billions of values. */
 const MAX_VALUES = 100_000
 const MERGE = '<<'
 
-/** `change` gets each text that is a value, and not a key. Throws `NotYaml`. */
+/** `change` is applied to each scalar that is not a key. Throws `NotYaml`. */
 export function readTree(source: string, change: (text: string, line: number) => string): Node {
   if (source.length > MAX_LENGTH)
     throw new NotYaml(1, `the file is longer than ${MAX_LENGTH} characters`)
@@ -88,8 +89,7 @@ class Builder {
     let documents = 0
     for (const event of events) {
       if (event.type === EVENT_ID.DOCUMENT) {
-        if (++documents > 1)
-          throw new NotYaml(line, 'there is more than one document (---) in the file')
+        if (++documents > 1) throw new NotYaml(line, 'the file has more than one document (---)')
       } else if (event.type === EVENT_ID.POP) this.#close(line)
       else line = this.#take(event)
     }
@@ -102,11 +102,7 @@ class Builder {
       const line = this.#lineAt(event.anchorStart)
       const name = this.#source.slice(event.anchorStart, event.anchorEnd)
       const found = this.#anchors.get(name)
-      if (!found)
-        throw new NotYaml(
-          line,
-          `there is no complete value with the anchor '&${name}' before this alias`,
-        )
+      if (!found) throw new NotYaml(line, `the anchor '&${name}' is not defined before this alias`)
       this.#count(this.#sizeOf(found), line)
       this.#put(found, line)
       return line
@@ -165,25 +161,24 @@ class Builder {
     this.#put(node, line)
   }
 
-  /** Puts a complete value where it belongs. */
+  /** Adds a complete value to its parent. */
   #put(node: Node, line: number): void {
     const top = this.#open.at(-1)
     if (!top) this.#root = node
     else if (!top.isMap) top.items.push(node)
     else if (!top.key) {
-      if (node.kind !== 'text') throw new NotYaml(line, 'a key has to be a text')
+      if (node.kind !== 'text') throw new NotYaml(line, 'a key must be a string')
       top.key = { text: node.text, line }
     } else {
       const { key } = top
       top.key = undefined
       if (key.text === MERGE) top.merged.push(...(node.kind === 'list' ? node.items : [node]))
-      else if (top.entries.has(key.text))
-        throw new NotYaml(key.line, `the key '${key.text}' is there twice`)
+      else if (top.entries.has(key.text)) throw new NotYaml(key.line, `duplicate key '${key.text}'`)
       else top.entries.set(key.text, { line: key.line, value: node })
     }
   }
 
-  /** How many values a complete value has, with all aliases in it written out. */
+  /** Number of values in a node after alias expansion. */
   #sizeOf(node: Node): number {
     return this.#sizes.get(node) ?? 1
   }
@@ -191,10 +186,7 @@ class Builder {
   #count(size: number, line: number): void {
     this.#size += size
     if (this.#size > MAX_VALUES) {
-      throw new NotYaml(
-        line,
-        `with all aliases written out the file has more than ${MAX_VALUES} values`,
-      )
+      throw new NotYaml(line, `the file has more than ${MAX_VALUES} values after alias expansion`)
     }
   }
 
@@ -215,7 +207,7 @@ function merge(entries: Map<string, Entry>, node: Node, line: number): void {
   for (const [key, entry] of node.entries) if (!entries.has(key)) entries.set(key, entry)
 }
 
-/** A value as JSON has it: with numbers, and with true and false. */
+/** Converts a node to JSON, with numbers and booleans. */
 export function plainValue(node: Node): unknown {
   switch (node.kind) {
     case 'nothing':

@@ -1,4 +1,4 @@
-// Units and words as Compose files have them. Pure.
+// Sizes, durations and command lines in the syntax of Compose.
 
 const BYTES: Readonly<Record<string, number>> = { '': 0, b: 0, k: 1, m: 2, g: 3, t: 4 }
 
@@ -28,7 +28,7 @@ export function secondsIn(text: string): number | undefined {
   return parts.reduce((sum, [, digits, unit]) => sum + Number(digits) * SECONDS[unit!]!, 0)
 }
 
-/** The words of a command line, with quotes as in a shell. Undefined if a quote is not closed. */
+/** Splits a command line into words, with shell quoting. Undefined if a quote is unclosed. */
 export function wordsIn(text: string): string[] | undefined {
   const words: string[] = []
   const pattern = /\s*((?:'[^']*'|"(?:[^"\\]|\\[^])*"|\\[^]|[^\s'"\\])+)/y
@@ -48,7 +48,7 @@ export function wordsIn(text: string): string[] | undefined {
   }
 }
 
-/** The words as a command line for a shell. */
+/** Quotes and joins words as a shell command line. */
 export const lineOf = (words: readonly string[]): string =>
   words
     .map(word => (/^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`))

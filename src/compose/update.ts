@@ -6,7 +6,7 @@ import type { Field, Reader } from './fields.ts'
 import type { Notes } from './notes.ts'
 
 const RETRIES =
-  'the scheduler retries a failed instance, and the update goes on when it is healthy. With --deployment_max_failures it rolls back'
+  'the scheduler retries a failed instance, and the update continues when it is healthy. With --deployment_max_failures it rolls back'
 
 export function readUpdate(field: Field, { upgrade }: Draft, reader: Reader): void {
   const { notes } = reader
@@ -23,7 +23,7 @@ export function readUpdate(field: Field, { upgrade }: Draft, reader: Reader): vo
     max_failure_ratio: at => {
       ratio = at
       upgrade.maxFailureRatio = reader.number(at)
-      if ((upgrade.maxFailureRatio ?? 0) > 1) notes.refuse(at, 'has to be between 0 and 1')
+      if ((upgrade.maxFailureRatio ?? 0) > 1) notes.refuse(at, 'must be between 0 and 1')
     },
     monitor: at => (upgrade.monitorSeconds = reader.seconds(at)),
     delay: at =>

@@ -1,4 +1,5 @@
-// Variables in a Compose file: `$NAME`, `${NAME}`, `${NAME:-default}` and their like.
+// Variable interpolation in a Compose file: `$NAME`, `${NAME}`, `${NAME:-default}` and similar
+// forms.
 
 /** Undefined for a variable that is not set. */
 export type Lookup = (name: string) => string | undefined
@@ -7,16 +8,16 @@ export interface Expanded {
   readonly text: string
   /** Names of variables that are not set, and have no default. */
   readonly unset: readonly string[]
-  /** Why the text cannot be used: a syntax error, or a variable that has to be set. */
+  /** A syntax error, or a required variable that is unset. */
   readonly mistake?: string
 }
 
-/** Defaults may have variables with defaults, but nobody goes deeper than a few. */
+/** Limit on nested defaults. */
 const MAX_DEPTH = 10
 
 class Mistake extends Error {}
 
-/** Puts the values of variables into a text. `$$` is a dollar sign. */
+/** Substitutes variables. `$$` is a dollar sign. */
 export function expand(source: string, valueOf: Lookup): Expanded {
   if (!source.includes('$')) return { text: source, unset: [] }
   const expansion = new Expansion(source, valueOf)
@@ -40,7 +41,7 @@ class Expansion {
     this.#lookup = valueOf
   }
 
-  /** Reads on to `end`, or to the end of the text if that is empty. */
+  /** Reads up to `end`, or to the end of the text if `end` is empty. */
   until(end: '' | '}', depth: number): string {
     const parts: string[] = []
     for (;;) {
@@ -49,7 +50,7 @@ class Expansion {
         this.#at++
       parts.push(this.#source.slice(from, this.#at))
       if (this.#at >= this.#source.length) {
-        if (end !== '') throw new Mistake("a '${' has no '}'")
+        if (end !== '') throw new Mistake("a '${' has no closing '}'")
         return parts.join('')
       }
       if (!this.#is('$')) return parts.join('')
@@ -79,17 +80,17 @@ class Expansion {
     const isBraced = this.#is('{')
     if (isBraced) this.#at++
     const name = this.#name()
-    if (name === '') throw new Mistake("a '$' stands before no name: write '$$' for a dollar sign")
+    if (name === '')
+      throw new Mistake("'$' must be followed by a variable name: write '$$' for a dollar sign")
     if (!isBraced) return this.#valueOf(name)
     const operator = /:?[-+?]|\}/y
     operator.lastIndex = this.#at
     const [found] = operator.exec(this.#source) ?? []
     if (found === undefined)
-      throw new Mistake(`after '\${${name}' has to come '}', ':-', ':?' or ':+'`)
+      throw new Mistake(`expected '}', ':-', ':?' or ':+' after '\${${name}'`)
     this.#at += found.length
     if (found === '}') return this.#valueOf(name)
-    if (depth === MAX_DEPTH)
-      throw new Mistake(`more than ${MAX_DEPTH} variables stand in each other`)
+    if (depth === MAX_DEPTH) throw new Mistake(`variables are nested more than ${MAX_DEPTH} deep`)
     const unset = this.unset.length
     const other = this.until('}', depth + 1)
     this.#at++
@@ -100,7 +101,7 @@ class Expansion {
     if (found.endsWith('+')) return isThere ? other : ''
     if (isThere) return value
     if (found.endsWith('?'))
-      throw new Mistake(`the variable ${name} has to be set${other && `: ${other}`}`)
+      throw new Mistake(`the variable ${name} must be set${other && `: ${other}`}`)
     return other
   }
 
@@ -112,9 +113,9 @@ class Expansion {
 }
 
 /**
- * Reads a file of variables, such as `.env`: `NAME=value` lines, with comments and quotes. In double quotes and without quotes, variables
- * are replaced by `known` ones and by those of earlier lines. `partial` has the names of variables whose values lack a part, because
- * another variable is not set; such names of this file are added.
+ * Parses an env file: `NAME=value` lines, with comments and quotes. Outside single quotes,
+ * variables from `known` and from earlier lines are substituted. `partial` collects the variables
+ * whose values refer to an unset variable.
  */
 export function readVariables(
   source: string,

@@ -1,4 +1,5 @@
-// The flags of the scheduler of services, spelled as in Marathon. The flags of the process (address, log, other schedulers) are not here.
+// The flags of the service scheduler, spelled as in Marathon. Process flags (address, log, members)
+// are defined elsewhere.
 
 import { days, minutes, seconds } from '../base/duration.ts'
 import { defineFlags, type FlagValues, flag } from '../base/flags.ts'
@@ -21,54 +22,54 @@ export const marathonFlags = defineFlags({
   mesos_role: flag.string({
     group: 'Framework',
     default: '*',
-    help: 'Role that gets the offers. Apps with persistent volumes need one other than *.',
+    help: 'Role for which offers are received. Apps with persistent volumes need a role other than *.',
   }),
   mesos_user: flag.string({
     group: 'Framework',
-    help: 'User of apps that name none.',
+    help: 'Default user of apps.',
     defaultText: 'the user of this process',
   }),
   mesos_authentication_principal: flag.string({
     group: 'Framework',
-    help: 'Principal of the framework, which its reservations and volumes name.',
+    help: 'Principal of the framework, recorded in its reservations and volumes.',
     defaultText: 'none',
   }),
   failover_timeout: flag.integer({
     group: 'Framework',
     default: days(7) / 1_000,
     min: 0,
-    help: 'Seconds that services run on without a scheduler.',
+    help: 'Seconds for which services keep running while the scheduler is disconnected.',
   }),
   webui_url: flag.string({
     group: 'Framework',
-    help: 'Address by which the dashboard of the master links to this scheduler.',
-    defaultText: 'that of the leading process',
+    help: "URL under which the master's dashboard links to this scheduler.",
+    defaultText: 'the address of the leader',
   }),
   default_accepted_resource_roles: flag.list({
     group: 'Services',
-    help: 'Resources for apps without acceptedResourceRoles: reserved for these roles; * stands for unreserved ones.',
-    defaultText: 'all that are offered',
+    help: 'Default acceptedResourceRoles of apps; * stands for unreserved resources.',
+    defaultText: 'all offered resources',
     example: '*',
   }),
   default_network_name: flag.string({
     group: 'Services',
-    help: 'Network of apps with the mode "container" that name none.',
+    help: 'Default network of apps with the network mode "container".',
     defaultText: 'none',
   }),
   env_vars_prefix: flag.string({
     group: 'Services',
-    help: 'Text before the names of the variables PORT, PORTS, HOST and their like.',
+    help: 'Prefix for the generated environment variables, such as PORT, PORTS and HOST.',
     defaultText: 'none',
   }),
   enable_features: flag.list({
     group: 'Services',
-    help: `Features that are off otherwise: ${FEATURES.join(', ')}.`,
+    help: `Optional features to enable: ${FEATURES.join(', ')}.`,
     defaultText: 'none',
     validate: names => {
       const unknown = names.find(
         name => !FEATURES.includes(name as Feature) && !ALWAYS_ON.has(name),
       )
-      return unknown === undefined ? undefined : `'${unknown}' is none of ${FEATURES.join(', ')}`
+      return unknown === undefined ? undefined : `'${unknown}' is not one of ${FEATURES.join(', ')}`
     },
   }),
   local_port_min: flag.integer({
@@ -76,60 +77,60 @@ export const marathonFlags = defineFlags({
     default: 10_000,
     min: 1,
     max: 65_535,
-    help: 'The lowest service port that is given to apps which ask for any.',
+    help: 'Lowest automatically assigned service port.',
   }),
   local_port_max: flag.integer({
     group: 'Services',
     default: 20_000,
     min: 1,
     max: 65_535,
-    help: 'The highest such port.',
+    help: 'Highest automatically assigned service port.',
   }),
   draining_seconds: flag.integer({
     group: 'Services',
     default: 0,
     min: 0,
-    help: 'Seconds before a planned maintenance in which an agent gets no new instances.',
+    help: 'Seconds before a maintenance window during which an agent gets no new instances.',
   }),
   shutdown_delay: flag.integer({
     group: 'Services',
     default: 2,
     min: 0,
-    help: 'Seconds for which a healthy instance with ports goes on to serve after a kill, so that clients look elsewhere before it ends.',
+    help: 'Seconds for which a healthy instance with ports keeps serving after a kill request, so that load balancers can remove it first.',
   }),
   deployment_max_failures: flag.integer({
     group: 'Services',
     min: 0,
-    help: 'So many instances of an app may fail in a deployment. After one more, the apps go back to what they were.',
+    help: 'Number of instance failures of an app that a deployment tolerates before it is rolled back.',
     defaultText: 'no limit',
   }),
   deployment_timeout: flag.integer({
     group: 'Services',
     min: 1,
-    help: 'Seconds that a deployment may take before the apps go back to what they were.',
+    help: 'Seconds after which an unfinished deployment is rolled back.',
     defaultText: 'no limit',
   }),
-  max_running_deployments: millis(100, 'So many deployments may run at the same time.'),
+  max_running_deployments: millis(100, 'Maximum number of concurrent deployments.'),
   max_instances_per_offer: flag.integer({
     group: 'Services',
     aliases: ['max_tasks_per_offer'],
     default: 5,
     min: 1,
-    help: 'At most so many instances are put into one offer.',
+    help: 'Maximum number of instances launched on one offer.',
   }),
   decline_offer_duration: millis(
     minutes(2),
-    'Milliseconds for which a declined offer does not come back. New work asks for offers in any case.',
+    'Milliseconds for which declined resources are not offered again. New work revives offers earlier.',
   ),
   task_launch_timeout: millis(
     minutes(5),
-    'Milliseconds until an instance that does not run is killed and started anew.',
+    'Milliseconds after which an instance that has not reached TASK_RUNNING is killed and replaced.',
   ),
   reconciliation_interval: flag.integer({
     group: 'Services',
     default: minutes(10),
     min: seconds(1),
-    help: 'Milliseconds between questions about all instances.',
+    help: 'Milliseconds between task reconciliations with the master.',
   }),
 })
 

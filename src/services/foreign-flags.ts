@@ -1,10 +1,10 @@
-// Flags of Marathon that have no meaning here, with the reason. A flag is refused if a user would rely on its effect.
+// Marathon flags that have no effect here. A flag is rejected if a user would rely on its effect.
 
 import { foreignFlags } from '../base/foreign-flags.ts'
 
-const STATE = 'Apps are in a replicated log of their own (--work_dir), not in ZooKeeper.'
-const TLS = 'Nothing is encrypted here. Put a proxy with TLS in front, and leave the flag out.'
-const CHECKS = 'Agents do the checks.'
+const STATE = 'Apps are stored in a replicated log (--work_dir), not in ZooKeeper.'
+const TLS = 'TLS is not supported. Use a TLS-terminating proxy, and remove the flag.'
+const CHECKS = 'Agents run the health checks.'
 
 export const foreignToMarathon = foreignFlags([
   [
@@ -17,25 +17,25 @@ export const foreignToMarathon = foreignFlags([
   [
     'http_credentials http_credentials_file',
     'refused',
-    'Give a file with principals to --credentials, and close the API with --authenticate_http_readwrite.',
+    'Pass a file with principals to --credentials, and set --authenticate_http_readwrite.',
   ],
   [
     'mesos_authentication mesos_authentication_secret_file mesos_authentication_secrets_file',
     'refused',
-    'Processes prove who they are by --cluster_secret instead (docs/operating/security.md).',
+    'Processes authenticate with --cluster_secret instead (docs/operating/security.md).',
   ],
-  ['checkpoint disable_checkpoint', 'ignored', 'Services always outlive their agent.', 'true'],
-  ['plugin_dir plugin_conf', 'refused', 'There are no plugins here.'],
+  ['checkpoint disable_checkpoint', 'ignored', 'Checkpointing is always enabled.', 'true'],
+  ['plugin_dir plugin_conf', 'refused', 'Plugins are not supported.'],
   ['health_check_timeout max_concurrent_http_health_checks', 'ignored', CHECKS],
   [
     'scale_apps_interval scale_apps_initial_delay min_revive_offers_interval revive_offers_repetitions offer_matching_timeout reconciliation_initial_delay',
     'ignored',
-    'Apps are looked at whenever something changes.',
+    'Apps are reconciled on every change.',
   ],
   [
     'access_control_allow_origin',
     'refused',
-    'Pages of other origins may not use this API. Serve them under the same name by a proxy.',
+    'CORS is not supported. Serve the page and the API from one origin through a proxy.',
   ],
   [
     'task_lost_expunge_gc task_lost_expunge_initial_delay task_lost_expunge_interval',
@@ -45,41 +45,41 @@ export const foreignToMarathon = foreignFlags([
   [
     'launch_tokens launch_token_refresh_interval disable_launch_tokens max_tasks_per_offer_cycle kill_chunk_size kill_retry_timeout',
     'ignored',
-    'Masters and agents take as many launches and kills as there are.',
+    'Launches and kills are not throttled.',
   ],
   [
     'leader_proxy_connection_timeout leader_proxy_read_timeout http_max_concurrent_requests event_stream_max_outstanding_messages group_manager_request_timeout marathon_store_timeout save_tasks_to_launch_timeout on_elected_prepare_timeout task_launch_confirm_timeout',
     'ignored',
-    'Such limits adjust themselves, or are fixed.',
+    'These limits are automatic or fixed.',
   ],
   [
     'metrics disable_metrics tracing disable_tracing store_cache http_realm assets_path mesos_heartbeat_interval metrics_prometheus_reporter metrics_prometheus disable_revive_offers_for_new_apps mesos_leader_ui_url',
     'ignored',
-    'Nothing has to be set up for this.',
+    'No configuration is needed.',
   ],
   [
     'reporter_graphite reporter_datadog metrics_statsd metrics_datadog metrics_statsd_host metrics_datadog_host',
     'refused',
-    "Nothing is sent to other systems: let Prometheus, or an agent of theirs that speaks its format, read '/metrics'.",
+    "Pushing metrics is not supported: scrape '/metrics', which has the Prometheus format.",
   ],
   [
     'event_subscriber http_endpoints http_event_endpoints',
     'refused',
-    "Nobody is called back. Read the stream '/v2/events' instead.",
+    "HTTP callbacks are not supported. Read the event stream '/v2/events' instead.",
   ],
   [
     'artifact_store',
     'refused',
-    'There is no store for files. Name them by their addresses in fetch.',
+    'The artifact store is not supported. List the URIs of files in fetch.',
   ],
-  ['backup_location', 'refused', "'mesos log backup' copies the state."],
+  ['backup_location', 'refused', "Use 'mesos log backup'."],
   ['max_apps', 'refused', 'The number of apps has no limit.'],
-  ['http_address', 'refused', 'Say --ip.', '0.0.0.0'],
+  ['http_address', 'refused', 'Use --ip.', '0.0.0.0'],
   ['executor', 'refused', "Name an executor in the app's definition.", '//cmd', ''],
   [
     'new_group_enforce_role',
     'refused',
-    'Say "enforceRole": true in the definition of a group.',
+    'Set "enforceRole": true in the definition of a group.',
     'off',
   ],
   [

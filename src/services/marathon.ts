@@ -1,7 +1,7 @@
 // The scheduler of services, with Marathon's API: one actor that routes each event to the function
 // that serves it. The functions share the state in state/context.ts.
 //
-//   people ──HTTP──▶ api/ ──▶ tree/ ──▶ deployment/ ─┐ desired state
+//   users ───HTTP──▶ api/ ──▶ tree/ ──▶ deployment/ ─┐ desired state
 //                      └────▶ volumes/ ──────────────┤
 //   master ──statuses──▶ reconcile/updates.ts ───────┤ observed state
 //                                                    ▼
@@ -48,7 +48,7 @@ import { migrateVolumes } from './volumes/migration.ts'
 const MIN_DELAY_MS = 100
 /** The master makes offers each second, if it has any. */
 const OFFERS_TIMEOUT_MS = seconds(5)
-/** How long an offer is declined that may be needed soon. */
+/** Decline filter for an offer that may be needed soon. */
 const DEFER_MS = seconds(2)
 
 export interface MarathonOptions {
@@ -179,7 +179,7 @@ export class Marathon extends Scheduler {
       this.reconcile([{ task_id: { value: PROBE_TASK }, agent_id: { value } }])
     if (this.#resizeGlobalApps()) await this.#commit()
     const { uses, isCut } = useOffers(s, spaces)
-    // Decline at once: an app that is added during the write below revives offers, and a later
+    // Decline immediately: an app that is added during the write below revives offers, and a later
     // decline would undo that.
     for (const { space, operations, isDeferred } of uses) {
       if (operations.length > 0) continue

@@ -1,4 +1,4 @@
-// Requests and answers in Marathon's manner: JSON both ways, and errors as `{"message": …}`.
+// Requests and responses in Marathon's format: JSON, with errors as `{"message": …}`.
 
 import { type HttpRequest, type HttpResponse, json } from '../../actors/http.ts'
 import { formatBytes } from '../../base/bytes.ts'
@@ -20,7 +20,7 @@ export function answer(
 export const notFound = (what: string): HttpResponse =>
   answer(404, { message: `${what} does not exist` })
 
-/** Whether a parameter stands in the query with a true value; `?force` alone counts. */
+/** Whether a query parameter is true; `?force` alone counts. */
 export function isSet({ query }: HttpRequest, name: string, fallback = false): boolean {
   const value = query.get(name)
   return value === null ? fallback : value === '' || value.toLowerCase() === 'true'
@@ -30,7 +30,10 @@ export function isSet({ query }: HttpRequest, name: string, fallback = false): b
 export const clientOf = ({ headers, clientIp = '' }: HttpRequest): string =>
   headers['x-forwarded-for']?.split(',')[0]?.trim() ?? clientIp
 
-/** A change is stored several times at once: as the next definition, in the deployment, and for a rollback. All of that is one entry of the log. */
+/**
+ * A change is stored as the next definition, in the deployment and for a rollback, all in one log
+ * entry.
+ */
 const MAX_BYTES = 8 * 1024 * 1024
 
 /** The body as JSON. Throws `Invalid` if it is not JSON, or too large. */
@@ -38,7 +41,7 @@ export function bodyOf({ body }: HttpRequest): unknown {
   if (body.length > MAX_BYTES)
     throw new Invalid(
       413,
-      `The body has ${formatBytes(body.length)}, and ${formatBytes(MAX_BYTES)} at most can be stored at once: change fewer apps at a time.`,
+      `The request body is ${formatBytes(body.length)}, and the limit is ${formatBytes(MAX_BYTES)}: change fewer apps at a time.`,
     )
   try {
     return JSON.parse(decodeText(body))
@@ -63,7 +66,7 @@ class WrongType extends Error {
   }
 }
 
-/** The answer to a change: the version of the tree and the deployment that leads there. */
+/** The response to a change: the version of the tree and the id of its deployment. */
 export function deployed(
   { version, deploymentId, warnings }: StartedDeployment,
   {
@@ -78,7 +81,7 @@ export function deployed(
 const withWarnings = (value: object, warnings: readonly Warning[]): object =>
   warnings.length === 0 ? value : { ...value, warnings }
 
-/** The answer for what a handler has thrown. Errors that are bugs are thrown again. */
+/** The response for an error that a handler has thrown. Unexpected errors are rethrown. */
 export function refusal(error: unknown): HttpResponse {
   if (error instanceof Invalid) return answer(error.status, error.body)
   if (error instanceof InvalidJson)

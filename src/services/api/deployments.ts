@@ -1,4 +1,4 @@
-// /v2/deployments: changes that are under way.
+// /v2/deployments: running deployments.
 
 import { type HttpRequest, type HttpResponse, json, methodNotAllowed } from '../../actors/http.ts'
 import { rollBack, stopDeployment } from '../deployment/deployments.ts'

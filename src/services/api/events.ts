@@ -24,7 +24,7 @@ export function events(
   const stop = service.events.add(event => {
     if (types.size === 0 || types.has(event.eventType)) stream.write(frame(event))
   })
-  // An empty line, so that the client sees at once that it is connected.
+  // An empty line tells the client immediately that it is connected.
   stream.write('\r\n')
   service.events.emit({ eventType: 'event_stream_attached', remoteAddress })
   const type = { 'content-type': 'text/event-stream', 'cache-control': 'no-cache' }

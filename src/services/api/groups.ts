@@ -1,4 +1,4 @@
-// /v2/groups: apps by groups, changed and shown together.
+// /v2/groups: groups of apps, which are changed as a unit.
 
 import { type HttpRequest, type HttpResponse, json, methodNotAllowed } from '../../actors/http.ts'
 import { outdatedInstances, planDeployment } from '../deployment/deployments.ts'

@@ -1,4 +1,4 @@
-// /logging: how much this process logs. Marathon has a level for each logger; here one level applies to everything.
+// /logging: the log level. Marathon has a level for each logger; here there is only one.
 
 import * as v from 'valibot'
 import { type HttpRequest, type HttpResponse, json, methodNotAllowed } from '../../actors/http.ts'

@@ -1,4 +1,4 @@
-// /v2/queue: apps with instances that wait, and why no offer suited them.
+// /v2/queue: apps with pending instances, and why offers were declined.
 
 import { type HttpRequest, type HttpResponse, json, methodNotAllowed } from '../../actors/http.ts'
 import { showApp } from '../definition/show.ts'

@@ -32,20 +32,20 @@ const ROUTES: readonly (readonly [path: string, help: string, serve: Serve, real
   ['/v2/groups', 'Groups of apps.', groups, 'readwrite'],
   ['/v2/tasks', 'Tasks of all apps.', tasks, 'readwrite'],
   ['/v2/volumes', 'Persistent volumes, used or not.', volumes, 'readwrite'],
-  ['/v2/deployments', 'Changes that are under way.', deployments, 'readwrite'],
-  ['/v2/queue', 'Instances that wait for an offer, and why.', queue, 'readwrite'],
+  ['/v2/deployments', 'Running deployments.', deployments, 'readwrite'],
+  ['/v2/queue', 'Pending instances, and why offers were declined.', queue, 'readwrite'],
   ['/v2/info', 'This process, its leader and its flags.', info],
-  ['/v2/leader', 'The leader. DELETE makes it give way to another process.', leader, 'readwrite'],
-  ['/logging', 'The level of the log, and how to change it.', logging, 'readwrite'],
-  ['/ping', 'Answers pong.', () => text(200, 'pong'), 'open'],
+  ['/v2/leader', 'The leader. DELETE makes it step down.', leader, 'readwrite'],
+  ['/logging', 'The log level. POST changes it.', logging, 'readwrite'],
+  ['/ping', 'Responds with pong.', () => text(200, 'pong'), 'open'],
 ]
 
-/** Paths that a standby passes on to the leader. */
+/** Paths that a standby forwards to the leader. */
 export const PATHS: readonly string[] = ['/v2', '/ping']
 
 export interface Router {
   route(path: string, help: string, handler: HttpHandler, realm?: Realm): void
-  /** The body of an endless answer; `closed` is called when the client has gone. */
+  /** Opens a streaming response body; `closed` is called when the client disconnects. */
   open(closed: () => void): BodyStream
 }
 
@@ -62,7 +62,7 @@ export function installRoutes(service: ServiceContext, router: Router): void {
     router.route(path, help, handler, realm)
   }
   const stream: HttpHandler = request => events(service, request, closed => router.open(closed))
-  router.route('/v2/events', 'Events as they happen.', stream)
+  router.route('/v2/events', 'Event stream (server-sent events).', stream)
 }
 
 function info({ about, state }: ServiceContext, { method }: HttpRequest): HttpResponse {
@@ -89,7 +89,7 @@ function leader(service: ServiceContext, { method, query }: HttpRequest): HttpRe
   const other = ['backup', 'restore'].find(name => query.has(name))
   if (other !== undefined)
     return answer(400, {
-      message: `'${other}' is not possible here: the state is in a replicated log, which 'mesos log backup' copies.`,
+      message: `'${other}' is not supported: the state is in a replicated log. Use 'mesos log backup'.`,
     })
   service.resign()
   return json({ message: 'Leadership abdicated' })

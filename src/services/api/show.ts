@@ -1,4 +1,4 @@
-// Apps, tasks and deployments as answers show them.
+// The JSON representation of apps, tasks and deployments.
 
 import { portTable } from '../definition/port-table.ts'
 import { servicePorts, showApp } from '../definition/show.ts'
@@ -63,8 +63,9 @@ const healthResults = ({ id, health }: Instance): readonly Shown[] =>
   })
 
 /**
- * Whether the API shows this instance as a task. A resting instance, which only keeps volumes, has no task. A task that was given up with its agent
- * is remembered in case it comes back, but load balancers must not take it for an address.
+ * Whether the API lists this instance as a task. An idle instance only holds volumes. A task that
+ * was abandoned with its agent is tracked in case it returns, but load balancers must not route to
+ * it.
  */
 export const isShown = ({ goal }: Instance): boolean => goal === 'run' || goal === 'stop'
 
@@ -88,7 +89,7 @@ export function showFailure({ atMs, agentId, ...failure }: Failure): Shown {
 /** Parts that `embed` may name after `apps.`, `app.` or `group.apps.`. */
 export type Embedded = 'tasks' | 'lastTaskFailure' | 'readiness' | 'taskStats' | 'status'
 
-/** An app with counts and deployments, why it waits, and the parts that are asked for. */
+/** An app with counts, deployments, the reason why it is pending, and the requested parts. */
 export const showWhole = (
   service: ServiceContext,
   app: App,

@@ -1,4 +1,4 @@
-// `embed=apps.status`: what runs, beside what is wanted.
+// `embed=apps.status`: the observed state of an app beside its desired state.
 
 import { locking } from '../deployment/records.ts'
 import type { App } from '../model/app.ts'
@@ -10,11 +10,11 @@ import { isStalled } from './why-waiting.ts'
 
 export interface AppStatus {
   readonly state: 'running' | 'deploying' | 'waiting' | 'failing' | 'stopped'
-  /** Healthy instances of the wanted definition. */
+  /** Healthy instances of the desired definition. */
   readonly upToDate: number
   /** Tasks of other definitions. */
   readonly outdated: number
-  /** Consecutive failures of the wanted definition. */
+  /** Consecutive failures of the desired definition. */
   readonly failures: number
   readonly versions: readonly Readonly<Record<string, unknown>>[]
 }
@@ -33,7 +33,7 @@ export function statusOf(
     running.get(task.version)!.push(task)
   }
   const upToDate = running.get(wanted)!.filter(it => it.goal === 'run' && isHealthy(app, it)).length
-  // A task that was stopped on an unreachable agent may never be heard of again.
+  // A task that was stopped on an unreachable agent may never report again.
   const outdated = tasks.filter(
     ({ version, goal, state }) =>
       version !== wanted && (goal === 'run' || state !== 'TASK_UNREACHABLE'),

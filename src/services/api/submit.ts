@@ -1,4 +1,4 @@
-// Carries out the requests that change the desired state.
+// Executes the requests that change the desired state.
 
 import type { HttpRequest } from '../../actors/http.ts'
 import { editContext, type StartedDeployment, startDeployment } from '../deployment/deployments.ts'
@@ -18,7 +18,7 @@ export async function withChange<T>(
   edit: Edit,
   use: (change: Change) => T | Promise<T>,
 ): Promise<T> {
-  // With `?strict=true` a definition is refused for what is otherwise only warned of.
+  // `?strict=true` turns warnings into errors.
   const context = (): EditContext => ({ ...editContext(s), strict: isSet(request, 'strict') })
   const change = edit(s.state.tree, context())
   if (!change.needsAgents) return use(change)

@@ -1,4 +1,4 @@
-// `embed=apps.taskStats`: how many tasks of an app are in which state, and for how long they have run, by the version that they run.
+// `embed=apps.taskStats`: task counts by state, and task ages, grouped by version.
 
 import type { App } from '../model/app.ts'
 import type { Instance } from '../model/instance.ts'

@@ -48,7 +48,7 @@ const isWanted = ({ state }: Instance, wanted: ReadonlySet<string>): boolean =>
 export const wantsLines = ({ headers }: HttpRequest): boolean =>
   headers['accept']?.startsWith('text/plain') === true
 
-/** A line for each service port, which scripts for old load balancers read: name, port, and where its instances listen. */
+/** The text format for old load balancer scripts: app, service port and endpoints on each line. */
 export function endpoints(service: ServiceContext, apps: readonly App[]): string {
   const lines = apps.flatMap(app => {
     const running = tasksOf(service, app.id).filter(({ state }) => state === 'TASK_RUNNING')
@@ -68,7 +68,7 @@ async function remove(service: ServiceContext, request: HttpRequest): Promise<Ht
   const { ids } = (bodyOf(request) ?? {}) as { readonly ids?: unknown }
   if (!Array.isArray(ids) || !ids.every(id => typeof id === 'string'))
     throw new Invalid(422, 'Expecting {"ids": [...]} with the ids of tasks', [
-      { path: '/ids', errors: ['expected a list of texts'] },
+      { path: '/ids', errors: ['expected a list of strings'] },
     ])
   const wanted = new Set<string>(ids)
   const chosen = [...service.state.instances.values()].filter(
@@ -79,7 +79,7 @@ async function remove(service: ServiceContext, request: HttpRequest): Promise<Ht
   return scaled ?? json({ tasks: chosen.map(task => showTask(apps.get(task.appId), task)) })
 }
 
-/** Ends tasks. With `scale=true` they are not replaced, and the answer names the deployment. */
+/** Kills tasks. With `scale=true` they are not replaced, and the response names the deployment. */
 export async function endTasks(
   service: ServiceContext,
   request: HttpRequest,
@@ -88,7 +88,7 @@ export async function endTasks(
   const isScaling = isSet(request, 'scale')
   const wipe = isSet(request, 'wipe')
   if (isScaling && wipe)
-    throw new Invalid(400, "The parameters 'scale' and 'wipe' exclude each other.")
+    throw new Invalid(400, "The parameters 'scale' and 'wipe' are mutually exclusive.")
   if (!isScaling) {
     stopInstances(service, chosen)
     const ids = chosen.flatMap(({ localVolumes }) => localVolumes.map(it => it.persistenceId))
@@ -105,7 +105,7 @@ export async function endTasks(
   if (endless)
     throw new Invalid(
       422,
-      `${endless.appId} runs on every agent (${ON_EVERY_AGENT}), so no number of instances can be lowered. Leave 'scale' out.`,
+      `${endless.appId} runs on every agent (${ON_EVERY_AGENT}) and cannot be scaled down. Omit 'scale'.`,
     )
   const scale: Edit = (tree, context) => {
     const fewer = new Map<string, number>()

@@ -1,5 +1,5 @@
-// Apps and tasks as JSON text. Pages ask for thousands of them every few seconds, and most are as they were before. So each text is cached for as
-// long as its object lives: an app or an instance is never changed, but replaced.
+// Serializes apps and tasks to JSON. Dashboards poll thousands of them, mostly unchanged, so the
+// JSON is cached for the lifetime of each (immutable) app or instance.
 
 import { type HttpResponse, jsonText, Pieces } from '../../actors/http.ts'
 import type { ServiceContext } from '../state/context.ts'
@@ -11,10 +11,12 @@ const encoder = new TextEncoder()
 const definitions = new WeakMap<App, string>()
 const tasks = new WeakMap<Instance, { readonly app: App; readonly text: string }>()
 
-/** Answers are encoded in pieces of about this length: allocating memory for one long text takes ten times as long as all the rest. */
+/**
+ * Responses are encoded in chunks: allocating one long string takes ten times as long as the rest.
+ */
 const PIECE_LENGTH = 65_536
 
-/** The answer that consists of these texts. */
+/** A JSON response that consists of these fragments. */
 export function answerOf(texts: Iterable<string>): HttpResponse {
   const pieces: Uint8Array[] = []
   let piece = ''
@@ -35,7 +37,7 @@ export function* objectText(name: string, value: Iterable<string>): Generator<st
   yield '}'
 }
 
-/** A list with these members, each of which is several texts. */
+/** An array of these members, each of which is several fragments. */
 export function* listText(members: Iterable<Iterable<string>>): Generator<string> {
   let before = '['
   for (const member of members) {

@@ -104,10 +104,13 @@ async function create(s: ServiceContext, request: HttpRequest): Promise<HttpResp
   if (name === undefined || agentId === undefined || size === undefined)
     throw new Invalid(422, 'A volume needs "name", "agentId" and "size" (in MiB).')
   if (role === DEFAULT_ROLE)
-    throw new Invalid(422, 'Volumes are reserved for a role: start with --mesos_role.')
+    throw new Invalid(422, 'Volumes need a role: start mesos-marathon with --mesos_role.')
   const space = await freshOffer(s, agentId, role)
   if (!space)
-    throw new Invalid(409, `The agent ${agentId} offers nothing: it is away, full or drained.`)
+    throw new Invalid(
+      409,
+      `Agent ${agentId} offers no resources: it is disconnected, full or drained.`,
+    )
   const app = claimants(s).get(name)
   const why = app && (unfit(app, siteOf(space)) ?? unsupported(app, space.offer))
   if (why !== undefined)

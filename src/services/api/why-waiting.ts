@@ -1,4 +1,4 @@
-// Why an app is not as it shall be, in one sentence: what it waits for, and why no offer suits.
+// Explains in one sentence why an app is not in its desired state.
 
 import type { AppId } from '../model/app.ts'
 import { REASONS } from '../model/reason.ts'
@@ -8,7 +8,7 @@ import { pendingOf } from '../volumes/migration.ts'
 /** Agents that are in service offer their free resources and volumes well within this time. */
 const STALLED_AFTER_MS = 10_000
 
-/** Whether the app gets no further without room that no agent offers. */
+/** Whether the app cannot make progress, because no agent offers the resources that it needs. */
 export function isStalled(
   { decisions, queue, offerNotes, now }: ServiceContext,
   id: AppId,
@@ -37,7 +37,7 @@ export function whyWaiting(s: ServiceContext, id: AppId): string {
       `no offer suits: ${best.miss.message}${entry.replicas.length > 0 ? `, on ${best.offer.hostname}` : ''}`)
   if (why) return `${waits} (${why})`
   return isStalled(s, id)
-    ? `${waits} (no agent offers anything: all are full, drained or away)`
+    ? `${waits} (no agent offers resources: all are full, drained or disconnected)`
     : waits
 }
 

@@ -1,4 +1,4 @@
-// Changes an app by a definition that may name only some fields.
+// Updates an app with a full or partial definition.
 
 import { isDeepStrictEqual } from 'node:util'
 import { type App, isOnHost, type Version } from '../model/app.ts'
@@ -17,15 +17,15 @@ export interface ChangeOptions extends ReadOptions {
   readonly partial: boolean
 }
 
-/** The changed app, or the version that the app shall go back to. */
+/** The updated app, or the version to roll back to. */
 export type Changed = ReadApp | { readonly rollbackTo: Version }
 
-/** Throws `Invalid` with all mistakes. */
+/** Throws `Invalid` with all errors. */
 export function changeApp(app: App, json: unknown, options: ChangeOptions): Changed {
   const problems = new Problems()
   const given = parse(Definition, json, problems)
   if (given.id !== undefined && resolveId(given.id, options.group) !== app.id) {
-    problems.add('/id', `must be ${app.id} or absent: an app cannot get another id`)
+    problems.add('/id', `must be ${app.id} or absent: the id of an app cannot change`)
   }
   const rollbackTo = options.partial ? versionIn(json, problems) : undefined
   if (rollbackTo !== undefined) {
@@ -39,7 +39,7 @@ export function changeApp(app: App, json: unknown, options: ChangeOptions): Chan
   return { app: draft, warnings: problems.settle(options.strict) }
 }
 
-/** The version that a definition asks for, if it says nothing else. */
+/** The version that a definition requests a rollback to, if any. */
 function versionIn(json: unknown, problems: Problems): Version | undefined {
   const { version, id: _id, ...others } = json as Readonly<Record<string, unknown>>
   if (version === undefined || version === null) return undefined
@@ -49,16 +49,17 @@ function versionIn(json: unknown, problems: Problems): Version | undefined {
   if (other !== undefined) {
     problems.add(
       '/version',
-      `must stand alone or with id, and then the app goes back to that version: leave out version, or ${other.slice(0, 60)} and all others`,
+      `requests a rollback and can be combined only with id: omit version, or omit ${other.slice(0, 60)} and all other fields`,
     )
   }
   if (typeof version === 'string') return version
-  problems.add('/version', 'must be the time of a version, such as "2030-01-31T12:00:00.000Z"')
+  problems.add('/version', 'must be the timestamp of a version, such as "2030-01-31T12:00:00.000Z"')
   return undefined
 }
 
 /**
- * The app with the given fields in place of its own, and without the fields that a given field replaces in another form, as `uris` replaces `fetch`.
+ * Merges the given fields over the app. A field also replaces its other form, as `uris` replaces
+ * `fetch`.
  */
 function merge(app: App, given: Given, problems: Problems): Given {
   const own = showApp(app) as Given

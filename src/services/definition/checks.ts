@@ -1,4 +1,4 @@
-// Health checks, the check that is only reported, and readiness checks.
+// Parses health checks, readiness checks and `check`, whose result is only reported.
 
 import type { Check, HealthCheck, ReadinessCheck } from '../model/app.ts'
 import type { Given } from './given.ts'
@@ -25,10 +25,10 @@ export function readHealthChecks(
     const isCommand = protocol === 'COMMAND'
     const portIndex = check.portIndex ?? (isCommand || port !== undefined ? undefined : 0)
     if (isCommand && (command?.value ?? '') === '') {
-      problems.add(`${at}/command`, 'must say what to run, such as {"value": "test -e ready"}')
+      problems.add(`${at}/command`, 'must have a command, such as {"value": "test -e ready"}')
     }
     if (command?.arguments && (command.arguments[0] ?? '') === '') {
-      problems.add(`${at}/command/arguments`, 'must begin with a program, or be absent')
+      problems.add(`${at}/command/arguments`, 'must start with an executable, or be absent')
     }
     if (!isCommand && port === undefined) checkIndex(portIndex!, ports, `${at}/portIndex`, problems)
     return present({
@@ -54,7 +54,7 @@ export function readHealthChecks(
     const names = onAgent.map(({ protocol }) => protocol).join(', ')
     problems.add(
       '/healthChecks',
-      `must have at most one that the agent does, not ${names}: HTTP, HTTPS and TCP may stand beside it`,
+      `must have at most one MESOS_ check, not ${names}: HTTP, HTTPS and TCP checks can be added to it`,
     )
   }
   return found
@@ -66,7 +66,7 @@ function checkIndex(index: number, ports: Ports, path: string, problems: Problem
     NEEDED,
     path,
     ports.length === 0
-      ? 'must be absent, because the app has no ports: name one by "port"'
+      ? 'must be absent, because the app has no ports: use "port"'
       : `must be less than ${ports.length}, the number of ports`,
   )
 }
@@ -92,8 +92,7 @@ export function readCheck(
     if (port === undefined) checkIndex(portIndex, ports, `/check/${kind}/portIndex`, problems)
   }
   const shell = exec?.command?.shell
-  if (exec && (shell ?? '') === '')
-    problems.add('/check/exec/command/shell', 'must say what to run')
+  if (exec && (shell ?? '') === '') problems.add('/check/exec/command/shell', 'must have a command')
   return present({
     http: http && present(http),
     tcp: tcp && present(tcp),
@@ -109,7 +108,7 @@ export function readReadinessChecks(
   ports: Ports,
   problems: Problems,
 ): readonly ReadinessCheck[] {
-  if (readinessChecks.length > 1) problems.add('/readinessChecks', 'must be one at most')
+  if (readinessChecks.length > 1) problems.add('/readinessChecks', 'must have at most one check')
   return readinessChecks.map((check, i) => {
     const { intervalSeconds = 30, timeoutSeconds = 10, portName = 'http-api' } = check
     const codes = check.httpStatusCodesForReady ?? []

@@ -1,4 +1,4 @@
-// The command of an app, its environment, and files that it needs.
+// Parses the command of an app, its environment, and the files to fetch.
 
 import { type App, type Fetch, hasOwnExecutor } from '../model/app.ts'
 import type { Given } from './given.ts'
@@ -19,7 +19,7 @@ export function readCommand(given: Given, options: ReadOptions, problems: Proble
   const args = given.args?.length === 0 ? undefined : given.args
   const fields = ['cmd', 'args', 'container']
   if (cmd !== undefined && args) {
-    problems.rule(fields, '/', 'must have cmd or args, not both: to leave cmd, say "args": []')
+    problems.rule(fields, '/', 'must have cmd or args, not both: to keep cmd, set "args": []')
   } else if (cmd === undefined && !args && !given.container?.docker) {
     problems.rule(fields, '/', 'must have cmd, args, or a container with an image')
   }
@@ -50,10 +50,7 @@ function readEnvironment({ env = {}, secrets }: Given, problems: Problems): App[
     Object.entries(env).map(([name, value]) => {
       if (name === '') problems.add('/env', 'must not have a variable without a name')
       if (typeof value === 'string' && Buffer.byteLength(`${name}=${value}`) >= MAX_VARIABLE_BYTES)
-        problems.add(
-          `/env/${name}`,
-          'is too long: Linux starts no program with a variable of 128 KiB',
-        )
+        problems.add(`/env/${name}`, 'is too long: Linux limits an environment variable to 128 KiB')
       if (typeof value === 'string') return [name, value]
       const secret = value.secret ?? ''
       if (!secrets?.[secret]) {
@@ -84,7 +81,7 @@ function readSecrets(
 function readFetch({ fetch = [], uris = [] }: Given, problems: Problems): readonly Fetch[] {
   const isSame = fetch.length === uris.length && fetch.every(({ uri }, i) => uri === uris[i])
   if (fetch.length > 0 && uris.length > 0 && !isSame) {
-    problems.add('/uris', 'must be absent beside fetch, which says the same in the newer form')
+    problems.add('/uris', 'must be absent if fetch is given, which replaces it')
   }
   if (fetch.length === 0) {
     return uris.map((uri, i) => {
@@ -102,5 +99,5 @@ function readFetch({ fetch = [], uris = [] }: Given, problems: Problems): readon
 
 function checkUri(uri: string, path: string, problems: Problems): void {
   if (uri.trim() === '') problems.add(path, 'must not be empty')
-  else if (/\s/.test(uri)) problems.add(path, 'must not have blanks: write %20 in their place')
+  else if (/\s/.test(uri)) problems.add(path, 'must not contain spaces: use %20')
 }

@@ -34,13 +34,13 @@ export function readConstraints(
 export function readConstraint(parts: readonly string[]): Constraint | string {
   const [field = '', name = '', value = ''] = parts
   if (field === '' || name === '' || parts.length > 3) {
-    return 'must have a field, an operator and perhaps a value, such as ["hostname", "UNIQUE"]'
+    return 'must have a field, an operator and an optional value, such as ["hostname", "UNIQUE"]'
   }
   const operator = OPERATORS.find(known => known === name.toUpperCase())
   if (!operator) {
     const guess = name.length > 40 ? undefined : nearest(name, OPERATORS)
-    const hint = guess === undefined ? '' : `; do you mean ${guess}?`
-    return `has no known operator: ${quoted(name)} is none of ${OPERATORS.join(', ')}${hint}`
+    const hint = guess === undefined ? '' : `; did you mean ${guess}?`
+    return `has an unknown operator: ${quoted(name)} is not one of ${OPERATORS.join(', ')}${hint}`
   }
   const wrong = mistakeInValue(operator, value)
   if (wrong !== undefined) return wrong
@@ -54,7 +54,7 @@ function mistakeInValue(operator: Operator, value: string): string | undefined {
     case 'GROUP_BY':
     case 'MAX_PER':
       if (NUMBER.test(value) || (value === '' && operator === 'GROUP_BY')) return undefined
-      return `needs a whole number from 1 as value of ${operator}, not ${quoted(value)}`
+      return `needs a positive integer as value of ${operator}, not ${quoted(value)}`
     case 'IS':
       return value === '' ? 'needs a value for IS' : undefined
     case 'LIKE':
@@ -64,7 +64,7 @@ function mistakeInValue(operator: Operator, value: string): string | undefined {
         constraintPattern(value)
         return undefined
       } catch (error) {
-        return `needs another regular expression: ${messageOf(error).slice(0, 300)}`
+        return `has an invalid regular expression: ${messageOf(error).slice(0, 300)}`
       }
     case 'CLUSTER':
       return undefined

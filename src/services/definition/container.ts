@@ -1,4 +1,4 @@
-// Containers and their images.
+// Parses the container of an app.
 
 import { type Container, isOnHost, type Network, type PortMapping } from '../model/app.ts'
 import type { Given } from './given.ts'
@@ -16,19 +16,19 @@ export function readContainer(
 ): Container | undefined {
   const { container } = given
   if (!container) {
-    // A network of its own needs a container, even if the definition has none.
+    // A non-host network needs a container, even if the definition has none.
     return isOnHost({ networks })
       ? undefined
       : { type: 'MESOS', portMappings: portMappings ?? [], volumes: [] }
   }
   const { type = 'DOCKER', docker, linuxInfo } = container
   if (container.appc !== undefined) {
-    problems.add('/container/appc', 'is not supported: use an image of Docker or OCI in docker')
+    problems.add('/container/appc', 'is not supported: use a Docker or OCI image in docker')
   }
   if (type === 'DOCKER' && !docker) {
     problems.add(
       '/container/docker',
-      'must name an image; for a container without one, say "type": "MESOS"',
+      'must name an image; for a container without one, set "type": "MESOS"',
     )
   }
   if (docker && (docker.image ?? '') === '') {

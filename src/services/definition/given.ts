@@ -1,4 +1,5 @@
-// The fields that a definition may have, in the newest form and in older forms. Rules between fields are checked elsewhere.
+// The schema of an app definition, in the current and older forms. Rules across fields are checked
+// elsewhere.
 
 import * as v from 'valibot'
 import {

@@ -16,13 +16,13 @@ export function resolveId(id: string, group = '/'): string {
   return `/${found.join('/')}`
 }
 
-/** Says what is wrong with an absolute id; undefined if it is fine. */
+/** Validates an absolute id. Returns the problem, if any. */
 export function mistakeInId(id: string): string | undefined {
   if (id.length > LONGEST) return `must not be longer than ${LONGEST} characters`
   const parts = id.slice(1).split('/')
   const wrong = parts.find(part => !SEGMENT.test(part))
   if (wrong !== undefined) {
-    return `may have lower-case letters, digits, inner hyphens and dots between its slashes, not ${JSON.stringify(wrong)}`
+    return `may have only lower-case letters, digits, inner hyphens and dots between its slashes, not ${JSON.stringify(wrong)}`
   }
   const last = parts.at(-1)!
   return RESERVED.has(last) ? `must not end with /${last}: the API uses that name` : undefined
@@ -33,13 +33,13 @@ export function parentOf(id: string): string | undefined {
   return id === '/' ? undefined : id.slice(0, id.lastIndexOf('/')) || '/'
 }
 
-/** The groups around an id, from the nearest to the root. */
+/** The ancestor groups of an id, from its parent to the root. */
 export function groupsAround(id: string): readonly string[] {
   const found: string[] = []
   for (let at = parentOf(id); at !== undefined; at = parentOf(at)) found.push(at)
   return found
 }
 
-/** Whether the id is that group or stands below it. */
+/** Whether the id is the group or one of its descendants. */
 export const isWithin = (id: string, group: string): boolean =>
   group === '/' || id === group || id.startsWith(`${group}/`)

@@ -1,4 +1,4 @@
-// Why a definition is refused, in the shape of Marathon's answers.
+// The error for a rejected request, in the format of Marathon's responses.
 
 /** `path`: `/container/portMappings(0)/name`; `/` for the whole definition. */
 export interface Detail {
@@ -6,7 +6,7 @@ export interface Detail {
   readonly errors: readonly string[]
 }
 
-/** A refused request: the HTTP status of the answer, and its body. */
+/** A rejected request, with the status and body of its response. */
 export class Invalid extends Error {
   override readonly name = 'Invalid'
   readonly status: 400 | 403 | 404 | 409 | 413 | 422

@@ -1,4 +1,4 @@
-// Networks of an app, from `networks` or from the old fields that say the same.
+// Parses the networks of an app, from `networks` or the legacy fields.
 
 import type { Network } from '../model/app.ts'
 import { quoted } from '../../base/lenient-json.ts'
@@ -10,7 +10,7 @@ import type { Problems } from './problems.ts'
 const HOST: Network = { mode: 'host' }
 const OLD_MODES = { HOST: 'host', BRIDGE: 'container/bridge', USER: 'container' } as const
 
-/** Networks as they are given, in either form; undefined if nothing is said of them. */
+/** The networks in either form; undefined if the definition has none. */
 export function givenNetworks(
   { networks, ipAddress, container }: Given,
   problems: Problems,
@@ -21,7 +21,7 @@ export function givenNetworks(
       problems.rule(
         ['networks', 'container', 'ipAddress'],
         path,
-        'must not stand beside networks, which says the same in the newer form: leave one of them out',
+        'must be absent if networks is given, which replaces it',
       )
     if (old !== undefined) say('/container/docker/network')
     if (ipAddress) say('/ipAddress')
@@ -73,7 +73,7 @@ export function readNetworks(
     } else if (given.container && (given.container.type ?? 'DOCKER') === 'DOCKER') {
       say(
         '/networks',
-        `must be one only: a container of type DOCKER cannot join ${quoted(networks[1]!.name)} as well`,
+        `must have only one entry: a container of type DOCKER cannot also join ${quoted(networks[1]!.name)}`,
       )
     }
   }

@@ -1,4 +1,4 @@
-// Settings that the definition of an app is read with.
+// Options for parsing an app definition.
 
 import type { App } from '../model/app.ts'
 
@@ -13,15 +13,15 @@ export interface ReadOptions {
   /** Network of apps with mode `container` that name none. */
   readonly network?: string
   readonly features?: ReadonlySet<Feature>
-  /** Refuses what is otherwise only warned of, such as unknown fields. */
+  /** Turns warnings, such as unknown fields, into errors. */
   readonly strict?: boolean
 }
 
-/** Something in a definition that was understood or ignored, but is probably not meant so. */
+/** A part of a definition that is accepted or ignored, but probably unintended. */
 export interface Warning {
   readonly path: string
   readonly message: string
 }
 
-/** An app before it has got a version. */
+/** An app that has no version yet. */
 export type Draft = Omit<App, 'version' | 'versionInfo'>

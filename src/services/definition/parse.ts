@@ -1,4 +1,4 @@
-// From JSON to typed fields: finds all values of the wrong type, and names that no field has.
+// Parses JSON by a schema, and reports all type errors and unknown fields.
 
 import * as v from 'valibot'
 import { nearest } from '../../base/nearest.ts'
@@ -7,11 +7,11 @@ import type { Problems } from './problems.ts'
 
 /** Deeper JSON is refused: no definition needs it, and it could exhaust the stack. */
 const DEEPEST = 64
-/** At most this many unknown fields get a "do you mean" hint. */
+/** At most this many unknown fields get a "did you mean" hint. */
 const MAX_GUESSES = 20
 const LONGEST_GUESS = 40
 
-/** Read-only fields of answers, which clients send back with a definition. They cannot be set. */
+/** Read-only fields of responses, which clients send back with a definition. */
 const ANSWERED = new Set([
   'version',
   'versionInfo',
@@ -61,7 +61,7 @@ const pathOf = (issue: v.BaseIssue<unknown>): string =>
 function withoutNull(value: unknown, path: string, problems: Problems, depth: number): unknown {
   if (typeof value !== 'object' || value === null) return value
   if (depth > DEEPEST) {
-    problems.add(path, `must not have more than ${DEEPEST} objects and lists in each other`)
+    problems.add(path, `must not be nested more than ${DEEPEST} levels deep`)
     return undefined
   }
   if (Array.isArray(value)) {
@@ -71,7 +71,7 @@ function withoutNull(value: unknown, path: string, problems: Problems, depth: nu
   for (const [name, field] of Object.entries(value)) {
     if (field === null || field === undefined) continue
     if (name === '__proto__' || name === 'constructor' || name === 'prototype') {
-      problems.add(path + place(name), 'has a name that cannot be used')
+      problems.add(path + place(name), 'is a reserved name')
     } else {
       found[name] = withoutNull(field, path + place(name), problems, depth + 1)
     }
@@ -95,8 +95,8 @@ function inspect(schema: unknown, json: unknown, problems: Problems, wrong: Set<
   const warn = (name: string, path: string, known: readonly string[]): void => {
     const isGuessed = name.length <= LONGEST_GUESS && guesses++ < MAX_GUESSES
     const guess = isGuessed ? nearest(name, known) : undefined
-    const hint = guess === undefined ? '' : `: do you mean ${guess}?`
-    problems.warn(path, `is no known field, and is ignored${hint}`)
+    const hint = guess === undefined ? '' : `: did you mean ${guess}?`
+    problems.warn(path, `is an unknown field, and is ignored${hint}`)
   }
   const visit = (parts: Parts, value: unknown, path: string, top: string): void => {
     if (parts.type === 'optional') return visit(parts.wrapped, value, path, top)

@@ -1,4 +1,5 @@
-// The ports of an app in one table. A port may have three numbers, which people mix up: the container's, the host's, and the service port.
+// Lists the ports of an app with their three easily confused numbers: container, host and service
+// port.
 
 import { type App, isOnHost, type Protocol } from '../model/app.ts'
 

@@ -1,4 +1,4 @@
-// Ports of an app: definitions in host mode, and mappings with any other network.
+// Parses the ports of an app: definitions in host mode, and mappings with any other network.
 
 import type { Network, PortDefinition, PortMapping, Protocol } from '../model/app.ts'
 import type { Given } from './given.ts'
@@ -19,7 +19,7 @@ export function readPortDefinitions(given: Given, problems: Problems): readonly 
   if (mappings && mappings.length > 0) {
     problems.warn(
       given.container?.portMappings ? '/container/portMappings' : '/container/docker/portMappings',
-      'are ignored in host mode: add "networks": [{"mode": "container/bridge"}] to have them',
+      'are ignored in host mode: add "networks": [{"mode": "container/bridge"}] to use them',
     )
   }
   if (!portDefinitions) {
@@ -90,7 +90,7 @@ function givenMappings(
   if (old && old.length > 0 && container?.portMappings && container.portMappings.length > 0) {
     problems.add(
       '/container/docker/portMappings',
-      'must not stand beside container/portMappings: leave one of them out',
+      'must be absent if container/portMappings is given',
     )
   }
   const current = container?.portMappings ?? old
@@ -107,7 +107,7 @@ function givenMappings(
         path: '/ipAddress/discovery/ports',
       }
     }
-    problems.add('/ipAddress/discovery/ports', `must not stand beside ${path.slice(1)}`)
+    problems.add('/ipAddress/discovery/ports', `must be absent if ${path.slice(1)} is given`)
   }
   // Old clients list service ports beside the mappings; each service port beyond the number of mappings adds a port.
   const services = given.portDefinitions?.map(({ port = 0 }) => port) ?? given.ports ?? []
@@ -128,7 +128,7 @@ function checkUnique(
       problems.rule(
         PORT_FIELDS,
         at(i),
-        `must be unique, but ${port} is there twice; for both protocols say "protocol": "udp,tcp"`,
+        `must be unique, but ${port} occurs twice; for both protocols set "protocol": "udp,tcp"`,
       )
     }
     seen.add(port)
@@ -144,7 +144,7 @@ function checkServicePorts(
   for (const [i, { servicePort, protocol }] of ports.entries()) {
     for (const one of servicePort === 0 ? [] : protocol.split(',')) {
       const port = `${servicePort}/${one}`
-      if (seen.has(port)) problems.add(at(i), `must be unique, but ${port} is there twice`)
+      if (seen.has(port)) problems.add(at(i), `must be unique, but ${port} occurs twice`)
       seen.add(port)
     }
   }
@@ -161,7 +161,7 @@ function checkNames(
     if (!NAME.test(name)) {
       problems.add(`${at(i)}/name`, 'must have only letters, digits, hyphens, dots and underscores')
     } else if (seen.has(name)) {
-      problems.add(`${at(i)}/name`, `must be unique, but "${name}" is there twice`)
+      problems.add(`${at(i)}/name`, `must be unique, but "${name}" occurs twice`)
     }
     seen.add(name)
   }

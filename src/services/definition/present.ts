@@ -1,4 +1,4 @@
-// Objects without the fields that are absent.
+// Removes undefined fields from objects.
 
 type Present<T> = {
   [K in keyof T as undefined extends T[K] ? never : K]: T[K]

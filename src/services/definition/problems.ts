@@ -1,4 +1,4 @@
-// Collects what is wrong with a definition, so that its author hears of everything at once.
+// Collects the problems of a definition, so that all are reported in one response.
 
 import { type Detail, Invalid } from './invalid.ts'
 import type { Warning } from './options.ts'
@@ -6,7 +6,7 @@ import type { Warning } from './options.ts'
 export class Problems {
   readonly #errors = new Map<string, string[]>()
   readonly #warnings: Warning[] = []
-  /** Fields of the definition whose type is wrong: rules that need them would only confuse. */
+  /** Fields with a type error. Rules that depend on them are skipped. */
   readonly #unread = new Set<string>()
 
   add(path: string, message: string): void {

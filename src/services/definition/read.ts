@@ -1,4 +1,4 @@
-// Reads the definition of an app, in the newest form or an old one.
+// Parses an app definition, in the current or a legacy form.
 
 import { type App, isOnHost } from '../model/app.ts'
 import { readCheck, readHealthChecks, readReadinessChecks } from './checks.ts'
@@ -21,7 +21,7 @@ export interface ReadApp {
   readonly warnings: readonly Warning[]
 }
 
-/** Throws `Invalid` with all mistakes. */
+/** Throws `Invalid` with all errors. */
 export function readApp(json: unknown, options: ReadOptions): ReadApp {
   const problems = new Problems()
   const given = parse(Definition, json, problems)
@@ -115,7 +115,7 @@ function readResources(
       problems.rule(
         [name],
         `/resourceLimits/${name}`,
-        `must be ${least} or more, as ${name}, or "unlimited"`,
+        `must be at least ${name} (${least}), or "unlimited"`,
       )
     }
   }

@@ -16,7 +16,7 @@ export function readRoles(
   const { role = options.role, acceptedResourceRoles: accepted } = given
   const [, group, ...rest] = id.split('/')
   if (role !== options.role && (rest.length === 0 || role !== group)) {
-    const other = rest.length === 0 ? '' : ` or "${group}", the group at the top`
+    const other = rest.length === 0 ? '' : ` or "${group}", its top-level group`
     problems.rule(['id'], '/role', `must be "${options.role}"${other}, not ${quoted(role)}`)
   }
   if (role === '*' && volumes.some(volume => 'persistent' in volume)) {
@@ -35,7 +35,7 @@ export function readRoles(
     problems.rule(
       ['role', 'id'],
       '/acceptedResourceRoles',
-      `must have only ${known}, not ${quoted(wrong)}: resources of another role are offered after a start with --mesos_role`,
+      `must have only ${known}, not ${quoted(wrong)}: for another role, start mesos-marathon with --mesos_role`,
     )
   }
   return { role, acceptedResourceRoles: accepted }

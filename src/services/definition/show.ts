@@ -1,4 +1,4 @@
-// The JSON of an app in answers.
+// The JSON of an app in responses.
 
 import type { App } from '../model/app.ts'
 import type { Draft } from './options.ts'
@@ -8,7 +8,7 @@ export interface ShowOptions {
   readonly old?: boolean
 }
 
-/** Numbers that load balancers know the app's ports by. */
+/** The ports on which load balancers expose the app. */
 export const servicePorts = ({ container, portDefinitions = [] }: Draft): readonly number[] =>
   container?.portMappings?.map(({ servicePort }) => servicePort) ??
   portDefinitions.map(({ port }) => port)

@@ -1,4 +1,4 @@
-// How an app is upgraded, and what happens to instances whose agent does not answer.
+// Parses the upgrade strategy and the unreachable strategy of an app.
 
 import {
   type App,
@@ -14,7 +14,7 @@ import type { Problems } from './problems.ts'
 
 const SINGLE = 'the label MARATHON_SINGLE_INSTANCE_APP allows one instance at a time'
 
-/** Says why an app may not have so many instances; undefined if it may. */
+/** Validates the number of instances. Returns the problem, if any. */
 export const mistakeInInstances = (app: Pick<App, 'labels' | 'instances'>): string | undefined =>
   isSingleApp(app) && app.instances > 1
     ? `must be 1 or 0, not ${app.instances}, because ${SINGLE}`
@@ -29,7 +29,7 @@ export function readStrategies(
   const { labels = {} } = given
   for (const label of [MAX_FAILURES, MIN_READY_SECONDS, TIMEOUT_SECONDS]) {
     if (labels[label] === undefined || numberIn({ labels }, label) !== undefined) continue
-    problems.add(`/labels/${label}`, `must be a whole number, not '${labels[label]}'`)
+    problems.add(`/labels/${label}`, `must be an integer, not '${labels[label]}'`)
   }
   if (isResident && given.killSelection === 'OLDEST_FIRST') {
     problems.warn(
@@ -94,7 +94,7 @@ function readUnreachableStrategy(
   if (inactiveAfterSeconds > expungeAfterSeconds) {
     problems.add(
       '/unreachableStrategy/inactiveAfterSeconds',
-      `must be ${expungeAfterSeconds} or less, as expungeAfterSeconds`,
+      `must be at most expungeAfterSeconds (${expungeAfterSeconds})`,
     )
   }
   return { inactiveAfterSeconds, expungeAfterSeconds }

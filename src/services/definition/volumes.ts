@@ -1,4 +1,4 @@
-// Volumes of an app's container, of four kinds.
+// Parses the volumes of an app: persistent, external, secret and host path.
 
 import type { Constraint, Volume } from '../model/app.ts'
 import { volumeNameProblem } from '../model/volume.ts'
@@ -23,12 +23,12 @@ export function readVolumes(
   return (container?.volumes ?? []).map((volume, i) => {
     const say: Say = (path, message) => problems.add(`/container/volumes(${i})${path}`, message)
     const { containerPath = '', mode = 'RW' } = volume
-    if (containerPath === '') say('/containerPath', 'must say where the container sees the volume')
+    if (containerPath === '') say('/containerPath', 'must not be empty')
     const kinds = KINDS.filter(kind => volume[kind] !== undefined)
     if (kinds.length !== 1) say('', `must have one of ${KINDS.join(', ')}, not ${kinds.length}`)
     if (volume.persistent) {
       if (paths.has(containerPath))
-        say('/containerPath', `must be unique, but "${containerPath}" is there twice`)
+        say('/containerPath', `must be unique, but "${containerPath}" occurs twice`)
       paths.add(containerPath)
       return persistentVolume(volume, volume.persistent, say)
     }
@@ -38,7 +38,7 @@ export function readVolumes(
       }
       const found = externalVolume(volume, volume.external, say)
       const { name = '' } = found.external
-      if (names.has(name)) say('/external/name', `must be unique, but "${name}" is there twice`)
+      if (names.has(name)) say('/external/name', `must be unique, but "${name}" occurs twice`)
       names.add(name)
       return found
     }
@@ -71,11 +71,11 @@ function persistentVolume(
   const badName = name === undefined ? undefined : volumeNameProblem(name)
   if (badName !== undefined) say('/persistent/name', badName)
   if (mode !== 'RW') say('/mode', 'must be RW for a persistent volume')
-  if (size === 0) say('/persistent/size', 'must say how many MiB the volume has')
+  if (size === 0) say('/persistent/size', 'must be the size of the volume in MiB')
   if (maxSize !== undefined && type !== 'mount') {
     say('/persistent/maxSize', 'must be absent: only volumes of type mount have it')
   } else if (maxSize !== undefined && maxSize < size) {
-    say('/persistent/maxSize', `must be ${size} or more, as size`)
+    say('/persistent/maxSize', `must be at least size (${size})`)
   }
   if (constraints.length > 0 && type === 'root') {
     say('/persistent/constraints', 'must be absent for a volume of type root')
@@ -96,7 +96,8 @@ function persistentVolume(
           found[0] === 'path' &&
           (found[1] === 'LIKE' || found[1] === 'UNLIKE')
         if (isFine) return [found]
-        const why = typeof found === 'string' ? found : 'must be like ["path", "LIKE", "/mnt/.*"]'
+        const why =
+          typeof found === 'string' ? found : 'must have the form ["path", "LIKE", "/mnt/.*"]'
         say(`/persistent/constraints(${i})`, why)
         return []
       }),

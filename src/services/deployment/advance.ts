@@ -21,7 +21,7 @@ export interface Progress {
   /** The decision for each affected app that runs or shall run. */
   readonly decisions: ReadonlyMap<AppId, Decision>
   readonly state: 'running' | 'done' | 'failed'
-  /** Why it failed, for people. */
+  /** The reason for a failure, for display. */
   readonly reason?: string
   /**
    * The definitions that a failed deployment is rolled back to. An app that did not exist before is not among them: it stays, shown as
@@ -33,8 +33,8 @@ export interface Progress {
 }
 
 /**
- * Takes the deployment as far as it can go now. `decide` decides for one app; the caller may cache its results until something changes for
- * that app.
+ * Advances the deployment as far as possible. `decide` decides for one app; the caller may cache
+ * its results until that app changes.
  */
 export function advance(
   deployment: Deployment,
@@ -144,7 +144,7 @@ function failureOf(
   nowMs: number,
 ): { readonly reason?: string; readonly atMs: number } {
   const { steps, currentStep, after, failures = {}, startedAtMs, rollbackOf } = deployment
-  // A rollback is never given up: there is no earlier version to return to, and half a rollback helps nobody.
+  // A rollback never fails: there is no earlier version to return to.
   if (rollbackOf !== undefined) return { atMs: Infinity }
   const own = (id: AppId, label: string): number | undefined => {
     const app = after[id]

@@ -1,6 +1,6 @@
-// How many agents there are, from the metrics of a master.
+// Reads the number of agents from the metrics of a master.
 
-/** The number of agents, including those that are away and may come back. Undefined if the master does not say. */
+/** Includes disconnected and unreachable agents. Undefined if the metrics are missing. */
 export function agentsIn(metrics: unknown): number | undefined {
   const read = (name: string): unknown =>
     (metrics as Readonly<Record<string, unknown>> | null)?.[`master/${name}`]

@@ -164,7 +164,7 @@ export function startDeployment(
   if (state.deployments.size - rivals.length >= settings.maxRunningDeployments)
     throw new Invalid(
       403,
-      `${state.deployments.size} deployments are running, and no more are allowed at once (--max_running_deployments).`,
+      `${state.deployments.size} deployments are running, which is the limit (--max_running_deployments).`,
     )
   const deployment: Deployment = {
     id,
@@ -215,7 +215,7 @@ function assertStorable(deployment: Deployment, { apps, groups }: Tree): void {
     )
 }
 
-/** Ends a deployment where it is. What it has done stays. */
+/** Stops a deployment without undoing its changes. */
 export function stopDeployment(
   s: ServiceContext,
   deployment: Deployment,
@@ -251,7 +251,7 @@ export function rollBackFailed(
     if (!(error instanceof Invalid)) throw error
     const { message, details } = error
     const fields = { deployment: deployment.id, apps: Object.keys(back), reason: message, details }
-    s.log.error(fields, 'a failed deployment cannot be rolled back; change its apps by hand')
+    s.log.error(fields, 'a failed deployment cannot be rolled back; update its apps manually')
     return []
   }
 }

@@ -1,11 +1,11 @@
-// Facts that follow from the records of deployments alone.
+// Queries over the records of deployments.
 
 import type { TaskState } from '../../messages/status.ts'
 import type { AppId } from '../model/app.ts'
 import type { Deployment } from '../model/deployment.ts'
 import type { Failure } from '../model/instance.ts'
 
-/** Terminal states that a definition may be to blame for. A lost agent says nothing about the definition. */
+/** Terminal states that count as a failure of the definition, unlike a lost agent. */
 export const BLAMED: ReadonlySet<TaskState> = new Set<TaskState>([
   'TASK_FAILED',
   'TASK_FINISHED',

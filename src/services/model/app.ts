@@ -1,5 +1,5 @@
-// An app as it is stored and shown: Marathon's JSON in its newest form, with all defaults filled in. Its old forms are understood where a
-// definition is read (definition/), and nowhere else.
+// An app as it is stored and returned: Marathon's current JSON, with all defaults. Legacy forms are
+// handled only in definition/.
 
 /** `/shop/web`: absolute, lower case. */
 export type AppId = string
@@ -248,7 +248,7 @@ export function hasOwnExecutor({ executor }: Pick<App, 'executor'>): boolean {
   return executor !== '' && executor !== '//cmd'
 }
 
-/** Whether instances use the network of their machine, and so bind the ports that they are given. */
+/** Whether instances use the host network, and so bind the ports that they are assigned. */
 export function isOnHost({ networks }: Pick<App, 'networks'>): boolean {
   return networks.every(({ mode }) => mode === 'host')
 }
@@ -290,8 +290,8 @@ export const isForAgents = ({ protocol }: HealthCheck): boolean =>
   protocol === 'COMMAND' || protocol.startsWith('MESOS_')
 
 /**
- * How often in a row a check may fail before one more failure ends the instance; undefined if there
- * is no limit. As in Marathon, checks by the agent end it one failure earlier than the others.
+ * Number of consecutive failures that a check tolerates; undefined if unlimited. As in Marathon,
+ * checks by the agent tolerate one fewer.
  */
 export function mostFailures(check: HealthCheck): number | undefined {
   const { maxConsecutiveFailures: most } = check
@@ -299,7 +299,7 @@ export function mostFailures(check: HealthCheck): number | undefined {
   return isForAgents(check) ? most - 1 : most
 }
 
-/** Labels by which an app limits its deployments, as whole numbers. They override the flags of the same names. */
+/** Integer labels that limit an app's deployments. They override the flags of the same names. */
 export const MAX_FAILURES = 'MARATHON_DEPLOYMENT_MAX_FAILURES'
 export const TIMEOUT_SECONDS = 'MARATHON_DEPLOYMENT_TIMEOUT_SECONDS'
 /** Label for how long a new instance has to run before it counts in an upgrade. */

@@ -1,4 +1,4 @@
-// Whether an agent meets an app's constraints. Each function returns why not, for people.
+// Checks an agent against an app's constraints. Each function returns the reason for a mismatch.
 
 import { messageOf } from '../../base/errors.ts'
 import type { Pattern } from '../../base/pattern/pattern.ts'
@@ -15,7 +15,7 @@ interface Matcher {
 }
 const matchers = new WeakMap<Constraint, Matcher>()
 
-/** Constraints that look at the agent alone. They do not change while instances come and go. */
+/** Checks the constraints that depend on the agent alone, not on other instances. */
 export function unfit({ constraints }: Pick<App, 'constraints'>, site: Site): string | undefined {
   for (const constraint of constraints) {
     const [field, operator, wanted = ''] = constraint
@@ -68,7 +68,7 @@ export function mismatch(constraint: Constraint, value: string): string | undefi
 
 const isNumber = (text: string): boolean => text.trim() !== '' && Number.isFinite(Number(text))
 
-/** Whether the whole value matches; a text says what is wrong with the pattern. */
+/** Whether the whole value matches; a string is the error of an invalid pattern. */
 function matched(constraint: Constraint, value: string): boolean | string {
   let matcher = matchers.get(constraint)
   if (!matcher) {

@@ -1,4 +1,4 @@
-// Decisions for one app at one time, as data.
+// The inputs and the result of reconciling one app.
 
 import type { App } from './app.ts'
 import type { Action } from './deployment.ts'
@@ -14,7 +14,9 @@ export type Rank = (app: App, instances: readonly Instance[]) => readonly Instan
 
 /** Inputs of a decision other than the app and its instances. All have a default. */
 export interface Facts {
-  /** When the deployment began: a scaling waits only for instances that were started since then. */
+  /**
+   * When the deployment started: a scaling waits only for instances that were started since then.
+   */
   readonly sinceMs?: number
   /** The definition that the deployment replaces. */
   readonly before?: App
@@ -67,13 +69,13 @@ export interface Decision extends Launches {
   readonly kill: readonly Kill[]
   /** Unreachable instances that are given up, as they are from now on. */
   readonly expunge: readonly Instance[]
-  /** Resting instances that no replica needs. Their reservations are released; their volumes stay. */
+  /** Idle instances that no replica needs. Their reservations are released; their volumes stay. */
   readonly forget: readonly Instance[]
   readonly isDone: boolean
   /** An upgrade cannot go on, because there is no room for the new version. */
   readonly isBlocked?: boolean
   /** When to decide again, even if nothing has happened by then. */
   readonly againAtMs?: number
-  /** For people: what is missing until the app is as it shall be. Empty if nothing is. */
+  /** For display: what is missing from the desired state. Empty if nothing is. */
   readonly waitsFor: string
 }

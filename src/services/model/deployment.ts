@@ -1,4 +1,4 @@
-// A deployment: the way from one tree of apps to another, in steps.
+// A deployment: the steps from one tree of apps to the next.
 
 import type { App, AppId, Group, Version } from './app.ts'
 

@@ -1,11 +1,11 @@
-// Results of health checks, and the gate that an instance has to pass before it counts.
+// Results of health checks, and the conditions under which an instance counts as healthy.
 
 import { type App, mostFailures } from './app.ts'
 import type { Health, Instance } from './instance.ts'
 
 export interface Result {
   readonly alive: boolean
-  /** Cause of a failure, for people. */
+  /** Cause of a failure, for display. */
   readonly cause?: string
 }
 
@@ -61,7 +61,7 @@ export function isHealthy(app: App, instance: Instance): boolean {
   )
 }
 
-/** The gate: an instance counts while it is healthy and ready. */
+/** Whether the instance is healthy and ready. */
 export function isServing(app: App, instance: Instance): boolean {
   return instance.isReady && isHealthy(app, instance)
 }
@@ -80,13 +80,13 @@ export function healthySinceMs(app: App, instance: Instance): number | undefined
   return Math.max(instance.startedAtMs, ...instance.health.map(it => it?.firstSuccessMs ?? 0))
 }
 
-/** A health check whose failures end an instance, by its index. */
+/** A health check whose failures kill an instance, by its index. */
 export interface Fatal {
   readonly index: number
   readonly maximum: number
 }
 
-/** The checks after whose failures the leader ends an instance. */
+/** The checks whose failures make the leader kill an instance. */
 export const fatalChecks = (app: App): readonly Fatal[] =>
   app.healthChecks.flatMap((check, index) => {
     const maximum = mostFailures(check)

@@ -34,7 +34,7 @@ export interface Instance {
    * - `run`: the instance counts, and is replaced if it ends.
    * - `stop`: it is being killed, or waits for that, and is not replaced automatically.
    * - `expunge`: it was given up while unreachable, and is killed if it comes back.
-   * - `rest`: it has no task, and keeps a reservation beside its volumes for the next one.
+   * - `rest`: it is idle: it has no task, and keeps a reservation beside its volumes for the next one.
    */
   readonly goal: 'run' | 'stop' | 'expunge' | 'rest'
   readonly agentId: string
@@ -77,11 +77,11 @@ export const isCurrent = (
 
 export const reservationOf = ({ id, reservation = id }: Instance): string => reservation
 
-/** Whether the instance has a task on an agent that answers. */
+/** Whether the instance has a task on a reachable agent. */
 export const isReachable = ({ goal, state }: Instance): boolean =>
   goal !== 'rest' && state !== 'TASK_UNREACHABLE'
 
-/** The instance without its task. */
+/** The instance in the idle state, without its task. */
 export function resting(instance: Instance, state: TaskState): Instance {
   const { unreachableSinceMs: _u, killedAtMs: _k, startedAtMs: _s, ...rest } = instance
   return { ...rest, state, goal: 'rest', health: [], ipAddresses: [] }

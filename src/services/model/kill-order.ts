@@ -12,7 +12,8 @@ const WORTH: readonly Instance['state'][] = [
 ]
 
 /**
- * Sorts instances by the worth of their state, the least first. Ties are broken by version (other versions first), then by the app's `killSelection`.
+ * Sorts instances by state, the least useful first; then by version, outdated first; then by the
+ * app's `killSelection`.
  */
 export function weakestFirst(
   app: App,

@@ -1,6 +1,6 @@
-// Why an offer is of no use for an app.
+// Reasons why an offer is declined for an app.
 
-/** A funnel: an offer that fails several tests is declined for the first of these reasons. */
+/** An offer that fails several tests is declined for the first of these reasons. */
 export const REASONS = [
   'UnfulfilledRole',
   'UnfulfilledConstraint',
@@ -15,7 +15,7 @@ export const REASONS = [
 ] as const
 export type Reason = (typeof REASONS)[number]
 
-/** `message` is for people: `needs 2 cpus, this offer has 0.5`. */
+/** `message` is for display: `needs 2 cpus, this offer has 0.5`. */
 export interface Miss {
   readonly reason: Reason
   readonly message: string

@@ -1,4 +1,4 @@
-// The place where an instance runs or would run, as constraints see it.
+// The location of an instance or an offer, in the fields that constraints compare.
 
 import type { Space } from '../../framework/packing.ts'
 import type { Attribute } from '../../messages/values.ts'

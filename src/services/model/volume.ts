@@ -60,7 +60,7 @@ export function claimsOf({ id, container }: Pick<App, 'id' | 'container'>): read
 
 const MAX_NAME_LENGTH = 190
 
-/** Says what is wrong with a name that a user gives to a volume; undefined if it is valid. */
+/** Validates a user's name for a volume. Returns the problem, if any. */
 export const volumeNameProblem = (name: string): string | undefined =>
   name.length <= MAX_NAME_LENGTH && /^\/?\w[\w.-]*(\/\w[\w.-]*)*$/.test(name)
     ? undefined

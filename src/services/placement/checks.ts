@@ -1,4 +1,4 @@
-// Checks that an agent does. `agentChecks` says which they are; the leader does the others.
+// Builds the checks that an agent runs. `agentChecks` selects them; the leader runs the others.
 
 import type { CheckInfo, HealthCheck as AgentCheck } from '../../messages/check.ts'
 import {
@@ -16,8 +16,9 @@ import type { Port } from './ports.ts'
 /** The largest value of `consecutive_failures`: no check fails so often. */
 const NEVER = 0xffff_ffff
 /**
- * The leader ends instances that fail their checks, since only it sees whether other instances are unhealthy, too. Without a leader, failures would
- * pile up on the agent until a leader receives them. So after this many failures in a row the agent ends the instance by itself.
+ * The leader kills unhealthy instances, since only it sees the health of the others. Without a
+ * leader, failure reports would pile up on the agent, so the agent kills the task after this many
+ * consecutive failures.
  */
 const ALONE = 1_000
 

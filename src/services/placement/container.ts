@@ -1,4 +1,4 @@
-// The container of an instance, as an agent understands it.
+// Builds the `ContainerInfo` of an instance.
 
 import type {
   ContainerInfo,

@@ -1,4 +1,4 @@
-// The environment of an instance. Variables of the app's `env` win over all others.
+// Builds the environment of an instance. The app's `env` overrides generated variables.
 
 import { encodeData } from '../../framework/data.ts'
 import type { EnvironmentVariable } from '../../messages/command.ts'

@@ -1,4 +1,5 @@
-// All that an app needs of an offer, except an even spread: GROUP_BY only counts agents that meet all other needs.
+// Matches an offer against all requirements of an app except GROUP_BY, which only counts agents
+// that meet the others.
 
 import type { Space } from '../../framework/packing.ts'
 import { whyNotRunnable } from '../../framework/runnable.ts'
@@ -60,7 +61,7 @@ function wrongRole(app: App, { offer, resources }: Space, usable: Resources): Mi
     role !== app.role
       ? `needs an offer for the role '${app.role}', this one is for '${role}'`
       : usable.isEmpty && !resources.isEmpty && !isResident(app)
-        ? 'this offer has only resources whose reservation does not suit the app'
+        ? 'this offer has only resources with reservations that the app does not accept'
         : undefined
   return message === undefined ? undefined : { reason: 'UnfulfilledRole', message }
 }
@@ -78,10 +79,10 @@ export function maintained(
   return { reason: 'AgentMaintenance', message }
 }
 
-/** Agents with free GPUs are kept for apps that need them. */
+/** Agents with free GPUs are reserved for apps that need them. */
 function unlessScarce(app: App, { resources }: Space, found: Taken | Miss): Taken | Miss {
   const gpus = resources.get('gpus')
   if ('reason' in found || app.gpus > 0 || gpus === 0) return found
-  const message = `needs no gpus, and this agent is kept for apps that do: it has ${gpus}`
+  const message = `needs no gpus, and this agent is reserved for apps that do: it has ${gpus}`
   return { reason: 'DeclinedScarceResources', message }
 }

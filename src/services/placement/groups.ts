@@ -109,7 +109,7 @@ export class Groups {
     const counts = Array.from(this.#spaces.keys(), value => this.#count(value))
     const { least } = this.#grouping
     if (least > 0) {
-      // Groups that nobody has seen yet keep their share.
+      // Groups without a known agent keep their share.
       const known = new Set([...this.#spaces.keys(), ...this.#sites.keys()]).size
       for (let i = known; i < least; i++) counts.push(0)
     }
@@ -117,7 +117,7 @@ export class Groups {
   }
 }
 
-/** Fills up the lowest counts as water would. Higher ones stay as they are. */
+/** Distributes `more` over the lowest counts until they are level. */
 function pour(counts: readonly number[], more: number): Pick<Share, 'level' | 'rest'> {
   let low = counts
   for (;;) {

@@ -1,4 +1,4 @@
-// When a replica with volumes restarts in the definition that it ran last, not in the wanted one.
+// When a replica with volumes restarts in the definition that it ran last, not in the desired one.
 
 import type { App } from '../model/app.ts'
 import { upgradeCapacity } from '../model/capacity.ts'

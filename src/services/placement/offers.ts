@@ -162,7 +162,7 @@ function withoutReturned(
   return uses.filter(use => !isBusy(use))
 }
 
-/** Tries a placement on an offer, by default with the app's wanted definition. */
+/** Tries a placement on an offer, by default with the app's desired definition. */
 type Put = (use: OfferUse, placing: Placing, definition?: App) => boolean
 
 /** Replicas with volumes go to their agents, and the others are spread. */

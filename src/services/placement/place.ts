@@ -1,4 +1,4 @@
-// From an offer to a task of an app, or to the reason why there is none. Pure.
+// Turns an offer into a task of an app, or returns why it does not fit.
 
 import type { Space } from '../../framework/packing.ts'
 import type { OfferOperation } from '../../messages/operation.ts'
@@ -21,7 +21,7 @@ import { createVolume, resizeVolume } from './volumes.ts'
 export interface Placed {
   /** In the order that `Scheduler.accept` needs. */
   readonly operations: readonly OfferOperation[]
-  /** It rests if its volumes are only being created or resized. A later offer gets its task. */
+  /** Idle if its volumes are only being created or resized. A later offer gets its task. */
   readonly instance: Instance
   /** The records of volumes that are new, or have changed. */
   readonly volumes: readonly VolumeRecord[]

@@ -10,7 +10,7 @@ import type { Binding } from './volumes.ts'
 export interface Replica {
   readonly number: number
   readonly bindings: readonly Binding[]
-  /** Its resting instance, which has a reservation beside the volumes. */
+  /** Its idle instance, which has a reservation beside the volumes. */
   readonly instance?: Instance | undefined
 }
 
@@ -18,7 +18,7 @@ export interface Placing {
   /** The app's instances, for its constraints. */
   readonly instances: Spread
   readonly replica?: Replica
-  /** A resting instance gets other ports than before, since those may be why its tasks fail. */
+  /** An idle instance gets other ports than before, since those may be why its tasks fail. */
   readonly changesPorts?: boolean
   /** Creates a replica's volumes also on an agent that cannot run its container. */
   readonly createsOnly?: boolean

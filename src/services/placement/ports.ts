@@ -1,4 +1,4 @@
-// Ports of an instance: which numbers it gets, and how it sees them itself.
+// Assigns the ports of an instance.
 
 import type { Random } from '../../base/random.ts'
 import type { Resource } from '../../messages/resource.ts'
@@ -19,7 +19,7 @@ interface WantedPort {
   readonly host: number | undefined
   /** Absent on the network of the machine, where the container's port is the host port. */
   readonly container?: number
-  /** The number that the app's author knows: `PORT_8080` has the real one. */
+  /** The port number in the definition: `PORT_8080` holds the assigned one. */
   readonly known: number
   readonly protocol: Protocol
   readonly name?: string | undefined
@@ -53,7 +53,7 @@ function wantedPorts(app: App): readonly WantedPort[] {
 
 /**
  * Chooses ports out of `free`. Ports that are not fixed are taken in sequence from a random start, so that a port is seldom used again soon after
- * the end of an instance whose clients may still be calling. An instance that comes back to its volumes gets the ports that are `kept` for
+ * the end of an instance whose clients may still be calling. An instance that comes back to its volumes gets the ports that are `reserved` for
  * it. Returns a string with the reason if the ports are not available.
  */
 export function choosePorts(

@@ -1,4 +1,4 @@
-// How long a killed instance keeps serving, so that its clients can look elsewhere first.
+// How long a killed instance keeps serving, so that load balancers can remove it first.
 
 import { type App, numberIn } from '../model/app.ts'
 import type { Defaults } from '../state/settings.ts'

@@ -85,7 +85,7 @@ function count(counts: Map<string, number>, value: string | undefined): void {
 /** Constraints that count instances, GROUP_BY excepted. In a round of offers they only become stricter. */
 export function taken(app: App, site: Site, spread: Spread): string | undefined {
   if (runsEverywhere(app) && spread.counts(AGENT).has(site.agentId))
-    return 'this agent has its instance already'
+    return 'this agent already runs an instance'
   const { constraints } = app
   for (const [field, operator, wanted = ''] of constraints) {
     const most = operator === 'UNIQUE' ? 1 : operator === 'MAX_PER' ? Number(wanted) : Infinity

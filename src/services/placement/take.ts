@@ -1,4 +1,4 @@
-// The part of an offer that an instance would get, or what the offer lacks.
+// Selects the resources of an offer for one instance, or returns what the offer lacks.
 
 import type { Space } from '../../framework/packing.ts'
 import { fromMilli, toMilli } from '../../resources/milli.ts'

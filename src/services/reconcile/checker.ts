@@ -1,4 +1,4 @@
-// Checks that the leader makes itself: health checks that an agent cannot do, and whether a new instance is ready.
+// Checks that the leader runs: readiness checks, and health checks that an agent cannot run.
 
 import type { Timer } from '../../actors/clock.ts'
 import { messageOf } from '../../base/errors.ts'
@@ -18,8 +18,8 @@ export interface Question {
 }
 
 /**
- * Resolves to the HTTP response, or to status 200 if a TCP check has connected. Rejects if nothing answers before `signal` is aborted. The body is
- * wanted only if `keepsBody`.
+ * Resolves to the HTTP response, or to status 200 if a TCP check has connected. Rejects if there is
+ * no response before `signal` is aborted. The body is read only if `keepsBody`.
  */
 export type Ask = (question: Question, signal: AbortSignal) => Promise<CheckResponse>
 
@@ -127,7 +127,9 @@ export class Checker {
     try {
       return { reply: await this.#host.resume(this.#host.ask(question, stop.signal)) }
     } catch (error) {
-      const cause = stop.signal.aborted ? `no answer within ${timeoutSeconds} s` : messageOf(error)
+      const cause = stop.signal.aborted
+        ? `no response within ${timeoutSeconds} s`
+        : messageOf(error)
       return { cause }
     } finally {
       timer.cancel()

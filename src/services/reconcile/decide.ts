@@ -1,4 +1,4 @@
-// What to do next for an app, from nothing but its definition and its instances. Pure.
+// Decides what to launch and kill for an app, from its definition and its instances alone.
 
 import { type App, isResident } from '../model/app.ts'
 import { type Instance, isReachable } from '../model/instance.ts'

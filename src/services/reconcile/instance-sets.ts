@@ -1,4 +1,5 @@
-// The instances of an app, classified by their state and version; and the kills that are due whatever else is decided.
+// Classifies the instances of an app by state and version, and collects the kills that are due in
+// any case.
 
 import { withFields } from '../../base/with-fields.ts'
 import { type App, isResident, type Version } from '../model/app.ts'
@@ -25,7 +26,7 @@ export class InstanceSets {
   readonly inactive: Instance[] = []
   /** Unreachable, and to be killed when they are back. */
   readonly unseen: Instance[] = []
-  /** Replicas that have a resting instance. */
+  /** Replicas that have an idle instance. */
   readonly #resting = new Set<number>()
   /** Replicas that have a task, in whatever state. */
   readonly occupied = new Set<number>()
@@ -177,7 +178,7 @@ export class InstanceSets {
     }
   }
 
-  /** An instance that is to end. */
+  /** An instance that is to be stopped. */
   #stopping(instance: Instance): void {
     const { goal, state, killedAtMs } = instance
     const isAway = state === 'TASK_UNREACHABLE'

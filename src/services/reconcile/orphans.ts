@@ -1,4 +1,4 @@
-// The end of instances whose app is gone, because the deployment that removed it was stopped half way.
+// Stops instances whose app no longer exists, because the deployment that removed it was cancelled.
 
 import type { Instance } from '../model/instance.ts'
 import { KILL_RETRY_MS } from './instance-sets.ts'
@@ -9,7 +9,7 @@ export interface OrphanDecision {
   /** The part of `put` whose tasks are to be killed. */
   readonly kill: readonly Instance[]
   readonly forget: readonly Instance[]
-  /** When to look again, in case a kill was lost. */
+  /** When to retry, in case a kill was lost. */
   readonly againAtMs: number
 }
 

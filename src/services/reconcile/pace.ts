@@ -1,5 +1,6 @@
-// When the next round of upkeep may begin. A round looks at all instances of each app on which something has changed, and on a cluster with
-// ten thousand instances something always has changed. So rounds get a fixed share of the time: the longer they take, the more changes each covers.
+// Throttles reconciliation. A round visits all instances of each changed app, and in a large
+// cluster something always has changed. So rounds get a fixed share of the time: the longer they
+// take, the more changes each covers.
 
 /** The pause after a round, as a multiple of the time that it took. */
 const PAUSE = 9

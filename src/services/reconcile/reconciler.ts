@@ -153,7 +153,7 @@ function reconcileApp(
 /** The queue's key for instances of an app's previous version. */
 const fallbackKey = (id: AppId): string => `${id} previous`
 
-/** The definition that stands in for lost instances while the wanted one keeps failing. */
+/** The definition that stands in for lost instances while the desired one keeps failing. */
 function fallbackOf(s: ServiceContext, app: App, previous: App | undefined): App | undefined {
   if (!previous || (s.failures.streak(app)?.count ?? 0) < FAILING) return undefined
   const isOlder = previous.versionInfo.lastConfigChangeAt !== app.versionInfo.lastConfigChangeAt

@@ -1,4 +1,4 @@
-// From a status of a task to the next state of its instance.
+// Derives the next state of an instance from a status update of its task.
 
 import { isTerminal, type TaskState, type TaskStatus } from '../../messages/status.ts'
 import { type Failure, type Instance, resting } from '../model/instance.ts'
@@ -7,9 +7,9 @@ import { afterResult, withHealth } from '../model/health.ts'
 export interface StatusEffect {
   /** The next state of the instance: the same object if nothing changed, and absent if it has ended and leaves nothing behind. */
   readonly instance?: Instance
-  /** The task of the status is not wanted any more, but runs: kill it. */
+  /** The task must not run any more, and is to be killed. */
   readonly kill: boolean
-  /** The instance's task has ended, though nobody asked for that. */
+  /** The instance's task has terminated unexpectedly. */
   readonly failure?: Failure
   /** For `Backoffs`: a failure makes the delay grow, unless the task was killed; an agent that is drained resets it. */
   readonly delay?: 'grow' | 'reset'
@@ -54,7 +54,10 @@ export function applyStatus(
   return { instance: { ...next, killedAtMs: nowMs }, kill: true }
 }
 
-/** A task that was thought to be over runs after all. Its volumes are in use, so it has to end before the next one may begin. */
+/**
+ * A task that was presumed terminated is running. It uses the volumes, so it must stop before the
+ * next one starts.
+ */
 function revived(
   instance: Instance,
   state: TaskState,

@@ -1,4 +1,4 @@
-// Applies what is learned about instances to the state: statuses of tasks, and results of checks.
+// Applies status updates and check results to the state.
 
 import { isTerminal, type TaskStatus } from '../../messages/status.ts'
 import { BLAMED, counted } from '../deployment/records.ts'

@@ -1,4 +1,4 @@
-// The text that says what an app waits for.
+// Builds the text that says what an app waits for.
 
 import type { App } from '../model/app.ts'
 import type { Instance } from '../model/instance.ts'
@@ -6,7 +6,7 @@ import type { InstanceSets } from './instance-sets.ts'
 import { type Facts, type Launches, launchCount } from '../model/decision.ts'
 import { isHealthy } from '../model/health.ts'
 
-/** At most so many hosts are named. */
+/** Maximum number of hosts in the text. */
 const HOSTS = 3
 
 /** Empty if nothing is missing. `isGated`: instances have to be ready, too. */

@@ -1,4 +1,4 @@
-// Delays before an app's next instance is started, after others have failed.
+// Exponential backoff for the launches of apps whose instances fail.
 
 import type { App, AppId, Version } from '../model/app.ts'
 

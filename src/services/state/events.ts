@@ -1,4 +1,4 @@
-// Events of the service, in Marathon's words. Clients of the event stream get them as JSON.
+// Events in Marathon's format. Clients of the event stream get them as JSON.
 
 import { showApp } from '../definition/show.ts'
 import { serviceName } from '../model/ids.ts'
@@ -68,13 +68,16 @@ export function unhealthyKill(instance: Instance, reason: string): ServiceEvent 
   }
 }
 
-/** `plan` as in the answers of GET /v2/deployments, with both trees' affected apps. */
+/** `plan` as in GET /v2/deployments, with the affected apps of both trees. */
 function planOf({ id, version, steps, before, after }: Deployment) {
   const apps = (of: Readonly<Record<AppId, App | null>>) =>
     Object.values(of).flatMap(app => (app ? [showApp(app)] : []))
   return {
-    ...{ id, version, steps: steps.map(actions => ({ actions })) },
-    ...{ original: { apps: apps(before) }, target: { apps: apps(after) } },
+    id,
+    version,
+    steps: steps.map(actions => ({ actions })),
+    original: { apps: apps(before) },
+    target: { apps: apps(after) },
   }
 }
 

@@ -1,4 +1,4 @@
-// Recent failures of each app's wanted version: whether it is failing, and on which agents.
+// Recent failures of each app's desired version: whether it is failing, and on which agents.
 
 import { minutes, seconds } from '../../base/duration.ts'
 import type { App, AppId, Version } from '../model/app.ts'

@@ -1,5 +1,4 @@
-// Apps that run on every agent. How many instances they have follows from the agents that are there, and not from a number that somebody has
-// to keep right.
+// Apps that run on every agent. Their number of instances is derived from the current agents.
 
 import { isTerminal } from '../../messages/status.ts'
 import { unfit } from '../model/constraints.ts'

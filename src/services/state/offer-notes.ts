@@ -1,4 +1,4 @@
-// Why offers were of no use, by app. GET /v2/queue shows these notes.
+// Statistics of declined offers by app, for GET /v2/queue.
 
 import type { Offer } from '../../messages/offer.ts'
 import type { AppId } from '../model/app.ts'
@@ -87,7 +87,9 @@ export class OfferNotes {
   }
 }
 
-/** The funnel: for each reason, how many offers were declined for it, and how many had passed the tests of all earlier reasons. */
+/**
+ * For each reason: how many offers were declined for it, and how many had passed all earlier tests.
+ */
 export function funnel(misses: ReadonlyMap<Reason, number>, processed: number): readonly Rejects[] {
   let left = processed
   return REASONS.map(reason => {

@@ -1,4 +1,4 @@
-// Agents whose offers were seen lately, with what is left of these offers. GROUP_BY spreads over them.
+// Agents with a recent offer, and what is left of that offer. GROUP_BY spreads over them.
 
 import { minutes, seconds } from '../../base/duration.ts'
 import { Space } from '../../framework/packing.ts'
@@ -17,7 +17,7 @@ export class OfferedAgents {
   /** Last offers by agent and role, since there is an offer for each role. The oldest come first. */
   readonly #seen = new Map<string, { readonly space: Space; readonly atMs: number }>()
 
-  /** `declineMs`: for how long offers of no use are declined. An agent that has not been offered again by then has no room any more. */
+  /** `declineMs`: for how long unusable offers are declined. An agent that has not been offered again by then has no room any more. */
   constructor(declineMs: number = minutes(2)) {
     this.memoryMs = declineMs + LATE_MS
   }

@@ -1,9 +1,9 @@
-// Settings of the whole service, with Marathon's defaults.
+// Settings of the scheduler, with Marathon's defaults.
 
 import { minutes, seconds } from '../../base/duration.ts'
 import type { Feature } from '../definition/options.ts'
 
-/** Settings of placements, for apps that say nothing else. */
+/** Placement defaults for apps. */
 export interface Defaults {
   /** `--default_accepted_resource_roles`. Absent: reserved and unreserved resources. */
   readonly acceptedResourceRoles?: readonly string[]
@@ -37,7 +37,7 @@ export interface Settings {
   readonly limits: Limits
   readonly maxInstancesPerOffer: number
   readonly maxRunningDeployments: number
-  /** For how long an offer of no use is declined. */
+  /** For how long an unusable offer is declined. */
   readonly declineMs: number
   readonly launchTimeoutMs: number
   readonly reconciliationMs: number
@@ -56,7 +56,9 @@ export const DEFAULT_SETTINGS: Settings = {
   reconciliationMs: minutes(10),
 }
 
-/** Agents need about so long to register with a new master, which passes no kill on before that. */
+/**
+ * Agents need about this long to re-register with a new master, which forwards no kill before that.
+ */
 export const AGENTS_BACK_MS = seconds(2)
 /** A new leader first waits for the agents, which may register with a new master at the same time. */
 export const FIRST_RECONCILIATION_MS = seconds(15)

@@ -1,4 +1,5 @@
-// The persistent state of the service, held in memory. Each change is also noted as a change of records, for the replicated log.
+// The persistent state of the scheduler, held in memory. Each change is also recorded for the
+// replicated log.
 
 import type { Change, Tables } from '../../failover/store.ts'
 import type { App, AppId, Group, Tree, Version } from '../model/app.ts'
@@ -143,7 +144,7 @@ export class ServiceState {
     this.#note('failures', failure.appId, failure)
   }
 
-  /** Makes this the tree that is meant to run. */
+  /** Sets the desired state. */
   setTree(next: Tree): void {
     const before = this.#tree
     this.#tree = next

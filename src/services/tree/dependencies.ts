@@ -87,10 +87,10 @@ function circle(path: readonly Visit[], first: Node): readonly string[] {
   return ids.filter((id, i) => id !== ids[i - 1])
 }
 
-/** Says what is wrong with the dependencies of a tree; undefined if nothing is. */
+/** Reports a dependency cycle, if the tree has one. */
 export function dependencyMistake(tree: Tree): string | undefined {
   const found = levelsOf(tree, tree.apps.keys())
   if (typeof found === 'function') return undefined
   const shown = found.length > 10 ? [...found.slice(0, 10), '…'] : found
-  return `must not go in a circle: ${[...shown, found[0]].join(' → ')}`
+  return `must not form a cycle: ${[...shown, found[0]].join(' → ')}`
 }

@@ -93,7 +93,7 @@ export class Edit {
     if (!isCounted) this.problems.warn(`${place}/instances`, NOT_COUNTED)
     const draft = isCounted ? given : { ...given, instances: 1 }
     if (this.#places.has(id)) {
-      this.problems.add(`${place}/id`, `must be unique, but ${id} is there twice`)
+      this.problems.add(`${place}/id`, `must be unique, but ${id} occurs twice`)
     }
     this.#places.set(id, place)
     const old = this.#apps.get(id)
@@ -224,11 +224,11 @@ export class Edit {
     }
   }
 
-  /** Throws `Invalid` with all that is wrong. */
+  /** Throws `Invalid` with all errors. */
   done(): Change {
     for (const [id, place] of this.#newGroups) {
       if (!this.#groups.has(id) || !this.#apps.has(id)) continue
-      this.problems.add(`${place}/id`, `must be another one, because ${id} is an app, no group`)
+      this.problems.add(`${place}/id`, `is already used: ${id} is an app, not a group`)
     }
     for (const [id, place] of this.#places) this.#check(this.#apps.get(id)!, place)
     for (const { id, port, other } of sharedPorts(this.#apps, this.#withNewPorts())) {
@@ -256,13 +256,13 @@ export class Edit {
 
   #check(app: App, place: string): void {
     if (this.#groups.has(app.id) && !this.#newGroups.has(app.id)) {
-      this.problems.add(`${place}/id`, `must be another one, because ${app.id} is a group, no app`)
+      this.problems.add(`${place}/id`, `is already used: ${app.id} is a group, not an app`)
     }
     for (const dependency of app.dependencies) {
       if (this.#apps.has(dependency) || this.#groups.has(dependency)) continue
       this.problems.warn(
         `${place}/dependencies`,
-        `has ${dependency}, which does not exist, and so waits for nothing`,
+        `has ${dependency}, which does not exist and is ignored`,
       )
     }
     const old = this.#before.apps.get(app.id)

@@ -14,7 +14,7 @@ const namesOf = ({ container }: App): readonly Name[] =>
       : [],
   )
 
-/** Says which volume of an app already belongs to another app; undefined if none does. All users of a volume may agree to share it. */
+/** Reports an external volume that another app already uses, unless both share it. */
 export function mistakeInNames(app: App, apps: ReadonlyMap<string, App>): string | undefined {
   const own = new Map(namesOf(app).map(volume => [volume.name, volume]))
   if (own.size === 0) return undefined
@@ -23,7 +23,7 @@ export function mistakeInNames(app: App, apps: ReadonlyMap<string, App>): string
     for (const { name, isShared } of namesOf(other)) {
       const volume = own.get(name)
       if (!volume || (volume.isShared && isShared)) continue
-      return `must have another external volume than "${name}", which ${other.id} has; or both say "shared": true`
+      return `must not use the external volume "${name}", which ${other.id} uses, unless both set "shared": true`
     }
   }
   return undefined

@@ -61,7 +61,7 @@ function readBody(path: string, json: unknown): { readonly id: string; readonly 
     if (given[alone] !== undefined && others.length > 1) {
       problems.add(
         `/${alone}`,
-        `must stand alone or with id: leave it out, or ${others.filter(name => name !== alone).join(', ')}`,
+        `can be combined only with id: omit it, or omit ${others.filter(name => name !== alone).join(', ')}`,
       )
     }
   }
@@ -119,7 +119,7 @@ function apply(edit: Edit, id: string, json: unknown, place: string): void {
     return resolved
   })
   if (enforceRole === true && (id === '/' || groupOf(id) !== '/')) {
-    problems.add('/enforceRole', 'must be absent: only groups at the top have it')
+    problems.add('/enforceRole', 'must be absent: only top-level groups have it')
   }
   edit.at(place, () => edit.warn(place, problems.settle()))
   edit.putGroup(
@@ -161,7 +161,7 @@ function putGroups(edit: Edit, group: string, list: readonly unknown[], place: s
     edit.at(at, () => {
       const id = childId(json, group)
       if (named.has(id))
-        throw notValid([{ path: '/id', errors: [`must be unique, but ${id} is there twice`] }])
+        throw notValid([{ path: '/id', errors: [`must be unique, but ${id} occurs twice`] }])
       named.add(id)
       apply(edit, id, json, at)
     })
@@ -175,10 +175,10 @@ function putGroups(edit: Edit, group: string, list: readonly unknown[], place: s
 function childId(json: unknown, group: string): string {
   const { id } = (json ?? {}) as { readonly id?: unknown }
   const found = typeof id === 'string' ? resolveId(id, group) : group
-  const mistake = found === group ? 'must name a part of the group' : mistakeInId(found)
+  const mistake = found === group ? 'must name a member of the group' : mistakeInId(found)
   if (mistake !== undefined) throw notValid([{ path: '/id', errors: [mistake] }])
   if (groupOf(found) === group) return found
   throw notValid([
-    { path: '/id', errors: [`must be in ${group}, not in ${groupOf(found)}: relative ids are`] },
+    { path: '/id', errors: [`must be in ${group}, not in ${groupOf(found)}: use a relative id`] },
   ])
 }

@@ -1,11 +1,11 @@
-// The way from one tree to the next, as steps of a deployment.
+// Computes the steps of a deployment from one tree to the next.
 
 import { notValid } from '../definition/problems.ts'
 import type { App, AppId, Tree } from '../model/app.ts'
 import type { Action, Deployment } from '../model/deployment.ts'
 import { levelsOf } from './dependencies.ts'
 
-/** Apps that differ, as they were and as they shall be. */
+/** The apps that differ, in their old and new definitions. */
 export function affected(before: Tree, after: Tree): Pick<Deployment, 'before' | 'after'> {
   const found: { before: Record<AppId, App | null>; after: Record<AppId, App | null> } = {
     before: {},
@@ -41,7 +41,7 @@ export function plan(
     apps.map(({ id }) => id),
   )
   if (typeof levels !== 'function') {
-    const errors = [`must not go in a circle: ${levels.join(' → ')}`]
+    const errors = [`must not form a cycle: ${levels.join(' → ')}`]
     throw notValid([{ path: '/dependencies', errors }])
   }
   const steps = new Map<number, Action[]>()

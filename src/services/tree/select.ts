@@ -1,4 +1,4 @@
-// Finds apps by what a query says: `label=a==b,c in (d,e)`, `cmd=` and `id=`.
+// Selects apps by the query parameters `label=a==b,c in (d,e)`, `cmd=` and `id=`.
 
 import { Invalid } from '../definition/invalid.ts'
 import type { App, Tree } from '../model/app.ts'
@@ -34,8 +34,8 @@ export function labelSelector(selector: string): Selects {
   let at = 0
   const fail = (expected: string): never => {
     const token = tokens[at]
-    const found = token ? `'${token.text}'` : 'its end'
-    throw refused(selector, `${expected} must stand in place of ${found}`)
+    const found = token ? `'${token.text}'` : 'the end'
+    throw refused(selector, `expected ${expected}, found ${found}`)
   }
   const sign = (text: string): boolean => {
     const token = tokens[at]
@@ -91,7 +91,7 @@ function split(selector: string): readonly { readonly text: string; readonly isS
     TOKEN.lastIndex = at
     const found = TOKEN.exec(text)
     if (!found)
-      throw refused(selector, `'${text.slice(at, at + 20).trim()}' is no word or operator`)
+      throw refused(selector, `'${text.slice(at, at + 20).trim()}' is not a word or an operator`)
     const [, sign, word = ''] = found
     tokens.push({ text: sign ?? word.replaceAll(/\\(.)/gs, '$1'), isSign: sign !== undefined })
     at = TOKEN.lastIndex
@@ -100,4 +100,4 @@ function split(selector: string): readonly { readonly text: string; readonly isS
 }
 
 const refused = (selector: string, why: string): Invalid =>
-  new Invalid(400, `The label selector '${selector.slice(0, 200)}' cannot be read: ${why}`)
+  new Invalid(400, `The label selector '${selector.slice(0, 200)}' is invalid: ${why}`)

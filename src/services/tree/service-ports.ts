@@ -1,4 +1,5 @@
-// Service ports: numbers that load balancers know an app's ports by. They are unique in the cluster, and stay with the app.
+// Assigns service ports, on which load balancers expose an app. They are unique in the cluster and
+// stable.
 
 import type { Draft } from '../definition/options.ts'
 import { notValid } from '../definition/problems.ts'
@@ -65,7 +66,7 @@ export class ServicePorts {
     throw notValid([
       {
         path: '/',
-        errors: [`needs a service port, but none up to ${this.#max} is free: name one yourself`],
+        errors: [`needs a service port, but none up to ${this.#max} is free: specify one`],
       },
     ])
   }

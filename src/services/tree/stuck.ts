@@ -1,4 +1,4 @@
-// Upgrades that could never end, because new instances have no place beside the old ones.
+// Detects upgrades that could never finish, because new instances have no room beside the old ones.
 
 import type { Draft } from '../definition/options.ts'
 import { type Constraint, fixedHostPorts, isResident, runsEverywhere } from '../model/app.ts'
@@ -39,6 +39,6 @@ export function mistakeInUpgrade(
   const where = pinned ? `on the one agent that ${pinned[1]} allows` : `on ${places} agents`
   return (
     `must be ${most} or less, not ${upgradeStrategy.minimumHealthCapacity}: with ${why}, ` +
-    `an upgrade finds no place ${where} while the old instances run`
+    `an upgrade has no room ${where} while the old instances run`
   )
 }

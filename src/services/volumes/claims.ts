@@ -54,7 +54,7 @@ export function planVolumes(
       )
       if (candidates.length > 1) {
         refuse(
-          `may mean the data of ${candidates.join(' or ')} by ${name}: choose with 'mesos volume attach VOLUME ${name}'`,
+          `is ambiguous: ${name} could take over ${candidates.join(' or ')}. Choose with 'mesos volume attach VOLUME ${name}'`,
         )
       }
       const [source = name] = candidates

@@ -48,7 +48,7 @@ export function discoverVolumes(s: ServiceContext, space: Space): readonly strin
   return probes
 }
 
-/** A volume of ours without a record is listed as unused. It is never destroyed unasked. */
+/** A volume of ours without a record is listed as unused. Only a request destroys it. */
 function adopt(s: ServiceContext, id: string, resource: Resource, site: Site): void {
   const { reservations = [], scalar } = resource
   if (!s.state.isOwnFramework(labelOf({ reservations }, 'framework'))) return

@@ -19,7 +19,7 @@ const CREATE_TIMEOUT_MS = minutes(1)
 export const claimants = ({ state }: ServiceContext): ReadonlyMap<string, App> =>
   state.volumes.claimants(state.tree)
 
-/** Has the apps reconciled that use or claim these volumes. */
+/** Marks the apps that use or claim these volumes for reconciliation. */
 export function volumesChanged(s: ServiceContext, volumes: readonly VolumeRecord[]): void {
   if (volumes.length === 0) return
   const apps = claimants(s)
@@ -99,7 +99,7 @@ export function attachVolume(
 }
 
 /**
- * Removes a resting instance. If another app has claimed its volumes, as after a rename, that app
+ * Removes an idle instance. If another app has claimed its volumes, as after a rename, that app
  * gets its reservation: once released, the room beside the data could go to anybody.
  */
 export function retireInstance(s: ServiceContext, instance: Instance): void {
@@ -118,7 +118,7 @@ export function retireInstance(s: ServiceContext, instance: Instance): void {
   releaseInstance(s, instance)
 }
 
-/** Removes a resting instance. The agent's next offer releases its reservation. */
+/** Removes an idle instance. The agent's next offer releases its reservation. */
 export function releaseInstance(s: ServiceContext, instance: Instance): void {
   s.state.remove(instance)
   s.releasing.add(instance.agentId)

@@ -5,7 +5,7 @@ import type { Instance } from '../model/instance.ts'
 import type { ServiceContext } from '../state/context.ts'
 import type { ServiceState } from '../state/state.ts'
 
-/** The resting instances of replicas that were scaled away. They keep their reservations. */
+/** The idle instances of replicas that were scaled away. They keep their reservations. */
 export function scaledAway(state: ServiceState, app: App, agentId: string): readonly Instance[] {
   const claims = state.volumes.claims(app)
   return [...state.instancesOf(app.id).values()].filter(instance => {
