@@ -60,7 +60,7 @@ export const agentFlags = defineFlags({
     group: 'Resources',
     help: 'Resources to offer: name(role):value;… or a JSON array, inline or as a file. cpus, mem, disk and ports are detected if they are not given.',
     example: 'cpus:4;mem:4096;ports:[31000-32000]',
-    validate: whyNoResources,
+    validate: validateResources,
   }),
   default_role: flag.string({
     group: 'Resources',
@@ -190,26 +190,26 @@ export function agentFlagErrors(flags: AgentFlags): readonly string[] {
   ]
 }
 
-const LAST_PORT = 65_535
+const MAX_PORT = 65_535
 
 /** Validates a value of `--resources`. Returns an error message, or undefined. */
-export function whyNoResources(text: string): string | undefined {
+export function validateResources(text: string): string | undefined {
   const problem = problemWith(parseAgentResources)(text)
   if (problem !== undefined) return problem
   const list = parseAgentResources(text)
   for (const { name, ranges } of list) {
     if (name !== 'ports') continue
     for (const { begin, end } of ranges?.range ?? []) {
-      if (begin >= 1 && end <= LAST_PORT) continue
-      return `ports [${begin}-${end}]: ports must be between 1 and ${LAST_PORT}`
+      if (begin >= 1 && end <= MAX_PORT) continue
+      return `ports [${begin}-${end}]: ports must be between 1 and ${MAX_PORT}`
     }
   }
   // An omitted resource is detected. A resource with the amount zero is not offered.
-  const isNone = (wanted: string): boolean => {
-    const named = list.filter(({ name }) => name === wanted)
+  const isZero = (resourceName: string): boolean => {
+    const named = list.filter(({ name }) => name === resourceName)
     return named.length > 0 && named.every(({ scalar }) => scalar?.value === 0)
   }
-  if (isNone('cpus') && isNone('mem'))
+  if (isZero('cpus') && isZero('mem'))
     return 'cpus and mem are both 0, so no task could run on the agent'
   return undefined
 }

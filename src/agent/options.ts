@@ -46,7 +46,7 @@ export const FALLBACK_PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:
 export function agentOptions(flags: AgentFlags, own: AgentProcess): AgentSetup {
   const { machine, address } = own
   const { host, port } = parseAddress(address)!
-  const executorTokens = tokensOf(flags, own)
+  const executorTokens = executorTokensFor(flags, own)
   const given = parseAgentResources(flags.resources ?? '', { defaultRole: flags.default_role })
   const resources = agentResources(given, machine, flags.default_role)
   const names = new Set(given.map(({ name }) => name))
@@ -105,7 +105,7 @@ export function agentOptions(flags: AgentFlags, own: AgentProcess): AgentSetup {
   }
 }
 
-function tokensOf(
+function executorTokensFor(
   { cluster_secret: secret, old_cluster_secret: old, authenticate_http_executors }: AgentFlags,
   { jwtKey, earlierTokens = () => [] }: AgentProcess,
 ): ExecutorTokens | undefined {

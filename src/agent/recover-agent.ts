@@ -18,7 +18,7 @@ import {
   recover,
 } from './checkpoint/recover.ts'
 import type { Recovered } from './checkpoint/recovered.ts'
-import type { KnownContainer } from './containers/spec/processes.ts'
+import type { RecoverableContainer } from './containers/spec/processes.ts'
 import type { AgentSetup } from './context.ts'
 import { containerOfExecutor, containerOfTask } from './executors/container-of.ts'
 import type { CheckpointDisk } from './machine/disk/checkpoint-disk.ts'
@@ -126,7 +126,7 @@ function checkCompatible(before: AgentInfo, agent: AgentSetup, policy: Policy): 
   )
 }
 
-function knownContainers(found: RecoveredAgent, agent: AgentSetup): KnownContainer[] {
+function knownContainers(found: RecoveredAgent, agent: AgentSetup): RecoverableContainer[] {
   return [
     ...found.frameworks.flatMap(({ info, executors }) =>
       executors.flatMap(executor => containersOf(executor, info, found.info, agent)),
@@ -140,7 +140,7 @@ function containersOf(
   framework: FrameworkInfo,
   { id }: AgentInfo,
   agent: AgentSetup,
-): KnownContainer[] {
+): RecoverableContainer[] {
   const frameworkId = framework.id!.value
   const place = { agentId: id!.value, frameworkId, executorId: info.executor_id.value }
   const cwd = sandboxDir(agent.workDir, place, containerId)

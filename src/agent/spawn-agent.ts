@@ -19,7 +19,7 @@ const AGENT_ID = 'slave(1)'
 
 /** The response until recovery is complete. Then the agent's own routes take over. */
 const RECOVERING = text(503, 'Agent has not finished recovery')
-const KNOWN_LATER = ['/state', '/api/v1', '/api/v1/executor']
+const ROUTES_AFTER_RECOVERY = ['/state', '/api/v1', '/api/v1/executor']
 
 const agents = new WeakMap<Runtime, Agent>()
 
@@ -34,11 +34,11 @@ export async function spawnAgent(
   recovery: RecoverAgentOptions,
 ): Promise<Pid | undefined> {
   const { clock, log } = runtime
-  for (const path of KNOWN_LATER) {
+  for (const path of ROUTES_AFTER_RECOVERY) {
     runtime.provide(path, RECOVERING)
     runtime.provide(`/${AGENT_ID}${path}`, RECOVERING)
   }
-  const beganMs = clock.now()
+  const startedMs = clock.now()
   const { disk, bootId } = recovery
   const { volumes = noVolumeFiles } = setup
   const stored = await recoverStored(disk, setup.workDir)
@@ -53,7 +53,7 @@ export async function spawnAgent(
   const measures = [
     ...(setup.measures ?? []),
     (metrics: Pick<Metrics, 'gauge'>) => {
-      const tookSecs = (clock.now() - beganMs) / 1000
+      const tookSecs = (clock.now() - startedMs) / 1000
       metrics.gauge(
         'slave/recovery_time_secs',
         () => tookSecs,

@@ -78,13 +78,13 @@ export interface StartedAgent {
  */
 export async function startAgent(options: StartAgentOptions): Promise<StartedAgent> {
   const { runtime, log, flags, workDir } = options
-  const gpus = gpusOf(flags)
-  const look = async (): Promise<Machine> => ({
+  const gpus = usableGpus(flags)
+  const detectMachine = async (): Promise<Machine> => ({
     ...(await systemMachine(workDir)),
     ...(gpus && { gpus: gpus.devices.length }),
   })
-  const machine = await look()
-  const { world, launcher, close } = await thisWorld(options, machine, gpus)
+  const machine = await detectMachine()
+  const { world, launcher, close } = await systemWorld(options, machine, gpus)
   const agents = Number(options.env[AGENTS_ON_MACHINE])
   const setup = agentOptions(
     { ...flags, launcher },
@@ -92,7 +92,7 @@ export async function startAgent(options: StartAgentOptions): Promise<StartedAge
       ...options,
       ...world,
       machine: partOf(machine, agents),
-      look: async () => partOf(await look(), agents),
+      look: async () => partOf(await detectMachine(), agents),
       address: runtime.address,
       version: VERSION,
     },
@@ -121,7 +121,7 @@ export async function startAgent(options: StartAgentOptions): Promise<StartedAge
 }
 
 /** The GPUs that containers may be given; undefined without the isolator gpu/nvidia. Throws a `UserError` if there are fewer than offered. */
-function gpusOf(flags: AgentFlags): Gpus | undefined {
+function usableGpus(flags: AgentFlags): Gpus | undefined {
   if (!isolationOf(flags.isolation).has('gpu/nvidia')) return undefined
   const text = flags.nvidia_gpu_devices
   const gpus = findGpus(text === undefined ? undefined : readGpus(text))
@@ -135,7 +135,7 @@ function gpusOf(flags: AgentFlags): Gpus | undefined {
 }
 
 /** The agent's interfaces to this machine, and the launcher that starts containers. */
-async function thisWorld(
+async function systemWorld(
   { runtime, log, flags, workDir, runtimeDir, env }: StartAgentOptions,
   machine: Machine,
   gpus: Gpus | undefined,
@@ -153,7 +153,7 @@ async function thisWorld(
   })
   const web = new WebClient(env)
   const fetcher = startFetcher({ flags, workDir, token, web, runtime, log })
-  const containerizing = {
+  const containerizerOptions = {
     flags,
     launcher,
     isolation,
@@ -176,10 +176,10 @@ async function thisWorld(
   // The Docker containerizer runs Docker containers and passes all others to the inner one, which is not started if Docker is unavailable.
   const containers = await ContainerizerActor.spawn(runtime, services =>
     startDocker({
-      ...containerizing,
+      ...containerizerOptions,
       ...services,
       inner: async () => {
-        const inner = await startContainerizer({ ...containerizing, ...services })
+        const inner = await startContainerizer({ ...containerizerOptions, ...services })
         pruneImages = excluded => inner.pruneImages(excluded)
         return inner
       },
@@ -213,7 +213,7 @@ async function thisWorld(
     ),
     files: new SystemFiles(),
     volumeData: {
-      uses: containerizing.volumes,
+      uses: containerizerOptions.volumes,
       find: volume => volumeAccess(workDir).find(volume),
       measure: paths =>
         measureDisk(findProgram('du', '/volumes'), findProgram('nice', '/volumes'))(paths),

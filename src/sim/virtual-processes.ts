@@ -4,7 +4,7 @@ import type { Clock, Timer } from '../actors/clock.ts'
 import type { Limitation } from '../agent/containers/spec/usage.ts'
 import type {
   KillSignal,
-  KnownContainer,
+  RecoverableContainer,
   LaunchedProcess,
   LaunchSpec,
   Processes,
@@ -122,7 +122,7 @@ export class VirtualProcesses implements Processes {
     this.#watchers.clear()
   }
 
-  recover(known: readonly KnownContainer[]): Promise<ReadonlyMap<string, LaunchedProcess>> {
+  recover(known: readonly RecoverableContainer[]): Promise<ReadonlyMap<string, LaunchedProcess>> {
     const ids = new Set(known.map(({ containerId }) => containerId))
     const found = new Map<string, LaunchedProcess>()
     for (const { process } of [...this.#alive.values()]) {

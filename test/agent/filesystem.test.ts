@@ -20,7 +20,7 @@ import { emptyPlan } from '../../src/agent/containers/spec/launch-plan.ts'
 import { initCommand } from '../../src/agent/containers/launchers/linux/init-script.ts'
 import { machinePathsWith } from '../../src/agent/machine/disk/machine-paths.ts'
 import { linkingOf } from '../../src/agent/containers/launchers/linux/toolbox.ts'
-import { normal } from '../../src/agent/containers/spec/mount.ts'
+import { normalizePath } from '../../src/agent/containers/spec/mount.ts'
 import type { ContainerInfo } from '../../src/messages/container.ts'
 import { describeWaitStatus } from '../../src/agent/machine/processes/wait-status.ts'
 import { place, skip, until } from './containers.ts'
@@ -350,12 +350,12 @@ t.test('mounts follow no links in an image', skip, async t => {
 })
 
 t.test('paths of volumes are normalized', t => {
-  t.equal(normal('a//b/./c/'), 'a/b/c')
-  t.equal(normal('/a/b/'), '/a/b')
-  t.throws(() => normal('a/..'), /contains/)
-  t.throws(() => normal('./'), /whole/)
-  t.throws(() => normal(''), /no path/)
-  t.throws(() => normal('a\0b'), /no path/)
+  t.equal(normalizePath('a//b/./c/'), 'a/b/c')
+  t.equal(normalizePath('/a/b/'), '/a/b')
+  t.throws(() => normalizePath('a/..'), /contains/)
+  t.throws(() => normalizePath('./'), /whole/)
+  t.throws(() => normalizePath(''), /no path/)
+  t.throws(() => normalizePath('a\0b'), /no path/)
   t.end()
 })
 

@@ -5,7 +5,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import t, { type Test } from 'tap'
 import { findGpus } from '../../src/agent/machine/gpus.ts'
-import { agentFlags, agentFlagErrors, whyNoResources } from '../../src/agent/flags.ts'
+import { agentFlags, agentFlagErrors, validateResources } from '../../src/agent/flags.ts'
 import { parseFlags } from '../../src/base/flags.ts'
 import { parseResources } from '../../src/resources/parse.ts'
 import { agentResources } from '../../src/agent/machine/default-resources.ts'
@@ -76,7 +76,7 @@ t.test('what the flags say of GPUs', async t => {
   t.match(errors('--master=a:1', '--nvidia_gpu_devices=0'), [/is for the isolator 'gpu\/nvidia'/])
   t.match(errors('--master=a:1', isolation, '--nvidia_gpu_devices=0,0'), [/different numbers/])
   t.match(errors('--master=a:1', '--isolation=gpu/nvidia'), [/needs 'cgroups\/devices'/])
-  t.match(whyNoResources('gpus:1.5'), /must be an unsigned integer/)
+  t.match(validateResources('gpus:1.5'), /must be an unsigned integer/)
   const machine = {
     cpus: 1,
     memBytes: 2 ** 33,

@@ -1,7 +1,7 @@
 // Descriptions of containers for their launchers: at the launch, and when the next agent finds the container again.
 
 import t from 'tap'
-import type { KnownContainer } from '../../src/agent/containers/spec/processes.ts'
+import type { RecoverableContainer } from '../../src/agent/containers/spec/processes.ts'
 import type { Resource } from '../../src/messages/resource.ts'
 import { post } from './api-scene.ts'
 import { AWARE, command, createVolumes, custom, podExecutor, type Scene, scene } from './world.ts'
@@ -129,7 +129,7 @@ t.test('commands, tasks of groups, executors and standalone containers', async t
     ],
   )
 
-  const told: KnownContainer[] = []
+  const told: RecoverableContainer[] = []
   const recover = s.processes.recover.bind(s.processes)
   s.processes.recover = all => {
     told.push(...all)

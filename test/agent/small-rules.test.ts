@@ -6,7 +6,7 @@ import { chooseLauncher } from '../../src/agent/containers/launchers/choose-laun
 import { isComplete } from '../../src/agent/containers/launchers/linux/complete.ts'
 import { imageErrors } from '../../src/agent/containers/images/flags.ts'
 import { MergedTree } from '../../src/agent/containers/images/merged-tree.ts'
-import { whyNoRegistryUrl } from '../../src/agent/containers/images/registry-url.ts'
+import { validateRegistryUrl } from '../../src/agent/containers/images/registry-url.ts'
 import { metaDir } from '../../src/agent/machine/disk/meta-paths.ts'
 import { whyNoVolume } from '../../src/agent/machine/disk/volume-paths.ts'
 import { findGpus } from '../../src/agent/machine/gpus.ts'
@@ -70,7 +70,7 @@ t.test('flags of images need each other, and their isolators', t => {
 
 t.test('the URL of a registry has nothing but a host and a path', t => {
   for (const url of ['http://u@a', 'http://:p@a', 'http://a?b', 'http://a#b', 'a']) {
-    t.type(whyNoRegistryUrl(url), 'string', url)
+    t.type(validateRegistryUrl(url), 'string', url)
   }
   t.end()
 })

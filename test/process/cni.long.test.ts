@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import t from 'tap'
 import { whyNoCgroups } from '../../src/agent/containers/launchers/linux/cgroup-tree.ts'
 import { freePorts } from '../../bench/ports.ts'
-import { TestNetworks, whyNoNetworks } from '../agent/cni-networks.ts'
+import { TestNetworks, whyNoNetworks } from '../agent/containers/networks/cni-networks.ts'
 import { groupAt } from '../agent/containers.ts'
 import { RealCluster, until } from './real-cluster.ts'
 

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import t from 'tap'
 import { freePorts } from '../../bench/ports.ts'
 import { whyNoCgroups } from '../../src/agent/containers/launchers/linux/cgroup-tree.ts'
-import { busyboxLayer, saveImage, whyNoBusybox } from '../agent/image-files.ts'
+import { busyboxLayer, saveImage, whyNoBusybox } from '../agent/containers/images/image-files.ts'
 import { Batch } from '../cluster/batch.ts'
 import { RealCluster, until } from './real-cluster.ts'
 

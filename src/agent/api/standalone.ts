@@ -18,7 +18,7 @@ import {
 import { FALLBACK_PATH } from '../options.ts'
 import type { AgentContext, AgentOptions } from '../context.ts'
 import { SANDBOX_MODE, standaloneDir } from '../machine/disk/paths.ts'
-import type { KnownContainer, LaunchedProcess } from '../containers/spec/processes.ts'
+import type { RecoverableContainer, LaunchedProcess } from '../containers/spec/processes.ts'
 import { whyRefused } from '../tasks/refusals.ts'
 import { NO_FRAMEWORK } from './container-names.ts'
 import type { Arrival } from './guests.ts'
@@ -44,7 +44,7 @@ export function standaloneContainer(
       ...(resources.memMb === 0 && { memMb: Number.POSITIVE_INFINITY }),
       ...limits,
     },
-  } satisfies KnownContainer
+  } satisfies RecoverableContainer
 }
 
 const sandboxOf = ({ workDir }: Pick<AgentOptions, 'workDir'>, name: string): string =>

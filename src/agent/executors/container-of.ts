@@ -4,12 +4,12 @@ import type { FrameworkInfo } from '../../messages/framework.ts'
 import type { ExecutorInfo, TaskInfo } from '../../messages/task.ts'
 import { amountsOf } from '../containers/spec/demands.ts'
 import { persistentVolumes } from '../containers/spec/persistent-volumes.ts'
-import { otherUser, type Switching } from '../containers/spec/run-as.ts'
+import { otherUser, type UserSwitching } from '../containers/spec/run-as.ts'
 
 type Demands = Pick<TaskInfo, 'resources' | 'limits'>
 
 /** The settings of an agent that decide how its containers are made. */
-export interface Housing extends Switching {
+export interface Housing extends UserSwitching {
   readonly workDir: string
 }
 
@@ -50,7 +50,7 @@ function volumesOf(resources: TaskInfo['resources'], { workDir }: Housing) {
 function whatRuns(
   { command, container }: Pick<TaskInfo, 'command' | 'container'>,
   framework: FrameworkInfo,
-  agent: Switching,
+  agent: UserSwitching,
 ) {
   const user = otherUser(command, framework, agent)
   return { ...(user !== undefined && { user }), ...(command && { command }), container }

@@ -13,11 +13,11 @@ import type { Resource } from '../../messages/resource.ts'
 import type { ExecutorInfo, TaskInfo } from '../../messages/task.ts'
 import { whyNoPathSegment } from '../machine/disk/paths.ts'
 import type { AgentVerdict } from '../state/agent-state.ts'
-import { otherUser, type Switching, whyNotSwitched } from '../containers/spec/run-as.ts'
+import { otherUser, type UserSwitching, whyNotSwitched } from '../containers/spec/run-as.ts'
 
 export interface RefusalContext {
   readonly framework: FrameworkInfo
-  readonly agent: Switching & {
+  readonly agent: UserSwitching & {
     readonly isolation: Isolation
     /** The enabled containerizers. Default: only mesos. */
     readonly containerizers?: ReadonlySet<ContainerizerName>

@@ -7,7 +7,10 @@
 import type { RunTask, RunTaskGroup } from '../../messages/agent-registration.ts'
 import type { TaskInfo } from '../../messages/task.ts'
 import { messageOf } from '../../base/errors.ts'
-import { contained, containedGroup } from '../containers/spec/default-container.ts'
+import {
+  withDefaultContainer,
+  groupWithDefaultContainer,
+} from '../containers/spec/default-container.ts'
 import { persistentVolumes } from '../containers/spec/persistent-volumes.ts'
 import type { AgentContext } from '../context.ts'
 import type { AgentExecutor, AgentFramework, AgentVerdict } from '../state/agent-state.ts'
@@ -28,13 +31,13 @@ interface Launch extends Pick<RunTask, 'framework' | 'launch_executor' | 'launch
 }
 
 export function runTask(a: AgentContext, message: RunTask): Promise<void> {
-  const task = contained(message.task, a.options.defaultContainer)
+  const task = withDefaultContainer(message.task, a.options.defaultContainer)
   return run(a, { ...message, tasks: [task], isGroup: false })
 }
 
 export async function runTaskGroup(a: AgentContext, message: RunTaskGroup): Promise<void> {
   const given = message.task_group.tasks ?? []
-  const group = containedGroup(message.executor, given, a.options.defaultContainer)
+  const group = groupWithDefaultContainer(message.executor, given, a.options.defaultContainer)
   const [first, ...others] = group.tasks.map(task => ({ ...task, executor: group.executor }))
   if (first) await run(a, { ...message, tasks: [first, ...others], isGroup: true })
 }

@@ -1,6 +1,6 @@
 // mesos-local: a whole cluster on this machine, until Ctrl-C.
 
-import { whyNoResources } from '../../agent/flags.ts'
+import { validateResources } from '../../agent/flags.ts'
 import { defineFlags, flag, type FlagValues } from '../../base/flags.ts'
 import { whyNoIp } from '../../base/server-flags.ts'
 import { onStopSignal } from '../../framework/process/stop-signals.ts'
@@ -34,7 +34,7 @@ export const clusterFlags = defineFlags({
     help: 'Resources of each agent.',
     defaultText: 'an equal share of the machine',
     example: 'cpus:2;mem:1024',
-    validate: whyNoResources,
+    validate: validateResources,
   }),
 })
 

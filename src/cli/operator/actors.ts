@@ -33,7 +33,7 @@ export const actorsCommand: Command<typeof actorsFlags> = {
       flags.address === undefined
         ? await leaderOf(flags)
         : { address: flags.address, authorization: authorizationOf(flags) }
-    const actors = await ask(server, id)
+    const actors = await fetchActors(server, id)
     if (id !== undefined && actors.length === 0) {
       throw new UserError('not_found', `Actor '${id}' not found at ${server.address}.`, {
         hint: "Run 'mesos actors' without an id to list all actors.",
@@ -70,7 +70,7 @@ const Processes = v.array(
 )
 
 /** Rejects with a `UserError` if nobody listens there, or another kind of server does. */
-function ask(server: Server, id: string | undefined): Promise<readonly ActorView[]> {
+function fetchActors(server: Server, id: string | undefined): Promise<readonly ActorView[]> {
   const query = id === undefined ? '' : `?id=${encodeURIComponent(id)}`
   return readFrom(server, `/__processes__${query}`, Processes, {
     expected: 'a list of actors',

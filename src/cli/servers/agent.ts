@@ -31,7 +31,7 @@ export const agentCommand: Command<typeof agentFlags> = {
     "mesos-agent --master=10.0.0.1:5050 --work_dir=/var/lib/mesos --resources='cpus:4;mem:8192' --attributes=rack:r1",
   ],
   run: async (flags, { warnings }) => {
-    const unlikeService = settleOwnProcess()
+    const resetSettings = settleOwnProcess()
     // Processes that the agent starts get this path, and run in other directories. So it has to be absolute.
     const workDir = resolve(flags.work_dir ?? FALLBACK_WORK_DIR)
     if (flags.work_dir === undefined) makeDirectory('work_dir', workDir)
@@ -42,15 +42,15 @@ export const agentCommand: Command<typeof agentFlags> = {
     ])
     const runtimeDir = resolve(flags.runtime_dir ?? defaultRuntimeDir())
     makeDirectory('runtime_dir', runtimeDir)
-    const socket = socketOf(flags, runtimeDir)
+    const socket = executorSocketPath(flags, runtimeDir)
     const lock = await lockDirectory(workDir)
     const start = async (server: Server): Promise<Finish> => {
       const { log, end } = server
       measureDisk(server.runtime.metrics, workDir)
       const { startAgent } = await import('../../agent/start.ts')
-      if (unlikeService.length > 0) {
+      if (resetSettings.length > 0) {
         log.info(
-          { not_passed_on: unlikeService },
+          { not_passed_on: resetSettings },
           "tasks get the default process settings of a service instead of the agent's",
         )
       }
@@ -84,7 +84,7 @@ export const agentCommand: Command<typeof agentFlags> = {
       return () => agent.close()
     }
     const allWarnings = [...warnings]
-    const tokens = await tokensIn(workDir, flags, text => allWarnings.push(text))
+    const tokens = await recoverExecutorTokens(workDir, flags, text => allWarnings.push(text))
     try {
       return await serve('agent', flags, allWarnings, start, {
         ...(tokens && { tokens }),
@@ -97,7 +97,7 @@ export const agentCommand: Command<typeof agentFlags> = {
 }
 
 /** The path of the Unix socket for executors, if it is enabled. */
-function socketOf(flags: AgentFlags, runtimeDir: string): string | undefined {
+function executorSocketPath(flags: AgentFlags, runtimeDir: string): string | undefined {
   if (!flags.http_executor_domain_sockets) return undefined
   if (flags.domain_socket_location !== undefined) return resolve(flags.domain_socket_location)
   const path = join(runtimeDir, 'agent.sock')
@@ -121,7 +121,7 @@ function readKey(path: string): Uint8Array {
 }
 
 /** The tokens of executors that an earlier agent started; undefined if executors need none. */
-async function tokensIn(
+async function recoverExecutorTokens(
   workDir: string,
   { cluster_secret: secret, old_cluster_secret: old, jwt_secret_key }: AgentFlags,
   warn: (text: string) => void,

@@ -14,7 +14,7 @@ import type {
   ExecSpec,
   JoinSpec,
   KillSignal,
-  KnownContainer,
+  RecoverableContainer,
   LaunchSpec,
   Processes,
 } from '../spec/processes.ts'
@@ -66,9 +66,9 @@ export class ContainerizerActor extends LocalActor implements Implementation {
     this.dispatch(() => this.#containers.killTree(pid, signal), 'kill')
   }
 
-  recover(known: readonly KnownContainer[]) {
+  recover(recoverable: readonly RecoverableContainer[]) {
     return this.request('recover', () =>
-      this.resume(this.#containers.recover(known), 'recovering containers'),
+      this.resume(this.#containers.recover(recoverable), 'recovering containers'),
     )
   }
 

@@ -29,7 +29,7 @@ import type {
   JoinedProcess,
   JoinSpec,
   KillSignal,
-  KnownContainer,
+  RecoverableContainer,
   LaunchedProcess,
   LaunchSpec,
   Processes,
@@ -37,22 +37,26 @@ import type {
 } from '../spec/processes.ts'
 import type { Input, WindowSize } from '../spec/program-io.ts'
 import type { ContainerStatistics } from '../spec/usage.ts'
-import type { CopyFromImage, Sight, VolumeUse } from '../spec/volume-use.ts'
+import type { CopyFromImage, VolumeExposure, VolumeUse } from '../spec/volume-use.ts'
 import { persistentMounts } from '../spec/volumes.ts'
-import { type Enterable, Entering, type EnteringOptions } from './entering.ts'
-import { amountsInside, endWith, type Host, isLeftToHost } from './host-container.ts'
+import {
+  type RunningContainer,
+  ContainerExec,
+  type ContainerExecOptions,
+} from './container-exec.ts'
+import { amountsInside, killWithHost, type Host, isLimitedByHost } from './host-container.ts'
 import { LastUsage } from './last-usage.ts'
-import { addVolumes } from './late-volumes.ts'
+import { addVolumes } from './add-volumes.ts'
 import { LimitWatch, type Watched } from './limit-watch.ts'
 
 /** Default size of a terminal, until a client sets another. */
-const USUAL_WINDOW: WindowSize = { rows: 24, columns: 80 }
+const DEFAULT_WINDOW: WindowSize = { rows: 24, columns: 80 }
 
 const MB = 2 ** 20
-const NOTHING: Amounts = { cpus: 0, memMb: 0 }
-const notWanted = () => new UserError('unavailable', 'The launch was cancelled.')
+const NO_RESOURCES: Amounts = { cpus: 0, memMb: 0 }
+const cancelled = () => new UserError('unavailable', 'The launch was cancelled.')
 
-interface Container extends Enterable, Watched {
+interface Container extends RunningContainer, Watched {
   readonly volumes: ContainerConfig['volumes']
   resources: Amounts
   limits: Partial<Amounts>
@@ -66,10 +70,10 @@ export interface ContainerizerOptions {
   readonly isolators: readonly Isolator[]
   readonly accounts: Accounts
   readonly volumes: VolumeUse
-  readonly sight: Sight
+  readonly exposure: VolumeExposure
   /** Path of setpriv(1); absent: all containers run under the agent's account. */
   readonly setpriv?: string
-  readonly run: EnteringOptions['run']
+  readonly run: ContainerExecOptions['run']
   /** Whether the CPU request is also the limit if no limit is given: `--cgroups_enable_cfs`. */
   readonly isCpuBounded?: boolean
   /** Detects idle containers for `LastUsage`; absent: containers are measured each time. */
@@ -88,7 +92,7 @@ export interface ContainerizerOptions {
 export class Containerizer implements Processes {
   readonly #o: ContainerizerOptions
   readonly #limits: LimitWatch
-  readonly #entering: Entering
+  readonly #exec: ContainerExec
   readonly #lastUsage: LastUsage
   readonly #containers = new Map<string, Container>()
   #refreshing: Promise<unknown> | undefined
@@ -99,7 +103,7 @@ export class Containerizer implements Processes {
     this.#o = options
     const { launcher, isolators, run, activity, resume, clock, log } = options
     const containers = this.#containers
-    this.#entering = new Entering({ launcher, clock, resume, run, containers })
+    this.#exec = new ContainerExec({ launcher, clock, resume, run, containers })
     this.#limits = new LimitWatch({ isolators, containers, launcher, resume, clock, log })
     this.#lastUsage = new LastUsage(clock, activity)
   }
@@ -114,16 +118,17 @@ export class Containerizer implements Processes {
         spec.user === undefined
           ? undefined
           : await this.#step(spec, 'looking up the user', accounts.find(spec.user))
-      this.#o.volumes.begin(spec, account, this.#o.sight)
+      this.#o.volumes.begin(spec, account, this.#o.exposure)
       if (account) await resume(accounts.give(account, spec))
       const host = spec.inside === undefined ? undefined : this.#containers.get(spec.inside)
-      const config = configOf(spec, account, host)
+      const config = containerConfig(spec, account, host)
       const plan = emptyPlan()
       const { tty_info: tty } = spec.container ?? {}
-      if (tty) plan.terminal = tty.window_size ?? USUAL_WINDOW
+      if (tty) plan.terminal = tty.window_size ?? DEFAULT_WINDOW
       const process = await this.#start(spec, config, plan, stop.signal)
-      if (host) endWith(host, process, { launcher, lives: this.#containers.get(host.id) === host })
-      return this.#watched(config, process, plan)
+      if (host)
+        killWithHost(host, process, { launcher, isRunning: this.#containers.get(host.id) === host })
+      return this.#watch(config, process, plan)
     } catch (error) {
       this.#o.volumes.end(spec.containerId)
       throw error
@@ -148,23 +153,23 @@ export class Containerizer implements Processes {
     try {
       if (fetch) await resume(fetch(spec, stop))
       // `abandon` stops the provisioner only if provisioning has already begun.
-      if (stop.aborted) throw notWanted()
+      if (stop.aborted) throw cancelled()
       const image = spec.container?.mesos?.image
-      const provisioned = image ? await this.#provisioned(config, image) : config
+      const provisioned = image ? await this.#provision(config, image) : config
       if (spec.volumes ?? spec.parent?.volumes) await this.#seedVolumes(spec, provisioned, stop)
       const creating = launcher.prepare?.(spec)
       if (creating) await this.#step(spec, 'creating cgroups', creating)
       this.#addVolumes(provisioned, plan)
       for (const isolator of isolators) {
-        if (isLeftToHost(isolator, spec)) continue
+        if (isLimitedByHost(isolator, spec)) continue
         const preparing = isolator.prepare(provisioned, plan, stop)
         if (preparing) await this.#step(spec, `preparing ${isolator.name}`, preparing)
-        if (stop.aborted) throw notWanted()
+        if (stop.aborted) throw cancelled()
       }
       if (config.account) runAs(plan, this.#setpriv(), config.account)
-      return await this.#step(spec, 'starting', launcher.launch(planned(spec, plan), plan))
+      return await this.#step(spec, 'starting', launcher.launch(applyPlan(spec, plan), plan))
     } catch (error) {
-      await this.#clear(spec.containerId)
+      await this.#cleanUp(spec.containerId)
       throw error
     }
   }
@@ -176,16 +181,16 @@ export class Containerizer implements Processes {
         ? undefined
         : (path, target) => copyDirectory({ rootfs, overlay }, path, target)
     await this.#step(spec, 'seeding volumes', this.#o.volumes.seed(spec, account, copy))
-    if (stop.aborted) throw notWanted()
+    if (stop.aborted) throw cancelled()
   }
 
   #addVolumes(config: ContainerConfig, plan: LaunchPlan): void {
-    if (!config.volumes || this.#o.sight === 'links') return
+    if (!config.volumes || this.#o.exposure === 'links') return
     plan.namespaces.add('mount')
     plan.mounts.push(...persistentMounts(config, machinePaths))
   }
 
-  async #provisioned(config: ContainerConfig, image: Image): Promise<ContainerConfig> {
+  async #provision(config: ContainerConfig, image: Image): Promise<ContainerConfig> {
     const { provisioner, resume } = this.#o
     if (!provisioner)
       throw new UserError(
@@ -209,18 +214,20 @@ export class Containerizer implements Processes {
     this.#o.provisioner?.abandon(containerId)
   }
 
-  async recover(known: readonly KnownContainer[]): Promise<ReadonlyMap<string, LaunchedProcess>> {
-    const byId = new Map(known.map(one => [one.containerId, one]))
+  async recover(
+    recoverable: readonly RecoverableContainer[],
+  ): Promise<ReadonlyMap<string, LaunchedProcess>> {
+    const byId = new Map(recoverable.map(one => [one.containerId, one]))
     const { launcher, provisioner, resume } = this.#o
     const found = new Map<string, LaunchedProcess>()
     const left = await resume(launcher.recover(new Set(byId.keys())))
     const roots = provisioner && (await resume(provisioner.recover(new Set(left.keys()))))
     for (const [id, process] of left) {
       const { cwd, resources, limits, container: info, user, command, volumes } = byId.get(id)!
-      this.#o.volumes.goOn(id, volumes)
+      this.#o.volumes.recover(id, volumes)
       const config = {
         containerId: id,
-        resources: resources ?? NOTHING,
+        resources: resources ?? NO_RESOURCES,
         limits: limits ?? {},
         info,
         sandbox: cwd,
@@ -228,14 +235,14 @@ export class Containerizer implements Processes {
         ...(command && { command }),
         ...(volumes && { volumes }),
       }
-      found.set(id, this.#watched(config, process, await this.#planBefore(config, user)))
+      found.set(id, this.#watch(config, process, await this.#recoverPlan(config, user)))
     }
     for (const isolator of this.#o.isolators) await this.#after(isolator.recovered?.())
     return found
   }
 
   /** Rebuilds the plan of a recovered container, as far as `exec` and `join` need it. */
-  async #planBefore(config: ContainerConfig, user: string | undefined): Promise<LaunchPlan> {
+  async #recoverPlan(config: ContainerConfig, user: string | undefined): Promise<LaunchPlan> {
     const { accounts, isolators, resume, log } = this.#o
     const plan = emptyPlan()
     try {
@@ -255,11 +262,11 @@ export class Containerizer implements Processes {
   }
 
   exec(spec: ExecSpec, stop: AbortSignal): Promise<number> {
-    return this.#entering.exec(spec, stop)
+    return this.#exec.exec(spec, stop)
   }
 
   join(spec: JoinSpec): Promise<JoinedProcess> {
-    return this.#entering.join(spec)
+    return this.#exec.join(spec)
   }
 
   async pids(containerId: string): Promise<readonly number[]> {
@@ -272,7 +279,7 @@ export class Containerizer implements Processes {
   }
 
   /** Watches a running container, and cleans up after it has ended. */
-  #watched(config: ContainerConfig, process: LaunchedProcess, plan: LaunchPlan): LaunchedProcess {
+  #watch(config: ContainerConfig, process: LaunchedProcess, plan: LaunchPlan): LaunchedProcess {
     const { launcher, logger, resume } = this.#o
     const { containerId: id, resources, limits, sandbox: cwd, command } = config
     const { pid } = process
@@ -288,7 +295,7 @@ export class Containerizer implements Processes {
       for (const other of container.joined) launcher.killTree(other, 'SIGKILL')
       // The kernel may have killed a process since the last check of the limits.
       container.limitation ??= await resume(this.#limits.limitationOf(id))
-      await this.#clear(id)
+      await this.#cleanUp(id)
       await this.#after(logger.ended?.(id))
       return waitStatus
     }
@@ -328,7 +335,7 @@ export class Containerizer implements Processes {
   }
 
   addVolumes(containerId: string, volumes: readonly PersistentVolume[]): Promise<void> {
-    const tools = { entering: this.#entering, uses: this.#o.volumes }
+    const tools = { entering: this.#exec, uses: this.#o.volumes }
     return addVolumes(containerId, volumes, this.#containers.get(containerId), tools)
   }
 
@@ -337,7 +344,7 @@ export class Containerizer implements Processes {
     const { isolators, isCpuBounded = false } = this.#o
     const refresh = (container: Container): Promise<void> =>
       this.#lastUsage.refresh(container.id, () =>
-        measure(isolators, container.id, container.pid, boundsOf(container, isCpuBounded)),
+        measure(isolators, container.id, container.pid, limitStatistics(container, isCpuBounded)),
       )
     this.#refreshing ??= Promise.all([...this.#containers.values()].map(refresh)).finally(() => {
       this.#refreshing = undefined
@@ -348,7 +355,9 @@ export class Containerizer implements Processes {
   usage(containerId: string): ContainerStatistics | undefined {
     const container = this.#containers.get(containerId)
     if (!container) return undefined
-    return this.#lastUsage.get(containerId) ?? boundsOf(container, this.#o.isCpuBounded ?? false)
+    return (
+      this.#lastUsage.get(containerId) ?? limitStatistics(container, this.#o.isCpuBounded ?? false)
+    )
   }
 
   /** As `ImageProvisioner.prune`. Does nothing if the agent provides no images. */
@@ -372,7 +381,7 @@ export class Containerizer implements Processes {
   }
 
   /** Releases all resources of a container. */
-  async #clear(id: string): Promise<void> {
+  async #cleanUp(id: string): Promise<void> {
     const { launcher, isolators, volumes, provisioner, destroyErrors, log } = this.#o
     if (launcher.release) await this.#step({ containerId: id }, 'destroying', launcher.release(id))
     volumes.end(id)
@@ -391,7 +400,7 @@ export class Containerizer implements Processes {
   }
 }
 
-function configOf(
+function containerConfig(
   spec: LaunchSpec,
   account: Account | undefined,
   host: (Host & Pick<Container, 'volumes'>) | undefined,
@@ -402,7 +411,7 @@ function configOf(
     host?.volumes && spec.parent ? { ...spec.parent, volumes: host.volumes } : spec.parent
   const amounts =
     spec.inside === undefined
-      ? { resources: spec.resources ?? NOTHING, limits: spec.limits ?? {} }
+      ? { resources: spec.resources ?? NO_RESOURCES, limits: spec.limits ?? {} }
       : amountsInside(spec, host)
   return {
     containerId,
@@ -419,7 +428,7 @@ function configOf(
 }
 
 /** The container's specification with the changes that isolators made to its program and environment. */
-function planned(spec: LaunchSpec, { program, env }: LaunchPlan): LaunchSpec {
+function applyPlan(spec: LaunchSpec, { program, env }: LaunchPlan): LaunchSpec {
   const all = { ...spec, env: commandEnvironment({ ...spec.env, ...env }, spec.command) }
   if (!program) return all
   const { argv0: _, ...rest } = all
@@ -427,7 +436,10 @@ function planned(spec: LaunchSpec, { program, env }: LaunchPlan): LaunchSpec {
 }
 
 /** Statistics with a container's requests and limits. Isolators that enforce other values override them. */
-function boundsOf({ resources, limits }: Container, isCpuBounded: boolean): ContainerStatistics {
+function limitStatistics(
+  { resources, limits }: Container,
+  isCpuBounded: boolean,
+): ContainerStatistics {
   const { memMb = resources.memMb } = limits
   const cpus = limits.cpus ?? (isCpuBounded ? resources.cpus : Number.POSITIVE_INFINITY)
   return {

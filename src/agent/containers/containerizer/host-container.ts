@@ -41,7 +41,7 @@ export function amountsInside(
 }
 
 /** Whether an isolator has nothing to do because the host's cgroups already limit the container, which has no limit of its own. */
-export function isLeftToHost(
+export function isLimitedByHost(
   { controllers }: Pick<Isolator, 'controllers'>,
   { inside, resources }: LaunchSpec,
 ): boolean {
@@ -49,12 +49,15 @@ export function isLeftToHost(
 }
 
 /** Makes sure that a started container is killed when its host ends. `isRunning`: whether the host still runs; it may have ended during the launch. */
-export function endWith(
+export function killWithHost(
   { joined }: Host,
   { pid, exited }: LaunchedProcess,
-  { launcher, lives }: { readonly launcher: Pick<Launcher, 'killTree'>; readonly lives: boolean },
+  {
+    launcher,
+    isRunning,
+  }: { readonly launcher: Pick<Launcher, 'killTree'>; readonly isRunning: boolean },
 ): void {
-  if (!lives) return launcher.killTree(pid, 'SIGKILL')
+  if (!isRunning) return launcher.killTree(pid, 'SIGKILL')
   joined.add(pid)
   void exited.then(() => joined.delete(pid))
 }

@@ -44,7 +44,7 @@ export class LimitWatch {
   begin(): void {
     if (this.#isRunning || this.#isolators.length === 0) return
     this.#isRunning = true
-    this.#lookIn(WATCH_MS)
+    this.#pollIn(WATCH_MS)
   }
 
   /** The limit that a container exceeded; undefined if there is none, or if its cgroups have just been removed. */
@@ -60,11 +60,11 @@ export class LimitWatch {
     return undefined
   }
 
-  #lookIn(ms: number): void {
-    this.#o.clock.delay(ms, () => void this.#look())
+  #pollIn(ms: number): void {
+    this.#o.clock.delay(ms, () => void this.#poll())
   }
 
-  async #look(): Promise<void> {
+  async #poll(): Promise<void> {
     const { containers, launcher, resume, clock, log } = this.#o
     const startedAtMs = clock.now()
     const watched = [...containers.values()].filter(({ limitation }) => !limitation)
@@ -84,6 +84,6 @@ export class LimitWatch {
     this.#isRunning = containers.size > 0
     if (!this.#isRunning) return
     const pauseMs = (clock.now() - startedAtMs) / WATCH_SHARE
-    this.#lookIn(Math.min(MAX_WATCH_MS, Math.max(WATCH_MS, pauseMs)))
+    this.#pollIn(Math.min(MAX_WATCH_MS, Math.max(WATCH_MS, pauseMs)))
   }
 }

@@ -38,7 +38,7 @@ import { ISOLATORS, type IsolatorName } from '../spec/isolation.ts'
 import { directoriesIn, type IsolationFlags, readPorts } from '../spec/isolation-flags.ts'
 import type { ContainerizerStart } from './start.ts'
 
-type Maker = () => Isolator | Promise<Isolator>
+type IsolatorFactory = () => Isolator | Promise<Isolator>
 
 /** Isolators that work only under the linux launcher. */
 type OnLinux = Extract<
@@ -54,14 +54,14 @@ export async function startIsolators(
   start: ContainerizerStart & { readonly token: string },
   cgroups: CgroupTree | undefined,
 ): Promise<Isolator[]> {
-  const makers: Partial<Record<IsolatorName, Maker>> = {
+  const factories: Partial<Record<IsolatorName, IsolatorFactory>> = {
     ...underAnyLauncher(start),
     ...(cgroups && underLinuxLauncher(start, cgroups)),
   }
   const isolators: Isolator[] = []
   for (const name of ISOLATORS) {
     if (!start.isolation.has(name)) continue
-    const make = makers[name]
+    const make = factories[name]
     if (!make) {
       throw new UserError('invalid_flags', `The isolator '${name}' needs '--launcher=linux'.`)
     }
@@ -78,7 +78,7 @@ function underAnyLauncher({
   flags,
   clock,
   log,
-}: ContainerizerStart): Record<Exclude<IsolatorName, OnLinux>, Maker> {
+}: ContainerizerStart): Record<Exclude<IsolatorName, OnLinux>, IsolatorFactory> {
   const sessions = new SessionUsage()
   return {
     'posix/cpu': () => posixCpuIsolator(sessions),
@@ -106,7 +106,7 @@ function underAnyLauncher({
 function underLinuxLauncher(
   start: ContainerizerStart & { readonly token: string },
   cgroups: CgroupTree,
-): Record<OnLinux, Maker> {
+): Record<OnLinux, IsolatorFactory> {
   const { flags, runtimeDir, machineBytes, ports, gpus, clock, log } = start
   const lists = (): DeviceLists =>
     cgroups.version === 1

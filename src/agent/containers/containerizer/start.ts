@@ -116,7 +116,7 @@ export async function startContainerizer(start: ContainerizerStart): Promise<Con
     clock,
     log,
   }
-  const guarding = {
+  const guardOptions = {
     runtimeDir,
     log,
     token,
@@ -124,8 +124,8 @@ export async function startContainerizer(start: ContainerizerStart): Promise<Con
     ...(recoveryTimeoutMs !== undefined && { recoveryTimeoutMs }),
   }
   if (!linux) {
-    const launcher = await PosixLauncher.start({ ...guarding, logger })
-    return new Containerizer({ launcher, sight: 'links', ...common })
+    const launcher = await PosixLauncher.start({ ...guardOptions, logger })
+    return new Containerizer({ launcher, exposure: 'links', ...common })
   }
   const { tree, programs } = linux
   const controllers = [...new Set(isolators.flatMap(isolator => isolator.controllers ?? []))]
@@ -133,7 +133,7 @@ export async function startContainerizer(start: ContainerizerStart): Promise<Con
   const launcher = new LinuxLauncher({
     programs,
     logger,
-    guard: await AgentGuard.start({ ...guarding, removes: tree.roots(controllers) }),
+    guard: await AgentGuard.start({ ...guardOptions, removes: tree.roots(controllers) }),
     tree,
     controllers,
     destroyTimeoutMs: flags.cgroups_destroy_timeout,
@@ -142,7 +142,7 @@ export async function startContainerizer(start: ContainerizerStart): Promise<Con
   const activity = activityIn(tree, controllers)
   return new Containerizer({
     launcher,
-    sight: 'mounts',
+    exposure: 'mounts',
     ...common,
     ...(activity && { activity }),
   })

@@ -22,7 +22,7 @@ import type {
   JoinedProcess,
   JoinSpec,
   KillSignal,
-  KnownContainer,
+  RecoverableContainer,
   LaunchedProcess,
   LaunchSpec,
   Processes,
@@ -184,7 +184,7 @@ export class DockerContainerizer implements Processes {
 
   /** Follows a started container until its end. */
   #watched(
-    { containerId: id, resources, limits, container: info, volumes }: KnownContainer,
+    { containerId: id, resources, limits, container: info, volumes }: RecoverableContainer,
     client: LaunchedProcess,
     state: DockerState,
   ): LaunchedProcess {
@@ -203,7 +203,7 @@ export class DockerContainerizer implements Processes {
       limitation: undefined,
     }
     this.#containers.set(id, container)
-    this.#o.volumes.goOn(id, volumes)
+    this.#o.volumes.recover(id, volumes)
     this.#o.cgroups.add(id, first)
     const exited = async (): Promise<number> => {
       const ofClient = await client.exited
@@ -245,7 +245,9 @@ export class DockerContainerizer implements Processes {
     }
   }
 
-  async recover(known: readonly KnownContainer[]): Promise<ReadonlyMap<string, LaunchedProcess>> {
+  async recover(
+    known: readonly RecoverableContainer[],
+  ): Promise<ReadonlyMap<string, LaunchedProcess>> {
     const commands = known.map(one =>
       one.container?.type === 'DOCKER'
         ? { containerId: one.containerId, cwd: one.cwd, ...CLIENT_RESOURCES }

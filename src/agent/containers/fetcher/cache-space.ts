@@ -31,17 +31,17 @@ export class CacheSpace {
     isInUse: (key: string) => boolean,
   ): readonly string[] | undefined {
     let used = this.#used + bytes
-    const gone: string[] = []
+    const evicted: string[] = []
     for (const [other, size] of this.#entries) {
       if (used <= this.totalBytes) break
       if (isInUse(other)) continue
       used -= size
-      gone.push(other)
+      evicted.push(other)
     }
     if (used > this.totalBytes) return undefined
-    for (const other of gone) this.#entries.delete(other)
+    for (const other of evicted) this.#entries.delete(other)
     this.#entries.set(key, bytes)
     this.#used = used
-    return gone
+    return evicted
   }
 }

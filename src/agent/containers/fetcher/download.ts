@@ -11,9 +11,9 @@ import { type Account, privilegesOf } from '../../machine/accounts.ts'
 import { programAt } from '../../machine/programs.ts'
 import { spawnPiped } from '../../machine/processes/spawn-piped.ts'
 import type { WebClient } from '../transfer/client.ts'
-import { Pace } from '../transfer/pace.ts'
+import { StallTimer } from '../transfer/stall-timer.ts'
 import { readUrl } from '../transfer/read-url.ts'
-import type { Wanted } from './uri.ts'
+import type { FetchItem } from './uri.ts'
 
 export interface DownloadOptions {
   readonly web: WebClient
@@ -30,15 +30,15 @@ export const asAccount = (account: Account | undefined) => ({
 
 /** Resolves with the number of bytes. Rejects with a `UserError`; the file is incomplete then. */
 export async function download(
-  wanted: Wanted,
+  item: FetchItem,
   path: string,
   account: Account | undefined,
   { web, bytes: maxBytes, stallMs }: DownloadOptions,
   stop: AbortSignal,
 ): Promise<number> {
-  const { source, checksum } = wanted
+  const { source, checksum } = item
   const hash = checksum && createHash(checksum.algorithm)
-  const pace = new Pace({ stallMs, leastBytes: 1 }, stop)
+  const pace = new StallTimer({ stallMs, minBytes: 1 }, stop)
   let bytes = 0
   const counted = async function* (chunks: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
     for await (const chunk of chunks) {
@@ -52,13 +52,13 @@ export async function download(
   try {
     const chunks =
       'path' in source
-        ? pace.read(local(source.path, account, pace.signal))
+        ? pace.read(readLocalFile(source.path, account, pace.signal))
         : readUrl(source.url, { web, pace, isChecked: checksum !== undefined })
     await pipeline(chunks, counted, createWriteStream(path, { flags: 'wx', mode: 0o600 }))
   } catch (error) {
     if (stop.aborted) throw new UserError('unavailable', 'The fetch was cancelled.')
-    const why = messageOf(error)
-    throw new UserError('unavailable', `'${wanted.uri}' could not be fetched: ${why}`, {
+    const reason = messageOf(error)
+    throw new UserError('unavailable', `'${item.uri}' could not be fetched: ${reason}`, {
       cause: error,
     })
   } finally {
@@ -70,7 +70,7 @@ export async function download(
   if (digest !== undefined && digest !== checksum!.hex) {
     throw new UserError(
       'data_damaged',
-      `'${wanted.uri}' has the checksum ${checksum!.algorithm}:${digest}, which does not match the expected one`,
+      `'${item.uri}' has the checksum ${checksum!.algorithm}:${digest}, which does not match the expected one`,
     )
   }
   return bytes
@@ -80,7 +80,7 @@ export async function download(
  * Reads a local file with cat(1) under the task's account, which may have fewer rights than the agent. Node would give cat only the
  * account's primary group; setpriv(1) gives it all of the account's groups.
  */
-function local(path: string, account: Account | undefined, signal: AbortSignal): Readable {
+function readLocalFile(path: string, account: Account | undefined, signal: AbortSignal): Readable {
   const setpriv = account && programAt('setpriv')
   const [program, ...args] = setpriv
     ? ([setpriv, ...privilegesOf(account), '--', 'cat', '--', path] as const)
@@ -92,14 +92,14 @@ function local(path: string, account: Account | undefined, signal: AbortSignal):
     signal,
     killSignal: 'SIGKILL',
   })
-  let said = ''
-  child.stderr.on('data', (chunk: Buffer) => (said = (said + chunk.toString()).slice(0, 300)))
+  let stderr = ''
+  child.stderr.on('data', (chunk: Buffer) => (stderr = (stderr + chunk.toString()).slice(0, 300)))
   const ended = once(child, 'close') as Promise<[number | null]>
   ended.catch(() => {})
   const read = async function* (): AsyncGenerator<Buffer> {
     for await (const chunk of child.stdout) yield chunk as Buffer
     const [code] = await ended
-    if (code !== 0) throw new Error(said.trim() || `cat exited with ${code}`)
+    if (code !== 0) throw new Error(stderr.trim() || `cat exited with ${code}`)
   }
   return Readable.from(read())
 }

@@ -18,9 +18,9 @@ import { LocalActor } from '../spec/local-actor.ts'
 import type { WebClient } from '../transfer/client.ts'
 import { CacheSpace } from './cache-space.ts'
 import { download } from './download.ts'
-import { type Place, place } from './placing.ts'
+import { type Destination, copyToSandbox } from './copy-to-sandbox.ts'
 import { SandboxEntries } from './sandbox-entries.ts'
-import { type Wanted, wantedOf } from './uri.ts'
+import { type FetchItem, parseUri } from './uri.ts'
 
 export interface FetcherOptions {
   /** Directory for downloads and the cache. Only this agent uses it. */
@@ -34,7 +34,7 @@ export interface FetcherOptions {
   readonly log: Logger
 }
 
-export interface Fetch {
+export interface FetchRequest {
   readonly containerId: string
   readonly uris: readonly CommandURI[]
   readonly sandbox: string
@@ -44,9 +44,9 @@ export interface Fetch {
 /** Maximum number of files that one command may extract. */
 const MAX_ENTRIES = 1_000_000
 /** Other accounts can pass through the directory, but cannot list it. */
-const PASSAGE_MODE = 0o711
+const TRAVERSE_ONLY_MODE = 0o711
 
-interface Cached {
+interface CacheEntry {
   path: Promise<string>
   /**
    * Number of fetches that wait for the file or use it. The download is aborted when the last one
@@ -61,7 +61,7 @@ export class Fetcher extends LocalActor {
   readonly #o: FetcherOptions
   readonly #space: CacheSpace
   /** Files that are being downloaded, and files in the cache. */
-  readonly #cached = new Map<string, Cached>()
+  readonly #cached = new Map<string, CacheEntry>()
   #count = 0
   succeeded = 0
   failed = 0
@@ -73,7 +73,7 @@ export class Fetcher extends LocalActor {
     const { directory } = options
     rmSync(directory, { recursive: true, force: true })
     makeDirectories(directory)
-    chmodSync(directory, PASSAGE_MODE)
+    chmodSync(directory, TRAVERSE_ONLY_MODE)
   }
 
   get cache(): Pick<CacheSpace, 'usedBytes' | 'totalBytes'> {
@@ -81,21 +81,24 @@ export class Fetcher extends LocalActor {
   }
 
   /** Rejects with a `UserError` that names the URI that could not be fetched. */
-  fetch(fetch: Fetch, stop: AbortSignal): Promise<void> {
+  fetch(fetch: FetchRequest, stop: AbortSignal): Promise<void> {
     return this.request('fetch', () => this.#fetch(fetch, stop))
   }
 
-  async #fetch({ containerId, uris, sandbox, account }: Fetch, stop: AbortSignal): Promise<void> {
+  async #fetch(
+    { containerId, uris, sandbox, account }: FetchRequest,
+    stop: AbortSignal,
+  ): Promise<void> {
     const { home, limitBytes, log } = this.#o
-    const own = `${this.#o.directory}/f${this.#count++}`
+    const workDirectory = `${this.#o.directory}/f${this.#count++}`
     const limits = { entries: MAX_ENTRIES, bytes: limitBytes }
     try {
-      const all = uris.map(uri => wantedOf(uri, { home }))
-      await this.resume(mkdir(own, { mode: PASSAGE_MODE }))
+      const items = uris.map(uri => parseUri(uri, { home }))
+      await this.resume(mkdir(workDirectory, { mode: TRAVERSE_ONLY_MODE }))
       const entries = new SandboxEntries(limits)
-      for (const wanted of all) {
-        const where = { sandbox, account, entries, limits, stop }
-        await this.#fetchOne(containerId, wanted, `${own}/file`, where)
+      for (const item of items) {
+        const destination = { sandbox, account, entries, limits, stop }
+        await this.#fetchOne(containerId, item, `${workDirectory}/file`, destination)
       }
       this.succeeded++
     } catch (error) {
@@ -106,43 +109,48 @@ export class Fetcher extends LocalActor {
         { cause: error },
       )
     } finally {
-      await this.resume(rm(own, { recursive: true, force: true })).catch((error: unknown) => {
-        log.warn({ path: own, error: messageOf(error) }, 'failed to remove fetched files')
-      })
+      await this.resume(rm(workDirectory, { recursive: true, force: true })).catch(
+        (error: unknown) => {
+          log.warn(
+            { path: workDirectory, error: messageOf(error) },
+            'failed to remove fetched files',
+          )
+        },
+      )
     }
   }
 
   /** Downloads one URI, to the cache or else to `scratch`, and puts it into the sandbox. */
-  async #fetchOne(containerId: string, wanted: Wanted, scratch: string, where: Place) {
-    const { account, stop } = where
+  async #fetchOne(containerId: string, item: FetchItem, scratch: string, destination: Destination) {
+    const { account, stop } = destination
     const step = <T>(verb: string, work: Promise<T>): Promise<T> =>
-      this.resume(work, `container ${containerId}: ${verb} ${wanted.uri}`)
+      this.resume(work, `container ${containerId}: ${verb} ${item.uri}`)
     const use = (file: string): Promise<void> =>
-      step(wanted.packing ? 'extracting' : 'copying', place(wanted, file, where))
-    if (!wanted.cached) {
-      await step('fetching', this.#download(wanted, scratch, account, stop))
+      step(item.format ? 'extracting' : 'copying', copyToSandbox(item, file, destination))
+    if (!item.cached) {
+      await step('fetching', this.#download(item, scratch, account, stop))
       await use(scratch)
       return this.resume(rm(scratch, { force: true }))
     }
-    const key = JSON.stringify([account?.uid, wanted.source, wanted.checksum])
-    const cached = this.#cached.get(key) ?? this.#begin(key, wanted, account)
+    const key = JSON.stringify([account?.uid, item.source, item.checksum])
+    const cached = this.#cached.get(key) ?? this.#startDownload(key, item, account)
     cached.users++
     this.#space.touch(key)
-    const givenUp = new Promise<never>((_, reject) => {
-      const giveUp = (): void => reject(new UserError('unavailable', 'The fetch was cancelled.'))
-      if (stop.aborted) giveUp()
-      else stop.addEventListener('abort', giveUp)
+    const cancelled = new Promise<never>((_, reject) => {
+      const cancel = (): void => reject(new UserError('unavailable', 'The fetch was cancelled.'))
+      if (stop.aborted) cancel()
+      else stop.addEventListener('abort', cancel)
     })
     // `cancelled` may reject after the race is over, when nobody awaits it.
-    givenUp.catch(() => {})
+    cancelled.catch(() => {})
     try {
-      await use(await step('fetching', Promise.race([cached.path, givenUp])))
+      await use(await step('fetching', Promise.race([cached.path, cancelled])))
     } finally {
-      if (--cached.users === 0) this.#unused(key, cached)
+      if (--cached.users === 0) this.#releaseEntry(key, cached)
     }
   }
 
-  #unused(key: string, cached: Cached): void {
+  #releaseEntry(key: string, cached: CacheEntry): void {
     if (cached.state === 'cached') return
     if (cached.state === 'too large') return void this.#remove(cached)
     cached.stop.abort()
@@ -151,19 +159,19 @@ export class Fetcher extends LocalActor {
   }
 
   #download(
-    wanted: Wanted,
+    item: FetchItem,
     file: string,
     account: Account | undefined,
     stop: AbortSignal,
   ): Promise<number> {
     const { limitBytes: bytes, stallMs, web } = this.#o
-    return download(wanted, file, account, { bytes, stallMs, web }, stop)
+    return download(item, file, account, { bytes, stallMs, web }, stop)
   }
 
-  #begin(key: string, wanted: Wanted, account: Account | undefined): Cached {
+  #startDownload(key: string, item: FetchItem, account: Account | undefined): CacheEntry {
     const stop = new AbortController()
-    const cached: Cached = { path: Promise.resolve(''), users: 0, stop, state: 'downloading' }
-    cached.path = this.#keep(key, cached, wanted, account)
+    const cached: CacheEntry = { path: Promise.resolve(''), users: 0, stop, state: 'downloading' }
+    cached.path = this.#downloadToCache(key, cached, item, account)
     this.#cached.set(key, cached)
     cached.path.catch(() => {
       if (this.#cached.get(key) === cached) this.#cached.delete(key)
@@ -171,38 +179,38 @@ export class Fetcher extends LocalActor {
     return cached
   }
 
-  async #keep(
+  async #downloadToCache(
     key: string,
-    cached: Cached,
-    wanted: Wanted,
+    cached: CacheEntry,
+    item: FetchItem,
     account: Account | undefined,
   ): Promise<string> {
     const { directory, log } = this.#o
     const path = `${directory}/c${this.#count++}`
     let bytes: number
     try {
-      bytes = await this.resume(this.#download(wanted, path, account, cached.stop.signal))
+      bytes = await this.resume(this.#download(item, path, account, cached.stop.signal))
     } catch (error) {
       await this.resume(rm(path, { force: true }))
       throw error
     }
     const isInUse = (other: string): boolean => (this.#cached.get(other)?.users ?? 0) > 0
-    const gone = this.#space.admit(key, bytes, isInUse)
-    cached.state = gone ? 'cached' : 'too large'
-    for (const other of gone ?? []) {
+    const evicted = this.#space.admit(key, bytes, isInUse)
+    cached.state = evicted ? 'cached' : 'too large'
+    for (const other of evicted ?? []) {
       const old = this.#cached.get(other)
       this.#cached.delete(other)
       if (old) void this.#remove(old)
     }
-    if (!gone) {
+    if (!evicted) {
       // The fetches that wait for this file still get it. The next task downloads the URI again.
-      log.info({ uri: wanted.uri, bytes }, 'the fetched file does not fit into the cache')
+      log.info({ uri: item.uri, bytes }, 'the fetched file does not fit into the cache')
       this.#cached.delete(key)
     }
     return path
   }
 
-  async #remove({ path }: Cached): Promise<void> {
+  async #remove({ path }: CacheEntry): Promise<void> {
     await rm(await path, { force: true }).catch(() => {})
   }
 }

@@ -18,10 +18,10 @@ export interface ArchiveLimits {
 
 const PERMISSIONS = 0o777
 /** The agent writes the task's output to these files. */
-const OUTPUT: readonly string[] = ['stdout', 'stderr']
+const LOG_FILES: readonly string[] = ['stdout', 'stderr']
 
 /** Permissions that every directory gets: tar(1) must be able to write into it, and an agent without root must be able to remove it. */
-const OWNERS = 0o700
+const OWNER_RWX = 0o700
 
 export class SandboxEntries {
   readonly #limits: ArchiveLimits
@@ -37,13 +37,13 @@ export class SandboxEntries {
   take(header: TarHeader): TarHeader | undefined {
     const { type, size } = header
     this.#entries++
-    const { entries: most } = this.#limits
-    if (this.#entries > most) throw refused(`has more than ${most} files`)
+    const { entries: max } = this.#limits
+    if (this.#entries > max) throw refused(`has more than ${max} files`)
     this.count(size)
-    const name = this.place(header.name)
+    const name = this.resolve(header.name)
     if (type === 'device' || name === '') return undefined
     const mode =
-      type === 'directory' ? (header.mode & PERMISSIONS) | OWNERS : header.mode & PERMISSIONS
+      type === 'directory' ? (header.mode & PERMISSIONS) | OWNER_RWX : header.mode & PERMISSIONS
     const plain = { ...header, name, mode, uid: 0, gid: 0, xattrs: new Map<string, Buffer>() }
     if (type === 'link') return this.#hardLink(plain)
     this.#links.delete(name)
@@ -53,7 +53,7 @@ export class SandboxEntries {
 
   #hardLink(header: TarHeader): TarHeader {
     const { name } = header
-    const linkName = this.place(header.linkName)
+    const linkName = this.resolve(header.linkName)
     // A hard link to a symbolic link is a symbolic link too.
     const target = this.#links.get(linkName)
     if (target === undefined) this.#links.delete(name)
@@ -64,13 +64,13 @@ export class SandboxEntries {
   /** Counts bytes. Throws a `UserError` above the limit. */
   count(bytes: number): void {
     this.#bytes += bytes
-    const { bytes: most } = this.#limits
-    if (this.#bytes > most)
-      throw refused(`is larger than ${most} bytes when extracted (--fetcher_size_limit)`)
+    const { bytes: max } = this.#limits
+    if (this.#bytes > max)
+      throw refused(`is larger than ${max} bytes when extracted (--fetcher_size_limit)`)
   }
 
   /** Turns a name into a path below the sandbox that leads through no link. Empty: the sandbox itself. */
-  place(path: string): string {
+  resolve(path: string): string {
     const parts = path.split('/').filter(part => part !== '' && part !== '.')
     if (parts.includes('..')) throw refused(`has an entry '${shown(path)}' that contains '..'`)
     const last = parts.pop()
@@ -80,7 +80,7 @@ export class SandboxEntries {
       throw refused(`has an entry '${shown(path)}' that leaves the sandbox through a symlink`)
     }
     const name = parent === '' ? last : `${parent}/${last}`
-    if (OUTPUT.includes(name)) {
+    if (LOG_FILES.includes(name)) {
       throw refused(`has an entry '${shown(path)}' that would overwrite the task's log file`)
     }
     return name
@@ -89,4 +89,5 @@ export class SandboxEntries {
 
 const shown = (path: string): string => Buffer.from(path, 'latin1').toString().slice(0, 200)
 
-const refused = (why: string): UserError => new UserError('invalid_value', `the archive ${why}`)
+const refused = (reason: string): UserError =>
+  new UserError('invalid_value', `the archive ${reason}`)

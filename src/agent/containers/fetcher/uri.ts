@@ -4,16 +4,16 @@
 import { UserError } from '../../../base/errors.ts'
 import { shownUrl } from '../../../base/shown-url.ts'
 import type { CommandURI } from '../../../messages/command.ts'
-import { type Packing, packingOf } from './packing.ts'
+import { type ArchiveFormat, archiveFormatOf } from './archive-format.ts'
 
-export interface Wanted {
+export interface FetchItem {
   /** The URI without its secrets, for messages. */
   readonly uri: string
   /** A local path, or a remote URL. */
   readonly source: { readonly path: string } | { readonly url: URL }
   /** Path below the sandbox. */
   readonly name: string
-  readonly packing: Packing | undefined
+  readonly format: ArchiveFormat | undefined
   readonly isExecutable: boolean
   /** Whether the file is fetched through the cache. */
   readonly cached: boolean
@@ -26,8 +26,8 @@ export interface Checksum {
   readonly hex: string
 }
 
-const SERVED: ReadonlySet<string> = new Set(['http', 'https', 'ftp', 'ftps'])
-const HADOOP: ReadonlySet<string> = new Set(['hdfs', 'hftp', 's3', 's3a', 's3n'])
+const REMOTE_SCHEMES: ReadonlySet<string> = new Set(['http', 'https', 'ftp', 'ftps'])
+const HADOOP_SCHEMES: ReadonlySet<string> = new Set(['hdfs', 'hftp', 's3', 's3a', 's3n'])
 const HEX_LENGTHS = { sha256: 64, sha512: 128 }
 
 export interface UriContext {
@@ -36,12 +36,12 @@ export interface UriContext {
 }
 
 /** Throws a `UserError` that names the URI. */
-export function wantedOf(uri: CommandURI, context: UriContext): Wanted {
+export function parseUri(uri: CommandURI, context: UriContext): FetchItem {
   const { extract = true, executable = false, cache = false, output_file: output } = uri
   const value = uri.value.trimStart()
   const shown = shownUrl(value)
-  const refuse = (why: string): never => {
-    throw new UserError('invalid_value', `the URI '${shown}' ${why}`)
+  const refuse = (reason: string): never => {
+    throw new UserError('invalid_value', `the URI '${shown}' ${reason}`)
   }
   if (value === '' || /[\0\\']/.test(value))
     refuse('is empty, or contains NUL, a backslash or a single quote')
@@ -56,34 +56,36 @@ export function wantedOf(uri: CommandURI, context: UriContext): Wanted {
         : `has the output_file '${output}', which is not a relative path inside the sandbox`,
     )
   }
-  const packing = extract && !executable ? packingOf(name) : undefined
+  const format = extract && !executable ? archiveFormatOf(name) : undefined
   return {
     uri: shown,
     source,
     name,
-    packing,
+    format,
     isExecutable: executable,
     cached: cache,
     checksum: uri.checksum === undefined ? undefined : checksumOf(uri.checksum, refuse),
   }
 }
 
-type Refuse = (why: string) => never
+type Refuse = (reason: string) => never
 
-function sourceOf(value: string, { home }: UriContext, refuse: Refuse): Wanted['source'] {
+function sourceOf(value: string, { home }: UriContext, refuse: Refuse): FetchItem['source'] {
   if (value.startsWith('/')) return { path: value }
   if (value.startsWith('file://')) {
     const path = value.slice('file://'.length).replace(/^localhost(?=\/)/, '')
     return path.startsWith('/') ? { path } : refuse('has no absolute path')
   }
   const scheme = /^([a-zA-Z][\w+.-]*):/.exec(value)?.[1]?.toLowerCase()
-  if (scheme !== undefined && SERVED.has(scheme)) {
+  if (scheme !== undefined && REMOTE_SCHEMES.has(scheme)) {
     return URL.canParse(value) ? { url: new URL(value) } : refuse('is malformed')
   }
   if (scheme !== undefined) {
-    const hint = HADOOP.has(scheme) ? '. Hadoop is not supported; use WebHDFS over http' : ''
+    const hint = HADOOP_SCHEMES.has(scheme)
+      ? '. Hadoop is not supported; use WebHDFS over http'
+      : ''
     return refuse(
-      `has the unsupported scheme '${scheme}'; use ${[...SERVED].join(', ')} or file${hint}`,
+      `has the unsupported scheme '${scheme}'; use ${[...REMOTE_SCHEMES].join(', ')} or file${hint}`,
     )
   }
   if (home === undefined) return refuse('is relative, and the agent has no --frameworks_home')

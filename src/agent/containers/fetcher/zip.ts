@@ -5,11 +5,11 @@ import { Readable } from 'node:stream'
 import { crc32 } from 'node:zlib'
 import { type Entry, getFileNameLowLevel, type ZipFile } from 'yauzl'
 import { UserError } from '../../../base/errors.ts'
-import { byProgram, decompressed, type Start } from '../images/compression.ts'
+import { decompressWithCommand, decompressed, type SpawnCommand } from '../images/compression.ts'
 import { type EntryType, padded, type TarHeader } from '../images/tar.ts'
 import { END_OF_ARCHIVE, headerBlocks } from '../images/tar-writer.ts'
 import { programAt } from '../../machine/programs.ts'
-import { openZip } from './zip-place.ts'
+import { openZip } from './zip-bounds.ts'
 
 const IS_UTF8 = 0x800
 const UNICODE_PATH = 0x7075
@@ -22,10 +22,10 @@ const MAX_LINK = 4096
 
 const DEFLATE64 = 9
 /** Compression methods whose data begins with its own magic bytes: bzip2, zstd (two numbers) and xz. */
-const SELF_TOLD: readonly number[] = [12, 20, 93, 95]
+const METHODS_WITH_MAGIC: readonly number[] = [12, 20, 93, 95]
 
 /** Yields a tar archive. Throws if the file is not a zip archive, or is damaged or encrypted. `start` runs programs that decompress. */
-export async function* tarOfZip(path: string, start: Start): AsyncGenerator<Buffer> {
+export async function* tarOfZip(path: string, start: SpawnCommand): AsyncGenerator<Buffer> {
   const file = await open(path, 'r')
   // The file is closed after all streams that read from it, also if the reader of the archive gives up.
   try {
@@ -37,20 +37,28 @@ export async function* tarOfZip(path: string, start: Start): AsyncGenerator<Buff
   }
 }
 
-async function* tarOfEntry(zip: ZipFile, entry: Entry, start: Start): AsyncGenerator<Buffer> {
+async function* tarOfEntry(
+  zip: ZipFile,
+  entry: Entry,
+  start: SpawnCommand,
+): AsyncGenerator<Buffer> {
   const name = nameOf(entry)
   const mode = entry.externalFileAttributes >>> 16
   const type = name.endsWith('/') ? 'directory' : (TYPES[mode & TYPE_BITS] ?? 'file')
-  const data = dataOf(zip, entry, name, start)
-  const linkName = type === 'symlink' ? await textOf(data, name) : ''
+  const data = verifiedData(zip, entry, name, start)
+  const linkName = type === 'symlink' ? await linkTarget(data, name) : ''
   const size = type === 'file' ? entry.uncompressedSize : 0
-  yield headerBlocks({ ...plain(entry, mode, type), name, linkName, size })
+  yield headerBlocks({ ...baseHeader(entry, mode, type), name, linkName, size })
   if (type !== 'file') return
   yield* data
   yield Buffer.alloc(padded(size) - size)
 }
 
-function plain(entry: Entry, mode: number, type: EntryType): Omit<TarHeader, 'name' | 'linkName'> {
+function baseHeader(
+  entry: Entry,
+  mode: number,
+  type: EntryType,
+): Omit<TarHeader, 'name' | 'linkName'> {
   const seconds = Math.floor(entry.getLastModDate().getTime() / 1000)
   // Many programs write no mode.
   const permissions = mode === 0 ? (type === 'directory' ? 0o755 : 0o644) : mode & 0o7777
@@ -85,11 +93,11 @@ function isUtf8(bytes: Buffer): boolean {
   }
 }
 
-async function* dataOf(
+async function* verifiedData(
   zip: ZipFile,
   entry: Entry,
   name: string,
-  start: Start,
+  start: SpawnCommand,
 ): AsyncGenerator<Buffer> {
   const { uncompressedSize: size } = entry
   let sum = 0
@@ -110,7 +118,7 @@ async function openEntry(
   zip: ZipFile,
   entry: Entry,
   name: string,
-  start: Start,
+  start: SpawnCommand,
 ): Promise<AsyncIterable<Buffer>> {
   const { compressionMethod: method } = entry
   if (entry.isEncrypted()) {
@@ -121,10 +129,10 @@ async function openEntry(
   }
   if (entry.canDecodeFileData()) return zip.openReadStreamPromise(entry)
   const raw = (): Promise<Readable> => zip.openReadStreamPromise(entry, { decodeFileData: false })
-  if (SELF_TOLD.includes(method))
+  if (METHODS_WITH_MAGIC.includes(method))
     return decompressed(await raw(), start, `'${name}' in the archive`)
   if (method === DEFLATE64 && programAt('funzip') !== undefined) {
-    return byProgram(await withHeader(raw()), () => start('funzip', []), 'funzip')
+    return decompressWithCommand(await withHeader(raw()), () => start('funzip', []), 'funzip')
   }
   throw new UserError(
     'not_implemented',
@@ -146,7 +154,7 @@ async function withHeader(data: Promise<Readable>): Promise<Readable> {
   return Readable.from(bytes(), { objectMode: false })
 }
 
-async function textOf(data: AsyncIterable<Buffer>, name: string): Promise<string> {
+async function linkTarget(data: AsyncIterable<Buffer>, name: string): Promise<string> {
   let text = ''
   for await (const chunk of data) {
     text += chunk.toString('latin1')

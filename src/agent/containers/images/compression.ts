@@ -10,7 +10,7 @@ import { UserError } from '../../../base/errors.ts'
 import { programAt } from '../../machine/programs.ts'
 
 /** Starts a program with pipes for its input, output and errors. */
-export type Start = (program: string, args: readonly string[]) => ChildProcess
+export type SpawnCommand = (program: string, args: readonly string[]) => ChildProcess
 
 /** How many leading bytes are needed to recognize the compression. */
 export const MAGIC_BYTES = 10
@@ -41,8 +41,8 @@ export const compressionOf = (first: Buffer): Compression | undefined =>
 /** Returns the bytes of an archive, decompressed if it is compressed. A caller that stops early has to call `return` of the iterator. */
 export async function decompressed(
   archive: Readable,
-  start: Start,
-  what: string,
+  start: SpawnCommand,
+  subject: string,
 ): Promise<AsyncIterable<Buffer>> {
   const first = await firstBytes(archive)
   // The stream has already ended, so it is too short to be a compressed archive.
@@ -52,14 +52,15 @@ export async function decompressed(
   if (!compression) return archive
   const { name, args } = compression
   if (name === 'gzip') return through(archive, zlib.createGunzip())
-  if (programAt(name) !== undefined) return byProgram(archive, () => start(name, args), name)
+  if (programAt(name) !== undefined)
+    return decompressWithCommand(archive, () => start(name, args), name)
   // Node has had zstd since 22.15.
   if (name === 'zstd' && 'createZstdDecompress' in zlib) {
     return through(archive, (zlib.createZstdDecompress as () => zlib.Gunzip)())
   }
   throw new UserError(
     'not_found',
-    `${what} is compressed with ${name}, but the command '${name}' is not installed on the agent`,
+    `${subject} is compressed with ${name}, but the command '${name}' is not installed on the agent`,
   )
 }
 
@@ -72,15 +73,15 @@ function through(archive: Readable, filter: zlib.Gunzip): AsyncIterable<Buffer> 
 }
 
 /** `start` runs a program that reads `archive`. */
-export async function* byProgram(
+export async function* decompressWithCommand(
   archive: Readable,
   start: () => ChildProcess,
   name: string,
 ): AsyncGenerator<Buffer> {
   const child = start()
   const ended = once(child, 'close') as Promise<[number | null]>
-  let said = ''
-  child.stderr!.on('data', (chunk: Buffer) => (said = (said + chunk.toString()).slice(0, 300)))
+  let stderr = ''
+  child.stderr!.on('data', (chunk: Buffer) => (stderr = (stderr + chunk.toString()).slice(0, 300)))
   const fed = pipeline(archive, child.stdin!)
   // The program's exit status tells more than a broken pipe.
   for (const promise of [ended, fed]) promise.catch(() => {})
@@ -88,7 +89,7 @@ export async function* byProgram(
     for await (const chunk of child.stdout!) yield chunk as Buffer
     const [code] = await ended
     // A truncated archive may yield output that looks complete. Only the exit status tells.
-    if (code !== 0) throw new Error(said.trim() || `${name} exited with ${code}`)
+    if (code !== 0) throw new Error(stderr.trim() || `${name} exited with ${code}`)
     if (archive.errored) throw archive.errored
   } finally {
     child.kill('SIGKILL')

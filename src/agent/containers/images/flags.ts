@@ -4,8 +4,8 @@ import { defineFlags, type FlagValues, flag } from '../../../base/flags.ts'
 import type { IsolationFlags } from '../spec/isolation-flags.ts'
 import { parseIsolation } from '../spec/isolation.ts'
 import type { DockerFlags } from '../docker/flags.ts'
-import { readGcConfig } from './garbage.ts'
-import { DOCKER_HUB, whyNoRegistryUrl } from './registry-url.ts'
+import { readGcConfig } from './image-gc.ts'
+import { DOCKER_HUB, validateRegistryUrl } from './registry-url.ts'
 
 const group = 'Images'
 
@@ -26,7 +26,7 @@ export const imageFlags = defineFlags({
     defaultText: `${DOCKER_HUB}, Docker Hub`,
     validate: text =>
       isUrl(text)
-        ? whyNoRegistryUrl(text)
+        ? validateRegistryUrl(text)
         : text.startsWith('/')
           ? undefined
           : `'${text}' is neither a URL nor an absolute path`,

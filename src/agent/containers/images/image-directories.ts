@@ -25,14 +25,14 @@ export async function neededDirectories(
   workingDir: string,
 ): Promise<readonly Directory[]> {
   const tree = new MergedTree(layers)
-  const wanted = new Set<string>()
+  const required = new Set<string>()
   for (const path of new Set(layers.flatMap(({ implied = [] }) => implied))) {
     const found = await tree.find(path)
-    if (found?.kind === 'directory' && found.isImplied) wanted.add(path)
+    if (found?.kind === 'directory' && found.isImplied) required.add(path)
   }
   const missing = await missingDirectory(tree, Buffer.from(workingDir).toString('latin1'))
-  if (missing !== undefined) wanted.add(missing)
-  const all = new Set([...wanted].flatMap(path => [...parentsOf(path), path]))
+  if (missing !== undefined) required.add(missing)
+  const all = new Set([...required].flatMap(path => [...parentsOf(path), path]))
   const needed: Directory[] = []
   // A parent's path is the beginning of its children's, so it sorts before them.
   for (const path of [...all].toSorted()) {
@@ -45,36 +45,39 @@ export async function neededDirectories(
 /** Resolves the image's links in `directory`, and returns the path to create. Undefined if the directory exists, or a file is in its place. */
 async function missingDirectory(tree: MergedTree, directory: string): Promise<string | undefined> {
   const left = directory.split('/').toReversed()
-  const ways: string[] = []
+  const resolved: string[] = []
   let isMissing = false
   for (let hops = 0; left.length > 0; ) {
     const part = left.pop()!
     if (part === '' || part === '.') continue
     if (part === '..') {
-      ways.pop()
+      resolved.pop()
       isMissing = false
       continue
     }
-    const way = [...ways.slice(-1), part].join('/')
-    const found: Found | undefined = isMissing ? undefined : await tree.find(way)
+    const candidate = [...resolved.slice(-1), part].join('/')
+    const found: Found | undefined = isMissing ? undefined : await tree.find(candidate)
     if (found?.kind === 'other') return undefined
     if (found?.kind !== 'link') {
-      ways.push(way)
+      resolved.push(candidate)
       isMissing ||= !found
       continue
     }
     if (++hops > MAX_HOPS) return undefined
-    if (found.target.startsWith('/')) ways.length = 0
+    if (found.target.startsWith('/')) resolved.length = 0
     left.push(...found.target.split('/').toReversed())
   }
-  return isMissing ? ways.at(-1) : undefined
+  return isMissing ? resolved.at(-1) : undefined
 }
 
 /**
  * Makes directories below `target`, or changes those that are there. No other process writes to `target` in the meantime. A link of the
  * image is never followed, since all parents of a directory are in the list.
  */
-export async function makeNeeded(target: string, directories: readonly Directory[]): Promise<void> {
+export async function createDirectories(
+  target: string,
+  directories: readonly Directory[],
+): Promise<void> {
   for (const { path, like } of directories) {
     const at = bytesBelow(target, path)
     await mkdir(at).catch(() => {})

@@ -18,7 +18,7 @@ import type { EntryType, TarHeader } from './tar.ts'
 const WHITEOUT = '.wh.'
 const OPAQUE = '.wh..wh..opq'
 /** Prefix of other marks of aufs, which are ignored. */
-const OF_AUFS = '.wh..wh.'
+const AUFS_PREFIX = '.wh..wh.'
 
 const OPAQUE_XATTR = 'trusted.overlay.opaque'
 /** Attributes that an image may set. Others control the machine: `trusted.overlay.` tells overlayfs what to show. */
@@ -33,7 +33,7 @@ export interface LayerLimits {
 export type MarkStyle = 'overlay' | 'list'
 
 /** What a layer changes in lower layers, as lists of paths (latin1: one character per byte). */
-export interface Marks {
+export interface LayerMarks {
   /** Removed files of lower layers. */
   readonly whiteouts: readonly string[]
   /** Directories whose lower content is removed. */
@@ -62,7 +62,7 @@ export class LayerEntries {
   }
 
   /** The marks by which this layer changes lower layers. Complete after `rest`. */
-  get marks(): Marks {
+  get marks(): LayerMarks {
     return {
       whiteouts: [...this.#whiteouts],
       opaques: [...this.#opaques],
@@ -80,7 +80,7 @@ export class LayerEntries {
     }
     if (parts.some(part => part.startsWith(WHITEOUT))) return undefined
     const parent = this.#follow(parts.join('/'), header.name)
-    if (last.startsWith(OF_AUFS) && last !== OPAQUE) return undefined
+    if (last.startsWith(AUFS_PREFIX) && last !== OPAQUE) return undefined
     this.#imply(parent, header.mtime)
     const path = below(parent, last)
     if (last === OPAQUE) this.#opaques.add(parent)

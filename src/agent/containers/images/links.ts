@@ -4,7 +4,7 @@
 const MAX_HOPS = 40
 
 /** Why a name cannot be followed. `link` is the link at which that became clear. */
-export interface Astray {
+export interface UnresolvedLink {
   readonly link: string
 }
 
@@ -27,33 +27,33 @@ export class Links {
    * Returns the same path without links and dots. With `stays` 'in root' there is nothing above the root, as in a file system: `/..` is
    * `/`. With 'below', an absolute link or a link that leads above the root yields `Astray`.
    */
-  follow(path: string, stays: 'in root' | 'below'): string | Astray {
+  follow(path: string, stays: 'in root' | 'below'): string | UnresolvedLink {
     const left = path.split('/').toReversed()
-    const ways = ['']
+    const resolved = ['']
     let link = ''
     let hops = 0
     while (left.length > 0) {
       const part = left.pop()!
       if (part === '' || part === '.') continue
       if (part === '..') {
-        if (ways.length > 1) ways.pop()
+        if (resolved.length > 1) resolved.pop()
         else if (stays === 'below') return { link }
         continue
       }
-      const way = ways.length === 1 ? part : `${ways.at(-1)}/${part}`
-      const target = this.#targets.get(way)
+      const candidate = resolved.length === 1 ? part : `${resolved.at(-1)}/${part}`
+      const target = this.#targets.get(candidate)
       if (target === undefined) {
-        ways.push(way)
+        resolved.push(candidate)
         continue
       }
-      link = way
+      link = candidate
       if (++hops > MAX_HOPS) return { link }
       if (target.startsWith('/')) {
         if (stays === 'below') return { link }
-        ways.length = 1
+        resolved.length = 1
       }
       left.push(...target.split('/').toReversed())
     }
-    return ways.at(-1)!
+    return resolved.at(-1)!
   }
 }

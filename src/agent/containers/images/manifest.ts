@@ -81,12 +81,13 @@ export async function readManifest(
   const docker = await files.read('manifest.json', MAX_JSON)
   // An image that is named by a digest needs OCI's index, since `manifest.json` has no digests of manifests.
   if (reference.digest !== undefined || !docker) {
-    if (index) return ofIndex(files, parse(Index, index, 'index.json'), reference, architecture)
+    if (index)
+      return readOciIndex(files, parse(Index, index, 'index.json'), reference, architecture)
     const what = docker ? 'cannot be referenced by digest' : 'is not an image'
-    throw bad(reference, `the archive or directory ${what}: it has no index.json`)
+    throw unusableImage(reference, `the archive or directory ${what}: it has no index.json`)
   }
-  const own = parse(v.union([DockerManifest, v.looseObject({})]), docker, 'manifest.json')
-  if (Array.isArray(own)) return ofDocker(files, own, reference)
+  const parsed = parse(v.union([DockerManifest, v.looseObject({})]), docker, 'manifest.json')
+  if (Array.isArray(parsed)) return readDockerManifest(files, parsed, reference)
   return follow(docker, 'manifest.json', text => text.replace('sha256:', ''), {
     files,
     reference,
@@ -94,29 +95,30 @@ export async function readManifest(
   })
 }
 
-async function ofDocker(
+async function readDockerManifest(
   files: ImageFiles,
   images: v.InferOutput<typeof DockerManifest>,
   reference: Reference,
 ): Promise<Manifest> {
-  const wanted = bare(referenceText(reference))
+  const wanted = shortName(referenceText(reference))
   // If the archive has only one image, that image is used, whatever name it was saved under.
   const image =
     images.length === 1
       ? images[0]
-      : images.find(each => each.RepoTags?.some(name => bare(name) === wanted))
-  if (!image) throw bad(reference, 'the archive contains several images, but none with this name')
-  const text = await needed(files, image.Config, reference)
+      : images.find(each => each.RepoTags?.some(name => shortName(name) === wanted))
+  if (!image)
+    throw unusableImage(reference, 'the archive contains several images, but none with this name')
+  const text = await readRequired(files, image.Config, reference)
   return manifest(text, image.Layers, reference)
 }
 
-async function ofIndex(
+async function readOciIndex(
   files: ImageFiles,
   index: v.InferOutput<typeof Index>,
   reference: Reference,
   architecture: Architecture,
 ): Promise<Manifest> {
-  const { digest: name } = chosen(index.manifests, reference, architecture)
+  const { digest: name } = selectManifest(index.manifests, reference, architecture)
   const image = { files, reference, architecture }
   return follow(await blob(files, name, reference, blobName), name, blobName, image)
 }
@@ -129,14 +131,14 @@ function follow(
   {
     files,
     ...image
-  }: Pick<Following, 'reference' | 'architecture'> & { readonly files: ImageFiles },
+  }: Pick<ManifestWalk, 'reference' | 'architecture'> & { readonly files: ImageFiles },
 ): Promise<Manifest> {
   const get = (each: Descriptor): Promise<Buffer> =>
     blob(files, each.digest, image.reference, nameOf)
   return followManifests({ first, name, ...image, get, layer: each => nameOf(each.digest) })
 }
 
-export interface Following {
+export interface ManifestWalk {
   /** A manifest, or an index of manifests. */
   readonly first: Buffer
   readonly name: string
@@ -149,34 +151,34 @@ export interface Following {
 }
 
 /** Follows indices to the manifest for this machine, and reads it. */
-export async function followManifests(following: Following): Promise<Manifest> {
-  const { reference, architecture, get, layer } = following
-  let { first: text, name } = following
+export async function followManifests(walk: ManifestWalk): Promise<Manifest> {
+  const { reference, architecture, get, layer } = walk
+  let { first: text, name } = walk
   for (let depth = 0; depth < MAX_DEPTH; depth++) {
     const json = parse(v.union([Index, OciManifest, OldManifest]), text, name)
-    if ('fsLayers' in json) throw bad(reference, 'manifest schema 1 is not supported')
+    if ('fsLayers' in json) throw unusableImage(reference, 'manifest schema 1 is not supported')
     if ('layers' in json) {
       if (json.layers.some(({ mediaType }) => mediaType.endsWith('+encrypted'))) {
-        throw bad(reference, 'its layers are encrypted')
+        throw unusableImage(reference, 'its layers are encrypted')
       }
       const config = await get(json.config, 'config')
       return manifest(config, json.layers.map(layer), reference)
     }
-    const [ours] = json.manifests.filter(({ platform }) => runsHere(platform, architecture))
-    if (!ours) throw bad(reference, `it has no manifest for linux/${architecture}`)
-    text = await get(ours, 'manifest')
-    name = ours.digest
+    const [match] = json.manifests.filter(({ platform }) => matchesPlatform(platform, architecture))
+    if (!match) throw unusableImage(reference, `it has no manifest for linux/${architecture}`)
+    text = await get(match, 'manifest')
+    name = match.digest
   }
-  throw bad(reference, 'its indexes are nested too deeply')
+  throw unusableImage(reference, 'its indexes are nested too deeply')
 }
 
 const TAG_ANNOTATIONS = ['io.containerd.image.name', 'org.opencontainers.image.ref.name']
 
 /** Strips default registries and `library/` from an image name: tools write names in full, in short, or as a tag only. */
-const bare = (name: string): string =>
+const shortName = (name: string): string =>
   name.replace(/^(localhost|(index\.)?docker\.io)\//, '').replace(/^library\//, '')
 
-function chosen(
+function selectManifest(
   manifests: readonly Descriptor[],
   reference: Reference,
   architecture: Architecture,
@@ -184,20 +186,22 @@ function chosen(
   if (reference.digest !== undefined) {
     const found = manifests.find(each => each.digest === reference.digest)
     if (found) return found
-    throw bad(reference, 'its index has no manifest with this digest')
+    throw unusableImage(reference, 'its index has no manifest with this digest')
   }
-  const names = [bare(referenceText(reference)), reference.tag ?? '']
+  const names = [shortName(referenceText(reference)), reference.tag ?? '']
   const named = TAG_ANNOTATIONS.map(key =>
-    manifests.filter(({ annotations }) => names.includes(bare(annotations?.[key] ?? ''))),
+    manifests.filter(({ annotations }) => names.includes(shortName(annotations?.[key] ?? ''))),
   ).find(found => found.length > 0)
-  const here = (named ?? manifests).filter(({ platform }) => runsHere(platform, architecture))
+  const here = (named ?? manifests).filter(({ platform }) =>
+    matchesPlatform(platform, architecture),
+  )
   const [first] = here
-  if (!first) throw bad(reference, `its index has no manifest for linux/${architecture}`)
+  if (!first) throw unusableImage(reference, `its index has no manifest for linux/${architecture}`)
   if (named || here.every(({ digest }) => digest === first.digest)) return first
-  throw bad(reference, 'its index contains several manifests, but none with this name')
+  throw unusableImage(reference, 'its index contains several manifests, but none with this name')
 }
 
-const runsHere = (platform: Descriptor['platform'], architecture: string): boolean =>
+const matchesPlatform = (platform: Descriptor['platform'], architecture: string): boolean =>
   !platform || (platform.os === 'linux' && platform.architecture === architecture)
 
 /** The operating system that an image is for. Docker has not always written this field. */
@@ -206,13 +210,13 @@ const System = v.object({ os: v.optional(v.string(), '') })
 function manifest(text: Buffer, files: readonly string[], reference: Reference): Manifest {
   const { os } = parse(System, text, 'config')
   if (os !== '' && os !== 'linux')
-    throw bad(reference, `it is for the operating system '${os.slice(0, 100)}'`)
+    throw unusableImage(reference, `it is for the operating system '${os.slice(0, 100)}'`)
   const config = parse(ImageConfig, text, 'config')
   const { diff_ids: ids } = config.rootfs
   if (ids.length !== files.length) {
-    throw bad(reference, `it has ${files.length} layers, but ${ids.length} layer digests`)
+    throw unusableImage(reference, `it has ${files.length} layers, but ${ids.length} layer digests`)
   }
-  if (files.length === 0) throw bad(reference, 'it has no layers')
+  if (files.length === 0) throw unusableImage(reference, 'it has no layers')
   return {
     config: runtimeConfig(config),
     layers: files.map((file, i) => ({ file, diffId: ids[i]! })),
@@ -232,15 +236,19 @@ async function blob(
   nameOf: NameOf,
 ): Promise<Buffer> {
   const name = nameOf(text)
-  const bytes = await needed(files, name, reference)
+  const bytes = await readRequired(files, name, reference)
   if (`sha256:${createHash('sha256').update(bytes).digest('hex')}` === text) return bytes
-  throw bad(reference, `'${name}' does not match its digest`)
+  throw unusableImage(reference, `'${name}' does not match its digest`)
 }
 
-async function needed(files: ImageFiles, file: string, reference: Reference): Promise<Buffer> {
+async function readRequired(
+  files: ImageFiles,
+  file: string,
+  reference: Reference,
+): Promise<Buffer> {
   const bytes = await files.read(file, MAX_JSON)
   if (bytes) return bytes
-  throw bad(reference, `it has no file '${file.slice(0, 200)}'`)
+  throw unusableImage(reference, `it has no file '${file.slice(0, 200)}'`)
 }
 
 function parse<S extends v.GenericSchema>(
@@ -264,5 +272,5 @@ function parse<S extends v.GenericSchema>(
   )
 }
 
-const bad = (reference: Reference, why: string): UserError =>
+const unusableImage = (reference: Reference, why: string): UserError =>
   new UserError('invalid_value', `the image '${referenceText(reference)}' cannot be used: ${why}`)

@@ -4,9 +4,9 @@
 
 import type { Stats } from 'node:fs'
 import { lstat, readlink } from 'node:fs/promises'
-import type { Marks } from './layer-entries.ts'
+import type { LayerMarks } from './layer-entries.ts'
 
-export interface TreeLayer extends Marks {
+export interface TreeLayer extends LayerMarks {
   /** Directory of the layer's files. */
   readonly path: string
 }
@@ -50,7 +50,7 @@ export class MergedTree {
   async find(path: string): Promise<Found | undefined> {
     let implied: Stats | undefined
     for (const layer of this.#topmostFirst) {
-      const file = await look(layer, path)
+      const file = await statInLayer(layer, path)
       if (file === 'hidden') break
       if (file?.isDirectory()) {
         if (!layer.implied.has(path)) {
@@ -80,7 +80,7 @@ export function parentsOf(path: string): string[] {
 }
 
 /** The file at a path in one layer. 'hidden' if a parent is not a directory, which also hides the path in lower layers. */
-async function look(layer: Layer, path: string): Promise<Stats | 'hidden' | undefined> {
+async function statInLayer(layer: Layer, path: string): Promise<Stats | 'hidden' | undefined> {
   for (const each of [...parentsOf(path), path]) {
     const file = await lstat(bytesBelow(layer.path, each)).catch(ifMissing)
     if (!file || each === path) return file

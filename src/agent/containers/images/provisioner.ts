@@ -36,11 +36,11 @@ import { whyNoPathSegment } from '../../machine/disk/paths.ts'
 import { Trash } from '../../machine/disk/trash.ts'
 import { copyLayers } from './copy-layers.ts'
 import { type Backend, BACKENDS } from './flags.ts'
-import { excludedNames } from './garbage.ts'
+import { excludedNames } from './image-gc.ts'
 import { type RuntimeConfig, StoredRuntime } from '../spec/image-config.ts'
 import { parseReference, referenceText } from '../spec/image-reference.ts'
 import { LocalActor } from '../spec/local-actor.ts'
-import { type Directory, makeNeeded, neededDirectories } from './image-directories.ts'
+import { type Directory, createDirectories, neededDirectories } from './image-directories.ts'
 import type { TreeLayer } from './merged-tree.ts'
 import type { ImageStore, StoredImage } from './store.ts'
 
@@ -64,7 +64,7 @@ export interface Provisioned {
   readonly image: RuntimeConfig
 }
 
-interface Insides {
+interface ImageContents {
   /** The lowest layer comes first. */
   readonly layers: readonly TreeLayer[]
   readonly directories: readonly Directory[]
@@ -80,7 +80,7 @@ export class ImageProvisioner extends LocalActor {
   readonly #trash: Trash
   /** Containers with a directory here, and the layers that they hold. */
   readonly #containers = new Map<string, readonly string[]>()
-  readonly #known = new WeakMap<StoredImage, Promise<Insides>>()
+  readonly #contentsCache = new WeakMap<StoredImage, Promise<ImageContents>>()
   /** Containers that wait for their image. */
   readonly #waiting = new Map<string, AbortController>()
 
@@ -109,11 +109,11 @@ export class ImageProvisioner extends LocalActor {
     const { directory, store, log } = this.#o
     const roots = new Map<string, Provisioned>()
     for (const id of await this.resume(readdir(`${directory}/containers`))) {
-      const layers = await this.resume(this.#layersOf(id))
+      const layers = await this.resume(this.#mountedLayers(id))
       store?.hold(layers)
       this.#containers.set(id, layers)
       if (known.has(id)) {
-        const root = await this.resume(this.#provisioned(id))
+        const root = await this.resume(this.#recoverRootfs(id))
         if (root) roots.set(id, root)
         continue
       }
@@ -138,14 +138,14 @@ export class ImageProvisioner extends LocalActor {
       )
     }
     const { name } = image.docker
-    const stored = await this.#fetched(store, containerId, image)
+    const stored = await this.#pull(store, containerId, image)
     const { config } = stored
     this.#containers.set(containerId, stored.layers)
     if (config.user !== '') {
       const fields = { container_id: containerId, image: name, user: config.user }
       log.warn(fields, "ignoring the image's USER: the task runs as the user set by its framework")
     }
-    const creating = this.#createRootfs(containerId, config, this.#insides(store, stored))
+    const creating = this.#createRootfs(containerId, config, this.#readContents(store, stored))
     return this.resume(creating, `container ${containerId}: creating the root file system`)
   }
 
@@ -153,7 +153,7 @@ export class ImageProvisioner extends LocalActor {
   async #createRootfs(
     containerId: string,
     config: RuntimeConfig,
-    contents: Promise<Insides>,
+    contents: Promise<ImageContents>,
   ): Promise<Provisioned> {
     const { backend } = this.#o
     const top = `${this.#directory(containerId)}/backends/${backend}`
@@ -165,19 +165,19 @@ export class ImageProvisioner extends LocalActor {
     if (backend === 'overlay') {
       const scratch = `${top}/scratch/${ROOT}`
       const overlay = await this.#overlay(scratch, layers)
-      await makeNeeded(`${scratch}/${OVERLAY.upper}`, directories)
+      await createDirectories(`${scratch}/${OVERLAY.upper}`, directories)
       return { rootfs, image: config, overlay }
     }
     await copyLayers(layers, rootfs, `${top}/aside`, this.#o.programs)
-    await makeNeeded(rootfs, directories)
+    await createDirectories(rootfs, directories)
     return { rootfs, image: config }
   }
 
   /** The contents of an image's layers. The first container of an image waits until its layers have been read. */
-  #insides(store: ImageStore, image: StoredImage): Promise<Insides> {
-    const known = this.#known.get(image)
+  #readContents(store: ImageStore, image: StoredImage): Promise<ImageContents> {
+    const known = this.#contentsCache.get(image)
     if (known) return known
-    const look = async (): Promise<Insides> => {
+    const read = async (): Promise<ImageContents> => {
       const all = await Promise.all(image.layers.map(digest => store.tree(digest)))
       // A layer with an opaque root hides all layers below it, so those are left out.
       const layers = all.slice(
@@ -188,9 +188,9 @@ export class ImageProvisioner extends LocalActor {
       )
       return { layers, directories: await neededDirectories(layers, image.config.workingDir) }
     }
-    const found = look()
-    this.#known.set(image, found)
-    found.catch(this.defer(() => this.#known.delete(image)))
+    const found = read()
+    this.#contentsCache.set(image, found)
+    found.catch(this.defer(() => this.#contentsCache.delete(image)))
     return found
   }
 
@@ -199,7 +199,7 @@ export class ImageProvisioner extends LocalActor {
     this.dispatch(() => this.#waiting.get(containerId)?.abort(), 'abandon')
   }
 
-  async #fetched(store: ImageStore, containerId: string, image: Image): Promise<StoredImage> {
+  async #pull(store: ImageStore, containerId: string, image: Image): Promise<StoredImage> {
     const { name, config: secret, credential } = image.docker!
     if (credential) {
       throw new UserError(
@@ -207,15 +207,15 @@ export class ImageProvisioner extends LocalActor {
         "the image field 'credential' is not supported; use 'config'",
       )
     }
-    const config = secret && configOf(secret)
+    const config = secret && parseDockerConfig(secret)
     const abandoned = new AbortController()
     this.#waiting.set(containerId, abandoned)
     try {
       const { signal } = abandoned
-      const mayBeKnown = image.cached ?? true
+      const useCache = image.cached ?? true
       const reference = parseReference(name)
       return await this.resume(
-        store.get(reference, { mayBeKnown, signal, config }),
+        store.get(reference, { useCache, signal, config }),
         `container ${containerId}: pulling image ${referenceText(reference)}`,
       )
     } finally {
@@ -261,7 +261,7 @@ export class ImageProvisioner extends LocalActor {
   }
 
   /** Finds the root file system that an earlier agent made. */
-  async #provisioned(containerId: string): Promise<Provisioned | undefined> {
+  async #recoverRootfs(containerId: string): Promise<Provisioned | undefined> {
     try {
       const text = await readFile(this.#imagePath(containerId), 'utf8')
       const image = v.parse(StoredRuntime, JSON.parse(text))
@@ -300,7 +300,7 @@ export class ImageProvisioner extends LocalActor {
   }
 
   /** Digests of the layers that an earlier agent's container is mounted from. Empty for the copy backend. */
-  async #layersOf(containerId: string): Promise<string[]> {
+  async #mountedLayers(containerId: string): Promise<string[]> {
     const links = `${this.#directory(containerId)}/backends/overlay/scratch/${ROOT}/${OVERLAY.lower}`
     const names = await readdir(links).catch(() => [])
     const targets = await Promise.all(names.map(name => readlink(`${links}/${name}`)))
@@ -312,7 +312,7 @@ export class ImageProvisioner extends LocalActor {
 }
 
 /** Reads a secret with the text of Docker's config.json. */
-function configOf({ value }: Secret): unknown {
+function parseDockerConfig({ value }: Secret): unknown {
   if (!value) {
     throw new UserError(
       'not_implemented',

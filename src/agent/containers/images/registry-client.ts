@@ -5,9 +5,9 @@ import { createHash } from 'node:crypto'
 import type { OutgoingHttpHeaders } from 'node:http'
 import { Readable } from 'node:stream'
 import { messageOf, UserError } from '../../../base/errors.ts'
-import type { Answer, WebClient } from '../transfer/client.ts'
-import { Pace, type PaceLimits } from '../transfer/pace.ts'
-import { wholeBody } from '../transfer/whole-body.ts'
+import type { HttpResponse, WebClient } from '../transfer/client.ts'
+import { StallTimer, type StallLimits } from '../transfer/stall-timer.ts'
+import { resumableBody } from '../transfer/resumable-body.ts'
 import { type Challenge, type Credentials, parseChallenges, tokenIn } from './registry-auth.ts'
 import type { Remote } from './registry-url.ts'
 
@@ -17,13 +17,13 @@ const MAX_TOKEN = 2 ** 18
  * The registry has to respond within `stallMs`, and then to send at least `minBytes` in each such
  * interval.
  */
-export const LIMITS: PaceLimits = { stallMs: 60_000, leastBytes: 2 ** 16 }
+export const LIMITS: StallLimits = { stallMs: 60_000, minBytes: 2 ** 16 }
 
 export interface RegistryAccess {
   readonly web: WebClient
   readonly remote: Remote
   readonly credentials: Credentials | undefined
-  readonly limits: PaceLimits
+  readonly limits: StallLimits
   /** Aborts the requests. */
   readonly stop: AbortSignal
 }
@@ -39,12 +39,12 @@ export class RegistryClient {
 
   /** Reads a path below the image's repository into memory. */
   async read(path: string, accept: string, maxBytes: number): Promise<Buffer> {
-    const what = this.#what(path)
-    const pace = new Pace(this.#o.limits, this.#o.stop)
+    const subject = this.#describe(path)
+    const pace = new StallTimer(this.#o.limits, this.#o.stop)
     try {
-      return await whole(await this.#get(path, pace, { accept }), pace, maxBytes, what)
+      return await readAll(await this.#get(path, pace, { accept }), pace, maxBytes, subject)
     } catch (error) {
-      throw this.#reason(what, error)
+      throw this.#toUserError(subject, error)
     } finally {
       pace.end()
     }
@@ -52,19 +52,20 @@ export class RegistryClient {
 
   /** Streams a path below the image's repository. The stream fails at its end if the content does not have the digest. */
   async stream(path: string, digest: string, maxBytes: number): Promise<Readable> {
-    const what = this.#what(path)
-    const pace = new Pace(this.#o.limits, this.#o.stop)
-    const again = (headers: OutgoingHttpHeaders): Promise<Answer> => this.#get(path, pace, headers)
-    const reason = (error: unknown): UserError => this.#reason(what, error)
-    const first = await again({}).catch((error: unknown) => {
+    const subject = this.#describe(path)
+    const pace = new StallTimer(this.#o.limits, this.#o.stop)
+    const retry = (headers: OutgoingHttpHeaders): Promise<HttpResponse> =>
+      this.#get(path, pace, headers)
+    const reason = (error: unknown): UserError => this.#toUserError(subject, error)
+    const first = await retry({}).catch((error: unknown) => {
       pace.end()
       throw reason(error)
     })
     const checked = async function* (): AsyncGenerator<Buffer> {
       const hash = createHash('sha256')
-      const body = wholeBody({ first, pace, again, isChecked: true })
+      const body = resumableBody({ first, pace, again: retry, isChecked: true })
       try {
-        for await (const chunk of bounded(body, maxBytes, what)) {
+        for await (const chunk of bounded(body, maxBytes, subject)) {
           hash.update(chunk)
           yield chunk
         }
@@ -72,55 +73,55 @@ export class RegistryClient {
         throw reason(error)
       }
       if (`sha256:${hash.digest('hex')}` === digest) return
-      throw new UserError('data_damaged', `${what} does not match its digest`)
+      throw new UserError('data_damaged', `${subject} does not match its digest`)
     }
     // If the reader stops early, the request ends too.
     return Readable.from(checked(), { objectMode: false }).once('close', () => pace.end())
   }
 
-  #what(path: string): string {
+  #describe(path: string): string {
     const { host, repository } = this.#o.remote
     return `'${repository}/${path}' in the registry '${host}'`
   }
 
   /** Converts a failure into a `UserError` with a readable message. */
-  #reason(what: string, error: unknown): UserError {
+  #toUserError(subject: string, error: unknown): UserError {
     if (this.#o.stop.aborted) return new UserError('unavailable', 'The launch was cancelled.')
     if (error instanceof UserError) return error
     const why = messageOf(error)
-    return new UserError('unavailable', `failed to download ${what}: ${why}`, { cause: error })
+    return new UserError('unavailable', `failed to download ${subject}: ${why}`, { cause: error })
   }
 
-  async #get(path: string, pace: Pace, headers: OutgoingHttpHeaders): Promise<Answer> {
+  async #get(path: string, pace: StallTimer, headers: OutgoingHttpHeaders): Promise<HttpResponse> {
     const { base, repository } = this.#o.remote
     const url = new URL(`${base}/v2/${repository}/${path}`)
-    let answer = await this.#ask(url, pace, headers, this.#authorization)
-    if (answer.status === 401) {
-      answer.body.destroy()
-      const challenges = parseChallenges(answer.headers['www-authenticate'] ?? '')
+    let response = await this.#request(url, pace, headers, this.#authorization)
+    if (response.status === 401) {
+      response.body.destroy()
+      const challenges = parseChallenges(response.headers['www-authenticate'] ?? '')
       this.#authorization = await this.#authorize(challenges, pace)
-      answer = await this.#ask(url, pace, headers, this.#authorization)
+      response = await this.#request(url, pace, headers, this.#authorization)
     }
-    const { status, text } = answer
+    const { status, text } = response
     // 206 and 416 are responses to a range request, which resumes a download.
     if (status === 200 || (headers['range'] !== undefined && (status === 206 || status === 416))) {
-      return answer
+      return response
     }
-    answer.body.destroy()
+    response.body.destroy()
     if (status === 401 || status === 403) {
-      throw new UserError('forbidden', `access to ${this.#what(path)} is denied (${status})`)
+      throw new UserError('forbidden', `access to ${this.#describe(path)} is denied (${status})`)
     }
-    if (status === 404) throw new UserError('not_found', `${this.#what(path)} was not found`)
+    if (status === 404) throw new UserError('not_found', `${this.#describe(path)} was not found`)
     const code = status === 429 ? 'too_many_requests' : 'unavailable'
-    throw new UserError(code, `failed to download ${this.#what(path)}: HTTP ${text}`)
+    throw new UserError(code, `failed to download ${this.#describe(path)}: HTTP ${text}`)
   }
 
-  #ask(
+  #request(
     url: URL,
-    pace: Pace,
+    pace: StallTimer,
     headers: OutgoingHttpHeaders,
     authorization: string | undefined,
-  ): Promise<Answer> {
+  ): Promise<HttpResponse> {
     const { web, remote } = this.#o
     const check = (next: URL): void => this.#checkSafe(next)
     return web.get(url, { pace, headers, authorization, registry: remote.host, check })
@@ -136,7 +137,7 @@ export class RegistryClient {
   }
 
   /** The `Authorization` header that answers the registry's challenges. */
-  async #authorize(challenges: readonly Challenge[], pace: Pace): Promise<string> {
+  async #authorize(challenges: readonly Challenge[], pace: StallTimer): Promise<string> {
     const { remote, credentials } = this.#o
     const bearer = challenges.find(({ scheme }) => scheme === 'bearer')
     if (!bearer) {
@@ -162,49 +163,49 @@ export class RegistryClient {
     if (service !== undefined) url.searchParams.set('service', service)
     url.searchParams.set('scope', scope)
     const basic = credentials === undefined ? undefined : `Basic ${credentials}`
-    const answer = await this.#ask(url, pace, { accept: 'application/json' }, basic)
-    if (answer.status !== 200) {
-      answer.body.destroy()
-      const { text } = answer
+    const response = await this.#request(url, pace, { accept: 'application/json' }, basic)
+    if (response.status !== 200) {
+      response.body.destroy()
+      const { text } = response
       throw new UserError(
         'unauthenticated',
         `failed to get a token from '${url.host}': HTTP ${text}`,
       )
     }
-    const bytes = await whole(answer, pace, MAX_TOKEN, `the token of '${url.host}'`)
+    const bytes = await readAll(response, pace, MAX_TOKEN, `the token of '${url.host}'`)
     return `Bearer ${tokenIn(jsonOf(bytes, `the token of '${url.host}'`))}`
   }
 }
 
-function jsonOf(bytes: Buffer, what: string): unknown {
+function jsonOf(bytes: Buffer, subject: string): unknown {
   try {
     return JSON.parse(bytes.toString())
   } catch {
-    throw new UserError('invalid_value', `${what} is not JSON`)
+    throw new UserError('invalid_value', `${subject} is not JSON`)
   }
 }
 
-async function whole(
-  { body }: Answer,
-  pace: Pace,
+async function readAll(
+  { body }: HttpResponse,
+  pace: StallTimer,
   maxBytes: number,
-  what: string,
+  subject: string,
 ): Promise<Buffer> {
   const parts: Buffer[] = []
-  for await (const chunk of bounded(pace.read(body), maxBytes, what)) parts.push(chunk)
+  for await (const chunk of bounded(pace.read(body), maxBytes, subject)) parts.push(chunk)
   return Buffer.concat(parts)
 }
 
 async function* bounded(
   chunks: AsyncIterable<Buffer>,
   maxBytes: number,
-  what: string,
+  subject: string,
 ): AsyncGenerator<Buffer> {
   let bytes = 0
   for await (const chunk of chunks) {
     bytes += chunk.length
     if (bytes > maxBytes)
-      throw new UserError('too_large', `${what} is larger than ${maxBytes} bytes`)
+      throw new UserError('too_large', `${subject} is larger than ${maxBytes} bytes`)
     yield chunk
   }
 }

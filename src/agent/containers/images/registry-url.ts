@@ -25,7 +25,7 @@ export interface Remote {
 }
 
 /** Why a text is not the URL of a registry. Undefined if it is one. */
-export function whyNoRegistryUrl(text: string): string | undefined {
+export function validateRegistryUrl(text: string): string | undefined {
   const url = URL.canParse(text) ? new URL(text) : undefined
   if (!url || !/^https?:$/.test(url.protocol)) return `'${text}' is not an http or https URL`
   if (url.username !== '' || url.password !== '') {
@@ -37,12 +37,12 @@ export function whyNoRegistryUrl(text: string): string | undefined {
 }
 
 /** An image's name begins with a registry if its first part looks like a host. Other images are in the registry `--docker_registry`. */
-export function remoteOf({ name, tag, digest }: Reference, registry: string): Remote {
+export function resolveRemote({ name, tag, digest }: Reference, registry: string): Remote {
   const slash = name.indexOf('/')
   const first = slash === -1 ? '' : name.slice(0, slash)
   const isHost = /[.:]/.test(first) || first === 'localhost'
-  const usual = new URL(registry)
-  const url = isHost && first !== usual.host ? urlOf(first) : usual
+  const defaultUrl = new URL(registry)
+  const url = isHost && first !== defaultUrl.host ? urlOf(first) : defaultUrl
   const path = isHost ? name.slice(slash + 1) : name
   const isOfficial = isHub(url.host) && !path.includes('/')
   return {
@@ -59,8 +59,8 @@ export const isHub = (host: string): boolean => HUB_NAMES.has(host)
 /** As with Docker, only registries on this machine are used without TLS. */
 function urlOf(host: string): URL {
   if (isHub(host)) return new URL(DOCKER_HUB)
-  const isHere = /^(?:localhost|127(?:\.\d{1,3}){3})(?::|$)/.test(host)
-  const text = `${isHere ? 'http' : 'https'}://${host}`
+  const isLocal = /^(?:localhost|127(?:\.\d{1,3}){3})(?::|$)/.test(host)
+  const text = `${isLocal ? 'http' : 'https'}://${host}`
   if (URL.canParse(text)) return new URL(text)
   throw new UserError('invalid_value', `'${host}' is not a valid registry host`)
 }

@@ -4,12 +4,12 @@ import { createHash } from 'node:crypto'
 import type { Readable } from 'node:stream'
 import { UserError } from '../../../base/errors.ts'
 import type { WebClient } from '../transfer/client.ts'
-import type { PaceLimits } from '../transfer/pace.ts'
+import type { StallLimits } from '../transfer/stall-timer.ts'
 import { type Descriptor, followManifests, type Manifest, MAX_JSON } from './manifest.ts'
 import { type Reference, referenceText } from '../spec/image-reference.ts'
 import { type Credentials, credentialsFor } from './registry-auth.ts'
 import { LIMITS, RegistryClient } from './registry-client.ts'
-import { type Remote, remoteOf } from './registry-url.ts'
+import { type Remote, resolveRemote } from './registry-url.ts'
 import type { ImageSource, Registry } from './source.ts'
 
 /** Maximum size of a compressed layer, whatever its manifest says. */
@@ -28,7 +28,7 @@ export interface HttpRegistryOptions {
   /** `--docker_config`. */
   readonly config?: unknown
   readonly web: WebClient
-  readonly limits?: PaceLimits
+  readonly limits?: StallLimits
 }
 
 export function httpRegistry(options: HttpRegistryOptions): Registry {
@@ -38,7 +38,7 @@ export function httpRegistry(options: HttpRegistryOptions): Registry {
   return {
     name: url,
     find: (reference, { stop, config: own }) => {
-      const remote = remoteOf(reference, url)
+      const remote = resolveRemote(reference, url)
       const credentials = credentialsIn([own, config], remote)
       const client = new RegistryClient({ web, remote, credentials, limits, stop })
       return Promise.resolve(new RegistryImage(client, remote, reference))

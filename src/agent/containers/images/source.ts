@@ -13,7 +13,7 @@ export interface ImageSource {
 }
 
 /** Options of a request to a registry. */
-export interface Asking {
+export interface RegistryRequest {
   /** Aborts the request. */
   readonly stop: AbortSignal
   /** Credentials for this image, in the form of Docker's config.json. */
@@ -23,5 +23,5 @@ export interface Asking {
 export interface Registry {
   readonly name: string
   /** Undefined if the registry certainly has no such image. */
-  find(reference: Reference, asking: Asking): Promise<ImageSource | undefined>
+  find(reference: Reference, request: RegistryRequest): Promise<ImageSource | undefined>
 }

@@ -13,7 +13,7 @@ import { directoryRegistry } from './archive.ts'
 import { run } from '../../machine/processes/run-program.ts'
 import type { WebClient } from '../transfer/client.ts'
 import { type Backend, type Credentials, type ImageFlags, isUrl } from './flags.ts'
-import { watchImages } from './garbage.ts'
+import { watchImages } from './image-gc.ts'
 import { ImageProvisioner, type ImageProvisionerOptions } from './provisioner.ts'
 import { httpRegistry } from './registry.ts'
 import { credentialsFor } from './registry-auth.ts'
@@ -56,35 +56,38 @@ export async function startProvisioner({
   }
   // Links in other directories point here, so the path has to be absolute.
   const directory = resolve(workDir, 'provisioner')
-  const place = flags.docker_registry ?? DOCKER_HUB
-  const isAsked = flags.image_providers !== undefined
-  if (!isAsked && !existsSync(directory)) return undefined
+  const source = flags.docker_registry ?? DOCKER_HUB
+  const isEnabled = flags.image_providers !== undefined
+  if (!isEnabled && !existsSync(directory)) return undefined
   const find = (name: string): string => findProgram(name, '--image_providers')
   const rm = find('rm')
   const programs = { cp: find('cp'), rm }
-  if (!isAsked) return spawn({ directory, backend: 'copy', programs, log })
-  if (!isUrl(place) && kindOfPath(place) !== 'directory') {
-    throw new UserError('not_a_directory', `Flag '--docker_registry': ${place} is not a directory.`)
+  if (!isEnabled) return spawn({ directory, backend: 'copy', programs, log })
+  if (!isUrl(source) && kindOfPath(source) !== 'directory') {
+    throw new UserError(
+      'not_a_directory',
+      `Flag '--docker_registry': ${source} is not a directory.`,
+    )
   }
   const { docker_config } = flags
   if (docker_config) checkCredentials(docker_config)
-  const registry = isUrl(place)
-    ? httpRegistry({ url: place, web, ...(docker_config && { config: docker_config }) })
-    : directoryRegistry(place)
-  const wanted = flags.image_provisioner_backend
-  const whyNone = wanted === 'copy' ? undefined : await whyNoOverlay(directory, rm)
-  if (wanted === 'overlay' && whyNone !== undefined) {
+  const registry = isUrl(source)
+    ? httpRegistry({ url: source, web, ...(docker_config && { config: docker_config }) })
+    : directoryRegistry(source)
+  const requested = flags.image_provisioner_backend
+  const overlayError = requested === 'copy' ? undefined : await probeOverlay(directory, rm)
+  if (requested === 'overlay' && overlayError !== undefined) {
     throw new UserError(
       'not_found',
-      `Flag '--image_provisioner_backend': overlayfs is not available: ${whyNone}`,
+      `Flag '--image_provisioner_backend': overlayfs is not available: ${overlayError}`,
       {
         hint: 'Remove the flag, or use a --work_dir on another file system.',
       },
     )
   }
-  const backend: Backend = wanted ?? (whyNone === undefined ? 'overlay' : 'copy')
-  if (whyNone !== undefined)
-    log.info({ why: whyNone }, 'overlayfs is not available; image layers will be copied')
+  const backend: Backend = requested ?? (overlayError === undefined ? 'overlay' : 'copy')
+  if (overlayError !== undefined)
+    log.info({ why: overlayError }, 'overlayfs is not available; image layers will be copied')
   const storeDir = resolve(flags.docker_store_dir ?? `${workDir}/store/docker`)
   const store = await ImageStore.open({
     directory: storeDir,
@@ -109,8 +112,8 @@ export async function startProvisioner({
     watchImages({
       config,
       clock,
-      usage: () => usedPart(storeDir),
-      prune: kept => provisioner.pruneExcept(kept),
+      usage: () => diskUsage(storeDir),
+      prune: retained => provisioner.pruneExcept(retained),
       log,
     })
   const provisioner: ImageProvisioner = spawn({
@@ -134,7 +137,7 @@ function checkCredentials(config: unknown): void {
   }
 }
 
-async function usedPart(path: string): Promise<number> {
+async function diskUsage(path: string): Promise<number> {
   const { blocks, bavail } = await statfs(path)
   return blocks === 0 ? 0 : 1 - bavail / blocks
 }
@@ -144,7 +147,7 @@ const PROBE = `cd "$1" && "$2" -t overlay -o lowerdir=lower,upperdir=upper,workd
   cd "$1/merged" && [ -e file ] && "$3" file && [ ! -e file ] && [ -e ../lower/file ]`
 
 /** Tries overlayfs in a mount namespace of its own. */
-async function whyNoOverlay(provisionerDir: string, rm: string): Promise<string | undefined> {
+async function probeOverlay(provisionerDir: string, rm: string): Promise<string | undefined> {
   const find = (name: string): string => findProgram(name, '--image_providers')
   const top = `${provisionerDir}/probe.${process.pid}`
   try {

@@ -27,7 +27,7 @@ import type { LayerLimits, MarkStyle } from './layer-entries.ts'
 import type { Architecture, Layer } from './manifest.ts'
 import type { TreeLayer } from './merged-tree.ts'
 import { DIGEST, type Reference, referenceText } from '../spec/image-reference.ts'
-import type { Asking, ImageSource, Registry } from './source.ts'
+import type { RegistryRequest, ImageSource, Registry } from './source.ts'
 import { unpackLayer } from './unpack.ts'
 
 /** Limits for one layer: above any useful image, and small enough for a disk. */
@@ -78,9 +78,9 @@ interface Pull {
 }
 
 /** Options of a request for an image. */
-export interface Wish {
+export interface PullOptions {
   /** Whether an image that is already in the store may be used. Default: true. */
-  readonly mayBeKnown?: boolean
+  readonly useCache?: boolean
   /** Cancels the request. */
   readonly signal?: AbortSignal
   /** Credentials for this image, in the form of Docker's config.json. */
@@ -155,13 +155,13 @@ export class ImageStore {
    * Returns an image from the store, or fetches it from the registry. The caller holds its layers and has to `release` them. A fetch that
    * nobody waits for any more is aborted.
    */
-  async get(reference: Reference, wish: Wish = {}): Promise<StoredImage> {
-    const { mayBeKnown = true, signal, config } = wish
+  async get(reference: Reference, options: PullOptions = {}): Promise<StoredImage> {
+    const { useCache = true, signal, config } = options
     const name = referenceText(reference)
-    const known = mayBeKnown ? this.#images.get(name) : undefined
-    if (known) {
-      this.hold(known.layers)
-      return known
+    const cached = useCache ? this.#images.get(name) : undefined
+    if (cached) {
+      this.hold(cached.layers)
+      return cached
     }
     // A request without the same credentials must not share this fetch.
     const key = config === undefined ? name : `${name} ${JSON.stringify(config)}`
@@ -181,7 +181,7 @@ export class ImageStore {
     }
     pull.waiters++
     try {
-      const image = await unless(pull.done, signal)
+      const image = await abortable(pull.done, signal)
       this.hold(image.layers)
       return image
     } finally {
@@ -207,23 +207,23 @@ export class ImageStore {
   }
 
   /** Removes all images except `kept`, and removes layers that no image and no container needs. Resolves with the number of removed layers. */
-  async prune(kept: ReadonlySet<string>): Promise<number> {
-    const forgotten = this.images.filter(({ name }) => !kept.has(name))
-    for (const { name } of forgotten) this.#images.delete(name)
+  async prune(retained: ReadonlySet<string>): Promise<number> {
+    const removed = this.images.filter(({ name }) => !retained.has(name))
+    for (const { name } of removed) this.#images.delete(name)
     const needed = new Set(this.images.flatMap(({ layers }) => layers))
-    const doomed = [...this.#layers].filter(
+    const unused = [...this.#layers].filter(
       digest => !needed.has(digest) && !this.#held.has(digest),
     )
     // From here on the layers no longer count as present. A pull that needs such a layer waits until it has been removed, and unpacks it again.
-    const removals = doomed.map(digest => {
+    const removals = unused.map(digest => {
       this.#layers.delete(digest)
-      return this.#once(digest, () => this.#trash.take(this.#layer(digest)))
+      return this.#exclusively(digest, () => this.#trash.take(this.#layer(digest)))
     })
-    for (const { name } of forgotten) {
+    for (const { name } of removed) {
       if (!this.#images.has(name)) await this.#disk.remove(this.#record(name))
     }
     await Promise.all(removals)
-    return doomed.length
+    return unused.length
   }
 
   async close(): Promise<void> {
@@ -262,12 +262,16 @@ export class ImageStore {
   }
 
   /** Adds the layers to `held` before it looks for them, so that `prune` cannot remove them in between. */
-  async #pull(reference: Reference, held: string[], asking: Asking): Promise<StoredImage> {
+  async #pull(
+    reference: Reference,
+    held: string[],
+    request: RegistryRequest,
+  ): Promise<StoredImage> {
     const { registry, architecture, log } = this.#o
     const name = referenceText(reference)
     const failed = new AbortController()
-    const stop = AbortSignal.any([asking.stop, failed.signal])
-    const source = await registry.find(reference, { ...asking, stop })
+    const stop = AbortSignal.any([request.stop, failed.signal])
+    const source = await registry.find(reference, { ...request, stop })
     if (!source) {
       throw new UserError('not_found', `image '${name}' not found in '${registry.name}'`)
     }
@@ -275,7 +279,7 @@ export class ImageStore {
       const { config, layers } = await source.manifest(architecture)
       held.push(...layers.map(layer => layer.diffId))
       this.hold(held)
-      await allOrFirst(
+      await allOrAbort(
         layers.map(layer => this.#fetch(source, layer, stop)),
         () => failed.abort(),
       )
@@ -295,12 +299,12 @@ export class ImageStore {
       if (this.#layers.has(layer.diffId)) return
       if (stop.aborted) throw new UserError('unavailable', 'The launch was cancelled.')
       const other = this.#unpackings.get(layer.diffId)
-      if (!other) return this.#once(layer.diffId, () => this.#inTurn(source, layer))
+      if (!other) return this.#exclusively(layer.diffId, () => this.#unpackWhenFree(source, layer))
       await other.catch(() => {})
     }
   }
 
-  #once(digest: string, act: () => Promise<void>): Promise<void> {
+  #exclusively(digest: string, act: () => Promise<void>): Promise<void> {
     const done = act().finally(() => this.#unpackings.delete(digest))
     this.#unpackings.set(digest, done)
     done.catch((error: unknown) => {
@@ -312,7 +316,7 @@ export class ImageStore {
     return done
   }
 
-  async #inTurn(source: ImageSource, layer: Layer): Promise<void> {
+  async #unpackWhenFree(source: ImageSource, layer: Layer): Promise<void> {
     if (this.#unpacking === MAX_UNPACKING) {
       // An unpacking that ends passes its slot on to the next in the queue.
       await new Promise<void>(resolve => this.#waiting.push(resolve))
@@ -360,7 +364,7 @@ export class ImageStore {
 }
 
 /** Waits until all promises have settled, and rejects with the first failure. `failed` is called immediately, so that it can abort the rest. */
-async function allOrFirst(all: readonly Promise<void>[], failed: () => void): Promise<void> {
+async function allOrAbort(all: readonly Promise<void>[], failed: () => void): Promise<void> {
   try {
     await Promise.all(all)
   } catch (error) {
@@ -371,16 +375,16 @@ async function allOrFirst(all: readonly Promise<void>[], failed: () => void): Pr
 }
 
 /** Settles as the promise does, or rejects when `signal` is aborted. */
-async function unless<T>(promise: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
+async function abortable<T>(promise: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
   if (!signal) return promise
   let stop = (): void => {}
-  const unwanted = new Promise<never>((_, reject) => {
+  const aborted = new Promise<never>((_, reject) => {
     stop = () => reject(new UserError('unavailable', 'The launch was cancelled.'))
     if (signal.aborted) stop()
     signal.addEventListener('abort', stop)
   })
   try {
-    return await Promise.race([promise, unwanted])
+    return await Promise.race([promise, aborted])
   } finally {
     signal.removeEventListener('abort', stop)
   }

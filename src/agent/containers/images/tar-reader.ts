@@ -149,8 +149,8 @@ function isHeader(block: Buffer): boolean {
     sum += byte
     signed += byte < 0x80 ? byte : byte - 0x100
   }
-  const wanted = numberAt(block, 148, 8)
-  return wanted === sum || wanted === signed
+  const expected = numberAt(block, 148, 8)
+  return expected === sum || expected === signed
 }
 
 function typeOf(code: string, name: string): EntryType {

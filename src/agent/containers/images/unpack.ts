@@ -7,18 +7,18 @@ import { once } from 'node:events'
 import type { Readable, Writable } from 'node:stream'
 import { messageOf, UserError } from '../../../base/errors.ts'
 import { ByteReader } from './byte-reader.ts'
-import { decompressed, type Start } from './compression.ts'
-import { LayerEntries, type LayerLimits, type Marks, type MarkStyle } from './layer-entries.ts'
-import { LateDirectories } from './late-directories.ts'
+import { decompressed, type SpawnCommand } from './compression.ts'
+import { LayerEntries, type LayerLimits, type LayerMarks, type MarkStyle } from './layer-entries.ts'
+import { RevisitedDirectories } from './revisited-directories.ts'
 import { TarReader } from './tar-reader.ts'
 import { padded, type TarHeader } from './tar.ts'
 import { END_OF_ARCHIVE, headerBlocks } from './tar-writer.ts'
 import { spawnPiped } from '../../machine/processes/spawn-piped.ts'
 
 /** How much of tar's error output is reported. */
-const MAX_WORDS = 500
+const MAX_STDERR_LENGTH = 500
 
-export interface Unpacking {
+export interface LayerUnpackOptions {
   readonly tar: string
   /** An empty directory that no other process uses. */
   readonly directory: string
@@ -28,7 +28,7 @@ export interface Unpacking {
 
 export interface Unpacked {
   readonly digest: string
-  readonly marks: Marks
+  readonly marks: LayerMarks
   /** Number of devices that were left out. */
   readonly devices: number
 }
@@ -36,12 +36,12 @@ export interface Unpacked {
 /** Rejects with a `UserError` if the layer could not be unpacked completely. The directory has to be removed then. */
 export async function unpackLayer(
   archive: Readable,
-  { tar, directory, style, limits }: Unpacking,
+  { tar, directory, style, limits }: LayerUnpackOptions,
 ): Promise<Unpacked> {
   const entries = new LayerEntries(style, limits)
   const hash = createHash('sha256')
   await unpack(archive, {
-    start: startClean,
+    start: spawnWithCleanEnv,
     tar: [tar, ...TAR_ARGS, `--directory=${directory}`],
     entries,
     limits,
@@ -59,9 +59,9 @@ export interface Entries {
   rest?(): readonly TarHeader[]
 }
 
-export interface Unpack {
+export interface UnpackOptions {
   /** Starts tar(1), and programs that decompress. */
-  readonly start: Start
+  readonly start: SpawnCommand
   /** A tar(1) that unpacks its standard input, with its arguments. */
   readonly tar: readonly [string, ...string[]]
   readonly entries: Entries
@@ -71,11 +71,11 @@ export interface Unpack {
 }
 
 /** Unpacks the safe entries of an archive, which may be compressed. Rejects with a `UserError`. tar(1) has ended in both cases. */
-export async function unpack(archive: Readable, unpacking: Unpack): Promise<void> {
+export async function unpack(archive: Readable, unpacking: UnpackOptions): Promise<void> {
   const { start, entries, limits, seen = () => {}, what } = unpacking
   const [program, ...args] = unpacking.tar
   const child = startFor(archive, () => start(program, args))
-  const said = words(child)
+  const stderr = collectStderr(child)
   const ended = once(child, 'close') as Promise<[number | null]>
   ended.catch(() => {})
   let reader: ByteReader | undefined
@@ -92,7 +92,7 @@ export async function unpack(archive: Readable, unpacking: Unpack): Promise<void
     await ended.catch(() => {})
     if (error instanceof UserError) throw error
     const why = `${what} could not be unpacked: ${messageOf(error)}`
-    throw new UserError('invalid_value', said() === '' ? why : `${why} (${said()})`, {
+    throw new UserError('invalid_value', stderr() === '' ? why : `${why} (${stderr()})`, {
       cause: error,
     })
   } finally {
@@ -120,7 +120,7 @@ async function pump(reader: ByteReader, entries: Entries, out: Writable): Promis
     if (out.write(bytes)) return
     await drained(out)
   }
-  const late = new LateDirectories()
+  const late = new RevisitedDirectories()
   const begin = (header: TarHeader): Promise<void> => {
     late.note(header)
     return write(headerBlocks(header))
@@ -128,13 +128,13 @@ async function pump(reader: ByteReader, entries: Entries, out: Writable): Promis
   for (;;) {
     const header = await headers.next()
     if (!header) break
-    const kept = entries.take(header)
-    if (kept) await begin(kept)
-    const isFile = kept?.type === 'file'
+    const accepted = entries.take(header)
+    if (accepted) await begin(accepted)
+    const isFile = accepted?.type === 'file'
     await reader.pass(padded(header.size), isFile ? write : undefined)
   }
   for (const header of entries.rest?.() ?? []) await begin(header)
-  for (const header of late.again) await write(headerBlocks(header))
+  for (const header of late.headersToRewrite) await write(headerBlocks(header))
 }
 
 /** Resolves when the stream accepts more data, or has been closed. */
@@ -165,16 +165,16 @@ const TAR_ARGS = [
 ]
 
 /** The agent's environment is not passed on, since TAR_OPTIONS would change what tar(1) does. */
-const startClean: Start = (program, args) =>
+const spawnWithCleanEnv: SpawnCommand = (program, args) =>
   spawnPiped(program, args, {
     env: { LC_ALL: 'C', PATH: '/usr/bin:/bin' },
     stdio: ['pipe', 'pipe', 'pipe'],
   })
 
-function words(child: ChildProcess): () => string {
+function collectStderr(child: ChildProcess): () => string {
   let text = ''
   child.stderr!.on('data', (chunk: Buffer) => {
-    text = (text + chunk.toString()).slice(0, MAX_WORDS)
+    text = (text + chunk.toString()).slice(0, MAX_STDERR_LENGTH)
   })
   return () => text.trim().replaceAll('\n', '; ')
 }

@@ -7,7 +7,7 @@
 import type { MachinePaths } from '../../machine/disk/machine-paths.ts'
 import { makeDirectories } from '../../machine/disk/make-directories.ts'
 import type { Isolator } from './isolator.ts'
-import { kindOf, placeIn, refused } from '../spec/volumes.ts'
+import { kindOf, resolveMountPoint, refused } from '../spec/volumes.ts'
 
 /** Limit for all secrets of a container together, since their memory does not count against the container's. */
 const MAX_BYTES = 2 ** 20
@@ -28,7 +28,7 @@ export function secretIsolator(directory: string, machine: MachinePaths): Isolat
         if (sizeBytes > MAX_BYTES) {
           throw refused('the secrets of a container are larger than 1MB together')
         }
-        const at = placeIn(volume, config, 'file', machine)
+        const at = resolveMountPoint(volume, config, 'file', machine)
         const source = `${directory}/${plan.secrets.length}`
         plan.secrets.push({ path: at.path, data, owner: config.account })
         plan.mounts.push({ kind: 'bind', isFile: true, source, at, isReadOnly: true })

@@ -4,7 +4,7 @@
 import { messageOf, UserError } from '../../../base/errors.ts'
 import { isAtLeast, type PluginConfig, pluginInput } from './config.ts'
 import type { Attachment } from './network-store.ts'
-import type { Answer, Plugins } from './plugins.ts'
+import type { PluginOutput, Plugins } from './plugins.ts'
 import {
   parseError,
   parseResult,
@@ -13,11 +13,11 @@ import {
   UNKNOWN_CONTAINER,
 } from './result.ts'
 
-const MAX_WORDS = 1_000
+const MAX_ERROR_LENGTH = 1_000
 /** Delays between retries when a plugin answers "try again later". */
 const RETRY_MS = [1_000, 2_000, 4_000, 8_000]
 /** From this version on, DEL gets the result of ADD. */
-const SINCE_KNOWS_RESULT = '0.4.0'
+const DEL_GETS_RESULT_SINCE = '0.4.0'
 
 export interface Attached {
   readonly id: string
@@ -33,13 +33,13 @@ export async function addLoopback(
   { id, netns }: Attached,
   stop?: AbortSignal,
 ): Promise<void> {
-  const answer = await plugins.run({
+  const output = await plugins.run({
     argv: [plugins.find(LOOPBACK.type)],
     env: environment('ADD', id, netns, 'lo', plugins.directories),
     input: JSON.stringify(LOOPBACK),
     stop,
   })
-  if (!answer.ok) throw failed('loopback', 'loopback', 'ADD', answer)
+  if (!output.ok) throw failed('loopback', 'loopback', 'ADD', output)
 }
 
 /**
@@ -76,14 +76,14 @@ async function attachOnce(
 ): Promise<PluginResult> {
   let result: PluginResult | undefined
   for (const plugin of config.plugins) {
-    const answer = await plugins.run({
+    const output = await plugins.run({
       argv: [plugins.find(plugin.type)],
       env: environment('ADD', id, netns, ifName, plugins.directories),
       input: JSON.stringify(pluginInput(plugin, config, info, result)),
       stop,
     })
-    if (!answer.ok) throw failed(plugin.type, config.name, 'ADD', answer)
-    const given = parseResult(answer.stdout)
+    if (!output.ok) throw failed(plugin.type, config.name, 'ADD', output)
+    const given = parseResult(output.stdout)
     if (!given) {
       const why = `The CNI plugin '${plugin.type}' of network '${config.name}' returned no valid result`
       throw new UserError('invalid_value', why)
@@ -101,16 +101,16 @@ export async function detach(
   { ifName, info, config, result }: Attachment,
 ): Promise<string[]> {
   const problems: string[] = []
-  const previous = isAtLeast(config.cniVersion, SINCE_KNOWS_RESULT) ? result : undefined
+  const previous = isAtLeast(config.cniVersion, DEL_GETS_RESULT_SINCE) ? result : undefined
   const one = async (plugin: PluginConfig): Promise<void> => {
-    const answer = await plugins.run({
+    const output = await plugins.run({
       argv: [plugins.find(plugin.type)],
       env: environment('DEL', id, netns, ifName, plugins.directories),
       input: JSON.stringify(pluginInput(plugin, config, info, previous)),
     })
     // There is nothing to undo for a container that the plugin does not know.
-    if (answer.ok || parseError(answer.stdout)?.code === UNKNOWN_CONTAINER) return
-    throw failed(plugin.type, config.name, 'DEL', answer)
+    if (output.ok || parseError(output.stdout)?.code === UNKNOWN_CONTAINER) return
+    throw failed(plugin.type, config.name, 'DEL', output)
   }
   for (const plugin of config.plugins.toReversed()) {
     try {
@@ -139,14 +139,14 @@ function environment(
   }
 }
 
-function failed(type: string, network: string, command: string, answer: Answer): UserError {
-  const { stdout, stderr } = answer
+function failed(type: string, network: string, command: string, output: PluginOutput): UserError {
+  const { stdout, stderr } = output
   // A killed plugin may have written only a part of its error, so its raw output is shown then.
   const error = parseError(stdout)
-  const said = error?.message ?? stdout.slice(0, MAX_WORDS).trim()
-  const why = [stderr, said].filter(text => text !== '').join('; ')
+  const message = error?.message ?? stdout.slice(0, MAX_ERROR_LENGTH).trim()
+  const why = [stderr, message].filter(text => text !== '').join('; ')
   return new UserError(
     error?.code === TRY_AGAIN ? 'unavailable' : 'internal',
-    `The CNI plugin '${type}' of network '${network}' failed to ${command}: ${why.slice(0, MAX_WORDS)}`,
+    `The CNI plugin '${type}' of network '${network}' failed to ${command}: ${why.slice(0, MAX_ERROR_LENGTH)}`,
   )
 }

@@ -45,7 +45,7 @@ const Single = v.looseObject({ ...PluginConfig.entries, ...Versions, name: Name 
 const List = v.object({ ...NetworkConfig.entries, ...Versions })
 
 /** Name in `args` that is reserved for the agent. */
-const OURS = 'org.apache.mesos'
+const RESERVED_ARG = 'org.apache.mesos'
 
 /** Throws a `UserError` if the text does not describe a network. */
 export function parseNetworkConfig(text: string): NetworkConfig {
@@ -62,8 +62,8 @@ export function parseNetworkConfig(text: string): NetworkConfig {
   const cniVersion = newestOf(given, cniVersions)
   const plugins = isList ? (rest as Pick<NetworkConfig, 'plugins'>).plugins : [rest as PluginConfig]
   const config = { cniVersion, name, plugins }
-  if (config.plugins.some(({ args }) => args !== undefined && OURS in args)) {
-    throw new UserError('invalid_value', `'${OURS}' in 'args' is reserved for the agent`)
+  if (config.plugins.some(({ args }) => args !== undefined && RESERVED_ARG in args)) {
+    throw new UserError('invalid_value', `'${RESERVED_ARG}' in 'args' is reserved for the agent`)
   }
   return config
 }
@@ -74,8 +74,8 @@ function newestOf(given: string, others: readonly string[]): string {
   return known.toSorted((a, b) => (isAtLeast(a, b) ? -1 : 1))[0] ?? given
 }
 
-export function isAtLeast(version: string, wanted: string): boolean {
-  const [mine, other] = [version, wanted].map(text => text.split('.').map(Number))
+export function isAtLeast(version: string, requested: string): boolean {
+  const [mine, other] = [version, requested].map(text => text.split('.').map(Number))
   for (const [index, number] of other!.entries()) {
     if (mine![index] !== number) return mine![index]! > number
   }
@@ -102,7 +102,7 @@ export function pluginInput(
     ...plugin,
     name,
     cniVersion,
-    args: { ...plugin.args, [OURS]: { network_info: info } },
+    args: { ...plugin.args, [RESERVED_ARG]: { network_info: info } },
     ...(mappings.length > 0 && {
       runtimeConfig: {
         portMappings: mappings.map(({ host_port, container_port, protocol }) => ({

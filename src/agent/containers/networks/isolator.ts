@@ -8,7 +8,7 @@ import { inRoot } from '../spec/mount.ts'
 import { namedNetworks } from '../spec/network-demands.ts'
 import { addNetworkUsage } from './net-dev.ts'
 import type { NetworkStore } from './network-store.ts'
-import type { Joined, Networks } from './networks.ts'
+import type { JoinedNetwork, Networks } from './networks.ts'
 
 export interface CniIsolatorOptions {
   readonly networks: Networks
@@ -22,7 +22,7 @@ export interface CniIsolatorOptions {
   /** Reads the configurations. Rejects with a `UserError` if no container could be attached. */
   readonly check: () => Promise<void>
   /** Whether an agent with this token runs, or its guard does. */
-  readonly isAtWork: (token: string) => boolean
+  readonly isAgentRunning: (token: string) => boolean
   /** Whether a container outlives this agent. */
   readonly survives: (containerId: string) => boolean
 }
@@ -30,10 +30,11 @@ export interface CniIsolatorOptions {
 const ANY_ADDRESS = '0.0.0.0'
 
 export function cniIsolator(options: CniIsolatorOptions): Isolator {
-  const { networks, store, nsenter, realPath, interfacesOf, check, isAtWork, survives } = options
+  const { networks, store, nsenter, realPath, interfacesOf, check, isAgentRunning, survives } =
+    options
   const interfaces = new Map<string, ReadonlySet<string>>()
 
-  const plan = (config: ContainerConfig, joined: Joined, into: LaunchPlan): void => {
+  const plan = (config: ContainerConfig, joined: JoinedNetwork, into: LaunchPlan): void => {
     const { id } = joined
     interfaces.set(config.containerId, joined.interfaces)
     into.network = {
@@ -65,16 +66,16 @@ export function cniIsolator(options: CniIsolatorOptions): Isolator {
     recover: check,
     prepare: async (config, into, stop) => {
       const { id, info } = config.parent ?? { id: config.containerId, info: config.info }
-      const wanted = namedNetworks(info)
-      if (wanted.length === 0) return
+      const requested = namedNetworks(info)
+      if (requested.length === 0) return
       const hostname = info?.hostname ?? id
-      plan(config, await networks.join(id, config.containerId, wanted, hostname, stop), into)
+      plan(config, await networks.join(id, config.containerId, requested, hostname, stop), into)
     },
     replan: (config, into) => {
       const joined = networks.rejoin(config.containerId)
       if (joined) plan(config, joined, into)
     },
-    recovered: () => networks.collect(isAtWork),
+    recovered: () => networks.collect(isAgentRunning),
     hold: containerId => networks.hold(containerId),
     usage: (containerId, pid, statistics) => {
       const names = interfaces.get(containerId)

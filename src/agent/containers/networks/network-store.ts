@@ -21,7 +21,7 @@ import { signalTo } from '../../machine/processes/signal-to.ts'
 const SHELL = '/bin/sh'
 const NAMESPACES = ['ns', 'uts'] as const
 const RETRY_MS = 10
-const MAX_DYING_MS = 5_000
+const KILL_TIMEOUT_MS = 5_000
 
 const NetworkRecord = v.object({
   /** Token of the agents that made the network. */
@@ -110,7 +110,7 @@ export class NetworkStore {
   }
 
   /** Makes a network namespace without interfaces, and one for the hostname. Rejects with a `UserError` if that fails. */
-  async makeNamespaces(id: string, hostname: string, stop?: AbortSignal): Promise<void> {
+  async createNamespaces(id: string, hostname: string, stop?: AbortSignal): Promise<void> {
     for (const name of NAMESPACES) await writeFile(this.path(id, name), '')
     const { ok, stderr } = await this.#o.plugins.run({
       argv: [
@@ -152,8 +152,8 @@ export class NetworkStore {
   }
 
   /** Kills plugins that a dead agent had started for these containers, so that they do not run while their work is undone. */
-  async endPlugins(ids: ReadonlySet<string>): Promise<void> {
-    for (let waitedMs = 0; waitedMs < MAX_DYING_MS; waitedMs += RETRY_MS) {
+  async killPlugins(ids: ReadonlySet<string>): Promise<void> {
+    for (let waitedMs = 0; waitedMs < KILL_TIMEOUT_MS; waitedMs += RETRY_MS) {
       const pids = await pluginsOf(ids)
       if (pids.length === 0) return
       for (const pid of pids) signalTo(pid, 'SIGKILL')

@@ -18,7 +18,7 @@ import { joinedInfo, type PluginResult } from './result.ts'
 import type { Dns } from '../spec/dns.ts'
 
 /** A network that has been set up. */
-export interface Joined {
+export interface JoinedNetwork {
   readonly id: string
   /** The networks for the container's status. */
   readonly infos: readonly NetworkInfo[]
@@ -30,7 +30,7 @@ interface Network {
   readonly id: string
   /** Ids of the containers in the network, and a name for each `hold` that keeps the network up. */
   readonly members: Set<string>
-  joined: Joined | undefined
+  joined: JoinedNetwork | undefined
   /** Settles when the latest change of the network has ended. Never rejects. */
   last: Promise<unknown>
 }
@@ -61,24 +61,24 @@ export class Networks {
   async join(
     id: string,
     member: string,
-    wanted: readonly NamedNetwork[],
+    requested: readonly NamedNetwork[],
     hostname: string,
     stop?: AbortSignal,
-  ): Promise<Joined> {
-    const network = this.#with(id, member)
-    return this.#next(network, async () => {
-      network.joined ??= await this.#setUp(id, wanted, hostname, stop)
+  ): Promise<JoinedNetwork> {
+    const network = this.#addMember(id, member)
+    return this.#enqueue(network, async () => {
+      network.joined ??= await this.#setUp(id, requested, hostname, stop)
       return network.joined
     })
   }
 
   /** Adds a container that an earlier agent launched to its network. Undefined if the container has none of its own. */
-  rejoin(member: string): Joined | undefined {
+  rejoin(member: string): JoinedNetwork | undefined {
     const { store } = this.#o
     const id = withParents(member).find(each => store.has(each))
     const record = id === undefined ? undefined : store.read(id)
     if (id === undefined || !record) return undefined
-    const network = this.#with(id, member)
+    const network = this.#addMember(id, member)
     network.joined ??= joinedOf(id, record)
     return network.joined
   }
@@ -86,7 +86,7 @@ export class Networks {
   /** Keeps a network, once it is set up, until the returned function is called. */
   hold(id: string): () => void {
     const holder = `${id} itself`
-    this.#with(id, holder)
+    this.#addMember(id, holder)
     return () => void this.leave(holder)
   }
 
@@ -96,7 +96,7 @@ export class Networks {
     if (!network) return
     this.#networkOf.delete(member)
     network.members.delete(member)
-    await this.#next(network, async () => {
+    await this.#enqueue(network, async () => {
       if (network.members.size > 0 || this.#networks.get(network.id) !== network) return
       network.joined = undefined
       await this.#tearDown(network.id)
@@ -106,26 +106,26 @@ export class Networks {
   }
 
   /** Takes down unused networks that belong to this agent, or to agents that no longer run. */
-  async collect(isOthers: (owner: string) => boolean): Promise<void> {
+  async collect(isOwnerRunning: (owner: string) => boolean): Promise<void> {
     const { store, owner } = this.#o
     await store.sweep(owner)
     const left = store.list().filter(id => {
       if (this.#networks.has(id)) return false
       const of = store.read(id)?.owner
-      return of === undefined || of === owner || !isOthers(of)
+      return of === undefined || of === owner || !isOwnerRunning(of)
     })
     if (left.length === 0) return
-    await store.endPlugins(new Set(left))
+    await store.killPlugins(new Set(left))
     await Promise.all(left.map(id => this.#tearDown(id)))
   }
 
   /** Called when the agent shuts down: all containers that do not survive the agent leave their networks. */
   async abandon(survives: (member: string) => boolean): Promise<void> {
-    const gone = [...this.#networkOf.keys()].filter(member => !survives(member))
-    await Promise.all(gone.map(member => this.leave(member)))
+    const leaving = [...this.#networkOf.keys()].filter(member => !survives(member))
+    await Promise.all(leaving.map(member => this.leave(member)))
   }
 
-  #with(id: string, member: string): Network {
+  #addMember(id: string, member: string): Network {
     let network = this.#networks.get(id)
     if (!network) {
       network = { id, members: new Set(), joined: undefined, last: Promise.resolve() }
@@ -136,7 +136,7 @@ export class Networks {
     return network
   }
 
-  #next<T>(network: Network, act: () => Promise<T>): Promise<T> {
+  #enqueue<T>(network: Network, act: () => Promise<T>): Promise<T> {
     const done = network.last.then(act)
     network.last = done.catch(() => {})
     return done
@@ -144,13 +144,13 @@ export class Networks {
 
   async #setUp(
     id: string,
-    wanted: readonly NamedNetwork[],
+    requested: readonly NamedNetwork[],
     hostname: string,
     stop: AbortSignal | undefined,
-  ): Promise<Joined> {
+  ): Promise<JoinedNetwork> {
     const { store, plugins, owner, pause } = this.#o
     const attachments: Attachment[] = []
-    for (const [index, info] of wanted.entries()) {
+    for (const [index, info] of requested.entries()) {
       const config = await this.#o.configs.find(info.name)
       if (info.port_mappings?.length && !mapsPorts(config)) {
         const why = `The CNI network '${info.name}' has no plugin that maps ports`
@@ -163,7 +163,7 @@ export class Networks {
     try {
       // The record comes first, so that the next agent can undo everything that follows.
       await store.write(id, record)
-      await store.makeNamespaces(id, hostname, stop)
+      await store.createNamespaces(id, hostname, stop)
       const to = { id, netns: store.path(id, 'ns') }
       await addLoopback(plugins, to, stop)
       for (const one of attachments) one.result = await attach(plugins, to, one, pause, stop)
@@ -217,7 +217,7 @@ const resultsIn = ({ attachments }: NetworkRecord): PluginResult[] =>
     return dns && !result.dns?.nameservers.length ? [{ ...result, dns }] : [result]
   })
 
-function joinedOf(id: string, record: NetworkRecord): Joined {
+function joinedOf(id: string, record: NetworkRecord): JoinedNetwork {
   const { attachments } = record
   return {
     id,

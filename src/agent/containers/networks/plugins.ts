@@ -8,11 +8,11 @@ import { type Asked, BoundedPrograms } from '../../machine/processes/bounded-pro
 import { isExecutable } from '../../machine/executable.ts'
 
 /** How many plugins run at a time. More would mostly wait for the locks of iptables and of the address pool. */
-const MAX_AT_ONCE = 8
+const MAX_CONCURRENT = 8
 const TIMEOUT_MS = 60_000
 const MAX_STDOUT = 2 ** 20
 
-export interface Answer {
+export interface PluginOutput {
   readonly ok: boolean
   readonly stdout: string
   /** The program's standard error. Begins with the reason if the program was killed or not started. */
@@ -27,7 +27,7 @@ export interface Run extends Omit<Asked, 'env'> {
 export class Plugins {
   readonly directories: readonly string[]
   readonly #path: string
-  readonly #programs = new BoundedPrograms(MAX_AT_ONCE, MAX_STDOUT)
+  readonly #programs = new BoundedPrograms(MAX_CONCURRENT, MAX_STDOUT)
 
   constructor(directories: readonly string[], path: string) {
     this.directories = directories
@@ -44,13 +44,13 @@ export class Plugins {
     throw new UserError('not_found', `CNI plugin '${type}' not found in ${where}`)
   }
 
-  async run({ env, timeoutMs = TIMEOUT_MS, ...run }: Run): Promise<Answer> {
+  async run({ env, timeoutMs = TIMEOUT_MS, ...run }: Run): Promise<PluginOutput> {
     const { code, stdout, stderr, why } = await this.#programs.run({
       ...run,
       env: { PATH: this.#path, ...env },
       timeoutMs,
     })
-    const said = [why, stderr.trim()].filter(text => text !== '')
-    return { ok: code === 0, stdout, stderr: said.join('; ') }
+    const message = [why, stderr.trim()].filter(text => text !== '')
+    return { ok: code === 0, stdout, stderr: message.join('; ') }
   }
 }

@@ -77,9 +77,9 @@ export function addressesIn({ ips = [], ip4, ip6 }: PluginResult): string[] {
 }
 
 /** A joined network for the container's status: the request with the assigned addresses. */
-export function joinedInfo(asked: NetworkInfo, result: PluginResult): NetworkInfo {
+export function joinedInfo(requested: NetworkInfo, result: PluginResult): NetworkInfo {
   return {
-    ...asked,
+    ...requested,
     ip_addresses: addressesIn(result).map(ip_address => ({
       protocol: ip_address.includes(':') ? 'IPv6' : 'IPv4',
       ip_address,

@@ -73,7 +73,7 @@ export function startCni({ flags, runtimeDir, workDir, token, path, log }: CniSt
       await configs.load()
       log.info({ networks: configs.names.join(',') }, 'loaded CNI networks')
     },
-    isAtWork: other => isWatched(runtimeDir, other),
+    isAgentRunning: other => isWatched(runtimeDir, other),
     survives: id => survivalOf(runtimeDir, id) !== undefined,
   })
 }

@@ -79,7 +79,10 @@ export function dnsFor(entries: DnsEntries, mode: string, name: string): Dns | u
 }
 
 /** The task with the default container; if it has an executor, the executor gets that container. */
-export function contained(task: TaskInfo, container: ContainerInfo | undefined): TaskInfo {
+export function withDefaultContainer(
+  task: TaskInfo,
+  container: ContainerInfo | undefined,
+): TaskInfo {
   return task.executor
     ? { ...task, executor: inside(task.executor, container) }
     : inside(task, container)
@@ -89,7 +92,7 @@ export function contained(task: TaskInfo, container: ContainerInfo | undefined):
  * As `contained`, for a task group. The default executor has no process: it gets only the default network, which all tasks of the group
  * share. Each task gets the rest of the default container.
  */
-export function containedGroup(
+export function groupWithDefaultContainer(
   executor: ExecutorInfo,
   tasks: readonly TaskInfo[],
   container: ContainerInfo | undefined,
@@ -136,8 +139,9 @@ function readDns(json: unknown): ContainerDns {
     const names = entries.map(({ network_mode, network_name = '' }) =>
       `${network_mode} ${network_name}`.trim(),
     )
-    const twice = names.find((name, index) => names.indexOf(name) !== index)
-    if (twice !== undefined) throw new UserError('invalid_value', `duplicate entry '${twice}'`)
+    const duplicate = names.find((name, index) => names.indexOf(name) !== index)
+    if (duplicate !== undefined)
+      throw new UserError('invalid_value', `duplicate entry '${duplicate}'`)
   }
   const bridge = dns.docker.find(
     ({ network_mode, network_name }) => network_mode === 'BRIDGE' && network_name !== undefined,

@@ -11,7 +11,7 @@ import { whyNoVolumes } from './volumes.ts'
 /** The first feature that a container asks for and no isolator provides; undefined if there is none. Completes "this agent does not support …". */
 function whyNotContained(container: ContainerInfo, isolation: Isolation): string | undefined {
   const { linux_info: linux, rlimit_info: rlimits } = container
-  const asked: [boolean, string, IsolatorName | undefined][] = [
+  const requested: [boolean, string, IsolatorName | undefined][] = [
     [
       (linux?.capability_info ?? linux?.bounding_capabilities ?? linux?.effective_capabilities) !==
         undefined,
@@ -25,7 +25,7 @@ function whyNotContained(container: ContainerInfo, isolation: Isolation): string
     [(rlimits?.rlimits ?? []).length > 0, 'resource limits (rlimit_info)', 'posix/rlimits'],
   ]
   const [, what, isolator] =
-    asked.find(([is, , name]) => is && !(name !== undefined && isolation.has(name))) ?? []
+    requested.find(([is, , name]) => is && !(name !== undefined && isolation.has(name))) ?? []
   if (what === undefined) return whyNoVolumes(container, name => isolation.has(name))
   return isolator === undefined ? what : `${what} without the isolator '${isolator}'`
 }
@@ -37,11 +37,11 @@ function whyNotContained(container: ContainerInfo, isolation: Isolation): string
 export function whyNotInDefaultExecutor(container: ContainerInfo): string | undefined {
   const { volumes = [], mesos, linux_info: linux, rlimit_info: rlimits, tty_info: tty } = container
   // `share_cgroups` is ignored: a default executor has no cgroups to share.
-  const { share_cgroups: _, ...asked } = linux ?? {}
+  const { share_cgroups: _, ...requested } = linux ?? {}
   const fields: [string, boolean][] = [
     ['volumes', volumes.length > 0],
     ['mesos.image', mesos?.image !== undefined],
-    ['linux_info', Object.values(asked).some(value => value !== undefined)],
+    ['linux_info', Object.values(requested).some(value => value !== undefined)],
     ['rlimit_info', (rlimits?.rlimits ?? []).length > 0],
     ['tty_info', tty !== undefined],
   ]

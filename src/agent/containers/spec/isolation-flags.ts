@@ -43,7 +43,7 @@ export const isolationFlags = defineFlags({
     group,
     default: 'mesos',
     help: 'Name of the parent cgroup of all containers.',
-    validate: whyNoRoot,
+    validate: validateCgroupRoot,
   }),
   systemd_enable_support: flag.boolean({
     group,
@@ -141,7 +141,7 @@ export const isolationFlags = defineFlags({
     group,
     help: 'Ports to check. Default: all, or those of --check_agent_port_range_only (network/ports).',
     example: '[31000-32000]',
-    validate: whyNoPorts,
+    validate: validatePorts,
   }),
   disallow_sharing_agent_pid_namespace: flag.boolean({
     group,
@@ -173,7 +173,7 @@ export const isolationFlags = defineFlags({
 export type IsolationFlags = FlagValues<typeof isolationFlags>
 
 /** Flags that belong to one isolator. */
-const OF_ISOLATOR: { readonly [F in keyof IsolationFlags]?: IsolatorName } = {
+const FLAG_ISOLATORS: { readonly [F in keyof IsolationFlags]?: IsolatorName } = {
   cgroups_enable_cfs: 'cgroups/cpu',
   cgroups_cpu_enable_pids_and_tids_count: 'cgroups/cpu',
   cgroups_limit_swap: 'cgroups/mem',
@@ -196,7 +196,7 @@ const OF_ISOLATOR: { readonly [F in keyof IsolationFlags]?: IsolatorName } = {
 }
 
 /** Flags that also apply to Docker containers. */
-const OF_DOCKER: ReadonlySet<string> = new Set(['cgroups_enable_cfs', 'sandbox_directory'])
+const DOCKER_FLAGS: ReadonlySet<string> = new Set(['cgroups_enable_cfs', 'sandbox_directory'])
 
 /** Errors in the combination of these flags. */
 export function isolationErrors(flags: IsolationFlags, hasDocker = false): string[] {
@@ -205,10 +205,10 @@ export function isolationErrors(flags: IsolationFlags, hasDocker = false): strin
   const errors: string[] = []
   const why = flags.launcher && whyNotUnder(flags.launcher, isolation)
   if (why !== undefined) errors.push(`Flag '--isolation': ${why}.`)
-  for (const [name, isolator] of Object.entries(OF_ISOLATOR)) {
+  for (const [name, isolator] of Object.entries(FLAG_ISOLATORS)) {
     const key = name as keyof IsolationFlags
     if (flags[key] === isolationFlags[key].default || isolation.has(isolator)) continue
-    if (hasDocker && OF_DOCKER.has(name)) continue
+    if (hasDocker && DOCKER_FLAGS.has(name)) continue
     errors.push(`Flag '--${name}' requires the isolator '${isolator}' in '--isolation'.`)
   }
   if (flags.check_agent_port_range_only && flags.container_ports_isolated_range !== undefined) {
@@ -234,7 +234,7 @@ export function readPorts(text: string): Ranges {
   return parseResources(`ports:${text}`).ports()
 }
 
-function whyNoPorts(text: string): string | undefined {
+function validatePorts(text: string): string | undefined {
   try {
     return readPorts(text).length > 0 ? undefined : 'the range is empty'
   } catch (error) {
@@ -242,7 +242,7 @@ function whyNoPorts(text: string): string | undefined {
   }
 }
 
-function whyNoRoot(root: string): string | undefined {
+function validateCgroupRoot(root: string): string | undefined {
   const parts = root.split('/')
   if (parts.every(part => /^[\w.-]+$/.test(part) && !/^\.+$/.test(part))) return undefined
   return `'${root}' is not a valid cgroup name; use letters, digits, '.', '_' and '-', with '/' between levels`

@@ -50,33 +50,33 @@ const ALIASES: Readonly<Record<string, readonly IsolatorName[]>> = {
 }
 
 /** Isolators that include others, as in Mesos. */
-const WITH: Readonly<Partial<Record<IsolatorName, readonly IsolatorName[]>>> = {
+const IMPLIED: Readonly<Partial<Record<IsolatorName, readonly IsolatorName[]>>> = {
   'filesystem/linux': ['volume/sandbox_path', 'volume/host_path'],
 }
 
 /** Parses a comma-separated list of isolators; returns an error message if the list is invalid. */
 export function parseIsolation(text: string): Isolation | string {
-  const wanted = new Set<IsolatorName>()
+  const requested = new Set<IsolatorName>()
   for (const part of text.split(',')) {
     const name = part.trim()
     const alias = Object.hasOwn(ALIASES, name) ? ALIASES[name] : undefined
-    const meant = alias ?? ISOLATORS.filter(known => known === name)
-    if (meant.length === 0 && !alias) {
+    const matched = alias ?? ISOLATORS.filter(known => known === name)
+    if (matched.length === 0 && !alias) {
       const known = [...Object.keys(ALIASES), ...ISOLATORS].join(', ')
       return `unknown isolator '${name}'; use one of ${known}`
     }
-    for (const each of meant) {
-      wanted.add(each)
-      for (const other of WITH[each] ?? []) wanted.add(other)
+    for (const each of matched) {
+      requested.add(each)
+      for (const other of IMPLIED[each] ?? []) requested.add(other)
     }
   }
-  if (wanted.has('volume/secret') && !wanted.has('filesystem/linux')) {
+  if (requested.has('volume/secret') && !requested.has('filesystem/linux')) {
     return "the isolator 'volume/secret' needs 'filesystem/linux'"
   }
-  if (wanted.has('gpu/nvidia') && !wanted.has('cgroups/devices')) {
+  if (requested.has('gpu/nvidia') && !requested.has('cgroups/devices')) {
     return "the isolator 'gpu/nvidia' needs 'cgroups/devices'"
   }
-  return new Set(ISOLATORS.filter(name => wanted.has(name)))
+  return new Set(ISOLATORS.filter(name => requested.has(name)))
 }
 
 /** Why these isolators do not work under a launcher; undefined if they do. */

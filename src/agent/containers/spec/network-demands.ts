@@ -49,8 +49,8 @@ export function whyMalformedNetworks(
     return `A container can join at most ${MAX_NETWORKS} networks`
   }
   const names = networks.map(({ name }) => name)
-  const twice = names.find((name, index) => names.indexOf(name) !== index)
-  if (twice !== undefined) return `Attempted to join CNI network '${twice}' multiple times`
+  const duplicate = names.find((name, index) => names.indexOf(name) !== index)
+  if (duplicate !== undefined) return `Attempted to join CNI network '${duplicate}' multiple times`
   if (hostname !== undefined && !HOSTNAME.test(hostname))
     return `'${hostname}' is not a valid hostname`
   if (networks.some(({ ip_addresses = [] }) => ip_addresses.some(({ ip_address }) => ip_address))) {

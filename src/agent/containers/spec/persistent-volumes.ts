@@ -3,7 +3,7 @@
 
 import type { Resource } from '../../../messages/resource.ts'
 import { isWholeDisk, volumePath } from '../../machine/disk/volume-paths.ts'
-import { normal } from './mount.ts'
+import { normalizePath } from './mount.ts'
 
 export interface PersistentVolume {
   readonly id: string
@@ -59,10 +59,10 @@ export function inSandboxWith(
   sandbox: string,
   path: string,
 ): Source {
-  const below = normal(path)
+  const below = normalizePath(path)
   for (const { containerPath, path: source, isReadOnly } of volumes) {
     if (containerPath.startsWith('/')) continue
-    const at = normal(containerPath)
+    const at = normalizePath(containerPath)
     if (below === at || below.startsWith(`${at}/`)) {
       return { source, below: below.slice(at.length + 1), isReadOnly }
     }

@@ -98,7 +98,7 @@ export interface LaunchedProcess {
 }
 
 /** A container that an earlier agent launched. */
-export interface KnownContainer {
+export interface RecoverableContainer {
   readonly containerId: string
   /** This and the following fields are as in the `LaunchSpec`. */
   readonly cwd: string
@@ -130,7 +130,7 @@ export interface Processes {
    * container that is missing from the result never ran, or left no trace. All other containers left by agents of this work directory are
    * killed.
    */
-  recover?(known: readonly KnownContainer[]): Promise<ReadonlyMap<string, LaunchedProcess>>
+  recover?(known: readonly RecoverableContainer[]): Promise<ReadonlyMap<string, LaunchedProcess>>
   /**
    * Deletes the recorded exit of a container that outlives agents. Until then every `recover` reports that exit, because the agent may die
    * between learning of the exit and checkpointing it.

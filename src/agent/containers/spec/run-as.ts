@@ -3,7 +3,7 @@
 import type { CommandInfo } from '../../../messages/command.ts'
 import type { FrameworkInfo } from '../../../messages/framework.ts'
 
-export interface Switching {
+export interface UserSwitching {
   /** The agent's own account. */
   readonly user: string
   /** `--switch_user`. */
@@ -17,14 +17,17 @@ const MAY_SWITCH = 'root'
 export function otherUser(
   command: CommandInfo | undefined,
   framework: FrameworkInfo,
-  { user, switchUser }: Switching,
+  { user, switchUser }: UserSwitching,
 ): string | undefined {
-  const wanted = command?.user ?? framework.user
-  return switchUser && wanted !== '' && wanted !== user ? wanted : undefined
+  const requested = command?.user ?? framework.user
+  return switchUser && requested !== '' && requested !== user ? requested : undefined
 }
 
 /** Why the agent cannot run a command under another account; undefined if it can. */
-export function whyNotSwitched(other: string | undefined, { user }: Switching): string | undefined {
+export function whyNotSwitched(
+  other: string | undefined,
+  { user }: UserSwitching,
+): string | undefined {
   if (other === undefined || user === MAY_SWITCH) return undefined
   return `cannot run as user '${other}': the agent runs as '${user}', and only root can switch users`
 }

@@ -6,13 +6,13 @@ import { messageOf, UserError } from '../../../base/errors.ts'
 import type { Account } from '../../machine/accounts.ts'
 import type { VolumeLocation } from '../../machine/disk/volume-files.ts'
 import type { VolumeAccess } from '../../machine/volume-access.ts'
-import { normal } from './mount.ts'
+import { normalizePath } from './mount.ts'
 import type { PersistentVolume } from './persistent-volumes.ts'
 import type { LaunchSpec } from './processes.ts'
 import { imagePaths, refused } from './volumes.ts'
 
 /** How containers see their volumes: by mounts of their own, or by links in their sandboxes. */
-export type Sight = 'mounts' | 'links'
+export type VolumeExposure = 'mounts' | 'links'
 
 /** Copies a directory of the container's image, if it has one at `path`, into `target`. */
 export type CopyFromImage = (path: string, target: string) => Promise<void>
@@ -41,7 +41,7 @@ export class VolumeUse {
    * To be called before the sandbox is given to the container's account, and followed by `seed`.
    * Throws a `UserError` if a volume cannot be used; then `end` has to be called as well.
    */
-  begin(spec: LaunchSpec, account: Account | undefined, sight: Sight): void {
+  begin(spec: LaunchSpec, account: Account | undefined, exposure: VolumeExposure): void {
     const { containerId, cwd, volumes = [] } = spec
     for (const volume of volumesOf(spec)) {
       // A lock with users is a seeding, for which `seed` waits. Otherwise it is a restore.
@@ -51,7 +51,7 @@ export class VolumeUse {
       if (isGiven) this.#access.give(volume.path, account)
       this.#add(containerId, volume, 'waiting')
     }
-    if (sight === 'links') for (const volume of volumes) this.#link(cwd, volume, account)
+    if (exposure === 'links') for (const volume of volumes) this.#link(cwd, volume, account)
   }
 
   /** Seeds the container's empty volumes. `copy` is undefined if the container has no image. */
@@ -135,7 +135,7 @@ export class VolumeUse {
       refused(`the persistent volume '${id}' needs '--launcher=linux' to be ${what}`)
     if (isReadOnly) throw needs('read-only')
     if (containerPath.startsWith('/')) throw needs(`mounted at '${containerPath}'`)
-    this.#access.link(sandbox, normal(containerPath), path, account)
+    this.#access.link(sandbox, normalizePath(containerPath), path, account)
   }
 
   /**
@@ -172,7 +172,7 @@ export class VolumeUse {
   }
 
   /** Registers the volumes of a container that an earlier agent started. */
-  goOn(containerId: string, volumes: readonly PersistentVolume[] = []): void {
+  recover(containerId: string, volumes: readonly PersistentVolume[] = []): void {
     for (const volume of volumes) this.#add(containerId, volume)
   }
 

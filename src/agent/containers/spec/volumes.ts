@@ -5,13 +5,13 @@ import type { ContainerInfo } from '../../../messages/container.ts'
 import type { Volume } from '../../../messages/volume.ts'
 import type { MachinePaths } from '../../machine/disk/machine-paths.ts'
 import type { ContainerConfig } from './container.ts'
-import { inRoot, type Mount, normal, type Place, placeOf } from './mount.ts'
+import { inRoot, type Mount, normalizePath, type MountPoint, parseMountPoint } from './mount.ts'
 import { inSandboxWith, type PersistentVolume } from './persistent-volumes.ts'
 import type { LaunchSpec } from './processes.ts'
-import { requireFree } from './volume-places.ts'
+import { checkMountPoint } from './mount-points.ts'
 
 /** Directories in a default executor's sandbox that lead to the sandboxes of its tasks (state/nested.ts). */
-const OF_NEIGHBOURS: readonly string[] = ['containers', 'tasks']
+const NESTED_SANDBOX_DIRECTORIES: readonly string[] = ['containers', 'tasks']
 
 export type VolumeKind = 'host_path' | 'sandbox_path' | 'secret'
 
@@ -64,7 +64,7 @@ export function volumeMounts(
     .filter(volume => kindOf(volume) === kind)
     .map(volume => {
       const from = kind === 'host_path' ? hostPath(volume, machine) : sandboxPath(volume, config)
-      const at = placeIn(volume, config, from.isFile ? 'file' : 'directory', machine)
+      const at = resolveMountPoint(volume, config, from.isFile ? 'file' : 'directory', machine)
       const isReadOnly = volume.mode === 'RO' || from.isReadOnly === true
       return { kind: 'bind', ...from, at, isReadOnly }
     })
@@ -76,7 +76,7 @@ export function persistentMounts(
   machine: MachinePaths,
 ): Mount[] {
   return (config.volumes ?? []).map(({ path: source, containerPath, isReadOnly }) => {
-    const at = placeIn({ container_path: containerPath }, config, 'directory', machine)
+    const at = resolveMountPoint({ container_path: containerPath }, config, 'directory', machine)
     return { kind: 'bind', source, at, isReadOnly }
   })
 }
@@ -96,28 +96,32 @@ export function imagePaths(
   const own = volumes.includes(volume) ? [volume.containerPath] : []
   return [...own, ...mounts.map(each => each.container_path)]
     .filter(path => path.startsWith('/'))
-    .map(normal)
+    .map(normalizePath)
 }
 
 /**
  * Where a container sees a volume. Throws a `UserError` if the machine has no mount point there, or if the volume would cover what the
  * container's init needs.
  */
-export function placeIn(
+export function resolveMountPoint(
   { container_path: path }: Pick<Volume, 'container_path'>,
   { rootfs }: Pick<ContainerConfig, 'rootfs'>,
   what: 'file' | 'directory',
   machine: MachinePaths,
-): Place {
-  const given = placeOf(path)
-  const isMachines = given.in === 'root' && rootfs === undefined
-  const at = isMachines ? placeOnMachine(given, what, machine) : given
-  if (at.in === 'root') requireFree(at.path, isMachines)
+): MountPoint {
+  const given = parseMountPoint(path)
+  const isOnHost = given.in === 'root' && rootfs === undefined
+  const at = isOnHost ? resolveOnHost(given, what, machine) : given
+  if (at.in === 'root') checkMountPoint(at.path, isOnHost)
   return at
 }
 
 /** Resolves symbolic links on the machine once. The later mount follows no links, so nobody can redirect it by changing a link meanwhile. */
-function placeOnMachine({ path }: Place, what: 'file' | 'directory', machine: MachinePaths): Place {
+function resolveOnHost(
+  { path }: MountPoint,
+  what: 'file' | 'directory',
+  machine: MachinePaths,
+): MountPoint {
   const resolved = machine.kindOf(path) === what ? machine.resolve(path) : undefined
   if (resolved !== undefined && resolved !== '/') return inRoot(resolved)
   throw refused(`cannot mount a volume at '${path}': the host has no such ${what}`)
@@ -150,7 +154,10 @@ function sandboxPath({ source, host_path }: Volume, config: ContainerConfig): So
   }
   const from = inSandboxWith(config.parent?.volumes ?? [], config.parentSandbox, path)
   // Through these directories the container could write to the sandboxes of its sibling containers.
-  if (from.source === config.parentSandbox && OF_NEIGHBOURS.includes(from.below.split('/')[0]!)) {
+  if (
+    from.source === config.parentSandbox &&
+    NESTED_SANDBOX_DIRECTORIES.includes(from.below.split('/')[0]!)
+  ) {
     throw refused(
       `the sandbox path '${path}' of the parent is reserved for the sandboxes of nested containers`,
     )

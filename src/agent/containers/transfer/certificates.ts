@@ -19,7 +19,7 @@ const HASHED = /\/[\da-f]{8}\.\d+$/
 /** One certificate in a file that may have many. */
 const CERTIFICATE = /-----BEGIN ((?:X509 |TRUSTED )?CERTIFICATE)-----[^-]+-----END \1-----/g
 
-interface Kept {
+interface CachedContext {
   readonly stamp: string
   readonly context: SecureContext
 }
@@ -28,7 +28,7 @@ export class Certificates {
   readonly #env: Environment
   readonly #registries: string
   /** Cached TLS contexts by registry; '' for all other servers. Reading the machine's certificates blocks the process for some 50 ms. */
-  readonly #kept = new Map<string, Kept>()
+  readonly #cache = new Map<string, CachedContext>()
 
   /** `registries` is Docker's directory, with a directory for each registry. */
   constructor(env: Environment, registries = '/etc/docker/certs.d') {
@@ -47,10 +47,10 @@ export class Certificates {
     const more = [...(extra ? await present([extra]) : []), ...own]
     const stamp = (await Promise.all([...store, ...more].map(stampOf))).join(' ')
     const key = own.length === 0 ? '' : registry!
-    const kept = this.#kept.get(key)
-    if (kept?.stamp === stamp) return kept.context
+    const cached = this.#cache.get(key)
+    if (cached?.stamp === stamp) return cached.context
     const context = await contextOf(store, more)
-    this.#kept.set(key, { stamp, context })
+    this.#cache.set(key, { stamp, context })
     return context
   }
 

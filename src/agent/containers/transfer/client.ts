@@ -5,22 +5,22 @@ import type { IncomingHttpHeaders, IncomingMessage, OutgoingHttpHeaders } from '
 import type { SecureContext } from 'node:tls'
 import { UserError } from '../../../base/errors.ts'
 import { Certificates } from './certificates.ts'
-import { ask } from './connect.ts'
-import type { Pace } from './pace.ts'
+import { sendRequest } from './connect.ts'
+import type { StallTimer } from './stall-timer.ts'
 import { type Environment, type Proxy, proxyFor } from './proxies.ts'
 import { authorizationIn } from './url-parts.ts'
 
 /** The redirect limit of libcurl. */
 const MAX_REDIRECTS = 30
 /** Maximum number of retries of a request. The first retry comes after a second, and the delay doubles each time. */
-const MAX_REPEATS = 3
-const FIRST_PAUSE_MS = 1_000
+const MAX_RETRIES = 3
+const FIRST_RETRY_MS = 1_000
 /** Transient HTTP statuses and connection errors: those after which `curl --retry` tries again. */
-const PASSING: ReadonlySet<number> = new Set([408, 429, 500, 502, 503, 504])
-const BROKEN: ReadonlySet<string> = new Set(['ECONNRESET', 'EPIPE', 'ETIMEDOUT', 'EAI_AGAIN'])
+const RETRY_STATUSES: ReadonlySet<number> = new Set([408, 429, 500, 502, 503, 504])
+const RETRY_ERRORS: ReadonlySet<string> = new Set(['ECONNRESET', 'EPIPE', 'ETIMEDOUT', 'EAI_AGAIN'])
 
-export interface Asked {
-  readonly pace: Pace
+export interface GetOptions {
+  readonly pace: StallTimer
   readonly headers?: OutgoingHttpHeaders
   /**
    * The `Authorization` header. It is sent only to the URL's own host, not to other hosts after a redirect. A user and password in the URL
@@ -35,7 +35,7 @@ export interface Asked {
   readonly check?: (url: URL) => void
 }
 
-export interface Answer {
+export interface HttpResponse {
   readonly url: URL
   readonly status: number
   /** Status code and reason phrase, for messages. */
@@ -71,52 +71,52 @@ export class WebClient {
   }
 
   /** Sends a GET request. Resolves with the final response after redirects and retries, whatever its status. Rejects if there is no response. */
-  async get(url: URL, asked: Asked): Promise<Answer> {
-    const { pace } = asked
-    for (let repeats = 0; ; repeats++) {
-      let answer: Answer | undefined
+  async get(url: URL, options: GetOptions): Promise<HttpResponse> {
+    const { pace } = options
+    for (let retries = 0; ; retries++) {
+      let response: HttpResponse | undefined
       let failure: unknown
       try {
-        answer = await this.#follow(url, asked)
-        if (!PASSING.has(answer.status)) return answer
+        response = await this.#follow(url, options)
+        if (!RETRY_STATUSES.has(response.status)) return response
       } catch (error) {
-        if (!BROKEN.has((error as NodeJS.ErrnoException).code ?? '')) throw error
+        if (!RETRY_ERRORS.has((error as NodeJS.ErrnoException).code ?? '')) throw error
         failure = error
       }
-      const wanted = answer && retryAfter(answer.headers['retry-after'])
-      const pauseMs = wanted ?? FIRST_PAUSE_MS * 2 ** repeats
-      if (repeats === MAX_REPEATS || pauseMs >= pace.leftMs) {
-        if (answer) return answer
+      const retryAfterMs = response && retryAfter(response.headers['retry-after'])
+      const pauseMs = retryAfterMs ?? FIRST_RETRY_MS * 2 ** retries
+      if (retries === MAX_RETRIES || pauseMs >= pace.leftMs) {
+        if (response) return response
         throw failure
       }
-      answer?.body.destroy()
+      response?.body.destroy()
       await pace.during(after(pauseMs, undefined, { signal: pace.signal }))
     }
   }
 
-  async #follow(first: URL, asked: Asked): Promise<Answer> {
-    const authorization = authorizationIn(first) ?? asked.authorization
+  async #follow(first: URL, options: GetOptions): Promise<HttpResponse> {
+    const authorization = authorizationIn(first) ?? options.authorization
     let url = first
     for (let i = 0; i <= MAX_REDIRECTS; i++) {
       // Credentials go only to the first origin. Other hosts get only the credentials in the redirect's own URL.
       const known = url.origin === first.origin ? authorization : undefined
-      const answer = await this.#ask(url, asked, authorizationIn(url) ?? known)
-      const { location } = answer.headers
-      if (answer.status < 300 || answer.status > 399 || location === undefined) return answer
-      answer.body.destroy()
+      const response = await this.#request(url, options, authorizationIn(url) ?? known)
+      const { location } = response.headers
+      if (response.status < 300 || response.status > 399 || location === undefined) return response
+      response.body.destroy()
       url = targetOf(location, url)
-      asked.check?.(url)
+      options.check?.(url)
     }
     throw new UserError('unavailable', `'${first.host}' redirects more than ${MAX_REDIRECTS} times`)
   }
 
-  async #ask(
+  async #request(
     url: URL,
-    { pace, headers, registry }: Asked,
+    { pace, headers, registry }: GetOptions,
     authorization: string | undefined,
-  ): Promise<Answer> {
+  ): Promise<HttpResponse> {
     const body = await pace.during(
-      ask({
+      sendRequest({
         url,
         headers: {
           accept: '*/*',

@@ -13,11 +13,11 @@ import type { Proxy } from './proxies.ts'
 import { hostOf, portOf } from './url-parts.ts'
 
 /** Connection timeout for each address of a host that has several. Node's default of 250 ms is too short for slow networks. */
-const ADDRESS_MS = 3_000
+const CONNECT_TIMEOUT_MS = 3_000
 /** Maximum size of response headers. Some servers send long lists of cookies and policies. Node's limit is 16 KiB, curl's 300 KB. */
-const MAX_HEAD = 300_000
+const MAX_HEADER_BYTES = 300_000
 
-export interface Question {
+export interface HttpRequest {
   readonly url: URL
   readonly headers: OutgoingHttpHeaders
   readonly proxy: Proxy | undefined
@@ -27,19 +27,19 @@ export interface Question {
   readonly signal: AbortSignal
 }
 
-export async function ask(question: Question): Promise<IncomingMessage> {
-  const { url, proxy, trust } = question
+export async function sendRequest(httpRequest: HttpRequest): Promise<IncomingMessage> {
+  const { url, proxy, trust } = httpRequest
   const isSecure = url.protocol === 'https:'
   const secureContext = isSecure || proxy?.kind === 'https' ? await trust() : undefined
   const target = { host: hostOf(url), port: portOf(url) }
   const path = `${url.pathname}${url.search}`
-  const headers = { ...question.headers, host: url.host }
+  const headers = { ...httpRequest.headers, host: url.host }
   if (!proxy) {
     const socket = () => opened(target, isSecure ? secureContext : undefined)
-    return answerTo(question, { path, headers, createConnection: socket })
+    return responseTo(httpRequest, { path, headers, createConnection: socket })
   }
   if (!isSecure && !proxy.kind.startsWith('socks')) {
-    return answerTo(question, {
+    return responseTo(httpRequest, {
       // The URL's user and password are in the headers already.
       path: `${url.protocol}//${url.host}${path}`,
       headers: { ...headers, ...loginTo(proxy) },
@@ -47,22 +47,25 @@ export async function ask(question: Question): Promise<IncomingMessage> {
     })
   }
   const tunnel = proxy.kind.startsWith('socks')
-    ? await viaSocks(proxy, target, question)
-    : await viaConnect(proxy, target, secureContext, question)
+    ? await viaSocks(proxy, target, httpRequest)
+    : await viaConnect(proxy, target, secureContext, httpRequest)
   const socket = () => (isSecure ? secured(target.host, secureContext, { socket: tunnel }) : tunnel)
-  return answerTo(question, { path, headers, createConnection: socket })
+  return responseTo(httpRequest, { path, headers, createConnection: socket })
 }
 
-async function answerTo({ signal }: Question, options: RequestOptions): Promise<IncomingMessage> {
+async function responseTo(
+  { signal }: HttpRequest,
+  options: RequestOptions,
+): Promise<IncomingMessage> {
   // Like curl, the client accepts slightly malformed responses. That is safe: each connection carries one response, so none can be mistaken
   // for another.
-  const more = { signal, maxHeaderSize: MAX_HEAD, insecureHTTPParser: true }
-  const asked = request({ ...options, ...more })
-  const answered = once(asked, 'response') as Promise<[IncomingMessage]>
+  const more = { signal, maxHeaderSize: MAX_HEADER_BYTES, insecureHTTPParser: true }
+  const outgoing = request({ ...options, ...more })
+  const responded = once(outgoing, 'response') as Promise<[IncomingMessage]>
   // A connection can also break after the response has begun. The reader of the response then gets the error.
-  asked.on('error', () => {}).end()
-  const [answer] = await answered
-  return answer
+  outgoing.on('error', () => {}).end()
+  const [response] = await responded
+  return response
 }
 
 interface Target {
@@ -72,7 +75,7 @@ interface Target {
 
 /** A connection that is being made, with TLS if there is a `context`. */
 function opened({ host, port }: Target, context: SecureContext | undefined): Socket {
-  const options = { host, port, autoSelectFamilyAttemptTimeout: ADDRESS_MS }
+  const options = { host, port, autoSelectFamilyAttemptTimeout: CONNECT_TIMEOUT_MS }
   const socket = context ? secured(host, context, options) : connect(options)
   // A proxy may break the connection while no error listener is attached: between its own response and the request.
   return socket.on('error', () => {})
@@ -91,18 +94,18 @@ async function viaConnect(
   proxy: Proxy,
   { host, port }: Target,
   context: SecureContext | undefined,
-  { signal }: Question,
+  { signal }: HttpRequest,
 ): Promise<Socket> {
   const target = `${isIP(host) === 6 ? `[${host}]` : host}:${port}`
-  const asked = request({
+  const outgoing = request({
     method: 'CONNECT',
     path: target,
     headers: { host: target, ...loginTo(proxy) },
     createConnection: () => opened(proxy, proxy.kind === 'https' ? context : undefined),
     signal,
   })
-  const connected = once(asked, 'connect') as Promise<[IncomingMessage, Socket, Buffer]>
-  asked.on('error', () => {}).end()
+  const connected = once(outgoing, 'connect') as Promise<[IncomingMessage, Socket, Buffer]>
+  outgoing.on('error', () => {}).end()
   const [{ statusCode = 0, statusMessage = '' }, socket, first] = await connected
   if (statusCode < 200 || statusCode > 299) {
     socket.destroy()
@@ -114,7 +117,7 @@ async function viaConnect(
   return socket
 }
 
-async function viaSocks(proxy: Proxy, target: Target, { signal }: Question): Promise<Socket> {
+async function viaSocks(proxy: Proxy, target: Target, { signal }: HttpRequest): Promise<Socket> {
   const { throughSocks } = await import('./socks.ts')
   return throughSocks(opened(proxy, undefined), proxy, target, signal)
 }

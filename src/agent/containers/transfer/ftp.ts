@@ -4,13 +4,13 @@ import { PassThrough } from 'node:stream'
 import { Client } from 'basic-ftp'
 import { UserError } from '../../../base/errors.ts'
 import type { WebClient } from './client.ts'
-import type { Pace } from './pace.ts'
+import type { StallTimer } from './stall-timer.ts'
 import { bytesOf, hostOf, portOf } from './url-parts.ts'
 
 /** The path is relative to the directory in which the login begins, as curl has it; `ftp://host//path` begins at the root. */
 export async function* readFtp(
   url: URL,
-  { web, pace }: { readonly web: WebClient; readonly pace: Pace },
+  { web, pace }: { readonly web: WebClient; readonly pace: StallTimer },
 ): AsyncGenerator<Buffer> {
   const proxy = web.proxyFor(url)
   if (proxy) {

@@ -1,18 +1,18 @@
 // Downloads a URL by HTTP or FTP, as curl does.
 
 import type { WebClient } from './client.ts'
-import type { Pace } from './pace.ts'
-import { wholeBody } from './whole-body.ts'
+import type { StallTimer } from './stall-timer.ts'
+import { resumableBody } from './resumable-body.ts'
 
-export interface Reading {
+export interface ReadOptions {
   readonly web: WebClient
-  readonly pace: Pace
+  readonly pace: StallTimer
   /** The reader compares the content with a checksum. */
   readonly isChecked: boolean
 }
 
 /** Yields the bytes as the server stores them. Rejects with an error that says why they did not all arrive. */
-export async function* readUrl(url: URL, reading: Reading): AsyncGenerator<Buffer> {
+export async function* readUrl(url: URL, reading: ReadOptions): AsyncGenerator<Buffer> {
   const { web, pace, isChecked } = reading
   const isFtp = url.protocol.startsWith('ftp')
   // An HTTP proxy contacts the FTP server itself, and responds by HTTP.
@@ -25,5 +25,10 @@ export async function* readUrl(url: URL, reading: Reading): AsyncGenerator<Buffe
     first.body.destroy()
     throw new Error(`the server returned HTTP ${first.text}`)
   }
-  yield* wholeBody({ first, pace, again: headers => web.get(url, { pace, headers }), isChecked })
+  yield* resumableBody({
+    first,
+    pace,
+    again: headers => web.get(url, { pace, headers }),
+    isChecked,
+  })
 }

@@ -14,26 +14,26 @@ interface Target {
 
 /** `connection` is the connection to the proxy, which may still be connecting. Resolves with the socket when the proxy has connected it to the target. */
 export async function throughSocks(
-  way: Socket,
+  connection: Socket,
   { kind, host, port, login }: Proxy,
   target: Target,
   signal: AbortSignal,
 ): Promise<Socket> {
-  const close = (): void => void way.destroy(signal.reason as Error)
+  const close = (): void => void connection.destroy(signal.reason as Error)
   signal.addEventListener('abort', close)
   try {
-    await once(way, 'connect')
-    const isFourth = kind.startsWith('socks4')
+    await once(connection, 'connect')
+    const isSocks4 = kind.startsWith('socks4')
     // With SOCKS 4a and 5h the proxy resolves the name; with 4 and 5 this machine does.
     const isByProxy = kind === 'socks4a' || kind === 'socks5h'
-    const found = isByProxy ? undefined : await lookup(target.host, isFourth ? { family: 4 } : {})
+    const found = isByProxy ? undefined : await lookup(target.host, isSocks4 ? { family: 4 } : {})
     const [userId, ...password] = login?.toString().split(':') ?? []
     const { socket } = await SocksClient.createConnection({
-      existing_socket: way,
+      existing_socket: connection,
       proxy: {
         host,
         port,
-        type: isFourth ? 4 : 5,
+        type: isSocks4 ? 4 : 5,
         ...(userId !== undefined && { userId, password: password.join(':') }),
       },
       command: 'connect',
@@ -41,7 +41,7 @@ export async function throughSocks(
     })
     return socket
   } catch (error) {
-    way.destroy()
+    connection.destroy()
     const why = `the proxy ${host}:${port} failed to connect: ${messageOf(error)}`
     throw new Error(why, { cause: error })
   } finally {

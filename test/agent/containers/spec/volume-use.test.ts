@@ -9,7 +9,7 @@ import { VolumeUse } from '../../../../src/agent/containers/spec/volume-use.ts'
 import { volumeAccess } from '../../../../src/agent/machine/volume-access.ts'
 import { deferred } from '../../../../src/base/deferred.ts'
 import { placeWith, skip } from '../../containers.ts'
-import { busyboxLayer, directory, saveImage, tarOf, whyNoBusybox } from '../../image-files.ts'
+import { busyboxLayer, directory, saveImage, tarOf, whyNoBusybox } from '../images/image-files.ts'
 
 const whyNone = skip.skip === false ? (whyNoBusybox() ?? false) : skip.skip
 

@@ -3,7 +3,7 @@
 import { posix } from 'node:path'
 import type { ContainerConfig } from '../../spec/container.ts'
 import type { LaunchPlan, Root, Secret } from '../../spec/launch-plan.ts'
-import type { Mount, Place } from '../../spec/mount.ts'
+import type { Mount, MountPoint } from '../../spec/mount.ts'
 
 /** One mount, as arguments of the script. */
 export type MountWords = readonly [
@@ -31,7 +31,7 @@ export function mountWords(
   config: Pick<ContainerConfig, 'sandbox'> & { readonly secretsDir: string },
 ): MountWords[] {
   const words = (mount: Mount): MountWords => wordsOf(mount, config.sandbox, plan.root?.path)
-  const sorted = (where: Place['in']): Mount[] =>
+  const sorted = (where: MountPoint['in']): Mount[] =>
     plan.mounts
       .filter(({ at }) => at.in === where)
       .toSorted((one, other) => depth(one.at) - depth(other.at))
@@ -45,7 +45,7 @@ export function mountWords(
   ]
 }
 
-const depth = ({ path }: Place): number => path.split('/').length
+const depth = ({ path }: MountPoint): number => path.split('/').length
 
 /** `rootfs`: undefined if the container shares the machine's. */
 export function wordsOf(mount: Mount, sandbox: string, rootfs: string | undefined): MountWords {
