@@ -3,7 +3,7 @@
 import type { App } from '../src/services/model/app.ts'
 import type { Instance } from '../src/services/model/instance.ts'
 import { decide } from '../src/services/reconcile/decide.ts'
-import type { Change, Facts } from '../src/services/model/decision.ts'
+import type { Change, DecisionInputs } from '../src/services/model/decision.ts'
 import { appOf, CHECKS, GOOD, NOW, several, V2 } from '../test/services/reconcile/samples.ts'
 import { experiment } from './harness.ts'
 
@@ -48,7 +48,7 @@ function time(
   instances: readonly Instance[],
   change: Change,
   kills: number,
-  facts?: Facts,
+  facts?: DecisionInputs,
 ): number {
   const startMs = performance.now()
   for (let round = 0; round < ROUNDS; round++) {

@@ -1,11 +1,11 @@
 // Converts a Compose service to an app definition.
 
-import type { Given } from '../services/definition/given.ts'
+import type { AppInput } from '../services/definition/schema.ts'
 import type { Draft } from './draft.ts'
 import { isHostData } from './mounts.ts'
-import type { Notes, Place } from './notes.ts'
+import type { Notes, Location } from './notes.ts'
 import { mappingsOf } from './ports.ts'
-import { lineOf, wordsIn } from './units.ts'
+import { joinWords, splitWords } from './units.ts'
 import { isGlobal, updateLabels, upgradeStrategyOf } from './update.ts'
 
 /** A top-level volume. `driver` names a volume plugin, which reaches the data from every agent. */
@@ -17,7 +17,7 @@ export type Volume =
       readonly options: Readonly<Record<string, string>>
     }
 
-export interface Terms {
+export interface ConvertOptions {
   readonly id: string
   /** Number of instances if the file specifies none. */
   readonly instances: number
@@ -34,50 +34,52 @@ const MEMORY_MIB = 128
 /** Compose's default for `stop_grace_period`. The agent's own default is shorter. */
 const STOP_GRACE_SECONDS = 10
 
-type Container = NonNullable<Given['container']>
+type Container = NonNullable<AppInput['container']>
 
-export function appOf(draft: Draft, place: Place, terms: Terms): Given {
+export function appOf(draft: Draft, place: Location, options: ConvertOptions): AppInput {
   const { image, env, constraints, healthCheck, graceSeconds, backoffSeconds } = draft
   // The scheduler reports one instance per agent for a global service, but stores only 1 or 0.
   const instances =
-    draft.instances ?? (isGlobal(draft) ? Math.min(1, terms.instances) : terms.instances)
+    draft.instances ?? (isGlobal(draft) ? Math.min(1, options.instances) : options.instances)
   const labels = { ...updateLabels(draft), ...draft.labels }
-  const type = image === undefined ? 'MESOS' : terms.containerizer
-  const container = containerOf(draft, type, terms)
+  const type = image === undefined ? 'MESOS' : options.containerizer
+  const container = containerOf(draft, type, options)
   const volumes = container?.volumes ?? []
   const needs = {
     hasVolume: volumes.some(({ persistent }) => persistent),
     isExclusive:
-      isFixed(draft) || draft.mounts.some(isHostData) || volumes.some(({ external }) => external),
+      needsHostPorts(draft) ||
+      draft.mounts.some(isHostData) ||
+      volumes.some(({ external }) => external),
   }
   return {
-    id: terms.id,
+    id: options.id,
     instances,
     ...commandOf(draft, type),
-    ...resourcesOf(draft, type, place, terms.notes),
+    ...resourcesOf(draft, type, place, options.notes),
     ...(Object.keys(env).length > 0 && { env }),
     ...(Object.keys(labels).length > 0 && { labels }),
     ...(constraints.length > 0 && { constraints }),
-    ...(terms.dependencies.length > 0 && { dependencies: [...terms.dependencies] }),
+    ...(options.dependencies.length > 0 && { dependencies: [...options.dependencies] }),
     ...(healthCheck && { healthChecks: [healthCheck] }),
     taskKillGracePeriodSeconds: Math.ceil(graceSeconds ?? STOP_GRACE_SECONDS),
     ...(backoffSeconds !== undefined && { backoffSeconds }),
     ...(type === 'MESOS' && draft.user !== undefined && { user: draft.user }),
-    upgradeStrategy: upgradeStrategyOf(draft, instances, needs, terms.notes),
+    upgradeStrategy: upgradeStrategyOf(draft, instances, needs, options.notes),
     ...networkOf(draft),
     ...(container && { container }),
-    ...draft.own,
+    ...draft.overrides,
   }
 }
 
 function commandOf(
   { image, command, entrypoint }: Draft,
   type: Container['type'],
-): Pick<Given, 'cmd' | 'args'> {
+): Pick<AppInput, 'cmd' | 'args'> {
   // Without an image, the command runs in a shell on the agent.
   if (image === undefined && typeof command === 'string' && !entrypoint) return { cmd: command }
-  const words = typeof command === 'string' ? (wordsIn(command) ?? []) : (command ?? [])
-  if (type === 'MESOS' && entrypoint) return { cmd: lineOf([...entrypoint, ...words]) }
+  const words = typeof command === 'string' ? (splitWords(command) ?? []) : (command ?? [])
+  if (type === 'MESOS' && entrypoint) return { cmd: joinWords([...entrypoint, ...words]) }
   // Docker takes one word as the entry point; the others come before the arguments.
   const args = [...(entrypoint ?? []).slice(1), ...words]
   return args.length > 0 ? { args } : {}
@@ -86,32 +88,32 @@ function commandOf(
 function resourcesOf(
   { requests, limits }: Draft,
   type: Container['type'],
-  place: Place,
+  place: Location,
   notes: Notes,
-): Pick<Given, 'cpus' | 'mem' | 'resourceLimits'> {
+): Pick<AppInput, 'cpus' | 'mem' | 'resourceLimits'> {
   const cpus = requests.cpus ?? limits.cpus ?? CPUS
   const mem = requests.mem ?? limits.mem ?? MEMORY_MIB
-  if ((limits.cpus ?? cpus) < cpus) notes.refuse(place, 'reserves more CPUs than its limit')
-  if ((limits.mem ?? mem) < mem) notes.refuse(place, 'reserves more memory than its limit')
+  if ((limits.cpus ?? cpus) < cpus) notes.error(place, 'reserves more CPUs than its limit')
+  if ((limits.mem ?? mem) < mem) notes.error(place, 'reserves more memory than its limit')
   // Agents need control groups for a limit, unless Docker runs the container.
-  const mostMem = limits.mem ?? (type === 'DOCKER' ? ('unlimited' as const) : mem)
+  const memLimit = limits.mem ?? (type === 'DOCKER' ? ('unlimited' as const) : mem)
   const resourceLimits = {
     ...(limits.cpus !== undefined && limits.cpus !== cpus && { cpus: limits.cpus }),
-    ...(mostMem !== mem && { mem: mostMem }),
+    ...(memLimit !== mem && { mem: memLimit }),
   }
   return { cpus, mem, ...(Object.keys(resourceLimits).length > 0 && { resourceLimits }) }
 }
 
 /** Whether an instance needs fixed host ports, and so cannot run beside an old one. */
-const isFixed = ({ image, network, ports }: Draft): boolean =>
-  ports.some(({ isOnMachine }) => isOnMachine) ||
+const needsHostPorts = ({ image, network, ports }: Draft): boolean =>
+  ports.some(({ isHostPort }) => isHostPort) ||
   (image !== undefined && network.mode === 'host' && ports.length > 0)
 
-function networkOf(draft: Draft): Pick<Given, 'networks' | 'portDefinitions' | 'requirePorts'> {
+function networkOf(draft: Draft): Pick<AppInput, 'networks' | 'portDefinitions' | 'requirePorts'> {
   const { image, network, ports } = draft
   if (image !== undefined && network.mode !== 'host') return { networks: [network] }
   // An image listens on a fixed port. A command without an image listens on $PORT.
-  const requirePorts = isFixed(draft)
+  const requirePorts = needsHostPorts(draft)
   const portDefinitions = ports.map(({ target, published, protocol, name }) => ({
     port: image === undefined ? (published ?? (requirePorts ? target : 0)) : target,
     protocol,
@@ -124,13 +126,17 @@ function networkOf(draft: Draft): Pick<Given, 'networks' | 'portDefinitions' | '
   }
 }
 
-function containerOf(draft: Draft, type: 'DOCKER' | 'MESOS', terms: Terms): Container | undefined {
-  const { image, entrypoint, user, options, isPulled, isPrivileged, network, ports } = draft
+function containerOf(
+  draft: Draft,
+  type: 'DOCKER' | 'MESOS',
+  terms: ConvertOptions,
+): Container | undefined {
+  const { image, entrypoint, user, options, forcesPull, isPrivileged, network, ports } = draft
   const { notes } = terms
   const volumes = volumesOf(draft, terms)
   if (type === 'MESOS') {
     for (const option of options) {
-      notes.refuse(
+      notes.error(
         option,
         image === undefined ? "needs an 'image'" : 'needs Docker: --containerizer=docker',
       )
@@ -146,7 +152,7 @@ function containerOf(draft: Draft, type: 'DOCKER' | 'MESOS', terms: Terms): Cont
     type,
     docker: {
       image: image!,
-      ...(isPulled && { forcePullImage: true }),
+      ...(forcesPull && { forcePullImage: true }),
       ...(isPrivileged && { privileged: true }),
       ...(type === 'DOCKER' && parameters.length > 0 && { parameters }),
     },
@@ -157,7 +163,7 @@ function containerOf(draft: Draft, type: 'DOCKER' | 'MESOS', terms: Terms): Cont
 
 function volumesOf(
   { mounts }: Draft,
-  { volumes, notes }: Terms,
+  { volumes, notes }: ConvertOptions,
 ): NonNullable<Container['volumes']> {
   const persistent = new Set<string>()
   return mounts.flatMap((mounted): NonNullable<Container['volumes']> => {
@@ -167,7 +173,7 @@ function volumesOf(
     if (directory !== undefined) return [{ ...mount, hostPath: directory }]
     const found = volumes.get(volume)
     if (!found) {
-      notes.refuse(
+      notes.error(
         place,
         `refers to volume '${volume}', which is not declared in the top-level 'volumes'`,
       )

@@ -1,18 +1,18 @@
 // Converts a Compose file to a group of apps. Variables and other files come in by argument.
 
 import { messageOf } from '../base/errors.ts'
-import type { Given } from '../services/definition/given.ts'
-import { mistakeInId } from '../services/definition/ids.ts'
+import type { AppInput } from '../services/definition/schema.ts'
+import { idProblem } from '../services/definition/ids.ts'
 import { appOf, type Volume } from './app.ts'
 import type { Draft } from './draft.ts'
 import { Extender } from './extends.ts'
 import { type Field, fieldOf, Reader } from './fields.ts'
-import { type Note, Notes, type Place } from './notes.ts'
+import { type Note, Notes, type Location } from './notes.ts'
 import { readService } from './service.ts'
-import { type Node, NotYaml, readTree } from './tree.ts'
+import { type Node, YamlError, readTree } from './tree.ts'
 import { expand, type Lookup } from './variables.ts'
 
-export interface Surroundings {
+export interface ComposeOptions {
   readonly variables: Lookup
   /** The content of a file beside the Compose file. Undefined if it cannot be read. */
   readonly readFile?: (path: string) => string | undefined
@@ -30,7 +30,7 @@ export interface Converted {
   /** The id of the group, also for most invalid files. Absent if the name has an unset variable. */
   readonly id?: string
   /** Absent if a note is an error. */
-  readonly group?: { readonly id: string; readonly apps: readonly Given[] }
+  readonly group?: { readonly id: string; readonly apps: readonly AppInput[] }
   /** Errors and warnings, in file order. */
   readonly notes: readonly Note[]
   /** Where each app of `group` is defined, by its index. Errors of the scheduler point there. */
@@ -38,22 +38,22 @@ export interface Converted {
 }
 
 export interface Origin {
-  readonly service: Place
+  readonly service: Location
   /** The first mount of a named volume. */
-  readonly volume: Place | undefined
+  readonly volume: Location | undefined
 }
 
 /** Never throws, whatever the file contains. */
-export function readCompose(source: string, surroundings: Surroundings): Converted {
+export function readCompose(source: string, options: ComposeOptions): Converted {
   const notes = new Notes()
   /** Values with an unset variable, each prefixed with its line number. */
   const partial = new Set<string>()
-  const change = (text: string, place: Place): string => {
-    const { text: expanded, unset, mistake } = expand(text, surroundings.variables)
-    if (mistake !== undefined) notes.refuse(place, mistake)
-    if (mistake !== undefined || unset.length > 0) partial.add(`${place.line} ${expanded}`)
+  const change = (text: string, place: Location): string => {
+    const { text: expanded, unset, problem } = expand(text, options.variables)
+    if (problem !== undefined) notes.error(place, problem)
+    if (problem !== undefined || unset.length > 0) partial.add(`${place.line} ${expanded}`)
     for (const name of unset) {
-      notes.leaveOut(
+      notes.warn(
         place,
         `the variable ${name} is not set and defaults to an empty string; write \${${name}:-default} for another value`,
       )
@@ -62,20 +62,20 @@ export function readCompose(source: string, surroundings: Surroundings): Convert
   }
   let group: Converted['group']
   let origins: readonly Origin[] = []
-  let isIdSure = true
+  let isIdResolved = true
   try {
     const tree = readTree(source, (text, line) => change(text, { line, path: '' }))
-    const file = new File(tree, surroundings, notes, change)
+    const file = new File(tree, options, notes, change)
     group = file.group()
     origins = file.origins
-    isIdSure = !file.name || !partial.has(`${file.name.line} ${file.name.text}`)
+    isIdResolved = !file.name || !partial.has(`${file.name.line} ${file.name.text}`)
   } catch (error) {
-    if (!(error instanceof NotYaml)) throw error
-    notes.refuse({ line: error.line, path: '' }, `invalid YAML: ${messageOf(error)}`)
+    if (!(error instanceof YamlError)) throw error
+    notes.error({ line: error.line, path: '' }, `invalid YAML: ${messageOf(error)}`)
   }
   return {
-    ...(group && isIdSure && { id: group.id }),
-    ...(group && !notes.isRefused && { group, origins }),
+    ...(group && isIdResolved && { id: group.id }),
+    ...(group && !notes.isError && { group, origins }),
     notes: notes.all,
   }
 }
@@ -87,31 +87,31 @@ class File {
   name: { readonly line: number; readonly text: string } | undefined
   readonly origins: Origin[] = []
   readonly #root: Field
-  readonly #surroundings: Surroundings
+  readonly #options: ComposeOptions
   readonly #notes: Notes
   readonly #reader: Reader
-  readonly #expand: (text: string, place: Place) => string
+  readonly #expand: (text: string, place: Location) => string
   readonly #volumes = new Map<string, Volume>()
   /** Top-level networks, each with its name on the agents if it is external. */
   readonly #networks = new Map<string, string | undefined>([['default', undefined]])
 
   constructor(
     node: Node,
-    surroundings: Surroundings,
+    options: ComposeOptions,
     notes: Notes,
-    expand: (text: string, place: Place) => string,
+    expand: (text: string, place: Location) => string,
   ) {
     this.#expand = expand
     this.#root = { line: node.line, path: '', node }
-    this.#surroundings = surroundings
+    this.#options = options
     this.#notes = notes
     this.#reader = new Reader(notes)
   }
 
   group(): Converted['group'] {
     const reader = this.#reader
-    if (isFirstForm(this.#root.node)) {
-      this.#notes.refuse(this.#root, "services must be declared under 'services:'")
+    if (isVersion1(this.#root.node)) {
+      this.#notes.error(this.#root, "services must be declared under 'services:'")
       return undefined
     }
     let services: Field | undefined
@@ -121,12 +121,12 @@ class File {
       services: at => (services = at),
       name: at => {
         name = reader.text(at)
-        if (this.#surroundings.project === undefined)
+        if (this.#options.project === undefined)
           this.name = { line: at.node.line, text: name ?? '' }
       },
       volumes: at => this.#readVolumes(at),
       networks: at => this.#readNetworks(at),
-      include: at => this.#notes.refuse(at, whole),
+      include: at => this.#notes.error(at, whole),
       // Reported at each service that uses them.
       configs: () => {},
       secrets: () => {},
@@ -134,22 +134,22 @@ class File {
       version: () => {},
     })
     if (!services) {
-      this.#notes.refuse(this.#root, "the file has no 'services' key")
+      this.#notes.error(this.#root, "the file has no 'services' key")
       return undefined
     }
-    const { project, directory = 'app' } = this.#surroundings
+    const { project, directory = 'app' } = this.#options
     const id = `/${slug(project ?? name ?? directory)}`
-    const mistake = mistakeInId(id)
-    if (mistake !== undefined) {
+    const problem = idProblem(id)
+    if (problem !== undefined) {
       const advice = "choose another one with 'name:' or '--project_name'"
-      this.#notes.refuse(this.#root, `the project name ${mistake}; ${advice}`)
+      this.#notes.error(this.#root, `the project name ${problem}; ${advice}`)
       return undefined
     }
     return { id, apps: this.#apps(id, services) }
   }
 
-  #apps(group: string, services: Field): Given[] {
-    const { variables, readFile = () => undefined, instancesOf, containerizer } = this.#surroundings
+  #apps(group: string, services: Field): AppInput[] {
+    const { variables, readFile = () => undefined, instancesOf, containerizer } = this.#options
     const all = this.#reader.map(services)
     const chosen = new Map(
       [...all].filter(([name, field]) => !name.startsWith('x-') && this.#isChosen(field)),
@@ -165,15 +165,15 @@ class File {
     })
     const ids = new Map<string, string>()
     const owners = new Map<string, string>()
-    const apps: Given[] = []
+    const apps: AppInput[] = []
     for (const [name, own] of chosen) {
-      const field = extender.whole(own)
+      const field = extender.resolve(own)
       const id = `${group}/${slug(name)}`
-      const mistake = mistakeInId(id)
-      if (mistake !== undefined) this.#notes.refuse(field, `the name ${mistake}`)
+      const problem = idProblem(id)
+      if (problem !== undefined) this.#notes.error(field, `the name ${problem}`)
       const other = ids.get(id)
       if (other !== undefined)
-        this.#notes.refuse(field, `maps to the id ${id}, and so does '${other}'`)
+        this.#notes.error(field, `maps to the id ${id}, and so does '${other}'`)
       ids.set(id, name)
       const draft = readService(field, this.#reader, sources)
       this.#join(draft)
@@ -181,10 +181,10 @@ class File {
       const dependencies = draft.dependencies.flatMap(place => {
         if (chosen.has(place.name)) return [`${group}/${slug(place.name)}`]
         const why = all.has(place.name) ? 'is not in an active profile' : 'is not in the file'
-        this.#notes.refuse(place, `depends on '${place.name.slice(0, 60)}', which ${why}`)
+        this.#notes.error(place, `depends on '${place.name.slice(0, 60)}', which ${why}`)
         return []
       })
-      const terms = {
+      const options = {
         id,
         instances: instancesOf?.(id) ?? 1,
         containerizer: containerizer === 'mesos' ? ('MESOS' as const) : ('DOCKER' as const),
@@ -192,14 +192,14 @@ class File {
         dependencies: [...new Set(dependencies)],
         notes: this.#notes,
       }
-      apps.push(appOf(draft, field, terms))
+      apps.push(appOf(draft, field, options))
       this.origins.push({
         service: { line: field.line, path: field.path },
         volume: draft.mounts.find(({ volume }) => volume !== undefined)?.place,
       })
     }
     if (apps.length === 0)
-      this.#notes.refuse(services, "has no service to deploy; 'mesos down' removes a stack")
+      this.#notes.error(services, "has no service to deploy; 'mesos down' removes a stack")
     return apps
   }
 
@@ -207,7 +207,7 @@ class File {
     const profiles = node.kind === 'map' ? node.entries.get('profiles') : undefined
     if (!profiles) return true
     const own = this.#reader.texts(fieldOf(this.#root, 'profiles', profiles))
-    const { profiles: chosen = [] } = this.#surroundings
+    const { profiles: chosen = [] } = this.#options
     return own.length === 0 || chosen.includes('*') || own.some(name => chosen.includes(name))
   }
 
@@ -219,7 +219,7 @@ class File {
       if (!found || 'driver' in found) continue
       owners.set(volume, owner)
       if (owner === service) continue
-      this.#notes.refuse(
+      this.#notes.error(
         place,
         `cannot share volume '${volume}' with '${owner}': a volume is local to the agent of one service. Use a directory that all agents share, or a volume with a 'driver'`,
       )
@@ -230,7 +230,7 @@ class File {
   #join(draft: Draft): void {
     for (const place of draft.networks) {
       if (!this.#networks.has(place.name)) {
-        this.#notes.refuse(
+        this.#notes.error(
           place,
           `refers to network '${place.name.slice(0, 60)}', which is not declared in the top-level 'networks'`,
         )
@@ -240,7 +240,7 @@ class File {
     const [name] = real
     if (name !== undefined) draft.network = { mode: 'container', name }
     if (new Set(real).size > 1) {
-      this.#notes.refuse(
+      this.#notes.error(
         draft.networks[1]!,
         'is not supported: a container can join only one external network',
       )
@@ -265,26 +265,26 @@ class File {
             found.options[name] = reader.text(option) ?? ''
           }
         },
-        external: at => (found.isExternal = reader.flag(at) ?? false),
+        external: at => (found.isExternal = reader.boolean(at) ?? false),
         name: at => (found.name = reader.text(at)),
-        labels: at => this.#notes.leaveOut(at, 'has no effect: volumes have no labels'),
+        labels: at => this.#notes.warn(at, 'has no effect: volumes have no labels'),
       })
       const { driver, name, isExternal, options } = found
       if (driver !== 'local') this.#volumes.set(key, { driver, name: name ?? key, options })
       else {
         if (isExternal) {
-          this.#notes.refuse(
+          this.#notes.error(
             volume,
             "cannot be an external Docker volume, which exists on one host only. Replace 'external' by 'name:' for a cluster volume that is independent of the project (unlike an external one, 'mesos down --volumes' deletes it with its service), or specify a 'driver'",
           )
         } else if (options['device'] !== undefined) {
-          this.#notes.refuse(
+          this.#notes.error(
             volume,
             "exists on one host only: mount the device on all agents and bind-mount its path, or specify a 'driver' that reaches it from every agent",
           )
         }
         if (size === undefined) {
-          this.#notes.leaveOut(
+          this.#notes.warn(
             volume,
             `gets ${DEFAULT_MIB} MiB of an agent's disk for each instance; set 'driver_opts: {size: 10g}' for more`,
           )
@@ -304,7 +304,7 @@ class File {
       const keep = (at: Field) => options.push(at)
       reader.each(network, {
         name: at => (name = reader.text(at) ?? key),
-        external: at => (isExternal = reader.flag(at) ?? false),
+        external: at => (isExternal = reader.boolean(at) ?? false),
         driver: keep,
         driver_opts: keep,
         attachable: keep,
@@ -316,19 +316,19 @@ class File {
       })
       this.#networks.set(key, isExternal ? name : undefined)
       if (!isExternal && key !== 'default') {
-        this.#notes.leaveOut(
+        this.#notes.warn(
           network,
           "provides no isolation: all services can reach each other. Create a network on all agents, and set 'external: true' here",
         )
       } else
         for (const option of options)
-          this.#notes.leaveOut(option, 'has no effect: the network is configured on the agents')
+          this.#notes.warn(option, 'has no effect: the network is configured on the agents')
     }
   }
 }
 
 /** Whether services are at the top level, as in version 1 of the Compose format. */
-const isFirstForm = (node: Node): boolean =>
+const isVersion1 = (node: Node): boolean =>
   node.kind === 'map' &&
   !node.entries.has('services') &&
   [...node.entries.values()].some(

@@ -52,7 +52,7 @@ export function dockerOptions(
     if (/^(service|container):/.test(value)) {
       const message =
         'cannot share a namespace with another container, which may run on a different agent'
-      reader.notes.refuse({ line, path }, message)
+      reader.notes.error({ line, path }, message)
     } else draft.options.push({ line, path, key, value })
   }
   const readers = OPTIONS.map(([key, option, form]) => {

@@ -1,7 +1,7 @@
 // A parsed Compose service, before it is converted to an app.
 
-import type { Given } from '../services/definition/given.ts'
-import type { Place } from './notes.ts'
+import type { AppInput } from '../services/definition/schema.ts'
+import type { Location } from './notes.ts'
 
 export interface Port {
   /** The port inside of the container. */
@@ -11,11 +11,11 @@ export interface Port {
   readonly protocol: 'tcp' | 'udp'
   readonly name?: string
   /** The port is opened on the agent itself, not on a load balancer. */
-  readonly isOnMachine: boolean
+  readonly isHostPort: boolean
 }
 
 export interface Mount {
-  readonly place: Place
+  readonly place: Location
   readonly target: string
   readonly isReadOnly: boolean
   /** A host path. */
@@ -36,7 +36,7 @@ export type Network =
 
 export interface Draft {
   image?: string | undefined
-  isPulled?: boolean | undefined
+  forcesPull?: boolean | undefined
   isPrivileged?: boolean | undefined
   /** A shell command line, or a list of arguments. */
   command?: string | readonly string[] | undefined
@@ -47,22 +47,22 @@ export interface Draft {
   readonly ports: Port[]
   readonly mounts: Mount[]
   /** Names of other services. */
-  readonly dependencies: (Place & { readonly name: string })[]
+  readonly dependencies: (Location & { readonly name: string })[]
   readonly constraints: string[][]
   /** Options of `docker create`. */
-  readonly options: (Place & { readonly key: string; readonly value: string })[]
+  readonly options: (Location & { readonly key: string; readonly value: string })[]
   network: Network
   /** The top-level networks that the service joins. */
-  readonly networks: (Place & { readonly name: string })[]
+  readonly networks: (Location & { readonly name: string })[]
   instances?: number | undefined
   readonly requests: Amounts
   readonly limits: Amounts
-  healthCheck?: NonNullable<Given['healthChecks']>[number] | undefined
+  healthCheck?: NonNullable<AppInput['healthChecks']>[number] | undefined
   readonly upgrade: {
     parallelism?: number | undefined
     order?: 'start-first' | 'stop-first' | undefined
     /** Where `update_config` is. */
-    place?: Place
+    place?: Location
     rollsBack?: boolean
     maxFailureRatio?: number | undefined
     monitorSeconds?: number | undefined
@@ -70,7 +70,7 @@ export interface Draft {
   graceSeconds?: number | undefined
   backoffSeconds?: number | undefined
   /** Fields of the app definition, verbatim from `x-marathon`. */
-  own?: Readonly<Record<string, unknown>> | undefined
+  overrides?: Readonly<Record<string, unknown>> | undefined
 }
 
 export const newDraft = (): Draft => ({

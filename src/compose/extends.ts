@@ -2,8 +2,8 @@
 
 import { messageOf } from '../base/errors.ts'
 import type { Field } from './fields.ts'
-import type { Notes, Place } from './notes.ts'
-import { type Entry, type Node, NotYaml, readTree } from './tree.ts'
+import type { Notes, Location } from './notes.ts'
+import { type Entry, type Node, YamlError, readTree } from './tree.ts'
 
 type Services = ReadonlyMap<string, Entry>
 
@@ -14,10 +14,10 @@ interface Source {
   readonly path: string
 }
 
-export interface World {
+export interface FileAccess {
   readonly readFile: (path: string) => string | undefined
   /** Substitutes variables in a text; errors are reported at `place`. */
-  readonly expand: (text: string, place: Place) => string
+  readonly expand: (text: string, place: Location) => string
   readonly notes: Notes
 }
 
@@ -27,74 +27,74 @@ const MAX_DEPTH = 20
 const MAX_VALUES = 100_000
 
 /** Lists that are replaced as a whole. */
-const WHOLE = new Set(['command', 'entrypoint', 'test'])
+const REPLACED_LISTS = new Set(['command', 'entrypoint', 'test'])
 /** `name: value`, or a list of `name=value`. */
 const PAIRS = new Set(['environment', 'labels', 'sysctls', 'storage_opt', 'depends_on', 'networks'])
 /** A text or a list of texts. */
 const TEXTS = new Set(['env_file', 'dns', 'dns_search', 'tmpfs', 'profiles'])
 
 export class Extender {
-  readonly #world: World
+  readonly #access: FileAccess
   readonly #own: Source
   readonly #files = new Map<string, Source | undefined>()
   #copied = 0
 
-  constructor(services: Node, world: World) {
-    this.#world = world
+  constructor(services: Node, access: FileAccess) {
+    this.#access = access
     this.#own = { services: entriesOf(services), path: '' }
   }
 
   /** The service merged with everything that it inherits. */
-  whole(field: Field): Field {
+  resolve(field: Field): Field {
     const { node } = field
     if (node.kind !== 'map' || !node.entries.has('extends')) return field
-    return { ...field, node: this.#whole(node, this.#own, field, 0) }
+    return { ...field, node: this.#resolve(node, this.#own, field, 0) }
   }
 
-  #whole(node: Node, source: Source, place: Place, depth: number): Node {
+  #resolve(node: Node, source: Source, place: Location, depth: number): Node {
     if (node.kind !== 'map') return node
     const own = new Map(node.entries)
-    const said = own.get('extends')
+    const clause = own.get('extends')
     own.delete('extends')
     const files = own.get('env_file')
-    if (files) own.set('env_file', { ...files, value: located(files.value, source.path) })
+    if (files) own.set('env_file', { ...files, value: withResolvedPaths(files.value, source.path) })
     const rest: Node = { ...node, entries: own }
-    if (!said) return rest
-    const at = depth === 0 ? { line: said.line, path: `${place.path}.extends` } : place
+    if (!clause) return rest
+    const at = depth === 0 ? { line: clause.line, path: `${place.path}.extends` } : place
     if (depth === MAX_DEPTH) {
-      this.#world.notes.refuse(at, 'is circular, or has a chain of more than 20 services')
+      this.#access.notes.error(at, 'is circular, or has a chain of more than 20 services')
       return rest
     }
-    const { name, file } = wanted(said.value)
-    const from = file === undefined ? source : this.#file(beside(source.path, file), at)
+    const { name, file } = parseExtends(clause.value)
+    const from = file === undefined ? source : this.#file(resolvePath(source.path, file), at)
     const base = from?.services.get(name)?.value
     if (!base) {
       if (from)
-        this.#world.notes.refuse(
+        this.#access.notes.error(
           at,
           `refers to service '${name.slice(0, 60)}', which does not exist`,
         )
       return rest
     }
-    const found = this.#whole(base, from, at, depth + 1)
+    const found = this.#resolve(base, from, at, depth + 1)
     const isForeign = from.path !== '' && source.path === ''
-    return this.#merge('', isForeign ? this.#moved(found, at.line) : found, rest)
+    return this.#merge('', isForeign ? this.#withLine(found, at.line) : found, rest)
   }
 
-  #file(path: string, place: Place): Source | undefined {
+  #file(path: string, place: Location): Source | undefined {
     if (this.#files.has(path)) return this.#files.get(path)
-    const { readFile, expand, notes } = this.#world
+    const { readFile, expand, notes } = this.#access
     const text = readFile(path)
     let source: Source | undefined
     if (text === undefined) {
-      notes.refuse(place, `refers to '${path.slice(0, 200)}', which cannot be read`)
+      notes.error(place, `refers to '${path.slice(0, 200)}', which cannot be read`)
     } else {
       try {
         const root = readTree(text, value => expand(value, place))
         source = { services: entriesOf(entriesOf(root).get('services')?.value), path }
       } catch (error) {
-        if (!(error instanceof NotYaml)) throw error
-        notes.refuse(
+        if (!(error instanceof YamlError)) throw error
+        notes.error(
           place,
           `refers to invalid YAML at ${path.slice(0, 200)}:${error.line}: ${messageOf(error)}`,
         )
@@ -106,13 +106,13 @@ export class Extender {
 
   #merge(key: string, base: Node, own: Node): Node {
     if (own.kind === 'nothing') return base
-    if (WHOLE.has(key) || base.kind === 'nothing') return own
-    const [first, second] = [shaped(key, base), shaped(key, own)]
+    if (REPLACED_LISTS.has(key) || base.kind === 'nothing') return own
+    const [first, second] = [normalize(key, base), normalize(key, own)]
     if (first.kind === 'list' && second.kind === 'list') {
       const targets = new Set(second.items.map(item => targetOf(key, item)))
-      const kept = first.items.filter(item => !targets.has(targetOf(key, item)))
-      this.#count(kept.length)
-      return { ...second, items: [...kept, ...second.items] }
+      const inherited = first.items.filter(item => !targets.has(targetOf(key, item)))
+      this.#count(inherited.length)
+      return { ...second, items: [...inherited, ...second.items] }
     }
     if (first.kind !== 'map' || second.kind !== 'map') return own
     const entries = new Map(first.entries)
@@ -126,14 +126,14 @@ export class Extender {
   }
 
   /** Gives a value from another file the line of this file that refers to it. */
-  #moved(node: Node, line: number): Node {
+  #withLine(node: Node, line: number): Node {
     this.#count(1)
     if (node.kind === 'list') {
-      return { ...node, line, items: node.items.map(item => this.#moved(item, line)) }
+      return { ...node, line, items: node.items.map(item => this.#withLine(item, line)) }
     }
     if (node.kind !== 'map') return { ...node, line }
     const entries = [...node.entries].map(
-      ([name, { value }]) => [name, { line, value: this.#moved(value, line) }] as const,
+      ([name, { value }]) => [name, { line, value: this.#withLine(value, line) }] as const,
     )
     return { ...node, line, entries: new Map(entries) }
   }
@@ -141,7 +141,7 @@ export class Extender {
   #count(values: number): void {
     this.#copied += values
     if (this.#copied > MAX_VALUES) {
-      throw new NotYaml(
+      throw new YamlError(
         1,
         `the file has more than ${MAX_VALUES} values after 'extends' is resolved`,
       )
@@ -155,7 +155,7 @@ const entriesOf = (node: Node | undefined): Services =>
 const textIn = (node: Node | undefined): string | undefined =>
   node?.kind === 'text' ? node.text : undefined
 
-function wanted(node: Node): { readonly name: string; readonly file?: string } {
+function parseExtends(node: Node): { readonly name: string; readonly file?: string } {
   const entries = entriesOf(node)
   const file = textIn(entries.get('file')?.value)
   return {
@@ -165,22 +165,23 @@ function wanted(node: Node): { readonly name: string; readonly file?: string } {
 }
 
 /** Resolves a path in the file `from` relative to the main file. */
-const beside = (from: string, path: string): string =>
+const resolvePath = (from: string, path: string): string =>
   path.startsWith('/') ? path : from.slice(0, from.lastIndexOf('/') + 1) + path
 
 /** Makes the paths in an `env_file` of the file `from` relative to the file that is deployed. */
-function located(node: Node, from: string): Node {
+function withResolvedPaths(node: Node, from: string): Node {
   if (from === '') return node
-  if (node.kind === 'text') return { ...node, text: beside(from, node.text) }
-  if (node.kind === 'list') return { ...node, items: node.items.map(item => located(item, from)) }
+  if (node.kind === 'text') return { ...node, text: resolvePath(from, node.text) }
+  if (node.kind === 'list')
+    return { ...node, items: node.items.map(item => withResolvedPaths(item, from)) }
   const path = entriesOf(node).get('path')
   if (node.kind !== 'map' || !path) return node
-  const moved = { ...path, value: located(path.value, from) }
+  const moved = { ...path, value: withResolvedPaths(path.value, from) }
   return { ...node, entries: new Map(node.entries).set('path', moved) }
 }
 
 /** Normalizes a value, so that two values of the key can be merged. */
-function shaped(key: string, node: Node): Node {
+function normalize(key: string, node: Node): Node {
   if (TEXTS.has(key) && node.kind === 'text')
     return { kind: 'list', line: node.line, items: [node] }
   if (!PAIRS.has(key) || node.kind !== 'list') return node

@@ -2,23 +2,23 @@
 // line.
 
 import { nearest } from '../base/nearest.ts'
-import type { Notes, Place } from './notes.ts'
+import type { Notes, Location } from './notes.ts'
 import type { Entry, Node } from './tree.ts'
-import { mebibytes, secondsIn } from './units.ts'
+import { mebibytes, parseSeconds } from './units.ts'
 
 /** A value and its location. */
-export interface Field extends Place {
+export interface Field extends Location {
   readonly node: Node
 }
 
-export const fieldOf = (parent: Place, name: string, { line, value }: Entry): Field => ({
+export const fieldOf = (parent: Location, name: string, { line, value }: Entry): Field => ({
   line,
   path: parent.path === '' ? name : `${parent.path}.${name}`,
   node: value,
 })
 
 /** Values by name. Null: the name has no value. */
-export type Pairs = ReadonlyMap<string, { readonly text: string | null; readonly place: Place }>
+export type Pairs = ReadonlyMap<string, { readonly text: string | null; readonly place: Location }>
 
 export class Reader {
   readonly notes: Notes
@@ -29,7 +29,7 @@ export class Reader {
 
   text(field: Field): string | undefined {
     if (field.node.kind === 'text') return field.node.text
-    if (field.node.kind !== 'nothing') this.notes.refuse(field, 'must be a string')
+    if (field.node.kind !== 'nothing') this.notes.error(field, 'must be a string')
     return undefined
   }
 
@@ -39,11 +39,11 @@ export class Reader {
     if (text === undefined) return undefined
     const found = read(text)
     if (found === undefined)
-      this.notes.refuse(field, `must be ${expected}, not '${text.slice(0, 60)}'`)
+      this.notes.error(field, `must be ${expected}, not '${text.slice(0, 60)}'`)
     return found
   }
 
-  word<const W extends string>(field: Field, ...words: readonly W[]): W | undefined {
+  oneOf<const W extends string>(field: Field, ...words: readonly W[]): W | undefined {
     return this.#read(
       field,
       text => words.find(word => word === text),
@@ -51,7 +51,7 @@ export class Reader {
     )
   }
 
-  flag(field: Field): boolean | undefined {
+  boolean(field: Field): boolean | undefined {
     const known: Readonly<Record<string, boolean>> = {
       true: true,
       yes: true,
@@ -75,7 +75,7 @@ export class Reader {
     )
   }
 
-  whole(field: Field): number | undefined {
+  integer(field: Field): number | undefined {
     return this.#read(
       field,
       text => (/^\d{1,9}$/.test(text) ? Number(text) : undefined),
@@ -84,7 +84,7 @@ export class Reader {
   }
 
   seconds(field: Field): number | undefined {
-    return this.#read(field, secondsIn, "a duration such as '30s' or '1m30s'")
+    return this.#read(field, parseSeconds, "a duration such as '30s' or '1m30s'")
   }
 
   mebibytes(field: Field): number | undefined {
@@ -97,7 +97,7 @@ export class Reader {
     if (node.kind === 'map') {
       return new Map([...node.entries].map(([name, entry]) => [name, fieldOf(field, name, entry)]))
     }
-    if (node.kind !== 'nothing') this.notes.refuse(field, 'must be a mapping (name: value)')
+    if (node.kind !== 'nothing') this.notes.error(field, 'must be a mapping (name: value)')
     return new Map()
   }
 
@@ -143,10 +143,10 @@ export class Reader {
     }
   }
 
-  #unknown(place: Place, name: string, known: readonly string[]): void {
+  #unknown(place: Location, name: string, known: readonly string[]): void {
     if (this.notes.isFull) return
     const guess = name.length < 60 ? nearest(name, known) : undefined
     const advice = guess === undefined ? '' : `; did you mean '${guess}'?`
-    this.notes.refuse(place, `is an unknown key${advice}`)
+    this.notes.error(place, `is an unknown key${advice}`)
   }
 }

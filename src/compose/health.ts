@@ -2,7 +2,7 @@
 
 import type { Draft } from './draft.ts'
 import type { Field, Reader } from './fields.ts'
-import { lineOf } from './units.ts'
+import { joinWords } from './units.ts'
 
 export function readHealth(field: Field, reader: Reader): Draft['healthCheck'] {
   let command: string | undefined
@@ -17,28 +17,25 @@ export function readHealth(field: Field, reader: Reader): Draft['healthCheck'] {
       if (at.node.kind === 'text') command = kind
       else if (kind === 'NONE') isOff = true
       else if (kind === 'CMD-SHELL') command = rest.join(' ')
-      else if (kind === 'CMD') [command, argv] = [lineOf(rest), rest]
+      else if (kind === 'CMD') [command, argv] = [joinWords(rest), rest]
       else
-        reader.notes.refuse(
+        reader.notes.error(
           at,
           'must be a string, or a list that starts with CMD, CMD-SHELL or NONE',
         )
     },
-    disable: at => (isOff = reader.flag(at) ?? false),
+    disable: at => (isOff = reader.boolean(at) ?? false),
     // Docker takes its default for 0.
     interval: at => (times.interval = reader.seconds(at) || times.interval),
     timeout: at => (times.timeout = reader.seconds(at) || times.timeout),
     start_period: at => (gracePeriodSeconds = reader.seconds(at)),
-    retries: at => (times.retries = reader.whole(at) || times.retries),
+    retries: at => (times.retries = reader.integer(at) || times.retries),
     start_interval: at =>
-      reader.notes.leaveOut(
-        at,
-        "has no effect: checks start immediately and repeat every 'interval'",
-      ),
+      reader.notes.warn(at, "has no effect: checks start immediately and repeat every 'interval'"),
   })
   if (isOff) return undefined
   if (!command) {
-    reader.notes.leaveOut(
+    reader.notes.warn(
       field,
       "has no effect without 'test': the health check of the image is not used",
     )

@@ -30,7 +30,7 @@ function shortMount(field: Field, reader: Reader): readonly Mount[] {
   const parts = text.split(':')
   const [first = '', target = first, modes = ''] = parts
   if (parts.length > 3 || !target.startsWith('/')) {
-    reader.notes.refuse(
+    reader.notes.error(
       field,
       `must have the form 'data:/var/lib/data' or '/srv/files:/files:ro', not '${text.slice(0, 60)}'`,
     )
@@ -39,13 +39,13 @@ function shortMount(field: Field, reader: Reader): readonly Mount[] {
   const words = modes === '' ? [] : modes.split(',')
   for (const mode of words) {
     if (!NO_MODES.has(mode))
-      reader.notes.leaveOut(
+      reader.notes.warn(
         field,
         `is mounted without the option '${mode}'; configure that on the agents`,
       )
   }
   const source = parts.length === 1 ? '' : first
-  return sourced(field, source, { target, isReadOnly: words.includes('ro') }, reader)
+  return mountFrom(field, source, { target, isReadOnly: words.includes('ro') }, reader)
 }
 
 function longMount(
@@ -54,29 +54,29 @@ function longMount(
   tmpfs: (at: Field, target: string) => void,
 ): readonly Mount[] {
   let [type, source, target, isReadOnly] = ['volume', '', '', false]
-  const none = (what: string) => (at: Field) => reader.notes.leaveOut(at, what)
+  const ignored = (what: string) => (at: Field) => reader.notes.warn(at, what)
   reader.each(field, {
-    type: at => (type = reader.word(at, 'volume', 'bind', 'tmpfs') ?? type),
+    type: at => (type = reader.oneOf(at, 'volume', 'bind', 'tmpfs') ?? type),
     source: at => (source = reader.text(at) ?? ''),
     target: at => (target = reader.text(at) ?? ''),
-    read_only: at => (isReadOnly = reader.flag(at) ?? false),
+    read_only: at => (isReadOnly = reader.boolean(at) ?? false),
     consistency: at => reader.text(at),
-    bind: none('has no effect: the directory is mounted as it is on the agent'),
-    volume: none('has no effect: the volume is mounted as a whole'),
-    tmpfs: none("has no effect; use the service key 'tmpfs' to set a size: /run:size=64m"),
+    bind: ignored('has no effect: the directory is mounted as it is on the agent'),
+    volume: ignored('has no effect: the volume is mounted as a whole'),
+    tmpfs: ignored("has no effect; use the service key 'tmpfs' to set a size: /run:size=64m"),
   })
   if (!target.startsWith('/')) {
-    reader.notes.refuse(field, "needs a 'target', an absolute path in the container")
+    reader.notes.error(field, "needs a 'target', an absolute path in the container")
     return []
   }
   if (type === 'tmpfs') {
     tmpfs(field, target)
     return []
   }
-  return sourced(field, source, { target, isReadOnly }, reader)
+  return mountFrom(field, source, { target, isReadOnly }, reader)
 }
 
-function sourced(
+function mountFrom(
   place: Field,
   source: string,
   { target, isReadOnly }: Pick<Mount, 'target' | 'isReadOnly'>,
@@ -84,7 +84,7 @@ function sourced(
 ): readonly Mount[] {
   const mount = { place: { line: place.line, path: place.path }, target, isReadOnly }
   if (source === '') {
-    reader.notes.leaveOut(
+    reader.notes.warn(
       place,
       "is an anonymous volume, whose data is deleted with the container. Use a named volume for persistent data: 'data:" +
         `${target}'`,
@@ -94,7 +94,7 @@ function sourced(
   if (source.startsWith('/')) {
     const bind = { ...mount, directory: source }
     if (isHostData(bind)) {
-      reader.notes.leaveOut(
+      reader.notes.warn(
         place,
         `mounts ${source} of the host that runs the instance; the data does not follow the instance to another host. Use a named volume, or a directory that all agents share`,
       )
@@ -102,7 +102,7 @@ function sourced(
     return [bind]
   }
   if (/^[.~]/.test(source) || source.includes('/')) {
-    reader.notes.refuse(
+    reader.notes.error(
       place,
       `refers to the relative path '${source.slice(0, 60)}', which the agents do not have. Add the files to the image, or put them on all agents and use an absolute path`,
     )

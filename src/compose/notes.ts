@@ -7,38 +7,38 @@ export interface Note {
   /** Ends the sentence that begins with the path. */
   readonly message: string
   /** True: an error, which prevents the deployment. False: a warning. */
-  readonly isRefused: boolean
+  readonly isError: boolean
 }
 
 /** A location in the file. */
-export interface Place {
+export interface Location {
   readonly line: number
   readonly path: string
 }
 
 /** A file with more problems is probably not a Compose file. */
-const MOST = 200
+const MAX_NOTES = 200
 
 export class Notes {
   readonly #notes = new Map<string, Note>()
 
   /** Reports an error: the file cannot be deployed. */
-  refuse(place: Place, message: string): void {
+  error(place: Location, message: string): void {
     this.#add(place, message, true)
   }
 
   /** Reports a warning: a part of the file has no effect in a cluster. */
-  leaveOut(place: Place, message: string): void {
+  warn(place: Location, message: string): void {
     this.#add(place, message, false)
   }
 
   /** Whether no further note can make a difference. */
   get isFull(): boolean {
-    return this.#notes.size >= MOST && this.isRefused
+    return this.#notes.size >= MAX_NOTES && this.isError
   }
 
-  get isRefused(): boolean {
-    return [...this.#notes.values()].some(({ isRefused }) => isRefused)
+  get isError(): boolean {
+    return [...this.#notes.values()].some(({ isError }) => isError)
   }
 
   /** In the order of the file. */
@@ -46,10 +46,10 @@ export class Notes {
     return [...this.#notes.values()].toSorted((a, b) => a.line - b.line)
   }
 
-  #add({ line, path }: Place, message: string, isRefused: boolean): void {
+  #add({ line, path }: Location, message: string, isError: boolean): void {
     // The first error is recorded, however many warnings precede it.
-    if (this.#notes.size < MOST || (isRefused && !this.isRefused)) {
-      this.#notes.set(`${line} ${path} ${message}`, { line, path, message, isRefused })
+    if (this.#notes.size < MAX_NOTES || (isError && !this.isError)) {
+      this.#notes.set(`${line} ${path} ${message}`, { line, path, message, isError })
     }
   }
 }

@@ -29,7 +29,7 @@ export function readExposed(field: Field, reader: Reader): readonly Port[] {
     const [, text = '', protocol = 'tcp'] =
       /^([\d-]+)(?:\/(tcp|udp))?$/.exec(reader.text(item) ?? '') ?? []
     const targets = range(text)
-    if (!targets) reader.notes.refuse(item, "must be a port such as '80' or '53/udp'")
+    if (!targets) reader.notes.error(item, "must be a port such as '80' or '53/udp'")
     return (targets ?? []).map(target => ({
       target,
       protocol: protocol as 'tcp',
@@ -50,7 +50,7 @@ function shortPorts(field: Field, reader: Reader): readonly Port[] {
   const isOnto =
     published?.length === targets?.length || published?.length === 0 || targets?.length === 1
   if (!targets || !published || !isOnto) {
-    reader.notes.refuse(field, `${EXPECTED}, not '${text.slice(0, 60)}'`)
+    reader.notes.error(field, `${EXPECTED}, not '${text.slice(0, 60)}'`)
     return []
   }
   if (address !== undefined) noteAddress(field, address, reader)
@@ -64,26 +64,26 @@ function shortPorts(field: Field, reader: Reader): readonly Port[] {
 
 function longPort(field: Field, reader: Reader): readonly Port[] {
   let [target, published, protocol, name]: [number?, number?, Port['protocol']?, string?] = []
-  let isOnMachine = false
+  let isHostPort = false
   const port = (at: Field): number | undefined => {
     const text = reader.text(at)
     const [first] = range(text ?? '') ?? []
     if (first === undefined && text !== undefined)
-      reader.notes.refuse(at, 'must be a port from 1 to 65535')
+      reader.notes.error(at, 'must be a port from 1 to 65535')
     return first
   }
   reader.each(field, {
     target: at => (target = port(at)),
     published: at => (published = port(at)),
-    protocol: at => (protocol = reader.word(at, ...PROTOCOLS)),
+    protocol: at => (protocol = reader.oneOf(at, ...PROTOCOLS)),
     name: at => (name = reader.text(at)),
-    mode: at => (isOnMachine = reader.word(at, 'host', 'ingress') === 'host'),
+    mode: at => (isHostPort = reader.oneOf(at, 'host', 'ingress') === 'host'),
     host_ip: at => noteAddress(at, reader.text(at) ?? '', reader),
     // Only documents the application protocol.
     app_protocol: at => reader.text(at),
   })
   if (target === undefined) {
-    reader.notes.refuse(field, "needs a 'target', the port inside of the container")
+    reader.notes.error(field, "needs a 'target', the port inside of the container")
     return []
   }
   const isNamed = name !== undefined && /^[a-z0-9-]{1,63}$/.test(name)
@@ -93,14 +93,14 @@ function longPort(field: Field, reader: Reader): readonly Port[] {
       ...(published !== undefined && { published }),
       protocol: protocol ?? 'tcp',
       ...(isNamed && { name: name! }),
-      isOnMachine,
+      isHostPort,
     },
   ]
 }
 
 function noteAddress(field: Field, address: string, reader: Reader): void {
   if (address === '0.0.0.0' || address === '[::]' || address === '') return
-  reader.notes.leaveOut(
+  reader.notes.warn(
     field,
     `is not bound to ${address}: the port is open on all addresses of the agent. Restrict access with a firewall, or use 'expose' for a port that only other services need`,
   )
@@ -121,9 +121,9 @@ export function mappingsOf(ports: readonly Port[]) {
   )
   return [...all.values()]
     .filter(each => each.published !== undefined || !published.has(each.target))
-    .map(({ target, published: service = 0, protocols, name, isOnMachine }) => ({
+    .map(({ target, published: service = 0, protocols, name, isHostPort }) => ({
       containerPort: target,
-      hostPort: isOnMachine ? service || target : 0,
+      hostPort: isHostPort ? service || target : 0,
       servicePort: service,
       protocol: protocols.length === 2 ? ('udp,tcp' as const) : (protocols[0] as 'tcp'),
       ...(name !== undefined && { name }),

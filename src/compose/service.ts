@@ -5,12 +5,12 @@ import { type Draft, newDraft } from './draft.ts'
 import type { Field, Reader } from './fields.ts'
 import { readHealth } from './health.ts'
 import { readMounts } from './mounts.ts'
-import { noteRestart, readDeploy, textsOf } from './placing.ts'
+import { noteRestart, readDeploy, readStringMap } from './deploy.ts'
 import { readExposed, readPorts } from './ports.ts'
 import { plainValue } from './tree.ts'
 import type { Lookup } from './variables.ts'
 import { readVariables } from './variables.ts'
-import { wordsIn } from './units.ts'
+import { splitWords } from './units.ts'
 
 export interface Sources {
   readonly variables: Lookup
@@ -20,7 +20,7 @@ export interface Sources {
   readonly services: ReadonlyMap<string, string>
 }
 
-const NOT_KEPT: Readonly<Record<string, string>> = {
+const IGNORED: Readonly<Record<string, string>> = {
   annotations: "has no effect; use 'labels'",
   attach: "has no effect: use 'mesos service logs' to read the output",
   blkio_config: 'has no effect: block I/O is not limited',
@@ -40,7 +40,7 @@ const NOT_KEPT: Readonly<Record<string, string>> = {
   tty: 'has no effect: a service has no terminal',
 }
 
-const REFUSED: Readonly<Record<string, string>> = {
+const UNSUPPORTED: Readonly<Record<string, string>> = {
   configs:
     'is not supported: add the file to the image, or pass its content in an environment variable',
   credential_spec: 'is for Windows, and agents run Linux',
@@ -65,16 +65,16 @@ export function readService(field: Field, reader: Reader, sources: Sources): Dra
   let line: Field | undefined
   const words = (at: Field): readonly string[] | undefined => {
     if (at.node.kind === 'list') return reader.texts(at)
-    const found = wordsIn(reader.text(at) ?? '')
-    if (!found) notes.refuse(at, 'has an unclosed quote')
+    const found = splitWords(reader.text(at) ?? '')
+    if (!found) notes.error(at, 'has an unclosed quote')
     return found
   }
   reader.each(field, {
     ...Object.fromEntries(
-      Object.entries(NOT_KEPT).map(([key, what]) => [key, (at: Field) => notes.leaveOut(at, what)]),
+      Object.entries(IGNORED).map(([key, what]) => [key, (at: Field) => notes.warn(at, what)]),
     ),
     ...Object.fromEntries(
-      Object.entries(REFUSED).map(([key, what]) => [key, (at: Field) => notes.refuse(at, what)]),
+      Object.entries(UNSUPPORTED).map(([key, what]) => [key, (at: Field) => notes.error(at, what)]),
     ),
     ...dockerOptions(draft, reader),
     build: at => (build = at),
@@ -94,14 +94,14 @@ export function readService(field: Field, reader: Reader, sources: Sources): Dra
         draft.env[name] = value
         const host = hostIn(name, value, sources.services)
         if (host === undefined) continue
-        notes.leaveOut(
+        notes.warn(
           place,
           `refers to the host '${host}', which does not resolve in a cluster: use ${sources.services.get(host)}, which mesos-dns resolves, and give '${host}' a host port (ports: [{target: …, published: …, mode: host}])`,
         )
       }
     },
     env_file: at => files.push(...reader.list(at)),
-    labels: at => Object.assign(draft.labels, textsOf(at, reader)),
+    labels: at => Object.assign(draft.labels, readStringMap(at, reader)),
     ports: at => draft.ports.push(...readPorts(at, reader)),
     expose: at => draft.ports.push(...readExposed(at, reader)),
     volumes: at => {
@@ -111,14 +111,14 @@ export function readService(field: Field, reader: Reader, sources: Sources): Dra
     },
     healthcheck: at => (draft.healthCheck = readHealth(at, reader)),
     deploy: at => readDeploy(at, draft, reader),
-    scale: at => (draft.instances = reader.whole(at)),
+    scale: at => (draft.instances = reader.integer(at)),
     depends_on: at => readDependencies(at, draft, reader),
     links: at => {
       for (const link of reader.list(at)) {
         const [name = '', alias = name] = (reader.text(link) ?? '').split(':')
         draft.dependencies.push({ line: link.line, path: link.path, name })
         if (alias !== name)
-          notes.leaveOut(
+          notes.warn(
             link,
             `does not create the alias '${alias}': pass the address in an environment variable`,
           )
@@ -129,18 +129,18 @@ export function readService(field: Field, reader: Reader, sources: Sources): Dra
       const mode = reader.text(at) ?? ''
       if (mode === 'host') draft.network = { mode }
       else if (mode !== 'bridge' && mode !== 'default') {
-        notes.refuse(at, `is not supported as '${mode.slice(0, 60)}': use 'host' or 'bridge'`)
+        notes.error(at, `is not supported as '${mode.slice(0, 60)}': use 'host' or 'bridge'`)
       }
     },
     restart: at => noteRestart(at, (reader.text(at) ?? '').replace(/:\d+$/, ''), reader),
     stop_grace_period: at => (draft.graceSeconds = reader.seconds(at)),
     user: at => (draft.user = reader.text(at)),
-    privileged: at => (draft.isPrivileged = reader.flag(at)),
+    privileged: at => (draft.isPrivileged = reader.boolean(at)),
     pull_policy: at => {
       const policy = reader.text(at) ?? ''
-      draft.isPulled = policy === 'always'
+      draft.forcesPull = policy === 'always'
       if (!['always', 'missing', 'if_not_present'].includes(policy)) {
-        notes.leaveOut(
+        notes.warn(
           at,
           `has no effect as '${policy.slice(0, 60)}': an agent pulls an image that it does not have`,
         )
@@ -153,8 +153,8 @@ export function readService(field: Field, reader: Reader, sources: Sources): Dra
     profiles: () => {},
     'x-marathon': at => {
       if (at.node.kind === 'map')
-        draft.own = plainValue(at.node) as Readonly<Record<string, unknown>>
-      else notes.refuse(at, 'must be a mapping with fields of an app definition')
+        draft.overrides = plainValue(at.node) as Readonly<Record<string, unknown>>
+      else notes.error(at, 'must be a mapping with fields of an app definition')
     },
   })
   // If two files define a variable, the later one wins.
@@ -164,7 +164,7 @@ export function readService(field: Field, reader: Reader, sources: Sources): Dra
   if (line && isSplit) words(line)
   if (build) noteBuild(build, draft, reader)
   else if (draft.image === undefined && draft.command === undefined) {
-    notes.refuse(field, "needs an 'image', or a 'command' that runs on the agent itself")
+    notes.error(field, "needs an 'image', or a 'command' that runs on the agent itself")
   }
   return draft
 }
@@ -174,12 +174,12 @@ function noteBuild(build: Field, draft: Draft, { notes }: Reader): void {
   if (image === undefined) {
     // A placeholder, so that the missing image causes no further notes.
     draft.image = 'missing'
-    notes.refuse(
+    notes.error(
       build,
       "is not supported: agents do not build images. Add an 'image', then build it and push it to a registry: docker compose build --push",
     )
   } else {
-    notes.leaveOut(
+    notes.warn(
       build,
       `is skipped: agents pull ${image.slice(0, 200)}. Push it first: docker compose build --push`,
     )
@@ -197,8 +197,8 @@ function readEnvironmentFile(
   if (field.node.kind === 'map') {
     reader.each(field, {
       path: at => (file.path = reader.text(at)),
-      required: at => (file.isRequired = reader.flag(at)),
-      format: at => reader.word(at, 'raw'),
+      required: at => (file.isRequired = reader.boolean(at)),
+      format: at => reader.oneOf(at, 'raw'),
     })
   } else file.path = reader.text(field)
   const { path, isRequired } = file
@@ -207,7 +207,7 @@ function readEnvironmentFile(
   if (content !== undefined) {
     for (const [name, value] of readVariables(content, variables)) draft.env[name] ??= value
   } else if (isRequired !== false)
-    reader.notes.refuse(field, `refers to '${path.slice(0, 200)}', which cannot be read`)
+    reader.notes.error(field, `refers to '${path.slice(0, 200)}', which cannot be read`)
 }
 
 function readDependencies(field: Field, draft: Draft, reader: Reader): void {
@@ -222,26 +222,23 @@ function readDependencies(field: Field, draft: Draft, reader: Reader): void {
     const found: { isRequired?: boolean | undefined } = {}
     reader.each(item, {
       condition: at => {
-        const condition = reader.word(
+        const condition = reader.oneOf(
           at,
           'service_started',
           'service_healthy',
           'service_completed_successfully',
         )
         if (condition !== 'service_completed_successfully') return
-        reader.notes.refuse(
+        reader.notes.error(
           at,
           'is not supported: services are always restarted. Do that work first in the command of this service',
         )
       },
       restart: at => {
-        if (reader.flag(at))
-          reader.notes.leaveOut(
-            at,
-            'has no effect: each service is restarted for its own changes only',
-          )
+        if (reader.boolean(at))
+          reader.notes.warn(at, 'has no effect: each service is restarted for its own changes only')
       },
-      required: at => (found.isRequired = reader.flag(at)),
+      required: at => (found.isRequired = reader.boolean(at)),
     })
     if (found.isRequired !== false)
       draft.dependencies.push({ line: item.line, path: item.path, name })
@@ -258,7 +255,7 @@ function readNetworks(field: Field, draft: Draft, reader: Reader): void {
     draft.networks.push({ line: item.line, path: item.path, name })
     if (item.node.kind === 'map') {
       for (const [, option] of reader.map(item)) {
-        reader.notes.leaveOut(option, 'has no effect: agents choose the addresses of instances')
+        reader.notes.warn(option, 'has no effect: agents choose the addresses of instances')
       }
     }
   }

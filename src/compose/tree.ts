@@ -24,7 +24,7 @@ export interface Entry {
 }
 
 /** The text is not valid YAML, or exceeds a limit. */
-export class NotYaml extends Error {
+export class YamlError extends Error {
   readonly line: number
 
   constructor(line: number, message: string) {
@@ -39,10 +39,10 @@ const MAX_LENGTH = 1_000_000
 const MAX_VALUES = 100_000
 const MERGE = '<<'
 
-/** `change` is applied to each scalar that is not a key. Throws `NotYaml`. */
+/** `change` is applied to each scalar that is not a key. Throws `YamlError`. */
 export function readTree(source: string, change: (text: string, line: number) => string): Node {
   if (source.length > MAX_LENGTH)
-    throw new NotYaml(1, `the file is longer than ${MAX_LENGTH} characters`)
+    throw new YamlError(1, `the file is longer than ${MAX_LENGTH} characters`)
   return new Builder(source, change).build(eventsOf(source))
 }
 
@@ -50,7 +50,8 @@ function eventsOf(source: string): readonly Event[] {
   try {
     return parseEvents(source, {})
   } catch (error) {
-    if (error instanceof YAMLException) throw new NotYaml((error.mark?.line ?? 0) + 1, error.reason)
+    if (error instanceof YAMLException)
+      throw new YamlError((error.mark?.line ?? 0) + 1, error.reason)
     throw error
   }
 }
@@ -89,7 +90,7 @@ class Builder {
     let documents = 0
     for (const event of events) {
       if (event.type === EVENT_ID.DOCUMENT) {
-        if (++documents > 1) throw new NotYaml(line, 'the file has more than one document (---)')
+        if (++documents > 1) throw new YamlError(line, 'the file has more than one document (---)')
       } else if (event.type === EVENT_ID.POP) this.#close(line)
       else line = this.#take(event)
     }
@@ -102,7 +103,8 @@ class Builder {
       const line = this.#lineAt(event.anchorStart)
       const name = this.#source.slice(event.anchorStart, event.anchorEnd)
       const found = this.#anchors.get(name)
-      if (!found) throw new NotYaml(line, `the anchor '&${name}' is not defined before this alias`)
+      if (!found)
+        throw new YamlError(line, `the anchor '&${name}' is not defined before this alias`)
       this.#count(this.#sizeOf(found), line)
       this.#put(found, line)
       return line
@@ -167,13 +169,14 @@ class Builder {
     if (!top) this.#root = node
     else if (!top.isMap) top.items.push(node)
     else if (!top.key) {
-      if (node.kind !== 'text') throw new NotYaml(line, 'a key must be a string')
+      if (node.kind !== 'text') throw new YamlError(line, 'a key must be a string')
       top.key = { text: node.text, line }
     } else {
       const { key } = top
       top.key = undefined
       if (key.text === MERGE) top.merged.push(...(node.kind === 'list' ? node.items : [node]))
-      else if (top.entries.has(key.text)) throw new NotYaml(key.line, `duplicate key '${key.text}'`)
+      else if (top.entries.has(key.text))
+        throw new YamlError(key.line, `duplicate key '${key.text}'`)
       else top.entries.set(key.text, { line: key.line, value: node })
     }
   }
@@ -186,7 +189,7 @@ class Builder {
   #count(size: number, line: number): void {
     this.#size += size
     if (this.#size > MAX_VALUES) {
-      throw new NotYaml(line, `the file has more than ${MAX_VALUES} values after alias expansion`)
+      throw new YamlError(line, `the file has more than ${MAX_VALUES} values after alias expansion`)
     }
   }
 
@@ -203,7 +206,7 @@ class Builder {
 
 /** Existing keys override merged keys. */
 function merge(entries: Map<string, Entry>, node: Node, line: number): void {
-  if (node.kind !== 'map') throw new NotYaml(line, "'<<' takes a mapping, or a list of them")
+  if (node.kind !== 'map') throw new YamlError(line, "'<<' takes a mapping, or a list of them")
   for (const [key, entry] of node.entries) if (!entries.has(key)) entries.set(key, entry)
 }
 

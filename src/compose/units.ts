@@ -20,16 +20,16 @@ const SECONDS: Readonly<Record<string, number>> = {
 }
 
 /** `1m30s` as seconds. Undefined if the text is no duration. */
-export function secondsIn(text: string): number | undefined {
-  const said = text.trim()
-  if (said === '0') return 0
-  if (!/^(\d+(\.\d+)?(us|ms|s|m|h|d))+$/.test(said)) return undefined
-  const parts = [...said.matchAll(/([\d.]+)([a-z]+)/g)]
+export function parseSeconds(text: string): number | undefined {
+  const source = text.trim()
+  if (source === '0') return 0
+  if (!/^(\d+(\.\d+)?(us|ms|s|m|h|d))+$/.test(source)) return undefined
+  const parts = [...source.matchAll(/([\d.]+)([a-z]+)/g)]
   return parts.reduce((sum, [, digits, unit]) => sum + Number(digits) * SECONDS[unit!]!, 0)
 }
 
 /** Splits a command line into words, with shell quoting. Undefined if a quote is unclosed. */
-export function wordsIn(text: string): string[] | undefined {
+export function splitWords(text: string): string[] | undefined {
   const words: string[] = []
   const pattern = /\s*((?:'[^']*'|"(?:[^"\\]|\\[^])*"|\\[^]|[^\s'"\\])+)/y
   let at = 0
@@ -49,7 +49,7 @@ export function wordsIn(text: string): string[] | undefined {
 }
 
 /** Quotes and joins words as a shell command line. */
-export const lineOf = (words: readonly string[]): string =>
+export const joinWords = (words: readonly string[]): string =>
   words
     .map(word => (/^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`))
     .join(' ')

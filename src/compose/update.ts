@@ -13,27 +13,27 @@ export function readUpdate(field: Field, { upgrade }: Draft, reader: Reader): vo
   let ratio: Field | undefined
   upgrade.place = { line: field.line, path: field.path }
   reader.each(field, {
-    parallelism: at => (upgrade.parallelism = reader.whole(at)),
-    order: at => (upgrade.order = reader.word(at, 'start-first', 'stop-first')),
+    parallelism: at => (upgrade.parallelism = reader.integer(at)),
+    order: at => (upgrade.order = reader.oneOf(at, 'start-first', 'stop-first')),
     failure_action: at => {
-      const action = reader.word(at, 'continue', 'pause', 'rollback')
+      const action = reader.oneOf(at, 'continue', 'pause', 'rollback')
       if (action === 'rollback') upgrade.rollsBack = true
-      else if (action !== undefined) notes.leaveOut(at, `has no effect as '${action}': ${RETRIES}`)
+      else if (action !== undefined) notes.warn(at, `has no effect as '${action}': ${RETRIES}`)
     },
     max_failure_ratio: at => {
       ratio = at
       upgrade.maxFailureRatio = reader.number(at)
-      if ((upgrade.maxFailureRatio ?? 0) > 1) notes.refuse(at, 'must be between 0 and 1')
+      if ((upgrade.maxFailureRatio ?? 0) > 1) notes.error(at, 'must be between 0 and 1')
     },
     monitor: at => (upgrade.monitorSeconds = reader.seconds(at)),
     delay: at =>
-      notes.leaveOut(
+      notes.warn(
         at,
         "has no effect: the next instance is replaced when the last one is healthy and has run for the time in 'monitor'",
       ),
   })
   if (ratio && !upgrade.rollsBack) {
-    notes.leaveOut(ratio, "has no effect without 'failure_action: rollback'")
+    notes.warn(ratio, "has no effect without 'failure_action: rollback'")
   }
 }
 
@@ -52,7 +52,7 @@ export function updateLabels({ upgrade, instances = 1 }: Draft): Record<string, 
   }
 }
 
-export interface Needs {
+export interface UpgradeNeeds {
   /** The service has a named volume, which only one instance can use at a time. */
   readonly hasVolume: boolean
   /** A new instance would compete with an old one for a port or for data. */
@@ -66,17 +66,17 @@ const share = (part: number): number => Math.min(1, Math.max(0, part))
 export function upgradeStrategyOf(
   draft: Draft,
   instances: number,
-  { hasVolume, isExclusive }: Needs,
+  { hasVolume, isExclusive }: UpgradeNeeds,
   notes: Notes,
 ): { readonly minimumHealthCapacity: number; readonly maximumOverCapacity: number } {
   const { parallelism = 1, order, place } = draft.upgrade
   const isInPlace = hasVolume || isGlobal(draft)
   if (place && isInPlace && order === 'start-first') {
     const why = hasVolume ? 'one instance uses a volume at a time' : 'each agent runs one instance'
-    notes.leaveOut(place, `cannot start the new instance first: ${why}`)
+    notes.warn(place, `cannot start the new instance first: ${why}`)
   }
   if (place && isGlobal(draft) && parallelism > 1) {
-    notes.leaveOut(
+    notes.warn(
       place,
       "updates a global service on one agent at a time, or with 'parallelism: 0' on all",
     )
@@ -86,12 +86,12 @@ export function upgradeStrategyOf(
     return { minimumHealthCapacity: 1, maximumOverCapacity: 0 }
   }
   const count = Math.max(1, instances)
-  const atOnce = (parallelism || count) / count
+  const batchShare = (parallelism || count) / count
   if (isInPlace || (order === undefined ? isExclusive : order === 'stop-first')) {
     return {
-      minimumHealthCapacity: share(Math.floor((1 - atOnce) * 1e6) / 1e6),
+      minimumHealthCapacity: share(Math.floor((1 - batchShare) * 1e6) / 1e6),
       maximumOverCapacity: 0,
     }
   }
-  return { minimumHealthCapacity: 1, maximumOverCapacity: share(Math.ceil(atOnce * 1e6) / 1e6) }
+  return { minimumHealthCapacity: 1, maximumOverCapacity: share(Math.ceil(batchShare * 1e6) / 1e6) }
 }

@@ -9,13 +9,13 @@ export interface Expanded {
   /** Names of variables that are not set, and have no default. */
   readonly unset: readonly string[]
   /** A syntax error, or a required variable that is unset. */
-  readonly mistake?: string
+  readonly problem?: string
 }
 
 /** Limit on nested defaults. */
 const MAX_DEPTH = 10
 
-class Mistake extends Error {}
+class InterpolationError extends Error {}
 
 /** Substitutes variables. `$$` is a dollar sign. */
 export function expand(source: string, valueOf: Lookup): Expanded {
@@ -25,8 +25,8 @@ export function expand(source: string, valueOf: Lookup): Expanded {
     const text = expansion.until('', 0)
     return { text, unset: expansion.unset }
   } catch (error) {
-    if (!(error instanceof Mistake)) throw error
-    return { text: '', unset: [], mistake: error.message }
+    if (!(error instanceof InterpolationError)) throw error
+    return { text: '', unset: [], problem: error.message }
   }
 }
 
@@ -50,7 +50,7 @@ class Expansion {
         this.#at++
       parts.push(this.#source.slice(from, this.#at))
       if (this.#at >= this.#source.length) {
-        if (end !== '') throw new Mistake("a '${' has no closing '}'")
+        if (end !== '') throw new InterpolationError("a '${' has no closing '}'")
         return parts.join('')
       }
       if (!this.#is('$')) return parts.join('')
@@ -81,27 +81,30 @@ class Expansion {
     if (isBraced) this.#at++
     const name = this.#name()
     if (name === '')
-      throw new Mistake("'$' must be followed by a variable name: write '$$' for a dollar sign")
+      throw new InterpolationError(
+        "'$' must be followed by a variable name: write '$$' for a dollar sign",
+      )
     if (!isBraced) return this.#valueOf(name)
     const operator = /:?[-+?]|\}/y
     operator.lastIndex = this.#at
     const [found] = operator.exec(this.#source) ?? []
     if (found === undefined)
-      throw new Mistake(`expected '}', ':-', ':?' or ':+' after '\${${name}'`)
+      throw new InterpolationError(`expected '}', ':-', ':?' or ':+' after '\${${name}'`)
     this.#at += found.length
     if (found === '}') return this.#valueOf(name)
-    if (depth === MAX_DEPTH) throw new Mistake(`variables are nested more than ${MAX_DEPTH} deep`)
+    if (depth === MAX_DEPTH)
+      throw new InterpolationError(`variables are nested more than ${MAX_DEPTH} deep`)
     const unset = this.unset.length
     const other = this.until('}', depth + 1)
     this.#at++
     const value = this.#lookup(name)
-    const isThere = value !== undefined && !(found.startsWith(':') && value === '')
+    const isSet = value !== undefined && !(found.startsWith(':') && value === '')
     // Variables in a default that is not used do not matter.
-    if (isThere !== found.endsWith('+')) this.unset.length = unset
-    if (found.endsWith('+')) return isThere ? other : ''
-    if (isThere) return value
+    if (isSet !== found.endsWith('+')) this.unset.length = unset
+    if (found.endsWith('+')) return isSet ? other : ''
+    if (isSet) return value
     if (found.endsWith('?'))
-      throw new Mistake(`the variable ${name} must be set${other && `: ${other}`}`)
+      throw new InterpolationError(`the variable ${name} must be set${other && `: ${other}`}`)
     return other
   }
 
@@ -132,18 +135,18 @@ export function readVariables(
       if (value !== undefined) found.set(name, value)
     } else {
       const text =
-        double?.replaceAll(/\\([nrt"\\])/g, (_, c: string) => ESCAPES[c]!) ?? bare(plain!)
+        double?.replaceAll(/\\([nrt"\\])/g, (_, c: string) => ESCAPES[c]!) ?? stripComment(plain!)
       let isPartial = false
       const {
         text: value,
         unset,
-        mistake,
+        problem,
       } = expand(text, other => {
         isPartial ||= partial.has(other)
         return known(other) ?? found.get(other)
       })
       if ((isPartial || unset.length > 0) && known(name) === undefined) partial.add(name)
-      found.set(name, mistake === undefined ? value : text)
+      found.set(name, problem === undefined ? value : text)
     }
   }
   return found
@@ -158,4 +161,4 @@ const ESCAPES: Readonly<Record<string, string>> = {
 }
 
 /** A value without quotes ends before a comment. */
-const bare = (text: string): string => text.replace(/(^|[ \t])#.*$/, '').trim()
+const stripComment = (text: string): string => text.replace(/(^|[ \t])#.*$/, '').trim()

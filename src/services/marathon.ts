@@ -30,10 +30,10 @@ import { installRoutes } from './api/routes.ts'
 import { rollBackFailed } from './deployment/deployments.ts'
 import type { Instance } from './model/instance.ts'
 import { OfferDemand } from './placement/demand.ts'
-import { stillWanted, useOffers } from './placement/offers.ts'
-import { type Ask, Checker } from './reconcile/checker.ts'
+import { withoutCancelled, useOffers } from './placement/offers.ts'
+import { type SendProbe, Checker } from './reconcile/checker.ts'
 import { isKillUnconfirmed, killPolicy } from './reconcile/kill-policy.ts'
-import { Pace } from './reconcile/pace.ts'
+import { Throttle } from './reconcile/throttle.ts'
 import { type Effects, reconcile } from './reconcile/reconciler.ts'
 import { applyUpdate, forgetTasks } from './reconcile/updates.ts'
 import { type About, newContext, type ServiceContext } from './state/context.ts'
@@ -58,7 +58,7 @@ export interface MarathonOptions {
   readonly settings: Settings
   readonly about: Omit<About, 'leader'>
   /** Sends the requests of checks that agents cannot do. */
-  readonly ask: Ask
+  readonly sendProbe: SendProbe
   /** Asks the master at this URL for an upper bound of the number of agents. */
   readonly countAgents?: (masterPage: string) => Promise<number | undefined>
   /** Ends this process, so that another one leads. */
@@ -72,7 +72,7 @@ export class Marathon extends Scheduler {
   /** Available once the actor is initialized. */
   services!: ServiceContext
   readonly #options: MarathonOptions
-  readonly #pace = new Pace()
+  readonly #throttle = new Throttle()
   #checker!: Checker
   #demand!: OfferDemand
   #round: Deferred<void> | undefined
@@ -104,21 +104,25 @@ export class Marathon extends Scheduler {
   }
 
   protected override async initialize(): Promise<void> {
-    const { settings, about, ask, resign } = this.#options
+    const { settings, about, sendProbe, resign } = this.#options
     const delay = (ms: number, run: () => unknown): Timer => this.delay(ms, run)
     const s = newContext(this.state, settings, {
       log: this.log,
       logControl: logControl(this.log, delay),
       random: this.random,
       now: () => this.clock.wall(),
-      about: () => ({ ...about, leader: addressOf(this.self), masterPage: this.masterPage }),
+      about: () => ({ ...about, leader: addressOf(this.self), masterUrl: this.masterPage }),
       commit: () => this.#commit(),
       countAgents: () => this.#countAgents(),
       refreshOffers: isEnough => this.#refreshOffers(isEnough),
       resign,
     })
     this.services = s
-    this.#checker = new Checker(s, { ask, delay, resume: promise => this.resume(promise) })
+    this.#checker = new Checker(s, {
+      ask: sendProbe,
+      delay,
+      resume: promise => this.resume(promise),
+    })
     this.#demand = new OfferDemand(s, {
       now: () => this.clock.now(),
       delay,
@@ -191,7 +195,9 @@ export class Marathon extends Scheduler {
     if (accepted.length === 0 && !this.state.hasChanges) return
     await this.#commit()
     for (const { space, operations } of accepted)
-      this.accept(space.offer, stillWanted(operations, this.state.instances), { refuse_seconds: 0 })
+      this.accept(space.offer, withoutCancelled(operations, this.state.instances), {
+        refuse_seconds: 0,
+      })
     if (isCut && s.queue.size > 0) this.#demand.revive()
   }
 
@@ -275,7 +281,7 @@ export class Marathon extends Scheduler {
     if (!this.#round) {
       const round = deferred()
       this.#round = round
-      const waitMs = this.#pace.restMs(this.clock.now())
+      const waitMs = this.#throttle.remainingMs(this.clock.now())
       if (waitMs > 0) this.delay(waitMs, () => this.#runRound(round))
       else this.dispatch(() => this.#runRound(round))
     }
@@ -291,13 +297,13 @@ export class Marathon extends Scheduler {
     const s = this.services
     this.#round = undefined
     const fromMs = this.clock.now()
-    const { kills, events, failed, againAtMs } = this.decide()
-    this.#pace.took(fromMs, this.clock.now())
+    const { kills, events, failed, wakeAtMs } = this.decide()
+    this.#throttle.record(fromMs, this.clock.now())
     const rollbacks = failed.flatMap(progress => rollBackFailed(s, progress))
     if (failed.length > 0) void this.#commit()
     this.#timer?.cancel()
-    if (againAtMs !== Infinity)
-      this.#timer = this.delay(Math.max(MIN_DELAY_MS, againAtMs - s.now()), () => this.#commit())
+    if (wakeAtMs !== Infinity)
+      this.#timer = this.delay(Math.max(MIN_DELAY_MS, wakeAtMs - s.now()), () => this.#commit())
     await this.#store()
     for (const instance of kills) this.#killInstance(instance)
     for (const event of [...events, ...rollbacks]) s.events.emit(event)

@@ -25,7 +25,7 @@ const files = fc
 t.test('any text becomes apps or refusals', async t => {
   const check = (source: string): void => {
     const { group, notes } = readCompose(source, { variables: () => 'x', readFile: () => 'A="b' })
-    const isRefused = notes.some(note => note.isRefused)
+    const isRefused = notes.some(note => note.isError)
     if (isRefused === (group !== undefined)) throw new Error('neither apps nor a refusal')
     if (notes.some(note => note.line < 1 || note.message === ''))
       throw new Error('a note says nothing')

@@ -1,10 +1,10 @@
 // The app that each key of a service leads to.
 
 import t from 'tap'
-import type { Surroundings } from '../../src/compose/compose.ts'
+import type { ComposeOptions } from '../../src/compose/compose.ts'
 import { appIn, read, service } from './files.ts'
 
-const app = (keys: string, rest = '', more: Partial<Surroundings> = {}) =>
+const app = (keys: string, rest = '', more: Partial<ComposeOptions> = {}) =>
   appIn(service(keys, rest, more))
 const MESOS = { containerizer: 'mesos' } as const
 

@@ -2,17 +2,17 @@
 
 import t, { type Test } from 'tap'
 import { readApp } from '../../src/services/definition/read.ts'
-import { type Converted, readCompose, type Surroundings } from '../../src/compose/compose.ts'
+import { type Converted, readCompose, type ComposeOptions } from '../../src/compose/compose.ts'
 
-const read = (source: string, more: Partial<Surroundings> = {}): Converted =>
+const read = (source: string, more: Partial<ComposeOptions> = {}): Converted =>
   readCompose(source, { variables: () => undefined, directory: 'shop', ...more })
 
 /** Notes in short: line, `!` if the file is refused, path. */
 const notesOf = ({ notes }: Converted): string[] =>
-  notes.map(({ line, path, isRefused }) => `${line}${isRefused ? '!' : ''} ${path}`)
+  notes.map(({ line, path, isError }) => `${line}${isError ? '!' : ''} ${path}`)
 
 /** The one app of a service with these lines. */
-function app(t: Test, lines: string, more?: Partial<Surroundings>) {
+function app(t: Test, lines: string, more?: Partial<ComposeOptions>) {
   const indented = lines.split('\n').map(line => `    ${line}`)
   const found = read(`services:\n  web:\n${indented.join('\n')}`, more)
   t.ok(found.group, JSON.stringify(found.notes))
@@ -236,7 +236,7 @@ t.test('files that are none', async t => {
     const found = read(source)
     t.equal(found.group, undefined, source.slice(0, 40))
     t.ok(
-      found.notes.some(note => note.isRefused && note.message.includes(message)),
+      found.notes.some(note => note.isError && note.message.includes(message)),
       JSON.stringify(found.notes),
     )
   }

@@ -2,7 +2,7 @@
 
 import t from 'tap'
 import { decodeText } from '../../src/base/text.ts'
-import { readCompose, type Surroundings } from '../../src/compose/compose.ts'
+import { readCompose, type ComposeOptions } from '../../src/compose/compose.ts'
 
 const COMMON = `
 services:
@@ -24,7 +24,7 @@ const FILES: Readonly<Record<string, string>> = {
   'broken.yaml': 'services:\n  a: [',
 }
 
-const read = (source: string, more: Partial<Surroundings> = {}) => {
+const read = (source: string, more: Partial<ComposeOptions> = {}) => {
   const variables = (name: string) => (name === 'TAG' ? '7' : undefined)
   return readCompose(source, {
     variables,

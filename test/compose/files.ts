@@ -1,8 +1,8 @@
 // Small Compose files, and what becomes of them.
 
-import { type Converted, readCompose, type Surroundings } from '../../src/compose/compose.ts'
+import { type Converted, readCompose, type ComposeOptions } from '../../src/compose/compose.ts'
 
-type More = Partial<Surroundings>
+type More = Partial<ComposeOptions>
 
 export const read = (source: string, more: More = {}): Converted =>
   readCompose(source, { variables: () => undefined, directory: 'shop', ...more })
@@ -14,8 +14,8 @@ export const service = (keys: string, rest = '', more: More = {}): Converted =>
 /** Each note as a sentence, without `services.web.`. A refusal begins with `!`. */
 export const sentences = ({ notes }: Converted): string[] =>
   notes.map(
-    ({ path, message, isRefused }) =>
-      `${isRefused ? '!' : ''}${path.replace('services.web.', '')} ${message}`,
+    ({ path, message, isError }) =>
+      `${isError ? '!' : ''}${path.replace('services.web.', '')} ${message}`,
   )
 
 /** The first app of a file that has to be accepted. */

@@ -2,7 +2,7 @@
 
 import t from 'tap'
 import { type Node, plainValue, readTree } from '../../src/compose/tree.ts'
-import { lineOf, mebibytes, secondsIn, wordsIn } from '../../src/compose/units.ts'
+import { joinWords, mebibytes, parseSeconds, splitWords } from '../../src/compose/units.ts'
 
 const tree = (source: string): Node => readTree(source, text => text)
 const value = (source: string): unknown => plainValue(tree(source))
@@ -23,8 +23,9 @@ t.test('durations', async t => {
     '500ms': 0.5,
     '1us': 1e-6,
   }
-  for (const [text, time] of Object.entries(times)) t.equal(secondsIn(text), time, text)
-  for (const text of ['', '1', 's', '-1s', '1s!', '1w']) t.equal(secondsIn(text), undefined, text)
+  for (const [text, time] of Object.entries(times)) t.equal(parseSeconds(text), time, text)
+  for (const text of ['', '1', 's', '-1s', '1s!', '1w'])
+    t.equal(parseSeconds(text), undefined, text)
 })
 
 t.test('a command line is split as by a shell', async t => {
@@ -37,8 +38,8 @@ t.test('a command line is split as by a shell', async t => {
     ['a "b', undefined],
     ['a\\', undefined],
   ]
-  for (const [line, words] of lines) t.strictSame(wordsIn(line), words, line)
-  t.equal(lineOf(['ab', '--c=/d', 'e f', '', "it's"]), String.raw`ab --c=/d 'e f' '' 'it'\''s'`)
+  for (const [line, words] of lines) t.strictSame(splitWords(line), words, line)
+  t.equal(joinWords(['ab', '--c=/d', 'e f', '', "it's"]), String.raw`ab --c=/d 'e f' '' 'it'\''s'`)
 })
 
 t.test('texts that look like numbers or truth values are such in JSON', async t => {

@@ -29,7 +29,7 @@ t.test('mistakes say what is wrong', async t => {
     '${A!b}': "':-'",
   }
   for (const [text, message] of Object.entries(wrong))
-    t.match(expand(text, lookup).mistake, message, text)
+    t.match(expand(text, lookup).problem, message, text)
 })
 
 t.test('a file of variables', async t => {

@@ -41,7 +41,7 @@ async function started(t: Test, stored: Stored = {}, options: Partial<MarathonOp
     framework: { name: 'marathon', user: 'root' },
     settings: DEFAULT_SETTINGS,
     about: { name: 'marathon', version: '1', flags: {} },
-    ask: async () => ({ status: 200 }),
+    sendProbe: async () => ({ status: 200 }),
     resign: () => {},
     ...options,
   })
@@ -191,7 +191,7 @@ t.test('a failure delays the next start, and a drained agent ends that delay', a
   const [first, second, third] = [instanceOf(), instanceOf(), instanceOf()]
   const apps = [appOf({ instances: 3, backoffSeconds: 60 })]
   const { tell, events, scheduler } = await started(t, { apps, instances: [first, second, third] })
-  const isHeld = () => scheduler.services.queue.get('/web')?.heldUntilMs !== undefined
+  const isHeld = () => scheduler.services.queue.get('/web')?.backoffUntilMs !== undefined
   t.match(await tell(first.taskId, 'TASK_KILLED'), [{ type: 'REVIVE' }])
   t.strictSame([isHeld(), scheduler.state.failures.size], [false, 0])
   t.match(await tell(second.taskId, 'TASK_FAILED', { message: 'exit 1' }), [{ type: 'SUPPRESS' }])
@@ -258,7 +258,7 @@ t.test('an answer about an instance that has ended meanwhile is dropped', async 
   const { tell, calls, scheduler } = await started(
     t,
     { apps: [appOf({ healthChecks: CHECKS })], instances: [instance] },
-    { ask: () => new Promise(resolve => answers.push(() => resolve({ status: 200 }))) },
+    { sendProbe: () => new Promise(resolve => answers.push(() => resolve({ status: 200 }))) },
   )
   await tell(instance.taskId, 'TASK_KILLED')
   answers[0]!()

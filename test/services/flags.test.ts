@@ -3,7 +3,7 @@
 import t from 'tap'
 import { parseFlags } from '../../src/base/flags.ts'
 import { type MarathonFlags, marathonFlags, settingsOf } from '../../src/services/flags.ts'
-import { foreignToMarathon as foreign } from '../../src/services/foreign-flags.ts'
+import { foreignToMarathon as foreign } from '../../src/services/unsupported-flags.ts'
 
 function settings(...argv: string[]) {
   const parsed = parseFlags(marathonFlags, { argv, env: {}, readFile: () => '' })

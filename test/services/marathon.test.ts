@@ -2,8 +2,8 @@
 
 import t from 'tap'
 import { bodyText } from '../../src/actors/http.ts'
-import type { Question } from '../../src/services/reconcile/checker.ts'
-import { Pace } from '../../src/services/reconcile/pace.ts'
+import type { Probe } from '../../src/services/reconcile/checker.ts'
+import { Throttle } from '../../src/services/reconcile/throttle.ts'
 import { Marathon } from '../../src/services/marathon.ts'
 import { Services, type ShownTask } from './services.ts'
 
@@ -122,7 +122,7 @@ t.test('the death of the scheduler ends no task, and starts none twice', async t
 
 t.test('an instance that is ended while it is written down never starts', async t => {
   // Rounds of upkeep take no virtual time. On a busy machine they pause, and one round then has both the launch and the kill.
-  t.capture(Pace.prototype, 'restMs', () => 20)
+  t.capture(Throttle.prototype, 'restMs', () => 20)
   const killed = new Set<string>()
   const crossed: string[] = []
   let dropped = 0
@@ -190,7 +190,7 @@ t.test('a kill that is lost with its master is soon asked for again', async t =>
 })
 
 t.test('a version that never gets healthy leads back to the one before', async t => {
-  const ask = ({ page }: Question) => Promise.resolve(page?.path === '/bad' ? 500 : 200)
+  const ask = ({ page }: Probe) => Promise.resolve(page?.path === '/bad' ? 500 : 200)
   const bed = new Services({ ask, settings: { limits: { maxFailures: 3 } } })
   await bed.advance(2_000)
   await bed.ask('POST', '/v2/apps', WEB)
@@ -354,7 +354,7 @@ t.test('a deployment waits until new instances are ready', async t => {
 
 t.test('the leader makes checks that the agent has no room for, and ends who fails', async t => {
   const down = new Set<number>()
-  const ask = ({ port }: Question) => Promise.resolve(down.has(port) ? 500 : 200)
+  const ask = ({ port }: Probe) => Promise.resolve(down.has(port) ? 500 : 200)
   const bed = new Services({ ask })
   await bed.advance(2_000)
   const check = {

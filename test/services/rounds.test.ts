@@ -2,9 +2,9 @@
 
 import t from 'tap'
 import type { OfferOperation } from '../../src/messages/operation.ts'
-import { stillWanted } from '../../src/services/placement/offers.ts'
-import { Pace } from '../../src/services/reconcile/pace.ts'
-import { OfferNotes } from '../../src/services/state/offer-notes.ts'
+import { withoutCancelled } from '../../src/services/placement/offers.ts'
+import { Throttle } from '../../src/services/reconcile/throttle.ts'
+import { OfferStats } from '../../src/services/state/offer-stats.ts'
 import { ApiBed } from './api-bed.ts'
 import { instanceOf, NOW, plant } from './reconcile/samples.ts'
 import { Services } from './services.ts'
@@ -59,24 +59,24 @@ t.test('of several changes of a record only the last one is stored', t => {
 })
 
 t.test('long rounds of reconciliation leave most of the time to others', t => {
-  const pace = new Pace()
-  t.equal(pace.restMs(1_000), 0)
-  pace.took(1_000, 1_000.05)
-  t.equal(pace.restMs(1_000.05), 0, 'a short one is followed by the next at once')
-  pace.took(1_000, 1_010)
-  t.equal(pace.restMs(1_010), 90)
-  t.equal(pace.restMs(1_200), 0)
+  const pace = new Throttle()
+  t.equal(pace.remainingMs(1_000), 0)
+  pace.record(1_000, 1_000.05)
+  t.equal(pace.remainingMs(1_000.05), 0, 'a short one is followed by the next at once')
+  pace.record(1_000, 1_010)
+  t.equal(pace.remainingMs(1_010), 90)
+  t.equal(pace.remainingMs(1_200), 0)
   t.end()
 })
 
 t.test('a pause of a millisecond between rounds is kept', async t => {
-  const pace = new Pace()
-  pace.took(0, 1)
-  t.equal(pace.restMs(9), 1)
+  const pace = new Throttle()
+  pace.record(0, 1)
+  t.equal(pace.remainingMs(9), 1)
 })
 
 t.test('notes about offers are kept only for apps that still wait', async t => {
-  const notes = new OfferNotes()
+  const notes = new OfferStats()
   for (const id of ['/a', '/b']) notes.used(id, NOW)
   notes.keepOnly(new Map([['/a', 1]]))
   t.match(notes.of('/a'), { processed: 1, lastProcessed: 1, unused: 0 })
@@ -97,5 +97,5 @@ t.test('a launch is left out if its instance has ended, or has another task by n
     launch(instanceOf().taskId),
   ]
   const instances = new Map([running, ending].map(it => [it.id, it]))
-  t.strictSame(stillWanted([...wanted, ...unwanted], instances), wanted)
+  t.strictSame(withoutCancelled([...wanted, ...unwanted], instances), wanted)
 })

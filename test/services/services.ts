@@ -2,7 +2,7 @@
 
 import { bodyText } from '../../src/actors/http.ts'
 import { agentsIn } from '../../src/services/deployment/agent-count.ts'
-import type { Question } from '../../src/services/reconcile/checker.ts'
+import type { Probe } from '../../src/services/reconcile/checker.ts'
 import type { CheckResponse } from '../../src/services/state/context.ts'
 import { DEFAULT_SETTINGS } from '../../src/services/state/settings.ts'
 import { Marathon } from '../../src/services/marathon.ts'
@@ -15,7 +15,7 @@ export interface ServiceOptions extends Omit<BedOptions, 'make'> {
   /** The effect of an instance's command. Default: it runs until it is killed. */
   readonly program?: (command: string) => VirtualProgram
   /** Answers of instances to the leader. Default: all is well. */
-  readonly ask?: (question: Question) => Promise<number | CheckResponse>
+  readonly ask?: (question: Probe) => Promise<number | CheckResponse>
   /** How long it takes until the number of agents is known. */
   readonly countingMs?: number
 }
@@ -40,7 +40,7 @@ export interface ShownApp {
 
 export class Services extends SchedulerBed {
   resigned = 0
-  readonly asked: Question[] = []
+  readonly asked: Probe[] = []
 
   constructor({ settings, program, ask, countingMs = 0, ...options }: ServiceOptions = {}) {
     super({
@@ -56,7 +56,7 @@ export class Services extends SchedulerBed {
           framework: { name: 'marathon', failover_timeout: 604_800 },
           settings: { ...DEFAULT_SETTINGS, ...settings },
           about: { name: 'marathon', version: '1', flags: {} },
-          ask: async question => {
+          sendProbe: async question => {
             this.asked.push(question)
             const answer = (await ask?.(question)) ?? 200
             return typeof answer === 'number' ? { status: answer } : answer

@@ -2,8 +2,8 @@
 
 import t from 'tap'
 import { bodyText, Pieces } from '../../src/actors/http.ts'
-import { showWhole } from '../../src/services/api/show.ts'
-import { answerOf, listText, objectText, wholeText } from '../../src/services/api/texts.ts'
+import { showAppWithState } from '../../src/services/api/show.ts'
+import { streamJson, listText, objectText, appText } from '../../src/services/api/json-cache.ts'
 import type { App } from '../../src/services/model/app.ts'
 import { ApiBed } from './api-bed.ts'
 import { appOf, GOOD, several } from './reconcile/samples.ts'
@@ -14,8 +14,8 @@ t.test('a long answer is right, also when something has changed', t => {
   const embed = new Set(['tasks', 'readiness'])
   const check = (what: string): void => {
     const app = state.tree.apps.get('/web')!
-    const answer = answerOf(objectText('apps', listText([wholeText(service, app, embed)])))
-    const shown = JSON.stringify({ apps: [showWhole(service, app, embed)] })
+    const answer = streamJson(objectText('apps', listText([appText(service, app, embed)])))
+    const shown = JSON.stringify({ apps: [showAppWithState(service, app, embed)] })
     t.strictSame(JSON.parse(bodyText(answer)), JSON.parse(shown), what)
   }
   plant(appOf({ labels: { city: 'Zürich' } }))
@@ -32,9 +32,9 @@ t.test('a long answer is right, also when something has changed', t => {
 })
 
 t.test('an answer is sent in pieces', t => {
-  const { body } = answerOf(listText(Array.from({ length: 30_000 }, () => ['"12345"'])))
+  const { body } = streamJson(listText(Array.from({ length: 30_000 }, () => ['"12345"'])))
   t.ok(body instanceof Pieces && body.pieces.length > 2)
   t.equal(JSON.parse(bodyText({ body: body! })).length, 30_000)
-  t.equal(bodyText(answerOf(listText([]))), '[]')
+  t.equal(bodyText(streamJson(listText([]))), '[]')
   t.end()
 })

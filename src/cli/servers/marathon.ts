@@ -3,7 +3,7 @@
 import { printableFlags } from '../../base/flags.ts'
 import { VERSION } from '../../base/version.ts'
 import { marathonFlags, settingsOf } from '../../services/flags.ts'
-import { foreignToMarathon } from '../../services/foreign-flags.ts'
+import { foreignToMarathon } from '../../services/unsupported-flags.ts'
 import { httpRequest, parseJson } from '../client/http.ts'
 import type { Command } from '../shell/main.ts'
 import { checkElection, schedulerFlags, serveScheduler } from './scheduler.ts'
@@ -52,7 +52,7 @@ export const marathonCommand: Command<typeof flags> = {
             webui_url: webui_url ?? `http://${runtime.address}`,
           },
           about: { name, version: VERSION, flags: printableFlags(flags, values) },
-          ask: async ({ host, port, page, keepsBody }, signal) => {
+          sendProbe: async ({ host, port, page, keepsBody }, signal) => {
             const bytes = keepsBody ? KEPT_BYTES : 0
             if (page)
               return replyOf({ host, port, client: 'mesos-marathon', ...page }, signal, { bytes })

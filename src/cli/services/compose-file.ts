@@ -5,7 +5,7 @@ import { basename, delimiter, dirname, resolve } from 'node:path'
 import { buffer } from 'node:stream/consumers'
 import { messageOf, UserError } from '../../base/errors.ts'
 import { decodeText } from '../../base/text.ts'
-import type { Converted, Surroundings } from '../../compose/compose.ts'
+import type { Converted, ComposeOptions } from '../../compose/compose.ts'
 import type { Lookup } from '../../compose/variables.ts'
 import { clean } from '../shell/table.ts'
 
@@ -24,7 +24,7 @@ export interface ComposeFile {
   /** An override file that Compose would merge with this file. It is not read here. */
   readonly override?: string
   /** Converts the file to a group of apps. May be called again with the current instance counts. */
-  convert(instancesOf?: Surroundings['instancesOf']): Converted
+  convert(instancesOf?: ComposeOptions['instancesOf']): Converted
   /** The id of the group, also for many files that are refused. Undefined if the id depends on a variable that is not set. */
   groupId(): string | undefined
 }
@@ -61,7 +61,7 @@ export async function composeFile(
   const override = said === undefined ? overrideOf(path) : undefined
   const directory = dirname(resolve(path))
   const variables = withEnvFile(here, directory)
-  const surroundings: Surroundings = {
+  const surroundings: ComposeOptions = {
     variables,
     readFile: name => textOf(resolve(directory, name)),
     project: chosen.project_name ?? (variables('COMPOSE_PROJECT_NAME') || undefined),
@@ -121,7 +121,7 @@ function find(said: string | undefined): { readonly path: string; readonly sourc
 export const notesText = (path: string, { notes }: Converted): string =>
   notes
     .map(note => {
-      const words = [isNote(note.isRefused), note.path, note.message].filter(word => word !== '')
+      const words = [isNote(note.isError), note.path, note.message].filter(word => word !== '')
       return `${clean(`${path}:${note.line}: ${words.join(' ')}`)}\n`
     })
     .join('')

@@ -76,7 +76,7 @@ export const deployCommand: Command<typeof flags> = {
     const file = await composeFile({ ...given, path })
     const first = file.convert()
     if (!first.group) {
-      const mistakes = { ...first, notes: first.notes.filter(({ isRefused }) => isRefused) }
+      const mistakes = { ...first, notes: first.notes.filter(({ isError }) => isError) }
       throw new UserError(
         'invalid_value',
         `Nothing was changed.\n${notesText(file.path, mistakes).trimEnd()}`,

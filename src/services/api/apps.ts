@@ -16,11 +16,18 @@ import { instancesToMove } from '../placement/offers.ts'
 import { addApp, putApp, putApps, removeApp, restartApp } from '../tree/apps.ts'
 import { selectApps } from '../tree/select.ts'
 import { destroyVolumes, volumesOfApp } from '../volumes/lifecycle.ts'
-import { answer, clientOf, deployed, isSet, jsonBodyOf, notFound } from './answers.ts'
-import { embedded, showTask, showWhole, tasksOf } from './show.ts'
+import {
+  jsonResponse,
+  clientOf,
+  deploymentResponse,
+  isSet,
+  jsonBodyOf,
+  notFound,
+} from './responses.ts'
+import { embedded, showTask, showAppWithState, tasksOf } from './show.ts'
 import { committed, submit } from './submit.ts'
-import { endpoints, endTasks, wantsLines } from './tasks.ts'
-import { answerOf, listText, objectText, tasksText, wholeText } from './texts.ts'
+import { endpoints, killTasks, acceptsText } from './tasks.ts'
+import { streamJson, listText, objectText, tasksText, appText } from './json-cache.ts'
 
 /** `rest`: the path after `/v2/apps`. */
 export function apps(
@@ -33,7 +40,7 @@ export function apps(
   const [last, beforeLast] = segments.toReversed()
   const id = (without: number): AppId =>
     `/${segments.slice(0, segments.length - without).join('/')}`
-  if (last === '*') return below(service, request, `/${segments.slice(0, -1).join('/')}`)
+  if (last === '*') return appsInGroup(service, request, `/${segments.slice(0, -1).join('/')}`)
   if (segments.length > 1) {
     if (last === 'restart') return restart(service, request, id(1))
     if (last === 'tasks') return tasks(service, request, id(1))
@@ -56,7 +63,7 @@ async function allApps(service: ServiceContext, request: HttpRequest): Promise<H
     }
     const found = selectApps(service.state.tree, { ...by('cmd'), ...by('id'), ...by('label') })
     const embed = embedded(query)
-    return answerOf(objectText('apps', listText(found.map(app => wholeText(service, app, embed)))))
+    return streamJson(objectText('apps', listText(found.map(app => appText(service, app, embed)))))
   }
   if (method === 'POST') {
     const body = jsonBodyOf(request)
@@ -66,10 +73,10 @@ async function allApps(service: ServiceContext, request: HttpRequest): Promise<H
       .filter(id => !before.has(id))
       .map(id => service.state.tree.apps.get(id))
     emitPost(service, request, body)
-    if (!app) return deployed(started, { status: 201 })
-    const value = showWhole(service, app, new Set(['tasks']))
-    const made = deployed(started, { status: 201, value })
-    return { ...made, headers: { ...made.headers, location: `/v2/apps${app.id}` } }
+    if (!app) return deploymentResponse(started, { status: 201 })
+    const value = showAppWithState(service, app, new Set(['tasks']))
+    const response = deploymentResponse(started, { status: 201, value })
+    return { ...response, headers: { ...response.headers, location: `/v2/apps${app.id}` } }
   }
   if (method !== 'PUT' && method !== 'PATCH')
     return methodNotAllowed(['GET', 'POST', 'PUT', 'PATCH'], method)
@@ -78,7 +85,7 @@ async function allApps(service: ServiceContext, request: HttpRequest): Promise<H
   const started = await submit(service, request, (tree, context) =>
     putApps(tree, body, context, options),
   )
-  return deployed(started)
+  return deploymentResponse(started)
 }
 
 async function oneApp(
@@ -91,7 +98,7 @@ async function oneApp(
   if (method === 'GET') {
     if (!app) return notFound(`App '${id}'`)
     const embed = new Set(['tasks', 'lastTaskFailure', 'readiness', ...embedded(request.query)])
-    return answerOf(objectText('app', wholeText(service, app, embed)))
+    return streamJson(objectText('app', appText(service, app, embed)))
   }
   if (method === 'DELETE') {
     if (!app) return notFound(`App '${id}'`)
@@ -106,7 +113,7 @@ async function oneApp(
         },
       },
     )
-    return deployed(started)
+    return deploymentResponse(started)
   }
   if (method !== 'PUT' && method !== 'PATCH')
     return methodNotAllowed(['GET', 'PUT', 'PATCH', 'DELETE'], method)
@@ -117,7 +124,7 @@ async function oneApp(
     putApp(tree, id, body, context, options),
   )
   emitPost(service, request, body)
-  return deployed(started, { status: app ? 200 : 201 })
+  return deploymentResponse(started, { status: app ? 200 : 201 })
 }
 
 function emitPost(service: ServiceContext, request: HttpRequest, appDefinition: unknown): void {
@@ -126,7 +133,7 @@ function emitPost(service: ServiceContext, request: HttpRequest, appDefinition: 
 }
 
 /** `/v2/apps/{group}/*` */
-function below(
+function appsInGroup(
   service: ServiceContext,
   { method, query }: HttpRequest,
   group: string,
@@ -134,7 +141,7 @@ function below(
   if (method !== 'GET') return methodNotAllowed(['GET'], method)
   const inside = [...service.state.tree.apps.values()].filter(({ id }) => isWithin(id, group))
   const embed = embedded(query)
-  return answerOf(objectText('*', listText(inside.map(app => wholeText(service, app, embed)))))
+  return streamJson(objectText('*', listText(inside.map(app => appText(service, app, embed)))))
 }
 
 async function restart(
@@ -145,14 +152,14 @@ async function restart(
   if (request.method !== 'POST') return methodNotAllowed(['POST'], request.method)
   if (!service.state.tree.apps.has(id)) return notFound(`App '${id}'`)
   if (!isSet(request, 'rebalance'))
-    return deployed(
+    return deploymentResponse(
       await submit(service, request, (tree, context) => restartApp(tree, id, context)),
     )
   await service.refreshOffers()
   const app = service.state.tree.apps.get(id)
   if (!app) return notFound(`App '${id}'`)
   const started = moveInstances(service, id, instancesToMove(service, app), isSet(request, 'force'))
-  return deployed(await committed(service, started))
+  return deploymentResponse(await committed(service, started))
 }
 
 function versions(
@@ -178,9 +185,9 @@ async function tasks(
   const app = service.state.tree.apps.get(id)
   if (!app) return notFound(`App '${id}'`)
   if (method === 'GET' && taskId === undefined)
-    return wantsLines(request)
+    return acceptsText(request)
       ? text(200, endpoints(service, [app]))
-      : answerOf(objectText('tasks', tasksText(service, app)))
+      : streamJson(objectText('tasks', tasksText(service, app)))
   if (method !== 'DELETE')
     return methodNotAllowed(taskId === undefined ? ['GET', 'DELETE'] : ['DELETE'], method)
   const host = query.get('host')
@@ -190,8 +197,8 @@ async function tasks(
       : instance.taskId === taskId || instance.id === taskId,
   )
   if (taskId !== undefined && chosen.length === 0) return notFound(`Task '${taskId}'`)
-  const scaled = await endTasks(service, request, chosen)
+  const scaled = await killTasks(service, request, chosen)
   if (scaled) return scaled
   const shown = chosen.map(task => showTask(app, task))
-  return answer(200, taskId === undefined ? { tasks: shown } : { task: shown[0] })
+  return jsonResponse(200, taskId === undefined ? { tasks: shown } : { task: shown[0] })
 }

@@ -3,7 +3,7 @@
 import { type HttpRequest, type HttpResponse, json, methodNotAllowed } from '../../actors/http.ts'
 import { rollBack, stopDeployment } from '../deployment/deployments.ts'
 import type { ServiceContext } from '../state/context.ts'
-import { answer, deployed, isSet, notFound } from './answers.ts'
+import { jsonResponse, deploymentResponse, isSet, notFound } from './responses.ts'
 import { showDeployment } from './show.ts'
 import { committed } from './submit.ts'
 
@@ -23,7 +23,7 @@ export async function deployments(
   const deployment = service.state.deployments.get(id)
   if (!deployment) return notFound(`Deployment '${id}'`)
   if (!isSet(request, 'force'))
-    return deployed(await committed(service, rollBack(service, deployment)))
+    return deploymentResponse(await committed(service, rollBack(service, deployment)))
   await committed(service, { events: stopDeployment(service, deployment, 'stopped by request') })
-  return { ...answer(202, {}), body: '' }
+  return { ...jsonResponse(202, {}), body: '' }
 }

@@ -4,7 +4,7 @@ import { type HttpRequest, type HttpResponse, methodNotAllowed, text } from '../
 import type { BodyStream } from '../../actors/http-stream.ts'
 import type { ServiceContext } from '../state/context.ts'
 import type { ServiceEvent } from '../state/events.ts'
-import { clientOf } from './answers.ts'
+import { clientOf } from './responses.ts'
 
 export function events(
   service: ServiceContext,

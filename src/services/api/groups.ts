@@ -10,8 +10,8 @@ import type { VolumeRecord } from '../model/volume.ts'
 import { addGroup, patchGroup, putGroup, removeGroup } from '../tree/groups.ts'
 import { showGroup } from '../tree/show.ts'
 import { destroyVolumes, claimants, isUnnamedOf, volumesOfApp } from '../volumes/lifecycle.ts'
-import { answer, bodyOf, deployed, isSet, notFound } from './answers.ts'
-import { embedded, showWhole } from './show.ts'
+import { jsonResponse, bodyOf, deploymentResponse, isSet, notFound } from './responses.ts'
+import { embedded, showAppWithState } from './show.ts'
 import { type Edit, submit, withChange } from './submit.ts'
 
 /** Values of `embed` that choose lists of a group. Without any of them, all lists are shown. */
@@ -34,7 +34,7 @@ export async function groups(
   switch (request.method) {
     case 'GET': {
       const embed = embedded(request.query)
-      const show = (app: App) => showWhole(service, app, embed)
+      const show = (app: App) => showAppWithState(service, app, embed)
       const lists = request.query.getAll('embed').filter(name => LISTS.has(name))
       const has = (list: string): boolean => lists.length === 0 || lists.includes(list)
       const parts = { apps: has('group.apps'), groups: has('group.groups') }
@@ -46,25 +46,25 @@ export async function groups(
     case 'POST': {
       const body = bodyOf(request)
       const edit: Edit = (tree, context) => addGroup(tree, id, body, context)
-      return deployed(await submit(service, request, edit), { status: 201 })
+      return deploymentResponse(await submit(service, request, edit), { status: 201 })
     }
     case 'PUT': {
       const body = bodyOf(request)
       const edit: Edit = (tree, context) => putGroup(tree, id, body, context)
       if (isSet(request, 'dryRun')) return dryRun(service, request, edit)
-      return deployed(await submit(service, request, edit))
+      return deploymentResponse(await submit(service, request, edit))
     }
     case 'PATCH': {
       const body = bodyOf(request)
       const edit: Edit = (tree, context) => patchGroup(tree, id, body, context)
-      return deployed(await submit(service, request, edit))
+      return deploymentResponse(await submit(service, request, edit))
     }
     case 'DELETE': {
       if (!state.tree.groups.has(id)) return notFound(`Group '${id}'`)
       const also = (before: Tree): void =>
         destroyVolumes(service, wipedWith(service, request, id, before))
       const edit: Edit = (tree, context) => removeGroup(tree, id, context)
-      return deployed(await submit(service, request, edit, { also }))
+      return deploymentResponse(await submit(service, request, edit, { also }))
     }
     default:
       return methodNotAllowed(['GET', 'POST', 'PUT', 'PATCH', 'DELETE'], request.method)
@@ -104,7 +104,7 @@ function dryRun(service: ServiceContext, request: HttpRequest, edit: Edit): Prom
   return withChange(service, request, edit, change => {
     const { steps, after, volumes } = planDeployment(service, change, isSet(request, 'force'))
     const apps = Object.values(after).filter(app => app !== null)
-    return answer(200, {
+    return jsonResponse(200, {
       steps: steps.map(actions => ({ actions })),
       apps: apps.map(app => showApp(app)),
       warnings: change.warnings,

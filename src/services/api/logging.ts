@@ -5,9 +5,9 @@ import { type HttpRequest, type HttpResponse, json, methodNotAllowed } from '../
 import type { LogThreshold } from '../../base/log.ts'
 import { amount, fields, text, word } from '../../base/lenient-json.ts'
 import { parse } from '../definition/parse.ts'
-import { notValid, Problems } from '../definition/problems.ts'
+import { validationError, Problems } from '../definition/problems.ts'
 import type { ServiceContext } from '../state/context.ts'
-import { bodyOf } from './answers.ts'
+import { bodyOf } from './responses.ts'
 
 const LEVELS: Readonly<Record<string, LogThreshold>> = {
   all: 'debug',
@@ -31,9 +31,9 @@ export function logging({ logControl: log }: ServiceContext, request: HttpReques
   if (method !== 'POST') return methodNotAllowed(['GET', 'POST'], method)
   const problems = new Problems()
   const change: v.InferOutput<typeof LevelChange> = parse(LevelChange, bodyOf(request), problems)
-  problems.settle()
+  problems.throwIfInvalid()
   const level = LEVELS[change.level ?? '']
-  if (!level) throw notValid([{ path: '/level', errors: ['must name the level'] }])
+  if (!level) throw validationError([{ path: '/level', errors: ['must name the level'] }])
   log.setLevel(level, change.durationSeconds)
   return json(change)
 }

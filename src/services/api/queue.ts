@@ -3,9 +3,9 @@
 import { type HttpRequest, type HttpResponse, json, methodNotAllowed } from '../../actors/http.ts'
 import { showApp } from '../definition/show.ts'
 import { launchCount } from '../model/decision.ts'
-import { funnel } from '../state/offer-notes.ts'
+import { rejectSummary } from '../state/offer-stats.ts'
 import type { QueueEntry, ServiceContext } from '../state/context.ts'
-import { notFound } from './answers.ts'
+import { notFound } from './responses.ts'
 import { embedded, timeOf } from './show.ts'
 import { whyWaiting } from './why-waiting.ts'
 
@@ -33,9 +33,9 @@ export async function queue(
 }
 
 function show(service: ServiceContext, entry: QueueEntry, withOffers: boolean) {
-  const { app, sinceMs, heldUntilMs = 0 } = entry
-  const seen = service.offerNotes.of(app.id)
-  const leftMs = Math.max(0, heldUntilMs - service.now())
+  const { app, sinceMs, backoffUntilMs = 0 } = entry
+  const seen = service.offerStats.of(app.id)
+  const leftMs = Math.max(0, backoffUntilMs - service.now())
   const at = (name: string, ms: number | undefined) =>
     ms === undefined ? {} : { [name]: timeOf(ms) }
   return {
@@ -50,8 +50,11 @@ function show(service: ServiceContext, entry: QueueEntry, withOffers: boolean) {
       unusedOffersCount: seen?.unused ?? 0,
       ...at('lastUnusedOfferAt', seen?.lastUnusedAtMs),
       ...at('lastUsedOfferAt', seen?.lastUsedAtMs),
-      rejectSummaryLastOffers: funnel(seen?.lastMisses ?? new Map(), seen?.lastProcessed ?? 0),
-      rejectSummaryLaunchAttempt: funnel(seen?.misses ?? new Map(), seen?.processed ?? 0),
+      rejectSummaryLastOffers: rejectSummary(
+        seen?.lastMisses ?? new Map(),
+        seen?.lastProcessed ?? 0,
+      ),
+      rejectSummaryLaunchAttempt: rejectSummary(seen?.misses ?? new Map(), seen?.processed ?? 0),
     },
     ...(withOffers && {
       lastUnusedOffers: (seen?.offers ?? []).map(({ offer, miss, atMs }) => ({

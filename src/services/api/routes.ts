@@ -11,7 +11,7 @@ import {
 } from '../../actors/http.ts'
 import type { BodyStream } from '../../actors/http-stream.ts'
 import type { ServiceContext } from '../state/context.ts'
-import { answer, refusal } from './answers.ts'
+import { jsonResponse, errorResponse } from './responses.ts'
 import { apps } from './apps.ts'
 import { deployments } from './deployments.ts'
 import { events } from './events.ts'
@@ -56,7 +56,7 @@ export function installRoutes(service: ServiceContext, router: Router): void {
       try {
         return await serve(service, request, rest)
       } catch (error) {
-        return refusal(error)
+        return errorResponse(error)
       }
     }
     router.route(path, help, handler, realm)
@@ -67,7 +67,7 @@ export function installRoutes(service: ServiceContext, router: Router): void {
 
 function info({ about, state }: ServiceContext, { method }: HttpRequest): HttpResponse {
   if (method !== 'GET') return methodNotAllowed(['GET'], method)
-  const { name, version, leader, masterPage, flags } = about()
+  const { name, version, leader, masterUrl, flags } = about()
   const { frameworkId = null } = state
   return json({
     name,
@@ -75,7 +75,7 @@ function info({ about, state }: ServiceContext, { method }: HttpRequest): HttpRe
     elected: true,
     leader,
     frameworkId,
-    marathon_config: { ...flags, mesos_leader_ui_url: masterPage },
+    marathon_config: { ...flags, mesos_leader_ui_url: masterUrl },
     zookeeper_config: Object.fromEntries(
       Object.entries(flags).filter(([flag]) => flag.startsWith('zk')),
     ),
@@ -88,7 +88,7 @@ function leader(service: ServiceContext, { method, query }: HttpRequest): HttpRe
   if (method !== 'DELETE') return methodNotAllowed(['GET', 'DELETE'], method)
   const other = ['backup', 'restore'].find(name => query.has(name))
   if (other !== undefined)
-    return answer(400, {
+    return jsonResponse(400, {
       message: `'${other}' is not supported: the state is in a replicated log. Use 'mesos log backup'.`,
     })
   service.resign()

@@ -6,16 +6,16 @@ import type { ServiceContext } from '../state/context.ts'
 import type { App, AppId } from '../model/app.ts'
 import type { Deployment } from '../model/deployment.ts'
 import type { Failure, Instance } from '../model/instance.ts'
-import { locking } from '../deployment/records.ts'
+import { deploymentsLocking } from '../deployment/records.ts'
 import { statusOf } from './status.ts'
 import { countTasks, taskStats } from './task-stats.ts'
 import { whyWaiting } from './why-waiting.ts'
 
-type Shown = Readonly<Record<string, unknown>>
+type Json = Readonly<Record<string, unknown>>
 
 export const timeOf = (ms: number): string => new Date(ms).toISOString()
 
-export function showTask(app: App | undefined, instance: Instance): Shown {
+export function showTask(app: App | undefined, instance: Instance): Json {
   const { stagedAtMs, startedAtMs, region, zone, health } = instance
   return {
     id: instance.taskId,
@@ -37,7 +37,7 @@ export function showTask(app: App | undefined, instance: Instance): Shown {
   }
 }
 
-const healthResults = ({ id, health }: Instance): readonly Shown[] =>
+const healthResults = ({ id, health }: Instance): readonly Json[] =>
   health.flatMap(result => {
     if (!result) return []
     const { alive, consecutiveFailures, firstSuccessMs, lastSuccessMs, lastFailureMs } = result
@@ -67,12 +67,12 @@ const healthResults = ({ id, health }: Instance): readonly Shown[] =>
  * was abandoned with its agent is tracked in case it returns, but load balancers must not route to
  * it.
  */
-export const isShown = ({ goal }: Instance): boolean => goal === 'run' || goal === 'stop'
+export const isListed = ({ goal }: Instance): boolean => goal === 'run' || goal === 'stop'
 
 export const tasksOf = ({ state }: ServiceContext, id: AppId): readonly Instance[] =>
-  [...state.instancesOf(id).values()].filter(isShown)
+  [...state.instancesOf(id).values()].filter(isListed)
 
-export function counts(app: App, tasks: readonly Instance[]): Shown {
+export function counts(app: App, tasks: readonly Instance[]): Json {
   const { staged, running, healthy, unhealthy } = countTasks(app, tasks)
   return {
     tasksStaged: staged,
@@ -82,7 +82,7 @@ export function counts(app: App, tasks: readonly Instance[]): Shown {
   }
 }
 
-export function showFailure({ atMs, agentId, ...failure }: Failure): Shown {
+export function showFailure({ atMs, agentId, ...failure }: Failure): Json {
   return { ...failure, slaveId: agentId, timestamp: timeOf(atMs) }
 }
 
@@ -90,24 +90,24 @@ export function showFailure({ atMs, agentId, ...failure }: Failure): Shown {
 export type Embedded = 'tasks' | 'lastTaskFailure' | 'readiness' | 'taskStats' | 'status'
 
 /** An app with counts, deployments, the reason why it is pending, and the requested parts. */
-export const showWhole = (
+export const showAppWithState = (
   service: ServiceContext,
   app: App,
   embed: ReadonlySet<string>,
-): Shown => ({
+): Json => ({
   ...showDefinition(service.globalApps.sized(app, service.reconciledAtMs)),
   ...showState(service, app, embed),
   ...(embed.has('tasks') && { tasks: tasksOf(service, app.id).map(task => showTask(app, task)) }),
 })
 
-/** The part of `showWhole` that stays as it is until the app is changed. */
-export const showDefinition = (app: App): Shown => ({
+/** The part of `showAppWithState` that stays as it is until the app is changed. */
+export const showDefinition = (app: App): Json => ({
   ...showApp(app, { old: true }),
   portTable: portTable(app),
 })
 
-/** The part of `showWhole` that changes with the app's instances, without its tasks. */
-export function showState(service: ServiceContext, app: App, embed: ReadonlySet<string>): Shown {
+/** The part of `showAppWithState` that changes with the app's instances, without its tasks. */
+export function showState(service: ServiceContext, app: App, embed: ReadonlySet<string>): Json {
   const { state } = service
   const failure = state.failures.get(app.id)
   const has = (part: Embedded): boolean => embed.has(part)
@@ -115,7 +115,7 @@ export function showState(service: ServiceContext, app: App, embed: ReadonlySet<
   const tasks = tasksOf(service, app.id)
   return {
     ...counts(app, tasks),
-    deployments: locking(state.deployments.values(), [app.id]).map(({ id }) => ({ id })),
+    deployments: deploymentsLocking(state.deployments.values(), [app.id]).map(({ id }) => ({ id })),
     ...(waitsFor !== '' && { waitsFor }),
     ...(has('lastTaskFailure') && failure && { lastTaskFailure: showFailure(failure) }),
     ...(has('taskStats') && { taskStats: taskStats(app, tasks, service.now()) }),
@@ -124,10 +124,10 @@ export function showState(service: ServiceContext, app: App, embed: ReadonlySet<
   }
 }
 
-function unready({ state, responses }: ServiceContext, appId: AppId): readonly Shown[] {
+function unready({ state, responses }: ServiceContext, appId: AppId): readonly Json[] {
   const name = state.tree.apps.get(appId)?.readinessChecks[0]?.name ?? 'readinessCheck'
   return [...state.instancesOf(appId).values()]
-    .filter(instance => !instance.isReady && isShown(instance))
+    .filter(instance => !instance.isReady && isListed(instance))
     .map(({ id, taskId }) => {
       const lastResponse = responses.get(id)
       return { name, taskId, ready: false, ...(lastResponse && { lastResponse }) }
@@ -140,10 +140,10 @@ export function embedded(query: URLSearchParams): ReadonlySet<string> {
   return new Set(names.flatMap(name => (name === 'failures' ? ['tasks', 'lastTaskFailure'] : name)))
 }
 
-export function showDeployment(service: ServiceContext, deployment: Deployment): Shown {
+export function showDeployment(service: ServiceContext, deployment: Deployment): Json {
   const { id, version, steps, currentStep, before, after } = deployment
   const current = steps[currentStep] ?? []
-  const waits = (app: AppId): Shown => {
+  const waits = (app: AppId): Json => {
     const waitsFor = whyWaiting(service, app)
     return waitsFor === '' ? {} : { waitsFor }
   }

@@ -1,6 +1,6 @@
 // `embed=apps.status`: the observed state of an app beside its desired state.
 
-import { locking } from '../deployment/records.ts'
+import { deploymentsLocking } from '../deployment/records.ts'
 import type { App } from '../model/app.ts'
 import { isHealthy } from '../model/health.ts'
 import type { Instance } from '../model/instance.ts'
@@ -25,29 +25,31 @@ export function statusOf(
   tasks: readonly Instance[],
 ): AppStatus {
   const app = s.globalApps.sized(definition, s.reconciledAtMs)
-  const wanted = app.versionInfo.lastConfigChangeAt
-  const running = new Map<string, Instance[]>([[wanted, []]])
+  const desired = app.versionInfo.lastConfigChangeAt
+  const running = new Map<string, Instance[]>([[desired, []]])
   for (const task of tasks) {
     if (task.state !== 'TASK_RUNNING') continue
     if (!running.has(task.version)) running.set(task.version, [])
     running.get(task.version)!.push(task)
   }
-  const upToDate = running.get(wanted)!.filter(it => it.goal === 'run' && isHealthy(app, it)).length
+  const upToDate = running
+    .get(desired)!
+    .filter(it => it.goal === 'run' && isHealthy(app, it)).length
   // A task that was stopped on an unreachable agent may never report again.
   const outdated = tasks.filter(
     ({ version, goal, state }) =>
-      version !== wanted && (goal === 'run' || state !== 'TASK_UNREACHABLE'),
+      version !== desired && (goal === 'run' || state !== 'TASK_UNREACHABLE'),
   ).length
   const failures = app.instances === 0 ? 0 : (s.failures.streak(app)?.count ?? 0)
   const stateOf = (): AppStatus['state'] => {
     if (failures >= FAILING) return 'failing'
     if (isStalled(s, app.id)) return 'waiting'
-    if (locking(s.state.deployments.values(), [app.id]).length > 0) return 'deploying'
+    if (deploymentsLocking(s.state.deployments.values(), [app.id]).length > 0) return 'deploying'
     if (upToDate < app.instances || outdated > 0) return 'waiting'
     return app.instances === 0 ? 'stopped' : 'running'
   }
   const versions = Array.from(running, ([version, instances]) => {
-    const isCurrent = version === wanted
+    const isCurrent = version === desired
     const { container, cmd, args } = (isCurrent ? app : s.state.definitionOf(instances[0]!)) ?? {}
     const image = container?.docker?.image
     return { version, instances: instances.length, isCurrent, image, cmd, args }

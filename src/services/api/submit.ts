@@ -3,11 +3,11 @@
 import type { HttpRequest } from '../../actors/http.ts'
 import { editContext, type StartedDeployment, startDeployment } from '../deployment/deployments.ts'
 import type { App, AppId, Operator, Tree } from '../model/app.ts'
-import { unfit } from '../model/constraints.ts'
+import { constraintViolation } from '../model/constraints.ts'
 import { siteOf } from '../model/site.ts'
 import type { ServiceContext } from '../state/context.ts'
 import type { Change, EditContext } from '../tree/change.ts'
-import { isSet } from './answers.ts'
+import { isSet } from './responses.ts'
 
 export type Edit = (tree: Tree, context: EditContext) => Change
 
@@ -38,7 +38,9 @@ const FILTERS: ReadonlySet<Operator> = new Set(['LIKE', 'UNLIKE', 'IS', 'CLUSTER
 /** Agents that the app's constraints are known to exclude, and that run none of its instances. */
 function countExcluded(s: ServiceContext, app: App): number {
   const sites = Array.from(s.agents, space => siteOf(space))
-  const ids = new Set(sites.filter(site => unfit(app, site)).map(({ agentId }) => agentId))
+  const ids = new Set(
+    sites.filter(site => constraintViolation(app, site)).map(({ agentId }) => agentId),
+  )
   for (const { agentId } of s.state.instancesOf(app.id).values()) ids.delete(agentId)
   return ids.size
 }

@@ -7,18 +7,18 @@ import {
   methodNotAllowed,
   text,
 } from '../../actors/http.ts'
-import { Invalid } from '../definition/invalid.ts'
+import { RequestError } from '../definition/request-error.ts'
 import { servicePorts } from '../definition/show.ts'
 import type { ServiceContext } from '../state/context.ts'
-import { type App, ON_EVERY_AGENT, runsEverywhere, type Tree } from '../model/app.ts'
+import { type App, ON_EVERY_AGENT, isGlobalApp, type Tree } from '../model/app.ts'
 import type { Instance } from '../model/instance.ts'
 import { scaleApps } from '../tree/apps.ts'
 import { destroyVolumes } from '../volumes/lifecycle.ts'
 import { moveReplicasLast } from '../volumes/replicas.ts'
-import { bodyOf, deployed, isSet } from './answers.ts'
-import { isShown, showTask, tasksOf } from './show.ts'
+import { bodyOf, deploymentResponse, isSet } from './responses.ts'
+import { isListed, showTask, tasksOf } from './show.ts'
 import { type Edit, submit } from './submit.ts'
-import { answerOf, listText, objectText, taskText } from './texts.ts'
+import { streamJson, listText, objectText, taskText } from './json-cache.ts'
 
 export function tasks(
   service: ServiceContext,
@@ -29,23 +29,23 @@ export function tasks(
   const { method, query } = request
   if (method !== 'GET') return methodNotAllowed(['GET'], method)
   const apps = [...service.state.tree.apps.values()]
-  if (wantsLines(request)) return text(200, endpoints(service, apps))
-  const wanted = new Set([...query.getAll('status'), ...query.getAll('status[]')])
+  if (acceptsText(request)) return text(200, endpoints(service, apps))
+  const requested = new Set([...query.getAll('status'), ...query.getAll('status[]')])
   const shown = apps.flatMap(app =>
     tasksOf(service, app.id)
-      .filter(task => isWanted(task, wanted))
+      .filter(task => hasStatus(task, requested))
       .map(task => ({ app, task })),
   )
   const texts = shown.map(({ app, task }) => [taskText(app, task)])
-  return answerOf(objectText('tasks', listText(texts)))
+  return streamJson(objectText('tasks', listText(texts)))
 }
 
-const isWanted = ({ state }: Instance, wanted: ReadonlySet<string>): boolean =>
-  wanted.size === 0 ||
-  (wanted.has('running') && state === 'TASK_RUNNING') ||
-  (wanted.has('staging') && (state === 'TASK_STAGING' || state === 'TASK_STARTING'))
+const hasStatus = ({ state }: Instance, requested: ReadonlySet<string>): boolean =>
+  requested.size === 0 ||
+  (requested.has('running') && state === 'TASK_RUNNING') ||
+  (requested.has('staging') && (state === 'TASK_STAGING' || state === 'TASK_STARTING'))
 
-export const wantsLines = ({ headers }: HttpRequest): boolean =>
+export const acceptsText = ({ headers }: HttpRequest): boolean =>
   headers['accept']?.startsWith('text/plain') === true
 
 /** The text format for old load balancer scripts: app, service port and endpoints on each line. */
@@ -67,20 +67,21 @@ async function remove(service: ServiceContext, request: HttpRequest): Promise<Ht
   if (request.method !== 'POST') return methodNotAllowed(['POST'], request.method)
   const { ids } = (bodyOf(request) ?? {}) as { readonly ids?: unknown }
   if (!Array.isArray(ids) || !ids.every(id => typeof id === 'string'))
-    throw new Invalid(422, 'Expecting {"ids": [...]} with the ids of tasks', [
+    throw new RequestError(422, 'Expecting {"ids": [...]} with the ids of tasks', [
       { path: '/ids', errors: ['expected a list of strings'] },
     ])
-  const wanted = new Set<string>(ids)
+  const requested = new Set<string>(ids)
   const chosen = [...service.state.instances.values()].filter(
-    instance => isShown(instance) && (wanted.has(instance.taskId) || wanted.has(instance.id)),
+    instance =>
+      isListed(instance) && (requested.has(instance.taskId) || requested.has(instance.id)),
   )
-  const scaled = await endTasks(service, request, chosen)
+  const scaled = await killTasks(service, request, chosen)
   const { apps } = service.state.tree
   return scaled ?? json({ tasks: chosen.map(task => showTask(apps.get(task.appId), task)) })
 }
 
 /** Kills tasks. With `scale=true` they are not replaced, and the response names the deployment. */
-export async function endTasks(
+export async function killTasks(
   service: ServiceContext,
   request: HttpRequest,
   chosen: readonly Instance[],
@@ -88,7 +89,7 @@ export async function endTasks(
   const isScaling = isSet(request, 'scale')
   const wipe = isSet(request, 'wipe')
   if (isScaling && wipe)
-    throw new Invalid(400, "The parameters 'scale' and 'wipe' are mutually exclusive.")
+    throw new RequestError(400, "The parameters 'scale' and 'wipe' are mutually exclusive.")
   if (!isScaling) {
     stopInstances(service, chosen)
     const ids = chosen.flatMap(({ localVolumes }) => localVolumes.map(it => it.persistenceId))
@@ -101,11 +102,11 @@ export async function endTasks(
     return undefined
   }
   const { apps } = service.state.tree
-  const endless = chosen.find(({ appId }) => runsEverywhere({ labels: {}, ...apps.get(appId) }))
-  if (endless)
-    throw new Invalid(
+  const global = chosen.find(({ appId }) => isGlobalApp({ labels: {}, ...apps.get(appId) }))
+  if (global)
+    throw new RequestError(
       422,
-      `${endless.appId} runs on every agent (${ON_EVERY_AGENT}) and cannot be scaled down. Omit 'scale'.`,
+      `${global.appId} runs on every agent (${ON_EVERY_AGENT}) and cannot be scaled down. Omit 'scale'.`,
     )
   const scale: Edit = (tree, context) => {
     const fewer = new Map<string, number>()
@@ -124,7 +125,7 @@ export async function endTasks(
     }
     stopInstances(service, chosen)
   }
-  return deployed(await submit(service, request, scale, { also }))
+  return deploymentResponse(await submit(service, request, scale, { also }))
 }
 
 function stopInstances({ state, dirty }: ServiceContext, chosen: readonly Instance[]): void {

@@ -5,11 +5,11 @@ import { type HttpRequest, type HttpResponse, json, methodNotAllowed } from '../
 import type { Space } from '../../framework/packing.ts'
 import { DEFAULT_ROLE } from '../../resources/roles.ts'
 import { fields, text, whole } from '../../base/lenient-json.ts'
-import { Invalid } from '../definition/invalid.ts'
+import { RequestError } from '../definition/request-error.ts'
 import { parse } from '../definition/parse.ts'
 import { Problems } from '../definition/problems.ts'
 import type { App } from '../model/app.ts'
-import { unfit } from '../model/constraints.ts'
+import { constraintViolation } from '../model/constraints.ts'
 import { isReachable } from '../model/instance.ts'
 import { siteOf } from '../model/site.ts'
 import { persistenceId, type VolumeRecord, volumeNameProblem } from '../model/volume.ts'
@@ -22,7 +22,7 @@ import {
   destroyVolumes,
   forgetVolume,
 } from '../volumes/lifecycle.ts'
-import { answer, isSet, jsonBodyOf, notFound } from './answers.ts'
+import { jsonResponse, isSet, jsonBodyOf, notFound } from './responses.ts'
 import { timeOf } from './show.ts'
 
 const OFFER_ATTEMPTS = 2
@@ -62,7 +62,7 @@ export async function volumes(
     if (!isOffered && s.state.volumes.get(id)) forgetVolume(s, volume)
   }
   await s.commit()
-  return answer(method === 'PUT' ? 200 : 202, { volume: shown })
+  return jsonResponse(method === 'PUT' ? 200 : 202, { volume: shown })
 }
 
 /** Earlier offers do not tell whether an agent is still in service. */
@@ -92,7 +92,7 @@ function read<S extends typeof NewVolume | typeof Attachment>(
   const isKnown = name !== undefined && (claimants(s).has(name) || s.state.volumes.named(name)[0])
   const problem = name === undefined || isKnown ? undefined : volumeNameProblem(name)
   if (problem !== undefined) problems.add('/name', problem)
-  problems.settle(true)
+  problems.throwIfInvalid(true)
   const absolute = name === undefined || name.startsWith('/') ? {} : { name: `/${name}` }
   return { ...given, ...absolute }
 }
@@ -102,19 +102,19 @@ async function create(s: ServiceContext, request: HttpRequest): Promise<HttpResp
   const { name, agentId, size } = read(s, NewVolume, request)
   const { role } = s.settings
   if (name === undefined || agentId === undefined || size === undefined)
-    throw new Invalid(422, 'A volume needs "name", "agentId" and "size" (in MiB).')
+    throw new RequestError(422, 'A volume needs "name", "agentId" and "size" (in MiB).')
   if (role === DEFAULT_ROLE)
-    throw new Invalid(422, 'Volumes need a role: start mesos-marathon with --mesos_role.')
+    throw new RequestError(422, 'Volumes need a role: start mesos-marathon with --mesos_role.')
   const space = await freshOffer(s, agentId, role)
   if (!space)
-    throw new Invalid(
+    throw new RequestError(
       409,
       `Agent ${agentId} offers no resources: it is disconnected, full or drained.`,
     )
   const app = claimants(s).get(name)
-  const why = app && (unfit(app, siteOf(space)) ?? unsupported(app, space.offer))
+  const why = app && (constraintViolation(app, siteOf(space)) ?? unsupported(app, space.offer))
   if (why !== undefined)
-    throw new Invalid(
+    throw new RequestError(
       409,
       `${app?.id} could not use a volume on ${space.offer.hostname}: it ${why}.`,
     )
@@ -138,7 +138,7 @@ async function create(s: ServiceContext, request: HttpRequest): Promise<HttpResp
   s.volumeRequests.set(volume.id, { type: 'root', constraints: [], ...claim?.persistent, size })
   s.needsOffers = true
   await s.commit()
-  return answer(201, { volume: show(s, volume) })
+  return jsonResponse(201, { volume: show(s, volume) })
 }
 
 function show(

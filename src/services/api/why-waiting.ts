@@ -10,12 +10,12 @@ const STALLED_AFTER_MS = 10_000
 
 /** Whether the app cannot make progress, because no agent offers the resources that it needs. */
 export function isStalled(
-  { decisions, queue, offerNotes, now }: ServiceContext,
+  { decisions, queue, offerStats, now }: ServiceContext,
   id: AppId,
 ): boolean {
   const unplacedSinceMs = Math.max(
     queue.get(id)?.unplacedSinceMs ?? Infinity,
-    offerNotes.of(id)?.lastUsedAtMs ?? 0,
+    offerStats.of(id)?.lastUsedAtMs ?? 0,
   )
   return decisions.get(id)?.decision.isBlocked ?? now() >= unplacedSinceMs + STALLED_AFTER_MS
 }
@@ -24,10 +24,10 @@ export function isStalled(
 export function whyWaiting(s: ServiceContext, id: AppId): string {
   const waits = s.decisions.get(id)?.decision.waitsFor ?? ''
   const entry = s.queue.get(id)
-  if (waits === '' || !entry || entry.heldUntilMs !== undefined) return waits
-  if (s.about().masterPage === undefined) return `${waits} (no master is connected)`
+  if (waits === '' || !entry || entry.backoffUntilMs !== undefined) return waits
+  if (s.about().masterUrl === undefined) return `${waits} (no master is connected)`
   // An offer that was declined for a later reason has passed all earlier tests.
-  const [best] = (s.offerNotes.of(id)?.offers ?? []).toSorted(
+  const [best] = (s.offerStats.of(id)?.offers ?? []).toSorted(
     (a, b) => REASONS.indexOf(b.miss.reason) - REASONS.indexOf(a.miss.reason) || b.atMs - a.atMs,
   )
   const isAboutVolume = !best || best.miss.reason === 'NoCorrespondingReservationFound'

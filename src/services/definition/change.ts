@@ -2,13 +2,13 @@
 
 import { isDeepStrictEqual } from 'node:util'
 import { type App, isOnHost, type Version } from '../model/app.ts'
-import { Definition, type Given } from './given.ts'
+import { Definition, type AppInput } from './schema.ts'
 import { resolveId } from './ids.ts'
-import { givenNetworks } from './networks.ts'
+import { parseNetworks } from './networks.ts'
 import type { ReadOptions } from './options.ts'
 import { parse } from './parse.ts'
 import { Problems } from './problems.ts'
-import { fromGiven, type ReadApp } from './read.ts'
+import { fromInput, type ParsedApp } from './read.ts'
 import { showApp } from './show.ts'
 import { readStrategies } from './strategies.ts'
 
@@ -18,7 +18,7 @@ export interface ChangeOptions extends ReadOptions {
 }
 
 /** The updated app, or the version to roll back to. */
-export type Changed = ReadApp | { readonly rollbackTo: Version }
+export type Changed = ParsedApp | { readonly rollbackTo: Version }
 
 /** Throws `Invalid` with all errors. */
 export function changeApp(app: App, json: unknown, options: ChangeOptions): Changed {
@@ -29,14 +29,14 @@ export function changeApp(app: App, json: unknown, options: ChangeOptions): Chan
   }
   const rollbackTo = options.partial ? versionIn(json, problems) : undefined
   if (rollbackTo !== undefined) {
-    problems.settle(options.strict)
+    problems.throwIfInvalid(options.strict)
     return { rollbackTo }
   }
   const merged = options.partial ? merge(app, given, problems) : given
   // An app keeps its role, even if another one has become the default.
   const role = merged.role === app.role ? app.role : options.role
-  const draft = fromGiven({ ...merged, id: app.id }, { ...options, role }, problems)
-  return { app: draft, warnings: problems.settle(options.strict) }
+  const draft = fromInput({ ...merged, id: app.id }, { ...options, role }, problems)
+  return { app: draft, warnings: problems.throwIfInvalid(options.strict) }
 }
 
 /** The version that a definition requests a rollback to, if any. */
@@ -61,9 +61,9 @@ function versionIn(json: unknown, problems: Problems): Version | undefined {
  * Merges the given fields over the app. A field also replaces its other form, as `uris` replaces
  * `fetch`.
  */
-function merge(app: App, given: Given, problems: Problems): Given {
-  const own = showApp(app) as Given
-  const networks = givenNetworks(given, problems)
+function merge(app: App, given: AppInput, problems: Problems): AppInput {
+  const own = showApp(app) as AppInput
+  const networks = parseNetworks(given, problems)
   const isHost = isOnHost({ networks: networks ?? app.networks })
   const usual = readStrategies({ labels: own.labels }, app.container?.volumes ?? [], new Problems())
   const isUsual = (name: keyof typeof usual): boolean => isDeepStrictEqual(app[name], usual[name])

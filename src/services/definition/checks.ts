@@ -1,8 +1,8 @@
 // Parses health checks, readiness checks and `check`, whose result is only reported.
 
 import type { Check, HealthCheck, ReadinessCheck } from '../model/app.ts'
-import type { Given } from './given.ts'
-import { present } from './present.ts'
+import type { AppInput } from './schema.ts'
+import { omitUndefined } from './omit-undefined.ts'
 import type { Problems } from './problems.ts'
 
 /** The ports that checks can name. */
@@ -14,7 +14,7 @@ export interface Ports {
 const NEEDED = ['healthChecks', 'container', 'ports', 'portDefinitions', 'networks', 'ipAddress']
 
 export function readHealthChecks(
-  { healthChecks = [] }: Given,
+  { healthChecks = [] }: AppInput,
   ports: Ports,
   problems: Problems,
 ): readonly HealthCheck[] {
@@ -31,7 +31,7 @@ export function readHealthChecks(
       problems.add(`${at}/command/arguments`, 'must start with an executable, or be absent')
     }
     if (!isCommand && port === undefined) checkIndex(portIndex!, ports, `${at}/portIndex`, problems)
-    return present({
+    return omitUndefined({
       protocol,
       path,
       portIndex,
@@ -39,7 +39,7 @@ export function readHealthChecks(
       command:
         command?.value === undefined
           ? undefined
-          : present({ value: command.value, arguments: command.arguments }),
+          : omitUndefined({ value: command.value, arguments: command.arguments }),
       gracePeriodSeconds: check.gracePeriodSeconds ?? 300,
       intervalSeconds: check.intervalSeconds ?? 60,
       timeoutSeconds: check.timeoutSeconds ?? 20,
@@ -72,7 +72,7 @@ function checkIndex(index: number, ports: Ports, path: string, problems: Problem
 }
 
 export function readCheck(
-  { check, container }: Given,
+  { check, container }: AppInput,
   ports: Ports,
   problems: Problems,
 ): Check | undefined {
@@ -88,14 +88,14 @@ export function readCheck(
       'must be absent with a container of type DOCKER',
     )
   }
-  for (const [kind, { port, portIndex = 0 }] of Object.entries(present({ http, tcp }))) {
+  for (const [kind, { port, portIndex = 0 }] of Object.entries(omitUndefined({ http, tcp }))) {
     if (port === undefined) checkIndex(portIndex, ports, `/check/${kind}/portIndex`, problems)
   }
   const shell = exec?.command?.shell
   if (exec && (shell ?? '') === '') problems.add('/check/exec/command/shell', 'must have a command')
-  return present({
-    http: http && present(http),
-    tcp: tcp && present(tcp),
+  return omitUndefined({
+    http: http && omitUndefined(http),
+    tcp: tcp && omitUndefined(tcp),
     exec: shell === undefined ? undefined : { command: { shell } },
     intervalSeconds: check.intervalSeconds ?? 60,
     timeoutSeconds: check.timeoutSeconds ?? 20,
@@ -104,7 +104,7 @@ export function readCheck(
 }
 
 export function readReadinessChecks(
-  { readinessChecks = [] }: Given,
+  { readinessChecks = [] }: AppInput,
   ports: Ports,
   problems: Problems,
 ): readonly ReadinessCheck[] {

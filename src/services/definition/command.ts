@@ -1,9 +1,9 @@
 // Parses the command of an app, its environment, and the files to fetch.
 
-import { type App, type Fetch, hasOwnExecutor } from '../model/app.ts'
-import type { Given } from './given.ts'
+import { type App, type Fetch, hasCustomExecutor } from '../model/app.ts'
+import type { AppInput } from './schema.ts'
 import type { ReadOptions } from './options.ts'
-import { present } from './present.ts'
+import { omitUndefined } from './omit-undefined.ts'
 import type { Problems } from './problems.ts'
 
 /** Files with these extensions are unpacked if they are named in `uris`, the old form of `fetch`. */
@@ -13,7 +13,7 @@ const EXECUTOR = /^(|\/\/cmd|\/?[^/]+(\/[^/]+)*)$/
 type Command = Pick<App, 'env' | 'secrets' | 'fetch' | 'executor'> &
   Partial<Pick<App, 'cmd' | 'args' | 'executorResources'>>
 
-export function readCommand(given: Given, options: ReadOptions, problems: Problems): Command {
+export function readCommand(given: AppInput, options: ReadOptions, problems: Problems): Command {
   const { executor = '', executorResources: resources } = given
   const cmd = given.cmd === '' ? undefined : given.cmd
   const args = given.args?.length === 0 ? undefined : given.args
@@ -24,7 +24,7 @@ export function readCommand(given: Given, options: ReadOptions, problems: Proble
     problems.rule(fields, '/', 'must have cmd, args, or a container with an image')
   }
   if (!EXECUTOR.test(executor)) problems.add('/executor', 'must be empty, "//cmd" or a path')
-  return present({
+  return omitUndefined({
     cmd,
     args,
     env: readEnvironment(given, problems),
@@ -32,7 +32,7 @@ export function readCommand(given: Given, options: ReadOptions, problems: Proble
     fetch: readFetch(given, problems),
     executor,
     executorResources:
-      resources || hasOwnExecutor({ executor })
+      resources || hasCustomExecutor({ executor })
         ? {
             cpus: resources?.cpus ?? 0.1,
             mem: resources?.mem ?? 32,
@@ -45,7 +45,7 @@ export function readCommand(given: Given, options: ReadOptions, problems: Proble
 /** MAX_ARG_STRLEN of Linux, including the terminating NUL byte. */
 const MAX_VARIABLE_BYTES = 128 * 1024
 
-function readEnvironment({ env = {}, secrets }: Given, problems: Problems): App['env'] {
+function readEnvironment({ env = {}, secrets }: AppInput, problems: Problems): App['env'] {
   return Object.fromEntries(
     Object.entries(env).map(([name, value]) => {
       if (name === '') problems.add('/env', 'must not have a variable without a name')
@@ -62,7 +62,7 @@ function readEnvironment({ env = {}, secrets }: Given, problems: Problems): App[
 }
 
 function readSecrets(
-  { secrets = {} }: Given,
+  { secrets = {} }: AppInput,
   { features }: ReadOptions,
   problems: Problems,
 ): App['secrets'] {
@@ -78,7 +78,7 @@ function readSecrets(
   )
 }
 
-function readFetch({ fetch = [], uris = [] }: Given, problems: Problems): readonly Fetch[] {
+function readFetch({ fetch = [], uris = [] }: AppInput, problems: Problems): readonly Fetch[] {
   const isSame = fetch.length === uris.length && fetch.every(({ uri }, i) => uri === uris[i])
   if (fetch.length > 0 && uris.length > 0 && !isSame) {
     problems.add('/uris', 'must be absent if fetch is given, which replaces it')
@@ -92,7 +92,7 @@ function readFetch({ fetch = [], uris = [] }: Given, problems: Problems): readon
   return fetch.map(
     ({ uri = '', extract = true, executable = false, cache = false, destPath }, i) => {
       checkUri(uri, `/fetch(${i})/uri`, problems)
-      return present({ uri, extract, executable, cache, destPath })
+      return omitUndefined({ uri, extract, executable, cache, destPath })
     },
   )
 }

@@ -42,12 +42,12 @@ export function readConstraint(parts: readonly string[]): Constraint | string {
     const hint = guess === undefined ? '' : `; did you mean ${guess}?`
     return `has an unknown operator: ${quoted(name)} is not one of ${OPERATORS.join(', ')}${hint}`
   }
-  const wrong = mistakeInValue(operator, value)
+  const wrong = valueProblem(operator, value)
   if (wrong !== undefined) return wrong
   return value === '' ? [field, operator] : [field, operator, value]
 }
 
-function mistakeInValue(operator: Operator, value: string): string | undefined {
+function valueProblem(operator: Operator, value: string): string | undefined {
   switch (operator) {
     case 'UNIQUE':
       return value === '' ? undefined : `has the value ${quoted(value)}, but UNIQUE takes none`

@@ -1,14 +1,14 @@
 // Parses the container of an app.
 
 import { type Container, isOnHost, type Network, type PortMapping } from '../model/app.ts'
-import type { Given } from './given.ts'
+import type { AppInput } from './schema.ts'
 import type { ReadOptions } from './options.ts'
-import { present } from './present.ts'
+import { omitUndefined } from './omit-undefined.ts'
 import type { Problems } from './problems.ts'
 import { readVolumes } from './volumes.ts'
 
 export function readContainer(
-  given: Given,
+  given: AppInput,
   networks: readonly Network[],
   portMappings: readonly PortMapping[] | undefined,
   options: ReadOptions,
@@ -51,7 +51,7 @@ export function readContainer(
       'must be one of the names in secrets',
     )
   }
-  return present({
+  return omitUndefined({
     type,
     docker: docker && {
       image: docker.image ?? '',

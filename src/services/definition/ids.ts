@@ -2,7 +2,7 @@
 
 const SEGMENT = /^[a-z0-9]+(-+[a-z0-9]+)*(\.[a-z0-9]+(-+[a-z0-9]+)*)*$/
 /** Maximum length of an id. Task ids contain the id, and name directories: with their other parts they must stay below 255 characters. */
-const LONGEST = 190
+const MAX_ID_LENGTH = 190
 /** The routes of the API use these as the last part of a path. */
 const RESERVED = new Set(['restart', 'tasks', 'versions'])
 
@@ -17,8 +17,8 @@ export function resolveId(id: string, group = '/'): string {
 }
 
 /** Validates an absolute id. Returns the problem, if any. */
-export function mistakeInId(id: string): string | undefined {
-  if (id.length > LONGEST) return `must not be longer than ${LONGEST} characters`
+export function idProblem(id: string): string | undefined {
+  if (id.length > MAX_ID_LENGTH) return `must not be longer than ${MAX_ID_LENGTH} characters`
   const parts = id.slice(1).split('/')
   const wrong = parts.find(part => !SEGMENT.test(part))
   if (wrong !== undefined) {
@@ -34,7 +34,7 @@ export function parentOf(id: string): string | undefined {
 }
 
 /** The ancestor groups of an id, from its parent to the root. */
-export function groupsAround(id: string): readonly string[] {
+export function ancestorGroups(id: string): readonly string[] {
   const found: string[] = []
   for (let at = parentOf(id); at !== undefined; at = parentOf(at)) found.push(at)
   return found

@@ -2,29 +2,29 @@
 
 import type { Network } from '../model/app.ts'
 import { quoted } from '../../base/lenient-json.ts'
-import type { Given } from './given.ts'
+import type { AppInput } from './schema.ts'
 import type { ReadOptions } from './options.ts'
-import { present } from './present.ts'
+import { omitUndefined } from './omit-undefined.ts'
 import type { Problems } from './problems.ts'
 
 const HOST: Network = { mode: 'host' }
 const OLD_MODES = { HOST: 'host', BRIDGE: 'container/bridge', USER: 'container' } as const
 
 /** The networks in either form; undefined if the definition has none. */
-export function givenNetworks(
-  { networks, ipAddress, container }: Given,
+export function parseNetworks(
+  { networks, ipAddress, container }: AppInput,
   problems: Problems,
 ): readonly Network[] | undefined {
   const old = container?.docker?.network
   if (networks && networks.length > 0) {
-    const say = (path: string): void =>
+    const report = (path: string): void =>
       problems.rule(
         ['networks', 'container', 'ipAddress'],
         path,
         'must be absent if networks is given, which replaces it',
       )
-    if (old !== undefined) say('/container/docker/network')
-    if (ipAddress) say('/ipAddress')
+    if (old !== undefined) report('/container/docker/network')
+    if (ipAddress) report('/ipAddress')
     return networks.map(({ mode = 'container', name, labels }) => network(mode, name, labels))
   }
   if (!ipAddress && old === undefined) return networks && []
@@ -38,27 +38,31 @@ const network = (
   name: string | undefined,
   labels: Network['labels'],
 ): Network =>
-  present({ mode, name, labels: labels && Object.keys(labels).length > 0 ? labels : undefined })
+  omitUndefined({
+    mode,
+    name,
+    labels: labels && Object.keys(labels).length > 0 ? labels : undefined,
+  })
 
 export function readNetworks(
-  given: Given,
+  given: AppInput,
   options: ReadOptions,
   problems: Problems,
 ): readonly Network[] {
-  const found = givenNetworks(given, problems) ?? []
+  const found = parseNetworks(given, problems) ?? []
   if (found.length === 0) return [HOST]
-  const say = (path: string, message: string): void =>
+  const report = (path: string, message: string): void =>
     problems.rule(['networks', 'container', 'ipAddress'], path, message)
   const networks = found.map((one, i) => {
     if (one.mode !== 'container') {
       if (one.name !== undefined) {
-        say(`/networks(${i})/name`, `must be absent: a network of mode ${one.mode} has no name`)
+        report(`/networks(${i})/name`, `must be absent: a network of mode ${one.mode} has no name`)
       }
       return one
     }
     const name = one.name ?? options.network
     if (name !== undefined) return { ...one, name }
-    say(
+    report(
       given.ipAddress ? '/ipAddress/networkName' : `/networks(${i})/name`,
       'must name the network, because there is no --default_network_name',
     )
@@ -67,11 +71,11 @@ export function readNetworks(
   const names = new Set(networks.map(({ mode, name = '' }) => `${mode} ${name}`))
   if (networks.length > 1) {
     if (networks.some(({ mode }) => mode !== 'container')) {
-      say('/networks', 'must be of mode container if there are several')
+      report('/networks', 'must be of mode container if there are several')
     } else if (names.size < networks.length) {
-      say('/networks', 'must have different names')
+      report('/networks', 'must have different names')
     } else if (given.container && (given.container.type ?? 'DOCKER') === 'DOCKER') {
-      say(
+      report(
         '/networks',
         `must have only one entry: a container of type DOCKER cannot also join ${quoted(networks[1]!.name)}`,
       )

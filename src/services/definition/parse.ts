@@ -6,13 +6,13 @@ import type { Fields } from '../../base/lenient-json.ts'
 import type { Problems } from './problems.ts'
 
 /** Deeper JSON is refused: no definition needs it, and it could exhaust the stack. */
-const DEEPEST = 64
+const MAX_DEPTH = 64
 /** At most this many unknown fields get a "did you mean" hint. */
 const MAX_GUESSES = 20
-const LONGEST_GUESS = 40
+const MAX_GUESS_LENGTH = 40
 
 /** Read-only fields of responses, which clients send back with a definition. */
-const ANSWERED = new Set([
+const READ_ONLY_FIELDS = new Set([
   'version',
   'versionInfo',
   'deployments',
@@ -45,7 +45,7 @@ export function parse<const E extends v.ObjectEntries>(
     problems.add(pathOf(issue), issue.message)
     wrong.add(issue.path?.[0]?.key)
   }
-  if (typeof value !== 'object' || value === null || Array.isArray(value)) problems.settle()
+  if (typeof value !== 'object' || value === null || Array.isArray(value)) problems.throwIfInvalid()
   if (found.success && wrong.size === 0) return found.output
   for (const field of wrong) problems.skip(field as string)
   const rest = Object.entries(value as object).filter(([name]) => !wrong.has(name))
@@ -60,8 +60,8 @@ const pathOf = (issue: v.BaseIssue<unknown>): string =>
 /** Null means the same as an absent field. */
 function withoutNull(value: unknown, path: string, problems: Problems, depth: number): unknown {
   if (typeof value !== 'object' || value === null) return value
-  if (depth > DEEPEST) {
-    problems.add(path, `must not be nested more than ${DEEPEST} levels deep`)
+  if (depth > MAX_DEPTH) {
+    problems.add(path, `must not be nested more than ${MAX_DEPTH} levels deep`)
     return undefined
   }
   if (Array.isArray(value)) {
@@ -93,7 +93,7 @@ interface Parts {
 function inspect(schema: unknown, json: unknown, problems: Problems, wrong: Set<unknown>): void {
   let guesses = 0
   const warn = (name: string, path: string, known: readonly string[]): void => {
-    const isGuessed = name.length <= LONGEST_GUESS && guesses++ < MAX_GUESSES
+    const isGuessed = name.length <= MAX_GUESS_LENGTH && guesses++ < MAX_GUESSES
     const guess = isGuessed ? nearest(name, known) : undefined
     const hint = guess === undefined ? '' : `: did you mean ${guess}?`
     problems.warn(path, `is an unknown field, and is ignored${hint}`)
@@ -115,7 +115,8 @@ function inspect(schema: unknown, json: unknown, problems: Problems, wrong: Set<
         const at = path + place(name)
         const known = parts.type === 'record' ? parts.value : own(parts.entries, name)
         if (known) visit(known, field, at, top === '' ? name : top)
-        else if (top !== '' || !ANSWERED.has(name)) warn(name, at, Object.keys(parts.entries))
+        else if (top !== '' || !READ_ONLY_FIELDS.has(name))
+          warn(name, at, Object.keys(parts.entries))
       }
     }
   }

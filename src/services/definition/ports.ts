@@ -1,11 +1,11 @@
 // Parses the ports of an app: definitions in host mode, and mappings with any other network.
 
 import type { Network, PortDefinition, PortMapping, Protocol } from '../model/app.ts'
-import type { Given } from './given.ts'
-import { present } from './present.ts'
+import type { AppInput } from './schema.ts'
+import { omitUndefined } from './omit-undefined.ts'
 import type { Problems } from './problems.ts'
 
-type GivenMapping = NonNullable<NonNullable<Given['container']>['portMappings']>[number]
+type GivenMapping = NonNullable<NonNullable<AppInput['container']>['portMappings']>[number]
 
 const PORT_FIELDS = ['ports', 'portDefinitions', 'container', 'ipAddress', 'networks']
 const NAME = /^[A-Za-z0-9][A-Za-z0-9._-]{0,254}$/
@@ -13,7 +13,10 @@ const NAME = /^[A-Za-z0-9][A-Za-z0-9._-]{0,254}$/
 const protocolOf = (given: Protocol | 'tcp,udp' = 'tcp'): Protocol =>
   given === 'tcp,udp' ? 'udp,tcp' : given
 
-export function readPortDefinitions(given: Given, problems: Problems): readonly PortDefinition[] {
+export function readPortDefinitions(
+  given: AppInput,
+  problems: Problems,
+): readonly PortDefinition[] {
   const { ports, portDefinitions } = given
   const mappings = given.container?.portMappings ?? given.container?.docker?.portMappings
   if (mappings && mappings.length > 0) {
@@ -32,7 +35,7 @@ export function readPortDefinitions(given: Given, problems: Problems): readonly 
     problems.add('/ports', 'must be absent or have the same ports as portDefinitions')
   }
   const found = portDefinitions.map(({ port = 0, protocol, name, labels = {} }) =>
-    present({ port, protocol: protocolOf(protocol), name, labels }),
+    omitUndefined({ port, protocol: protocolOf(protocol), name, labels }),
   )
   const at = (i: number): string => `/portDefinitions(${i})`
   checkUnique(
@@ -44,12 +47,12 @@ export function readPortDefinitions(given: Given, problems: Problems): readonly 
   return found
 }
 
-const sameNumbers = (ports: readonly number[], { portDefinitions = [] }: Given): boolean =>
+const sameNumbers = (ports: readonly number[], { portDefinitions = [] }: AppInput): boolean =>
   ports.length === portDefinitions.length &&
   ports.every((port, i) => port === (portDefinitions[i]!.port ?? 0))
 
 export function readPortMappings(
-  given: Given,
+  given: AppInput,
   networks: readonly Network[],
   problems: Problems,
 ): readonly PortMapping[] {
@@ -57,7 +60,7 @@ export function readPortMappings(
   const { mappings, path } = givenMappings(given, problems)
   const found = mappings.map(
     ({ containerPort = 0, hostPort, servicePort = 0, protocol, name, labels = {}, networkNames }) =>
-      present({
+      omitUndefined({
         containerPort,
         hostPort: hostPort ?? (isBridge ? 0 : undefined),
         servicePort,
@@ -81,7 +84,7 @@ export function readPortMappings(
 }
 
 function givenMappings(
-  given: Given,
+  given: AppInput,
   problems: Problems,
 ): { readonly mappings: readonly GivenMapping[]; readonly path: string } {
   const { container, ipAddress } = given

@@ -1,13 +1,13 @@
 // Collects the problems of a definition, so that all are reported in one response.
 
-import { type Detail, Invalid } from './invalid.ts'
+import { type Detail, RequestError } from './request-error.ts'
 import type { Warning } from './options.ts'
 
 export class Problems {
   readonly #errors = new Map<string, string[]>()
   readonly #warnings: Warning[] = []
   /** Fields with a type error. Rules that depend on them are skipped. */
-  readonly #unread = new Set<string>()
+  readonly #skipped = new Set<string>()
 
   add(path: string, message: string): void {
     const errors = this.#errors.get(path)
@@ -20,26 +20,27 @@ export class Problems {
   }
 
   skip(field: string): void {
-    this.#unread.add(field)
+    this.#skipped.add(field)
   }
 
   /** Adds an error that follows from several fields, unless one of them could not be read. */
   rule(fields: readonly string[], path: string, message: string): void {
-    if (!fields.some(field => this.#unread.has(field))) this.add(path, message)
+    if (!fields.some(field => this.#skipped.has(field))) this.add(path, message)
   }
 
   /** Throws if there were errors, and returns the warnings otherwise. If `strict`, warnings are errors. */
-  settle(strict = false): readonly Warning[] {
+  throwIfInvalid(strict = false): readonly Warning[] {
     if (strict) for (const { path, message } of this.#warnings) this.add(path, message)
     if (this.#errors.size > 0) {
-      throw notValid(Array.from(this.#errors, ([path, errors]) => ({ path, errors })))
+      throw validationError(Array.from(this.#errors, ([path, errors]) => ({ path, errors })))
     }
     return this.#warnings
   }
 }
 
-export const notValid = (details: readonly Detail[]): Invalid =>
-  new Invalid(422, 'Object is not valid', details)
+export const validationError = (details: readonly Detail[]): RequestError =>
+  new RequestError(422, 'Object is not valid', details)
 
 /** Prefixes a path inside a definition with the definition's place in the request: `/apps(0)` and `/id` give `/apps(0)/id`. */
-export const below = (place: string, path: string): string => (path === '/' ? place : place + path)
+export const joinPath = (place: string, path: string): string =>
+  path === '/' ? place : place + path

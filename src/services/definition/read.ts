@@ -5,31 +5,31 @@ import { readCheck, readHealthChecks, readReadinessChecks } from './checks.ts'
 import { readCommand } from './command.ts'
 import { readConstraints } from './constraints.ts'
 import { readContainer } from './container.ts'
-import { Definition, type Given } from './given.ts'
-import { mistakeInId, resolveId } from './ids.ts'
+import { Definition, type AppInput } from './schema.ts'
+import { idProblem, resolveId } from './ids.ts'
 import { readNetworks } from './networks.ts'
 import type { Draft, ReadOptions, Warning } from './options.ts'
 import { parse } from './parse.ts'
 import { readPortDefinitions, readPortMappings } from './ports.ts'
-import { present } from './present.ts'
+import { omitUndefined } from './omit-undefined.ts'
 import { Problems } from './problems.ts'
 import { readRoles } from './roles.ts'
 import { readStrategies } from './strategies.ts'
 
-export interface ReadApp {
+export interface ParsedApp {
   readonly app: Draft
   readonly warnings: readonly Warning[]
 }
 
 /** Throws `Invalid` with all errors. */
-export function readApp(json: unknown, options: ReadOptions): ReadApp {
+export function readApp(json: unknown, options: ReadOptions): ParsedApp {
   const problems = new Problems()
   const given = parse(Definition, json, problems)
-  const app = fromGiven(given, options, problems)
-  return { app, warnings: problems.settle(options.strict) }
+  const app = fromInput(given, options, problems)
+  return { app, warnings: problems.throwIfInvalid(options.strict) }
 }
 
-export function fromGiven(given: Given, options: ReadOptions, problems: Problems): Draft {
+export function fromInput(given: AppInput, options: ReadOptions, problems: Problems): Draft {
   const id = readId(given, options, problems)
   const networks = readNetworks(given, options, problems)
   const isHost = isOnHost({ networks })
@@ -42,7 +42,7 @@ export function fromGiven(given: Given, options: ReadOptions, problems: Problems
     names: new Set(ports.flatMap(({ name }) => name ?? [])),
   }
   const volumes = container?.volumes ?? []
-  return present({
+  return omitUndefined({
     id,
     ...readCommand(given, options, problems),
     instances: given.instances ?? 1,
@@ -73,30 +73,30 @@ export function fromGiven(given: Given, options: ReadOptions, problems: Problems
   })
 }
 
-function readId(given: Given, options: ReadOptions, problems: Problems): string {
+function readId(given: AppInput, options: ReadOptions, problems: Problems): string {
   const id = resolveId(given.id ?? '', options.group)
   const isMissing = given.id === undefined || given.id.trim() === ''
-  const mistake = isMissing ? 'must name the app, such as "/shop/web"' : mistakeInId(id)
-  if (mistake !== undefined) problems.rule(['id'], '/id', mistake)
+  const problem = isMissing ? 'must name the app, such as "/shop/web"' : idProblem(id)
+  if (problem !== undefined) problems.rule(['id'], '/id', problem)
   return id
 }
 
 function readDependencies(
-  { dependencies = [] }: Given,
+  { dependencies = [] }: AppInput,
   id: string,
   { group }: ReadOptions,
   problems: Problems,
 ): readonly string[] {
   return dependencies.map((given, i) => {
     const found = resolveId(given, group)
-    const mistake = found === id ? 'must not be the app itself' : mistakeInId(found)
-    if (mistake !== undefined) problems.add(`/dependencies(${i})`, mistake)
+    const problem = found === id ? 'must not be the app itself' : idProblem(found)
+    if (problem !== undefined) problems.add(`/dependencies(${i})`, problem)
     return found
   })
 }
 
 function readResources(
-  given: Given,
+  given: AppInput,
   { features }: ReadOptions,
   problems: Problems,
 ): Pick<App, 'cpus' | 'mem' | 'disk' | 'gpus' | 'resourceLimits'> {
@@ -109,15 +109,15 @@ function readResources(
       problems.rule(['container'], '/gpus', 'needs a container of type MESOS, or none')
     }
   }
-  for (const [name, least] of Object.entries({ cpus, mem })) {
+  for (const [name, min] of Object.entries({ cpus, mem })) {
     const limit = limits?.[name as 'cpus' | 'mem']
-    if (typeof limit === 'number' && limit < least) {
+    if (typeof limit === 'number' && limit < min) {
       problems.rule(
         [name],
         `/resourceLimits/${name}`,
-        `must be at least ${name} (${least}), or "unlimited"`,
+        `must be at least ${name} (${min}), or "unlimited"`,
       )
     }
   }
-  return present({ cpus, mem, disk, gpus, resourceLimits: limits && present(limits) })
+  return omitUndefined({ cpus, mem, disk, gpus, resourceLimits: limits && omitUndefined(limits) })
 }

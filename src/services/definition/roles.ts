@@ -1,13 +1,13 @@
 // The role whose resources an app uses.
 
 import type { App, Volume } from '../model/app.ts'
-import type { Given } from './given.ts'
+import type { AppInput } from './schema.ts'
 import { quoted } from '../../base/lenient-json.ts'
 import type { ReadOptions } from './options.ts'
 import type { Problems } from './problems.ts'
 
 export function readRoles(
-  given: Given,
+  given: AppInput,
   id: string,
   volumes: readonly Volume[],
   options: ReadOptions,

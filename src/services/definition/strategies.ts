@@ -5,30 +5,30 @@ import {
   isSingle as isSingleApp,
   MAX_FAILURES,
   MIN_READY_SECONDS,
-  numberIn,
+  numericLabel,
   TIMEOUT_SECONDS,
   type Volume,
 } from '../model/app.ts'
-import type { Given } from './given.ts'
+import type { AppInput } from './schema.ts'
 import type { Problems } from './problems.ts'
 
 const SINGLE = 'the label MARATHON_SINGLE_INSTANCE_APP allows one instance at a time'
 
 /** Validates the number of instances. Returns the problem, if any. */
-export const mistakeInInstances = (app: Pick<App, 'labels' | 'instances'>): string | undefined =>
+export const instancesProblem = (app: Pick<App, 'labels' | 'instances'>): string | undefined =>
   isSingleApp(app) && app.instances > 1
     ? `must be 1 or 0, not ${app.instances}, because ${SINGLE}`
     : undefined
 
 export function readStrategies(
-  given: Given,
+  given: AppInput,
   volumes: readonly Volume[],
   problems: Problems,
 ): Pick<App, 'upgradeStrategy' | 'unreachableStrategy'> {
   const isResident = volumes.some(volume => 'persistent' in volume)
   const { labels = {} } = given
   for (const label of [MAX_FAILURES, MIN_READY_SECONDS, TIMEOUT_SECONDS]) {
-    if (labels[label] === undefined || numberIn({ labels }, label) !== undefined) continue
+    if (labels[label] === undefined || numericLabel({ labels }, label) !== undefined) continue
     problems.add(`/labels/${label}`, `must be an integer, not '${labels[label]}'`)
   }
   if (isResident && given.killSelection === 'OLDEST_FIRST') {
@@ -44,7 +44,7 @@ export function readStrategies(
 }
 
 function readUpgradeStrategy(
-  { upgradeStrategy: strategy, labels = {}, instances = 1 }: Given,
+  { upgradeStrategy: strategy, labels = {}, instances = 1 }: AppInput,
   volumes: readonly Volume[],
   isResident: boolean,
   problems: Problems,
@@ -64,7 +64,7 @@ function readUpgradeStrategy(
     )
   }
   if (isSingle) {
-    const surplus = mistakeInInstances({ labels, instances })
+    const surplus = instancesProblem({ labels, instances })
     if (surplus !== undefined) problems.add('/instances', surplus)
     mustBeZero('minimumHealthCapacity', SINGLE)
     mustBeZero('maximumOverCapacity', SINGLE)
@@ -75,7 +75,7 @@ function readUpgradeStrategy(
 }
 
 function readUnreachableStrategy(
-  { unreachableStrategy: strategy }: Given,
+  { unreachableStrategy: strategy }: AppInput,
   isResident: boolean,
   problems: Problems,
 ): App['unreachableStrategy'] {

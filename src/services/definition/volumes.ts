@@ -3,42 +3,43 @@
 import type { Constraint, Volume } from '../model/app.ts'
 import { volumeNameProblem } from '../model/volume.ts'
 import { readConstraint } from './constraints.ts'
-import type { Given } from './given.ts'
+import type { AppInput } from './schema.ts'
 import type { ReadOptions } from './options.ts'
-import { present } from './present.ts'
+import { omitUndefined } from './omit-undefined.ts'
 import type { Problems } from './problems.ts'
 
-type GivenVolume = NonNullable<NonNullable<Given['container']>['volumes']>[number]
-type Say = (path: string, message: string) => void
+type GivenVolume = NonNullable<NonNullable<AppInput['container']>['volumes']>[number]
+type Report = (path: string, message: string) => void
 
 const KINDS = ['persistent', 'external', 'secret', 'hostPath'] as const
 
 export function readVolumes(
-  { container, secrets }: Given,
+  { container, secrets }: AppInput,
   { features }: ReadOptions,
   problems: Problems,
 ): readonly Volume[] {
   const names = new Set<string>()
   const paths = new Set<string>()
   return (container?.volumes ?? []).map((volume, i) => {
-    const say: Say = (path, message) => problems.add(`/container/volumes(${i})${path}`, message)
+    const report: Report = (path, message) =>
+      problems.add(`/container/volumes(${i})${path}`, message)
     const { containerPath = '', mode = 'RW' } = volume
-    if (containerPath === '') say('/containerPath', 'must not be empty')
+    if (containerPath === '') report('/containerPath', 'must not be empty')
     const kinds = KINDS.filter(kind => volume[kind] !== undefined)
-    if (kinds.length !== 1) say('', `must have one of ${KINDS.join(', ')}, not ${kinds.length}`)
+    if (kinds.length !== 1) report('', `must have one of ${KINDS.join(', ')}, not ${kinds.length}`)
     if (volume.persistent) {
       if (paths.has(containerPath))
-        say('/containerPath', `must be unique, but "${containerPath}" occurs twice`)
+        report('/containerPath', `must be unique, but "${containerPath}" occurs twice`)
       paths.add(containerPath)
-      return persistentVolume(volume, volume.persistent, say)
+      return persistentVolume(volume, volume.persistent, report)
     }
     if (volume.external) {
       if (!features?.has('external_volumes')) {
-        say('/external', 'needs --enable_features=external_volumes')
+        report('/external', 'needs --enable_features=external_volumes')
       }
-      const found = externalVolume(volume, volume.external, say)
+      const found = externalVolume(volume, volume.external, report)
       const { name = '' } = found.external
-      if (names.has(name)) say('/external/name', `must be unique, but "${name}" occurs twice`)
+      if (names.has(name)) report('/external/name', `must be unique, but "${name}" occurs twice`)
       names.add(name)
       return found
     }
@@ -53,7 +54,7 @@ export function readVolumes(
       return { containerPath, secret: volume.secret }
     }
     const hostPath = volume.hostPath ?? ''
-    if (volume.hostPath === '') say('/hostPath', 'must not be empty')
+    if (volume.hostPath === '') report('/hostPath', 'must not be empty')
     return { containerPath, hostPath, mode }
   })
 }
@@ -61,29 +62,29 @@ export function readVolumes(
 function persistentVolume(
   { containerPath = '', mode = 'RW' }: GivenVolume,
   persistent: NonNullable<GivenVolume['persistent']>,
-  say: Say,
+  report: Report,
 ): Volume {
   const { name, profileName, size = 0, maxSize, constraints = [] } = persistent
   const type = persistent.type ?? (profileName === undefined ? 'root' : 'mount')
   if (containerPath.includes('/') || containerPath === '.' || containerPath === '..') {
-    say('/containerPath', 'must be a name without a slash, in the sandbox of the task')
+    report('/containerPath', 'must be a name without a slash, in the sandbox of the task')
   }
   const badName = name === undefined ? undefined : volumeNameProblem(name)
-  if (badName !== undefined) say('/persistent/name', badName)
-  if (mode !== 'RW') say('/mode', 'must be RW for a persistent volume')
-  if (size === 0) say('/persistent/size', 'must be the size of the volume in MiB')
+  if (badName !== undefined) report('/persistent/name', badName)
+  if (mode !== 'RW') report('/mode', 'must be RW for a persistent volume')
+  if (size === 0) report('/persistent/size', 'must be the size of the volume in MiB')
   if (maxSize !== undefined && type !== 'mount') {
-    say('/persistent/maxSize', 'must be absent: only volumes of type mount have it')
+    report('/persistent/maxSize', 'must be absent: only volumes of type mount have it')
   } else if (maxSize !== undefined && maxSize < size) {
-    say('/persistent/maxSize', `must be at least size (${size})`)
+    report('/persistent/maxSize', `must be at least size (${size})`)
   }
   if (constraints.length > 0 && type === 'root') {
-    say('/persistent/constraints', 'must be absent for a volume of type root')
+    report('/persistent/constraints', 'must be absent for a volume of type root')
   }
   return {
     containerPath,
     mode,
-    persistent: present({
+    persistent: omitUndefined({
       name,
       type,
       size,
@@ -91,14 +92,14 @@ function persistentVolume(
       profileName,
       constraints: constraints.flatMap((parts, i): readonly Constraint[] => {
         const found = readConstraint(parts)
-        const isFine =
+        const isValid =
           typeof found !== 'string' &&
           found[0] === 'path' &&
           (found[1] === 'LIKE' || found[1] === 'UNLIKE')
-        if (isFine) return [found]
+        if (isValid) return [found]
         const why =
           typeof found === 'string' ? found : 'must have the form ["path", "LIKE", "/mnt/.*"]'
-        say(`/persistent/constraints(${i})`, why)
+        report(`/persistent/constraints(${i})`, why)
         return []
       }),
     }),
@@ -108,15 +109,15 @@ function persistentVolume(
 function externalVolume(
   { containerPath = '', mode = 'RW' }: GivenVolume,
   external: NonNullable<GivenVolume['external']>,
-  say: Say,
+  report: Report,
 ): Extract<Volume, { external: unknown }> {
   const { provider = '', name, size, options = {}, shared } = external
   if (provider !== 'dvdi' && provider !== 'csi') {
-    say('/external/provider', 'must be "dvdi" or "csi"')
+    report('/external/provider', 'must be "dvdi" or "csi"')
   }
-  if ((name ?? '') === '') say('/external/name', 'must name the volume')
+  if ((name ?? '') === '') report('/external/name', 'must name the volume')
   if (provider === 'dvdi' && (options['dvdi/driver'] ?? '') === '') {
-    say('/external/options', 'must name the driver, such as {"dvdi/driver": "rexray"}')
+    report('/external/options', 'must name the driver, such as {"dvdi/driver": "rexray"}')
   }
-  return { containerPath, mode, external: present({ provider, name, size, options, shared }) }
+  return { containerPath, mode, external: omitUndefined({ provider, name, size, options, shared }) }
 }

@@ -1,8 +1,8 @@
 // The progress of a deployment through its steps, and its rollback if its apps keep failing.
 
-import { type App, type AppId, MAX_FAILURES, numberIn, TIMEOUT_SECONDS } from '../model/app.ts'
+import { type App, type AppId, MAX_FAILURES, numericLabel, TIMEOUT_SECONDS } from '../model/app.ts'
 import type { Action, Deployment } from '../model/deployment.ts'
-import type { Change, Decision, Facts } from '../model/decision.ts'
+import type { Change, Decision, DecisionInputs } from '../model/decision.ts'
 import type { Limits } from '../state/settings.ts'
 
 /** The target state of one app at the present step of a deployment. */
@@ -10,7 +10,7 @@ export interface AppTarget {
   /** The definition in force. It is the old one until the deployment reaches the app's step. */
   readonly app: App
   readonly change: Change
-  readonly facts: Pick<Facts, 'sinceMs' | 'before'>
+  readonly facts: Pick<DecisionInputs, 'sinceMs' | 'before'>
   /** The last definition that was deployed completely, while the app is being upgraded. */
   readonly previous?: App | undefined
 }
@@ -27,9 +27,9 @@ export interface Progress {
    * The definitions that a failed deployment is rolled back to. An app that did not exist before is not among them: it stays, shown as
    * failed. Empty: nothing is to be done.
    */
-  readonly back: Readonly<Record<AppId, App>>
+  readonly rollbackTo: Readonly<Record<AppId, App>>
   /** When to call `advance` again, even if nothing has happened by then. */
-  readonly againAtMs?: number
+  readonly wakeAtMs?: number
 }
 
 /**
@@ -43,10 +43,10 @@ export function advance(
   limits: Limits = {},
 ): Progress {
   const { steps } = deployment
-  const turns = stepsByApp(deployment)
+  const appSteps = stepsByApp(deployment)
   const decisions = new Map<AppId, Decision>()
-  const look = (id: AppId, step: number): Decision | undefined => {
-    const target = targetFor(deployment, id, turns.get(id), step)
+  const decideAt = (id: AppId, step: number): Decision | undefined => {
+    const target = targetFor(deployment, id, appSteps.get(id), step)
     if (!target) return undefined
     const decision = decide(target)
     decisions.set(id, decision)
@@ -55,21 +55,21 @@ export function advance(
   let step = deployment.currentStep
   while (step < steps.length) {
     const now = step
-    if (!steps[now]!.map(({ app }) => look(app, now)?.isDone ?? true).every(Boolean)) break
+    if (!steps[now]!.map(({ app }) => decideAt(app, now)?.isDone ?? true).every(Boolean)) break
     step++
   }
-  for (const id of affected(deployment)) if (!decisions.has(id)) look(id, step)
+  for (const id of affected(deployment)) if (!decisions.has(id)) decideAt(id, step)
   const next = step === deployment.currentStep ? deployment : { ...deployment, currentStep: step }
   const common = { deployment: next, decisions, back: {} }
   if (step === steps.length) return { ...common, state: 'done' }
   const { reason, atMs } = failureOf(next, decisions, limits, nowMs)
   if (reason !== undefined)
-    return { ...common, state: 'failed', reason, back: rollbackTargets(next) }
-  let againAtMs = atMs
+    return { ...common, state: 'failed', reason, rollbackTo: rollbackTargets(next) }
+  let wakeAtMs = atMs
   for (const decision of decisions.values()) {
-    againAtMs = Math.min(againAtMs, decision.againAtMs ?? Infinity)
+    wakeAtMs = Math.min(wakeAtMs, decision.wakeAtMs ?? Infinity)
   }
-  return { ...common, state: 'running', ...(againAtMs !== Infinity && { againAtMs }) }
+  return { ...common, state: 'running', ...(wakeAtMs !== Infinity && { wakeAtMs }) }
 }
 
 /** An app's action, and the index of its step. StartApplication does nothing, so it gets no `AppStep`. */
@@ -79,13 +79,13 @@ interface AppStep {
 }
 
 function stepsByApp({ steps }: Deployment): ReadonlyMap<AppId, AppStep> {
-  const turns = new Map<AppId, AppStep>()
+  const appSteps = new Map<AppId, AppStep>()
   for (const [step, actions] of steps.entries()) {
     for (const { app, action } of actions) {
-      if (action !== 'StartApplication') turns.set(app, { step, action })
+      if (action !== 'StartApplication') appSteps.set(app, { step, action })
     }
   }
-  return turns
+  return appSteps
 }
 
 const affected = ({ before, after }: Deployment): Set<AppId> =>
@@ -105,9 +105,9 @@ export function keptFrom(
   ids: readonly AppId[],
 ): Pick<Deployment, 'kept'> {
   const found = replaced.flatMap(deployment => {
-    const turns = stepsByApp(deployment)
+    const appSteps = stepsByApp(deployment)
     return ids.flatMap(id => {
-      const step = turns.get(id)?.step ?? -1
+      const step = appSteps.get(id)?.step ?? -1
       if (step > deployment.currentStep) return [[id, keptUntilStep(deployment, id)] as const]
       // `before` is for a rollback. An app that was being deployed does not return to it meanwhile.
       const app = step === deployment.currentStep ? deployment.after[id] : undefined
@@ -121,14 +121,14 @@ export function keptFrom(
 function targetFor(
   deployment: Deployment,
   id: AppId,
-  turn: AppStep | undefined,
+  appStep: AppStep | undefined,
   step: number,
 ): AppTarget | undefined {
   const { before, after, startedAtMs: sinceMs } = deployment
-  const change = turn?.step === step ? turn.action : null
+  const change = appStep?.step === step ? appStep.action : null
   const old =
     keptUntilStep(deployment, id) ?? (change === 'StopApplication' ? before[id] : null) ?? undefined
-  const isOld = change === 'StopApplication' || (turn !== undefined && step < turn.step)
+  const isOld = change === 'StopApplication' || (appStep !== undefined && step < appStep.step)
   const app = isOld ? old : (after[id] ?? undefined)
   if (!app) return undefined
   const facts = old && old !== app ? { sinceMs, before: old } : { sinceMs }
@@ -148,7 +148,7 @@ function failureOf(
   if (rollbackOf !== undefined) return { atMs: Infinity }
   const own = (id: AppId, label: string): number | undefined => {
     const app = after[id]
-    return app ? numberIn(app, label) : undefined
+    return app ? numericLabel(app, label) : undefined
   }
   for (const [id, count] of Object.entries(failures)) {
     const maximum = own(id, MAX_FAILURES) ?? limits.maxFailures ?? Infinity

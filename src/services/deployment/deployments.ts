@@ -2,7 +2,7 @@
 
 import { formatBytes } from '../../base/bytes.ts'
 import { MAX_RECORD_BYTES } from '../../failover/store.ts'
-import { Invalid } from '../definition/invalid.ts'
+import { RequestError } from '../definition/request-error.ts'
 import type { Warning } from '../definition/options.ts'
 import type { App, AppId, Tree, Version } from '../model/app.ts'
 import type { Deployment } from '../model/deployment.ts'
@@ -15,7 +15,7 @@ import { affected, plan } from '../tree/plan.ts'
 import { changedGroups, revert } from '../tree/revert.ts'
 import { planVolumes, type VolumePlan } from '../volumes/claims.ts'
 import { keptFrom, type Progress, unfinished } from './advance.ts'
-import { locking } from './records.ts'
+import { deploymentsLocking } from './records.ts'
 
 /** A deployment is one record. The rest of the limit is left for what is added while it runs. */
 const MAX_DEFINITION_BYTES = MAX_RECORD_BYTES / 2
@@ -51,7 +51,7 @@ export interface StartOptions {
 
 export interface Plan extends Pick<Deployment, 'before' | 'after' | 'steps'> {
   /** The running deployments that lock some of the apps. */
-  readonly rivals: readonly Deployment[]
+  readonly conflicts: readonly Deployment[]
   readonly volumes: VolumePlan
 }
 
@@ -107,22 +107,23 @@ export function planDeployment(
   // An earlier upgrade was stopped half way, so naming the app is enough to finish it.
   for (const app of ids.flatMap(id => tree.apps.get(id) ?? [])) {
     if (outdatedInstances(s, app).length === 0) continue
-    const isFree = force || locking(state.deployments.values(), [app.id]).length === 0
+    const isFree = force || deploymentsLocking(state.deployments.values(), [app.id]).length === 0
     if (isFree || Object.hasOwn(after, app.id)) include(app.id)
   }
   // Success must mean that all apps run their definitions, also those of replaced deployments.
-  const rivals = locking(state.deployments.values(), Object.keys(after))
+  const conflicts = deploymentsLocking(state.deployments.values(), Object.keys(after))
   // Removals stay apart: they must not wait for other apps, nor be rolled back with them.
-  const merged = force && !isRemoval({ after }) ? rivals.filter(rival => !isRemoval(rival)) : []
-  for (const rival of merged) for (const id of unfinished(rival)) include(id)
+  const merged =
+    force && !isRemoval({ after }) ? conflicts.filter(conflict => !isRemoval(conflict)) : []
+  for (const conflict of merged) for (const id of unfinished(conflict)) include(id)
   const steps = plan(state.tree, tree, { before, after }, incomplete)
   // A rollback leads to the last definitions that were deployed completely.
-  for (const rival of merged) {
-    if (rival.rollbackOf !== undefined) continue
-    for (const id of unfinished(rival))
-      if (state.tree.apps.has(id) || !tree.apps.has(id)) before[id] = rival.before[id] ?? null
+  for (const conflict of merged) {
+    if (conflict.rollbackOf !== undefined) continue
+    for (const id of unfinished(conflict))
+      if (state.tree.apps.has(id) || !tree.apps.has(id)) before[id] = conflict.before[id] ?? null
   }
-  return { before, after, steps, rivals, volumes }
+  return { before, after, steps, conflicts, volumes }
 }
 
 const isRemoval = ({ after }: Pick<Deployment, 'after'>): boolean =>
@@ -152,17 +153,17 @@ export function startDeployment(
   const { state, settings } = s
   const { tree, warnings } = change
   const id = s.random.uuid()
-  const { rivals, volumes, ...planned } = planDeployment(s, change, force)
+  const { conflicts, volumes, ...planned } = planDeployment(s, change, force)
   const apps = Object.keys(planned.after)
   const started = { version: tree.version, deploymentId: id, warnings, apps }
   if (tree === state.tree && apps.length === 0) {
     // A client that waits for the deployment must not take an unfinished one for done.
-    const [running] = locking(state.deployments.values(), change.ids)
+    const [running] = deploymentsLocking(state.deployments.values(), change.ids)
     return { ...started, deploymentId: running?.id ?? id, events: [] }
   }
-  if (rivals.length > 0 && !force) throw new Locked(rivals)
-  if (state.deployments.size - rivals.length >= settings.maxRunningDeployments)
-    throw new Invalid(
+  if (conflicts.length > 0 && !force) throw new Locked(conflicts)
+  if (state.deployments.size - conflicts.length >= settings.maxRunningDeployments)
+    throw new RequestError(
       403,
       `${state.deployments.size} deployments are running, which is the limit (--max_running_deployments).`,
     )
@@ -175,15 +176,18 @@ export function startDeployment(
     // Cancelling a rollback undoes the rollback alone.
     ...(reverts && { before: currentDefinitions(state.tree, apps) }),
     ...changedGroups(state.tree, tree),
-    ...keptFrom(reverts?.failure === undefined ? rivals : [...rivals, reverts.deployment], apps),
+    ...keptFrom(
+      reverts?.failure === undefined ? conflicts : [...conflicts, reverts.deployment],
+      apps,
+    ),
     ...(reverts?.failure !== undefined && { rollbackOf: reverts.failure }),
   }
   assertStorable(deployment, tree)
   const taken = new Set(apps)
-  const events = rivals.flatMap(rival =>
-    rival.id !== reverts?.deployment.id && dropApps(s, rival, taken)
+  const events = conflicts.flatMap(conflict =>
+    conflict.id !== reverts?.deployment.id && dropApps(s, conflict, taken)
       ? []
-      : stopDeployment(s, rival, `replaced by deployment ${id}`),
+      : stopDeployment(s, conflict, `replaced by deployment ${id}`),
   )
   for (const [former, name] of volumes.renames) state.volumes.rename(former, name)
   state.setTree(tree)
@@ -203,13 +207,13 @@ function assertStorable(deployment: Deployment, { apps, groups }: Tree): void {
   const limit = formatBytes(MAX_DEFINITION_BYTES)
   const bytes = bytesOf(deployment)
   if (bytes > MAX_DEFINITION_BYTES)
-    throw new Invalid(
+    throw new RequestError(
       413,
       `The changed apps take ${formatBytes(bytes)} with their defaults and former definitions, and the limit is ${limit}: change fewer apps at a time.`,
     )
   const index = [Array.from(apps.values(), app => [app.id, app.version]), [...groups.values()]]
   if (bytesOf(index) > MAX_DEFINITION_BYTES)
-    throw new Invalid(
+    throw new RequestError(
       413,
       `The list of all apps and groups would take more than ${limit}: remove some first.`,
     )
@@ -243,14 +247,19 @@ export function rollBack(
 /** Rolls back a failed deployment. New apps stay, and so do all if a rollback is not possible. */
 export function rollBackFailed(
   s: ServiceContext,
-  { deployment, back, reason = 'failed' }: Pick<Progress, 'deployment' | 'back' | 'reason'>,
+  { deployment, rollbackTo, reason = 'failed' }: Pick<Progress, 'deployment' | 'back' | 'reason'>,
 ): readonly ServiceEvent[] {
   try {
-    return rollBack(s, { ...deployment, before: back }, reason).events
+    return rollBack(s, { ...deployment, before: rollbackTo }, reason).events
   } catch (error) {
-    if (!(error instanceof Invalid)) throw error
+    if (!(error instanceof RequestError)) throw error
     const { message, details } = error
-    const fields = { deployment: deployment.id, apps: Object.keys(back), reason: message, details }
+    const fields = {
+      deployment: deployment.id,
+      apps: Object.keys(rollbackTo),
+      reason: message,
+      details,
+    }
     s.log.error(fields, 'a failed deployment cannot be rolled back; update its apps manually')
     return []
   }
@@ -264,8 +273,8 @@ export function moveInstances(
   force: boolean,
 ): StartedDeployment {
   const { state } = s
-  const rivals = locking(state.deployments.values(), [id])
-  if (rivals.length > 0 && !force) throw new Locked(rivals)
+  const conflicts = deploymentsLocking(state.deployments.values(), [id])
+  if (conflicts.length > 0 && !force) throw new Locked(conflicts)
   const mark = (): void => {
     for (const { id: instanceId } of instances)
       state.put({ ...state.instances.get(instanceId)!, moves: true })

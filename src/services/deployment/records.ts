@@ -6,7 +6,7 @@ import type { Deployment } from '../model/deployment.ts'
 import type { Failure } from '../model/instance.ts'
 
 /** Terminal states that count as a failure of the definition, unlike a lost agent. */
-export const BLAMED: ReadonlySet<TaskState> = new Set<TaskState>([
+export const FAILURE_STATES: ReadonlySet<TaskState> = new Set<TaskState>([
   'TASK_FAILED',
   'TASK_FINISHED',
   'TASK_ERROR',
@@ -14,9 +14,12 @@ export const BLAMED: ReadonlySet<TaskState> = new Set<TaskState>([
 ])
 
 /** The deployment after a failure of an instance; the same object if the failure does not count against it. */
-export function counted(deployment: Deployment, { appId, version, state }: Failure): Deployment {
+export function countFailure(
+  deployment: Deployment,
+  { appId, version, state }: Failure,
+): Deployment {
   const isNew = deployment.after[appId]?.versionInfo.lastConfigChangeAt === version
-  if (!isNew || !BLAMED.has(state)) return deployment
+  if (!isNew || !FAILURE_STATES.has(state)) return deployment
   const { failures = {} } = deployment
   return { ...deployment, failures: { ...failures, [appId]: (failures[appId] ?? 0) + 1 } }
 }
@@ -25,12 +28,12 @@ export function counted(deployment: Deployment, { appId, version, state }: Failu
  * The running deployments that lock any of these apps: those that affect one of them. No lock is stored anywhere, so none can be left
  * behind.
  */
-export function locking(
+export function deploymentsLocking(
   deployments: Iterable<Deployment>,
   apps: Iterable<AppId>,
 ): readonly Deployment[] {
-  const wanted = [...apps]
+  const ids = [...apps]
   return [...deployments].filter(({ before, after }) =>
-    wanted.some(id => Object.hasOwn(before, id) || Object.hasOwn(after, id)),
+    ids.some(id => Object.hasOwn(before, id) || Object.hasOwn(after, id)),
   )
 }

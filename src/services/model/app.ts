@@ -239,12 +239,12 @@ export function isSingle({ labels }: Pick<App, 'labels'>): boolean {
 /** Label of apps that have one instance on each agent, including agents that join later. */
 export const ON_EVERY_AGENT = 'MARATHON_ON_EVERY_AGENT'
 
-export function runsEverywhere({ labels }: Pick<App, 'labels'>): boolean {
+export function isGlobalApp({ labels }: Pick<App, 'labels'>): boolean {
   return labels[ON_EVERY_AGENT] === 'true'
 }
 
 /** Whether the app has a custom executor, which runs its tasks instead of the agent. */
-export function hasOwnExecutor({ executor }: Pick<App, 'executor'>): boolean {
+export function hasCustomExecutor({ executor }: Pick<App, 'executor'>): boolean {
   return executor !== '' && executor !== '//cmd'
 }
 
@@ -276,7 +276,7 @@ export function agentChecks(app: Omit<App, 'version' | 'versionInfo'>): readonly
   const commands = protocols.flatMap((protocol, index) => (protocol === 'COMMAND' ? [index] : []))
   if (commands.length > 0) return commands
   const isReached = app.container?.type !== 'DOCKER' || isOnHost(app)
-  if (protocols.length === 0 || hasOwnExecutor(app) || !isReached) return []
+  if (protocols.length === 0 || hasCustomExecutor(app) || !isReached) return []
   return [
     Math.max(
       0,
@@ -293,10 +293,10 @@ export const isForAgents = ({ protocol }: HealthCheck): boolean =>
  * Number of consecutive failures that a check tolerates; undefined if unlimited. As in Marathon,
  * checks by the agent tolerate one fewer.
  */
-export function mostFailures(check: HealthCheck): number | undefined {
-  const { maxConsecutiveFailures: most } = check
-  if (most === 0) return undefined
-  return isForAgents(check) ? most - 1 : most
+export function toleratedFailures(check: HealthCheck): number | undefined {
+  const { maxConsecutiveFailures: max } = check
+  if (max === 0) return undefined
+  return isForAgents(check) ? max - 1 : max
 }
 
 /** Integer labels that limit an app's deployments. They override the flags of the same names. */
@@ -306,7 +306,7 @@ export const TIMEOUT_SECONDS = 'MARATHON_DEPLOYMENT_TIMEOUT_SECONDS'
 export const MIN_READY_SECONDS = 'MARATHON_MIN_READY_SECONDS'
 
 /** The number in a label; undefined if there is none. */
-export function numberIn({ labels }: Pick<App, 'labels'>, label: string): number | undefined {
+export function numericLabel({ labels }: Pick<App, 'labels'>, label: string): number | undefined {
   const text = labels[label] ?? ''
   return /^\d+$/.test(text) ? Number(text) : undefined
 }

@@ -13,7 +13,7 @@ export type Change = Action['action'] | null
 export type Rank = (app: App, instances: readonly Instance[]) => readonly Instance[]
 
 /** Inputs of a decision other than the app and its instances. All have a default. */
-export interface Facts {
+export interface DecisionInputs {
   /**
    * When the deployment started: a scaling waits only for instances that were started since then.
    */
@@ -23,7 +23,7 @@ export interface Facts {
   /** The definition that an instance was started with. Without it, instances of other versions are judged by the checks of `before`. */
   readonly definitionOf?: (instance: Instance) => App | undefined
   /** Until when the back-off holds new instances (`Backoffs.until`). */
-  readonly heldUntilMs?: number
+  readonly backoffUntilMs?: number
   /** Since when missing instances have waited for an offer (`QueueEntry.unplacedSinceMs`). */
   readonly unplacedSinceMs?: number
   /** How long a new instance has to run before it counts in an upgrade. Default 0. */
@@ -75,7 +75,7 @@ export interface Decision extends Launches {
   /** An upgrade cannot go on, because there is no room for the new version. */
   readonly isBlocked?: boolean
   /** When to decide again, even if nothing has happened by then. */
-  readonly againAtMs?: number
+  readonly wakeAtMs?: number
   /** For display: what is missing from the desired state. Empty if nothing is. */
   readonly waitsFor: string
 }

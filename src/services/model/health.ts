@@ -1,6 +1,6 @@
 // Results of health checks, and the conditions under which an instance counts as healthy.
 
-import { type App, mostFailures } from './app.ts'
+import { type App, toleratedFailures } from './app.ts'
 import type { Health, Instance } from './instance.ts'
 
 export interface Result {
@@ -13,7 +13,7 @@ export interface Result {
  * The instance after one more result of the app's health check with this index, if the leader does that check. Failures before the first
  * success and inside the grace period are shown, but do not count.
  */
-export function checked(
+export function applyCheckResult(
   app: App,
   instance: Instance,
   index: number,
@@ -81,19 +81,22 @@ export function healthySinceMs(app: App, instance: Instance): number | undefined
 }
 
 /** A health check whose failures kill an instance, by its index. */
-export interface Fatal {
+export interface KillingCheck {
   readonly index: number
   readonly maximum: number
 }
 
 /** The checks whose failures make the leader kill an instance. */
-export const fatalChecks = (app: App): readonly Fatal[] =>
+export const killingChecks = (app: App): readonly KillingCheck[] =>
   app.healthChecks.flatMap((check, index) => {
-    const maximum = mostFailures(check)
+    const maximum = toleratedFailures(check)
     return maximum === undefined ? [] : [{ index, maximum }]
   })
 
 /** The check that has failed too often in a row, if there is one. */
-export function failedCheck(checks: readonly Fatal[], { health }: Instance): Fatal | undefined {
+export function failedCheck(
+  checks: readonly KillingCheck[],
+  { health }: Instance,
+): KillingCheck | undefined {
   return checks.find(({ index, maximum }) => (health[index]?.consecutiveFailures ?? 0) > maximum)
 }

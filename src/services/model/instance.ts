@@ -82,7 +82,7 @@ export const isReachable = ({ goal, state }: Instance): boolean =>
   goal !== 'rest' && state !== 'TASK_UNREACHABLE'
 
 /** The instance in the idle state, without its task. */
-export function resting(instance: Instance, state: TaskState): Instance {
+export function toIdle(instance: Instance, state: TaskState): Instance {
   const { unreachableSinceMs: _u, killedAtMs: _k, startedAtMs: _s, ...rest } = instance
   return { ...rest, state, goal: 'rest', health: [], ipAddresses: [] }
 }

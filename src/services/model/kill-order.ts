@@ -4,7 +4,7 @@ import type { App } from './app.ts'
 import { type Instance, isCurrent } from './instance.ts'
 
 /** The most useful state last. */
-const WORTH: readonly Instance['state'][] = [
+const STATE_RANK: readonly Instance['state'][] = [
   'TASK_UNREACHABLE',
   'TASK_STAGING',
   'TASK_STARTING',
@@ -15,16 +15,16 @@ const WORTH: readonly Instance['state'][] = [
  * Sorts instances by state, the least useful first; then by version, outdated first; then by the
  * app's `killSelection`.
  */
-export function weakestFirst(
+export function killOrder(
   app: App,
   instances: readonly Instance[],
   isServing: (instance: Instance) => boolean,
 ): Instance[] {
   const sign = app.killSelection === 'YOUNGEST_FIRST' ? -1 : 1
   const ranked = instances.map(instance => {
-    const worth = WORTH.indexOf(instance.state) + (isServing(instance) ? 1 : 0)
+    const rank = STATE_RANK.indexOf(instance.state) + (isServing(instance) ? 1 : 0)
     const sinceMs = instance.startedAtMs ?? instance.stagedAtMs
-    return { instance, worth: worth * 2 + (isCurrent(app, instance) ? 1 : 0), sinceMs }
+    return { instance, worth: rank * 2 + (isCurrent(app, instance) ? 1 : 0), sinceMs }
   })
   ranked.sort((a, b) => a.worth - b.worth || sign * (a.sinceMs - b.sinceMs))
   return ranked.map(({ instance }) => instance)

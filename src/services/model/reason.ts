@@ -16,7 +16,7 @@ export const REASONS = [
 export type Reason = (typeof REASONS)[number]
 
 /** `message` is for display: `needs 2 cpus, this offer has 0.5`. */
-export interface Miss {
+export interface OfferMismatch {
   readonly reason: Reason
   readonly message: string
 }

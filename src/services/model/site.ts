@@ -9,12 +9,12 @@ import type { Instance } from './instance.ts'
 /** An instance has the same fields. */
 export type Site = Pick<Instance, 'agentId' | 'host' | 'region' | 'zone' | 'attributes'>
 
-const known = new WeakMap<Space, Site>()
+const cache = new WeakMap<Space, Site>()
 
 /** The agent of an offer. Many apps ask for the same site, so it is cached. */
 export function siteOf(space: Space): Site {
-  let site = known.get(space)
-  if (!site) known.set(space, (site = read(space)))
+  let site = cache.get(space)
+  if (!site) cache.set(space, (site = read(space)))
   return site
 }
 

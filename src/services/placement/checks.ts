@@ -8,7 +8,7 @@ import {
   type HealthCheck,
   isForAgents,
   isOnHost,
-  mostFailures,
+  toleratedFailures,
 } from '../model/app.ts'
 import type { Instance } from '../model/instance.ts'
 import type { Port } from './ports.ts'
@@ -20,7 +20,7 @@ const NEVER = 0xffff_ffff
  * leader, failure reports would pile up on the agent, so the agent kills the task after this many
  * consecutive failures.
  */
-const ALONE = 1_000
+const AGENT_KILL_THRESHOLD = 1_000
 
 type Target = Pick<HealthCheck, 'port' | 'portIndex'>
 
@@ -36,8 +36,8 @@ export function addressToCheck(
   const mappings = app.container?.portMappings ?? []
   const all = isOnHost(app) ? (app.portDefinitions ?? []) : mappings
   const index = portName === undefined ? portIndex : all.findIndex(({ name }) => name === portName)
-  const isApart = !isOnHost(app) && mappings[index]?.hostPort === undefined
-  const at = isApart ? ipAddresses[0]?.ipAddress : host
+  const hasOwnAddress = !isOnHost(app) && mappings[index]?.hostPort === undefined
+  const at = hasOwnAddress ? ipAddresses[0]?.ipAddress : host
   const number = port ?? ports[index]
   return at === undefined || number === undefined ? undefined : { host: at, port: number }
 }
@@ -55,17 +55,18 @@ export function healthCheck(app: App, ports: readonly Port[]): AgentCheck | unde
     const argv = checks.length === 1 ? first.command?.arguments : undefined
     if (argv) {
       const command = { shell: false, value: argv[0]!, arguments: [...argv] }
-      return { ...paceOf(checks), type: 'COMMAND', command }
+      return { ...timingOf(checks), type: 'COMMAND', command }
     }
     const value = all(checks.map(({ command }) => command?.value ?? 'true'))
-    return { ...paceOf(checks), type: 'COMMAND', command: { shell: true, value } }
+    return { ...timingOf(checks), type: 'COMMAND', command: { shell: true, value } }
   }
   const port = insidePort(first, ports)
-  const pace = paceOf(checks)
-  if (protocol.endsWith('TCP')) return { ...pace, type: 'TCP', tcp: { protocol: ipProtocol, port } }
+  const timing = timingOf(checks)
+  if (protocol.endsWith('TCP'))
+    return { ...timing, type: 'TCP', tcp: { protocol: ipProtocol, port } }
   const scheme = protocol.endsWith('HTTPS') ? 'https' : 'http'
   const http = { protocol: ipProtocol, scheme, port, path: absolute(path) }
-  return { ...pace, type: 'HTTP', http }
+  return { ...timing, type: 'HTTP', http }
 }
 
 /** One command that succeeds if all do. */
@@ -75,24 +76,24 @@ const all = (commands: readonly string[]): string =>
 const absolute = (path: string): string => (path.startsWith('/') ? path : `/${path}`)
 
 /** Joined commands use the strictest of their settings, and the sum of their timeouts. */
-function paceOf(checks: readonly HealthCheck[]) {
-  const least = (of: (check: HealthCheck) => number): number => Math.min(...checks.map(of))
+function timingOf(checks: readonly HealthCheck[]) {
+  const min = (of: (check: HealthCheck) => number): number => Math.min(...checks.map(of))
   return {
-    delay_seconds: least(check => (isForAgents(check) ? check.delaySeconds : 0)),
-    interval_seconds: least(check => check.intervalSeconds),
+    delay_seconds: min(check => (isForAgents(check) ? check.delaySeconds : 0)),
+    interval_seconds: min(check => check.intervalSeconds),
     timeout_seconds: checks.reduce((sum, check) => sum + check.timeoutSeconds, 0),
-    grace_period_seconds: least(check => check.gracePeriodSeconds),
-    consecutive_failures: least(failuresUntilKill),
+    grace_period_seconds: min(check => check.gracePeriodSeconds),
+    consecutive_failures: min(failuresUntilKill),
   }
 }
 
 const failuresUntilKill = (check: HealthCheck): number => {
-  const most = mostFailures(check)
-  return most === undefined ? NEVER : Math.max(ALONE, most + 1)
+  const max = toleratedFailures(check)
+  return max === undefined ? NEVER : Math.max(AGENT_KILL_THRESHOLD, max + 1)
 }
 
 export function checkInfo(check: Check, ports: readonly Port[]): CheckInfo {
-  const pace = {
+  const timing = {
     delay_seconds: check.delaySeconds,
     interval_seconds: check.intervalSeconds,
     timeout_seconds: check.timeoutSeconds,
@@ -100,9 +101,9 @@ export function checkInfo(check: Check, ports: readonly Port[]): CheckInfo {
   const { http, tcp, exec } = check
   if (http) {
     const path = absolute(http.path ?? '/')
-    return { ...pace, type: 'HTTP', http: { port: insidePort(http, ports), path } }
+    return { ...timing, type: 'HTTP', http: { port: insidePort(http, ports), path } }
   }
-  if (tcp) return { ...pace, type: 'TCP', tcp: { port: insidePort(tcp, ports) } }
+  if (tcp) return { ...timing, type: 'TCP', tcp: { port: insidePort(tcp, ports) } }
   const command = { shell: true, value: exec?.command.shell ?? 'true' }
-  return { ...pace, type: 'COMMAND', command: { command } }
+  return { ...timing, type: 'COMMAND', command: { command } }
 }

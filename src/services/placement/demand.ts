@@ -40,7 +40,7 @@ export class OfferDemand {
     const requested = new Map<AppId, { readonly app: App; readonly count: number }>()
     let hasGrown = s.needsOffers
     for (const [id, entry] of s.queue) {
-      if ((entry.heldUntilMs ?? 0) > s.now()) continue
+      if ((entry.backoffUntilMs ?? 0) > s.now()) continue
       const [{ app }, count, last] = [entry, launchCount(entry), this.#requested.get(id)]
       hasGrown ||= last?.app !== app || count > last.count
       requested.set(id, { app, count })

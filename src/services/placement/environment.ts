@@ -6,7 +6,7 @@ import type { Secret } from '../../messages/values.ts'
 import type { App } from '../model/app.ts'
 import type { Port } from './ports.ts'
 
-export interface Surroundings {
+export interface TaskContext {
   readonly taskId: string
   readonly host: string
   readonly ports: readonly Port[]
@@ -18,11 +18,13 @@ export interface Surroundings {
 /** Longer labels are left out: they are meant for other readers, and could make the environment too large for the kernel. */
 const MAX_LABEL = 512
 
-export function environment(app: App, around: Surroundings): EnvironmentVariable[] {
-  const { prefix = '' } = around
+export function environment(app: App, context: TaskContext): EnvironmentVariable[] {
+  const { prefix = '' } = context
   const given = {
-    ...Object.fromEntries(placeOf(around).map(([name, value]) => [prefix + name, value])),
-    ...aboutApp(app, around),
+    ...Object.fromEntries(
+      hostAndPortVariables(context).map(([name, value]) => [prefix + name, value]),
+    ),
+    ...appVariables(app, context),
   }
   const own = Object.entries(app.env).map(([name, value]) =>
     typeof value === 'string'
@@ -45,7 +47,7 @@ export function secretOf({ secrets }: App, name: string): Secret {
   return { type: 'VALUE', value: { data } }
 }
 
-function placeOf({ host, ports }: Surroundings): (readonly [string, string])[] {
+function hostAndPortVariables({ host, ports }: TaskContext): (readonly [string, string])[] {
   const numbers = ports.map(({ number }) => String(number))
   const [first] = numbers
   return [
@@ -56,10 +58,10 @@ function placeOf({ host, ports }: Surroundings): (readonly [string, string])[] {
           ['PORT', first],
           ['PORTS', numbers.join()],
         ] as const)),
-    ...ports.flatMap(({ known, name }, index) => {
+    ...ports.flatMap(({ declared, name }, index) => {
       const number = numbers[index]!
       return [
-        [`PORT_${known || number}`, number] as const,
+        [`PORT_${declared || number}`, number] as const,
         ...(name === undefined ? [] : [[`PORT_${name.toUpperCase()}`, number] as const]),
         [`PORT${index}`, number] as const,
       ]
@@ -67,7 +69,7 @@ function placeOf({ host, ports }: Surroundings): (readonly [string, string])[] {
   ]
 }
 
-function aboutApp(app: App, { taskId, enforcesRole }: Surroundings): Record<string, string> {
+function appVariables(app: App, { taskId, enforcesRole }: TaskContext): Record<string, string> {
   const labels = Object.entries(app.labels)
     .filter(([name, value]) => name.length < MAX_LABEL && value.length < MAX_LABEL)
     .map(([name, value]) => [name.toUpperCase().replaceAll(/[^A-Z0-9_]+/g, '_'), value] as const)

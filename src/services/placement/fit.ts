@@ -9,18 +9,18 @@ import { durationMs } from '../../messages/values.ts'
 import type { Resources } from '../../resources/resources.ts'
 import { DEFAULT_ROLE } from '../../resources/roles.ts'
 import { type App, isResident } from '../model/app.ts'
-import { unfit } from '../model/constraints.ts'
+import { constraintViolation } from '../model/constraints.ts'
 import { reservationOf } from '../model/instance.ts'
-import type { Miss } from '../model/reason.ts'
+import type { OfferMismatch } from '../model/reason.ts'
 import { siteOf } from '../model/site.ts'
 import { containerInfo } from './container.ts'
-import { isBound, type Placing } from './placing.ts'
+import { isBound, type PlacementContext } from './context.ts'
 import { usableFor } from './reservation.ts'
-import { taken } from './spread.ts'
-import { type Taken, take } from './take.ts'
+import { countViolation } from './spread.ts'
+import { type Allocation, take } from './take.ts'
 
 /** The part of an offer that an instance gets, or the first thing that is missing. */
-export function fit(app: App, space: Space, placing: Placing): Taken | Miss {
+export function fit(app: App, space: Space, placing: PlacementContext): Allocation | OfferMismatch {
   const { replica, instances, defaults, createsOnly } = placing
   const site = siteOf(space)
   const roles = app.acceptedResourceRoles ?? defaults.acceptedResourceRoles
@@ -32,19 +32,19 @@ export function fit(app: App, space: Space, placing: Placing): Taken | Miss {
   )
   const isFixed = isBound(replica)
   const constraint =
-    unfit(app, site) ??
+    constraintViolation(app, site) ??
     (createsOnly ? undefined : unsupported(app, space.offer)) ??
-    (isFixed ? undefined : taken(app, site, instances))
+    (isFixed ? undefined : countViolation(app, site, instances))
   const miss =
     wrongRole(app, space, usable) ??
     (constraint === undefined
       ? undefined
       : ({ reason: 'UnfulfilledConstraint', message: constraint } as const)) ??
     // A replica has no other agent, so it runs until the machine is taken down.
-    (isFixed ? undefined : maintained(space, placing))
+    (isFixed ? undefined : maintenanceMismatch(space, placing))
   if (miss) return miss
   const found = take(app, space, usable, placing)
-  return isFixed ? found : unlessScarce(app, space, found)
+  return isFixed ? found : unlessGpuAgent(app, space, found)
 }
 
 const containers = new WeakMap<App, ContainerInfo | undefined>()
@@ -55,7 +55,11 @@ export function unsupported(app: App, offer: Offer): string | undefined {
   return whyNotRunnable(offer, containers.get(app))
 }
 
-function wrongRole(app: App, { offer, resources }: Space, usable: Resources): Miss | undefined {
+function wrongRole(
+  app: App,
+  { offer, resources }: Space,
+  usable: Resources,
+): OfferMismatch | undefined {
   const role = offer.allocation_info?.role ?? DEFAULT_ROLE
   const message =
     role !== app.role
@@ -66,10 +70,10 @@ function wrongRole(app: App, { offer, resources }: Space, usable: Resources): Mi
   return message === undefined ? undefined : { reason: 'UnfulfilledRole', message }
 }
 
-export function maintained(
+export function maintenanceMismatch(
   { offer }: Space,
-  { nowMs, defaults }: Pick<Placing, 'nowMs' | 'defaults'>,
-): Miss | undefined {
+  { nowMs, defaults }: Pick<PlacementContext, 'nowMs' | 'defaults'>,
+): OfferMismatch | undefined {
   const { start, duration } = offer.unavailability ?? {}
   if (!start) return undefined
   const startMs = start.nanoseconds / 1e6
@@ -80,7 +84,11 @@ export function maintained(
 }
 
 /** Agents with free GPUs are reserved for apps that need them. */
-function unlessScarce(app: App, { resources }: Space, found: Taken | Miss): Taken | Miss {
+function unlessGpuAgent(
+  app: App,
+  { resources }: Space,
+  found: Allocation | OfferMismatch,
+): Allocation | OfferMismatch {
   const gpus = resources.get('gpus')
   if ('reason' in found || app.gpus > 0 || gpus === 0) return found
   const message = `needs no gpus, and this agent is reserved for apps that do: it has ${gpus}`

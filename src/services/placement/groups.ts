@@ -9,7 +9,7 @@ import { type Site, siteOf, valueOf } from '../model/site.ts'
 export interface Grouping {
   readonly field: string
   /** Over how many values to spread at least. */
-  readonly least: number
+  readonly min: number
 }
 
 /** How far the groups grow: each smaller group is filled up to `level` instances, and `rest` of the groups get one more. */
@@ -89,7 +89,7 @@ export class Groups {
 
   #whyOthers(value: string, missing: number, hasRoom: HasRoom): string | undefined {
     for (;;) {
-      if (this.#share?.missing !== missing) this.#share = this.#pour(missing)
+      if (this.#share?.missing !== missing) this.#share = this.#distribute(missing)
       const share = this.#share
       if (mayGrow(this.#count(value), share)) return undefined
       for (const [other, spaces] of this.#spaces) {
@@ -100,25 +100,25 @@ export class Groups {
         this.#share = undefined
       }
       if (this.#share) {
-        return `it is to be spread over at least ${this.#grouping.least} values, and fewer are known`
+        return `it is to be spread over at least ${this.#grouping.min} values, and fewer are known`
       }
     }
   }
 
-  #pour(missing: number): Share {
+  #distribute(missing: number): Share {
     const counts = Array.from(this.#spaces.keys(), value => this.#count(value))
-    const { least } = this.#grouping
-    if (least > 0) {
+    const { min } = this.#grouping
+    if (min > 0) {
       // Groups without a known agent keep their share.
       const known = new Set([...this.#spaces.keys(), ...this.#sites.keys()]).size
-      for (let i = known; i < least; i++) counts.push(0)
+      for (let i = known; i < min; i++) counts.push(0)
     }
-    return { ...pour(counts, missing), missing }
+    return { ...distribute(counts, missing), missing }
   }
 }
 
 /** Distributes `more` over the lowest counts until they are level. */
-function pour(counts: readonly number[], more: number): Pick<Share, 'level' | 'rest'> {
+function distribute(counts: readonly number[], more: number): Pick<Share, 'level' | 'rest'> {
   let low = counts
   for (;;) {
     const total = low.reduce((sum, count) => sum + count, more)

@@ -4,11 +4,11 @@
 import { containsRanges } from '../../resources/ranges.ts'
 import { Resources } from '../../resources/resources.ts'
 import { type App, fixedHostPorts } from '../model/app.ts'
-import { unfit } from '../model/constraints.ts'
+import { constraintViolation } from '../model/constraints.ts'
 import { type Instance, isCurrent } from '../model/instance.ts'
 import type { ServiceContext } from '../state/context.ts'
 import { scaledAway } from '../volumes/replicas.ts'
-import { fit, maintained, unsupported } from './fit.ts'
+import { fit, maintenanceMismatch, unsupported } from './fit.ts'
 import { Spread } from './spread.ts'
 
 /**
@@ -27,7 +27,7 @@ export function whyNotInPlace(
   // Replicas that were scaled away give their reservations up for one that is to run.
   const freed = replica === undefined ? old : [...old, ...scaledAway(state, app, first.agentId)]
   const definitions = freed.flatMap(instance => state.definitionOf(instance) ?? [])
-  if (definitions.length < freed.length) return unfit(app, first)
+  if (definitions.length < freed.length) return constraintViolation(app, first)
   if (!space && !agents.isComplete(s.now())) return 'needs an offer of the agent to check for room'
   const offered = space?.resources ?? Resources.empty
   const free = replica === undefined ? offered : offered.unreserved()
@@ -38,18 +38,18 @@ export function whyNotInPlace(
   for (const name of ['cpus', 'mem', 'disk'] as const) {
     // An agent without free CPU and memory is not offered, so its disk and ports are unknown.
     if (!space && name === 'disk') continue
-    const wanted = app[name] + (name === 'disk' ? growth : 0)
-    const more = Number(definitions.reduce((left, it) => left - it[name], wanted).toFixed(3))
+    const required = app[name] + (name === 'disk' ? growth : 0)
+    const more = Number(definitions.reduce((left, it) => left - it[name], required).toFixed(3))
     if (more > free.get(name)) return `needs ${more} more ${name}, and ${free.get(name)} are free`
   }
-  if (!space) return unfit(app, first)
+  if (!space) return constraintViolation(app, first)
   const port = fixedHostPorts(app).find(
     it => !containsRanges(free.ports(), [{ begin: it, end: it }]) && !isVacated(s, first, it),
   )
   if (port !== undefined) return `needs the port ${port}, which the agent does not offer`
   const time = { nowMs: s.now(), defaults: s.settings.defaults }
-  const maintenance = replica === undefined ? maintained(space, time) : undefined
-  return unfit(app, first) ?? unsupported(app, space.offer) ?? maintenance?.message
+  const maintenance = replica === undefined ? maintenanceMismatch(space, time) : undefined
+  return constraintViolation(app, first) ?? unsupported(app, space.offer) ?? maintenance?.message
 }
 
 /** Whether an outdated instance has the port, also one of another app that swaps ports with this. */

@@ -6,7 +6,7 @@ import { wasHealthy } from '../model/health.ts'
 import { type Instance, isCurrent } from '../model/instance.ts'
 import type { ServiceContext } from '../state/context.ts'
 import { whyNotInPlace } from './in-place.ts'
-import type { Replica } from './placing.ts'
+import type { Replica } from './context.ts'
 
 /** The last definition, if there is no room for the new one beside the replica's volumes. */
 export function blockedDefinition(
@@ -46,6 +46,6 @@ export function definitionBeforeTurn(
     return isRetry || !wasHealthy(app, it)
   }
   const unproven = all.filter(it => isCurrent(app, it) && isUnproven(it)).length
-  const allowed = Math.max(1, app.instances - upgradeCapacity(app).keep)
+  const allowed = Math.max(1, app.instances - upgradeCapacity(app).minHealthy)
   return works && unproven >= allowed ? last : undefined
 }

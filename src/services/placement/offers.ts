@@ -8,7 +8,7 @@ import { type Launches, launchCount } from '../model/decision.ts'
 import { isHealthy } from '../model/health.ts'
 import { instanceOfTask } from '../model/ids.ts'
 import { type Instance, inactiveAtMs, isCurrent } from '../model/instance.ts'
-import { weakestFirst } from '../model/kill-order.ts'
+import { killOrder } from '../model/kill-order.ts'
 import { containerPathOf } from '../model/volume.ts'
 import type { QueueEntry, ServiceContext } from '../state/context.ts'
 import { releaseInstance } from '../volumes/lifecycle.ts'
@@ -17,7 +17,7 @@ import { scaledAway } from '../volumes/replicas.ts'
 import { fit, unsupported } from './fit.ts'
 import { blockedDefinition, definitionBeforeTurn } from './last-definition.ts'
 import { place } from './place.ts'
-import { isBound, type Placing, type Replica } from './placing.ts'
+import { isBound, type PlacementContext, type Replica } from './context.ts'
 import { misplaced } from './rebalance.ts'
 import { releaseUnused } from './reservation.ts'
 import { Spread } from './spread.ts'
@@ -49,7 +49,7 @@ export interface OfferRound {
 /** Changes the state, which must be stored before the offers are answered. */
 export function useOffers(s: ServiceContext, spaces: readonly Space[]): OfferRound {
   const nowMs = s.now()
-  s.offerNotes.keepOnly(s.queue)
+  s.offerStats.keepOnly(s.queue)
   const uses = spaces.map((space): OfferUse => {
     const released = releaseUnused(s.state, space)
     if (released.length > 0) s.releasing.delete(space.offer.agent_id.value)
@@ -62,7 +62,7 @@ export function useOffers(s: ServiceContext, spaces: readonly Space[]): OfferRou
   for (const [id, entry] of [...s.queue].toSorted(
     ([, a], [, b]) => Math.sign(a.start) - Math.sign(b.start),
   )) {
-    if ((entry.heldUntilMs ?? 0) > nowMs) continue
+    if ((entry.backoffUntilMs ?? 0) > nowMs) continue
     const left = placeApp(s, entry, shuffled)
     wantsMore ||= launchCount(left) > 0
     if (launchCount(left) === launchCount(entry)) continue
@@ -111,22 +111,22 @@ function placeApp(s: ServiceContext, entry: QueueEntry, uses: readonly OfferUse[
   const counted = [...state.instancesOf(app.id).values()].filter(
     it => it.state !== 'TASK_UNREACHABLE' || inactiveAtMs(app, it, nowMs) > nowMs,
   )
-  const common: Placing = {
+  const common: PlacementContext = {
     instances: new Spread(counted, s.agents),
     enforcesRole: state.tree.groups.get(`/${app.id.split('/')[1]}`)?.enforceRole ?? false,
     random,
     nowMs,
     defaults: s.settings.defaults,
   }
-  s.offerNotes.round(app.id)
+  s.offerStats.round(app.id)
   const launched = new Set<number>()
-  const put = (use: OfferUse, placing: Placing, definition = app): boolean => {
+  const put = (use: OfferUse, placing: PlacementContext, definition = app): boolean => {
     const placed = place(definition, use.space, placing)
     if ('reason' in placed) {
-      s.offerNotes.unused(app.id, use.space.offer, placed, nowMs)
+      s.offerStats.unused(app.id, use.space.offer, placed, nowMs)
       return false
     }
-    s.offerNotes.used(app.id, nowMs)
+    s.offerStats.used(app.id, nowMs)
     use.operations.push(...placed.operations)
     use.instances++
     for (const volume of placed.volumes) state.volumes.put(volume)
@@ -163,14 +163,14 @@ function withoutReturned(
 }
 
 /** Tries a placement on an offer, by default with the app's desired definition. */
-type Put = (use: OfferUse, placing: Placing, definition?: App) => boolean
+type Put = (use: OfferUse, placing: PlacementContext, definition?: App) => boolean
 
 /** Replicas with volumes go to their agents, and the others are spread. */
 function placeReplicas(
   s: ServiceContext,
   entry: QueueEntry,
   uses: readonly OfferUse[],
-  common: Placing,
+  common: PlacementContext,
   put: Put,
 ): void {
   const { state } = s
@@ -200,7 +200,7 @@ function placeReplicas(
   const unbound = isUndecided ? [] : replicas.filter(replica => !isBound(replica))
   // As in Compose, volumes exist from the deployment on, also if the container cannot start yet.
   const createsOnly = unbound.length > 0 && !canRunAnywhere(s, app)
-  const placingOf = (index: number): Placing => ({
+  const placingOf = (index: number): PlacementContext => ({
     ...common,
     replica: unbound[index]!,
     createsOnly,
@@ -255,7 +255,7 @@ function spreadOver(
   entry: QueueEntry,
   uses: readonly OfferUse[],
   count: number,
-  placingOf: (index: number) => Placing,
+  placingOf: (index: number) => PlacementContext,
   put: Put,
 ): number {
   if (count === 0) return 0
@@ -298,15 +298,15 @@ function withoutAvoided(
   s: ServiceContext,
   { app, unplacedSinceMs }: QueueEntry,
   uses: readonly OfferUse[],
-  placing: Placing,
+  placing: PlacementContext,
 ): readonly OfferUse[] {
   const isAvoided = ({ offer }: Space): boolean =>
     s.failures.avoids(app, offer.agent_id.value, placing.nowMs)
   const avoided = uses.filter(({ space }) => isAvoided(space))
   if (avoided.length === 0) return uses
   // The other agent's offer may still be on its way, or its last offer may be out of date.
-  const isPatient = placing.nowMs < unplacedSinceMs + AVOID_WAIT_MS
-  const others = isPatient ? [...s.agents] : uses.map(({ space }) => space)
+  const mayWait = placing.nowMs < unplacedSinceMs + AVOID_WAIT_MS
+  const others = mayWait ? [...s.agents] : uses.map(({ space }) => space)
   if (!others.some(space => !isAvoided(space) && !('reason' in fit(app, space, placing))))
     return uses
   for (const use of avoided) use.isDeferred = true
@@ -318,7 +318,7 @@ export function instancesToMove(s: ServiceContext, app: App): readonly Instance[
   const running = [...s.state.instancesOf(app.id).values()].filter(
     ({ goal, state }) => goal === 'run' && state === 'TASK_RUNNING',
   )
-  const order = weakestFirst(app, running, instance => isHealthy(app, instance))
+  const order = killOrder(app, running, instance => isHealthy(app, instance))
   const placing = { random: s.random, nowMs: s.now(), defaults: s.settings.defaults }
   return misplaced(app, order, s.agents, placing)
 }
@@ -327,17 +327,17 @@ export function instancesToMove(s: ServiceContext, app: App): readonly Instance[
  * Drops the launches of instances that were stopped while they were being stored. Their kills were
  * sent first, so their tasks would run on.
  */
-export function stillWanted(
+export function withoutCancelled(
   operations: readonly OfferOperation[],
   instances: ReadonlyMap<string, Instance>,
 ): readonly OfferOperation[] {
-  const isWanted = (taskId: string): boolean => {
+  const isPending = (taskId: string): boolean => {
     const instance = instances.get(instanceOfTask(taskId) ?? '')
     return instance?.goal === 'run' && instance.taskId === taskId
   }
   return operations.filter(
     it =>
       it.type !== 'LAUNCH' ||
-      (it.launch.task_infos ?? []).every(({ task_id: { value } }) => isWanted(value)),
+      (it.launch.task_infos ?? []).every(({ task_id: { value } }) => isPending(value)),
   )
 }

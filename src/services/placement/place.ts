@@ -6,15 +6,15 @@ import type { Resource } from '../../messages/resource.ts'
 import { Resources } from '../../resources/resources.ts'
 import type { App } from '../model/app.ts'
 import { newInstanceId, taskId, taskNumber } from '../model/ids.ts'
-import { type Instance, reservationOf, resting } from '../model/instance.ts'
-import type { Miss } from '../model/reason.ts'
+import { type Instance, reservationOf, toIdle } from '../model/instance.ts'
+import type { OfferMismatch } from '../model/reason.ts'
 import { siteOf } from '../model/site.ts'
 import { persistenceId, uuidOf, type VolumeRecord } from '../model/volume.ts'
 import { fit } from './fit.ts'
-import { isBound, type Placing, type Replica } from './placing.ts'
+import { isBound, type PlacementContext, type Replica } from './context.ts'
 import { ownIn, reservationFor, reserve, reservedAs, unreserve } from './reservation.ts'
 import { shutdownDelayMs } from './shutdown-delay.ts'
-import type { Taken } from './take.ts'
+import type { Allocation } from './take.ts'
 import { taskInfo } from './task.ts'
 import { createVolume, resizeVolume } from './volumes.ts'
 
@@ -34,7 +34,7 @@ export interface Placed {
  * GROUP_BY may refuse an offer now and want it later in the same round, when other groups have
  * their share. So a caller with more instances to place tries all spaces again, until none is taken.
  */
-export function place(app: App, space: Space, placing: Placing): Placed | Miss {
+export function place(app: App, space: Space, placing: PlacementContext): Placed | OfferMismatch {
   const { replica, instances, random } = placing
   const taken = fit(app, space, placing)
   if ('reason' in taken) return taken
@@ -73,8 +73,8 @@ export function place(app: App, space: Space, placing: Placing): Placed | Miss {
 interface Placement {
   readonly app: App
   readonly space: Space
-  readonly placing: Placing
-  readonly taken: Taken
+  readonly placing: PlacementContext
+  readonly taken: Allocation
   readonly instance: Instance
 }
 
@@ -124,7 +124,7 @@ function withVolumes(placement: Placement, replica: Replica, uuid: string): Plac
   const instance = { ...placement.instance, localVolumes }
   if (preparing.length > 0) {
     const waiting = {
-      ...resting(instance, 'TASK_STAGING'),
+      ...toIdle(instance, 'TASK_STAGING'),
       taskId: replica.instance?.taskId ?? taskId(id, 0),
     }
     const created = records.filter((_, i) => !taken.disks[i]!.binding.volume)

@@ -15,26 +15,26 @@ import { Resources } from '../../resources/resources.ts'
 import { type App, isOnHost, type Protocol } from '../model/app.ts'
 
 /** A port as the app defines it. `host`: a fixed port of the machine, any (0), or none. */
-interface WantedPort {
+interface PortRequest {
   readonly host: number | undefined
   /** Absent on the network of the machine, where the container's port is the host port. */
   readonly container?: number
   /** The port number in the definition: `PORT_8080` holds the assigned one. */
-  readonly known: number
+  readonly declared: number
   readonly protocol: Protocol
   readonly name?: string | undefined
   readonly labels: Readonly<Record<string, string>>
   readonly networkNames: readonly string[]
 }
 
-export interface Port extends WantedPort {
+export interface Port extends PortRequest {
   /** The port at which clients reach the instance: the host port or, if there is none, the port in the container's network. */
   readonly number: number
   /** The port as the instance itself sees it. */
   readonly inside: number
 }
 
-function wantedPorts(app: App): readonly WantedPort[] {
+function portRequests(app: App): readonly PortRequest[] {
   if (isOnHost(app)) {
     return (app.portDefinitions ?? []).map(({ port, ...rest }) => ({
       ...rest,
@@ -60,23 +60,23 @@ export function choosePorts(
   app: App,
   free: Ranges,
   random: Random,
-  kept: Ranges = NO_RANGES,
+  reserved: Ranges = NO_RANGES,
 ): readonly Port[] | string {
-  const wanted = wantedPorts(app)
-  const fixed = rangesOf(wanted.map(({ host }) => host || undefined))
+  const requested = portRequests(app)
+  const fixed = rangesOf(requested.map(({ host }) => host || undefined))
   if (!containsRanges(free, fixed)) {
     const missing = subtractRanges(fixed, free)
     return `needs the ports ${formatRanges(missing)}, this offer has ${formatRanges(free)}`
   }
-  const needed = wanted.filter(({ host }) => host === 0).length
-  const own = subtractRanges(kept, fixed)
+  const needed = requested.filter(({ host }) => host === 0).length
+  const own = subtractRanges(reserved, fixed)
   const others = needed > 0 && countRanges(own) >= needed ? own : subtractRanges(free, fixed)
   const count = countRanges(others)
   if (count < needed) {
     return `needs ${needed} ${needed === 1 ? 'port' : 'ports'}, this offer has ${count}`
   }
   let next = needed === 0 || others === own ? 0 : random.integer(count)
-  return wanted.map(port => {
+  return requested.map(port => {
     const host = port.host === 0 ? member(others, next++ % count) : port.host
     const inside = port.container || (host ?? 0)
     return { ...port, host, inside, number: host ?? inside }
@@ -85,13 +85,13 @@ export function choosePorts(
 
 /** The part of an offer's ports that has these numbers. */
 export function portsIn(resources: Resources, ports: readonly Port[]): Resources {
-  const wanted = rangesOf(ports.map(({ host }) => host))
-  if (wanted.length === 0) return Resources.empty
+  const requested = rangesOf(ports.map(({ host }) => host))
+  if (requested.length === 0) return Resources.empty
   const parts = resources.filter(({ name }) => name === 'ports').list()
   return Resources.of(
     parts.map((part): Resource => {
       const range = part.ranges?.range ?? []
-      const common = subtractRanges(range, subtractRanges(range, wanted))
+      const common = subtractRanges(range, subtractRanges(range, requested))
       return { ...part, ranges: { range: [...common] } }
     }),
   )

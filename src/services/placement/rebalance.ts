@@ -1,10 +1,10 @@
 // Chooses instances of an app that have to move, so that it is spread evenly again: over the values of its GROUP_BY constraints, or else over agents.
 
 import { Space } from '../../framework/packing.ts'
-import { type App, isResident, runsEverywhere } from '../model/app.ts'
+import { type App, isResident, isGlobalApp } from '../model/app.ts'
 import type { Instance } from '../model/instance.ts'
 import { fit } from './fit.ts'
-import type { Placing } from './placing.ts'
+import type { PlacementContext } from './context.ts'
 import { AGENT, siteOf, valueOf } from '../model/site.ts'
 import { Spread } from './spread.ts'
 
@@ -20,9 +20,9 @@ export function misplaced(
   app: App,
   instances: readonly Instance[],
   spaces: Iterable<Space>,
-  placing: Omit<Placing, 'instances'>,
+  placing: Omit<PlacementContext, 'instances'>,
 ): readonly Instance[] {
-  if (isResident(app) || runsEverywhere(app)) return []
+  if (isResident(app) || isGlobalApp(app)) return []
   const fields = app.constraints.filter(([, operator]) => operator === 'GROUP_BY')
   const open = [...spaces]
   const moved = new Set<Instance>()
@@ -65,7 +65,7 @@ function roomsBy(
   app: App,
   instances: readonly Instance[],
   spaces: readonly Space[],
-  placing: Omit<Placing, 'instances'>,
+  placing: Omit<PlacementContext, 'instances'>,
 ): ReadonlyMap<string, number> {
   const rooms = new Map<string, number>()
   const spread = new Spread(instances, spaces)

@@ -13,7 +13,7 @@ import type { ServiceState } from '../state/state.ts'
 
 const isVolume = ({ disk }: Kind): boolean => disk?.persistence !== undefined
 
-export const isKeptForReplica = (kind: Kind): boolean =>
+export const isReservedForReplica = (kind: Kind): boolean =>
   labelOf(kind, 'instance') !== undefined && !isVolume(kind)
 
 /** The resources that are reserved for the tasks of an instance (`reservationOf`). */

@@ -1,6 +1,6 @@
 // How long a killed instance keeps serving, so that load balancers can remove it first.
 
-import { type App, numberIn } from '../model/app.ts'
+import { type App, numericLabel } from '../model/app.ts'
 import type { Defaults } from '../state/settings.ts'
 
 /** In whole seconds. The label overrides `--shutdown_delay`. */
@@ -10,6 +10,6 @@ const LABEL = 'MARATHON_SHUTDOWN_DELAY_SECONDS'
 export function shutdownDelayMs(app: App, { shutdownDelayMs: usualMs = 0 }: Defaults): number {
   const ports = app.portDefinitions ?? app.container?.portMappings ?? []
   if (ports.length === 0) return 0
-  const own = numberIn(app, LABEL)
+  const own = numericLabel(app, LABEL)
   return own === undefined ? usualMs : own * 1000
 }

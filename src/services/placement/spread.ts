@@ -3,7 +3,7 @@
 
 import type { Space } from '../../framework/packing.ts'
 import { isTerminal } from '../../messages/status.ts'
-import { type App, runsEverywhere } from '../model/app.ts'
+import { type App, isGlobalApp } from '../model/app.ts'
 import type { Instance } from '../model/instance.ts'
 import { Groups } from './groups.ts'
 import { AGENT, type Site, siteOf, valueOf } from '../model/site.ts'
@@ -21,7 +21,7 @@ export class Spread {
    * of earlier ones.
    */
   constructor(instances: Iterable<Instance>, spaces: Iterable<Space>) {
-    this.#sites = Array.from(instances).filter(takesPlace)
+    this.#sites = Array.from(instances).filter(isCounted)
     this.#spaces = spaces
   }
 
@@ -75,7 +75,7 @@ export class Spread {
  * Whether constraints count an instance. One that is being killed counts until it has ended, and
  * one with volumes always, because it returns to them.
  */
-const takesPlace = ({ goal, state, localVolumes }: Instance): boolean =>
+const isCounted = ({ goal, state, localVolumes }: Instance): boolean =>
   goal !== 'expunge' && (!isTerminal(state) || localVolumes.length > 0)
 
 function count(counts: Map<string, number>, value: string | undefined): void {
@@ -83,19 +83,19 @@ function count(counts: Map<string, number>, value: string | undefined): void {
 }
 
 /** Constraints that count instances, GROUP_BY excepted. In a round of offers they only become stricter. */
-export function taken(app: App, site: Site, spread: Spread): string | undefined {
-  if (runsEverywhere(app) && spread.counts(AGENT).has(site.agentId))
+export function countViolation(app: App, site: Site, spread: Spread): string | undefined {
+  if (isGlobalApp(app) && spread.counts(AGENT).has(site.agentId))
     return 'this agent already runs an instance'
   const { constraints } = app
-  for (const [field, operator, wanted = ''] of constraints) {
-    const most = operator === 'UNIQUE' ? 1 : operator === 'MAX_PER' ? Number(wanted) : Infinity
-    const isFollowing = operator === 'CLUSTER' && wanted === ''
-    if (most === Infinity && !isFollowing) continue
+  for (const [field, operator, expected = ''] of constraints) {
+    const max = operator === 'UNIQUE' ? 1 : operator === 'MAX_PER' ? Number(expected) : Infinity
+    const isFollowing = operator === 'CLUSTER' && expected === ''
+    if (max === Infinity && !isFollowing) continue
     const value = valueOf(site, field)!
     const counts = spread.counts(field)
     const count = counts.get(value) ?? 0
-    if (count >= most) {
-      return `${field} '${value}' has ${count} of at most ${most} instances (${operator})`
+    if (count >= max) {
+      return `${field} '${value}' has ${count} of at most ${max} instances (${operator})`
     }
     const [first] = isFollowing ? counts.keys() : []
     if (first !== undefined && first !== value) {

@@ -3,15 +3,15 @@
 import type { Space } from '../../framework/packing.ts'
 import { fromMilli, toMilli } from '../../resources/milli.ts'
 import { Resources } from '../../resources/resources.ts'
-import { type App, hasOwnExecutor } from '../model/app.ts'
+import { type App, hasCustomExecutor } from '../model/app.ts'
 import { reservationOf } from '../model/instance.ts'
 import { choosePorts, type Port, portsIn } from './ports.ts'
-import type { Miss, Reason } from '../model/reason.ts'
-import type { Placing } from './placing.ts'
-import { isKeptForReplica, ownIn } from './reservation.ts'
+import type { OfferMismatch, Reason } from '../model/reason.ts'
+import type { PlacementContext } from './context.ts'
+import { isReservedForReplica, ownIn } from './reservation.ts'
 import { type Disk, disksFor } from './volumes.ts'
 
-export interface Taken {
+export interface Allocation {
   /** Resources of the task, without volumes. Those that an instance lacked so far are not reserved yet. */
   readonly task: Resources
   /** Resources of the app's custom executor; otherwise empty. */
@@ -32,8 +32,8 @@ export function take(
   app: App,
   space: Space,
   usable: Resources,
-  { replica, changesPorts, random }: Placing,
-): Taken | Miss {
+  { replica, changesPorts, random }: PlacementContext,
+): Allocation | OfferMismatch {
   const found = disksFor(replica?.bindings ?? [], space, usable)
   if ('reason' in found && found.reason !== 'InsufficientDisk') return found
   const disks = 'reason' in found ? [] : found
@@ -43,15 +43,16 @@ export function take(
     .filter(({ disk }) => disk === undefined)
 
   const own = { cpus: app.cpus, mem: app.mem, disk: app.disk, gpus: app.gpus }
-  const beside: Partial<typeof own> = (hasOwnExecutor(app) && app.executorResources) || {}
+  const executorNeeds: Partial<typeof own> = (hasCustomExecutor(app) && app.executorResources) || {}
   for (const [name, reason, unit] of AMOUNTS) {
     if (name === 'disk' && 'reason' in found) return found
-    const needed = toMilli(own[name] + (beside[name] ?? 0))
+    const needed = toMilli(own[name] + (executorNeeds[name] ?? 0))
     const offered = free.scalars().get(name) ?? 0
     if (needed > offered) {
       const [needs, has] = [fromMilli(needed), fromMilli(offered)]
-      const kept = space.resources.subtract(usable).filter(isKeptForReplica).get(name)
-      const more = kept > 0 ? `, and ${kept} reserved for stopped instances with volumes` : ''
+      const reserved = space.resources.subtract(usable).filter(isReservedForReplica).get(name)
+      const more =
+        reserved > 0 ? `, and ${reserved} reserved for stopped instances with volumes` : ''
       return { reason, message: `needs ${needs} ${unit}, this offer has ${has}${more}` }
     }
   }
@@ -59,7 +60,7 @@ export function take(
     replica?.instance && !changesPorts ? ownIn(free, reservationOf(replica.instance)) : undefined
   const ports = choosePorts(app, free.ports(), random, reserved?.ports())
   if (typeof ports === 'string') return { reason: 'InsufficientPorts', message: ports }
-  const executor = free.find(beside)!
+  const executor = free.find(executorNeeds)!
   const task = free.subtract(executor).find(own)!.add(portsIn(free, ports))
   return { task, executor, ports, disks }
 }

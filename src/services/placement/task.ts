@@ -6,17 +6,17 @@ import type { ContainerInfo } from '../../messages/container.ts'
 import type { DiscoveryInfo } from '../../messages/discovery.ts'
 import type { Resource } from '../../messages/resource.ts'
 import type { ExecutorInfo, TaskInfo } from '../../messages/task.ts'
-import { type App, hasOwnExecutor, isResident, runsEverywhere } from '../model/app.ts'
+import { type App, hasCustomExecutor, isResident, isGlobalApp } from '../model/app.ts'
 import { checkInfo, healthCheck } from './checks.ts'
 import { containerInfo, labelsOf } from './container.ts'
-import { environment, type Surroundings } from './environment.ts'
+import { environment, type TaskContext } from './environment.ts'
 import { serviceName } from '../model/ids.ts'
 import type { Port } from './ports.ts'
 
 /** How long a draining agent waits for an instance's replacement at most. */
 const DRAIN_DELAY_MS = minutes(5)
 
-export interface LaunchInfo extends Surroundings {
+export interface LaunchInfo extends TaskContext {
   readonly agentId: string
   /** Resources of the task, including volumes. */
   readonly resources: Resource[]
@@ -37,14 +37,14 @@ export function taskInfo(app: App, info: LaunchInfo): TaskInfo {
     ...(delayMs > 0 && { shutdown_delay: { nanoseconds: delayMs * 1e6 } }),
     // No other agent can take an instance with volumes, or one of a global app.
     ...(!isResident(app) &&
-      !runsEverywhere(app) && { drain_delay: { nanoseconds: DRAIN_DELAY_MS * 1e6 } }),
+      !isGlobalApp(app) && { drain_delay: { nanoseconds: DRAIN_DELAY_MS * 1e6 } }),
   }
   return {
     name: serviceName(app.id),
     task_id: { value: taskId },
     agent_id: { value: info.agentId },
     resources: info.resources,
-    ...(hasOwnExecutor(app)
+    ...(hasCustomExecutor(app)
       ? { executor: executorInfo(app, info, container) }
       : { command: command(app, info), ...(container && { container }) }),
     ...(health_check && { health_check }),
@@ -62,14 +62,14 @@ function command(app: App, info: LaunchInfo): CommandInfo {
   const [program = ''] = args
   const hasImage = container?.docker !== undefined
   return {
-    ...surroundings(app, info),
+    ...baseCommand(app, info),
     ...(cmd !== undefined
       ? { shell: true, value: cmd }
       : { shell: false, ...(!hasImage && { value: program }), arguments: [...args] }),
   }
 }
 
-function surroundings({ fetch, user, ...app }: App, info: LaunchInfo): CommandInfo {
+function baseCommand({ fetch, user, ...app }: App, info: LaunchInfo): CommandInfo {
   const uris = fetch.map(({ uri: value, extract, executable, cache, destPath }) => ({
     value,
     extract,
@@ -97,7 +97,7 @@ function executorInfo(
     type: 'CUSTOM',
     executor_id: { value: `marathon-${info.taskId}` },
     name: serviceName(app.id),
-    command: { ...surroundings(app, info), shell: true, value },
+    command: { ...baseCommand(app, info), shell: true, value },
     resources: info.ofExecutor,
     ...(container && { container }),
   }

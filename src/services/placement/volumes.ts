@@ -7,7 +7,7 @@ import type { Resource } from '../../messages/resource.ts'
 import { Resources } from '../../resources/resources.ts'
 import type { PersistentVolume } from '../model/app.ts'
 import { mismatch } from '../model/constraints.ts'
-import type { Miss } from '../model/reason.ts'
+import type { OfferMismatch } from '../model/reason.ts'
 import { type Claim, operationId, type VolumeRecord } from '../model/volume.ts'
 import { reservationFor, reserve, reservedAs } from './reservation.ts'
 
@@ -36,7 +36,7 @@ export function disksFor(
   bindings: readonly Binding[],
   space: Space,
   free: Resources,
-): readonly Disk[] | Miss {
+): readonly Disk[] | OfferMismatch {
   let left = free
   const disks: Disk[] = []
   for (const binding of bindings) {
@@ -48,7 +48,7 @@ export function disksFor(
   return disks
 }
 
-function diskFor(binding: Binding, space: Space, free: Resources): Disk | Miss {
+function diskFor(binding: Binding, space: Space, free: Resources): Disk | OfferMismatch {
   const { claim, volume } = binding
   const { size, type } = claim.persistent
   if (!volume) {

@@ -5,12 +5,12 @@ import { messageOf } from '../../base/errors.ts'
 import { addressToCheck } from '../placement/checks.ts'
 import { agentChecks, type App, type HealthCheck, type ReadinessCheck } from '../model/app.ts'
 import type { Instance } from '../model/instance.ts'
-import { checked, type Result } from '../model/health.ts'
+import { applyCheckResult, type Result } from '../model/health.ts'
 import type { CheckResponse, ServiceContext } from '../state/context.ts'
 import { applyCheck } from './updates.ts'
 
 /** A probe of a port. `page` is absent for a plain TCP check. */
-export interface Question {
+export interface Probe {
   readonly host: string
   readonly port: number
   readonly page?: { readonly scheme: 'http' | 'https'; readonly path: string }
@@ -21,11 +21,11 @@ export interface Question {
  * Resolves to the HTTP response, or to status 200 if a TCP check has connected. Rejects if there is
  * no response before `signal` is aborted. The body is read only if `keepsBody`.
  */
-export type Ask = (question: Question, signal: AbortSignal) => Promise<CheckResponse>
+export type SendProbe = (probe: Probe, signal: AbortSignal) => Promise<CheckResponse>
 
 /** The network and the timers of the actor. */
 export interface CheckerHost {
-  readonly ask: Ask
+  readonly ask: SendProbe
   delay(ms: number, run: () => unknown): Timer
   resume<T>(promise: Promise<T>): Promise<T>
 }
@@ -49,24 +49,24 @@ export class Checker {
     if (!app || instance.state !== 'TASK_RUNNING') return
     const byAgent = agentChecks(app)
     for (const [index, { protocol }] of app.healthChecks.entries())
-      if (!byAgent.includes(index) && protocol !== 'COMMAND') this.#begin(instance.id, index)
-    if (!instance.isReady && app.readinessChecks.length > 0) this.#begin(instance.id, READY)
+      if (!byAgent.includes(index) && protocol !== 'COMMAND') this.#start(instance.id, index)
+    if (!instance.isReady && app.readinessChecks.length > 0) this.#start(instance.id, READY)
   }
 
-  #begin(id: string, index: number): void {
+  #start(id: string, index: number): void {
     const key = `${id} ${index}`
     if (this.#active.has(key)) return
     this.#active.add(key)
-    void this.#check(id, index).then(againMs => {
-      if (againMs === undefined) this.#active.delete(key)
-      else this.#again(key, id, index, againMs)
+    void this.#check(id, index).then(intervalMs => {
+      if (intervalMs === undefined) this.#active.delete(key)
+      else this.#schedule(key, id, index, intervalMs)
     })
   }
 
-  #again(key: string, id: string, index: number, ms: number): void {
+  #schedule(key: string, id: string, index: number, ms: number): void {
     this.#host.delay(ms, () => {
       this.#active.delete(key)
-      this.#begin(id, index)
+      this.#start(id, index)
     })
   }
 
@@ -92,13 +92,13 @@ export class Checker {
     const check = app.healthChecks[index]
     if (!check || agentChecks(app).includes(index)) return undefined
     const place = addressToCheck(app, check, instance)
-    const question = place && { ...place, ...pageOf(check) }
-    const { reply, cause } = await this.#result(question, check.timeoutSeconds)
+    const probe = place && { ...place, ...pageOf(check) }
+    const { reply, cause } = await this.#result(probe, check.timeoutSeconds)
     const status = reply?.status
     const isIgnored = check.ignoreHttp1xx === true && status !== undefined && status < 200
     if (!isIgnored) {
       const result = resultOf(status, cause)
-      this.#apply(instance, (of, now) => checked(of, now, index, result, this.#s.now()))
+      this.#apply(instance, (of, now) => applyCheckResult(of, now, index, result, this.#s.now()))
     }
     return check.intervalSeconds * 1000
   }
@@ -118,14 +118,14 @@ export class Checker {
   }
 
   async #result(
-    question: Question | undefined,
+    probe: Probe | undefined,
     timeoutSeconds: number,
   ): Promise<{ readonly reply?: CheckResponse; readonly cause?: string }> {
-    if (!question) return { cause: 'the instance has no such port' }
+    if (!probe) return { cause: 'the instance has no such port' }
     const stop = new AbortController()
     const timer = this.#host.delay(timeoutSeconds * 1000, () => stop.abort())
     try {
-      return { reply: await this.#host.resume(this.#host.ask(question, stop.signal)) }
+      return { reply: await this.#host.resume(this.#host.ask(probe, stop.signal)) }
     } catch (error) {
       const cause = stop.signal.aborted
         ? `no response within ${timeoutSeconds} s`
@@ -139,7 +139,7 @@ export class Checker {
 
 const pathOf = (path = '/'): string => (path.startsWith('/') ? path : `/${path}`)
 
-function pageOf({ protocol, path }: HealthCheck): Pick<Question, 'page'> {
+function pageOf({ protocol, path }: HealthCheck): Pick<Probe, 'page'> {
   if (protocol.includes('TCP')) return {}
   return { page: { scheme: protocol.includes('HTTPS') ? 'https' : 'http', path: pathOf(path) } }
 }
@@ -153,7 +153,7 @@ function readiness(
   app: App,
   instance: Instance,
   { protocol, path, portName, preserveLastResponse: keepsBody }: ReadinessCheck,
-): Question | undefined {
+): Probe | undefined {
   const place = addressToCheck(app, { portName }, instance)
   const scheme = protocol === 'HTTPS' ? 'https' : 'http'
   return place && { ...place, page: { scheme, path: pathOf(path) }, keepsBody }

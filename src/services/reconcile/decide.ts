@@ -7,12 +7,12 @@ import { InstanceSets } from './instance-sets.ts'
 import {
   type Change,
   type Decision,
-  type Facts,
+  type DecisionInputs,
   type Launches,
   launchCount,
 } from '../model/decision.ts'
 import { isHealthy, isServing, wasHealthy } from '../model/health.ts'
-import { take, weakestFirst } from '../model/kill-order.ts'
+import { take, killOrder } from '../model/kill-order.ts'
 import { waitsFor } from './waits.ts'
 
 /** After this time, instances that have found no room are not expected soon. */
@@ -42,7 +42,7 @@ export function decide(
   instances: Iterable<Instance>,
   change: Change,
   nowMs: number,
-  facts: Facts = {},
+  facts: DecisionInputs = {},
 ): Decision {
   if (change === 'StartApplication') return NOTHING
   if (change === 'StopApplication') return remove(app, instances, nowMs, facts)
@@ -65,14 +65,14 @@ export function decide(
 }
 
 function decision(
-  { kill, expunge, forget, blocked, againAtMs }: InstanceSets,
+  { kill, expunge, forget, blocked, wakeAtMs }: InstanceSets,
   launches: Launches,
   isDone: boolean,
   waits: string,
-  { heldUntilMs }: Facts,
+  { backoffUntilMs }: DecisionInputs,
 ): Decision {
-  const isHeld = launchCount(launches) > 0 && heldUntilMs !== undefined
-  const nextMs = isHeld ? Math.min(heldUntilMs, againAtMs) : againAtMs
+  const isHeld = launchCount(launches) > 0 && backoffUntilMs !== undefined
+  const nextMs = isHeld ? Math.min(backoffUntilMs, wakeAtMs) : wakeAtMs
   const decided = {
     ...launches,
     kill,
@@ -82,11 +82,16 @@ function decision(
     waitsFor: waits,
     ...(blocked.size > 0 && { isBlocked: true }),
   }
-  return nextMs === Infinity ? decided : { ...decided, againAtMs: nextMs }
+  return nextMs === Infinity ? decided : { ...decided, wakeAtMs: nextMs }
 }
 
 /** Instances that can be reached are killed, and the others when they are back. Volumes stay. */
-function remove(app: App, instances: Iterable<Instance>, nowMs: number, facts: Facts): Decision {
+function remove(
+  app: App,
+  instances: Iterable<Instance>,
+  nowMs: number,
+  facts: DecisionInputs,
+): Decision {
   const sets = new InstanceSets(
     app,
     instances,
@@ -95,19 +100,19 @@ function remove(app: App, instances: Iterable<Instance>, nowMs: number, facts: F
     true,
   )
   const all = [...sets.current, ...sets.old]
-  const isAway = ({ state }: Instance): boolean => state === 'TASK_UNREACHABLE'
-  const unseen = [...all.filter(isAway), ...sets.inactive, ...sets.unseen]
-  for (const instance of unseen) sets.giveUp(instance)
+  const isUnreachable = ({ state }: Instance): boolean => state === 'TASK_UNREACHABLE'
+  const unseen = [...all.filter(isUnreachable), ...sets.inactive, ...sets.unseen]
+  for (const instance of unseen) sets.abandon(instance)
   sets.current = []
   sets.old = []
   sets.awaited = []
   sets.stop(
-    all.filter(instance => !isAway(instance)),
+    all.filter(instance => !isUnreachable(instance)),
     'removed',
   )
-  const nobody = { start: 0, replicas: [] }
-  const isDone = sets.ending === 0
-  return decision(sets, nobody, isDone, waitsFor(app, sets, nobody, facts, true), facts)
+  const noLaunches = { start: 0, replicas: [] }
+  const isDone = sets.stopping === 0
+  return decision(sets, noLaunches, isDone, waitsFor(app, sets, noLaunches, facts, true), facts)
 }
 
 /**
@@ -119,15 +124,15 @@ function remove(app: App, instances: Iterable<Instance>, nowMs: number, facts: F
  *
  * Instances that find no room could be missing for ever. When they have waited for `NO_ROOM_MS`, only instances that have been placed count.
  */
-function killFailing(app: App, sets: InstanceSets, nowMs: number, facts: Facts): void {
-  const { failing, current, old, ending } = sets
+function killFailing(app: App, sets: InstanceSets, nowMs: number, facts: DecisionInputs): void {
+  const { failing, current, old, stopping } = sets
   if (failing.length === 0) return
   const served = (instance: Instance): boolean => wasHealthy(sets.definition(instance), instance)
   const serving = current.filter(served).length + old.filter(served).length
   const present = current.length + old.length
   const noRoomAtMs = (facts.unplacedSinceMs ?? Infinity) + NO_ROOM_MS
   if (nowMs < noRoomAtMs) sets.wakeAt(noRoomAtMs)
-  const size = nowMs < noRoomAtMs ? app.instances : Math.min(app.instances, present + ending)
+  const size = nowMs < noRoomAtMs ? app.instances : Math.min(app.instances, present + stopping)
   const missing = Math.max(size, present) - serving
   const share = Math.max(1, Math.floor(size / 4))
   const killed = take(failing, failing.length, share - missing, served)
@@ -138,14 +143,18 @@ function killFailing(app: App, sets: InstanceSets, nowMs: number, facts: Facts):
 }
 
 /** Which replicas run follows from the number of instances alone, never from their age or health. */
-function killScaledAway(app: App, sets: InstanceSets, { replicaOf }: Facts): void {
+function killScaledAway(app: App, sets: InstanceSets, { replicaOf }: DecisionInputs): void {
   if (!replicaOf) return
   const isSurplus = (instance: Instance): boolean => (replicaOf(instance) ?? -1) >= app.instances
   sets.stop([...sets.current, ...sets.old].filter(isSurplus), 'surplus')
 }
 
 /** Lets a drain go on if no other agent has room for the replacements. */
-function killUnreplaceable(sets: InstanceSets, nowMs: number, { unplacedSinceMs }: Facts): void {
+function killUnreplaceable(
+  sets: InstanceSets,
+  nowMs: number,
+  { unplacedSinceMs }: DecisionInputs,
+): void {
   const draining = sets.old.filter(({ isDraining }) => isDraining)
   if (draining.length === 0 || unplacedSinceMs === undefined) return
   const atMs = unplacedSinceMs + DRAIN_NO_ROOM_MS
@@ -153,13 +162,18 @@ function killUnreplaceable(sets: InstanceSets, nowMs: number, { unplacedSinceMs 
   else sets.wakeAt(atMs)
 }
 
-function killSurplus(app: App, sets: InstanceSets, { keep }: Capacity, { rank }: Facts): void {
+function killSurplus(
+  app: App,
+  sets: InstanceSets,
+  { minHealthy }: Capacity,
+  { rank }: DecisionInputs,
+): void {
   const all = sets.current
   const surplus = all.length - app.instances
   if (surplus <= 0) return
   const serves = (instance: Instance): boolean => isHealthy(sets.definition(instance), instance)
-  const weakest = weakestFirst(app, all, serves)
-  const spare = all.filter(serves).length - keep
+  const weakest = killOrder(app, all, serves)
+  const spare = all.filter(serves).length - minHealthy
   sets.stop(take(rank?.(app, weakest) ?? weakest, surplus, spare, serves), 'surplus')
 }
 
@@ -170,9 +184,9 @@ function killSurplus(app: App, sets: InstanceSets, { keep }: Capacity, { rank }:
 function replaceOld(
   app: App,
   sets: InstanceSets,
-  { keep }: Capacity,
+  { minHealthy }: Capacity,
   nowMs: number,
-  { whyNoRoom, isFailing, sinceMs = Infinity }: Facts,
+  { whyNoRoom, isFailing, sinceMs = Infinity }: DecisionInputs,
 ): void {
   const isHealthyOld = (instance: Instance): boolean =>
     isHealthy(sets.definition(instance), instance)
@@ -186,8 +200,8 @@ function replaceOld(
   const idle = sets.old.filter(it => (isRestored(it) ? it.state === 'TASK_UNREACHABLE' : !runs(it)))
   const serving = sets.current.filter(serves).length
   const surplus = sets.current.length - app.instances
-  const extra = surplus > 0 ? weakestFirst(app, sets.current, serves).slice(0, surplus) : []
-  const count = running.length + serving - extra.filter(serves).length - keep
+  const extra = surplus > 0 ? killOrder(app, sets.current, serves).slice(0, surplus) : []
+  const count = running.length + serving - extra.filter(serves).length - minHealthy
   // An instance of the new version shows that there is room, unless each has its own agent.
   if (whyNoRoom && (isResident(app) || (count > 0 && sets.current.length === 0))) {
     for (const instance of isResident(app) ? sets.old.filter(isReachable) : running) {
@@ -199,25 +213,25 @@ function replaceOld(
   const replaceable = running.filter(instance => !sets.blocked.has(instance))
   // Of the healthy ones, those go first that a drain is about to end anyway.
   const rank = (it: Instance): number => (!isHealthyOld(it) ? 0 : it.isDraining ? 1 : 2)
-  const order = count > 0 ? weakestFirst(app, replaceable, isHealthyOld) : []
+  const order = count > 0 ? killOrder(app, replaceable, isHealthyOld) : []
   const replaced = order.toSorted((a, b) => rank(a) - rank(b)).slice(0, Math.max(0, count))
-  for (const instance of sets.inactive) if (!sets.isCurrent(instance)) sets.giveUp(instance)
+  for (const instance of sets.inactive) if (!sets.isCurrent(instance)) sets.abandon(instance)
   sets.stop(extra, 'surplus')
   sets.stop([...idle.filter(instance => !sets.blocked.has(instance)), ...replaced], 'old')
 }
 
 /** How many instances are missing of those that have to serve, as far as there may be more. */
-function missingCapacity(app: App, { keep, cap }: Capacity, sets: InstanceSets): number {
+function missingCapacity(app: App, { minHealthy, maxTotal }: Capacity, sets: InstanceSets): number {
   const staying = sets.old.filter(({ isDraining }) => !isDraining).length
   const serving = sets.current.filter(it => isServing(app, it) && sets.isAvailable(it)).length
-  return Math.max(0, Math.min(keep - staying - serving, cap - sets.total))
+  return Math.max(0, Math.min(minHealthy - staying - serving, maxTotal - sets.total))
 }
 
 /** Starts the missing instances, as far as `cap` allows. */
-function launch(app: App, { cap }: Capacity, sets: InstanceSets, restore: number): Launches {
+function launch(app: App, { maxTotal }: Capacity, sets: InstanceSets, restore: number): Launches {
   // A drain has a deadline, so an app that allows extra instances gets all replacements at once.
-  const draining = cap > app.instances ? sets.old.filter(it => it.isDraining).length : 0
-  const room = Math.max(cap, app.instances + draining) - sets.total - restore
+  const draining = maxTotal > app.instances ? sets.old.filter(it => it.isDraining).length : 0
+  const room = Math.max(maxTotal, app.instances + draining) - sets.total - restore
   const count = Math.max(0, Math.min(app.instances - sets.current.length, room))
   if (!isResident(app)) return { start: count, replicas: [] }
   const replicas: number[] = []
@@ -228,17 +242,17 @@ function launch(app: App, { cap }: Capacity, sets: InstanceSets, restore: number
 }
 
 function isUpgraded(app: App, sets: InstanceSets): boolean {
-  const { current, old, ending } = sets
-  const isComplete = old.length === 0 && ending === 0 && current.length === app.instances
+  const { current, old, stopping } = sets
+  const isComplete = old.length === 0 && stopping === 0 && current.length === app.instances
   return (
     isComplete && current.every(instance => hasPassed(app, instance) && sets.isAvailable(instance))
   )
 }
 
 /** A scaling does not wait for the checks of instances that were started before it. */
-function isScaled(app: App, sets: InstanceSets, { sinceMs = 0 }: Facts): boolean {
+function isScaled(app: App, sets: InstanceSets, { sinceMs = 0 }: DecisionInputs): boolean {
   const all = [...sets.current, ...sets.old]
-  const isComplete = sets.ending === 0 && all.length === app.instances
+  const isComplete = sets.stopping === 0 && all.length === app.instances
   const isOk = (instance: Instance): boolean =>
     instance.stagedAtMs < sinceMs || hasPassed(sets.definition(instance), instance)
   return isComplete && all.every(isOk)

@@ -4,17 +4,17 @@
 import { withFields } from '../../base/with-fields.ts'
 import { type App, isResident, type Version } from '../model/app.ts'
 import { type Instance, inactiveAtMs, isCurrent } from '../model/instance.ts'
-import type { Facts, Kill } from '../model/decision.ts'
-import { type Fatal, failedCheck, fatalChecks } from '../model/health.ts'
+import type { DecisionInputs, Kill } from '../model/decision.ts'
+import { type KillingCheck, failedCheck, killingChecks } from '../model/health.ts'
 import { failureOf } from './status.ts'
 
 /** A kill is repeated after this time. If the agent has said that the task is being killed, its grace period comes on top. */
 export const KILL_RETRY_MS = 10_000
 const LAUNCH_TIMEOUT_MS = 300_000
 
-interface Standard {
+interface VersionChecks {
   readonly app: App
-  readonly fatal: readonly Fatal[]
+  readonly fatal: readonly KillingCheck[]
 }
 
 export class InstanceSets {
@@ -27,13 +27,13 @@ export class InstanceSets {
   /** Unreachable, and to be killed when they are back. */
   readonly unseen: Instance[] = []
   /** Replicas that have an idle instance. */
-  readonly #resting = new Set<number>()
+  readonly #idle = new Set<number>()
   /** Replicas that have a task, in whatever state. */
   readonly occupied = new Set<number>()
   /** Members of `current` and `old` that have failed too many health checks. */
   readonly failing: Instance[] = []
   /** Number of tasks that are being killed. */
-  ending = 0
+  stopping = 0
   /** Instances that are to end, but on agents that may be back at any time. */
   awaited: Instance[] = []
   /** Old instances that go on, because their agents have no room for the new version, and why. */
@@ -41,12 +41,12 @@ export class InstanceSets {
   readonly kill: Kill[] = []
   readonly expunge: Instance[] = []
   readonly forget: Instance[] = []
-  againAtMs = Number.POSITIVE_INFINITY
+  wakeAtMs = Number.POSITIVE_INFINITY
   readonly #app: App
-  readonly #facts: Facts
+  readonly #facts: DecisionInputs
   readonly #nowMs: number
   /** Definitions by which instances are judged, and their fatal checks. */
-  readonly #standards = new Map<Version, Standard>()
+  readonly #checks = new Map<Version, VersionChecks>()
   readonly isCurrent: (instance: Instance) => boolean
   readonly #expungeAfterMs: number
 
@@ -55,41 +55,41 @@ export class InstanceSets {
     app: App,
     instances: Iterable<Instance>,
     nowMs: number,
-    facts: Facts,
+    facts: DecisionInputs,
     isDeploying: boolean,
   ) {
     this.isCurrent = instance => (isDeploying ? isCurrent(app, instance) : !instance.isDraining)
     this.#app = app
     this.#facts = facts
     this.#nowMs = nowMs
-    this.#standards.set(app.versionInfo.lastConfigChangeAt, { app, fatal: fatalChecks(app) })
+    this.#checks.set(app.versionInfo.lastConfigChangeAt, { app, fatal: killingChecks(app) })
     const strategy = isResident(app) ? 'disabled' : app.unreachableStrategy
     this.#expungeAfterMs = strategy === 'disabled' ? Infinity : strategy.expungeAfterSeconds * 1000
-    for (const instance of instances) this.#enter(instance)
+    for (const instance of instances) this.#classify(instance)
   }
 
   /** The definition by which the instance is judged. */
   definition(instance: Instance): App {
-    return this.#standard(instance).app
+    return this.#checksOf(instance).app
   }
 
-  failedCheck(instance: Instance): Fatal | undefined {
-    return failedCheck(this.#standard(instance).fatal, instance)
+  failedCheck(instance: Instance): KillingCheck | undefined {
+    return failedCheck(this.#checksOf(instance).fatal, instance)
   }
 
-  #standard(instance: Instance): Standard {
-    const known = this.#standards.get(instance.version)
+  #checksOf(instance: Instance): VersionChecks {
+    const known = this.#checks.get(instance.version)
     if (known) return known
     const { definitionOf, before } = this.#facts
     const app = definitionOf?.(instance) ?? before ?? this.#app
-    const standard = { app, fatal: fatalChecks(app) }
-    this.#standards.set(instance.version, standard)
+    const standard = { app, fatal: killingChecks(app) }
+    this.#checks.set(instance.version, standard)
     return standard
   }
 
   /** Tasks that may run now. */
   get total(): number {
-    return this.current.length + this.old.length + this.ending + this.awaited.length
+    return this.current.length + this.old.length + this.stopping + this.awaited.length
   }
 
   /** Kills instances that counted so far. `blame` gives the message of the failure to record. */
@@ -109,7 +109,7 @@ export class InstanceSets {
   }
 
   /** Gives up an unreachable instance: it is killed if it comes back. */
-  giveUp(instance: Instance): void {
+  abandon(instance: Instance): void {
     this.expunge.push({ ...instance, goal: 'expunge' })
   }
 
@@ -124,14 +124,14 @@ export class InstanceSets {
   }
 
   wakeAt(ms: number): void {
-    if (ms < this.againAtMs) this.againAtMs = ms
+    if (ms < this.wakeAtMs) this.wakeAtMs = ms
   }
 
-  #enter(instance: Instance): void {
+  #classify(instance: Instance): void {
     const { goal, state } = instance
     const replica = this.#facts.replicaOf?.(instance)
     if (replica !== undefined && (goal === 'run' || goal === 'stop')) this.occupied.add(replica)
-    if (goal === 'rest') this.#rest(instance, replica)
+    if (goal === 'rest') this.#addIdle(instance, replica)
     else if (goal !== 'run') this.#stopping(instance)
     else if (state === 'TASK_UNREACHABLE') this.#unreachable(instance)
     else if (state === 'TASK_KILLING') this.#end(instance)
@@ -139,10 +139,10 @@ export class InstanceSets {
     else this.#launching(instance)
   }
 
-  #rest(instance: Instance, replica: number | undefined): void {
+  #addIdle(instance: Instance, replica: number | undefined): void {
     if (replica === Infinity) return
-    if (replica === undefined || this.#resting.has(replica)) this.forget.push(instance)
-    else this.#resting.add(replica)
+    if (replica === undefined || this.#idle.has(replica)) this.forget.push(instance)
+    else this.#idle.add(replica)
   }
 
   #count(instance: Instance): void {
@@ -167,7 +167,7 @@ export class InstanceSets {
   #unreachable(instance: Instance): void {
     const sinceMs = instance.unreachableSinceMs ?? this.#nowMs
     const expungeAtMs = sinceMs + this.#expungeAfterMs
-    if (expungeAtMs <= this.#nowMs) return this.giveUp(instance)
+    if (expungeAtMs <= this.#nowMs) return this.abandon(instance)
     this.wakeAt(expungeAtMs)
     const atMs = inactiveAtMs(this.#app, instance, this.#nowMs)
     if (atMs <= this.#nowMs) {
@@ -181,10 +181,10 @@ export class InstanceSets {
   /** An instance that is to be stopped. */
   #stopping(instance: Instance): void {
     const { goal, state, killedAtMs } = instance
-    const isAway = state === 'TASK_UNREACHABLE'
-    if (isAway && goal === 'expunge') return
+    const isUnreachable = state === 'TASK_UNREACHABLE'
+    if (isUnreachable && goal === 'expunge') return
     this.#end(instance)
-    if (isAway) {
+    if (isUnreachable) {
       this.unseen.push(instance)
       return
     }
@@ -199,7 +199,7 @@ export class InstanceSets {
 
   #end(instance: Instance): void {
     if (instance.state !== 'TASK_UNREACHABLE') {
-      this.ending++
+      this.stopping++
       return
     }
     const atMs = inactiveAtMs(this.#app, instance, this.#nowMs)

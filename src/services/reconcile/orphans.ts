@@ -10,14 +10,14 @@ export interface OrphanDecision {
   readonly kill: readonly Instance[]
   readonly forget: readonly Instance[]
   /** When to retry, in case a kill was lost. */
-  readonly againAtMs: number
+  readonly wakeAtMs: number
 }
 
 export function stopOrphans(instances: Iterable<Instance>, nowMs: number): OrphanDecision {
   const put: Instance[] = []
   const kill: Instance[] = []
   const forget: Instance[] = []
-  let againAtMs = Infinity
+  let wakeAtMs = Infinity
   for (const instance of instances) {
     const { goal, state, killedAtMs = -Infinity } = instance
     if (goal === 'rest') forget.push(instance)
@@ -27,8 +27,8 @@ export function stopOrphans(instances: Iterable<Instance>, nowMs: number): Orpha
     } else {
       const isDue = goal === 'run' || nowMs < killedAtMs || nowMs >= killedAtMs + KILL_RETRY_MS
       if (isDue) kill.push({ ...instance, goal: 'stop', killedAtMs: nowMs })
-      againAtMs = Math.min(againAtMs, (isDue ? nowMs : killedAtMs) + KILL_RETRY_MS)
+      wakeAtMs = Math.min(wakeAtMs, (isDue ? nowMs : killedAtMs) + KILL_RETRY_MS)
     }
   }
-  return { put: [...put, ...kill], kill, forget, againAtMs }
+  return { put: [...put, ...kill], kill, forget, wakeAtMs }
 }

@@ -9,10 +9,10 @@ import {
   isResident,
   MAX_FAILURES,
   MIN_READY_SECONDS,
-  numberIn,
-  runsEverywhere,
+  numericLabel,
+  isGlobalApp,
 } from '../model/app.ts'
-import { type Decision, type Facts, launchCount } from '../model/decision.ts'
+import { type Decision, type DecisionInputs, launchCount } from '../model/decision.ts'
 import type { Deployment } from '../model/deployment.ts'
 import { healthySinceMs } from '../model/health.ts'
 import { type Instance, isCurrent } from '../model/instance.ts'
@@ -41,7 +41,7 @@ export interface Effects {
   /** Failed deployments, each with the definitions to roll back to. */
   readonly failed: Progress[]
   /** When to reconcile again, even if nothing has happened by then. */
-  againAtMs: number
+  wakeAtMs: number
 }
 
 /** A broken program usually exits within this time, before it has replaced a working one. */
@@ -55,19 +55,19 @@ export function reconcile(s: ServiceContext): Effects {
   if (nowMs < s.reconciledAtMs) for (const id of s.decisions.keys()) s.dirty.add(id)
   s.reconciledAtMs = nowMs
   const volumeDueMs = expireUnconfirmed(s, nowMs)
-  const effects: Effects = { kills: [], events: [], failed: [], againAtMs: Infinity }
+  const effects: Effects = { kills: [], events: [], failed: [], wakeAtMs: Infinity }
   for (let round = 0; round < MAX_ROUNDS; round++) {
-    effects.againAtMs = volumeDueMs
+    effects.wakeAtMs = volumeDueMs
     reconcileOnce(s, effects)
     if (s.dirty.size === 0) break
   }
-  for (const [, atMs] of deadlines(s)) effects.againAtMs = Math.min(effects.againAtMs, atMs)
+  for (const [, atMs] of deadlines(s)) effects.wakeAtMs = Math.min(effects.wakeAtMs, atMs)
   return effects
 }
 
 function* deadlines({ decisions, orphans }: ServiceContext): Generator<[AppId, number]> {
   for (const [id, { decision }] of decisions)
-    if (decision.againAtMs !== undefined) yield [id, decision.againAtMs]
+    if (decision.wakeAtMs !== undefined) yield [id, decision.wakeAtMs]
   yield* orphans
 }
 
@@ -85,7 +85,7 @@ function reconcileOnce(s: ServiceContext, effects: Effects): void {
       // The app is new and its step has not come, or it is gone.
       if (!progress.decisions.has(id)) dropApp(s, id)
     }
-    effects.againAtMs = Math.min(effects.againAtMs, progress.againAtMs ?? Infinity)
+    effects.wakeAtMs = Math.min(effects.wakeAtMs, progress.wakeAtMs ?? Infinity)
     applyProgress(s, deployment, progress, effects)
   }
   for (const id of [...dirty]) {
@@ -115,7 +115,7 @@ function reconcileApp(
   if (!isDirty && last?.app === app && last.change === change) return last.decision
 
   const recoversAtMs = resetAfterHealthyRun(s, app)
-  const heldUntilMs = s.backoffs.until(app, nowMs)
+  const backoffUntilMs = s.backoffs.until(app, nowMs)
   const fallback = fallbackOf(s, app, previous)
   const decided = decide(app, state.instancesOf(app.id).values(), change, nowMs, {
     ...facts,
@@ -124,17 +124,17 @@ function reconcileApp(
     definitionOf: instance => state.definitionOf(instance),
     launchTimeoutMs: s.settings.launchTimeoutMs,
     rank,
-    unplacedSinceMs: heldUntilMs ?? s.queue.get(app.id)?.unplacedSinceMs ?? nowMs,
+    unplacedSinceMs: backoffUntilMs ?? s.queue.get(app.id)?.unplacedSinceMs ?? nowMs,
     minReadyMs: minReadyMs(s, app),
-    ...(heldUntilMs !== undefined && { heldUntilMs }),
+    ...(backoffUntilMs !== undefined && { backoffUntilMs }),
   })
   const fallbackHeldMs = fallback && decided.restore ? s.backoffs.until(fallback, nowMs) : undefined
   const dueMs = Math.min(recoversAtMs, fallbackHeldMs ?? Infinity)
   const decision =
-    dueMs < (decided.againAtMs ?? Infinity) ? { ...decided, againAtMs: dueMs } : decided
+    dueMs < (decided.wakeAtMs ?? Infinity) ? { ...decided, againAtMs: dueMs } : decided
   s.orphans.delete(app.id)
   s.decisions.set(app.id, { app, change, decision })
-  enqueue(s, app.id, app, decision, heldUntilMs)
+  enqueue(s, app.id, app, decision, backoffUntilMs)
   const restoring = { start: decision.restore ?? 0, replicas: [], kill: [] }
   enqueue(s, fallbackKey(app.id), fallback ?? app, restoring, fallbackHeldMs)
   for (const { instance, why, failure } of decision.kill) {
@@ -158,11 +158,14 @@ function fallbackOf(s: ServiceContext, app: App, previous: App | undefined): App
   if (!previous || (s.failures.streak(app)?.count ?? 0) < FAILING) return undefined
   const isOlder = previous.versionInfo.lastConfigChangeAt !== app.versionInfo.lastConfigChangeAt
   // The new version may have changed the data in volumes, and a global app has no spare agents.
-  const isFixed = [app, previous].some(it => isResident(it) || runsEverywhere(it))
+  const isFixed = [app, previous].some(it => isResident(it) || isGlobalApp(it))
   return isOlder && !isFixed ? previous : undefined
 }
 
-function placementFacts(s: ServiceContext, app: App): Pick<Facts, 'replicaOf' | 'whyNoRoom'> {
+function placementFacts(
+  s: ServiceContext,
+  app: App,
+): Pick<DecisionInputs, 'replicaOf' | 'whyNoRoom'> {
   if (!isResident(app)) {
     // The answer is the same for all old instances.
     let answer: { readonly why: string | undefined } | undefined
@@ -170,7 +173,7 @@ function placementFacts(s: ServiceContext, app: App): Pick<Facts, 'replicaOf' | 
   }
   const { state } = s
   assignMigrated(state, app)
-  if (runsEverywhere(app) && app.instances > 0) renumberByAgent(s, app)
+  if (isGlobalApp(app) && app.instances > 0) renumberByAgent(s, app)
   const claims = state.volumes.claims(app)
   const replicaOf = (instance: Instance) => state.volumes.replicaOf(claims, instance)
   return {
@@ -205,7 +208,7 @@ function resetAfterHealthyRun(s: ServiceContext, app: App): number {
 
 /** Without health checks, only an exit tells that a version is broken. */
 function minReadyMs(s: ServiceContext, app: App): number {
-  const own = numberIn(app, MIN_READY_SECONDS)
+  const own = numericLabel(app, MIN_READY_SECONDS)
   if (own !== undefined) return seconds(own)
   if (app.healthChecks.length > 0) return 0
   const hasLimit =
@@ -225,7 +228,7 @@ function enqueue(
   key: string,
   app: App,
   decision: Pick<Decision, 'start' | 'replicas' | 'kill'>,
-  heldUntilMs: number | undefined,
+  backoffUntilMs: number | undefined,
 ): void {
   if (launchCount(decision) === 0) return void queue.delete(key)
   const { start, replicas, kill } = decision
@@ -236,8 +239,8 @@ function enqueue(
     start,
     replicas,
     sinceMs: before?.sinceMs ?? nowMs,
-    unplacedSinceMs: heldUntilMs ?? (continues ? before.unplacedSinceMs : nowMs),
-    ...(heldUntilMs !== undefined && { heldUntilMs }),
+    unplacedSinceMs: backoffUntilMs ?? (continues ? before.unplacedSinceMs : nowMs),
+    ...(backoffUntilMs !== undefined && { backoffUntilMs }),
   })
 }
 
@@ -274,11 +277,11 @@ function reconcileRemoved(s: ServiceContext, id: AppId, effects: Effects): void 
   dropApp(s, id)
   s.backoffs.reset(id)
   s.failures.forget(id)
-  const { put, kill, forget, againAtMs } = stopOrphans(
+  const { put, kill, forget, wakeAtMs } = stopOrphans(
     state.instancesOf(id).values(),
     s.reconciledAtMs,
   )
-  if (againAtMs !== Infinity) s.orphans.set(id, againAtMs)
+  if (wakeAtMs !== Infinity) s.orphans.set(id, wakeAtMs)
   for (const instance of forget) retireInstance(s, instance)
   for (const instance of put) {
     state.put(instance)

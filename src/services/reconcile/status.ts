@@ -1,7 +1,7 @@
 // Derives the next state of an instance from a status update of its task.
 
 import { isTerminal, type TaskState, type TaskStatus } from '../../messages/status.ts'
-import { type Failure, type Instance, resting } from '../model/instance.ts'
+import { type Failure, type Instance, toIdle } from '../model/instance.ts'
 import { afterResult, withHealth } from '../model/health.ts'
 
 export interface StatusEffect {
@@ -40,15 +40,16 @@ export function applyStatus(
   checks: readonly number[] = [0],
 ): StatusEffect {
   const state = plainState(status)
-  const isOver = isTerminal(state) || state === 'TASK_UNKNOWN'
-  const isAway = state === 'TASK_UNREACHABLE'
+  const isTerminated = isTerminal(state) || state === 'TASK_UNKNOWN'
+  const isUnreachable = state === 'TASK_UNREACHABLE'
   if (status.task_id.value !== instance.taskId) {
     // An earlier task of an instance with volumes.
-    return { instance, kill: !isOver && !isAway }
+    return { instance, kill: !isTerminated && !isUnreachable }
   }
-  if (instance.goal === 'rest') return revived(instance, state, isOver || isAway, nowMs)
-  if (isOver) return ended(instance, state, status, nowMs)
-  if (isAway) return { instance: unreachable(instance, status, nowMs), kill: false }
+  if (instance.goal === 'rest')
+    return killRevived(instance, state, isTerminated || isUnreachable, nowMs)
+  if (isTerminated) return ended(instance, state, status, nowMs)
+  if (isUnreachable) return { instance: unreachable(instance, status, nowMs), kill: false }
   const next = progressed(instance, state, status, nowMs, checks)
   if (instance.goal !== 'expunge') return { instance: next, kill: false }
   return { instance: { ...next, killedAtMs: nowMs }, kill: true }
@@ -58,7 +59,7 @@ export function applyStatus(
  * A task that was presumed terminated is running. It uses the volumes, so it must stop before the
  * next one starts.
  */
-function revived(
+function killRevived(
   instance: Instance,
   state: TaskState,
   isQuiet: boolean,
@@ -91,10 +92,10 @@ function progressed(
   nowMs: number,
   checks: readonly number[],
 ): Instance {
-  const wasAway = instance.state === 'TASK_UNREACHABLE'
-  const isNews = wasAway || PROGRESS.indexOf(state) > PROGRESS.indexOf(instance.state)
+  const wasUnreachable = instance.state === 'TASK_UNREACHABLE'
+  const isNewer = wasUnreachable || PROGRESS.indexOf(state) > PROGRESS.indexOf(instance.state)
   let next = instance
-  if (isNews) {
+  if (isNewer) {
     const { unreachableSinceMs: _, ...seen } = instance
     next = { ...seen, state }
     if (status.message !== undefined) next = { ...next, message: status.message }
@@ -104,11 +105,11 @@ function progressed(
   }
   if (status.reason === 'REASON_AGENT_DRAINING' && state === 'TASK_RUNNING' && !next.isDraining)
     next = { ...next, isDraining: true }
-  return withAgentHealth(located(next, status), status, nowMs, checks)
+  return withAgentHealth(withAddresses(next, status), status, nowMs, checks)
 }
 
 /** The instance with the addresses that its container has, once they are known. */
-function located(instance: Instance, { container_status: container }: TaskStatus): Instance {
+function withAddresses(instance: Instance, { container_status: container }: TaskStatus): Instance {
   const found = (container?.network_infos ?? []).flatMap(({ ip_addresses = [] }) =>
     ip_addresses.flatMap(({ ip_address, protocol }) =>
       ip_address === undefined ? [] : [{ ipAddress: ip_address, protocol: protocol ?? 'IPv4' }],
@@ -142,10 +143,10 @@ function ended(
   nowMs: number,
 ): StatusEffect {
   // An instance with volumes keeps its reservation beside them for its next task.
-  const isKept = instance.localVolumes.length > 0 && instance.goal !== 'expunge'
+  const staysIdle = instance.localVolumes.length > 0 && instance.goal !== 'expunge'
   const effect: StatusEffect = {
     kill: false,
-    ...(isKept && { instance: resting(instance, state) }),
+    ...(staysIdle && { instance: toIdle(instance, state) }),
   }
   if (instance.goal !== 'run') return effect
   if (status.reason === 'REASON_AGENT_DRAINING') return { ...effect, delay: 'reset' }

@@ -1,11 +1,11 @@
 // Applies status updates and check results to the state.
 
 import { isTerminal, type TaskStatus } from '../../messages/status.ts'
-import { BLAMED, counted } from '../deployment/records.ts'
+import { FAILURE_STATES, countFailure } from '../deployment/records.ts'
 import { type App, agentChecks } from '../model/app.ts'
 import { healthySinceMs } from '../model/health.ts'
 import { instanceOfTask } from '../model/ids.ts'
-import { type Failure, type Instance, resting } from '../model/instance.ts'
+import { type Failure, type Instance, toIdle } from '../model/instance.ts'
 import { failedChecks } from '../state/check-events.ts'
 import type { ServiceContext } from '../state/context.ts'
 import { healthChanged, instanceChanged, type ServiceEvent, statusUpdate } from '../state/events.ts'
@@ -25,10 +25,11 @@ export function applyUpdate(s: ServiceContext, status: TaskStatus): Update {
   const id = instanceOfTask(task_id.value)
   const before = id === undefined ? undefined : s.state.instances.get(id)
   if (!before) {
-    const isOver = isTerminal(state) || state === 'TASK_UNREACHABLE' || state === 'TASK_UNKNOWN'
+    const isTerminated =
+      isTerminal(state) || state === 'TASK_UNREACHABLE' || state === 'TASK_UNKNOWN'
     const instanceId = id ?? task_id.value
     return {
-      kill: !isOver,
+      kill: !isTerminated,
       events: [{ eventType: 'unknown_instance_terminated_event', instanceId }],
     }
   }
@@ -59,7 +60,7 @@ export function forgetTasks({ state }: ServiceContext): void {
   state.frameworkId = undefined
   for (const instance of state.instances.values()) {
     if (instance.localVolumes.length === 0) state.remove(instance)
-    else state.put(resting(instance, 'TASK_KILLED'))
+    else state.put(toIdle(instance, 'TASK_KILLED'))
   }
 }
 
@@ -68,9 +69,13 @@ export function recordFailure(s: ServiceContext, instance: Instance, failure: Fa
   const { state } = s
   state.failed(failure)
   for (const deployment of state.deployments.values())
-    state.putDeployment(counted(deployment, failure))
+    state.putDeployment(countFailure(deployment, failure))
   const app = state.tree.apps.get(instance.appId)
-  if (app?.versionInfo.lastConfigChangeAt !== instance.version || !BLAMED.has(failure.state)) return
+  if (
+    app?.versionInfo.lastConfigChangeAt !== instance.version ||
+    !FAILURE_STATES.has(failure.state)
+  )
+    return
   const isEarly = failure.atMs < (healthySinceMs(app, instance) ?? Infinity) + HEALTHY_RUN_MS
   s.failures.failed(instance, isEarly, failure.atMs)
 }
@@ -79,9 +84,9 @@ function healthEvents(app: App | undefined, before: Instance, after: Instance): 
   const { health } = after
   const wasAlive = before.health.every(result => result?.alive)
   const isAlive = health.every(result => result?.alive)
-  const isNews = health.length > 0 && (wasAlive !== isAlive || before.health.length === 0)
+  const hasChanged = health.length > 0 && (wasAlive !== isAlive || before.health.length === 0)
   return [
     ...(app ? failedChecks(app, before, after) : []),
-    ...(isNews ? healthChanged({ ...before, health }, isAlive) : []),
+    ...(hasChanged ? healthChanged({ ...before, health }, isAlive) : []),
   ]
 }

@@ -3,7 +3,7 @@
 import type { App } from '../model/app.ts'
 import type { Instance } from '../model/instance.ts'
 import type { InstanceSets } from './instance-sets.ts'
-import { type Facts, type Launches, launchCount } from '../model/decision.ts'
+import { type DecisionInputs, type Launches, launchCount } from '../model/decision.ts'
 import { isHealthy } from '../model/health.ts'
 
 /** Maximum number of hosts in the text. */
@@ -14,7 +14,7 @@ export function waitsFor(
   app: App,
   sets: InstanceSets,
   launches: Launches,
-  facts: Facts,
+  facts: DecisionInputs,
   isGated: boolean,
 ): string {
   const away = [...sets.awaited]
@@ -29,7 +29,7 @@ export function waitsFor(
     else if (isGated && !instance.isReady) unready++
     else if (sets.old.length > 0 && !sets.isAvailable(instance)) unproven++
   }
-  const isHeld = facts.heldUntilMs !== undefined
+  const isHeld = facts.backoffUntilMs !== undefined
   const held = isHeld ? 'in back-off, because earlier instances have failed' : 'to be placed'
   const [[blocked, why] = []] = sets.blocked
   const parts = [
@@ -40,7 +40,7 @@ export function waitsFor(
     [unproven, 'just started'],
     [sets.old.filter(({ isDraining }) => isDraining).length, 'on a draining agent'],
     [sets.blocked.size, `kept on the old version (on ${blocked?.host} the new one ${why})`],
-    [sets.ending, 'being killed'],
+    [sets.stopping, 'being killed'],
     [away.length, `unreachable (${hosts(away)})`],
   ] as const
   const waits = parts.flatMap(([count, words]) => (count > 0 ? [`${count} ${words}`] : []))

@@ -9,7 +9,7 @@ import { Backoffs } from './backoffs.ts'
 import { FailureHistory } from './failure-history.ts'
 import { GlobalApps } from './global-apps.ts'
 import { Listeners } from './listeners.ts'
-import { OfferNotes } from './offer-notes.ts'
+import { OfferStats } from './offer-stats.ts'
 import { OfferedAgents } from './offered-agents.ts'
 import type { Settings } from './settings.ts'
 import type { ServiceState } from './state.ts'
@@ -21,7 +21,7 @@ export interface About {
   /** `host:port` */
   readonly leader: string
   /** Address of the dashboard of the leading master, while there is one. */
-  readonly masterPage?: string | undefined
+  readonly masterUrl?: string | undefined
   readonly flags: Readonly<Record<string, unknown>>
 }
 
@@ -45,7 +45,7 @@ export interface QueueEntry extends Launches {
   /** Since when the instances wait only for an offer. A back-off or an unhealthy kill resets it. */
   readonly unplacedSinceMs: number
   /** End of the back-off: no instance is started before this time. */
-  readonly heldUntilMs?: number
+  readonly backoffUntilMs?: number
 }
 
 /** What the actor does for the functions. */
@@ -84,7 +84,7 @@ export interface ServiceContext extends Host {
   readonly failures: FailureHistory
   readonly agents: OfferedAgents
   readonly globalApps: GlobalApps
-  readonly offerNotes: OfferNotes
+  readonly offerStats: OfferStats
   /** Last responses of readiness checks with `preserveLastResponse`, by instance. */
   readonly responses: Map<string, CheckResponse>
   /** Volumes that another agent than their own has offered, by volume and agent. */
@@ -121,7 +121,7 @@ export function newContext(state: ServiceState, settings: Settings, host: Host):
     failures: new FailureHistory(),
     agents,
     globalApps: new GlobalApps(state, agents),
-    offerNotes: new OfferNotes(),
+    offerStats: new OfferStats(),
     responses: new Map(),
     relocations: new Map(),
     volumeRequests: new Map(),

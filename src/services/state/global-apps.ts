@@ -1,10 +1,10 @@
 // Apps that run on every agent. Their number of instances is derived from the current agents.
 
 import { isTerminal } from '../../messages/status.ts'
-import { unfit } from '../model/constraints.ts'
+import { constraintViolation } from '../model/constraints.ts'
 import type { OfferedAgents } from './offered-agents.ts'
 import { siteOf } from '../model/site.ts'
-import { type App, type AppId, runsEverywhere, type Tree } from '../model/app.ts'
+import { type App, type AppId, isGlobalApp, type Tree } from '../model/app.ts'
 import { type Instance, inactiveAtMs } from '../model/instance.ts'
 import type { ServiceState } from './state.ts'
 
@@ -28,7 +28,7 @@ export class GlobalApps {
     if (tree !== this.#tree) {
       this.#tree = tree
       const all = [...tree.apps.values()]
-      this.#ids = all.filter(app => runsEverywhere(app) && app.instances > 0).map(({ id }) => id)
+      this.#ids = all.filter(app => isGlobalApp(app) && app.instances > 0).map(({ id }) => id)
       for (const id of this.#agents.keys()) if (!tree.apps.has(id)) this.#agents.delete(id)
     }
     return this.#ids
@@ -36,19 +36,19 @@ export class GlobalApps {
 
   /** The app with one instance for each agent; the same object while their number is the same. Other apps are returned as they are. */
   sized(app: App, nowMs: number): App {
-    if (!runsEverywhere(app) || app.instances === 0) return app
+    if (!isGlobalApp(app) || app.instances === 0) return app
     const agents = this.#agents.get(app.id) ?? new Map<string, number>()
     this.#agents.set(app.id, agents)
     for (const [id, atMs] of agents) if (atMs <= nowMs - this.#offered.memoryMs) agents.delete(id)
     for (const instance of this.#state.instancesOf(app.id).values()) {
-      if (unfit(app, instance) !== undefined) agents.delete(instance.agentId)
-      else if (isThere(app, instance, nowMs)) agents.set(instance.agentId, nowMs)
+      if (constraintViolation(app, instance) !== undefined) agents.delete(instance.agentId)
+      else if (provesAgentPresent(app, instance, nowMs)) agents.set(instance.agentId, nowMs)
     }
     for (const space of this.#offered) {
       const site = siteOf(space)
       const isForApp = (space.offer.allocation_info?.role ?? app.role) === app.role
       if (!isForApp) continue
-      if (unfit(app, site) === undefined) agents.set(site.agentId, nowMs)
+      if (constraintViolation(app, site) === undefined) agents.set(site.agentId, nowMs)
       else agents.delete(site.agentId)
     }
     // An app that was just added waits for the first offers, and is not done before.
@@ -71,7 +71,7 @@ export class GlobalApps {
 }
 
 /** Whether an instance shows that its agent is present. An instance that has just ended does, too: the agent is offered again soon. */
-function isThere(app: App, instance: Instance, nowMs: number): boolean {
+function provesAgentPresent(app: App, instance: Instance, nowMs: number): boolean {
   const { state, goal } = instance
   if (state === 'TASK_GONE_BY_OPERATOR') return false
   if (goal === 'expunge' || (isTerminal(state) && goal !== 'rest')) return false

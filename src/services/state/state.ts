@@ -55,9 +55,9 @@ export class ServiceState {
     this.volumes = new Volumes(
       records<VolumeRecord>('volumes').values(),
       records('volume-aliases'),
-      (table, key, value) => this.#note(table, key, value),
+      (table, key, value) => this.#record(table, key, value),
     )
-    for (const app of records<App>('versions').values()) this.#keep(app)
+    for (const app of records<App>('versions').values()) this.#addVersion(app)
     const trees = [...records<TreeRecord>('trees').values()]
     this.#trees = new Map(
       trees.toSorted((a, b) => (a.version < b.version ? -1 : 1)).map(tree => [tree.version, tree]),
@@ -88,10 +88,10 @@ export class ServiceState {
     if (value === this.#frameworkId) return
     if (this.#frameworkId !== undefined) {
       this.#formerIds.add(this.#frameworkId)
-      this.#note('former-frameworks', this.#frameworkId, true)
+      this.#record('former-frameworks', this.#frameworkId, true)
     }
     this.#frameworkId = value
-    this.#note('framework', 'id', value)
+    this.#record('framework', 'id', value)
   }
 
   isOwnFramework(id: string | undefined): boolean {
@@ -116,7 +116,7 @@ export class ServiceState {
   put(instance: Instance): void {
     if (this.instances.get(instance.id) === instance) return
     this.#index(instance)
-    this.#note('instances', instance.id, instance)
+    this.#record('instances', instance.id, instance)
   }
 
   remove({ id, appId, reservation }: Instance): void {
@@ -126,22 +126,22 @@ export class ServiceState {
     const others = this.#byApp.get(appId)
     others?.delete(id)
     if (others?.size === 0) this.#byApp.delete(appId)
-    this.#note('instances', id)
+    this.#record('instances', id)
   }
 
   putDeployment(deployment: Deployment): void {
     if (this.deployments.get(deployment.id) === deployment) return
     this.deployments.set(deployment.id, deployment)
-    this.#note('deployments', deployment.id, deployment)
+    this.#record('deployments', deployment.id, deployment)
   }
 
   removeDeployment(id: string): void {
-    if (this.deployments.delete(id)) this.#note('deployments', id)
+    if (this.deployments.delete(id)) this.#record('deployments', id)
   }
 
   failed(failure: Failure): void {
     this.failures.set(failure.appId, failure)
-    this.#note('failures', failure.appId, failure)
+    this.#record('failures', failure.appId, failure)
   }
 
   /** Sets the desired state. */
@@ -150,24 +150,24 @@ export class ServiceState {
     this.#tree = next
     for (const [id, app] of next.apps) {
       if (before.apps.get(id) === app) continue
-      this.#note('apps', id, app)
-      this.#note('versions', versionKey(app), app)
-      this.#keep(app)
+      this.#record('apps', id, app)
+      this.#record('versions', versionKey(app), app)
+      this.#addVersion(app)
       this.#forgetOldest(id)
     }
     for (const id of before.apps.keys()) if (!next.apps.has(id)) this.#forgetApp(id)
     for (const [id, group] of next.groups)
-      if (before.groups.get(id) !== group) this.#note('groups', id, group)
-    for (const id of before.groups.keys()) if (!next.groups.has(id)) this.#note('groups', id)
+      if (before.groups.get(id) !== group) this.#record('groups', id, group)
+    for (const id of before.groups.keys()) if (!next.groups.has(id)) this.#record('groups', id)
     const apps = Object.fromEntries([...next.apps].map(([id, { version }]) => [id, version]))
     const record = { version: next.version, apps, groups: [...next.groups.values()] }
     this.#trees.set(next.version, record)
-    this.#note('trees', next.version, record)
+    this.#record('trees', next.version, record)
     const [oldest] = this.#trees.keys()
     if (this.#trees.size <= this.#maxVersions || oldest === undefined) return
     const { apps: past } = this.#trees.get(oldest)!
     this.#trees.delete(oldest)
-    this.#note('trees', oldest)
+    this.#record('trees', oldest)
     for (const [id, version] of Object.entries(past)) this.#forgetUnused(id, version)
   }
 
@@ -221,7 +221,7 @@ export class ServiceState {
     return changes
   }
 
-  #note(table: string, key: string, value?: unknown): void {
+  #record(table: string, key: string, value?: unknown): void {
     this.#changes.set(
       `${table} ${key}`,
       value === undefined ? { table, key } : { table, key, value },
@@ -248,7 +248,7 @@ export class ServiceState {
     }
   }
 
-  #keep(app: App): void {
+  #addVersion(app: App): void {
     const versions = this.#versions.get(app.id)
     if (versions) versions.set(app.version, app)
     else this.#versions.set(app.id, new Map([[app.version, app]]))
@@ -264,15 +264,15 @@ export class ServiceState {
     )
     if (!oldest) return
     versions.delete(oldest.version)
-    this.#note('versions', versionKey(oldest))
+    this.#record('versions', versionKey(oldest))
   }
 
   #forgetApp(id: AppId): void {
-    this.#note('apps', id)
+    this.#record('apps', id)
     for (const version of [...(this.#versions.get(id)?.keys() ?? [])]) {
       this.#forgetUnused(id, version)
     }
-    if (this.failures.delete(id)) this.#note('failures', id)
+    if (this.failures.delete(id)) this.#record('failures', id)
   }
 
   /** Forgets a version of an app that is gone, unless a stored version of the tree still refers to it. */
@@ -282,7 +282,7 @@ export class ServiceState {
     for (const { apps } of this.#trees.values()) if (apps[id] === version) return
     versions.delete(version)
     if (versions.size === 0) this.#versions.delete(id)
-    this.#note('versions', versionKey({ id, version }))
+    this.#record('versions', versionKey({ id, version }))
   }
 }
 

@@ -2,11 +2,11 @@
 
 import { changeApp } from '../definition/change.ts'
 import { resolveId } from '../definition/ids.ts'
-import { Invalid } from '../definition/invalid.ts'
-import { notValid } from '../definition/problems.ts'
+import { RequestError } from '../definition/request-error.ts'
+import { validationError } from '../definition/problems.ts'
 import { readApp } from '../definition/read.ts'
 import type { App, AppId, Tree, Version } from '../model/app.ts'
-import { Edit, groupOf, mustBeFree, unknown } from './edit.ts'
+import { Edit, groupOf, assertIdFree, unknown } from './edit.ts'
 import type { Change, EditContext } from './change.ts'
 
 export interface PutOptions {
@@ -21,7 +21,7 @@ export function addApp(tree: Tree, json: unknown, context: EditContext): Change 
   const edit = new Edit(tree, context)
   const id = givenId(json)
   const { app, warnings } = readApp(json, edit.optionsIn(id === undefined ? '/' : groupOf(id), '/'))
-  mustBeFree(tree, app.id)
+  assertIdFree(tree, app.id)
   edit.put(app)
   edit.warn('', warnings)
   return edit.done()
@@ -48,7 +48,7 @@ export function putApps(
   options: PutOptions = {},
 ): Change {
   if (!Array.isArray(json)) {
-    throw notValid([{ path: '/', errors: ['must be a list of apps, each with its id'] }])
+    throw validationError([{ path: '/', errors: ['must be a list of apps, each with its id'] }])
   }
   const edit = new Edit(tree, context)
   for (const [i, one] of json.entries()) {
@@ -56,7 +56,7 @@ export function putApps(
     edit.at(place, () => {
       const id = givenId(one)
       if (id === undefined) {
-        throw notValid([{ path: '/id', errors: ['must name the app, such as "/shop/web"'] }])
+        throw validationError([{ path: '/id', errors: ['must name the app, such as "/shop/web"'] }])
       }
       put(edit, id, one, options, place)
     })
@@ -89,7 +89,7 @@ function put(
 function pastApp(id: AppId, version: Version, { past }: EditContext): App {
   const found = past?.app(id, version)
   if (found) return found
-  throw new Invalid(404, `App '${id}' has no stored version ${version.slice(0, 60)}`)
+  throw new RequestError(404, `App '${id}' has no stored version ${version.slice(0, 60)}`)
 }
 
 /** The id that a definition names, resolved against the root. */
@@ -103,7 +103,7 @@ function withId(json: unknown, id: AppId): unknown {
   if (typeof json !== 'object' || json === null || Array.isArray(json)) return json
   const given = givenId(json)
   if (given === undefined || given === id) return { ...json, id }
-  throw notValid([{ path: '/id', errors: [`must be ${id} or absent, as in the path`] }])
+  throw validationError([{ path: '/id', errors: [`must be ${id} or absent, as in the path`] }])
 }
 
 /** DELETE /v2/apps/{id} */

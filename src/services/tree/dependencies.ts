@@ -36,7 +36,7 @@ export function levelsOf(tree: Tree, ids: Iterable<AppId>): Levels | readonly st
         open.delete(last.node)
         path.pop()
       } else if (open.has(next)) {
-        return circle(path, next)
+        return cyclePath(path, next)
       } else if (levels.has(next)) {
         last.level = Math.max(last.level, levels.get(next)!)
         last.at++
@@ -80,7 +80,7 @@ function membersOf({ apps, groups }: Tree): ReadonlyMap<string, readonly Node[]>
   return members
 }
 
-function circle(path: readonly Visit[], first: Node): readonly string[] {
+function cyclePath(path: readonly Visit[], first: Node): readonly string[] {
   const ids = path
     .slice(path.findIndex(({ node }) => node === first))
     .map(({ node }) => node.slice(node.indexOf(' ') + 1))
@@ -88,7 +88,7 @@ function circle(path: readonly Visit[], first: Node): readonly string[] {
 }
 
 /** Reports a dependency cycle, if the tree has one. */
-export function dependencyMistake(tree: Tree): string | undefined {
+export function dependencyProblem(tree: Tree): string | undefined {
   const found = levelsOf(tree, tree.apps.keys())
   if (typeof found === 'function') return undefined
   const shown = found.length > 10 ? [...found.slice(0, 10), '…'] : found

@@ -1,27 +1,27 @@
 // A change of the tree in progress. The original tree is not modified.
 
 import { isDeepStrictEqual } from 'node:util'
-import { groupsAround, isWithin, parentOf } from '../definition/ids.ts'
-import { Invalid } from '../definition/invalid.ts'
+import { ancestorGroups, isWithin, parentOf } from '../definition/ids.ts'
+import { RequestError } from '../definition/request-error.ts'
 import type { Draft, ReadOptions, Warning } from '../definition/options.ts'
-import { below, Problems } from '../definition/problems.ts'
+import { joinPath, Problems } from '../definition/problems.ts'
 import { servicePorts } from '../definition/show.ts'
-import { mistakeInInstances } from '../definition/strategies.ts'
+import { instancesProblem } from '../definition/strategies.ts'
 import {
   type App,
   type AppId,
   type Group,
   ON_EVERY_AGENT,
-  runsEverywhere,
+  isGlobalApp,
   type Tree,
   type Version,
 } from '../model/app.ts'
 import { isViolated } from '../model/constraints.ts'
-import { dependencyMistake } from './dependencies.ts'
+import { dependencyProblem } from './dependencies.ts'
 import { type Difference, difference } from './difference.ts'
-import { mistakeInNames } from './external-volumes.ts'
+import { externalVolumeProblem } from './external-volumes.ts'
 import { ServicePorts, sharedPorts } from './service-ports.ts'
-import { mistakeInUpgrade, needsAgents } from './stuck.ts'
+import { upgradeProblem, needsAgents } from './upgrade-feasibility.ts'
 import type { Change, EditContext } from './change.ts'
 
 const NOT_COUNTED = `has no effect, because the label ${ON_EVERY_AGENT} gives each agent one instance; only 0 stops them all`
@@ -47,7 +47,7 @@ export class Edit {
   #differs = false
   #needsAgents = false
   /** Whether the change may have created a dependency cycle. */
-  #mayCircle = false
+  #mayHaveCycle = false
 
   constructor(tree: Tree, context: EditContext) {
     this.#before = tree
@@ -76,20 +76,20 @@ export class Edit {
     try {
       part()
     } catch (error) {
-      if (!(error instanceof Invalid) || error.status !== 422 || !error.details) throw error
+      if (!(error instanceof RequestError) || error.status !== 422 || !error.details) throw error
       for (const { path, errors } of error.details) {
-        for (const message of errors) this.problems.add(below(place, path), message)
+        for (const message of errors) this.problems.add(joinPath(place, path), message)
       }
     }
   }
 
   warn(place: string, warnings: readonly Warning[]): void {
-    for (const { path, message } of warnings) this.problems.warn(below(place, path), message)
+    for (const { path, message } of warnings) this.problems.warn(joinPath(place, path), message)
   }
 
   put(given: Draft, place = ''): void {
     const { id } = given
-    const isCounted = !runsEverywhere(given) || given.instances <= 1
+    const isCounted = !isGlobalApp(given) || given.instances <= 1
     if (!isCounted) this.problems.warn(`${place}/instances`, NOT_COUNTED)
     const draft = isCounted ? given : { ...given, instances: 1 }
     if (this.#places.has(id)) {
@@ -172,7 +172,7 @@ export class Edit {
 
   #set(app: App): void {
     const old = this.#apps.get(app.id)
-    this.#mayCircle ||= !isDeepStrictEqual(old?.dependencies, app.dependencies)
+    this.#mayHaveCycle ||= !isDeepStrictEqual(old?.dependencies, app.dependencies)
     this.#apps.set(app.id, app)
     this.#touch(app.id)
   }
@@ -194,7 +194,7 @@ export class Edit {
     const isSame =
       old?.enforceRole === enforceRole && isDeepStrictEqual(old.dependencies, dependencies)
     if (isSame) return
-    this.#mayCircle = true
+    this.#mayHaveCycle = true
     this.#groups.set(id, { id, dependencies, enforceRole, version: this.context.now })
     this.#touch(id)
   }
@@ -215,7 +215,7 @@ export class Edit {
   /** Gives the new version to all groups that contain `id`, and creates those that are missing. */
   #touch(id: string): void {
     this.#differs = true
-    for (const group of id === '/' ? ['/'] : groupsAround(id)) {
+    for (const group of id === '/' ? ['/'] : ancestorGroups(id)) {
       const old = this.#groups.get(group)
       if (old?.version === this.context.now) break
       if (!old) this.#newGroups.set(group, this.#places.get(id) ?? '')
@@ -238,11 +238,11 @@ export class Edit {
     const tree = this.#differs
       ? { apps: this.#apps, groups: this.#groups, version: this.context.now }
       : this.#before
-    if (this.#mayCircle) {
-      const mistake = dependencyMistake(tree)
-      if (mistake !== undefined) this.problems.add('/dependencies', mistake)
+    if (this.#mayHaveCycle) {
+      const problem = dependencyProblem(tree)
+      if (problem !== undefined) this.problems.add('/dependencies', problem)
     }
-    const warnings = this.problems.settle(this.context.strict)
+    const warnings = this.problems.throwIfInvalid(this.context.strict)
     return { tree, ids: [...this.#places.keys()], warnings, needsAgents: this.#needsAgents }
   }
 
@@ -267,12 +267,12 @@ export class Edit {
     }
     const old = this.#before.apps.get(app.id)
     if (old === app || this.#restored.has(app.id)) return
-    const surplus = mistakeInInstances(app)
+    const surplus = instancesProblem(app)
     if (surplus !== undefined) this.problems.add(`${place}/instances`, surplus)
-    const taken = mistakeInNames(app, this.#apps)
+    const taken = externalVolumeProblem(app, this.#apps)
     if (taken !== undefined) this.problems.add(`${place}/container/volumes`, taken)
     this.#needsAgents ||= this.context.agents === undefined && needsAgents(app)
-    const stuck = mistakeInUpgrade(app, this.context.agents?.(app))
+    const stuck = upgradeProblem(app, this.context.agents?.(app))
     const path = `${place}/upgradeStrategy/minimumHealthCapacity`
     if (stuck === undefined) return
     const isUpgrade =
@@ -283,14 +283,14 @@ export class Edit {
 }
 
 /** Throws `Invalid` if the id is taken; an id belongs to one app or group. */
-export function mustBeFree({ apps, groups }: Pick<Tree, 'apps' | 'groups'>, id: string): void {
+export function assertIdFree({ apps, groups }: Pick<Tree, 'apps' | 'groups'>, id: string): void {
   const kind = apps.has(id) ? 'An app' : groups.has(id) ? 'A group' : undefined
   if (kind !== undefined) {
-    throw new Invalid(409, `${kind} with the id ${id} already exists. Use PUT to change it.`)
+    throw new RequestError(409, `${kind} with the id ${id} already exists. Use PUT to change it.`)
   }
 }
 
-export const unknown = (kind: 'App' | 'Group', id: string): Invalid =>
-  new Invalid(404, `${kind} '${id}' does not exist`)
+export const unknown = (kind: 'App' | 'Group', id: string): RequestError =>
+  new RequestError(404, `${kind} '${id}' does not exist`)
 
 export const groupOf = (id: string): string => parentOf(id) ?? '/'

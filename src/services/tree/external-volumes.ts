@@ -15,7 +15,10 @@ const namesOf = ({ container }: App): readonly Name[] =>
   )
 
 /** Reports an external volume that another app already uses, unless both share it. */
-export function mistakeInNames(app: App, apps: ReadonlyMap<string, App>): string | undefined {
+export function externalVolumeProblem(
+  app: App,
+  apps: ReadonlyMap<string, App>,
+): string | undefined {
   const own = new Map(namesOf(app).map(volume => [volume.name, volume]))
   if (own.size === 0) return undefined
   for (const other of apps.values()) {

@@ -3,13 +3,13 @@
 import * as v from 'valibot'
 import { changeApp } from '../definition/change.ts'
 import { amount, fields, flag, list, text } from '../../base/lenient-json.ts'
-import { isWithin, mistakeInId, resolveId } from '../definition/ids.ts'
-import { Invalid } from '../definition/invalid.ts'
+import { isWithin, idProblem, resolveId } from '../definition/ids.ts'
+import { RequestError } from '../definition/request-error.ts'
 import { parse } from '../definition/parse.ts'
-import { notValid, Problems } from '../definition/problems.ts'
+import { validationError, Problems } from '../definition/problems.ts'
 import { readApp } from '../definition/read.ts'
 import type { Tree, Version } from '../model/app.ts'
-import { Edit, groupOf, mustBeFree, unknown } from './edit.ts'
+import { Edit, groupOf, assertIdFree, unknown } from './edit.ts'
 import type { Change, EditContext } from './change.ts'
 
 const GroupDefinition = fields({
@@ -26,7 +26,7 @@ type Given = v.InferOutput<typeof GroupDefinition>
 /** POST /v2/groups and /v2/groups/{id} */
 export function addGroup(tree: Tree, path: string, json: unknown, context: EditContext): Change {
   const { id, given } = readBody(path, json)
-  mustBeFree(tree, id)
+  assertIdFree(tree, id)
   return changeGroup(tree, id, given, json, context)
 }
 
@@ -54,8 +54,8 @@ function readBody(path: string, json: unknown): { readonly id: string; readonly 
   const problems = new Problems()
   const given = parse(GroupDefinition, json, problems)
   const id = resolveId(given.id ?? '', path)
-  const mistake = id === '/' ? undefined : mistakeInId(id)
-  if (mistake !== undefined) problems.add('/id', mistake)
+  const problem = id === '/' ? undefined : idProblem(id)
+  if (problem !== undefined) problems.add('/id', problem)
   const others = Object.keys(given).filter(name => name !== 'id')
   for (const alone of ['version', 'scaleBy'] as const) {
     if (given[alone] !== undefined && others.length > 1) {
@@ -65,7 +65,7 @@ function readBody(path: string, json: unknown): { readonly id: string; readonly 
       )
     }
   }
-  problems.settle()
+  problems.throwIfInvalid()
   return { id, given }
 }
 
@@ -86,7 +86,7 @@ function changeGroup(
 function rollBack(edit: Edit, id: string, version: Version): void {
   const past = edit.context.past?.tree(version)
   if (!past?.groups.has(id)) {
-    throw new Invalid(404, `Group '${id}' has no stored version ${version.slice(0, 60)}`)
+    throw new RequestError(404, `Group '${id}' has no stored version ${version.slice(0, 60)}`)
   }
   for (const group of edit.groups.keys()) {
     if (group !== '/' && isWithin(group, id) && !past.groups.has(group)) edit.removeGroup(group)
@@ -114,14 +114,14 @@ function apply(edit: Edit, id: string, json: unknown, place: string): void {
   const { apps, groups, dependencies, enforceRole } = parse(GroupDefinition, json, problems)
   const found = dependencies?.map((dependency, i) => {
     const resolved = resolveId(dependency, groupOf(id))
-    const mistake = mistakeInId(resolved)
-    if (mistake !== undefined) problems.add(`/dependencies(${i})`, mistake)
+    const problem = idProblem(resolved)
+    if (problem !== undefined) problems.add(`/dependencies(${i})`, problem)
     return resolved
   })
   if (enforceRole === true && (id === '/' || groupOf(id) !== '/')) {
     problems.add('/enforceRole', 'must be absent: only top-level groups have it')
   }
-  edit.at(place, () => edit.warn(place, problems.settle()))
+  edit.at(place, () => edit.warn(place, problems.throwIfInvalid()))
   edit.putGroup(
     id,
     {
@@ -161,7 +161,7 @@ function putGroups(edit: Edit, group: string, list: readonly unknown[], place: s
     edit.at(at, () => {
       const id = childId(json, group)
       if (named.has(id))
-        throw notValid([{ path: '/id', errors: [`must be unique, but ${id} occurs twice`] }])
+        throw validationError([{ path: '/id', errors: [`must be unique, but ${id} occurs twice`] }])
       named.add(id)
       apply(edit, id, json, at)
     })
@@ -175,10 +175,10 @@ function putGroups(edit: Edit, group: string, list: readonly unknown[], place: s
 function childId(json: unknown, group: string): string {
   const { id } = (json ?? {}) as { readonly id?: unknown }
   const found = typeof id === 'string' ? resolveId(id, group) : group
-  const mistake = found === group ? 'must name a member of the group' : mistakeInId(found)
-  if (mistake !== undefined) throw notValid([{ path: '/id', errors: [mistake] }])
+  const problem = found === group ? 'must name a member of the group' : idProblem(found)
+  if (problem !== undefined) throw validationError([{ path: '/id', errors: [problem] }])
   if (groupOf(found) === group) return found
-  throw notValid([
+  throw validationError([
     { path: '/id', errors: [`must be in ${group}, not in ${groupOf(found)}: use a relative id`] },
   ])
 }

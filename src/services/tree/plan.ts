@@ -1,6 +1,6 @@
 // Computes the steps of a deployment from one tree to the next.
 
-import { notValid } from '../definition/problems.ts'
+import { validationError } from '../definition/problems.ts'
 import type { App, AppId, Tree } from '../model/app.ts'
 import type { Action, Deployment } from '../model/deployment.ts'
 import { levelsOf } from './dependencies.ts'
@@ -42,7 +42,7 @@ export function plan(
   )
   if (typeof levels !== 'function') {
     const errors = [`must not form a cycle: ${levels.join(' → ')}`]
-    throw notValid([{ path: '/dependencies', errors }])
+    throw validationError([{ path: '/dependencies', errors }])
   }
   const steps = new Map<number, Action[]>()
   for (const app of apps) {
@@ -52,10 +52,10 @@ export function plan(
     const action = actionFor(changed.before[app.id] ?? null, app, unfinished.has(app.id))
     actions.push({ action, app: app.id })
   }
-  const gone = Object.keys(changed.after).filter(id => changed.after[id] === null)
+  const removed = Object.keys(changed.after).filter(id => changed.after[id] === null)
   const fresh = apps.filter(({ id }) => changed.before[id] === null)
   return [
-    gone.map((app): Action => ({ action: 'StopApplication', app })),
+    removed.map((app): Action => ({ action: 'StopApplication', app })),
     // This step does nothing; programs that show deployments expect it.
     fresh.map(({ id }): Action => ({ action: 'StartApplication', app: id })),
     ...[...steps.keys()].toSorted((a, b) => a - b).map(level => steps.get(level)!),

@@ -1,6 +1,6 @@
 // Selects apps by the query parameters `label=a==b,c in (d,e)`, `cmd=` and `id=`.
 
-import { Invalid } from '../definition/invalid.ts'
+import { RequestError } from '../definition/request-error.ts'
 import type { App, Tree } from '../model/app.ts'
 
 export interface Query {
@@ -99,5 +99,5 @@ function split(selector: string): readonly { readonly text: string; readonly isS
   return tokens
 }
 
-const refused = (selector: string, why: string): Invalid =>
-  new Invalid(400, `The label selector '${selector.slice(0, 200)}' is invalid: ${why}`)
+const refused = (selector: string, why: string): RequestError =>
+  new RequestError(400, `The label selector '${selector.slice(0, 200)}' is invalid: ${why}`)

@@ -2,7 +2,7 @@
 // stable.
 
 import type { Draft } from '../definition/options.ts'
-import { notValid } from '../definition/problems.ts'
+import { validationError } from '../definition/problems.ts'
 import { servicePorts } from '../definition/show.ts'
 import type { App, AppId } from '../model/app.ts'
 
@@ -63,7 +63,7 @@ export class ServicePorts {
       this.#given.add(port)
       return port
     }
-    throw notValid([
+    throw validationError([
       {
         path: '/',
         errors: [`needs a service port, but none up to ${this.#max} is free: specify one`],

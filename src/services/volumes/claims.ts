@@ -85,7 +85,7 @@ export function planVolumes(
         refuse(`must not enlarge the volume ${name}: it is a whole disk of ${existing.sizeMb} MiB`)
     }
   }
-  problems.settle()
+  problems.throwIfInvalid()
   for (const app of changed) {
     for (const { name } of claimsIn(state.tree, app)) {
       const [kept] = state.volumes.named(name)

@@ -8,7 +8,7 @@ import { minutes, seconds } from '../../base/duration.ts'
 import type { Space } from '../../framework/packing.ts'
 import type { Resource } from '../../messages/resource.ts'
 import type { TaskStatus } from '../../messages/status.ts'
-import { resting } from '../model/instance.ts'
+import { toIdle } from '../model/instance.ts'
 import { labelOf } from '../model/reservation-labels.ts'
 import { type Site, siteOf } from '../model/site.ts'
 import { nameFromId, type VolumeRecord } from '../model/volume.ts'
@@ -91,7 +91,7 @@ function relocate(s: ServiceContext, volume: VolumeRecord, site: Site): void {
   s.state.volumes.put({ ...volume, site, copies: [...copies, former.agentId] })
   for (const user of s.state.usersOf(id)) {
     if (user.goal === 'expunge' || user.agentId === site.agentId) continue
-    const { region: _region, zone: _zone, ...instance } = resting(user, 'TASK_GONE')
+    const { region: _region, zone: _zone, ...instance } = toIdle(user, 'TASK_GONE')
     s.state.put({ ...instance, ...site })
   }
   volumesChanged(s, [volume])

@@ -5,7 +5,7 @@
 
 import { minutes } from '../../base/duration.ts'
 import { isFinal, type OperationStatus } from '../../messages/operation.ts'
-import { Invalid } from '../definition/invalid.ts'
+import { RequestError } from '../definition/request-error.ts'
 import type { App, AppId } from '../model/app.ts'
 import { newInstanceId, taskId } from '../model/ids.ts'
 import { type Instance, isReachable, reservationOf } from '../model/instance.ts'
@@ -35,7 +35,7 @@ export function volumesChanged(s: ServiceContext, volumes: readonly VolumeRecord
 export function assertUnused({ state }: ServiceContext, { id, name }: VolumeRecord): void {
   const user = state.usersOf(id).find(isReachable)
   if (!user) return
-  throw new Invalid(
+  throw new RequestError(
     409,
     `The volume ${name} is in use by ${user.appId} on ${user.host}. Scale that app to 0 first.`,
   )
@@ -81,7 +81,10 @@ export function attachVolume(
 ): void {
   const { state } = s
   if (volume.phase !== 'created')
-    throw new Invalid(409, `The volume ${volume.id} cannot be attached: it is ${volume.phase}.`)
+    throw new RequestError(
+      409,
+      `The volume ${volume.id} cannot be attached: it is ${volume.phase}.`,
+    )
   const displaced = state.volumes.replica(name, replica)
   const affected = displaced && displaced !== volume ? [volume, displaced] : [volume]
   for (const each of affected) assertUnused(s, each)
@@ -106,13 +109,14 @@ export function retireInstance(s: ServiceContext, instance: Instance): void {
   const { state } = s
   for (const { persistenceId } of instance.localVolumes) {
     const volume = state.volumes.get(persistenceId)
-    const heir = volume?.replica === undefined ? undefined : claimants(s).get(volume.name)
-    if (!heir || heir.id === instance.appId || state.usersOf(persistenceId).length > 1) continue
-    const id = newInstanceId(heir.id, s.random.uuid())
+    const successor = volume?.replica === undefined ? undefined : claimants(s).get(volume.name)
+    if (!successor || successor.id === instance.appId || state.usersOf(persistenceId).length > 1)
+      continue
+    const id = newInstanceId(successor.id, s.random.uuid())
     const reservation = reservationOf(instance)
     state.remove(instance)
-    state.put({ ...instance, id, appId: heir.id, taskId: taskId(id, 0), reservation })
-    s.dirty.add(heir.id)
+    state.put({ ...instance, id, appId: successor.id, taskId: taskId(id, 0), reservation })
+    s.dirty.add(successor.id)
     return
   }
   releaseInstance(s, instance)

@@ -1,7 +1,7 @@
 // Volume records for stores in which volumes belonged to instances. Every new leader looks for such
 // volumes, since a process of that version may have led in between.
 
-import { type App, isResident, runsEverywhere } from '../model/app.ts'
+import { type App, isResident, isGlobalApp } from '../model/app.ts'
 import { claimsOf, unnamedVolume, uuidOf, type VolumeRecord } from '../model/volume.ts'
 import type { ServiceState } from '../state/state.ts'
 import { keepRunningReplicas } from './replicas.ts'
@@ -34,7 +34,7 @@ export function migrateVolumes(state: ServiceState): void {
   // That version does not know replicas. Whichever it has left running have the latest data.
   const deploying = new Set([...state.deployments.values()].flatMap(it => Object.keys(it.after)))
   for (const app of state.tree.apps.values())
-    if (isResident(app) && !runsEverywhere(app) && !deploying.has(app.id))
+    if (isResident(app) && !isGlobalApp(app) && !deploying.has(app.id))
       keepRunningReplicas(state, app)
 }
 

@@ -1,7 +1,7 @@
 // Paths, methods and bodies that the API refuses, and its small routes.
 
 import t from 'tap'
-import { refusal } from '../../../src/services/api/answers.ts'
+import { errorResponse } from '../../../src/services/api/responses.ts'
 import { ApiBed, timeAt, WEB } from '../api-bed.ts'
 
 t.test('each path names the methods that it takes', async t => {
@@ -80,7 +80,7 @@ t.test('a definition has to be JSON, and to say so', async t => {
     status: 400,
     json: { message: 'Invalid JSON', details: /JSON/ },
   })
-  t.throws(() => refusal(new Error('a bug')), { message: 'a bug' })
+  t.throws(() => errorResponse(new Error('a bug')), { message: 'a bug' })
 })
 
 t.test('a body may have 8 MiB', async t => {

@@ -241,7 +241,7 @@ t.test('an app that has failed waits, unless somebody ends its delay', async t =
   t.strictSame(held.delay, { timeLeftSeconds: 10, overdue: false })
   t.equal(held.waitsFor, '1 in back-off, because earlier instances have failed')
   t.equal((await bed.get('/v2/apps/web')).app.waitsFor, held.waitsFor)
-  t.equal(bed.settle().againAtMs, NOW + 10_000)
+  t.equal(bed.settle().wakeAtMs, NOW + 10_000)
   t.equal(bed.offer(offerOf('h')).uses[0]!.instances, 0)
   t.equal(await bed.status('DELETE /v2/queue/web/delay'), 204)
   t.equal(bed.offer(offerOf('h')).uses[0]!.instances, 1)

@@ -2,9 +2,9 @@
 
 import t from 'tap'
 import { changeApp } from '../../../src/services/definition/change.ts'
-import { Invalid } from '../../../src/services/definition/invalid.ts'
+import { RequestError } from '../../../src/services/definition/request-error.ts'
 import type { ReadOptions } from '../../../src/services/definition/options.ts'
-import { type ReadApp, readApp } from '../../../src/services/definition/read.ts'
+import { type ParsedApp, readApp } from '../../../src/services/definition/read.ts'
 import { showApp } from '../../../src/services/definition/show.ts'
 import type { App } from '../../../src/services/model/app.ts'
 import fc from '../../properties.ts'
@@ -17,14 +17,14 @@ const OPTIONS: ReadOptions = {
 }
 
 /** Undefined if the definition is refused. Anything but `Invalid` is a mistake of ours. */
-function attempt(read: () => ReadApp | { readonly rollbackTo: string }): App | undefined {
+function attempt(read: () => ParsedApp | { readonly rollbackTo: string }): App | undefined {
   try {
     const found = read()
     return 'app' in found
       ? { ...found.app, version: 'v', versionInfo: { lastScalingAt: 'v', lastConfigChangeAt: 'v' } }
       : undefined
   } catch (error) {
-    if (!(error instanceof Invalid)) throw error
+    if (!(error instanceof RequestError)) throw error
     if (error.status === 422 && (error.details ?? []).length === 0) {
       throw new Error('refused without a reason', { cause: error })
     }

@@ -1,6 +1,6 @@
 import t from 'tap'
 import { changeApp } from '../../../src/services/definition/change.ts'
-import { Invalid } from '../../../src/services/definition/invalid.ts'
+import { RequestError } from '../../../src/services/definition/request-error.ts'
 import { readApp } from '../../../src/services/definition/read.ts'
 import type { App } from '../../../src/services/model/app.ts'
 
@@ -21,7 +21,7 @@ function refused(app: App, json: unknown): readonly string[] {
   try {
     change(app, json)
   } catch (error) {
-    if (error instanceof Invalid) return (error.details ?? []).map(({ path }) => path)
+    if (error instanceof RequestError) return (error.details ?? []).map(({ path }) => path)
     throw error
   }
   return []

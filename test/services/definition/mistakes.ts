@@ -1,4 +1,4 @@
-import { Invalid } from '../../../src/services/definition/invalid.ts'
+import { RequestError } from '../../../src/services/definition/request-error.ts'
 import type { ReadOptions } from '../../../src/services/definition/options.ts'
 import { readApp } from '../../../src/services/definition/read.ts'
 
@@ -10,7 +10,7 @@ export function mistakes(
   try {
     readApp(json, { role: '*', ...options })
   } catch (error) {
-    if (!(error instanceof Invalid)) throw error
+    if (!(error instanceof RequestError)) throw error
     return Object.fromEntries((error.details ?? []).map(d => [d.path, d.errors.join('; ')]))
   }
   return {}

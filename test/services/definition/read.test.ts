@@ -1,5 +1,5 @@
 import t from 'tap'
-import { Invalid } from '../../../src/services/definition/invalid.ts'
+import { RequestError } from '../../../src/services/definition/request-error.ts'
 import type { ReadOptions } from '../../../src/services/definition/options.ts'
 import { readApp } from '../../../src/services/definition/read.ts'
 import { mistakes } from './mistakes.ts'
@@ -88,9 +88,9 @@ t.test('the answer has the shape that clients know', async t => {
   try {
     readApp({ cmd: 'x' }, OPTIONS)
   } catch (error) {
-    t.ok(error instanceof Invalid)
-    t.equal((error as Invalid).status, 422)
-    t.strictSame((error as Invalid).body, {
+    t.ok(error instanceof RequestError)
+    t.equal((error as RequestError).status, 422)
+    t.strictSame((error as RequestError).body, {
       message: 'Object is not valid',
       details: [{ path: '/id', errors: ['must name the app, such as "/shop/web"'] }],
     })

@@ -1,8 +1,8 @@
 // The rules of a definition at their edges: what is just accepted, what is just refused, and what its author is told.
 
 import t, { type Test } from 'tap'
-import { mistakeInId, resolveId } from '../../../src/services/definition/ids.ts'
-import { Invalid } from '../../../src/services/definition/invalid.ts'
+import { idProblem, resolveId } from '../../../src/services/definition/ids.ts'
+import { RequestError } from '../../../src/services/definition/request-error.ts'
 import type { ReadOptions } from '../../../src/services/definition/options.ts'
 import { Problems } from '../../../src/services/definition/problems.ts'
 import { mistakes } from './mistakes.ts'
@@ -104,17 +104,17 @@ t.test('a rule says nothing while a field that it needs cannot be read', async t
 t.test('a place has each of its mistakes once', async t => {
   const problems = new Problems()
   for (const message of ['a', 'b', 'a']) problems.add('/', message)
-  const error = t.throws(() => problems.settle()) as Invalid
+  const error = t.throws(() => problems.throwIfInvalid()) as RequestError
   t.strictSame(error.details, [{ path: '/', errors: ['a', 'b'] }])
-  t.strictSame(new Invalid(404, 'none').body, { message: 'none' })
+  t.strictSame(new RequestError(404, 'none').body, { message: 'none' })
 })
 
 t.test('ids', async t => {
   for (const id of ['/a', '/ab--cd-e.fg--hi-j.k', '/tasks/a', `/${'a'.repeat(189)}`])
-    t.equal(mistakeInId(id), undefined, id)
+    t.equal(idProblem(id), undefined, id)
   for (const id of ['/-a', '/a-', '/a.', '/a..b', '/a-.b', '/a_b', '/a/B', '/a/b/versions'])
-    t.type(mistakeInId(id), 'string', id)
-  t.match(mistakeInId(`/${'a'.repeat(190)}`), /longer than 190/)
+    t.type(idProblem(id), 'string', id)
+  t.match(idProblem(`/${'a'.repeat(190)}`), /longer than 190/)
   t.equal(resolveId('./a//../b/', '/g'), '/g/b')
   t.equal(resolveId('/a', '/g'), '/a')
   check(t, [

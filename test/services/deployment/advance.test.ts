@@ -4,7 +4,7 @@ import type { Deployment } from '../../../src/services/model/deployment.ts'
 import { advance, type AppTarget, type Progress } from '../../../src/services/deployment/advance.ts'
 import type { Decision } from '../../../src/services/model/decision.ts'
 import { failureOf } from '../../../src/services/reconcile/status.ts'
-import { counted, locking } from '../../../src/services/deployment/records.ts'
+import { countFailure, deploymentsLocking } from '../../../src/services/deployment/records.ts'
 import { appOf, deploymentOf, instanceOf, NOW, V1, V2 } from '../reconcile/samples.ts'
 
 const db = appOf({ id: '/db' })
@@ -83,9 +83,9 @@ t.test('an upgraded app is judged with its earlier version; a new one has none',
 
 t.test('the deployment is looked at again when the first app wants that', async t => {
   const look = ({ app }: AppTarget): Decision =>
-    decisionOf(false, app.id === '/db' ? { againAtMs: NOW + 7000 } : { againAtMs: NOW + 9000 })
-  t.equal(advance(deployment, look, NOW).againAtMs, NOW + 7000)
-  t.equal(advance(deployment, look, NOW, { timeoutMs: 5000 }).againAtMs, NOW + 5000)
+    decisionOf(false, app.id === '/db' ? { wakeAtMs: NOW + 7000 } : { wakeAtMs: NOW + 9000 })
+  t.equal(advance(deployment, look, NOW).wakeAtMs, NOW + 7000)
+  t.equal(advance(deployment, look, NOW, { timeoutMs: 5000 }).wakeAtMs, NOW + 5000)
   t.notOk('againAtMs' in advance(deployment, () => decisionOf(false), NOW))
 })
 
@@ -94,7 +94,7 @@ function failing(failures: number, app: App = web2, fields: Partial<Deployment> 
   const steps = [[{ action: 'RestartApplication' as const, app: '/web' }]]
   let next = deploymentOf({ '/web': web }, { '/web': app }, steps, fields)
   for (let count = 0; count < failures; count++) {
-    next = counted(next, failureOf(instanceOf({ version: V2 }), 'TASK_FAILED', '', NOW))
+    next = countFailure(next, failureOf(instanceOf({ version: V2 }), 'TASK_FAILED', '', NOW))
   }
   return next
 }
@@ -102,9 +102,9 @@ function failing(failures: number, app: App = web2, fields: Partial<Deployment> 
 t.test('a version that fails again and again leads back to the one before', async t => {
   const limits = { maxFailures: 3 }
   t.equal(go(failing(3), [], NOW, limits).state, 'running')
-  const { state, reason, back } = go(failing(4), [], NOW, limits)
+  const { state, reason, rollbackTo } = go(failing(4), [], NOW, limits)
   t.strictSame([state, reason], ['failed', '/web has failed 4 times'])
-  t.strictSame(back, { '/web': web })
+  t.strictSame(rollbackTo, { '/web': web })
   t.equal(go(failing(1000), []).state, 'running')
   t.equal(go(failing(4), ['/web'], NOW, limits).state, 'done')
 })
@@ -122,8 +122,8 @@ t.test('an app sets its own limits by labels', async t => {
 t.test('an app with one version stays, and a way back has no limits', async t => {
   const steps = [[{ action: 'ScaleApplication' as const, app: '/new' }]]
   const first = deploymentOf({ '/new': null }, { '/new': fresh }, steps)
-  const { state, back } = go(first, [], NOW + 60_000, { timeoutMs: 60_000 })
-  t.strictSame([state, back], ['failed', {}])
+  const { state, rollbackTo } = go(first, [], NOW + 60_000, { timeoutMs: 60_000 })
+  t.strictSame([state, rollbackTo], ['failed', {}])
   const wayBack = failing(9, web2, { rollbackOf: 'd0' })
   t.equal(go(wayBack, [], NOW + 60_000, { maxFailures: 0, timeoutMs: 0 }).state, 'running')
 })
@@ -131,17 +131,18 @@ t.test('an app with one version stays, and a way back has no limits', async t =>
 t.test('failures count if the new version may be to blame', async t => {
   const deployed = failing(0)
   const count = (state: 'TASK_FAILED' | 'TASK_GONE' | 'TASK_KILLED', version = V2): number =>
-    counted(deployed, failureOf(instanceOf({ version }), state, '', NOW)).failures?.['/web'] ?? 0
+    countFailure(deployed, failureOf(instanceOf({ version }), state, '', NOW)).failures?.['/web'] ??
+    0
   t.strictSame([count('TASK_FAILED'), count('TASK_KILLED')], [1, 1])
   t.strictSame([count('TASK_GONE'), count('TASK_FAILED', V1)], [0, 0])
   const other = failureOf(instanceOf({ appId: '/db', version: V2 }), 'TASK_FAILED', '', NOW)
-  t.equal(counted(deployed, other), deployed)
+  t.equal(countFailure(deployed, other), deployed)
 })
 
 t.test('locks follow from the deployments that run', async t => {
   const second = failing(0)
-  t.strictSame(locking([deployment, second], ['/web']), [deployment, second])
-  t.strictSame(locking([deployment, second], ['/old', '/none']), [deployment])
-  t.strictSame(locking([deployment, second], ['/none']), [])
-  t.strictSame(locking([], ['/web']), [])
+  t.strictSame(deploymentsLocking([deployment, second], ['/web']), [deployment, second])
+  t.strictSame(deploymentsLocking([deployment, second], ['/old', '/none']), [deployment])
+  t.strictSame(deploymentsLocking([deployment, second], ['/none']), [])
+  t.strictSame(deploymentsLocking([], ['/web']), [])
 })

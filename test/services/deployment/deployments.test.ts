@@ -239,11 +239,11 @@ t.test('a rollback restores the dependencies of groups, too', async t => {
 
 t.test('the next round is due when a deadline of a deployment or an app comes', async t => {
   const bed = new ApiBed({ limits: { timeoutMs: 9_000 }, launchTimeoutMs: 20_000 })
-  t.equal(bed.settle().againAtMs, Infinity)
+  t.equal(bed.settle().wakeAtMs, Infinity)
   await bed.run({}, { state: 'TASK_STAGING', stagedAtMs: NOW })
-  t.equal(bed.settle().againAtMs, NOW + 9_000)
+  t.equal(bed.settle().wakeAtMs, NOW + 9_000)
   await bed.ask('DELETE /v2/deployments/d1?force=true')
-  t.equal(bed.settle().againAtMs, NOW + 20_000)
+  t.equal(bed.settle().wakeAtMs, NOW + 20_000)
   bed.heard()
   bed.nowMs += 20_000
   t.strictSame([idsOf(bed.settle().kills), types(bed)], [['web-0'], []])
@@ -265,7 +265,7 @@ t.test('instances of an app that is gone are killed again and again, or forgotte
   t.equal(bed.settle().kills.length, 1)
   bed.state.remove(bed.kills[0]!)
   bed.s.dirty.add('/web')
-  t.equal(bed.settle().againAtMs, Infinity)
+  t.equal(bed.settle().wakeAtMs, Infinity)
 })
 
 t.test('new instances go where the fewest of their version are', async t => {

@@ -40,9 +40,9 @@ t.test('offers are revived when an app wants more than before, or another versio
     [{}, ''],
     [{ replicas: [0] }, 'revive'],
     [{}, ''],
-    [{ heldUntilMs: NOW + 1 }, 'suppress'],
-    [{ heldUntilMs: NOW + 1 }, ''],
-    [{ heldUntilMs: NOW }, 'revive'],
+    [{ backoffUntilMs: NOW + 1 }, 'suppress'],
+    [{ backoffUntilMs: NOW + 1 }, ''],
+    [{ backoffUntilMs: NOW }, 'revive'],
     [{ app: appOf() }, 'revive'],
     [{}, 'revive'],
   ]

@@ -6,9 +6,9 @@ import type { Offer } from '../../../src/messages/offer.ts'
 import type { TaskInfo } from '../../../src/messages/task.ts'
 import { parseAttributes, parseResourceList } from '../../../src/resources/parse.ts'
 import { place, type Placed } from '../../../src/services/placement/place.ts'
-import type { Placing } from '../../../src/services/placement/placing.ts'
+import type { PlacementContext } from '../../../src/services/placement/context.ts'
 import type { Defaults } from '../../../src/services/state/settings.ts'
-import type { Miss } from '../../../src/services/model/reason.ts'
+import type { OfferMismatch } from '../../../src/services/model/reason.ts'
 import { Spread } from '../../../src/services/placement/spread.ts'
 import type { App, Container } from '../../../src/services/model/app.ts'
 import type { Instance } from '../../../src/services/model/instance.ts'
@@ -98,7 +98,7 @@ export class Round {
     this.#defaults = defaults
   }
 
-  place(app: App, space: Space, more: Partial<Placing> = {}): Placed | Miss {
+  place(app: App, space: Space, more: Partial<PlacementContext> = {}): Placed | OfferMismatch {
     return place(app, space, {
       instances: this.spread,
       random: this.#random,
@@ -123,12 +123,12 @@ export class Round {
   }
 }
 
-export function placed(result: Placed | Miss): Placed {
+export function placed(result: Placed | OfferMismatch): Placed {
   if ('reason' in result) throw new Error(`${result.reason}: ${result.message}`)
   return result
 }
 
-export function taskOf(result: Placed | Miss): TaskInfo {
+export function taskOf(result: Placed | OfferMismatch): TaskInfo {
   const last = placed(result).operations.at(-1)
   if (last?.type !== 'LAUNCH') throw new Error('the last operation is no launch')
   return last.launch.task_infos![0]!

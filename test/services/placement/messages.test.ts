@@ -12,7 +12,7 @@ import { CHECK, COMMAND, instanceOf } from '../reconcile/samples.ts'
 import { appWith, docker } from './given.ts'
 
 const portOf = (host: number, more: Partial<Port> = {}): Port => ({
-  ...{ host, number: host, inside: 80, known: 0 },
+  ...{ host, number: host, inside: 80, declared: 0 },
   ...{ protocol: 'tcp', labels: {}, networkNames: [], ...more },
 })
 const mapped = (host_port: number) => ({ host_port, container_port: 80, protocol: 'tcp' })

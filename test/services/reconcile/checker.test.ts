@@ -1,7 +1,7 @@
 // Checks that the leader makes itself.
 
 import t from 'tap'
-import { Checker, type Question } from '../../../src/services/reconcile/checker.ts'
+import { Checker, type Probe } from '../../../src/services/reconcile/checker.ts'
 import type { App, HealthCheck, ReadinessCheck } from '../../../src/services/model/app.ts'
 import type { Instance } from '../../../src/services/model/instance.ts'
 import type { CheckResponse } from '../../../src/services/state/context.ts'
@@ -21,7 +21,7 @@ const turn = (): Promise<void> => new Promise(resolve => setImmediate(resolve))
 class Watched {
   readonly s = { ...new ApiBed().s, commit: async () => this.#record() }
   answer: CheckResponse | Error | 'never' = { status: 200 }
-  readonly asked: Question[] = []
+  readonly asked: Probe[] = []
   readonly told: unknown[] = []
   readonly #timers = new Map<() => unknown, number>()
   readonly checker = new Checker(this.s, {

@@ -7,7 +7,7 @@ import { type App, isResident, isSingle } from '../../../src/services/model/app.
 import type { Instance } from '../../../src/services/model/instance.ts'
 import { decide } from '../../../src/services/reconcile/decide.ts'
 import type { Change, Decision } from '../../../src/services/model/decision.ts'
-import { checked, isHealthy } from '../../../src/services/model/health.ts'
+import { applyCheckResult, isHealthy } from '../../../src/services/model/health.ts'
 import { applyStatus } from '../../../src/services/reconcile/status.ts'
 import { instanceOf, NOW } from './samples.ts'
 
@@ -108,7 +108,7 @@ export class Cluster {
     const definition = instance.version === this.before?.version ? this.before : this.app
     let next = instance
     for (const index of definition.healthChecks.keys()) {
-      next = checked(definition, next, index, { alive }, this.nowMs)
+      next = applyCheckResult(definition, next, index, { alive }, this.nowMs)
     }
     this.instances.set(next.id, next)
     this.look()

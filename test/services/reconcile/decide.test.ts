@@ -195,8 +195,8 @@ t.test('a removed app loses all instances, also those on agents out of reach', a
 
 t.test('people are told why nothing is started after failures', async t => {
   const facts = { heldUntilMs: NOW + 5000 }
-  const { start, waitsFor, againAtMs } = decide(appOf(), [], null, NOW, facts)
-  t.strictSame([start, againAtMs], [1, NOW + 5000])
+  const { start, waitsFor, wakeAtMs } = decide(appOf(), [], null, NOW, facts)
+  t.strictSame([start, wakeAtMs], [1, NOW + 5000])
   t.equal(waitsFor, '1 in back-off, because earlier instances have failed')
   const hosts = ['a', 'b', 'c', 'd', 'd'].map(host => instanceOf({ ...away, host }))
   const app = appOf({ instances: 5, unreachableStrategy: 'disabled' })

@@ -8,11 +8,11 @@ import { advance, keptFrom } from '../../../src/services/deployment/advance.ts'
 import { Backoffs } from '../../../src/services/state/backoffs.ts'
 import { upgradeCapacity } from '../../../src/services/model/capacity.ts'
 import { decide } from '../../../src/services/reconcile/decide.ts'
-import type { Change, Decision, Facts } from '../../../src/services/model/decision.ts'
+import type { Change, Decision, DecisionInputs } from '../../../src/services/model/decision.ts'
 import { stopOrphans } from '../../../src/services/reconcile/orphans.ts'
-import { afterResult, checked, wasHealthy } from '../../../src/services/model/health.ts'
+import { afterResult, applyCheckResult, wasHealthy } from '../../../src/services/model/health.ts'
 import { applyStatus } from '../../../src/services/reconcile/status.ts'
-import { take, weakestFirst } from '../../../src/services/model/kill-order.ts'
+import { take, killOrder } from '../../../src/services/model/kill-order.ts'
 import {
   appOf,
   CHECK,
@@ -37,7 +37,7 @@ const decided = (
   app: App,
   all: readonly Partial<Instance>[],
   change: Change = null,
-  facts?: Facts,
+  facts?: DecisionInputs,
 ) =>
   decide(
     app,
@@ -59,7 +59,7 @@ t.test('an app that is as it shall be needs nothing', async t => {
     isDone: true,
     waitsFor: '',
   }
-  t.strictSame(decided(appOf(), [{}], null, { heldUntilMs: NOW + 1 }), nothing)
+  t.strictSame(decided(appOf(), [{}], null, { backoffUntilMs: NOW + 1 }), nothing)
   t.strictSame(decided(appOf(), [], 'StartApplication'), nothing)
   t.equal(decided(appOf(), []).isDone, false)
 })
@@ -79,7 +79,7 @@ t.test(
       kill: [{ why: 'again', instance: { goal: 'expunge' } }],
       againAtMs: NOW + 10_000,
     })
-    t.equal(decided(app, [ending]).againAtMs, NOW + 10_000)
+    t.equal(decided(app, [ending]).wakeAtMs, NOW + 10_000)
   },
 )
 
@@ -115,8 +115,8 @@ t.test('a launch is given up at its deadline, and is to blame', async t => {
   })
   t.notOk('failure' in decided(appOf({ instances: 0 }), [{}]).kill[0]!)
   const held = { heldUntilMs: NOW + 5 }
-  t.equal(decided(appOf({ instances: 2 }), staged(299_999), null, held).againAtMs, NOW + 1)
-  t.equal(decided(appOf(VOLUME), [{ goal: 'rest' }], null, held).againAtMs, NOW + 5)
+  t.equal(decided(appOf({ instances: 2 }), staged(299_999), null, held).wakeAtMs, NOW + 1)
+  t.equal(decided(appOf(VOLUME), [{ goal: 'rest' }], null, held).wakeAtMs, NOW + 5)
 })
 
 t.test(
@@ -127,7 +127,7 @@ t.test(
       const facts = { minReadyMs: 10_000, before: appOf() }
       return decided(appOf(fields, V2), [...old, fresh], 'RestartApplication', facts)
     }
-    t.strictSame([kills(upgrade(9_999)), upgrade(9_999).againAtMs], ['', NOW + 1])
+    t.strictSame([kills(upgrade(9_999)), upgrade(9_999).wakeAtMs], ['', NOW + 1])
     t.equal(kills(upgrade(10_000)), '0 old')
     t.strictSame([upgrade(9_999, {}, []).isDone, upgrade(10_000, {}, []).isDone], [false, true])
   },
@@ -174,7 +174,7 @@ t.test('the least useful instances go first', async t => {
     instanceOf({ health: [GOOD], version: V2, startedAtMs: 3 }),
   ]
   const serves = ({ health }: Instance) => health.length > 0
-  t.strictSame(weakestFirst(appOf({}, V2), order.toReversed(), serves), order)
+  t.strictSame(killOrder(appOf({}, V2), order.toReversed(), serves), order)
   t.strictSame(take(order.toReversed(), 2, 1, serves), [order[7], order[5]])
 })
 
@@ -254,7 +254,10 @@ t.test('a result keeps the times and the cause of earlier ones', async t => {
   t.equal(afterResult(ILL, { alive: false }, 5).lastFailureCause, '500')
   const app = appOf({ healthChecks: [CHECK] })
   const young = instanceOf({ startedAtMs: NOW })
-  t.equal(checked(app, young, 0, { alive: false }, NOW + 299_999).health[0]?.consecutiveFailures, 0)
+  t.equal(
+    applyCheckResult(app, young, 0, { alive: false }, NOW + 299_999).health[0]?.consecutiveFailures,
+    0,
+  )
   const two = appOf({ healthChecks: [CHECK, CHECK] })
   t.strictSame(
     [[ILL, GOOD], [GOOD]].map(health => wasHealthy(two, instanceOf({ health }))),

@@ -9,7 +9,7 @@ t.test('running instances are killed, and again until they have ended', t => {
   const running = instanceOf({ state: 'TASK_RUNNING' })
   const first = stopOrphans([running], NOW)
   t.strictSame(first.kill, [{ ...running, goal: 'stop', killedAtMs: NOW }])
-  t.equal(first.againAtMs, NOW + 10_000)
+  t.equal(first.wakeAtMs, NOW + 10_000)
   t.match(stopOrphans(first.put, NOW + 9_999), { put: [], kill: [], againAtMs: NOW + 10_000 })
   t.match(stopOrphans(first.put, NOW + 10_000), { kill: [{ killedAtMs: NOW + 10_000 }] })
   const back = instanceOf({ state: 'TASK_RUNNING', goal: 'expunge', killedAtMs: NOW })

@@ -174,12 +174,12 @@ t.test(
 t.test('a launch of which nothing is heard is killed until that is confirmed', async t => {
   const lost = instanceOf({ ...staged, stagedAtMs: NOW - 300_000 })
   t.strictSame(decide(appOf(), [instanceOf(staged)], null, NOW).kill, [])
-  const { kill, start, againAtMs } = decide(appOf(), [lost], null, NOW)
+  const { kill, start, wakeAtMs } = decide(appOf(), [lost], null, NOW)
   t.strictSame([kill.map(({ why }) => why), start], [['late'], 1])
   t.equal(kill[0]!.failure?.message, 'not running 300 s after its launch')
   const [{ instance }] = kill as [(typeof kill)[0]]
-  t.strictSame(decide(appOf(), [instance], null, againAtMs! - 1).kill, [])
-  t.equal(decide(appOf(), [instance], null, againAtMs!).kill[0]?.why, 'again')
+  t.strictSame(decide(appOf(), [instance], null, wakeAtMs! - 1).kill, [])
+  t.equal(decide(appOf(), [instance], null, wakeAtMs!).kill[0]?.why, 'again')
 })
 
 t.test('an app can be removed while its instances are being launched', async t => {

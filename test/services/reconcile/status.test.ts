@@ -1,6 +1,11 @@
 import t from 'tap'
 import type { TaskState } from '../../../src/messages/status.ts'
-import { checked, failedCheck, fatalChecks, isServing } from '../../../src/services/model/health.ts'
+import {
+  applyCheckResult,
+  failedCheck,
+  killingChecks,
+  isServing,
+} from '../../../src/services/model/health.ts'
 import { applyStatus } from '../../../src/services/reconcile/status.ts'
 import { appOf, CHECK, CHECKS, COMMAND, GOOD, instanceOf, NOW, statusOf } from './samples.ts'
 
@@ -153,22 +158,22 @@ t.test('health results of the agent are entered for the checks that it does', as
 t.test('failures count after the grace period, or once the instance has been healthy', async t => {
   const app = appOf({ healthChecks: CHECKS })
   const fail = (instance = instanceOf(), atMs = NOW) =>
-    checked(app, instance, 1, { alive: false, cause: 'refused' }, atMs)
+    applyCheckResult(app, instance, 1, { alive: false, cause: 'refused' }, atMs)
   const young = instanceOf({ startedAtMs: NOW })
   const ignored = fail(young)
   t.match(ignored.health[1], { consecutiveFailures: 0, lastFailureCause: 'refused', alive: false })
   t.equal(fail(young, NOW + 300_000).health[1]!.consecutiveFailures, 1)
-  const half = checked(app, young, 0, { alive: true }, NOW)
+  const half = applyCheckResult(app, young, 0, { alive: true }, NOW)
   t.equal(isServing(app, half), false)
-  const good = checked(app, half, 1, { alive: true }, NOW)
+  const good = applyCheckResult(app, half, 1, { alive: true }, NOW)
   t.equal(isServing(app, good), true)
   t.equal(isServing(app, { ...good, isReady: false }), false)
   let ill = good
   for (let failures = 1; failures <= 4; failures++) {
     ill = fail(ill)
-    t.equal(failedCheck(fatalChecks(app), ill)?.index, failures === 4 ? 1 : undefined)
+    t.equal(failedCheck(killingChecks(app), ill)?.index, failures === 4 ? 1 : undefined)
   }
   t.equal(isServing(app, ill), false)
   const patient = appOf({ healthChecks: [COMMAND, { ...CHECK, maxConsecutiveFailures: 0 }] })
-  t.strictSame(fatalChecks(patient), [{ index: 0, maximum: 2 }])
+  t.strictSame(killingChecks(patient), [{ index: 0, maximum: 2 }])
 })

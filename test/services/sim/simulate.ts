@@ -144,7 +144,7 @@ export class Simulation {
           framework: { name: 'marathon', failover_timeout: 604_800 },
           settings: { ...DEFAULT_SETTINGS, role: ROLE },
           about: { name: 'marathon', version: '1', flags: {} },
-          ask: () => Promise.resolve({ status: 200 }),
+          sendProbe: () => Promise.resolve({ status: 200 }),
           resign: end,
         })
         judgeKills(marathon, shared.problem)

@@ -1,8 +1,8 @@
 // Random changes of a small tree, one after the other. What must hold after each of them stands in `check`.
 
 import t, { type Test } from 'tap'
-import { groupsAround } from '../../../src/services/definition/ids.ts'
-import { Invalid } from '../../../src/services/definition/invalid.ts'
+import { ancestorGroups } from '../../../src/services/definition/ids.ts'
+import { RequestError } from '../../../src/services/definition/request-error.ts'
 import { servicePorts } from '../../../src/services/definition/show.ts'
 import type { App, Tree } from '../../../src/services/model/app.ts'
 import { addApp, putApp, removeApp, restartApp } from '../../../src/services/tree/apps.ts'
@@ -82,7 +82,7 @@ const contents = ({ apps }: Tree): unknown =>
 function check(t: Test, before: Tree, after: Tree, terms: EditContext): void {
   const { apps, groups } = after
   for (const name of [...apps.keys(), ...groups.keys()]) {
-    const around = groupsAround(name)
+    const around = ancestorGroups(name)
     if (!around.every(parent => groups.has(parent))) throw new Error(`${name} lacks a group`)
     if (apps.has(name) && groups.has(name)) throw new Error(`${name} is an app and a group`)
   }
@@ -112,7 +112,7 @@ t.test('any changes', async t => {
         try {
           next = make(tree, terms).tree
         } catch (error) {
-          if (!(error instanceof Invalid)) throw error
+          if (!(error instanceof RequestError)) throw error
         }
         t.strictSame(contents(tree), before, 'the tree before is not touched')
         if (next === tree) continue

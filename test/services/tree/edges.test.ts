@@ -1,19 +1,19 @@
 // Changes of the tree in their less usual cases: ways back, versions of groups, ports, and what people are told.
 
 import t from 'tap'
-import { Invalid } from '../../../src/services/definition/invalid.ts'
+import { RequestError } from '../../../src/services/definition/request-error.ts'
 import { readApp } from '../../../src/services/definition/read.ts'
 import { servicePorts } from '../../../src/services/definition/show.ts'
 import type { Tree } from '../../../src/services/model/app.ts'
 import { addApp, putApp, putApps, scaleApps } from '../../../src/services/tree/apps.ts'
-import { dependencyMistake } from '../../../src/services/tree/dependencies.ts'
+import { dependencyProblem } from '../../../src/services/tree/dependencies.ts'
 import { difference } from '../../../src/services/tree/difference.ts'
 import { patchGroup, putGroup } from '../../../src/services/tree/groups.ts'
 import { affected, plan } from '../../../src/services/tree/plan.ts'
 import { revert } from '../../../src/services/tree/revert.ts'
 import { labelSelector } from '../../../src/services/tree/select.ts'
 import { showGroup } from '../../../src/services/tree/show.ts'
-import { mistakeInUpgrade } from '../../../src/services/tree/stuck.ts'
+import { upgradeProblem } from '../../../src/services/tree/upgrade-feasibility.ts'
 import type { Change } from '../../../src/services/tree/change.ts'
 import { at, treeOf } from './make.ts'
 
@@ -31,7 +31,7 @@ function why(change: () => unknown): string {
   try {
     change()
   } catch (error) {
-    if (!(error instanceof Invalid)) throw error
+    if (!(error instanceof RequestError)) throw error
     return (
       error.details?.map(({ path, errors }) => `${path} ${errors.join()}`).join('\n') ??
       error.message
@@ -144,9 +144,9 @@ t.test('a circle is named by its members, ten at most', async t => {
     )
     return { ...tree, apps: new Map(apps) }
   }
-  t.equal(dependencyMistake(ring(2)), 'must not go in a circle: /0 → /1 → /0')
-  t.match(dependencyMistake(ring(10)), /\/8 → \/9 → \/0$/)
-  t.match(dependencyMistake(ring(12)), /\/8 → \/9 → … → \/0$/)
+  t.equal(dependencyProblem(ring(2)), 'must not go in a circle: /0 → /1 → /0')
+  t.match(dependencyProblem(ring(10)), /\/8 → \/9 → \/0$/)
+  t.match(dependencyProblem(ring(12)), /\/8 → \/9 → … → \/0$/)
   t.equal(
     why(() => plan(EMPTY, ring(2))),
     '/dependencies must not go in a circle: /0 → /1',
@@ -226,7 +226,7 @@ t.test('an upgrade is stuck if no agent can have two instances, and none is free
     [{ ...on(unique), labels: { MARATHON_ON_EVERY_AGENT: 'true' } }, 1],
   ]
   for (const [fields, agents, message = /^fine$/] of cases)
-    t.match(mistakeInUpgrade(draft(fields), agents) ?? 'fine', message, JSON.stringify(fields))
+    t.match(upgradeProblem(draft(fields), agents) ?? 'fine', message, JSON.stringify(fields))
 })
 
 t.test('apps with external volumes of other names do not get in each other’s way', async t => {

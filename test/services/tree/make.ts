@@ -3,7 +3,7 @@
 import { emptyTree } from '../../../src/services/tree/edit.ts'
 import { putGroup } from '../../../src/services/tree/groups.ts'
 import type { EditContext } from '../../../src/services/tree/change.ts'
-import { Invalid } from '../../../src/services/definition/invalid.ts'
+import { RequestError } from '../../../src/services/definition/request-error.ts'
 import type { Tree } from '../../../src/services/model/app.ts'
 
 export const at = (now: string, others: Partial<EditContext> = {}): EditContext => ({
@@ -21,7 +21,7 @@ export function refusal(change: () => unknown): readonly [status: number, ...pat
   try {
     change()
   } catch (error) {
-    if (!(error instanceof Invalid)) throw error
+    if (!(error instanceof RequestError)) throw error
     return [error.status, ...(error.details ?? []).map(({ path }) => path)]
   }
   throw new Error('was not refused')

@@ -1,7 +1,7 @@
 // Complaints of Marathon's users, as far as the tree of apps decides them.
 
 import t from 'tap'
-import type { Invalid } from '../../../src/services/definition/invalid.ts'
+import type { RequestError } from '../../../src/services/definition/request-error.ts'
 import type { App, Tree } from '../../../src/services/model/app.ts'
 import { putApp } from '../../../src/services/tree/apps.ts'
 import { plan } from '../../../src/services/tree/plan.ts'
@@ -53,9 +53,9 @@ t.test('UNIQUE or CLUSTER with full health capacity deadlocks an upgrade', async
     refusal(() => upgrade(3)),
     [422, path],
   )
-  const says = (error: Invalid): boolean =>
+  const says = (error: RequestError): boolean =>
     error.details![0]!.errors[0]!.startsWith('must be 0.66 or less, not 1: ')
-  t.ok(says(t.throws(() => upgrade(3)) as Invalid))
+  t.ok(says(t.throws(() => upgrade(3)) as RequestError))
   t.ok(upgrade(3, { upgradeStrategy: { minimumHealthCapacity: 0.66 } }), 'the value works')
   t.ok(upgrade(4), 'a fourth agent has a place')
   const scaled = putApp(tree, '/a', { instances: 2 }, at('v2', { agents: () => 2 }))

@@ -14,15 +14,15 @@ const tasks = new WeakMap<Instance, { readonly app: App; readonly text: string }
 /**
  * Responses are encoded in chunks: allocating one long string takes ten times as long as the rest.
  */
-const PIECE_LENGTH = 65_536
+const CHUNK_LENGTH = 65_536
 
 /** A JSON response that consists of these fragments. */
-export function answerOf(texts: Iterable<string>): HttpResponse {
+export function streamJson(texts: Iterable<string>): HttpResponse {
   const pieces: Uint8Array[] = []
   let piece = ''
   for (const text of texts) {
     piece += text
-    if (piece.length < PIECE_LENGTH) continue
+    if (piece.length < CHUNK_LENGTH) continue
     pieces.push(encoder.encode(piece))
     piece = ''
   }
@@ -49,7 +49,7 @@ export function* listText(members: Iterable<Iterable<string>>): Generator<string
 }
 
 /** The JSON of `showWhole`. */
-export function* wholeText(
+export function* appText(
   service: ServiceContext,
   app: App,
   embed: ReadonlySet<string>,
@@ -69,8 +69,8 @@ export const tasksText = (service: ServiceContext, app: App): Generator<string> 
 
 /** The JSON of `showTask`. */
 export function taskText(app: App, instance: Instance): string {
-  const known = tasks.get(instance)
-  if (known?.app === app) return known.text
+  const cached = tasks.get(instance)
+  if (cached?.app === app) return cached.text
   const text = JSON.stringify(showTask(app, instance))
   tasks.set(instance, { app, text })
   return text

@@ -2,18 +2,18 @@
 
 import type { Offer } from '../../messages/offer.ts'
 import type { AppId } from '../model/app.ts'
-import { type Miss, type Reason, REASONS } from '../model/reason.ts'
+import { type OfferMismatch, type Reason, REASONS } from '../model/reason.ts'
 
 /** How many unused offers are shown in full for each app. */
 const MAX_OFFERS = 10
 
 interface Unused {
   readonly offer: Offer
-  readonly miss: Miss
+  readonly miss: OfferMismatch
   readonly atMs: number
 }
 
-interface Notes {
+interface Stats {
   processed: number
   unused: number
   lastUsedAtMs?: number
@@ -32,48 +32,48 @@ export interface Rejects {
   readonly processed: number
 }
 
-export class OfferNotes {
-  readonly #notes = new Map<AppId, Notes>()
+export class OfferStats {
+  readonly #stats = new Map<AppId, Stats>()
 
   /** A new round of offers for this app. */
   round(id: AppId): void {
-    const notes = this.#of(id)
-    notes.lastMisses = new Map()
-    notes.lastProcessed = 0
+    const stats = this.#of(id)
+    stats.lastMisses = new Map()
+    stats.lastProcessed = 0
   }
 
   used(id: AppId, atMs: number): void {
-    const notes = this.#of(id)
-    notes.processed++
-    notes.lastProcessed++
-    notes.lastUsedAtMs = atMs
+    const stats = this.#of(id)
+    stats.processed++
+    stats.lastProcessed++
+    stats.lastUsedAtMs = atMs
   }
 
-  unused(id: AppId, offer: Offer, miss: Miss, atMs: number): void {
-    const notes = this.#of(id)
-    notes.processed++
-    notes.unused++
-    notes.lastProcessed++
-    notes.lastUnusedAtMs = atMs
-    for (const misses of [notes.misses, notes.lastMisses])
+  unused(id: AppId, offer: Offer, miss: OfferMismatch, atMs: number): void {
+    const stats = this.#of(id)
+    stats.processed++
+    stats.unused++
+    stats.lastProcessed++
+    stats.lastUnusedAtMs = atMs
+    for (const misses of [stats.misses, stats.lastMisses])
       misses.set(miss.reason, (misses.get(miss.reason) ?? 0) + 1)
-    notes.offers.push({ offer, miss, atMs })
-    if (notes.offers.length > MAX_OFFERS) notes.offers.shift()
+    stats.offers.push({ offer, miss, atMs })
+    if (stats.offers.length > MAX_OFFERS) stats.offers.shift()
   }
 
   /** Forgets the apps that have no waiting instances any more. */
   keepOnly(waiting: ReadonlyMap<AppId, unknown>): void {
-    for (const id of this.#notes.keys()) if (!waiting.has(id)) this.#notes.delete(id)
+    for (const id of this.#stats.keys()) if (!waiting.has(id)) this.#stats.delete(id)
   }
 
-  of(id: AppId): Readonly<Notes> | undefined {
-    return this.#notes.get(id)
+  of(id: AppId): Readonly<Stats> | undefined {
+    return this.#stats.get(id)
   }
 
-  #of(id: AppId): Notes {
-    let notes = this.#notes.get(id)
-    if (!notes) {
-      notes = {
+  #of(id: AppId): Stats {
+    let stats = this.#stats.get(id)
+    if (!stats) {
+      stats = {
         processed: 0,
         unused: 0,
         misses: new Map(),
@@ -81,16 +81,19 @@ export class OfferNotes {
         lastProcessed: 0,
         offers: [],
       }
-      this.#notes.set(id, notes)
+      this.#stats.set(id, stats)
     }
-    return notes
+    return stats
   }
 }
 
 /**
  * For each reason: how many offers were declined for it, and how many had passed all earlier tests.
  */
-export function funnel(misses: ReadonlyMap<Reason, number>, processed: number): readonly Rejects[] {
+export function rejectSummary(
+  misses: ReadonlyMap<Reason, number>,
+  processed: number,
+): readonly Rejects[] {
   let left = processed
   return REASONS.map(reason => {
     const declined = misses.get(reason) ?? 0

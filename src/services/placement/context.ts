@@ -14,7 +14,7 @@ export interface Replica {
   readonly instance?: Instance | undefined
 }
 
-export interface Placing {
+export interface PlacementContext {
   /** The app's instances, for its constraints. */
   readonly instances: Spread
   readonly replica?: Replica

@@ -4,12 +4,12 @@ import { type HttpRequest, type HttpResponse, json } from '../../actors/http.ts'
 import { formatBytes } from '../../base/bytes.ts'
 import { decodeText } from '../../base/text.ts'
 import { messageOf } from '../../base/errors.ts'
-import { Invalid } from '../definition/invalid.ts'
+import { RequestError } from '../definition/request-error.ts'
 import type { Warning } from '../definition/options.ts'
 import type { StartedDeployment } from '../deployment/deployments.ts'
 import { Locked } from '../deployment/deployments.ts'
 
-export function answer(
+export function jsonResponse(
   status: number,
   value: unknown,
   headers: Readonly<Record<string, string>> = {},
@@ -18,7 +18,7 @@ export function answer(
 }
 
 export const notFound = (what: string): HttpResponse =>
-  answer(404, { message: `${what} does not exist` })
+  jsonResponse(404, { message: `${what} does not exist` })
 
 /** Whether a query parameter is true; `?force` alone counts. */
 export function isSet({ query }: HttpRequest, name: string, fallback = false): boolean {
@@ -39,7 +39,7 @@ const MAX_BYTES = 8 * 1024 * 1024
 /** The body as JSON. Throws `Invalid` if it is not JSON, or too large. */
 export function bodyOf({ body }: HttpRequest): unknown {
   if (body.length > MAX_BYTES)
-    throw new Invalid(
+    throw new RequestError(
       413,
       `The request body is ${formatBytes(body.length)}, and the limit is ${formatBytes(MAX_BYTES)}: change fewer apps at a time.`,
     )
@@ -67,7 +67,7 @@ class WrongType extends Error {
 }
 
 /** The response to a change: the version of the tree and the id of its deployment. */
-export function deployed(
+export function deploymentResponse(
   { version, deploymentId, warnings }: StartedDeployment,
   {
     status = 200,
@@ -75,21 +75,21 @@ export function deployed(
   }: { readonly status?: number; readonly value?: object } = {},
 ): HttpResponse {
   const headers = { 'marathon-deployment-id': deploymentId }
-  return answer(status, withWarnings(value, warnings), headers)
+  return jsonResponse(status, withWarnings(value, warnings), headers)
 }
 
 const withWarnings = (value: object, warnings: readonly Warning[]): object =>
   warnings.length === 0 ? value : { ...value, warnings }
 
 /** The response for an error that a handler has thrown. Unexpected errors are rethrown. */
-export function refusal(error: unknown): HttpResponse {
-  if (error instanceof Invalid) return answer(error.status, error.body)
+export function errorResponse(error: unknown): HttpResponse {
+  if (error instanceof RequestError) return jsonResponse(error.status, error.body)
   if (error instanceof InvalidJson)
-    return answer(400, { message: 'Invalid JSON', details: error.message })
-  if (error instanceof WrongType) return answer(415, { message: error.message })
+    return jsonResponse(400, { message: 'Invalid JSON', details: error.message })
+  if (error instanceof WrongType) return jsonResponse(415, { message: error.message })
   if (error instanceof Locked) {
     const deployments = error.deployments.map(({ id }) => ({ id }))
-    return answer(409, { message: error.message, deployments })
+    return jsonResponse(409, { message: error.message, deployments })
   }
   throw error
 }

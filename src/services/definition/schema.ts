@@ -159,4 +159,4 @@ export const Definition = fields({
   portDefinitions: list(fields({ port, protocol, name: text, labels })),
 })
 
-export type Given = v.InferOutput<typeof Definition>
+export type AppInput = v.InferOutput<typeof Definition>

@@ -7,14 +7,14 @@ import { readUpdate } from './update.ts'
 
 export function readDeploy(field: Field, draft: Draft, reader: Reader): void {
   const { notes } = reader
-  const none = (what: string) => (at: Field) => notes.leaveOut(at, what)
+  const ignored = (what: string) => (at: Field) => notes.warn(at, what)
   reader.each(field, {
-    replicas: at => (draft.instances = reader.whole(at)),
+    replicas: at => (draft.instances = reader.integer(at)),
     mode: at => {
-      if (reader.word(at, 'replicated', 'global') === 'global')
+      if (reader.oneOf(at, 'replicated', 'global') === 'global')
         draft.labels[ON_EVERY_AGENT] = 'true'
     },
-    labels: at => Object.assign(draft.labels, textsOf(at, reader)),
+    labels: at => Object.assign(draft.labels, readStringMap(at, reader)),
     resources: at =>
       reader.each(at, {
         limits: of => readAmounts(of, draft.limits, draft, reader),
@@ -23,37 +23,37 @@ export function readDeploy(field: Field, draft: Draft, reader: Reader): void {
     restart_policy: at =>
       reader.each(at, {
         condition: of => {
-          const found = reader.word(of, 'any', 'on-failure', 'none')
+          const found = reader.oneOf(of, 'any', 'on-failure', 'none')
           if (found !== undefined) noteRestart(of, found, reader)
         },
         delay: of => (draft.backoffSeconds = reader.seconds(of)),
-        max_attempts: none(
+        max_attempts: ignored(
           'has no effect: instances are restarted indefinitely, with exponential backoff',
         ),
-        window: none(
+        window: ignored(
           'has no effect: instances are restarted indefinitely, with exponential backoff',
         ),
       }),
     update_config: at => readUpdate(at, draft, reader),
-    rollback_config: none("has no effect: a rollback uses 'update_config'"),
+    rollback_config: ignored("has no effect: a rollback uses 'update_config'"),
     placement: at => readPlacement(at, draft, reader),
-    endpoint_mode: none('has no effect: each instance has its own address'),
+    endpoint_mode: ignored('has no effect: each instance has its own address'),
   })
 }
 
-export function textsOf(field: Field, reader: Reader): Record<string, string> {
+export function readStringMap(field: Field, reader: Reader): Record<string, string> {
   return Object.fromEntries([...reader.pairs(field)].map(([name, { text }]) => [name, text ?? '']))
 }
 
 /** Reports restart policies other than `always`, the only one that services have. */
 export function noteRestart(at: Field, condition: string, reader: Reader): void {
   if (condition === 'on-failure') {
-    reader.notes.leaveOut(
+    reader.notes.warn(
       at,
       "is treated as 'always': an instance that exits is replaced, whatever its exit status",
     )
   } else if (condition === 'none' || condition === 'no') {
-    reader.notes.refuse(
+    reader.notes.error(
       at,
       'is not supported: services are always restarted. Run a one-off command as a job of mesos-chronos',
     )
@@ -69,40 +69,41 @@ function readAmounts(field: Field, amounts: Amounts, draft: Draft, reader: Reade
       if (value !== undefined) draft.options.push({ ...at, key: 'pids-limit', value })
     },
     devices: at =>
-      reader.notes.refuse(
+      reader.notes.error(
         at,
         "is not supported; for GPUs add 'x-marathon: {gpus: 1}' to the service",
       ),
     generic_resources: at =>
-      reader.notes.refuse(
+      reader.notes.error(
         at,
         "is not supported; for GPUs add 'x-marathon: {gpus: 1}' to the service",
       ),
   })
 }
 
-const quoted = (text: string): string => text.replaceAll(/[.*+?^${}()|[\]\\]/g, String.raw`\$&`)
+const escapeRegExp = (text: string): string =>
+  text.replaceAll(/[.*+?^${}()|[\]\\]/g, String.raw`\$&`)
 
 function readPlacement(field: Field, draft: Draft, reader: Reader): void {
   const { notes } = reader
-  const attribute = (said: string): string | undefined => {
-    if (said === 'node.hostname') return 'hostname'
-    return /^(?:node|engine)\.labels\.([\w.-]+)$/.exec(said)?.[1]
+  const attribute = (source: string): string | undefined => {
+    if (source === 'node.hostname') return 'hostname'
+    return /^(?:node|engine)\.labels\.([\w.-]+)$/.exec(source)?.[1]
   }
   reader.each(field, {
     constraints: at => {
       for (const each of reader.list(at)) {
         const text = reader.text(each) ?? ''
-        const [, said = '', operator = '', value = ''] =
+        const [, source = '', operator = '', value = ''] =
           /^\s*([\w.-]+)\s*([=!]=)\s*(\S.*)$/.exec(text) ?? []
-        const name = attribute(said)
+        const name = attribute(source)
         if (name === undefined) {
-          notes.refuse(
+          notes.error(
             each,
             "must use 'node.hostname' or 'node.labels.NAME', an attribute of the agents (--attributes)",
           )
         } else if (operator === '==') draft.constraints.push([name, 'IS', value.trim()])
-        else draft.constraints.push([name, 'UNLIKE', quoted(value.trim())])
+        else draft.constraints.push([name, 'UNLIKE', escapeRegExp(value.trim())])
       }
     },
     preferences: at => {
@@ -111,15 +112,15 @@ function readPlacement(field: Field, draft: Draft, reader: Reader): void {
           spread: of => {
             const name = attribute(reader.text(of) ?? '')
             if (name === undefined)
-              notes.refuse(of, "must be 'node.labels.NAME', an attribute of the agents")
+              notes.error(of, "must be 'node.labels.NAME', an attribute of the agents")
             else draft.constraints.push([name, 'GROUP_BY'])
           },
         })
       }
     },
     max_replicas_per_node: at => {
-      const most = reader.whole(at)
-      if (most !== undefined) draft.constraints.push(['hostname', 'MAX_PER', String(most)])
+      const max = reader.integer(at)
+      if (max !== undefined) draft.constraints.push(['hostname', 'MAX_PER', String(max)])
     },
   })
 }

@@ -7,12 +7,12 @@ export interface Detail {
 }
 
 /** A rejected request, with the status and body of its response. */
-export class Invalid extends Error {
+export class RequestError extends Error {
   override readonly name = 'Invalid'
   readonly status: 400 | 403 | 404 | 409 | 413 | 422
   readonly details: readonly Detail[] | undefined
 
-  constructor(status: Invalid['status'], message: string, details?: readonly Detail[]) {
+  constructor(status: RequestError['status'], message: string, details?: readonly Detail[]) {
     super(message)
     this.status = status
     this.details = details

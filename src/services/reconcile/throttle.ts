@@ -7,17 +7,17 @@ const PAUSE = 9
 /** Shorter pauses are not worth a timer. */
 const MIN_MS = 1
 
-export class Pace {
+export class Throttle {
   #notBeforeMs = 0
 
   /** For how long the next round has to wait. */
-  restMs(nowMs: number): number {
+  remainingMs(nowMs: number): number {
     const restMs = this.#notBeforeMs - nowMs
     return restMs < MIN_MS ? 0 : restMs
   }
 
   /** Records the start and the end of a round. */
-  took(fromMs: number, toMs: number): void {
+  record(fromMs: number, toMs: number): void {
     this.#notBeforeMs = toMs + (toMs - fromMs) * PAUSE
   }
 }
