@@ -91,17 +91,17 @@ t.test('a plan has a sentence for each kind of step, and the question counts the
   const { told, real, address } = await marathon(t, ALL_KINDS)
   t.strictSame(
     await told(deployCommand, '--dry_run'),
-    printed(`+ /shop/new: starts 1 instance of new
-+ /shop/daemon: starts an instance of daemon on every agent
-~ /shop/safe: is replaced, new instances before old ones
-~ /shop/gap: is replaced, old instances before new ones
-~ /shop/plain: is replaced, new instances before old ones
+    printed(`+ /shop/new: start 1 instance of new
++ /shop/daemon: start an instance of daemon on every agent
+~ /shop/safe: replace all instances, starting new ones first
+~ /shop/gap: replace all instances, stopping old ones first
+~ /shop/plain: replace all instances, starting new ones first
     cmd plain → a?b
-~ /shop/grows: gets 4 instances, and has 1
+~ /shop/grows: scale from 1 to 4 instances
     instances 1 → 4
-~ /shop/tuned: changes while it runs on
+~ /shop/tuned: update without a restart
     backoff 1 → 2
-- /shop/old: stops, with its 3 instances
+- /shop/old: remove, stopping 3 instances
 `),
   )
   const what = `starts 2 services, replaces 3 services, scales 1 service, changes 1 service, stops 1 service in /shop at ${address}`
@@ -133,7 +133,7 @@ t.test('a deployment is judged by the services that it leaves running', async t 
     deployment_id: 'D1',
     version: 'v9',
     state: 'failed',
-    failures: ['/shop/web was changed again meanwhile.'],
+    failures: ['/shop/web was changed again during the deployment.'],
   }
   t.strictSame(await told(deployCommand, '--yes', '--json', '--force'), {
     status: 1,
@@ -182,7 +182,7 @@ t.test('notes on a file are told with their lines, and only mistakes if it has s
   const { told } = await marathon(t, { 'PUT /v2/groups/shop?dryRun=true': planned({}) }, noted)
   t.match(await told(deployCommand), {
     status: 0,
-    out: /^\/shop is as compose\.yaml says\.\n$/,
+    out: /^\/shop is up to date with compose\.yaml\.\n$/,
     err: /^compose\.yaml:4: note: services\.db\.container_name \S[^\n]+\n$/,
   })
   writeFileSync('compose.yaml', `${noted}  app: {image: a, build: 5, ports: x}\n`)
@@ -192,7 +192,7 @@ t.test('notes on a file are told with their lines, and only mistakes if it has s
   writeFileSync('compose.yaml', 'services: [')
   t.equal(
     await told(rollbackCommand),
-    'invalid_value: The group of the Compose file in this directory is not known: the file has mistakes, or its name has a variable that is not set.',
+    'invalid_value: Cannot determine the stack: the Compose file in this directory is invalid, or its name uses a variable that is not set.',
   )
 })
 
@@ -207,10 +207,7 @@ t.test('the Compose file is the one that is named, or the first of the usual nam
   }
   t.equal(await found({}, { COMPOSE_FILE: 'env.yaml' }), 'env.yaml')
   t.equal(await found({ path: 'mine.yaml' }, { COMPOSE_FILE: 'env.yaml' }), 'mine.yaml')
-  t.equal(
-    await found({ env_file: 'none' }),
-    "path_missing: The file of variables 'none' cannot be read.",
-  )
+  t.equal(await found({ env_file: 'none' }), "path_missing: Cannot read the env file 'none'.")
 })
 
 t.test('flags count before the environment, and that before files of variables', async t => {
@@ -286,7 +283,7 @@ t.test('a group goes back to the last version that differs, if a person agrees',
     ...PAST,
     'PUT /v2/groups/shop?dryRun=true': planned({}),
   })
-  t.strictSame(await told(rollbackCommand), printed('/shop is as it was at v4.\n'))
+  t.strictSame(await told(rollbackCommand), printed('/shop is already at version v4.\n'))
   t.notOk(asked.includes('GET /v2/groups/shop/versions/v3'), 'older versions are not read')
   t.strictSame(changes(), ['PUT /v2/groups/shop?dryRun=true {"version":"v4"}'])
   t.strictSame(
@@ -297,7 +294,7 @@ t.test('a group goes back to the last version that differs, if a person agrees',
   answerWith(t, 'n')
   t.match(await told(rollbackCommand), {
     status: 1,
-    out: /^Back to v4:\n- \/shop\/db: stops, with its 1 instance\n$/,
+    out: /^Roll back to v4:\n- \/shop\/db: remove, stopping 1 instance\n$/,
     err: 'This stops 1 service in /shop at',
   })
   t.strictSame(real(), [])

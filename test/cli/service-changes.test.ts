@@ -27,7 +27,7 @@ const OTHER = { id: '/shop/web-admin', instances: 1, version: V0 }
 const apps = (more: object = {}, ...others: object[]) => ({
   apps: [{ ...WEB, ...more }, ...others],
 })
-const GOES_ON = printed('Deployment D1 goes on.\n')
+const GOES_ON = printed('Deployment D1 continues in the background.\n')
 
 async function marathon(t: Test, script: Script = {}) {
   const server = await scripted(t, ['marathon', 'master'], {
@@ -58,7 +58,7 @@ t.test('a number of instances is absolute, or counts from those that there are',
   }
   for (const count of ['x5', '5x', '1.5', '1000000', '+', '*2']) {
     t.strictSame(await told(scaleCommand, 'web', count), [
-      `'${count}' is no number of instances, such as 5 or +2.`,
+      `'${count}' is not a valid number of instances; expected for example 5 or +2.`,
     ])
   }
   t.strictSame(
@@ -153,7 +153,7 @@ t.test('a refusal of the scheduler is told with all its reasons', async t => {
     [refusal(404, { message: 'Gone' }), 'not_found: Gone'],
     [
       refusal(409, { message: 'App is locked' }),
-      'conflict: Another deployment changes the same services.',
+      'conflict: Another deployment is already changing these services.',
     ],
     [refusal(409, { message: 'It exists' }), 'conflict: It exists'],
     [refusal(503, { message: 'The disk is locked' }), 'unavailable: The disk is locked'],
@@ -223,7 +223,7 @@ t.test(
         [foreign],
       )
     const said = [
-      ['/shop/web: 1 to be placed', '/shop/web: An instance on h1 ended: status 3'],
+      ['/shop/web: 1 to be placed', '/shop/web: An instance on h1 terminated: status 3'],
       ['No leader'],
       ['[2/3] /shop/web: 1 failed', '[2/3] /db: 1 to start'],
     ]
@@ -258,7 +258,7 @@ t.test(
     })
     t.equal(
       await told(restartCommand, 'web', '--timeout=600ms'),
-      'timeout: Deployment D1 has not ended yet. It goes on.',
+      'timeout: Deployment D1 has not finished yet. It continues in the background.',
     )
     t.strictSame(pauses(), [300, 300, 300])
     script['GET /v2/deployments'] = new Refused(401)
@@ -270,12 +270,12 @@ t.test(
 t.test('a service that is not what it was to become is a failure', async t => {
   const { told, script, pauses } = await marathon(t)
   script['GET /v2/apps'] = apps({ version: V3 }, OTHER)
-  const changed = '/shop/web was changed again meanwhile.\n'
+  const changed = '/shop/web was changed again during the deployment.\n'
   t.strictSame(await told(restartCommand, 'web'), { status: 1, out: '', err: changed })
   const status = { state: 'failing', upToDate: 1, outdated: 0, failures: 3, versions: [] }
   script['GET /v2/apps'] = apps({ status, ...failure(V2, 'status 3') })
-  const why = 'An instance on h1 ended: status 3'
-  const failures = [`/shop/web is failing: it has 1 of 2 instances of the wanted version. ${why}`]
+  const why = 'An instance on h1 terminated: status 3'
+  const failures = [`/shop/web is failing: it has 1 of 2 instances of the desired version. ${why}`]
   const failed = {
     status: 1,
     out: jsonLines(
@@ -308,10 +308,10 @@ t.test('the history has the newest versions, each with what it changed', async t
   t.notOk(asked.includes(at(V0)), 'only the one before the last line is read')
   t.strictSame(
     await told(historyCommand, 'web'),
-    printed(`VERSION          CHANGES
-${V2}  now  restarted
-${V1}       cmd a → b, instances 1 → 2
-${V0}       new
+    printed(`VERSION              CHANGES
+${V2}  current  restarted
+${V1}           cmd a → b, instances 1 → 2
+${V0}           new
 `),
   )
   t.match(await told(historyCommand, 'web', '--lines=0'), [/--lines/])
@@ -354,7 +354,7 @@ t.test('the list has the ports of services, and gives programs all that is known
   })
   t.strictSame(
     await told(listCommand),
-    printed(`SERVICE    RUNNING  PROGRAM  SERVICE PORTS  STATE
+    printed(`SERVICE    RUNNING  COMMAND  SERVICE PORTS  STATE
 /db        0/1      pg       -              starting
 /shop/web  3/2      a b      80,443         running
 `),

@@ -15,7 +15,7 @@ t.test('a file is shown as a plan, deployed, changed and taken back', async t =>
   const { run, outcome, path, write, bed } = await scheduler(t)
   write(compose('v1', '  cache: {command: keep}\n'))
   const plan =
-    '+ /shop/web: starts 2 instances of serve v1\n+ /shop/cache: starts 1 instance of keep\n'
+    '+ /shop/web: start 2 instances of serve v1\n+ /shop/cache: start 1 instance of keep\n'
   t.equal(await run(deployCommand, path, '--dry_run'), plan)
   t.equal((await bed.ask('GET', '/v2/groups/shop')).status, 404)
   await t.rejects(run(deployCommand, path), {
@@ -23,13 +23,13 @@ t.test('a file is shown as a plan, deployed, changed and taken back', async t =>
     hint: /--yes/,
   })
   t.equal(await run(deployCommand, path, '--yes'), `${plan}Done.\n`)
-  t.equal(await run(deployCommand, path, '--yes'), `/shop is as ${path} says.\n`)
+  t.equal(await run(deployCommand, path, '--yes'), `/shop is up to date with ${path}.\n`)
   t.match(await run(listCommand), /^\/shop\/web +2\/2 +serve v1 +- +running$/m)
 
   write(compose('v2'))
   const changed = await run(deployCommand, path, '--yes')
-  t.match(changed, '- /shop/cache: stops, with its 1 instance\n')
-  t.match(changed, 'new instances before old ones\n    cmd serve v1 → serve v2\n')
+  t.match(changed, '- /shop/cache: remove, stopping 1 instance\n')
+  t.match(changed, 'starting new ones first\n    cmd serve v1 → serve v2\n')
   t.match(await run(rollbackCommand, 'shop', '--list'), /cache@/)
   t.match(await run(rollbackCommand, 'shop', '--yes'), 'cmd serve v2 → serve v1\n')
   t.match(await run(listCommand), /^\/shop\/cache +1\/1/m)
@@ -40,7 +40,7 @@ t.test('a file is shown as a plan, deployed, changed and taken back', async t =>
   await t.rejects(outcome(deployCommand, path, '--yes'), {
     message: /compose\.yaml:2: services\.web\.build is not possible/,
   })
-  await t.rejects(outcome(deployCommand, `${path}.old`), { message: /cannot be read/ })
+  await t.rejects(outcome(deployCommand, `${path}.old`), { message: /Cannot read/ })
 })
 
 t.test('one service is scaled, restarted and taken back', async t => {
@@ -48,11 +48,11 @@ t.test('one service is scaled, restarted and taken back', async t => {
   write(compose('v1'))
   await run(deployCommand, path, '--yes')
   t.equal(await run(change.scaleCommand, 'web', '+1'), 'Done.\n')
-  t.equal(await run(change.scaleCommand, 'web', '3'), '/shop/web has 3 instances already.\n')
-  t.match(await run(deployCommand, path, '--dry_run'), 'gets 2 instances, and has 3\n')
+  t.equal(await run(change.scaleCommand, 'web', '3'), '/shop/web already has 3 instances.\n')
+  t.match(await run(deployCommand, path, '--dry_run'), 'scale from 3 to 2 instances\n')
   t.equal(await run(change.restartCommand, 'web'), 'Done.\n')
   const history = await run(historyCommand, 'web')
-  t.match(history, /now +restarted\n.* instances 2 → 3\n.* new\n$/)
+  t.match(history, /current +restarted\n.* instances 2 → 3\n.* new\n$/)
   t.equal(
     await run(change.rollbackCommand, 'web', history.toString().split('\n').at(-2)!.slice(0, 24)),
     'Done.\n',
@@ -61,7 +61,7 @@ t.test('one service is scaled, restarted and taken back', async t => {
     instances: 2,
     tasks: { length: 2 },
   })
-  t.match(await outcome(change.scaleCommand, 'web', 'many'), [/'many' is no number/])
+  t.match(await outcome(change.scaleCommand, 'web', 'many'), [/'many' is not a valid number/])
   await t.rejects(run(change.restartCommand, 'wep'), { message: "There is no service 'wep'." })
 })
 

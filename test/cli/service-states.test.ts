@@ -13,7 +13,7 @@ const STATES = {
   '/running': [{}, 'running'],
   '/fewer': [{ tasksRunning: 1 }, 'starting'],
   '/none': [{ instances: 0, tasksRunning: 0 }, 'stopped'],
-  '/ill': [{ tasksUnhealthy: 1 }, '1 not healthy'],
+  '/ill': [{ tasksUnhealthy: 1 }, '1 unhealthy'],
   '/changing': [{ deployments }, 'deploying'],
   '/held-up': [{ deployments, waitsFor: '1 to be placed' }, 'deploying: 1 to be placed'],
   '/missing': [{ waitsFor: '1 to be placed' }, 'waiting: 1 to be placed'],
@@ -26,7 +26,7 @@ t.test('each service tells its state', async t => {
   const [head, ...lines] = String(await run(listCommand))
     .trimEnd()
     .split('\n')
-  t.match(head, /^SERVICE +RUNNING +PROGRAM +SERVICE PORTS +STATE$/)
+  t.match(head, /^SERVICE +RUNNING +COMMAND +SERVICE PORTS +STATE$/)
   const shown = Object.fromEntries(
     lines.map(line => [line.split(' ')[0], line.split(/ {2,}/).at(-1)?.replace(/^- /, '')]),
   )

@@ -7,60 +7,58 @@ export interface Naming<T> {
   /** The singular noun for messages: `agent`. */
   readonly kind: string
   /** A unique id. */
-  readonly idOf: (thing: T) => string
+  readonly idOf: (item: T) => string
   /** Names, host names and addresses. */
-  readonly namesOf: (thing: T) => readonly string[]
-  /** Live objects are preferred among several matches. */
-  readonly isAlive: (thing: T) => boolean
-  /** If all matches have exactly the given name and have terminated, the latest one is chosen. */
-  readonly endedAt?: (thing: T) => number | undefined
+  readonly namesOf: (item: T) => readonly string[]
+  /** Whether `query` is another full name of the object. Ids and names take precedence. */
+  readonly isAlias?: (query: string, item: T) => boolean
+  /** Live objects are preferred among several matches. Default: all are alive. */
+  readonly isAlive?: (item: T) => boolean
+  /** If all matches have terminated and the query is their full name, the latest one is chosen. */
+  readonly endedAt?: (item: T) => number | undefined
   readonly hint: string
 }
 
-const SHOWN = 10
-
-const keyed =
-  <T>({ idOf }: Naming<T>) =>
-  (thing: T) =>
-    [idOf(thing), thing] as const
+const MAX_LISTED = 10
 
 /**
- * The best matches: by full id, full name, id suffix after a `-`, prefix, or substring, in that
- * order.
+ * The best matches: by full id, full name, alias, id suffix after a `-`, prefix, or substring, in
+ * that order.
  */
-export function matching<T>(said: string, things: readonly T[], naming: Naming<T>): readonly T[] {
-  const { idOf, namesOf } = naming
-  const exact = things.filter(thing => idOf(thing) === said)
-  if (exact.length > 0 || said === '') return exact
-  const word = said.toLowerCase()
-  const words = things.map(thing => ({
-    thing,
-    id: idOf(thing).toLowerCase(),
-    names: namesOf(thing).map(name => name.toLowerCase()),
+export function matching<T>(query: string, items: readonly T[], naming: Naming<T>): readonly T[] {
+  const { idOf, namesOf, isAlias } = naming
+  const exact = items.filter(item => idOf(item) === query)
+  if (exact.length > 0 || query === '') return exact
+  const word = query.toLowerCase()
+  const entries = items.map(item => ({
+    item,
+    names: [idOf(item), ...namesOf(item)].map(name => name.toLowerCase()),
   }))
-  type Words = (typeof words)[number]
-  const ways: readonly ((words: Words) => boolean)[] = [
-    ({ id, names }) => id === word || names.includes(word),
-    ({ id }) => id.endsWith(`-${word}`),
-    ({ id, names }) => [id, ...names].some(name => name.startsWith(word)),
-    ({ id, names }) => [id, ...names].some(name => name.includes(word)),
-  ]
-  for (const fits of ways) {
-    const found = words.filter(fits)
-    if (found.length > 0) return found.map(({ thing }) => thing)
+  const where = (test: (names: readonly string[]) => boolean): T[] | undefined => {
+    const found = entries.filter(({ names }) => test(names)).map(({ item }) => item)
+    return found.length > 0 ? found : undefined
   }
-  return []
+  const named = where(names => names.includes(word))
+  if (named) return named
+  const partial =
+    where(([id]) => id!.endsWith(`-${word}`)) ??
+    where(names => names.some(name => name.startsWith(word))) ??
+    where(names => names.some(name => name.includes(word))) ??
+    []
+  const aliased = new Set(items.filter(item => isAlias?.(query, item)))
+  // An alias narrows partial matches, but never redirects a query that selects other objects:
+  // scripts may rely on it.
+  return partial.some(item => aliased.has(item)) ? [...aliased] : [...aliased, ...partial]
 }
 
-function lastOf<T>(
-  said: string,
-  ended: readonly T[],
-  { namesOf, endedAt }: Naming<T>,
-): T | undefined {
-  const word = said.toLowerCase()
-  if (!endedAt || !ended.every(each => namesOf(each).some(name => name.toLowerCase() === word))) {
-    return undefined
-  }
+/** The latest of terminated objects that share a name, if `query` is that name or an alias. */
+function latestOf<T>(query: string, ended: readonly T[], naming: Naming<T>): T | undefined {
+  const { namesOf, isAlias, endedAt } = naming
+  if (!endedAt) return undefined
+  const isShared = (word: string): boolean =>
+    ended.every(item => namesOf(item).some(name => name.toLowerCase() === word.toLowerCase()))
+  const isAliased = ended.every(item => isAlias?.(query, item))
+  if (!(isAliased ? namesOf(ended[0]!) : [query]).some(isShared)) return undefined
   const [last] = ended.toSorted((a, b) => (endedAt(b) ?? 0) - (endedAt(a) ?? 0))
   return last !== undefined && endedAt(last) !== undefined ? last : undefined
 }
@@ -69,25 +67,25 @@ function lastOf<T>(
  * The only match of `query`, or undefined. Throws a `UserError` that lists the matches if there are
  * several.
  */
-export function chosen<T>(said: string, things: readonly T[], naming: Naming<T>): T | undefined {
-  // A task's id may be used again. The newest comes first.
-  const found = [
-    ...new Map(matching(said, things, naming).toReversed().map(keyed(naming))).values(),
-  ].toReversed()
-  const alive = found.filter(naming.isAlive)
-  const [one, ...others] = alive.length > 0 ? alive : found
-  if (one === undefined || others.length === 0) return one
-  const last = alive.length === 0 ? lastOf(said, found, naming) : undefined
-  if (last !== undefined) return last
-  const lines = [one, ...others].slice(0, SHOWN).map(thing => {
-    const id = naming.idOf(thing)
-    const names = naming.namesOf(thing).filter(name => !id.includes(name))
+export function chosen<T>(query: string, items: readonly T[], naming: Naming<T>): T | undefined {
+  const { idOf, namesOf, isAlive = () => true } = naming
+  // A task's id may be reused. The newest comes first, and wins.
+  const oldestFirst = matching(query, items, naming).toReversed()
+  const found = [...new Map(oldestFirst.map(item => [idOf(item), item])).values()].toReversed()
+  const alive = found.filter(isAlive)
+  const matches = alive.length > 0 ? alive : found
+  if (matches.length <= 1) return matches[0]
+  const latest = alive.length === 0 ? latestOf(query, found, naming) : undefined
+  if (latest !== undefined) return latest
+  const lines = matches.slice(0, MAX_LISTED).map(item => {
+    const id = idOf(item)
+    const names = namesOf(item).filter(name => !id.includes(name))
     return `  ${[id, ...names.slice(0, 1)].join('  ')}`
   })
-  if (others.length >= SHOWN) lines.push(`  and ${others.length + 1 - SHOWN} more`)
+  if (matches.length > MAX_LISTED) lines.push(`  and ${matches.length - MAX_LISTED} more`)
   throw new UserError(
     'invalid_value',
-    `'${said}' is ambiguous; it matches ${others.length + 1} ${naming.kind}s:\n${lines.join('\n')}`,
+    `'${query}' is ambiguous; it matches ${matches.length} ${naming.kind}s:\n${lines.join('\n')}`,
     { hint: naming.hint },
   )
 }

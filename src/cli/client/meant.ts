@@ -8,6 +8,7 @@ import type { Server } from './caller.ts'
 import { chosen, type Naming } from './choose.ts'
 import { readFromMaster } from './http-answer.ts'
 import { listed } from './listed.ts'
+import { isNameOf, serviceOfTask } from './service-name.ts'
 
 const Task = message({
   id: v.string(),
@@ -44,14 +45,18 @@ const TASKS: Naming<MeantTask> = {
   kind: 'task',
   idOf: ({ framework_id, id }) => `${framework_id}/${id}`,
   namesOf: ({ id, name }) => [id, name],
+  isAlias: (query, { framework_id, id }) => {
+    const service = serviceOfTask(id)
+    return service !== undefined && isNameOf(query.replace(`${framework_id}/`, ''), service)
+  },
   isAlive: task => !hasEnded(task),
   endedAt: ({ ended }) => ended,
   hint: 'Use more of the ID, or the full ID as listed.',
 }
 
 /**
- * Resolves a partial id or name, or FRAMEWORK_ID/TASK_ID. A running task is preferred; among
- * terminated tasks of the same name, the latest.
+ * Resolves a partial id or name, FRAMEWORK_ID/TASK_ID, or a service. A running task is preferred;
+ * among terminated tasks of the same name, the latest.
  */
 export async function taskMeant(master: Server, said: string): Promise<MeantTask> {
   const id = said.slice(said.lastIndexOf('/') + 1)
@@ -61,9 +66,11 @@ export async function taskMeant(master: Server, said: string): Promise<MeantTask
     withId.filter(task => task.id === id),
     TASKS,
   )
-  if (exact && TASKS.isAlive(exact)) return exact
+  if (exact && !hasEnded(exact)) return exact
   // A running task with this name is preferred to an ended task with this id.
-  const others = (await listed(master, 'tasks', id, Task)) ?? (await everyTask(master, Task))
+  // The master searches for each word, so `shop-web` also finds `shop_web`.
+  const search = id.replaceAll('-', ' ')
+  const others = (await listed(master, 'tasks', search, Task)) ?? (await everyTask(master, Task))
   const found = chosen(said, others, TASKS) ?? exact
   if (found) return found
   throw new UserError('not_found', `There is no task '${said}' in the cluster.`, {

@@ -10,7 +10,7 @@ import { hasFailed, type Run } from '../services/runs.ts'
 import { whyEnded } from '../shell/task-end.ts'
 import { type Finding, note, wrong } from './finding.ts'
 
-/** With a scheduler that reports no `status`, a service is failing for this long after a failure. */
+/** For a scheduler that reports no `status`, a service is failing for this long after a failure. */
 const FAILING_WINDOW_MS = seconds(30)
 /** Time that a crashed instance may take to be replaced. */
 const RESTART_SECONDS = 10

@@ -72,7 +72,6 @@ export async function jobMeant(server: Server, said: string): Promise<Job> {
     kind: 'job',
     idOf: ({ name }) => name,
     namesOf: () => [],
-    isAlive: () => true,
     hint: 'Use more of the name.',
   })
   if (found) return found

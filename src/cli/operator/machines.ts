@@ -12,7 +12,6 @@ const MACHINES: Naming<MachineID> = {
   kind: 'machine',
   idOf: ({ hostname = '', ip = '' }) => `${hostname}/${ip}`,
   namesOf: ({ hostname = '', ip = '' }) => [hostname, ip].filter(name => name !== ''),
-  isAlive: () => true,
   hint: 'Use the full host name.',
 }
 

@@ -1,8 +1,9 @@
-// What to do about services that do not run after a change. Pure.
+// Advice for services that are not running after a change. Pure.
 
 import { type App, volumeMountsOf } from './api.ts'
 import { hasFailures, isReady, statusOf } from './status.ts'
 
+// These patterns match phrases of `waitsFor`, which src/services composes.
 const waitsForVolume = (app: App): boolean =>
   volumeMountsOf(app).length > 0 &&
   /to offer the volume|needs the volume|unreachable \(/.test(app.waitsFor)

@@ -128,7 +128,6 @@ const Begun = v.object({
   deploymentId: v.string(),
   warnings: v.optional(v.array(v.object({ path: v.string(), message: v.string() })), []),
 })
-/** A change that is under way. */
 export type Begun = v.InferOutput<typeof Begun>
 
 export async function change(server: Server, path: string, asked: Asked): Promise<Begun> {
@@ -151,8 +150,8 @@ const CODES: Readonly<Record<number, ErrorCode>> = {
 }
 
 export const locked = (): UserError =>
-  new UserError('conflict', 'Another deployment changes the same services.', {
-    hint: "'--force' puts this one in its place.",
+  new UserError('conflict', 'Another deployment is already changing these services.', {
+    hint: "Pass '--force' to replace it.",
   })
 
 /** The error for a refused request, with all reasons in the response. */

@@ -1,6 +1,7 @@
 // mesos service scale, restart and rollback.
 
 import { defineFlags, flag } from '../../base/flags.ts'
+import { plural } from '../../base/plural.ts'
 import { marathonOf, servicesFlags } from '../client/scheduler.ts'
 import type { Command } from '../shell/main.ts'
 import { jsonFlag, show } from '../shell/output.ts'
@@ -17,25 +18,27 @@ const flags = defineFlags({ ...servicesFlags, ...waitFlags, ...jsonFlag })
 const INSTANCES = {
   name: 'INSTANCES',
   required: true,
-  help: 'How many there shall be: 5, or +2 and -1 for more or fewer than now.',
+  help: 'Number of instances (5), or a change relative to the current number (+2, -1).',
 }
 
 const isCount = (text: string): boolean => /^[+-]?\d{1,6}$/.test(text)
 
 export const scaleCommand: Command<typeof flags> = {
   name: 'mesos service scale',
-  summary: 'Changes how many instances a service has. 0 stops it, and keeps its definition.',
+  summary: 'Change the number of instances of a service. 0 stops it and keeps its definition.',
   flags,
   positionals: [SERVICE, INSTANCES],
   examples: ['mesos service scale web 5', 'mesos service scale web +2'],
   check: (_, [, count = '']) =>
-    isCount(count) ? [] : [`'${count}' is no number of instances, such as 5 or +2.`],
+    isCount(count)
+      ? []
+      : [`'${count}' is not a valid number of instances; expected for example 5 or +2.`],
   run: async (given, { positional: [said = '', count = ''] }) => {
     const server = await marathonOf(given)
     const { id, instances: now } = await serviceMeant(server, said)
     const instances = Math.max(0, /^[+-]/.test(count) ? now + Number(count) : Number(count))
     if (instances === now) {
-      show(given.json, { id, instances }, () => `${id} has ${now} instances already.\n`)
+      show(given.json, { id, instances }, () => `${id} already has ${plural(now, 'instance')}.\n`)
       return 0
     }
     const asked = { method: 'PUT', call: { instances } } as const
@@ -47,7 +50,7 @@ const restartFlags = {
   ...flags,
   ...defineFlags({
     rebalance: flag.boolean({
-      help: 'Replace only instances that sit where too many are, so that agents, or the values of GROUP_BY, have equally many.',
+      help: 'Replace only the instances needed to spread the service evenly over agents, or over the values of its GROUP_BY constraint.',
       default: false,
     }),
   }),
@@ -55,7 +58,7 @@ const restartFlags = {
 
 export const restartCommand: Command<typeof restartFlags> = {
   name: 'mesos service restart',
-  summary: 'Replaces all instances of a service, in the order of its upgrade strategy.',
+  summary: 'Restart all instances of a service, following its upgrade strategy.',
   flags: restartFlags,
   positionals: [SERVICE],
   examples: ['mesos service restart web', 'mesos service restart web --rebalance'],
@@ -70,14 +73,13 @@ export const restartCommand: Command<typeof restartFlags> = {
 
 export const rollbackCommand: Command<typeof flags> = {
   name: 'mesos service rollback',
-  summary:
-    "Takes a service back to its version before, or to an earlier one of 'mesos service history'.",
+  summary: "Roll a service back to its previous version, or to one from 'mesos service history'.",
   flags,
   positionals: [
     SERVICE,
     {
       name: 'VERSION',
-      help: 'Any part of a version that no other one has. Default: the last release that did not fail.',
+      help: 'Version, or a unique part of it. Default: the last release that did not fail.',
     },
   ],
   examples: ['mesos service rollback web', 'mesos service rollback web 2026-12-21T19'],
@@ -106,8 +108,8 @@ export const rollbackCommand: Command<typeof flags> = {
       force: given.force || deployments.length > 0,
     })
     const begun = await change(server, path, { method: 'PUT', call })
-    const replaced = deployments.length > 0 ? ', in place of its unfinished deployment' : ''
-    if (!given.json) process.stderr.write(`${id} goes back to ${version}${replaced}.\n`)
+    const replaced = deployments.length > 0 ? ', replacing its unfinished deployment' : ''
+    if (!given.json) process.stderr.write(`Rolling ${id} back to ${version}${replaced}.\n`)
     return follow(server, begun, [id], given)
   },
 }

@@ -1,4 +1,5 @@
-// Finds a Compose file with what belongs to it: variables of the environment and of `.env`, and files that it names.
+// Loads a Compose file, with its variables (from the environment and `.env`) and the files that it
+// references.
 
 import { existsSync, readFileSync, statSync } from 'node:fs'
 import { basename, delimiter, dirname, resolve } from 'node:path'
@@ -51,8 +52,8 @@ export async function composeFile(
     const more = readVariables(envText(chosen.env_file, directory), known, partial)
     return name => known(name) ?? more.get(name)
   }
-  // As in Compose, the `.env` of this directory may name the file, and then counts more than the `.env` beside that file. An empty value
-  // counts as unset.
+  // As in Compose, the `.env` of this directory may name the file, and then takes precedence over
+  // the `.env` next to that file. An empty value counts as unset.
   const inEnv: Lookup = name => env[name]
   const here = chosen.path === undefined ? withEnvFile(inEnv, '.') : inEnv
   const said = chosen.path ?? (here('COMPOSE_FILE') || undefined)
@@ -73,7 +74,7 @@ export async function composeFile(
     readCompose(source, { ...surroundings, ...(instancesOf && { instancesOf }) })
   const groupId = (): string | undefined => {
     if (chosen.project_name === undefined && partial.has('COMPOSE_PROJECT_NAME')) return undefined
-    // The id depends on a value that lacks a part if another value in its place gives another id.
+    // The id depends on an incomplete variable if another value for that variable changes the id.
     const other: Lookup = name => (partial.has(name) ? `${variables(name)}x` : variables(name))
     const { id } = readCompose(source, { ...surroundings, variables: other })
     return id === convert().id ? id : undefined
@@ -81,14 +82,17 @@ export async function composeFile(
   return { path, ...(override !== undefined && { override }), convert, groupId }
 }
 
-/** A `.env` need not be there. If it is there and cannot be read, services would be deployed without its values, so that is an error. */
+/**
+ * A missing `.env` is fine. An unreadable one is an error, since services would be deployed without
+ * its values.
+ */
 function envText(said: string | undefined, directory: string): string {
   const path = said ?? resolve(directory, '.env')
   const text = textOf(path)
   if (text !== undefined) return text
   // Python's virtual environments are often directories of this name.
   if (said === undefined && (!existsSync(path) || statSync(path).isDirectory())) return ''
-  throw new UserError('path_missing', `The file of variables '${path}' cannot be read.`)
+  throw new UserError('path_missing', `Cannot read the env file '${path}'.`)
 }
 
 const overrideOf = (path: string): string | undefined =>
@@ -103,7 +107,7 @@ function find(said: string | undefined): { readonly path: string; readonly sourc
     } catch (error) {
       throw new UserError(
         'path_missing',
-        `The file '${said}' cannot be read: ${messageOf(error)}`,
+        `Cannot read the Compose file '${said}': ${messageOf(error)}`,
         said.includes(delimiter) ? { hint: `${SEVERAL}.` } : {},
       )
     }
@@ -113,7 +117,7 @@ function find(said: string | undefined): { readonly path: string; readonly sourc
     if (source !== undefined) return { path, source }
   }
   throw new UserError('path_missing', `There is no ${NAMES[0]} in this directory.`, {
-    hint: 'Give its path: mesos deploy shop/compose.yaml',
+    hint: 'Pass the path of the file: mesos deploy shop/compose.yaml',
   })
 }
 

@@ -1,4 +1,4 @@
-// mesos deploy: makes the services of a Compose file run.
+// mesos deploy: deploys the services of a Compose file.
 
 import { isDeepStrictEqual } from 'node:util'
 import { UserError } from '../../base/errors.ts'
@@ -39,18 +39,21 @@ const flags = defineFlags({
   ...yesFlag,
   ...waitFlags,
   ...jsonFlag,
-  dry_run: flag.boolean({ help: 'Show what would change, and change nothing.', default: false }),
+  dry_run: flag.boolean({ help: 'Print the plan without applying it.', default: false }),
   project_name: flag.string({
-    help: 'Group of the services. Default: the name in the file, or that of its directory.',
+    help: 'Name of the stack. Default: the name in the file, or the name of its directory.',
     example: 'shop',
   }),
   env_file: flag.string({
-    help: 'File with variables for the Compose file. Default: .env beside it.',
+    help: 'File with variables for the Compose file. Default: .env next to it.',
     example: 'production.env',
   }),
-  profile: flag.list({ help: 'Also services with one of these profiles.', example: 'debug' }),
+  profile: flag.list({
+    help: 'Also deploy the services with one of these profiles.',
+    example: 'debug',
+  }),
   containerizer: flag.choice(['docker', 'mesos'], {
-    help: 'What runs images on the agents: Docker (their --containerizers has docker), or they themselves.',
+    help: "Containerizer that runs the images: docker (requires docker in the agents' --containerizers) or mesos (built into the agent).",
     default: 'docker',
   }),
 })
@@ -58,7 +61,7 @@ const flags = defineFlags({
 export const deployCommand: Command<typeof flags> = {
   name: 'mesos deploy',
   summary:
-    "Makes the services of a Compose file run. Shows what will change, asks, and replaces instances one by one. 'mesos rollback' goes back.",
+    "Deploy the services of a Compose file as a stack. Prints the plan, asks for confirmation, and performs a rolling update. 'mesos rollback' undoes it.",
   flags,
   hasHyphens: true,
   positionals: [
@@ -109,7 +112,7 @@ export const deployCommand: Command<typeof flags> = {
     const isBlocked = !given.force && !plan.conflicts.every(each => isFailing(each, id, present))
     if (isBlocked && !given.dry_run) throw locked()
     show(given.json, { group: id, ...planJson(plan) }, () => planText(plan))
-    if (isBlocked) process.stderr.write("note: replacing that deployment needs '--force'\n")
+    if (isBlocked) process.stderr.write("note: replacing that deployment requires '--force'\n")
     if (given.dry_run) return 0
     if (!(await isSure(given, `${summary(plan)} in ${id} at ${server.address}`))) return 1
     const force = given.force || plan.conflicts.length > 0
@@ -157,7 +160,7 @@ async function onlyScaled(
   return found
 }
 
-/** For a file whose definitions the scheduler already has: reports or awaits that they run. */
+/** For an unchanged file: reports whether its services are ready, or waits until they are. */
 async function verify(
   server: Server,
   group: string,
@@ -172,12 +175,12 @@ async function verify(
       id => `${id} is scaled to 0. To start it: mesos service scale ${id} 1\n`,
     )
     const result = { group, steps: [], ...(stopped.length > 0 && { stopped }) }
-    show(given.json, result, () => `${group} is as ${path} says.\n${lines.join('')}`)
+    show(given.json, result, () => `${group} is up to date with ${path}.\n${lines.join('')}`)
     return 0
   }
   const states = pending.map(app => `${app.id}: ${stateText(app)}`)
   show(given.json, { group, steps: [], pending: states }, () =>
-    [`${path} is unchanged, but not all services of ${group} run as it says:`, ...states]
+    [`${path} is unchanged, but not all services of ${group} are ready:`, ...states]
       .map(line => clean(line))
       .join('\n    ')
       .concat('\n'),

@@ -1,4 +1,4 @@
-// Differences between two definitions of an app, in words. Pure.
+// Describes the differences between two definitions of an app. Pure.
 
 import { isDeepStrictEqual } from 'node:util'
 

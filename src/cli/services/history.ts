@@ -19,7 +19,7 @@ const flags = defineFlags({
   lines: flag.integer({
     min: 1,
     default: 10,
-    help: 'How many versions to show, the newest first.',
+    help: 'Number of versions to list.',
   }),
 })
 
@@ -36,8 +36,7 @@ export function versionMeant(said: string, versions: readonly string[]): string 
     kind: 'version',
     idOf: version => version,
     namesOf: () => [],
-    isAlive: () => true,
-    hint: 'Give more of it.',
+    hint: 'Use more of the version.',
   })
   if (found !== undefined) return found
   throw new UserError('not_found', `There is no earlier version '${said}'.`)
@@ -46,7 +45,7 @@ export function versionMeant(said: string, versions: readonly string[]): string 
 export const historyCommand: Command<typeof flags> = {
   name: 'mesos service history',
   summary:
-    "Lists the versions of a service, with what each changed. 'mesos service rollback' goes back to one.",
+    "List the versions of a service and their changes, newest first. 'mesos service rollback' restores one.",
   flags,
   short: { n: 'lines' },
   positionals: [SERVICE],
@@ -74,7 +73,7 @@ export const historyCommand: Command<typeof flags> = {
         ['VERSION', '', 'CHANGES'],
         ...rows.map(row => [
           row.version,
-          row.is_present ? 'now' : '',
+          row.is_present ? 'current' : '',
           row.changes.join(', ') || 'restarted',
         ]),
       ]),

@@ -31,7 +31,7 @@ export async function lastOutput(masters: Masters, app: App): Promise<readonly s
     }
   } catch (error) {
     if (!(error instanceof UserError)) throw error
-    lines.push(`The output of ${app.id} cannot be read: ${error.message}`)
+    lines.push(`Cannot read the logs of ${app.id}: ${error.message}`)
   }
   return lines
 }

@@ -14,7 +14,8 @@ const listFlags = defineFlags({ ...servicesFlags, ...jsonFlag })
 
 export const listCommand: Command<typeof listFlags> = {
   name: 'mesos service list',
-  summary: 'Lists the services: how many instances run, what they run, and what they wait for.',
+  summary:
+    'List services with their running and desired instances, image or command, ports and state.',
   flags: listFlags,
   examples: ['mesos service list'],
   run: async given => {
@@ -28,8 +29,8 @@ export const listCommand: Command<typeof listFlags> = {
     ])
     show(given.json, apps, () =>
       rows.length === 0
-        ? 'There are no services. To start some: mesos deploy compose.yaml\n'
-        : table([['SERVICE', 'RUNNING', 'PROGRAM', 'SERVICE PORTS', 'STATE'], ...rows]),
+        ? 'There are no services. To deploy some: mesos deploy compose.yaml\n'
+        : table([['SERVICE', 'RUNNING', 'COMMAND', 'SERVICE PORTS', 'STATE'], ...rows]),
     )
     return 0
   },
@@ -39,7 +40,7 @@ const inspectFlags = defineFlags({ ...servicesFlags, ...oneLineFlag })
 
 export const inspectCommand: Command<typeof inspectFlags> = {
   name: 'mesos service inspect',
-  summary: 'All that is known of a service, with its instances, as JSON.',
+  summary: 'Print the definition and instances of a service as JSON.',
   flags: inspectFlags,
   positionals: [SERVICE],
   examples: ['mesos service inspect web'],

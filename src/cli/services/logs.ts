@@ -4,6 +4,7 @@
 import * as v from 'valibot'
 import { UserError } from '../../base/errors.ts'
 import { defineFlags, type FlagValues, flag } from '../../base/flags.ts'
+import { flat, serviceName } from '../../services/model/ids.ts'
 import { leaderOf, type Server } from '../client/caller.ts'
 import { followTask } from '../client/follow-task.ts'
 import { answerOf } from '../client/http-answer.ts'
@@ -31,16 +32,18 @@ const MAX_CLOCK_SKEW_SECONDS = 60
 const flags = defineFlags({
   ...servicesFlags,
   ...jsonFlag,
-  follow: flag.boolean({ help: 'Go on until Ctrl-C, also with instances that start later.' }),
+  follow: flag.boolean({
+    help: 'Follow the logs until Ctrl-C, including instances that start later.',
+  }),
   lines: flag.integer({
     min: 0,
     default: 20,
-    help: 'Number of last lines of each stream of each instance.',
+    help: 'Number of lines to print from the end of each stream of each instance.',
   }),
   ended: flag.integer({
     min: 0,
     default: 3,
-    help: 'Include this many of the instances that ended last.',
+    help: 'Number of recently terminated instances to include.',
   }),
 })
 type Given = FlagValues<typeof flags>
@@ -62,7 +65,8 @@ interface Service {
 
 export const logsCommand: Command<typeof flags> = {
   name: 'mesos service logs',
-  summary: "Prints the output of a service's running instances, and of those that ended last.",
+  summary:
+    'Print or follow the logs of the running and recently terminated instances of a service.',
   flags,
   short: { f: 'follow', n: 'lines' },
   positionals: [SERVICE],
@@ -78,8 +82,8 @@ export const logsCommand: Command<typeof flags> = {
     const started = all.filter(task => !hasEnded(task) && task.state !== 'TASK_STAGING')
     const tasks = [...lastEnded(all, given.ended), ...started]
     if (tasks.length === 0) {
-      const why = last ? ` The last one ended: ${last.message || last.state}.` : ''
-      throw new UserError('not_found', `No instance of ${id} runs.${why}`)
+      const why = last ? ` Last failure: ${last.message || last.state}.` : ''
+      throw new UserError('not_found', `${id} has no running instances.${why}`)
     }
     return print(given, master, tasks)
   },
@@ -97,8 +101,7 @@ function reasonOf(error: unknown): string {
 
 async function tasksOf(master: Server, { id, frameworkId }: Service): Promise<readonly Row[]> {
   // Tasks of `/shop/web` are named `web.shop`, and their ids begin with `shop_web.`.
-  const parts = id.slice(1).split('/')
-  const [prefix, name] = [`${parts.join('_')}.`, parts.toReversed().join('.')]
+  const [prefix, name] = [`${flat(id)}.`, serviceName(id)]
   const rows = (await listed(master, 'tasks', prefix, Row)) ?? (await everyTask(master, Row))
   return rows
     .filter(row => row.id.startsWith(prefix) && row.name === name)
@@ -114,7 +117,7 @@ function lastEnded(tasks: readonly Row[], count: number): readonly Row[] {
 
 /** Returns 1 if the output of an instance that has not ended is missing, or all output. */
 async function print(given: Given, master: Server, tasks: readonly Row[]): Promise<number> {
-  // All are read at once, so that an agent that is away costs one timeout.
+  // Read concurrently, so that an unreachable agent costs only one timeout.
   const reads = tasks.map(async row => {
     const chunks = { stdout: [] as Uint8Array[], stderr: [] as Uint8Array[] }
     const notices: string[] = []
@@ -205,7 +208,7 @@ async function followInstance(given: Given, row: Row, lines: number | undefined)
 
 async function sandboxOf(master: Server, row: Row, tell: (text: string) => void): Promise<Sandbox> {
   const task = await taskNow(master, row)
-  if (!task) throw new UserError('not_found', 'The master does not know this task any more.')
+  if (!task) throw new UserError('not_found', 'The master no longer knows this task.')
   return sandboxOrRest(new Sandbox(() => master, task), master, tell)
 }
 

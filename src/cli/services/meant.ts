@@ -1,54 +1,66 @@
-// Finds a service by any unique part of its id.
+// Resolves the SERVICE argument of commands.
 
 import { UserError } from '../../base/errors.ts'
 import type { Server } from '../client/caller.ts'
-import { chosen } from '../client/choose.ts'
+import { chosen, type Naming } from '../client/choose.ts'
 import { marathonOf } from '../client/scheduler.ts'
+import { isNameOf, serviceOfTask, shortNames } from '../client/service-name.ts'
 import { type App, appsAt } from './api.ts'
+
+const SPELLINGS =
+  'Service: /shop/web, shop/web, shop_web, shop-web, web.shop, web, or the ID of one of its tasks.'
 
 export const SERVICE = {
   name: 'SERVICE',
   required: true,
-  help: "Any part of the service's id that no other one has.",
+  help: `${SPELLINGS} A unique part of its ID also works.`,
 }
+
+/** The argument of destructive commands. */
+export const EXACT_SERVICE = { ...SERVICE, help: `${SPELLINGS} A partial name is not accepted.` }
 
 /** For shell completion: ids, and their last parts. */
 export async function serviceNames(given: Parameters<typeof marathonOf>[0]): Promise<string[]> {
   const apps = await appsAt(await marathonOf(given))
-  return apps.flatMap(({ id }) => [id, id.slice(id.lastIndexOf('/') + 1)])
+  return apps.flatMap(({ id }) => [id, shortNames(id)[1]!])
 }
 
-export async function serviceMeant(server: Server, said: string): Promise<App> {
-  const apps = await appsAt(server)
-  const found = chosen(said, apps, {
-    kind: 'service',
-    idOf: ({ id }) => id,
-    // `web` matches /shop/web in preference to /shop/web-admin.
-    namesOf: ({ id }) => [id.slice(1), id.slice(id.lastIndexOf('/') + 1)],
-    isAlive: () => true,
-    hint: 'Give more of its id.',
-  })
+const isFullName = (query: string, { id }: App): boolean =>
+  isNameOf(query, id) || serviceOfTask(query) === id
+
+const SERVICES: Naming<App> = {
+  kind: 'service',
+  idOf: ({ id }) => id,
+  namesOf: ({ id }) => shortNames(id),
+  isAlias: isFullName,
+  hint: 'Use the full ID, with its leading slash.',
+}
+
+/** Throws a `UserError` unless exactly one service matches. `isExact` rejects partial names. */
+export async function serviceMeant(
+  server: Server,
+  query: string,
+  { isExact = false } = {},
+): Promise<App> {
+  const apps = (await appsAt(server)).filter(app => !isExact || isFullName(query, app))
+  const found = chosen(query, apps, SERVICES)
   if (found) return found
-  throw new UserError('not_found', `There is no service '${said}'.`, {
-    hint: "List them with 'mesos service list'.",
+  throw new UserError('not_found', `There is no service '${query}'.`, {
+    hint: `${isExact ? 'This command requires a full name. ' : ''}List them with 'mesos service list'.`,
   })
 }
 
-/** For destructive commands, which take only a whole id or its whole last part. */
-export async function serviceNamed(server: Server, name: string): Promise<App> {
-  const apps = await appsAt(server)
-  const exact = apps.find(({ id }) => id === name)
-  const [found, ...others] = exact
-    ? [exact]
-    : apps.filter(({ id }) => id === `/${name}` || id.slice(id.lastIndexOf('/') + 1) === name)
-  if (!found) {
-    throw new UserError('not_found', `No service has the name '${name}'.`, {
-      hint: "Give a whole name. 'mesos service list' shows them.",
-    })
-  }
-  if (others.length === 0) return found
-  const ids = [found, ...others].map(({ id }) => id).join(', ')
-  throw new UserError('invalid_value', `'${name}' is the name of several services: ${ids}.`, {
-    hint: 'Give the whole id, with its first slash.',
+/** The error of a stack command that was given a service. `command`: the one to use instead. */
+export async function notAStack(
+  server: Server,
+  query: string | undefined,
+  command: string,
+): Promise<UserError | undefined> {
+  if (query === undefined) return undefined
+  // This only improves an error message, so a failure of the request is not reported.
+  const apps = (await appsAt(server).catch(() => [])).filter(app => isFullName(query, app))
+  if (apps.length === 0) return undefined
+  return new UserError('not_found', `'${query}' is a service, not a stack.`, {
+    hint: `Use ${apps.map(({ id }) => `'${command} ${id}'`).join(' or ')}.`,
   })
 }

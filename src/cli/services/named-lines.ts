@@ -1,4 +1,4 @@
-// Output of several programs on one terminal, each line prefixed with the name of the program.
+// Interleaves the output of several instances, prefixing each line with the instance's name.
 
 import type { Print } from '../client/follower.ts'
 import { clean } from '../shell/table.ts'
@@ -9,7 +9,7 @@ export interface Printers {
   end(): void
 }
 
-/** Prints whole lines, each prefixed with its instance's name, so that the output of several instances does not mix within a line. */
+/** Prints only complete lines, so that instances never mix within a line. */
 export class NamedLines implements Printers {
   readonly #rests = new Map<string, Buffer>()
 

@@ -2,6 +2,7 @@
 
 import * as v from 'valibot'
 import { UserError } from '../../base/errors.ts'
+import { plural } from '../../base/plural.ts'
 import { isSingle, ON_EVERY_AGENT } from '../../services/model/app.ts'
 import type { Server } from '../client/caller.ts'
 import { answerOf, understood } from '../client/http-answer.ts'
@@ -194,7 +195,7 @@ export function refuseDataLoss({ address }: Server, steps: readonly Step[]): voi
   )
 }
 
-/** The plan for programs, without definitions: variables may have secrets. */
+/** The plan for `--json`. It omits definitions, since variables may hold secrets. */
 export const planJson = ({ steps, volumes, conflicts }: Plan): object => ({
   steps: steps.map(({ id, action, changes, outdated }) => ({ id, action, changes, outdated })),
   ...(volumes.length > 0 && {
@@ -205,7 +206,7 @@ export const planJson = ({ steps, volumes, conflicts }: Plan): object => ({
 
 const SIGNS = { start: '+', replace: '~', scale: '~', change: '~', stop: '-' } as const
 
-/** The plan for people: a line for each service with its changes below it, and for each volume. */
+/** The plan as text: a line for each service with its changes below it, and one for each volume. */
 export function planText({ steps, volumes, conflicts }: Plan): string {
   const lines = [
     ...steps.flatMap(step => [
@@ -221,33 +222,31 @@ export function planText({ steps, volumes, conflicts }: Plan): string {
   return lines.map(line => `${clean(line)}\n`).join('')
 }
 
-const counted = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`
-
-const instances = (count: number): string => counted(count, 'instance')
+const instances = (count: number): string => plural(count, 'instance')
 
 function sentence({ action, before, after, outdated, changes }: Step): string {
   const now = before?.instances ?? 0
-  if (!after) return `stops, with its ${instances(now)}`
+  if (!after) return `remove, stopping ${instances(now)}`
   const hasUnused = after.instances < now && !isGlobal(after) && volumeMountsOf(after).length > 0
   const data = hasUnused ? '; the volumes of the other instances are kept' : ''
   switch (action) {
     case 'start':
       return isGlobal(after)
-        ? `starts an instance of ${programOf(after)} on every agent`
-        : `starts ${instances(after.instances)} of ${programOf(after)}`
+        ? `start an instance of ${programOf(after)} on every agent`
+        : `start ${instances(after.instances)} of ${programOf(after)}`
     case 'replace': {
       const isPartial = outdated !== undefined && outdated < Math.min(now, after.instances)
-      const what = isPartial ? `has ${instances(outdated)} replaced` : 'is replaced'
-      const order = stopsFirst(after) ? 'old instances before new' : 'new instances before old'
-      return `${what}, ${order} ones${data}`
+      const what = isPartial ? `replace ${instances(outdated)}` : 'replace all instances'
+      const order = stopsFirst(after) ? 'stopping old' : 'starting new'
+      return `${what}, ${order} ones first${data}`
     }
     case 'scale':
-      return `gets ${instances(after.instances)}, and has ${now}${data}`
+      return `scale from ${now} to ${instances(after.instances)}${data}`
     default:
-      if (changes.length === 0) return 'keeps its definition'
+      if (changes.length === 0) return 'keep the definition'
       return before?.tasksRunning === 0
-        ? 'changes; no instance runs now'
-        : 'changes while it runs on'
+        ? 'update; no instance is running'
+        : 'update without a restart'
   }
 }
 
@@ -262,18 +261,18 @@ function volumeLine(step: VolumeStep): string {
   const { name, id, replica, action, size, sizeBefore, app, host } = step
   const use = replica === null ? 'unused' : `replica ${replica}`
   const isResized = sizeBefore !== undefined && sizeBefore !== size
-  const resized = `resized from ${sizeBefore} MiB to ${size} MiB`
+  const resized = `resize from ${sizeBefore} MiB to ${size} MiB`
   switch (action) {
     case 'create':
-      return `+ volume ${name}: is created empty for ${app}, ${size} MiB per instance`
+      return `+ volume ${name}: create empty for ${app}, ${size} MiB per instance`
     case 'use':
-      return `~ volume ${name}: is taken over by ${app} with its data${isResized ? `, and ${resized}` : ''}`
+      return `~ volume ${name}: attach to ${app} with its data${isResized ? `, and ${resized}` : ''}`
     case 'resize':
-      return `~ volume ${name}: is ${resized}, and keeps its data`
+      return `~ volume ${name}: ${resized}, keeping its data`
     case 'keep':
-      return `= volume ${name}: is kept with its data, unused. To delete it: mesos volume destroy ${name}`
+      return `= volume ${name}: keep with its data, unused. To delete it: mesos volume destroy ${name}`
     case 'destroy':
-      return `- volume ${name}: is DELETED with all its data${host ? ` (${size} MiB on ${host}, ${use}, id ${id})` : ''}`
+      return `- volume ${name}: DELETE with all its data${host ? ` (${size} MiB on ${host}, ${use}, id ${id})` : ''}`
   }
 }
 
@@ -288,9 +287,9 @@ export function summary({ steps, volumes }: Plan): string {
   } as const
   const kinds = Object.entries(words).flatMap(([action, word]) => {
     const count = steps.filter(step => step.action === action).length
-    return count === 0 ? [] : [`${word} ${counted(count, 'service')}`]
+    return count === 0 ? [] : [`${word} ${plural(count, 'service')}`]
   })
   const destroyed = volumes.filter(({ action }) => action === 'destroy').length
-  if (destroyed > 0) kinds.push(`deletes all data of ${counted(destroyed, 'volume')}`)
+  if (destroyed > 0) kinds.push(`deletes all data of ${plural(destroyed, 'volume')}`)
   return kinds.join(', ')
 }

@@ -22,13 +22,16 @@ import { hasFailedSince, hasFailures, isReady, isUp, stateText, statusOf } from 
 const POLL_INTERVAL_MS = 300
 
 export const waitFlags = {
-  wait: flag.boolean({ help: 'Wait until all instances are as they should be.', default: true }),
+  wait: flag.boolean({
+    help: 'Wait until the deployment has finished and all instances are ready.',
+    default: true,
+  }),
   timeout: flag.duration({
-    help: 'Stop waiting after this time. The deployment goes on. Default: after 5 minutes without progress.',
+    help: 'Maximum time to wait; the deployment continues afterwards. Default: until 5 minutes pass without progress.',
     example: '10mins',
   }),
   force: flag.boolean({
-    help: 'Take the place of another deployment that changes the same services.',
+    help: 'Replace an unfinished deployment of the same services.',
     default: false,
   }),
 }
@@ -96,7 +99,7 @@ export async function follow(
   printErrors(begun.warnings.map(({ path, message }) => `note: ${path && `${path} `}${message}`))
   if (!given.wait) {
     const running = { deployment_id: id, version, state: 'running' }
-    show(given.json, running, () => `Deployment ${id} goes on.\n`)
+    show(given.json, running, () => `Deployment ${id} continues in the background.\n`)
     return 0
   }
   const poller = pollerFor(server, id, given)
@@ -148,23 +151,23 @@ function hasFailed(app: App, version: string): boolean {
 function failureText(app: App, version: string): string {
   const last = app.lastTaskFailure
   if (!last || !hasFailed(app, version)) return ''
-  return ` An instance on ${last.host} ended: ${last.message || last.state}`
+  return ` An instance on ${last.host} terminated: ${last.message || last.state}`
 }
 
-/** Why a service does not run the definition of the change; undefined if it does. */
+/** Why a service is not running the definition of the change; undefined if it does. */
 function problemOf(id: string, app: App | undefined, version: string): string | undefined {
-  if (!app) return `${id} was removed meanwhile.`
+  if (!app) return `${id} was removed during the deployment.`
   const reason = failureText(app, version)
   if (isRolledBack(app, version)) {
-    const now = isUp(app) ? 'which runs' : `which does not run yet (${stateText(app)})`
+    const now = isUp(app) ? 'which is running' : `which is not running yet (${stateText(app)})`
     return `${id} was rolled back to its previous definition, ${now}.${reason}`
   }
-  if (app.version > version) return `${id} was changed again meanwhile.${reason}`
+  if (app.version > version) return `${id} was changed again during the deployment.${reason}`
   if (isReady(app)) return undefined
   const { state, upToDate, outdated } = statusOf(app)
   const old = outdated > 0 ? `, and ${outdated} of an older one` : ''
-  const counts = `has ${upToDate} of ${app.instances} instances of the wanted version${old}`
-  const waits = app.waitsFor && ` It waits for: ${app.waitsFor}${reason && '.'}`
+  const counts = `has ${upToDate} of ${app.instances} instances of the desired version${old}`
+  const waits = app.waitsFor && ` Waiting for: ${app.waitsFor}${reason && '.'}`
   return `${id} ${state === 'failing' ? 'is failing: it ' : ''}${counts}.${waits}${reason}`
 }
 
@@ -197,19 +200,21 @@ async function conclude(
   const advice = adviceFor(apps, isChanged, isFirst)
   if (!given.json) printErrors([...failures, ...output])
   const goesOn =
-    seen && !seen.deployment ? 'The scheduler keeps trying' : `Deployment ${id} goes on`
+    seen && !seen.deployment
+      ? 'The scheduler keeps trying'
+      : `Deployment ${id} continues in the background`
   if (verdict === 'timeout' || verdict === 'stalled') {
     const stalled = `There was no progress for ${PROGRESS_TIMEOUT_MS / 60_000} minutes. ${goesOn}.`
     const late =
       seen && !seen.deployment
-        ? `Not all instances run yet. ${goesOn}.`
-        : `Deployment ${id} has not ended yet. It goes on.`
+        ? `Not all instances are running yet. ${goesOn}.`
+        : `Deployment ${id} has not finished yet. It continues in the background.`
     throw new UserError('timeout', verdict === 'stalled' ? stalled : late, {
       hint: [
         ...advice,
         logs
           ? `${logs}.`
-          : "'mesos service list' shows what services wait for. '--timeout=1hrs' waits longer.",
+          : "'mesos service list' shows what the services are waiting for. '--timeout=1hrs' waits longer.",
       ].join(' '),
     })
   }

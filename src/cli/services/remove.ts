@@ -19,7 +19,7 @@ import {
   refused,
   volumeMountsOf,
 } from './api.ts'
-import { serviceNamed } from './meant.ts'
+import { EXACT_SERVICE, notAStack, serviceMeant } from './meant.ts'
 import {
   appsOf,
   conflictsOf,
@@ -38,29 +38,33 @@ const flags = defineFlags({
   ...servicesFlags,
   ...yesFlag,
   ...jsonFlag,
-  volumes: flag.boolean({ help: 'Delete the volumes too, with all their data.', default: false }),
+  volumes: flag.boolean({ help: 'Also delete the volumes and all their data.', default: false }),
   dry_run: flag.boolean({
-    help: 'Show what would be removed, and remove nothing.',
+    help: 'Print the plan without applying it.',
     default: false,
   }),
-  wait: flag.boolean({ help: 'Wait until all instances have ended.', default: true }),
+  wait: flag.boolean({ help: 'Wait until all instances have terminated.', default: true }),
   timeout: waitFlags.timeout,
 })
 type Given = FlagValues<typeof flags>
 
 const check = ({ volumes, wait }: Given): string[] =>
-  volumes && !wait ? ['--volumes has to wait until the instances have ended: omit --no-wait.'] : []
+  volumes && !wait
+    ? [
+        "Flag '--volumes' cannot be used with '--no-wait': volumes are deleted after the instances have terminated.",
+      ]
+    : []
 
 export const downCommand: Command<typeof flags> = {
   name: 'mesos down',
   summary:
-    "Removes the services of a stack, and keeps its volumes. 'mesos rollback' restores them.",
+    "Remove the services of a stack, keeping its volumes. 'mesos rollback' restores the services.",
   flags,
   hasHyphens: true,
   positionals: [
     {
       name: 'STACK',
-      help: 'The whole name of the stack. Default: that of the Compose file in this directory.',
+      help: 'Full name of the stack. Default: that of the Compose file in this directory.',
     },
   ],
   examples: ['mesos down', 'mesos down shop --volumes'],
@@ -84,9 +88,11 @@ export const downCommand: Command<typeof flags> = {
     )
     if (present.size === 0 && !volumes?.length && spared.length === 0) {
       if (name !== undefined && !last) {
-        throw new UserError('not_found', `There is no stack ${group}.`, {
-          hint: "Give its whole name. 'mesos service remove' removes a single service.",
-        })
+        const hint = "Use its full name, as in the first column of 'mesos service list'."
+        throw (
+          (await notAStack(server, name, 'mesos service remove')) ??
+          new UserError('not_found', `There is no stack ${group}.`, { hint })
+        )
       }
       show(given.json, { group, steps: [] }, () => `${group} has no services and no volumes.\n`)
       return 0
@@ -98,17 +104,15 @@ export const downCommand: Command<typeof flags> = {
 
 export const removeCommand: Command<typeof flags> = {
   name: 'mesos service remove',
-  summary: 'Removes a service, and keeps its volumes.',
+  summary: 'Remove a service, keeping its volumes.',
   flags,
   hasHyphens: true,
-  positionals: [
-    { name: 'SERVICE', required: true, help: "The service's id, or the whole last part of it." },
-  ],
+  positionals: [EXACT_SERVICE],
   examples: ['mesos service remove web', 'mesos service remove /shop/db --volumes'],
   check,
   run: async (given, { positional: [name = ''] }) => {
     const server = await marathonOf(given)
-    const app = await serviceNamed(server, name)
+    const app = await serviceMeant(server, name, { isExact: true })
     const volumes = (await volumesAt(server))?.filter(({ appId }) => appId === app.id)
     const removal = { subject: { id: app.id }, path: `/v2/apps${app.id}`, apps: [app] }
     return remove(server, { ...removal, volumes }, given)
@@ -194,7 +198,7 @@ async function remove(server: Server, removal: Removal, given: Given): Promise<n
   if (given.dry_run || isIdle) return 0
   const what = `${summary(plan)}${isStack ? ` in ${where}` : ''} at ${server.address}`
   if (!(await isSure(given, what))) return 1
-  // The volumes are deleted one by one afterwards, so that only those in the plan can be hit.
+  // The volumes are deleted individually afterwards, so that only those in the plan are affected.
   const begun =
     ids.length === 0
       ? undefined
@@ -207,7 +211,7 @@ async function remove(server: Server, removal: Removal, given: Given): Promise<n
     { deployment_id: begun?.deploymentId ?? null, state: 'done', failures: [] },
     () =>
       isUnobserved
-        ? "The instances have ended. This scheduler does not report when their volumes are deleted: see 'mesos volume list'.\n"
+        ? "The instances have terminated. This scheduler does not report when their volumes are deleted: see 'mesos volume list'.\n"
         : `Done.${kept && ` ${where} is removed.${kept}`}\n`,
   )
   return 0
@@ -250,12 +254,16 @@ async function removed(
     const isStalled =
       given.timeout === undefined && Date.now() > progress.atMs + PROGRESS_TIMEOUT_MS
     if (isStalled || Date.now() > endMs) {
-      throw new UserError('timeout', 'The removal has not ended yet. It goes on.', {
-        hint:
-          volumes.length > 0
-            ? "Volumes that were still in use are not deleted. 'mesos volume list' shows what is left."
-            : "'mesos task list' shows what still runs.",
-      })
+      throw new UserError(
+        'timeout',
+        'The removal has not finished yet. It continues in the background.',
+        {
+          hint:
+            volumes.length > 0
+              ? "Volumes that were still in use are not deleted. 'mesos volume list' shows what is left."
+              : "'mesos task list' shows what is still running.",
+        },
+      )
     }
     await poller.pause()
   }
@@ -292,7 +300,7 @@ const awayLine = ({ name, id, host, agentId }: Volume): string =>
 function notDeleted(away: readonly Volume[], tasks: readonly string[]): UserError {
   const commands = away.map(({ id }) => `mesos volume destroy '${id}' --force`)
   return new UserError('unavailable', [...tasks, ...away.map(awayLine)].join('\n'), {
-    hint: `The data is deleted when the agent is back. If it never returns: ${commands.join('; ')}`,
+    hint: `The data is deleted when the agent reconnects. If it is permanently lost: ${commands.join('; ')}`,
   })
 }
 
@@ -331,7 +339,10 @@ async function destroy(
   for (const { id, name, state, appId } of existing) {
     if (state !== 'destroying') {
       if (appId !== null) {
-        return new UserError('conflict', `The volume ${name} is kept: ${appId} has it again.`)
+        return new UserError(
+          'conflict',
+          `The volume ${name} was not deleted: ${appId} is using it again.`,
+        )
       }
       const path = `/v2/volumes/${encodeURIComponent(id)}`
       const answer = await answerOf(server, path, { method: 'DELETE' })

@@ -14,8 +14,8 @@ import { outdatedVersions, statusOf } from './status.ts'
 const MIN_RUN_SECONDS = 10
 
 /**
- * Why the definition `past`, which was in force until `until`, is no place to return to; undefined
- * if nothing speaks against it. `runs`: the app's tasks that the master remembers. Pure.
+ * Why the definition `past`, which applied until `until`, is not a rollback target; undefined if it
+ * is. `runs`: the app's tasks that the master still lists. Pure.
  */
 export function whyFailed(
   past: App,
@@ -60,8 +60,8 @@ const isSameRelease = (a: Apps, b: Apps): boolean =>
   })
 
 /**
- * The present numbers of instances of the apps that only scaling has resized since the last version
- * of `history`, which begins with the present one.
+ * The current instance counts of the apps whose count changed only by scaling over `history`
+ * (current version first).
  */
 function scaledSince(history: readonly Apps[]): Map<string, number> {
   const scaled = new Map<string, number>()
@@ -99,7 +99,7 @@ export async function rollbackTarget(
     } catch (error) {
       if (!(error instanceof UserError)) throw error
       isKnown = false
-      note(`Only the master knows whether earlier versions failed. ${error.message}`)
+      note(`Cannot check whether earlier versions failed. ${error.message}`)
     }
     return cache.get(id) ?? []
   }
@@ -124,7 +124,8 @@ export async function rollbackTarget(
       if (!isPresent && neverRan(app, definedUntil.get(key)!, await cachedRuns(app.id)))
         why ??= `no instance of ${app.id} started`
     }
-    // Behind a failed release, the present one means that the failure is already rolled back.
+    // Past a failed release, a version equal to the current one means that the failure is already
+    // rolled back.
     if (skipped === 0 && isSameRelease(present, apps)) {
       if (why === undefined) fallback ??= { version }
     } else if (why === undefined) {
@@ -140,6 +141,6 @@ export async function rollbackTarget(
   }
   if (history.length === 1) throw new UserError('not_found', `${subject} has no earlier version.`)
   throw new UserError('not_found', `${subject} has no earlier version that worked.`, {
-    hint: `To return to one anyway: ${choose}`,
+    hint: `To roll back to one anyway: ${choose}`,
   })
 }

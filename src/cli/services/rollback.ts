@@ -1,4 +1,4 @@
-// mesos rollback: takes all services of a group back to an earlier version.
+// mesos rollback: rolls all services of a stack back to an earlier version.
 
 import { UserError } from '../../base/errors.ts'
 import { defineFlags, flag } from '../../base/flags.ts'
@@ -9,6 +9,7 @@ import { jsonFlag, show } from '../shell/output.ts'
 import { cleanLines, table } from '../shell/table.ts'
 import { change } from './api.ts'
 import { versionMeant } from './history.ts'
+import { notAStack } from './meant.ts'
 import {
   appsOf,
   groupBodyAt,
@@ -36,21 +37,23 @@ const flags = defineFlags({
   ...waitFlags,
   ...jsonFlag,
   to: flag.string({
-    help: 'Any part of a version that no other one has. Default: the last release that did not fail.',
+    help: 'Version, or a unique part of it. Default: the last release that did not fail.',
     example: '2026-12-21T19:30',
   }),
-  list: flag.boolean({ help: 'List the versions, and change nothing.', default: false }),
+  list: flag.boolean({
+    help: 'List the earlier versions instead of rolling back.',
+    default: false,
+  }),
 })
 
 export const rollbackCommand: Command<typeof flags> = {
   name: 'mesos rollback',
-  summary:
-    "Takes what 'mesos deploy' has changed back to the version before, or to an earlier one.",
+  summary: 'Roll a stack back to its previous version, or to an earlier one.',
   flags,
   positionals: [
     {
-      name: 'GROUP',
-      help: 'The group of services. Default: that of the Compose file in this directory.',
+      name: 'STACK',
+      help: 'Name of the stack. Default: that of the Compose file in this directory.',
     },
   ],
   examples: [
@@ -63,7 +66,10 @@ export const rollbackCommand: Command<typeof flags> = {
     const server = await marathonOf(given)
     const present = await appsOf(server, group)
     if (present.size === 0 && (await pastVersions(server, group, present).next()).done) {
-      throw new UserError('not_found', `There are no services in ${group}.`)
+      throw (
+        (await notAStack(server, said, 'mesos service rollback')) ??
+        new UserError('not_found', `There are no services in ${group}.`)
+      )
     }
     if (given.list) {
       const versions: Past[] = []
@@ -98,7 +104,7 @@ export const rollbackCommand: Command<typeof flags> = {
       const states = pending.map(app => `${app.id}: ${stateText(app)}`)
       show(given.json, { group, version, steps: [] }, () =>
         pending.length === 0
-          ? `${group} is as it was at ${version}.\n`
+          ? `${group} is already at version ${version}.\n`
           : cleanLines(
               `${group} already has the definitions of ${version}, but:\n${states.join('\n')}\n`,
             ),
@@ -108,7 +114,7 @@ export const rollbackCommand: Command<typeof flags> = {
     show(
       given.json,
       { group, version, ...planJson(plan) },
-      () => `Back to ${version}:\n${planText(plan)}`,
+      () => `Roll back to ${version}:\n${planText(plan)}`,
     )
     if (!(await isSure(given, `${summary(plan)} in ${group} at ${server.address}`))) return 1
     const asked = { method: 'PUT', call } as const

@@ -1,4 +1,4 @@
-// Decides from successive observations whether a change is done, has failed, or goes on. Pure.
+// Decides from successive observations whether a change is done, has failed, or is in progress. Pure.
 
 import { minutes, seconds } from '../../base/duration.ts'
 import type { App, Deployment } from './api.ts'
@@ -19,7 +19,7 @@ export interface Observation {
   readonly apps: readonly App[]
 }
 
-/** `replaced`: somebody has changed or removed a service meanwhile. */
+/** `replaced`: another client changed or removed a service during the rollout. */
 export type Verdict = 'done' | 'failing' | 'rolled_back' | 'replaced' | 'stalled' | 'timeout'
 
 export interface Target {
@@ -50,7 +50,10 @@ export class Rollout {
     this.#progressAtMs = target.startedAtMs
   }
 
-  /** Undefined while the change goes on. `seen` is undefined if the scheduler did not answer. */
+  /**
+   * Undefined while the change is in progress. `seen` is undefined if the scheduler did not
+   * respond.
+   */
   observe(seen: Observation | undefined, nowMs: number): Verdict | undefined {
     const { startedAtMs, timeoutMs } = this.#target
     const isLate = timeoutMs !== undefined && nowMs > startedAtMs + timeoutMs

@@ -27,8 +27,8 @@ export async function groupHere(command: string): Promise<string> {
   if (id !== undefined) return id
   throw new UserError(
     'invalid_value',
-    'The group of the Compose file in this directory is not known: the file has mistakes, or its name has a variable that is not set.',
-    { hint: `Name the group: ${command} shop` },
+    'Cannot determine the stack: the Compose file in this directory is invalid, or its name uses a variable that is not set.',
+    { hint: `Pass the name of the stack: ${command} shop` },
   )
 }
 

@@ -37,10 +37,10 @@ export function recentFailureAgeMs(
   return isCurrent && ageMs < RECENT_SECONDS * 1000 ? ageMs : undefined
 }
 
-/** Whether instances of the wanted definition have failed, and none has run well since. */
+/** Whether instances of the desired definition have failed, and none has run well since. */
 export const hasFailures = (app: App): boolean => statusOf(app).failures > 0
 
-/** Whether all instances run the wanted definition and are healthy. */
+/** Whether all instances run the desired definition and are healthy. */
 export const isUp = (app: App): boolean => ['running', 'stopped'].includes(statusOf(app).state)
 
 /** As `isUp`, and the service is not between two crashes. */
@@ -61,13 +61,13 @@ export function programOf({
     : text || '-'
 }
 
-/** The running instances of other definitions than the wanted one, the oldest version first. */
+/** The running instances of other definitions than the desired one, the oldest version first. */
 export const outdatedVersions = (app: App): Status['versions'] =>
   statusOf(app)
     .versions.filter(({ isCurrent, instances }) => !isCurrent && instances > 0)
     .toSorted((a, b) => (a.version < b.version ? -1 : 1))
 
-/** The programs that still run, and the wanted one: `web:1 (2 running) → web:2 (0 running)`. */
+/** The programs that still run, and the desired one: `web:1 (2 running) → web:2 (0 running)`. */
 export function programsOf(app: App): string {
   const wanted = programOf(app)
   const outdated = outdatedVersions(app)
@@ -92,6 +92,6 @@ export function stateText(app: App, nowMs?: number): string {
   const hasFailed = nowMs !== undefined && recentFailureAgeMs(app, nowMs) !== undefined
   if (state === 'running' && (failures > 0 || hasFailed)) return 'running, after a recent failure'
   if (state !== 'waiting') return state
-  if (tasksUnhealthy > 0) return `${tasksUnhealthy} not healthy`
+  if (tasksUnhealthy > 0) return `${tasksUnhealthy} unhealthy`
   return outdated > 0 ? `${outdated} outdated` : 'starting'
 }

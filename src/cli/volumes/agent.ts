@@ -51,7 +51,7 @@ export async function* download(
     yield* response
   } catch (error) {
     throw new UserError('connection_lost', `The backup is incomplete: ${messageOf(error)}.`, {
-      hint: `A task may have started on the volume. The log of the agent at ${agent.address} says why.`,
+      hint: `A task may have started on the volume. Check the log of the agent at ${agent.address}.`,
       cause: error,
     })
   }
@@ -99,7 +99,7 @@ async function stream(
   sent.destroy()
   if (status === 404 && !text.includes('volume')) {
     throw new UserError('not_implemented', `The agent at ${address} cannot ${route} volumes.`, {
-      hint: 'Upgrade it.',
+      hint: 'Upgrade the agent.',
     })
   }
   throw refusal(`The agent at ${address}`, { status, text })

@@ -24,8 +24,8 @@ const flags = defineFlags({
   ...jsonFlag,
   ...forceFlag,
   replica: flag.integer({
-    help: 'Attach it to this replica of the service.',
-    defaultText: 'its present replica, or 0',
+    help: 'Replica of the service to attach the volume to.',
+    defaultText: 'its current replica, or 0',
     min: 0,
   }),
 })
@@ -33,13 +33,13 @@ const flags = defineFlags({
 export const attachCommand: Command<typeof flags> = {
   name: 'mesos volume attach',
   summary:
-    'Makes a volume the one that a service gets under a name. The volume that had the name is kept.',
+    'Attach a volume to a service under a volume name. The volume that previously had this name is kept, unused.',
   flags,
   positionals: [
     VOLUME,
     {
       name: 'NAME',
-      help: 'Give it this name, such as /shop/dbdata. By default it keeps its name.',
+      help: 'New name, such as /shop/dbdata. Default: its current name.',
     },
   ],
   examples: ['mesos volume attach /old/dbdata /shop/dbdata', 'mesos volume attach ID --replica=1'],
@@ -50,9 +50,13 @@ export const attachCommand: Command<typeof flags> = {
     const volume = onlyVolume(text, matchingVolumes(text, volumes, false))
     const { id, managed } = volume
     if (!managed) {
-      throw new UserError('invalid_value', `Volume ${labelOf(volume)} is no volume of a service.`, {
-        hint: `To copy its data: mesos volume backup '${id}' | mesos volume restore /GROUP/NAME --agent=HOST`,
-      })
+      throw new UserError(
+        'invalid_value',
+        `Volume ${labelOf(volume)} does not belong to a service.`,
+        {
+          hint: `To copy its data: mesos volume backup '${id}' | mesos volume restore /STACK/NAME --agent=HOST`,
+        },
+      )
     }
     const { name, replica: named } = newName === undefined ? managed : resolveSlot(newName, volumes)
     const slot = { name, replica: given.replica ?? named ?? managed.replica ?? 0 }
@@ -69,21 +73,21 @@ export const attachCommand: Command<typeof flags> = {
   },
 }
 
-/** Tells what became of the volume that was replaced. */
+/** Describes the volume that was replaced. */
 export function keptText(former: Volume | undefined): string {
   if (!former) return ''
   const { id, agentId, hostname, holding, managed } = former
   const attach = `mesos volume attach '${id}' --replica=${managed?.replica}`
   const lines = holding
     ? [
-        `The former volume on ${hostname} is kept, unused.`,
-        `  To go back to it:  ${attach}`,
-        `  To delete it:      mesos volume destroy '${id}'`,
+        `The previous volume on ${hostname} is kept, unused.`,
+        `  To reattach it: ${attach}`,
+        `  To delete it:   mesos volume destroy '${id}'`,
       ]
     : [
-        `The former volume is not available: its agent ${agentId} on ${hostname} is gone or unreachable.`,
-        `  To go back to it if the agent returns:  ${attach}`,
-        `  To forget it if it never returns:       mesos volume destroy '${id}' --force`,
+        `The previous volume is not available: its agent ${agentId} on ${hostname} is gone or unreachable.`,
+        `  To reattach it if the agent returns: ${attach}`,
+        `  To remove its record otherwise:      mesos volume destroy '${id}' --force`,
       ]
   return lines.map(line => `${clean(line)}\n`).join('')
 }

@@ -26,7 +26,7 @@ const flags = defineFlags({
 
 export const backupCommand: Command<typeof flags> = {
   name: 'mesos volume backup',
-  summary: 'Writes the files of a persistent volume as a tar archive.',
+  summary: 'Back up a persistent volume as a tar archive.',
   flags,
   positionals: [VOLUME, { name: 'FILE', help: 'Write to this file instead of standard output.' }],
   examples: [
@@ -35,8 +35,8 @@ export const backupCommand: Command<typeof flags> = {
   ],
   run: async (given, { positional: [text = '', file = '-'] }) => {
     if (file === '-' && process.stdout.isTTY) {
-      throw new UserError('invalid_flags', 'An archive is not written to a terminal.', {
-        hint: 'Give a FILE, or redirect standard output.',
+      throw new UserError('invalid_flags', 'Refusing to write an archive to a terminal.', {
+        hint: 'Pass a FILE, or redirect standard output.',
       })
     }
     const { leader, volumes } = await inventoryOf(given)
@@ -44,7 +44,7 @@ export const backupCommand: Command<typeof flags> = {
     if (!given.live) requireUnused(volume, "'--live' accepts a copy that may be inconsistent.")
     const agent = volume.holding && (await agentServer(leader, volume.agentId, given))
     if (!agent) {
-      throw new UserError('unreachable', `The agent of volume ${labelOf(volume)} is away.`)
+      throw new UserError('unreachable', `The agent of volume ${labelOf(volume)} is not connected.`)
     }
     const archive = download(agent, volume, given.live)
     try {
@@ -57,7 +57,7 @@ export const backupCommand: Command<typeof flags> = {
       }
     } catch (error) {
       if (error instanceof UserError) throw error
-      throw new UserError('internal', `The backup was not written: ${messageOf(error)}.`)
+      throw new UserError('internal', `Failed to write the backup: ${messageOf(error)}.`)
     }
     return 0
   },

@@ -36,14 +36,14 @@ const flags = defineFlags({
   ...yesFlag,
   ...jsonFlag,
   force: flag.boolean({
-    help: "Forget a service's volume if its agent does not confirm. The data may stay on that machine.",
+    help: "Remove the record of a service's volume even if its agent does not confirm. The data may stay on that machine.",
     default: false,
   }),
 })
 
 export const destroyCommand: Command<typeof flags> = {
   name: 'mesos volume destroy',
-  summary: 'Destroys a persistent volume with its data, and waits until its agent has confirmed.',
+  summary: 'Destroy a persistent volume and its data, and wait for the agent to confirm.',
   flags,
   positionals: [VOLUME],
   examples: ['mesos volume destroy /shop/dbdata', 'mesos volume destroy host-7/db-1'],
@@ -55,7 +55,7 @@ export const destroyCommand: Command<typeof flags> = {
     if (given.force && !managed) {
       throw new UserError(
         'invalid_flags',
-        `'--force' is for volumes of services, which '${id}' is not.`,
+        `Flag '--force' applies only to volumes of services, and '${id}' is not one.`,
       )
     }
     const service = serviceOf(volume)
@@ -65,15 +65,15 @@ export const destroyCommand: Command<typeof flags> = {
     const state = managed
       ? await destroyByScheduler(requireScheduler(inventory), volume, given.force)
       : await destroyByMaster(given, inventory.leader, volume)
-    const when = given.force ? ', retry once the master has lost it' : ''
+    const when = given.force ? ', retry once the master has marked it unreachable' : ''
     const forget = managed
-      ? ` If it never returns${when}: mesos volume destroy '${id}' --force`
+      ? ` If it is permanently lost${when}: mesos volume destroy '${id}' --force`
       : ''
     const sentence = {
       destroyed: 'is destroyed.',
-      destroying: `is not destroyed yet: its agent has not confirmed. The data is deleted when the agent is back.${forget}`,
+      destroying: `is not destroyed yet: its agent has not confirmed. The data is deleted when the agent reconnects.${forget}`,
       forgotten:
-        'is forgotten, but its agent has not confirmed: the data may still be on that machine.',
+        'is no longer tracked, but its agent has not confirmed: the data may still be on that machine.',
     }[state]
     show(
       given.json,
@@ -125,6 +125,6 @@ async function destroyByMaster(masters: Masters, leader: Server, volume: Volume)
   )
   if (!isKept && (await agentsAt(leader, agentId)).length > 0) return 'destroyed'
   throw new UserError('conflict', `The agent has not destroyed volume ${labelOf(volume)}.`, {
-    hint: 'It is unreachable, or its log says why.',
+    hint: 'Check that the agent is reachable, and check its log.',
   })
 }

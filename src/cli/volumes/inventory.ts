@@ -74,7 +74,7 @@ function merged(holdings: readonly Holding[], managed: readonly ServiceVolume[])
 export function requireScheduler({ scheduler }: Inventory): Server {
   if (scheduler) return scheduler
   throw new UserError('not_found', 'No mesos-marathon that manages volumes was found.', {
-    hint: "Start or upgrade it, or give its address: '--marathon=HOST:PORT'.",
+    hint: "Start or upgrade it, or pass its address: '--marathon=HOST:PORT'.",
   })
 }
 
@@ -97,7 +97,7 @@ export function requireUnused(volume: Volume, otherwise = ''): void {
 
 export const forceFlag = {
   force: flag.boolean({
-    help: 'Replace the present volume even if a task on an unreachable agent may still write to it.',
+    help: 'Replace the current volume even if a task on an unreachable agent may still write to it.',
     default: false,
   }),
 }
@@ -108,7 +108,7 @@ export function requireReplaceable(volume: Volume, force: boolean): void {
   if (force || !volume.managed?.unreachableTaskId) return
   throw new UserError(
     'conflict',
-    `Volume ${labelOf(volume)} may still be in use: its agent is unreachable, and the task may run on and accept writes.`,
+    `Volume ${labelOf(volume)} may still be in use: its agent is unreachable, and the task may still be running and accepting writes.`,
     {
       hint: `Make sure that the machine is off, then add '--force'. Later writes there would not be in the new volume.`,
     },

@@ -23,7 +23,7 @@ const HEAD = [
   'FOR',
   'NAME',
   'USED',
-  'USER',
+  'USED BY',
   'STATE',
 ]
 const MAX_CONCURRENT_REQUESTS = 64
@@ -32,7 +32,7 @@ const flags = defineFlags({ ...servicesFlags, ...jsonFlag })
 
 export const listCommand: Command<typeof flags> = {
   name: 'mesos volume list',
-  summary: 'Lists persistent volumes, unused ones too, with their agents, usage and services.',
+  summary: 'List all persistent volumes with their agents, usage and services.',
   flags,
   examples: ['mesos volume list'],
   run: async given => {

@@ -1,12 +1,13 @@
 // Finds the volume that a command line names. Pure.
 
 import { UserError } from '../../base/errors.ts'
+import { isNameOf } from '../client/service-name.ts'
 import { labelOf, type Volume } from './inventory.ts'
 
 export const VOLUME = {
   name: 'VOLUME',
   required: true,
-  help: 'Name the volume: by its name (/shop/dbdata, or dbdata if that is unique), NAME@REPLICA, its id, or HOST/ID.',
+  help: 'Volume name (/shop/dbdata, shop/dbdata, shop_dbdata, shop-dbdata, or dbdata if unique), NAME@REPLICA, volume ID, or HOST/ID.',
 }
 
 /** Splits `NAME@REPLICA`. */
@@ -21,9 +22,16 @@ const volumesNamed = (name: string, volumes: readonly Volume[]): readonly Volume
     name.startsWith('/') ? managed?.name === name : managed?.name.endsWith(`/${name}`),
   )
 
+/** As `volumesNamed`, with the other spellings of a service's name if no id or name matches. */
+function volumesSpelled(name: string, volumes: readonly Volume[]): readonly Volume[] {
+  const named = volumesNamed(name, volumes)
+  if (named.length > 0 || volumes.some(({ id }) => id === name)) return named
+  return volumes.filter(({ managed }) => managed && isNameOf(name, managed.name))
+}
+
 /**
- * The volumes that `text` may mean; a part of an id or name means none. With `prefersAttached` a
- * name leaves out the former volumes that are kept under it.
+ * The volumes with this full id or name. With `prefersAttached`, a name excludes the previous
+ * volumes that are retained under it.
  */
 export function matchingVolumes(
   text: string,
@@ -34,7 +42,7 @@ export function matchingVolumes(
     [id, `${hostname}/${id}`, `${agentId}/${id}`].includes(text),
   )
   const { name, replica } = parseName(text)
-  const named = volumesNamed(name, volumes)
+  const named = volumesSpelled(name, volumes)
   if (replica !== undefined) {
     return [...byId, ...named.filter(({ managed }) => managed?.replica === replica)]
   }
@@ -49,7 +57,7 @@ export function onlyVolume(text: string, matches: readonly Volume[]): Volume {
   const [one, ...others] = matches
   if (!one) {
     throw new UserError('not_found', `There is no volume '${text}'.`, {
-      hint: "Give a whole name or id, as 'mesos volume list' shows them.",
+      hint: "Use a full name or ID, as listed by 'mesos volume list'.",
     })
   }
   if (others.length === 0) return one
@@ -58,22 +66,22 @@ export function onlyVolume(text: string, matches: readonly Volume[]): Volume {
     'invalid_value',
     `'${text}' is ambiguous; it matches ${matches.length} volumes:\n${lines}`,
     {
-      hint: 'Name one of them: by /GROUP/NAME@REPLICA, by its id, or by HOST/ID or AGENT_ID/ID.',
+      hint: 'Specify one by /STACK/NAME@REPLICA, ID, HOST/ID or AGENT_ID/ID.',
     },
   )
 }
 
-/** The whole name that `NAME[@REPLICA]` means. A name that no volume has yet needs its group. */
+/** Resolves `NAME[@REPLICA]` to an absolute name. A new name must include its stack. */
 export function resolveSlot(
   text: string,
   volumes: readonly Volume[],
 ): ReturnType<typeof parseName> {
   const slot = parseName(text)
-  const byName = new Map(volumesNamed(slot.name, volumes).map(each => [each.managed!.name, each]))
+  const byName = new Map(volumesSpelled(slot.name, volumes).map(each => [each.managed!.name, each]))
   if (byName.size > 0)
     return { ...slot, name: onlyVolume(text, [...byName.values()]).managed!.name }
   if (slot.name.includes('/')) return { ...slot, name: slot.name.replace(/^\/?/, '/') }
   throw new UserError('not_found', `There is no volume '${text}'.`, {
-    hint: `Give a new name in full, such as /shop/${slot.name}.`,
+    hint: `Write a new name in full, such as /shop/${slot.name}.`,
   })
 }

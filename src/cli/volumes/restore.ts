@@ -36,14 +36,14 @@ const flags = defineFlags({
   ...jsonFlag,
   ...forceFlag,
   agent: flag.string({
-    help: 'Restore on this agent: its id, host name or address.',
+    help: 'Agent to restore the volume on (ID, host name or address).',
     example: 'host-8',
-    defaultText: 'the agent of the present volume',
+    defaultText: 'the agent of the current volume',
   }),
   size: flag.bytes({
-    help: "Create a service's new volume with this size.",
+    help: 'Size of the new volume of a service.',
     example: '10GB',
-    defaultText: 'enough for the present volume and FILE, or 1GB',
+    defaultText: 'enough for the current volume and FILE, or 1GB',
   }),
 })
 type Given = FlagValues<typeof flags>
@@ -51,7 +51,7 @@ type Given = FlagValues<typeof flags>
 export const restoreCommand: Command<typeof flags> = {
   name: 'mesos volume restore',
   summary:
-    'Fills a persistent volume from a tar archive. A service gets a new volume, and its former one is kept; any other volume must be empty.',
+    'Restore a persistent volume from a tar archive. A service gets a new volume, and its previous one is kept; any other volume must be empty.',
   flags,
   positionals: [VOLUME, { name: 'FILE', help: 'Read this file instead of standard input.' }],
   examples: [
@@ -60,8 +60,8 @@ export const restoreCommand: Command<typeof flags> = {
   ],
   run: async (given, { positional: [text = '', file = '-'] }) => {
     if (file === '-' && process.stdin.isTTY) {
-      throw new UserError('invalid_flags', 'An archive is not read from a terminal.', {
-        hint: 'Give a FILE, or redirect standard input.',
+      throw new UserError('invalid_flags', 'Refusing to read an archive from a terminal.', {
+        hint: 'Pass a FILE, or redirect standard input.',
       })
     }
     const inventory = await inventoryOf(given)
@@ -86,7 +86,7 @@ async function fillInPlace(
   if (given.size !== undefined) {
     throw new UserError(
       'invalid_flags',
-      `'--size' is for volumes of services, which '${id}' is not.`,
+      `Flag '--size' applies only to volumes of services, and '${id}' is not one.`,
     )
   }
   requireUnused(volume)
@@ -128,7 +128,7 @@ async function replace(
   const agentId = target.agentId ?? model?.holding?.agent_id
   if (agentId === undefined) {
     const why = model
-      ? `The agent of volume ${labelOf(model)} is away.`
+      ? `The agent of volume ${labelOf(model)} is not connected.`
       : `There is no volume '${fullName(slot)}' yet.`
     throw new UserError('invalid_flags', why, { hint: "Choose an agent with '--agent=HOST'." })
   }
@@ -177,7 +177,7 @@ async function replace(
 async function requireAgent(leader: Server, agentId: string, given: Given): Promise<Server> {
   const agent = await agentServer(leader, agentId, given)
   if (agent) return agent
-  throw new UserError('unreachable', `The agent ${agentId} is away.`)
+  throw new UserError('unreachable', `The agent ${agentId} is not connected.`)
 }
 
 /** In MiB. A volume may hold more than its size, unless its agent enforces quotas. */

@@ -38,7 +38,7 @@ t.test('a failing deployment is listed, and replaced without --force', async t =
   await deploy('good')
   t.match(await deploy('bad-1'), {
     status: 1,
-    err: /Failed\. Deployment \S+ goes on\. .*'mesos rollback shop'/,
+    err: /Failed\. Deployment \S+ continues in the background\. .*'mesos rollback shop'/,
   })
   t.match(await run(listCommand), /good \(1 running\) → bad-1 \(\d running\) +- +failing: /)
   const fixed = { status: 0, out: /! This replaces the unfinished deployment[^]*Done\.\n$/ }
@@ -48,13 +48,16 @@ t.test('a failing deployment is listed, and replaced without --force', async t =
 t.test('a deployment that only takes long is replaced only by --force', async t => {
   const { deploy } = await shop(t)
   await deploy('good')
-  const stalled = { code: 'timeout', message: /no progress for 5 minutes\. Deployment \S+ goes on/ }
+  const stalled = {
+    code: 'timeout',
+    message: /no progress for 5 minutes\. Deployment \S+ continues/,
+  }
   await t.rejects(deploy('large', 'cpus: 9999'), {
     ...stalled,
     hint: /with '--force'.*mesos rollback shop/,
   })
   await t.rejects(deploy('better'), { code: 'conflict' })
-  t.match(await deploy('better', '', '--dry_run'), { status: 0, err: /needs '--force'/ })
+  t.match(await deploy('better', '', '--dry_run'), { status: 0, err: /requires '--force'/ })
   t.match(await deploy('better', '', '--force'), { status: 0 })
 })
 
@@ -80,15 +83,15 @@ t.test('an automatic rollback is reported, and a rollback after it changes nothi
   await deploy('good')
   t.match(await deploy('bad-1', 'deploy: {update_config: {failure_action: rollback}}'), {
     status: 1,
-    err: /rolled back to its previous definition, which runs[^]*no config\nThe deployment failed/,
+    err: /rolled back to its previous definition, which is running[^]*no config\nThe deployment failed/,
   })
-  t.match(await run(rollbackCommand, 'shop', '--yes'), /^\/shop is as it was at /)
+  t.match(await run(rollbackCommand, 'shop', '--yes'), /^\/shop is already at version /)
   t.match(await run(listCommand), /1\/1 +good +- +running/)
 })
 
 t.test('an unchanged file plans nothing, whatever the number of instances is', async t => {
   const { deploy, run } = await shop(t)
-  const unchanged = { status: 0, out: /^\/shop is as \S+ says\.\n$/ }
+  const unchanged = { status: 0, out: /^\/shop is up to date with \S+\.\n$/ }
   await deploy('good')
   await run(change.scaleCommand, 'web', '3')
   t.match(await deploy('good'), unchanged)
@@ -96,7 +99,7 @@ t.test('an unchanged file plans nothing, whatever the number of instances is', a
   t.match(await deploy('good'), { out: /is scaled to 0\. .*service scale \/shop\/web 1\n$/ })
   await run(change.scaleCommand, 'web', '3')
   const changed = await deploy('good', 'deploy: {update_config: {order: stop-first}}')
-  t.match(changed, { status: 0, out: /changes while it runs on\n +upgradeStrategy/ })
+  t.match(changed, { status: 0, out: /update without a restart\n +upgradeStrategy/ })
   await deploy('good', 'deploy: {mode: global}')
   t.match(await deploy('good', 'deploy: {mode: global}'), unchanged)
 })

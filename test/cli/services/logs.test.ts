@@ -72,7 +72,7 @@ t.test('an agent that is away hides no other instance', async t => {
 
 t.test('a service without tasks is an error', async t => {
   const { logs } = await cluster(t, [])
-  t.equal(await logs(), 'not_found: No instance of /shop/web runs.')
+  t.equal(await logs(), 'not_found: /shop/web has no running instances.')
 })
 
 t.test('following prints all of an instance that was never seen running, once', async t => {

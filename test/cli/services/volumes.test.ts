@@ -32,18 +32,18 @@ async function shop(t: Test, options: ServiceOptions = {}) {
 
 t.test('a plan says what becomes of a volume, and no plan loses it', async t => {
   const { deploy, volumes, run } = await shop(t)
-  t.match(await deploy(file('db')), '+ volume /shop/data: is created empty for /shop/db, 10 MiB')
+  t.match(await deploy(file('db')), '+ volume /shop/data: create empty for /shop/db, 10 MiB')
   const ids = await volumes()
-  t.match(await deploy(file('pg')), '~ volume /shop/data: is taken over by /shop/pg with its data')
+  t.match(await deploy(file('pg')), '~ volume /shop/data: attach to /shop/pg with its data')
   t.match(
     await deploy(file('pg', 'name: data, size: 20')),
-    /old instances before new ones[^]*volume \/shop\/data: is resized from 10 MiB to 20 MiB/,
+    /stopping old ones first[^]*volume \/shop\/data: resize from 10 MiB to 20 MiB/,
   )
   t.match(
     await deploy('name: shop\nservices: {web: {command: serve}}'),
-    /= volume \/shop\/data: is kept .* mesos volume destroy \/shop\/data\n/,
+    /= volume \/shop\/data: keep .* mesos volume destroy \/shop\/data\n/,
   )
-  t.match(await run(rollbackCommand, 'shop', '--yes'), 'is taken over by /shop/pg')
+  t.match(await run(rollbackCommand, 'shop', '--yes'), 'attach to /shop/pg')
   t.strictSame(await volumes(), ids)
 })
 
@@ -52,12 +52,15 @@ t.test('down keeps volumes, a rollback undoes it, and --volumes deletes them lat
   await deploy(file('db', undefined, 'shop-2'))
   await deploy(file('db'))
   const ids = await volumes()
-  t.match(await run(downCommand, 'shop', '--yes'), /is kept[^]*Done\..*mesos down shop --volumes/)
+  t.match(
+    await run(downCommand, 'shop', '--yes'),
+    /: keep with[^]*Done\..*mesos down shop --volumes/,
+  )
   t.match(await bed.json('GET', '/v2/tasks'), { tasks: { length: 1, 0: { appId: '/shop-2/db' } } })
-  t.match(await run(rollbackCommand, 'shop', '--yes'), /taken over by \/shop\/db[^]*Done\./)
+  t.match(await run(rollbackCommand, 'shop', '--yes'), /attach to \/shop\/db[^]*Done\./)
   await run(downCommand, 'shop', '--yes')
   await t.rejects(run(downCommand, 'shop', '--volumes'), { message: /deletes all data of 1 vol/ })
-  t.match(await run(downCommand, 'shop', '--volumes', '--dry_run'), '/shop/data: is DELETED')
+  t.match(await run(downCommand, 'shop', '--volumes', '--dry_run'), '/shop/data: DELETE')
   t.strictSame(await volumes(), ids)
   await run(downCommand, 'shop', '--volumes', '--yes')
   t.strictSame(await volumes('name'), ['/shop-2/data'])
@@ -70,15 +73,15 @@ t.test('a volume with a name of its own moves to another project', async t => {
   await deploy(file('db', named))
   const ids = await volumes()
   await run(downCommand, 'shop', '--yes')
-  t.match(await deploy(file('db', named, 'store')), 'volume /rows: is taken over by /store/db')
+  t.match(await deploy(file('db', named, 'store')), 'volume /rows: attach to /store/db')
   await run(downCommand, 'shop', '--volumes', '--yes')
   t.strictSame(await volumes(), ids, 'the old project cannot delete it while it is in use')
   await run(downCommand, 'store', '--yes')
-  const kept = /volume \/rows: is kept .* mesos volume destroy \/rows\n\/shop has no services\.\n$/
+  const kept = /volume \/rows: keep .* mesos volume destroy \/rows\n\/shop has no services\.\n$/
   t.match(await run(downCommand, 'shop', '--volumes', '--yes'), kept)
   t.strictSame(await volumes(), ids, 'nor afterwards')
   await deploy(file('db', named, 'store'))
-  t.match(await run(downCommand, 'store', '--volumes', '--yes'), '/rows: is DELETED')
+  t.match(await run(downCommand, 'store', '--volumes', '--yes'), '/rows: DELETE')
   t.strictSame(await volumes(), [])
 })
 
@@ -92,8 +95,8 @@ t.test('removal takes whole names only, and deletes volumes only on request', as
   await t.rejects(run(removeCommand, 'stor', '--yes'), { code: 'not_found' })
   await t.rejects(run(removeCommand, 'store', '--yes'), { message: /several services/ })
   t.match(await outcome(removeCommand, 'store', '--volumes', '--no-wait'), [/--no-wait/])
-  t.match(await run(removeCommand, 'shop/store', '--yes'), /is kept[^]*Done\./)
-  t.match(await run(removeCommand, 'store', '--yes', '--volumes'), /is DELETED[^]*Done\./)
+  t.match(await run(removeCommand, 'shop/store', '--yes'), /: keep with[^]*Done\./)
+  t.match(await run(removeCommand, 'store', '--yes', '--volumes'), /DELETE[^]*Done\./)
   t.strictSame(await volumes('name'), ['/shop/data'])
 })
 
@@ -164,6 +167,6 @@ t.test('an older scheduler, which deletes volumes with their app, needs --volume
   )
   t.match(await told(downCommand, 'shop', '--yes', '--volumes'), {
     status: 0,
-    out: /is DELETED[^]*does not report when/,
+    out: /DELETE[^]*does not report when/,
   })
 })

@@ -65,7 +65,7 @@ t.test('the list merges master, scheduler and agents, and needs no scheduler', a
   const { told, script } = await cluster(t)
   t.same(
     await told(listCommand),
-    printed(`VOLUME  AGENT  ROLE  SIZE MB  IN USE  FOR     NAME          USED    USER      STATE
+    printed(`VOLUME  AGENT  ROLE  SIZE MB  IN USE  FOR     NAME          USED    USED BY   STATE
 a#1     one    r     5        no      nobody  /shop/data@0  7.0 MB  /shop/db  available
 kept    one    r     5        no      nobody  /shop/data    -       unused    available
 busy    one    r     5        yes     nobody  /shop/logs@0  -       /shop/db  in-use
@@ -129,7 +129,7 @@ t.test('a backup gets its name only when it is complete', async t => {
   script['POST /volumes/backup?id=a%231&role=r&live=false'] = 'archive'
   t.match(await told(backupCommand, 'data', `${dir}/b.tar`), { status: 0 })
   t.match(await told(backupCommand, 'busy', `${dir}/b.tar`), /is in use/)
-  t.match(await told(backupCommand, 'away', `${dir}/b.tar`), /is away/)
+  t.match(await told(backupCommand, 'away', `${dir}/b.tar`), /is not connected/)
   script['POST /volumes/backup'] = (_: unknown, { socket }: IncomingMessage) => {
     socket.end('HTTP/1.1 200 OK\r\ntransfer-encoding: chunked\r\n\r\n4\r\nhalf\r\n')
     return new Promise(() => {})
@@ -150,7 +150,7 @@ t.test('restore creates, fills and only then attaches', async t => {
   const restore = (name: string, ...more: string[]) =>
     told(restoreCommand, name, `${dir}/full`, ...more)
   t.match(await restore('shop/logs'), /is in use/)
-  t.match(await restore('away'), /is away/)
+  t.match(await restore('away'), /is not connected/)
   t.match(await restore('kept'), /No replica uses/)
   t.match(await restore('typo', '--agent=one'), /no volume 'typo'/)
   t.match(await told(restoreCommand, 'data', `${dir}/empty`), /is empty/)
@@ -178,7 +178,7 @@ t.test('attach goes back to a kept volume, or renames', async t => {
   t.match(await told(attachCommand, 'kept'), { out: /is now '\/shop\/data@0'[^]*destroy 'a#1'/ })
   await told(attachCommand, 'kept', '/other/data', '--replica=1')
   t.match(await told(attachCommand, 'kept', '/shop/logs'), /is in use/)
-  t.match(await told(attachCommand, 'plain'), /no volume of a service/)
+  t.match(await told(attachCommand, 'plain'), /does not belong to a service/)
   t.same(changes(), [
     'PUT /v2/volumes/kept {"name":"/shop/data","replica":0}',
     'PUT /v2/volumes/kept {"name":"/other/data","replica":1}',
