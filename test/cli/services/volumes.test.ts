@@ -93,7 +93,7 @@ t.test('removal takes whole names only, and deletes volumes only on request', as
     await t.rejects(run(downCommand, name, '--yes'), { message: /stack/ }, name)
   }
   await t.rejects(run(removeCommand, 'stor', '--yes'), { code: 'not_found' })
-  await t.rejects(run(removeCommand, 'store', '--yes'), { message: /several services/ })
+  await t.rejects(run(removeCommand, 'store', '--yes'), { message: /matches 2 services/ })
   t.match(await outcome(removeCommand, 'store', '--volumes', '--no-wait'), [/--no-wait/])
   t.match(await run(removeCommand, 'shop/store', '--yes'), /: keep with[^]*Done\./)
   t.match(await run(removeCommand, 'store', '--yes', '--volumes'), /DELETE[^]*Done\./)
