@@ -202,12 +202,12 @@ t.test('a line of the journal has its tasks, their number, and why', async t => 
 function clock() {
   const at = { ms: 1_000, looks: 0 }
   const timers: (readonly [number, () => unknown])[] = []
-  const steadyMs = () => {
+  const monotonicMs = () => {
     at.looks++
     return at.ms
   }
   const delay = (ms: number, run: () => unknown) => timers.push([ms, run])
-  return { at, timers, m: { steadyMs, delay } }
+  return { at, timers, m: { monotonicMs, delay } }
 }
 
 t.test('work is cut after four milliseconds, and short steps share a look at the clock', t => {

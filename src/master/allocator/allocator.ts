@@ -186,7 +186,7 @@ export class Allocator {
     const seat = { frameworkId, role }
     const holding = this.#state.agents.get(agentId)?.holding(seat)
     const sinceMs = holding?.offered.isEmpty === false ? holding.offeredSinceMs : undefined
-    const isCalled = holding?.isReclaimed ?? false
+    const isReclaimed = holding?.isReclaimed ?? false
     this.#release(seat, agentId, 'offered', resources)
     const framework = this.#state.frameworks.get(frameworkId)
     if (!framework) return
@@ -198,13 +198,16 @@ export class Allocator {
     }
     // The offer was rescinded unanswered. Without a refusal the same framework could immediately be
     // offered it again.
-    else if (!isCalled && (sinceMs === undefined || nowMs - sinceMs < UNANSWERED_OFFER_TIMEOUT_MS))
+    else if (
+      !isReclaimed &&
+      (sinceMs === undefined || nowMs - sinceMs < UNANSWERED_OFFER_TIMEOUT_MS)
+    )
       return
     const untilMs = returned
       ? refusedUntilMs(returned, nowMs, this.#state.options.minRefusalMs)
-      : nowMs + (isCalled ? RECLAIM_REFUSAL_MS : UNANSWERED_OFFER_TIMEOUT_MS)
+      : nowMs + (isReclaimed ? RECLAIM_REFUSAL_MS : UNANSWERED_OFFER_TIMEOUT_MS)
     if (untilMs === undefined || resources.isEmpty || !this.#state.agents.has(agentId)) return
-    const refusal = { role, resources, untilMs, isForgotten: !returned }
+    const refusal = { role, resources, untilMs, wasUnanswered: !returned }
     if (framework.refusals.add(agentId, refusal, nowMs)) {
       this.#expiries.add(untilMs, agentId)
     }

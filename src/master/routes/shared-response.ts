@@ -17,7 +17,7 @@ const IDLE_FACTOR = 4
  */
 const MAX_IDLE_MS = 200
 
-type Context = Pick<MasterContext, 'steadyMs' | 'delay' | 'state' | 'metrics'>
+type Context = Pick<MasterContext, 'monotonicMs' | 'delay' | 'state' | 'metrics'>
 
 export class SharedResponse<T> {
   readonly #m: Context

@@ -19,7 +19,7 @@ export interface Worker<T> {
 
 /** Begins in this turn, and ends in it if the work is short. */
 export function inSlices<T>(
-  m: Pick<MasterContext, 'steadyMs' | 'delay'>,
+  m: Pick<MasterContext, 'monotonicMs' | 'delay'>,
   steps: Steps<T>,
   worker: Worker<T>,
 ): void {

@@ -13,12 +13,12 @@ const IDLE_FACTOR = 4
 const CREDIT_MS = 200
 
 export class WorkQueue {
-  readonly #m: Pick<MasterContext, 'steadyMs' | 'delay'>
+  readonly #m: Pick<MasterContext, 'monotonicMs' | 'delay'>
   readonly #waiting: (() => void)[] = []
   #isWorking = false
   #paidAtMs = 0
 
-  constructor(m: Pick<MasterContext, 'steadyMs' | 'delay'>) {
+  constructor(m: Pick<MasterContext, 'monotonicMs' | 'delay'>) {
     this.#m = m
   }
 

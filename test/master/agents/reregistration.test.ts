@@ -231,7 +231,7 @@ t.test('the holder of an id has to answer twice, within ten seconds', async t =>
       state: { agentsByPid: new Map([['p', agent]]) },
       delay,
       link: () => {},
-      tellAgent: (_to: unknown, name: string, body: object) =>
+      sendToAgent: (_to: unknown, name: string, body: object) =>
         seen.push(`${nowMs} ${name} ${JSON.stringify(body)}`),
     } as unknown as MasterContext
     for (const who of ['first', 'second']) {

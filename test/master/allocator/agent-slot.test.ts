@@ -31,18 +31,25 @@ t.test('an agent knows since when frameworks hold offers, and use resources', as
   agent.holding(seat)!.isReclaimed = true
   change('used', 1, 1, 30)
   change('used', 1, 1, 40)
-  const both = { ...seat, offered: 6, used: 2, offeredSinceMs: 10, usedSinceMs: 30, isCalled: true }
+  const both = {
+    ...seat,
+    offered: 6,
+    used: 2,
+    offeredSinceMs: 10,
+    usedSinceMs: 30,
+    isReclaimed: true,
+  }
   t.strictSame(all(), [both])
   t.equal(agent.free.get('cpus'), 0)
   t.equal(agent.holding({ ...seat, role: 'other' }), undefined)
   t.equal(agent.holding({ ...seat, frameworkId: 'other' }), undefined)
   change('offered', 6, -1, 50)
-  t.strictSame(all(), [{ ...both, offered: 0, isCalled: false }])
+  t.strictSame(all(), [{ ...both, offered: 0, isReclaimed: false }])
   change('offered', 1, 1, 60)
   change('used', 2, -1, 70)
   change('used', 1, 1, 80)
   t.strictSame(all(), [
-    { ...seat, offered: 1, used: 1, offeredSinceMs: 60, usedSinceMs: 80, isCalled: false },
+    { ...seat, offered: 1, used: 1, offeredSinceMs: 60, usedSinceMs: 80, isReclaimed: false },
   ])
   change('offered', 1, -1, 90)
   change('used', 1, -1, 90)

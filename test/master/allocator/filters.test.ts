@@ -38,7 +38,7 @@ t.test('GPUs, regions and constraints make agents unfit', async t => {
     minimum: [],
     filterGpus: true,
     weights: new Map(),
-    shortestRefusalMs: 0,
+    minRefusalMs: 0,
   }
   const at = (name: string) => ({
     hostname: 'h',
@@ -101,7 +101,7 @@ t.test('what was refused is offered again only if it is more, or better', async 
     ['a disk for good', offer('cpus:2', 'disk:9'), offer('cpus:2;disk:9'), true],
   ] as const) {
     const framework = new FrameworkSlot('f', TERMS, true)
-    const refusal = { role: 'a', resources: refused, untilMs: 10, isForgotten: false }
+    const refusal = { role: 'a', resources: refused, untilMs: 10, wasUnanswered: false }
     framework.refusals.add('a1', refusal, 0)
     const ask = (role: string, nowMs: number) => refusalOf(framework, role, agent, now, nowMs)
     t.equal(ask('a', 9), isRefused ? refusal : undefined, why)

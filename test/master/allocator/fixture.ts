@@ -150,7 +150,7 @@ export class Bed {
 
   refuse(id: string, agent: string, resources: string | Resources, untilMs = 1e9): void {
     const { role } = this.seat(id)
-    const refusal = { role, resources: resourcesOf(resources), untilMs, isForgotten: false }
+    const refusal = { role, resources: resourcesOf(resources), untilMs, wasUnanswered: false }
     this.framework(id).refusals.add(agent, refusal, this.nowMs)
   }
 

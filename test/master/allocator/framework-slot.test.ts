@@ -32,7 +32,7 @@ const revocable = (text: string) =>
 
 t.test('a framework is hungry until it leaves room for another task', async t => {
   const half = R('cpus:0.5;mem:10')
-  for (const [why, need, left, isHungry] of [
+  for (const [why, need, left, mayPreempt] of [
     ['most tasks fit into one CPU', '', R('cpus:1;mem:10'), false],
     ['its tasks may need more', '', half, true],
     ['no task runs without memory', '', R('cpus:9'), true],
@@ -44,7 +44,7 @@ t.test('a framework is hungry until it leaves room for another task', async t =>
     const framework = slot()
     framework.lastTaskSize = Q(need)
     framework.recordResponse(left, false)
-    t.strictSame([framework.mayPreempt, framework.hasDemand], [isHungry, false], why)
+    t.strictSame([framework.mayPreempt, framework.hasDemand], [mayPreempt, false], why)
   }
 
   const helped = slot()

@@ -7,7 +7,7 @@ const refusal = (text: string, untilMs: number) => ({
   role: '*',
   resources: parseResources(text),
   untilMs,
-  isForgotten: false,
+  wasUnanswered: false,
 })
 
 t.test('a refusal stands beside others until it expires or one covers it', async t => {

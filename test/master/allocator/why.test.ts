@@ -190,7 +190,7 @@ t.test('an offer that was never answered is told from one that was refused', asy
   const bed = new Bed()
   bed.addAgent('a', ALL)
   bed.nowMs = 900
-  const refusal = { role: 'f', resources: R(ALL), untilMs: 5_000, isForgotten: true }
+  const refusal = { role: 'f', resources: R(ALL), untilMs: 5_000, wasUnanswered: true }
   bed.join('f').refusals.add('a', refusal, 0)
   t.strictSame(said(bed), [
     `refused | the framework did not answer an offer of these resources; it has to wait for another 5 s | ${ALL} | the framework can call REVIVE to be offered them immediately`,

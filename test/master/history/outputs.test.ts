@@ -99,7 +99,7 @@ t.test('ten thousand tasks that fail at once cost a bounded amount', async t => 
   const m = {
     state: { agents: new Map(), agentInfo: () => undefined },
     delay: (_: number, run: () => unknown) => void timers.push(run),
-    steadyMs: () => 0,
+    monotonicMs: () => 0,
     nowSeconds: () => 0,
     log,
   } as unknown as MasterContext

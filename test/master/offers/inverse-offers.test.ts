@@ -9,7 +9,7 @@ t.test('many changes of the schedule or of tasks cost one search', async t => {
   const timers: (() => unknown)[] = []
   const machines = { size: 0, byKey: new Map() }
   const m = {
-    state: { asksSoon: false, agents: new Map() },
+    state: { inverseOffersScheduled: false, agents: new Map() },
     registryView: { machines },
     delay: (_: number, run: () => unknown) => timers.push(run),
   } as unknown as MasterContext

@@ -431,7 +431,7 @@ t.test('what became of operations is told as far as the state of their agents te
       agents: new Map([['here', { operations: new Map() }]]),
     },
     registryView: { unreachable: new Map([['away', 1]]), gone: new Map([['gone', 1]]) },
-    tellFramework: (_: unknown, event: { update_operation_status: { status: object } }) =>
+    sendToFramework: (_: unknown, event: { update_operation_status: { status: object } }) =>
       told.push(event.update_operation_status.status),
   }
   const told: object[] = []

@@ -22,7 +22,7 @@ function rounds(tookMs: number) {
   const metric = { increment: () => {}, record: (ms: number) => t.ok(ms >= 0 && ms < 100) }
   const m = {
     state: {},
-    steadyMs: () => seen.nowMs,
+    monotonicMs: () => seen.nowMs,
     delay,
     allocator: {
       get nextExpiryMs() {

@@ -72,14 +72,14 @@ t.test('small losses come first, and a small one is spared if a larger one suffi
 t.test('borrowers are running tasks with loans; long and large ones lose most', async t => {
   const resources = lent('cpus:1;mem:100')
   const since = (timestamp: number) => ({ task: { statuses: [{ timestamp }, { timestamp: 99 }] } })
-  const record = { role: 'batch', resources, holding: true, kill: undefined, ...since(40) }
+  const record = { role: 'batch', resources, holdsResources: true, kill: undefined, ...since(40) }
   const tasks = {
     old: record,
     young: { ...record, ...since(90) },
     silent: { ...record, task: {} },
     early: { ...record, ...since(200) },
     ending: { ...record, kill: { policy: undefined } },
-    ended: { ...record, holding: false },
+    ended: { ...record, holdsResources: false },
     own: { ...record, resources: parseResources('cpus:1') },
     reserved: { ...record, resources: parseResources('cpus(batch):1') },
   }

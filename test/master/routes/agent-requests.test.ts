@@ -296,7 +296,7 @@ function outputs(maxBytes = 1e7) {
   const m = {
     state: { agents: new Map([['S', agent]]), agentInfo: () => ({ hostname: 'node' }) },
     delay: (_: number, run: () => unknown) => void timers.push(run),
-    steadyMs: () => 0,
+    monotonicMs: () => 0,
     nowSeconds: () => 7,
     log: collectingLogger(),
   } as unknown as MasterContext

@@ -8,7 +8,7 @@ function shared(steps: number, stepMs: number) {
   const seen = { nowMs: 0, hits: 0, made: 0, longestMs: 0, looks: 0 }
   const m = {
     state,
-    steadyMs: () => {
+    monotonicMs: () => {
       seen.looks++
       return seen.nowMs
     },

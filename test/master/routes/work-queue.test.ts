@@ -9,7 +9,7 @@ function world() {
   const timers: { readonly ms: number; readonly run: () => unknown }[] = []
   const at = { ms: 1_000 }
   const m = {
-    steadyMs: () => at.ms,
+    monotonicMs: () => at.ms,
     delay: (ms: number, run: () => unknown) => {
       timers.push({ ms, run })
       return { cancel: () => {} }

@@ -41,7 +41,7 @@ t.test('the task has its own time, unless whoever kills it says otherwise', asyn
 })
 
 t.test('a drain shortens the time only', async t => {
-  const drain = (seconds: number) => ({ sinceMs: 0, longestMs: seconds * 1_000 })
+  const drain = (seconds: number) => ({ sinceMs: 0, maxGraceMs: seconds * 1_000 })
   t.equal(until(drain(5), { kill_policy: grace(20) }), 5)
   t.equal(until(drain(50), { kill_policy: grace(20) }), 20)
   t.equal(until(drain(50)), 3)
