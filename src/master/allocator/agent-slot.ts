@@ -101,15 +101,15 @@ export class AgentSlot {
 
   /** Adds to or subtracts from a framework's offered or used resources. */
   change(
-    seat: FrameworkRole,
+    member: FrameworkRole,
     column: 'offered' | 'used',
     resources: Resources,
     sign: 1 | -1,
     nowMs: number,
   ): void {
-    let holding = this.holding(seat)
+    let holding = this.holding(member)
     if (!holding) {
-      const { role, frameworkId } = seat
+      const { role, frameworkId } = member
       const none = Resources.empty
       const sinceMs = { offeredSinceMs: 0, usedSinceMs: 0 }
       holding = { role, frameworkId, offered: none, used: none, ...sinceMs, isReclaimed: false }
@@ -157,13 +157,13 @@ export class AgentSlot {
   }
 
   /** Free resources that a framework may have for a role: unreserved ones, and those reserved for the role or a role above it. */
-  offerable(role: string, terms: FrameworkOptions): Resources {
+  offerable(role: string, options: FrameworkOptions): Resources {
     const { free } = this
     if (this.#total.isCommon) return free
-    const offerable = free.filter(kind => !kind.shared && isOfferable(kind, role, terms))
-    if (offerable.isEmpty || !terms.takesShared) return offerable
+    const offerable = free.filter(kind => !kind.shared && isOfferable(kind, role, options))
+    if (offerable.isEmpty || !options.takesShared) return offerable
     // A shared volume is offered beside free resources, also while others use it.
-    return offerable.add(this.#total.shared().filter(kind => isOfferable(kind, role, terms)))
+    return offerable.add(this.#total.shared().filter(kind => isOfferable(kind, role, options)))
   }
 
   #invalidateFree(): void {
@@ -173,12 +173,12 @@ export class AgentSlot {
 }
 
 /** Whether a framework may have this kind of resource for a role: it is unreserved, or reserved for the role or a role above it. */
-export function isOfferable(kind: Kind, role: string, terms: FrameworkOptions): boolean {
+export function isOfferable(kind: Kind, role: string, options: FrameworkOptions): boolean {
   const { isReserved, reservationRole, reservations } = kind
   if (isReserved && role !== reservationRole && !isStrictSubrole(role, reservationRole))
     return false
-  if (kind.revocable && !terms.takesRevocable) return false
-  return (!kind.shared || terms.takesShared) && (reservations.length < 2 || terms.takesRefined)
+  if (kind.revocable && !options.takesRevocable) return false
+  return (!kind.shared || options.takesShared) && (reservations.length < 2 || options.takesRefined)
 }
 
 function changed(sum: Resources, resources: Resources, sign: 1 | -1): Resources {

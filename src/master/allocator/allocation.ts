@@ -23,7 +23,7 @@ import type { Grant } from './types.ts'
  */
 const MAX_RECONSIDERED = 32
 
-type Order = (visit: (seat: FrameworkRole) => boolean) => boolean
+type Order = (visit: (member: FrameworkRole) => boolean) => boolean
 type Portion = (agent: AgentSlot, role: string, framework: FrameworkSlot) => Resources
 
 /** The resources for an offer, and how much of them is lent out of the headroom. */
@@ -102,7 +102,7 @@ export class Allocation {
       this.#serve(agent, portion, visit => shares.some(visit, includesRole))
     }
     const selected = includesRole
-      ? this.#reconsidered.filter(seat => includesRole(topLevelRole(seat.role)))
+      ? this.#reconsidered.filter(member => includesRole(topLevelRole(member.role)))
       : this.#reconsidered
     if (selected.length === 0) return
     let order = shares.sort(selected)
@@ -124,16 +124,17 @@ export class Allocation {
     const inOrder: Order =
       owner === undefined
         ? some
-        : visit => shares.someOf(owner, seat => seat.role === owner && visit(seat)) || some(visit)
+        : visit =>
+            shares.someOf(owner, member => member.role === owner && visit(member)) || some(visit)
     for (let served = false; ; served = true) {
       const { free } = agent
       // Most agents are full, so the frameworks need not be visited.
       if (free.isEmpty || (customMinimumCount === 0 && !isEnough(free, options.minimum)))
         return served
       const found: [FrameworkRole, Candidate][] = []
-      inOrder(seat => {
-        const candidate = this.#candidate(agent, seat, portion)
-        if (candidate) found.push([seat, candidate])
+      inOrder(member => {
+        const candidate = this.#candidate(agent, member, portion)
+        if (candidate) found.push([member, candidate])
         return candidate !== undefined
       })
       const [first] = found

@@ -98,10 +98,10 @@ export class Allocator {
     this.#state.changed.add(agent)
   }
 
-  addFramework(id: string, terms: FrameworkOptions, active: boolean): void {
-    const framework = new FrameworkSlot(id, terms, active)
+  addFramework(id: string, options: FrameworkOptions, active: boolean): void {
+    const framework = new FrameworkSlot(id, options, active)
     this.#state.frameworks.set(id, framework)
-    this.#state.countOptions(terms, 1)
+    this.#state.countOptions(options, 1)
     this.#enterRoles(framework)
     if (active) this.#wake(framework)
   }
@@ -116,19 +116,19 @@ export class Allocator {
     for (const role of this.#state.shares.roles) this.#state.shares.leave(role, id)
   }
 
-  updateFramework(id: string, terms: FrameworkOptions): void {
+  updateFramework(id: string, options: FrameworkOptions): void {
     const framework = this.#state.frameworks.get(id)
     if (!framework) return
     const before = framework.options
     this.#state.countOptions(before, -1)
-    this.#state.countOptions(terms, 1)
-    framework.options = terms
-    const revived = [...framework.suppressed].filter(role => !terms.suppressed.has(role))
+    this.#state.countOptions(options, 1)
+    framework.options = options
+    const revived = [...framework.suppressed].filter(role => !options.suppressed.has(role))
     if (revived.length > 0) framework.refusals.clearRoles(new Set(revived))
-    framework.suppressed = new Set(terms.suppressed)
+    framework.suppressed = new Set(options.suppressed)
     this.#enterRoles(framework)
     for (const role of before.roles) {
-      if (terms.roles.has(role)) continue
+      if (options.roles.has(role)) continue
       this.#state.shares.setActive(role, id, false)
       this.#leaveIfIdle({ role, frameworkId: id })
     }
@@ -183,11 +183,11 @@ export class Allocator {
     resources: Resources,
     returned?: Decline,
   ): void {
-    const seat = { frameworkId, role }
-    const holding = this.#state.agents.get(agentId)?.holding(seat)
+    const member = { frameworkId, role }
+    const holding = this.#state.agents.get(agentId)?.holding(member)
     const sinceMs = holding?.offered.isEmpty === false ? holding.offeredSinceMs : undefined
     const isReclaimed = holding?.isReclaimed ?? false
-    this.#release(seat, agentId, 'offered', resources)
+    this.#release(member, agentId, 'offered', resources)
     const framework = this.#state.frameworks.get(frameworkId)
     if (!framework) return
     const nowMs = this.#state.now()
@@ -368,21 +368,21 @@ export class Allocator {
   }
 
   #release(
-    seat: FrameworkRole,
+    member: FrameworkRole,
     agentId: string,
     column: 'offered' | 'used',
     resources: Resources,
   ): void {
     const agent = this.#state.agents.get(agentId)
     if (!agent || resources.isEmpty) return
-    const holding = agent.holding(seat)
+    const holding = agent.holding(member)
     const other = column === 'offered' ? 'used' : 'offered'
     const isOther =
       holding && !holding[column].contains(resources) && holding[other].contains(resources)
-    this.#state.record(agent, seat, isOther ? other : column, resources, -1)
-    this.#leaveIfIdle(seat)
+    this.#state.record(agent, member, isOther ? other : column, resources, -1)
+    this.#leaveIfIdle(member)
     this.#state.changed.add(agent)
-    this.#recheckLimit(topLevelRole(seat.role))
+    this.#recheckLimit(topLevelRole(member.role))
   }
 
   /** Reconsiders a role that was at its quota limit, since it may be below it again. */
@@ -412,9 +412,9 @@ export class Allocator {
   }
 
   /** Removes a framework from a role that it left, unless it still has resources there. */
-  #leaveIfIdle(seat: FrameworkRole): void {
-    const framework = this.#state.frameworks.get(seat.frameworkId)
-    if (framework?.options.roles.has(seat.role) || !this.#state.shares.isIdle(seat)) return
-    this.#state.shares.leave(seat.role, seat.frameworkId)
+  #leaveIfIdle(member: FrameworkRole): void {
+    const framework = this.#state.frameworks.get(member.frameworkId)
+    if (framework?.options.roles.has(member.role) || !this.#state.shares.isIdle(member)) return
+    this.#state.shares.leave(member.role, member.frameworkId)
   }
 }

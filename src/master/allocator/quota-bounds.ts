@@ -58,9 +58,9 @@ export function portionFor(
   state: AllocatorState,
   agent: AgentSlot,
   role: string,
-  terms: FrameworkOptions,
+  options: FrameworkOptions,
 ): Resources {
-  const offerable = agent.offerable(role, terms)
+  const offerable = agent.offerable(role, options)
   const { limit, headroom } = boundsOf(state, agent, role)
   const part = within(offerable, limit)
   // Remember the role, to serve it again when its limit leaves more room: that marks no agent as changed.

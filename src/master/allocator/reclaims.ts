@@ -149,8 +149,8 @@ function nextTaker(
   holding: Holding,
 ): FrameworkRole | undefined {
   const found: FrameworkRole[] = []
-  state.shares.some(seat => {
-    const { frameworkId, role } = seat
+  state.shares.some(member => {
+    const { frameworkId, role } = member
     const framework = state.frameworks.get(frameworkId)!
     if (frameworkId === holding.frameworkId || !framework.hasDemand) return false
     if (findMismatch(framework, role, agent, state.options)) return false
@@ -159,7 +159,7 @@ function nextTaker(
     if (resources.isEmpty || !isEnough(resources, minimumOf(framework, role, state.options)))
       return false
     if (refusalOf(framework, role, agent, resources, state.now())) return false
-    found.push(seat)
+    found.push(member)
     return true
   })
   return found[0]

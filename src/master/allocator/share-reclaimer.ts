@@ -102,12 +102,12 @@ export class ShareReclaimer {
     this.#balance = undefined
     const found: Reclaim[] = []
     const done = new Set<string>()
-    for (const seat of this.#waiting()) {
-      if (done.has(seat.role) || served.has(topLevelRole(seat.role))) continue
-      const reclaims = this.#reclaimFor(seat)
+    for (const member of this.#waiting()) {
+      if (done.has(member.role) || served.has(topLevelRole(member.role))) continue
+      const reclaims = this.#reclaimFor(member)
       if (reclaims.length === 0) continue
-      done.add(seat.role)
-      state.frameworks.get(seat.frameworkId)?.markReclaimedFor()
+      done.add(member.role)
+      state.frameworks.get(member.frameworkId)?.markReclaimedFor()
       found.push(...reclaims)
     }
     if (found.length === 0) this.#nextSearchMs = nowMs + IDLE_RETRY_MS
@@ -118,28 +118,28 @@ export class ShareReclaimer {
   #waiting(): FrameworkRole[] {
     const state = this.#state
     const found: FrameworkRole[] = []
-    state.shares.some(seat => {
+    state.shares.some(member => {
       const isWaiting =
-        state.frameworks.get(seat.frameworkId)!.mayPreempt && !state.shares.hasOffers(seat)
-      if (isWaiting) found.push(seat)
+        state.frameworks.get(member.frameworkId)!.mayPreempt && !state.shares.hasOffers(member)
+      if (isWaiting) found.push(member)
       return false
     })
     return found
   }
 
-  #reclaimFor(seat: FrameworkRole): Reclaim[] {
-    const missing = missingShare(this.#state, seat.role)
+  #reclaimFor(member: FrameworkRole): Reclaim[] {
+    const missing = missingShare(this.#state, member.role)
     if (!missing) return []
-    const framework = this.#state.frameworks.get(seat.frameworkId)!
-    const enough = new Map(this.#state.shares.uses(seat.role))
+    const framework = this.#state.frameworks.get(member.frameworkId)!
+    const enough = new Map(this.#state.shares.uses(member.role))
     addTo(enough, framework.lastTaskSize, 1)
     for (const [name, milli] of enough) enough.set(name, milli * GROWTH)
-    const pending = this.#pending(seat.role)
+    const pending = this.#pending(member.role)
     if (pending.size > 0 && covers(pending, enough)) return []
-    const agents = this.#agents(seat, framework)
-    const offers = this.#offers(seat, framework, agents)
+    const agents = this.#agents(member, framework)
+    const offers = this.#offers(member, framework, agents)
     if (offers.length > 0) return offers
-    return this.#tasks(seat, framework, agents, missing, subtractQuantities(enough, pending))
+    return this.#tasks(member, framework, agents, missing, subtractQuantities(enough, pending))
   }
 
   /** Resources that are being reclaimed for a role, and are not overdue. */
@@ -172,23 +172,27 @@ export class ShareReclaimer {
   }
 
   /** Reclaims unanswered offers of frameworks that are above their share. */
-  #offers(seat: FrameworkRole, framework: FrameworkSlot, agents: readonly AgentSlot[]): Reclaim[] {
+  #offers(
+    member: FrameworkRole,
+    framework: FrameworkSlot,
+    agents: readonly AgentSlot[],
+  ): Reclaim[] {
     const state = this.#state
     const found: Reclaim[] = []
     for (const agent of agents) {
       for (const holding of agent.holdings) {
         const { role, frameworkId, offered, offeredSinceMs } = holding
         const loan = agent.lentPart(offered)
-        if (loan.size === 0 || !this.#isOther(seat, holding)) continue
+        if (loan.size === 0 || !this.#isOther(member, holding)) continue
         if (state.now() - offeredSinceMs < MIN_OFFER_AGE_MS) continue
-        if (!this.#isUsable(seat, framework, agent, [offered])) continue
+        if (!this.#isUsable(member, framework, agent, [offered])) continue
         holding.isReclaimed = true
         // Otherwise two frameworks that never answer would take the offer from each other without end.
         const holder = state.frameworks.get(frameworkId)
         if (holder) holder.mayPreempt = false
-        this.#balanceNow().move(role, seat.role, loan, offered.scalars())
+        this.#balanceNow().move(role, member.role, loan, offered.scalars())
         const resources = offered.revocable()
-        const forRole = seat.role
+        const forRole = member.role
         found.push({ agentId: agent.id, role, frameworkId, resources, forRole, forShare: {} })
       }
     }
@@ -196,14 +200,14 @@ export class ShareReclaimer {
   }
 
   #tasks(
-    seat: FrameworkRole,
+    member: FrameworkRole,
     framework: FrameworkSlot,
     agents: readonly AgentSlot[],
     missing: Quantities,
     enough: Quantities,
   ): Reclaim[] {
     const choose = (agent: AgentSlot): Victims | undefined =>
-      this.#chooseVictims(seat, framework, agent, this.#balanceNow().copy(), enough)
+      this.#chooseVictims(member, framework, agent, this.#balanceNow().copy(), enough)
     const all = agents.flatMap(agent => choose(agent) ?? [])
     const sizes = new Map(all.map(({ agent, sum }) => [agent, relativeSize(sum, missing)]))
     const most = Math.max(...sizes.values())
@@ -220,10 +224,10 @@ export class ShareReclaimer {
       if (!victims) continue
       this.#balance = victims.balance
       addTo(sum, victims.sum, 1)
-      agent.reclaimingFor = seat.role
+      agent.reclaimingFor = member.role
       this.#open.set(agent, this.#state.now())
       for (const { taskId, loss: _, isEnding: __, ...grant } of victims.borrowers) {
-        found.push({ ...grant, forRole: seat.role, forShare: { taskId } })
+        found.push({ ...grant, forRole: member.role, forShare: { taskId } })
       }
     }
     return found
@@ -242,7 +246,7 @@ export class ShareReclaimer {
 
   /** Chooses the tasks on an agent that lose the least work, as far as the role can use their resources. */
   #chooseVictims(
-    seat: FrameworkRole,
+    member: FrameworkRole,
     framework: FrameworkSlot,
     agent: AgentSlot,
     balance: Balance,
@@ -254,22 +258,22 @@ export class ShareReclaimer {
     const all = this.#state.options.borrowersOn!(agent.id).toSorted((x, y) => x.loss - y.loss)
     for (const borrower of all) {
       if (enough.size > 0 && covers(sum, enough)) break
-      if (borrower.isEnding || !this.#isOther(seat, borrower)) continue
+      if (borrower.isEnding || !this.#isOther(member, borrower)) continue
       const { role, resources } = borrower
       const given = agent
         .asOwned(resources)
-        .filter(kind => isOfferable(kind, seat.role, framework.options))
+        .filter(kind => isOfferable(kind, member.role, framework.options))
         .scalars()
       const loan = agent.lentPart(resources)
-      if (loan.size === 0 || !balance.allows(role, seat.role, loan, given)) continue
-      balance.move(role, seat.role, loan, given)
+      if (loan.size === 0 || !balance.allows(role, member.role, loan, given)) continue
+      balance.move(role, member.role, loan, given)
       borrowers.push(borrower)
       addTo(sum, given, 1)
       loss += borrower.loss
     }
     if (borrowers.length === 0) return undefined
     const resources = borrowers.map(borrower => borrower.resources)
-    if (!this.#isUsable(seat, framework, agent, resources)) return undefined
+    if (!this.#isUsable(member, framework, agent, resources)) return undefined
     return { agent, borrowers, sum, loss, balance }
   }
 

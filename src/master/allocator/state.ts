@@ -43,14 +43,14 @@ export class AllocatorState {
   /** Counts resources that a framework gets (`sign` 1) or gives back (-1). */
   record(
     agent: AgentSlot,
-    seat: FrameworkRole,
+    member: FrameworkRole,
     column: 'offered' | 'used',
     resources: Resources,
     sign: 1 | -1,
   ): void {
-    agent.change(seat, column, resources, sign, this.now())
-    this.shares.change(seat, column, resources.scalars(), sign)
-    this.#account(agent, seat.role, column, resources, sign)
+    agent.change(member, column, resources, sign, this.now())
+    this.shares.change(member, column, resources.scalars(), sign)
+    this.#account(agent, member.role, column, resources, sign)
   }
 
   /** Loans of a role, without the roles below it. */
@@ -59,9 +59,9 @@ export class AllocatorState {
   }
 
   /** Counts offered resources as used. */
-  use(agent: AgentSlot, seat: FrameworkRole, resources: Resources): void {
-    this.record(agent, seat, 'offered', resources, -1)
-    this.record(agent, seat, 'used', resources, 1)
+  use(agent: AgentSlot, member: FrameworkRole, resources: Resources): void {
+    this.record(agent, member, 'offered', resources, -1)
+    this.record(agent, member, 'used', resources, 1)
   }
 
   /** Changes an agent's total resources; undefined: the agent is removed. */

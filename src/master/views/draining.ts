@@ -29,8 +29,8 @@ function drainOn(
   { state, config }: NonNullable<Deactivation['drain_info']>,
 ): AgentDrain {
   const agent = m.state.agents.get(id)
-  const { max_grace_period: longest, mark_gone = false } = config
-  const maxGraceMs = longest && durationMs(longest)
+  const { max_grace_period: maxGrace, mark_gone = false } = config
+  const maxGraceMs = maxGrace && durationMs(maxGrace)
   const isDrained = state === 'DRAINED'
   const tasks = agent ? tasksOn(m, agent) : []
   const listed = tasks.map(({ framework, record }) => {

@@ -17,10 +17,10 @@ export interface Books {
   readonly gone: ReadonlyMap<string, number>
   readonly deactivated: ReadonlyMap<string, Deactivation>
   readonly machines: { readonly byKey: ReadonlyMap<string, Machine> }
-  readonly sharing: {
+  readonly roleSettings: {
     readonly quotas: ReadonlyMap<string, QuotaConfig>
     readonly weights: ReadonlyMap<string, number>
-    readonly givingBack: ReadonlyMap<string, readonly string[]>
+    readonly pendingReleases: ReadonlyMap<string, readonly string[]>
   }
 }
 
@@ -76,16 +76,16 @@ export function changesBetween(a: Books, b: Books): Change[] {
     ...changesOf('gone', dated(a.gone), dated(b.gone)),
     ...changesOf('deactivated', a.deactivated, b.deactivated),
     ...changesOf('machine', a.machines.byKey, b.machines.byKey),
-    ...changesOf('quota', a.sharing.quotas, b.sharing.quotas),
+    ...changesOf('quota', a.roleSettings.quotas, b.roleSettings.quotas),
     ...changesOf(
       'weight',
-      fieldOf('weight', a.sharing.weights),
-      fieldOf('weight', b.sharing.weights),
+      fieldOf('weight', a.roleSettings.weights),
+      fieldOf('weight', b.roleSettings.weights),
     ),
     ...changesOf(
       'giving back',
-      fieldOf('roles', a.sharing.givingBack),
-      fieldOf('roles', b.sharing.givingBack),
+      fieldOf('roles', a.roleSettings.pendingReleases),
+      fieldOf('roles', b.roleSettings.pendingReleases),
     ),
   ]
 }
@@ -152,10 +152,10 @@ export function partOf(books: Books, operation: Operation): Books {
     gone: part(books.gone),
     deactivated: part(books.deactivated),
     machines: { byKey: isOfMachines(operation) ? new Map(books.machines.byKey) : new Map() },
-    sharing: {
-      quotas: part(books.sharing.quotas),
-      weights: part(books.sharing.weights),
-      givingBack: part(books.sharing.givingBack),
+    roleSettings: {
+      quotas: part(books.roleSettings.quotas),
+      weights: part(books.roleSettings.weights),
+      pendingReleases: part(books.roleSettings.pendingReleases),
     },
   }
 }
