@@ -3,13 +3,13 @@
 import * as v from 'valibot'
 import { withConfig } from './client/settings.ts'
 import { masterFlag } from './client/master-flag.ts'
-import { leaderOf } from './client/caller.ts'
-import { answerOf } from './client/http-answer.ts'
+import { findLeader } from './client/caller.ts'
+import { sendRequest } from './client/request.ts'
 import type { Entries } from './commands.ts'
 import { isSafe, type List, type Next, nextArgument, nextName } from './shell/complete.ts'
 
-const LIMIT_MS = 400
-const MOST = 100
+const TIMEOUT_MS = 400
+const MAX_CANDIDATES = 100
 
 /** Prints the completion mode, and the candidates on a second line. After the timeout, or if no master answers, there are no candidates. */
 export async function autocomplete(
@@ -17,8 +17,8 @@ export async function autocomplete(
   entries: Entries,
   programs: readonly string[],
 ): Promise<void> {
-  const limit = new Promise<string[]>(resolve => setTimeout(() => resolve([]), LIMIT_MS))
-  const found = await Promise.race([limit, candidates(current, words, entries, programs)]).catch(
+  const timeout = new Promise<string[]>(resolve => setTimeout(() => resolve([]), TIMEOUT_MS))
+  const found = await Promise.race([timeout, candidates(current, words, entries, programs)]).catch(
     () => [],
   )
   process.stdout.write(`default\n${found.filter(isSafe).join(' ')}\n`, () => process.exit(0))
@@ -37,9 +37,9 @@ export async function candidates(
     nextName([...Object.keys(entries), ...programs], before) ??
     (await afterCommand(before.filter(isNoEqualsSign), current, entries))
   if (!next) return []
-  const { prefix, words: known, list } = next
+  const { prefix, words: fixed, list } = next
   const start = current.slice(prefix.length)
-  const all = list ? [...known, ...(await namesAt(list, start, before))] : known
+  const all = list ? [...fixed, ...(await fetchNames(list, start, before))] : fixed
   return [...new Set(all)].filter(word => word.startsWith(start)).map(word => prefix + word)
 }
 
@@ -51,12 +51,12 @@ async function afterCommand(
   current: string,
   entries: Entries,
 ): Promise<Next | undefined> {
-  const said = before[0] === 'help' ? before.slice(1) : before
-  const [first = '', second = ''] = said
-  const isLong = Object.hasOwn(entries, `${first} ${second}`)
-  const name = isLong ? `${first} ${second}` : first
+  const typed = before[0] === 'help' ? before.slice(1) : before
+  const [first = '', second = ''] = typed
+  const isTwoWords = Object.hasOwn(entries, `${first} ${second}`)
+  const name = isTwoWords ? `${first} ${second}` : first
   if (!Object.hasOwn(entries, name)) return undefined
-  return nextArgument(await entries[name]!.load(), said.slice(isLong ? 2 : 1), current)
+  return nextArgument(await entries[name]!.load(), typed.slice(isTwoWords ? 2 : 1), current)
 }
 
 const Rows = v.object({
@@ -67,7 +67,7 @@ const Rows = v.object({
 const Roles = v.object({ roles: v.array(v.object({ name: v.string() })) })
 
 /** Fetches ids and names from the master or scheduler that the command line, the environment or the configuration file names. */
-async function namesAt(list: List, start: string, before: readonly string[]): Promise<string[]> {
+async function fetchNames(list: List, start: string, before: readonly string[]): Promise<string[]> {
   const env = await withConfig(process.env, before)
   const given = (name: string): string | undefined =>
     before.findLast(word => word.startsWith(`--${name}=`))?.slice(name.length + 3) ??
@@ -79,18 +79,18 @@ async function namesAt(list: List, start: string, before: readonly string[]): Pr
     cluster_secret: env['MESOS_CLUSTER_SECRET'],
   }
   if (list === 'services') {
-    const { serviceNames } = await import('./services/meant.ts')
+    const { serviceNames } = await import('./services/resolve.ts')
     return serviceNames({ ...masters, marathon: given('marathon') })
   }
   if (list === 'jobs') {
     const { jobNames } = await import('./jobs/api.ts')
     return jobNames({ ...masters, chronos: given('chronos') })
   }
-  const server = await leaderOf(masters)
+  const server = await findLeader(masters)
   const json = async (path: string): Promise<unknown> =>
-    JSON.parse((await answerOf(server, path)).text)
+    JSON.parse((await sendRequest(server, path)).text)
   if (list === 'roles') return v.parse(Roles, await json('/roles')).roles.map(({ name }) => name)
-  const query = new URLSearchParams({ search: start, limit: String(MOST) })
+  const query = new URLSearchParams({ search: start, limit: String(MAX_CANDIDATES) })
   const { rows } = v.parse(Rows, await json(`/list/${list}?${query.toString()}`))
   return rows.flatMap(({ id, name, hostname }) =>
     list === 'agents' ? [hostname ?? id, ...(start === '' ? [] : [id])] : [id, name ?? id],

@@ -40,27 +40,27 @@ export const TOPICS: Readonly<Record<string, Entries>> = {
     },
     ps: {
       summary: 'List running tasks with their memory and CPU usage.',
-      load: async () => (await import('./desk/ps.ts')).psCommand,
+      load: async () => (await import('./task/usage/ps.ts')).psCommand,
     },
     top: {
       summary: 'Watch the tasks that use the most CPU or memory.',
-      load: async () => (await import('./desk/top.ts')).topCommand,
+      load: async () => (await import('./task/usage/top.ts')).topCommand,
     },
     ls: {
       summary: 'List the files in the sandbox of a task.',
-      load: async () => (await import('./desk/ls.ts')).lsCommand,
+      load: async () => (await import('./task/files/ls.ts')).lsCommand,
     },
     cat: {
       summary: 'Print files from the sandbox of a task.',
-      load: async () => (await import('./desk/cat.ts')).catCommand,
+      load: async () => (await import('./task/files/cat.ts')).catCommand,
     },
     tail: {
       summary: 'Print or follow the end of files in the sandbox of a task.',
-      load: async () => (await import('./desk/tail.ts')).tailCommand,
+      load: async () => (await import('./task/files/tail.ts')).tailCommand,
     },
     find: {
       summary: 'Find files in the sandbox of a task by name.',
-      load: async () => (await import('./desk/find.ts')).findCommand,
+      load: async () => (await import('./task/files/find.ts')).findCommand,
     },
   },
   Services: {
@@ -176,27 +176,27 @@ export const TOPICS: Readonly<Record<string, Entries>> = {
     },
     'agent drain': {
       summary: 'Kill the tasks of an agent and stop offering its resources.',
-      load: async () => (await import('./operator/service.ts')).drainCommand,
+      load: async () => (await import('./operator/drain-commands.ts')).drainCommand,
     },
     'agent deactivate': {
       summary: 'Stop offering the resources of an agent, leaving its tasks running.',
-      load: async () => (await import('./operator/service.ts')).deactivateCommand,
+      load: async () => (await import('./operator/drain-commands.ts')).deactivateCommand,
     },
     'agent reactivate': {
       summary: 'Resume offering the resources of a drained or deactivated agent.',
-      load: async () => (await import('./operator/service.ts')).reactivateCommand,
+      load: async () => (await import('./operator/drain-commands.ts')).reactivateCommand,
     },
     drain: {
       summary: "Run 'mesos agent drain' (short form).",
-      load: async () => (await import('./operator/service.ts')).drainCommand,
+      load: async () => (await import('./operator/drain-commands.ts')).drainCommand,
     },
     deactivate: {
       summary: "Run 'mesos agent deactivate' (short form).",
-      load: async () => (await import('./operator/service.ts')).deactivateCommand,
+      load: async () => (await import('./operator/drain-commands.ts')).deactivateCommand,
     },
     reactivate: {
       summary: "Run 'mesos agent reactivate' (short form).",
-      load: async () => (await import('./operator/service.ts')).reactivateCommand,
+      load: async () => (await import('./operator/drain-commands.ts')).reactivateCommand,
     },
   },
   Maintenance: {
@@ -224,11 +224,11 @@ export const TOPICS: Readonly<Record<string, Entries>> = {
     },
     quota: {
       summary: 'List or set the resource guarantees and limits of roles.',
-      load: async () => (await import('./operator/sharing.ts')).quotaCommand,
+      load: async () => (await import('./operator/quota.ts')).quotaCommand,
     },
     weight: {
       summary: 'List or set the fair-share weights of roles.',
-      load: async () => (await import('./operator/sharing.ts')).weightCommand,
+      load: async () => (await import('./operator/quota.ts')).weightCommand,
     },
     reserve: {
       summary: 'Reserve resources of an agent for a role.',
@@ -278,11 +278,11 @@ export const TOPICS: Readonly<Record<string, Entries>> = {
     },
     state: {
       summary: 'Print the state of the cluster as JSON.',
-      load: async () => (await import('./desk/state.ts')).stateCommand,
+      load: async () => (await import('./operator/state.ts')).stateCommand,
     },
     scp: {
       summary: 'Copy local files to all agents.',
-      load: async () => (await import('./desk/scp.ts')).scpCommand,
+      load: async () => (await import('./operator/scp.ts')).scpCommand,
     },
     why: {
       summary: 'Explain why a framework, role, agent or task gets no offers.',

@@ -20,8 +20,8 @@ export async function runMesos(argv: readonly string[] = process.argv.slice(2)):
   }
   if (name === '--version') return print(`mesos ${VERSION}\n`)
   if (name === '--help' || name === '-h') return print(usage())
-  if (name === '') return refuse(usage())
-  if (name.startsWith('-')) return refuse(`Not expecting '${name}' before command\n`)
+  if (name === '') return fail(usage())
+  if (name.startsWith('-')) return fail(`Not expecting '${name}' before command\n`)
   const [second = ''] = rest
   if (Object.hasOwn(COMMANDS, `${name} ${second}`)) return run(`${name} ${second}`, rest.slice(1))
   if (Object.hasOwn(COMMANDS, name)) return run(name, rest)
@@ -30,15 +30,15 @@ export async function runMesos(argv: readonly string[] = process.argv.slice(2)):
   if (Object.keys(group).length > 0) {
     const path = programs().get(name)
     if (path === undefined && wantsHelp) return print(groupUsage(name, group))
-    if (path === undefined && second === '') return refuse(groupUsage(name, group))
+    if (path === undefined && second === '') return fail(groupUsage(name, group))
     if (path === undefined || (second !== '' && !second.startsWith('-'))) {
-      return refuse(unknownOf(name, second, group))
+      return fail(unknownSubcommand(name, second, group))
     }
     if (wantsHelp)
       process.stdout.write(`${groupUsage(name, group)}\nThe program mesos-${name}:\n\n`)
   }
   const path = /^[\w-]+$/.test(name) ? programs().get(name) : undefined
-  if (path === undefined) return refuse(unknown(name))
+  if (path === undefined) return fail(unknownCommand(name))
   process.exitCode = await runProgram(path, rest)
 }
 
@@ -49,15 +49,17 @@ async function run(name: string, argv: readonly string[]): Promise<void> {
 
 const print = (text: string): void => void process.stdout.write(text)
 
-function refuse(text: string): void {
+function fail(text: string): void {
   process.stderr.write(text)
   process.exitCode = 1
 }
 
 /** The subcommands of `name`, keyed by their second word. */
 function groupOf(name: string): Entries {
-  const below = Object.entries(COMMANDS).filter(([each]) => each.startsWith(`${name} `))
-  return Object.fromEntries(below.map(([each, entry]) => [each.slice(name.length + 1), entry]))
+  const subcommands = Object.entries(COMMANDS).filter(([each]) => each.startsWith(`${name} `))
+  return Object.fromEntries(
+    subcommands.map(([each, entry]) => [each.slice(name.length + 1), entry]),
+  )
 }
 
 const groupUsage = (
@@ -69,13 +71,13 @@ ${rows(group)}
 Run 'mesos ${name} <command> --help' for details.
 `
 
-function unknownOf(name: string, second: string, group: Entries): string {
+function unknownSubcommand(name: string, second: string, group: Entries): string {
   const guess = nearest(second, Object.keys(group))
   const hint = guess === undefined ? '' : ` Did you mean 'mesos ${name} ${guess}'?`
   return `mesos ${name}: unknown command '${second}'.${hint}\n${groupUsage(name, group)}`
 }
 
-function unknown(name: string): string {
+function unknownCommand(name: string): string {
   const words = Object.keys(COMMANDS).map(each => each.split(' ')[0]!)
   const guess = nearest(name, [...words, ...programs().keys()])
   const hint = guess === undefined ? '' : ` Did you mean '${guess}'?`

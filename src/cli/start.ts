@@ -2,7 +2,7 @@
 
 import { defineFlags, flag } from '../base/flags.ts'
 import type { Cluster } from './cluster/cluster.ts'
-import { clusterFlags, clusterOptions, say, withCluster } from './cluster/local.ts'
+import { clusterFlags, clusterOptions, printLine, withCluster } from './cluster/local.ts'
 import { main } from './shell/main.ts'
 import { Progress } from './cluster/progress.ts'
 
@@ -26,24 +26,24 @@ await main({
   summary: 'Run a local cluster and the example framework until Ctrl-C.',
   flags,
   run: (options, { warnings }) => {
-    for (const warning of warnings) say(warning)
+    for (const warning of warnings) printLine(warning)
     const { num_agents, total_tasks, task_duration } = options
     return withCluster(clusterOptions(options), async (cluster, interrupted) => {
-      say(`One master and ${num_agents} agents are running; logs: ${cluster.workDir}/*.log`)
-      say(`Dashboard: http://${cluster.master}`)
-      say('')
-      say(`The example framework runs ${total_tasks} tasks (examples/test-framework):`)
+      printLine(`One master and ${num_agents} agents are running; logs: ${cluster.workDir}/*.log`)
+      printLine(`Dashboard: http://${cluster.master}`)
+      printLine('')
+      printLine(`The example framework runs ${total_tasks} tasks (examples/test-framework):`)
       const args = [`--total_tasks=${total_tasks}`, `--task_duration=${task_duration}ms`]
       const status = await runExample(cluster, total_tasks, args, interrupted)
       if (status === undefined) return 0
-      say('')
-      say(status === 0 ? 'All tasks have finished.' : 'Not all tasks have finished.')
-      say(`The cluster is still running: http://${cluster.master}   Try in another terminal:`)
-      say(
+      printLine('')
+      printLine(status === 0 ? 'All tasks have finished.' : 'Not all tasks have finished.')
+      printLine(`The cluster is still running: http://${cluster.master}   Try in another terminal:`)
+      printLine(
         `  npx mesos-execute --master=${cluster.master} --name=hello --command='echo hi; sleep 1'`,
       )
-      say(`  npx test-framework ${cluster.master}`)
-      say('Press Ctrl-C to stop it.')
+      printLine(`  npx test-framework ${cluster.master}`)
+      printLine('Press Ctrl-C to stop it.')
       return status
     })
   },
@@ -67,9 +67,9 @@ async function runExample(
     },
   )
   const ended = await Promise.race([child.ended, interrupted.then(() => undefined)])
-  if (process.stdout.isTTY) say('')
+  if (process.stdout.isTTY) printLine('')
   if (ended === undefined) return undefined
-  if (ended !== 0) say(child.lastWords())
+  if (ended !== 0) printLine(child.lastWords())
   return ended === 0 ? 0 : 1
 }
 
@@ -82,7 +82,7 @@ function showLines(progress: Progress): () => void {
   let shown = ''
   const show = (): void => {
     timer = undefined
-    if (progress.text() !== shown) say(progress.text())
+    if (progress.text() !== shown) printLine(progress.text())
     shown = progress.text()
   }
   return () => {

@@ -2,7 +2,7 @@
 
 import { createServer } from 'node:http'
 import t from 'tap'
-import { AgentCalls } from '../../src/cli/task/agent-calls.ts'
+import { AgentCalls } from '../../src/cli/task/session/agent-calls.ts'
 import { listen } from '../agent/web-servers.ts'
 
 t.test('a command that ended before its input was there is no trouble; a refusal is', async t => {
@@ -36,7 +36,7 @@ t.test('who waits for a silent agent is told so', async t => {
   const address = `127.0.0.1:${port}`
   let output: Promise<unknown> | undefined
   const said = await new Promise<string>(resolve => {
-    const calls = new AgentCalls({ address, patienceMs: 200, notice: resolve })
+    const calls = new AgentCalls({ address, noticeAfterMs: 200, notice: resolve })
     output = calls.output({})
   })
   t.match(said, `The agent at ${address} has not responded yet`)
@@ -49,16 +49,16 @@ t.test('who was answered in time is told nothing', async t => {
     t,
     createServer((_, response) => response.end()),
   )
-  const patienceMs = 1_000
+  const noticeAfterMs = 1_000
   const waits: unknown[] = []
   const { setTimeout: wait } = globalThis
   t.capture(globalThis, 'setTimeout', ((work: () => void, ms?: number) => {
     const timer = wait(work, ms)
-    if (ms === patienceMs) waits.push(timer)
+    if (ms === noticeAfterMs) waits.push(timer)
     return timer
   }) as typeof wait)
   const cleared = t.capture(globalThis, 'clearTimeout', globalThis.clearTimeout)
-  await new AgentCalls({ address: `127.0.0.1:${port}`, patienceMs }).output({})
+  await new AgentCalls({ address: `127.0.0.1:${port}`, noticeAfterMs }).output({})
   t.equal(waits.length, 1)
   t.ok(cleared().some(({ args }) => args[0] === waits[0]))
 })

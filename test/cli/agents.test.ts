@@ -4,13 +4,13 @@ import { createServer, type IncomingMessage, type ServerResponse } from 'node:ht
 import type { AddressInfo } from 'node:net'
 import t, { type Test } from 'tap'
 import { type Flags, parseFlags } from '../../src/base/flags.ts'
-import { agentMeant } from '../../src/cli/client/meant.ts'
+import { resolveAgent } from '../../src/cli/client/resolve.ts'
 import { listCommand } from '../../src/cli/operator/agents.ts'
 import {
   deactivateCommand,
   drainCommand,
   reactivateCommand,
-} from '../../src/cli/operator/service.ts'
+} from '../../src/cli/operator/drain-commands.ts'
 import type { Command } from '../../src/cli/shell/main.ts'
 
 const agent = (n: number, hostname: string, more = {}) => ({
@@ -83,7 +83,7 @@ const said = (t: Test, stream: NodeJS.WriteStream) => {
 t.test('an agent may be called by its id, its host, or its address', async t => {
   const agents = [agent(1, 'One.example'), agent(2, 'two'), agent(3, 'two')]
   const { address } = await master(t, { agents })
-  const meant = async (name: string) => (await agentMeant({ address }, name)).id
+  const meant = async (name: string) => (await resolveAgent({ address }, name)).id
   for (const name of ['m-s1', 'one.EXAMPLE', '10.0.0.1', '10.0.0.1:5051']) {
     t.equal(await meant(name), 'M-S1', name)
   }

@@ -1,7 +1,7 @@
 // Which thing a person means by a part of its id or name.
 
 import t from 'tap'
-import { chosen, type Naming } from '../../src/cli/client/choose.ts'
+import { resolveOne, type Naming } from '../../src/cli/client/match.ts'
 
 interface Thing {
   id: string
@@ -34,10 +34,10 @@ t.test('the best way in which a word fits decides', async t => {
     ['web', 'c0ffee-S3'],
     ['b-s', 'c0ffee-S3'],
   ] as const) {
-    t.equal(chosen(said, things, THINGS)?.id, id, said)
+    t.equal(resolveOne(said, things, THINGS)?.id, id, said)
   }
-  t.equal(chosen('x', things, THINGS), undefined)
-  t.equal(chosen('', things, THINGS), undefined)
+  t.equal(resolveOne('x', things, THINGS), undefined)
+  t.equal(resolveOne('', things, THINGS), undefined)
 })
 
 t.test('several that fit as well are listed, unless one of them is alive', async t => {
@@ -45,15 +45,17 @@ t.test('several that fit as well are listed, unless one of them is alive', async
     { id: 'A-1', name: 'web' },
     { id: 'A-2', name: 'web' },
   ]
-  t.throws(() => chosen('web', two, THINGS), {
+  t.throws(() => resolveOne('web', two, THINGS), {
     message: "'web' is ambiguous; it matches 2 things:\n  A-1  web\n  A-2  web",
     hint: 'Say more.',
   })
   const ended = two.map(thing => ({ ...thing, alive: false }))
-  t.equal(chosen('web', [...ended, { id: 'A-3', name: 'web' }], THINGS)?.id, 'A-3')
-  t.throws(() => chosen('web', ended, THINGS), { message: /matches 2/ })
+  t.equal(resolveOne('web', [...ended, { id: 'A-3', name: 'web' }], THINGS)?.id, 'A-3')
+  t.throws(() => resolveOne('web', ended, THINGS), { message: /matches 2/ })
   const many = Array.from({ length: 12 }, (_, i) => ({ id: `B-${i}`, name: 'x' }))
-  t.throws(() => chosen('x', many, THINGS), { message: /12 things[^]*B-9 {2}x\n {2}and 2 more$/ })
+  t.throws(() => resolveOne('x', many, THINGS), {
+    message: /12 things[^]*B-9 {2}x\n {2}and 2 more$/,
+  })
 })
 
 t.test('the newest of several with one id is meant', async t => {
@@ -61,7 +63,7 @@ t.test('the newest of several with one id is meant', async t => {
     { id: 'A', name: 'new' },
     { id: 'A', name: 'old' },
   ]
-  t.equal(chosen('A', [newest, old], THINGS), newest)
+  t.equal(resolveOne('A', [newest, old], THINGS), newest)
 })
 
 t.test('of things with one name that have all ended the last is meant', async t => {
@@ -72,8 +74,8 @@ t.test('of things with one name that have all ended the last is meant', async t 
   ])
   const naming = { ...THINGS, endedAt: ({ id }: Thing) => ends.get(id) }
   const ended = [...ends.keys()].map(id => ({ id, name: 'web', alive: false }))
-  t.equal(chosen('WEB', ended, naming)?.id, 'B')
-  t.throws(() => chosen('we', ended, naming), { message: /matches 3/ }, 'not by a part')
+  t.equal(resolveOne('WEB', ended, naming)?.id, 'B')
+  t.throws(() => resolveOne('we', ended, naming), { message: /matches 3/ }, 'not by a part')
   const two = ended.map(thing => ({ ...thing, alive: true }))
-  t.throws(() => chosen('web', two, naming), { message: /matches 3/ }, 'those that run differ')
+  t.throws(() => resolveOne('web', two, naming), { message: /matches 3/ }, 'those that run differ')
 })

@@ -3,22 +3,22 @@
 import { writeFileSync } from 'node:fs'
 import t from 'tap'
 import * as v from 'valibot'
-import { agentsAt, wholeAgent } from '../../src/cli/client/agents.ts'
+import { listAgents, agentDetails } from '../../src/cli/client/agents.ts'
 import { askMaster } from '../../src/cli/client/ask-master.ts'
-import { chosen, matching, type Naming } from '../../src/cli/client/choose.ts'
+import { resolveOne, findMatches, type Naming } from '../../src/cli/client/match.ts'
 import { readConfig } from '../../src/cli/client/config.ts'
 import { httpRequest, parseJson } from '../../src/cli/client/http.ts'
 import { withConfig } from '../../src/cli/client/settings.ts'
-import { listed } from '../../src/cli/client/listed.ts'
+import { fetchList } from '../../src/cli/client/lists.ts'
 import {
-  agentMeant,
-  everyTask,
-  frameworkMeant,
+  resolveAgent,
+  allTasks,
+  resolveFramework,
   hasEnded,
-  taskMeant,
-} from '../../src/cli/client/meant.ts'
+  resolveTask,
+} from '../../src/cli/client/resolve.ts'
 import { Sandbox } from '../../src/cli/client/sandbox.ts'
-import { containerOf, taskNow, wholeTask } from '../../src/cli/client/whole-task.ts'
+import { containerOf, fetchTask, resolveTaskDetails } from '../../src/cli/client/task-details.ts'
 import { type Answers, answeringMaster, Refused } from './answering-master.ts'
 
 const task = (id: string, more: object = {}) => ({
@@ -49,7 +49,7 @@ t.test('things that fit as well are found together, in their order', async t => 
     hint: '',
   }
   const words = ['ab-c', 'b-cd', 'x-ab', 'AB', 'abc']
-  const of = (said: string) => matching(said, words, naming)
+  const of = (said: string) => findMatches(said, words, naming)
   t.strictSame(of('AB'), ['AB'], 'the whole id')
   t.strictSame(of('Ab'), ['AB'])
   t.strictSame(of('c'), ['ab-c', 'abc'], 'whole names')
@@ -60,7 +60,7 @@ t.test('things that fit as well are found together, in their order', async t => 
   t.strictSame(of(''), [])
   t.strictSame(of('z'), [])
   const ten = Array.from({ length: 10 }, (_, i) => `n${i}`)
-  t.throws(() => chosen('n', ten, naming), { message: /matches 10 words:\n(  n\d.*\n?){10}$/ })
+  t.throws(() => resolveOne('n', ten, naming), { message: /matches 10 words:\n(  n\d.*\n?){10}$/ })
 })
 
 t.test('agents, as a master lists them or knows them', async t => {
@@ -80,12 +80,12 @@ t.test('agents, as a master lists them or knows them', async t => {
     '/list/agents': { total: 1, rows: [away] },
   }
   const master = await answeringMaster(t, answers)
-  t.strictSame(await agentsAt(master), [slave])
-  t.strictSame(await wholeAgent(master, 'a/b'), { ...slave, id: 'a/b', more: 1 })
-  t.strictSame(await wholeAgent(master, 'M-S2'), away)
-  t.strictSame(await wholeAgent(master, 'M-S3'), { id: 'M-S3' })
+  t.strictSame(await listAgents(master), [slave])
+  t.strictSame(await agentDetails(master, 'a/b'), { ...slave, id: 'a/b', more: 1 })
+  t.strictSame(await agentDetails(master, 'M-S2'), away)
+  t.strictSame(await agentDetails(master, 'M-S3'), { id: 'M-S3' })
   delete answers['/list/agents']
-  t.strictSame(await wholeAgent(master, 'M-S3'), { id: 'M-S3' }, 'an old master has no list')
+  t.strictSame(await agentDetails(master, 'M-S3'), { id: 'M-S3' }, 'an old master has no list')
   const rows = [
     row('M-S4', { hostname: 'web', port: 1, state: 'gone' }),
     row('M-S5', { hostname: 'web', port: 2, state: 'active' }),
@@ -93,12 +93,12 @@ t.test('agents, as a master lists them or knows them', async t => {
     row('M-S7', { hostname: 'db', port: 2, state: 'awaited' }),
   ]
   answers['/list/agents'] = { total: 4, rows }
-  t.equal((await agentMeant(master, 'web')).id, 'M-S5', 'rather one that is there')
-  t.equal((await agentMeant(master, 'web:1')).id, 'M-S4')
-  await t.rejects(agentMeant(master, 'db'), { message: /matches 2 agents/ })
-  t.equal((await agentMeant(master, '10.0.0.1')).id, 'M-S1', 'by the address of its pid')
-  t.strictSame(await agentMeant(master, 'other-S99'), { id: 'other-S99' })
-  await t.rejects(agentMeant(master, 'S99x'), { code: 'not_found' })
+  t.equal((await resolveAgent(master, 'web')).id, 'M-S5', 'rather one that is there')
+  t.equal((await resolveAgent(master, 'web:1')).id, 'M-S4')
+  await t.rejects(resolveAgent(master, 'db'), { message: /matches 2 agents/ })
+  t.equal((await resolveAgent(master, '10.0.0.1')).id, 'M-S1', 'by the address of its pid')
+  t.strictSame(await resolveAgent(master, 'other-S99'), { id: 'other-S99' })
+  await t.rejects(resolveAgent(master, 'S99x'), { code: 'not_found' })
 })
 
 t.test('frameworks that run count more than those that have ended', async t => {
@@ -110,14 +110,14 @@ t.test('frameworks that run count more than those that have ended', async t => {
     },
   }
   const master = await answeringMaster(t, answers)
-  t.strictSame(await frameworkMeant(master, 'web'), { id: 'F1', name: 'web' })
-  t.match(await frameworkMeant(master, 'old'), { id: 'F3', state: 'completed' })
-  await t.rejects(frameworkMeant(master, 'x'), {
+  t.strictSame(await resolveFramework(master, 'web'), { id: 'F1', name: 'web' })
+  t.match(await resolveFramework(master, 'old'), { id: 'F3', state: 'completed' })
+  await t.rejects(resolveFramework(master, 'x'), {
     code: 'not_found',
     message: "There is no framework 'x' in the cluster.",
   })
   answers['/list/frameworks'] = { total: 1, rows: [framework('F9', { state: 'inactive' })] }
-  t.match(await frameworkMeant(master, 'web'), { id: 'F9' })
+  t.match(await resolveFramework(master, 'web'), { id: 'F9' })
 })
 
 t.test('tasks by id, by name, and as they are now', async t => {
@@ -141,7 +141,7 @@ t.test('tasks by id, by name, and as they are now', async t => {
     '/frameworks': { frameworks: [{ id: 'F2', name: 'two' }] },
   }
   const master = await answeringMaster(t, answers)
-  const id = async (said: string) => (await taskMeant(master, said)).id
+  const id = async (said: string) => (await resolveTask(master, said)).id
   t.equal(await id('a.2'), 'a.2')
   t.strictSame(asked.splice(0), ['task_id=a.2'], 'one that runs needs no other question')
   t.equal(
@@ -151,12 +151,15 @@ t.test('tasks by id, by name, and as they are now', async t => {
   )
   t.equal(await id('F1/a.1'), 'a.1')
   t.equal(await id('c'), 'c')
-  t.equal((await everyTask(master, v.object({ id: v.string() }))).length, 4)
-  t.match(await wholeTask(master, { task: 'a.1', framework: 'two' }).catch(error => error), {
-    code: 'not_found',
-  })
-  t.match(await wholeTask(master, { task: 'b.1', framework: 'two' }), { id: 'b.1' })
-  t.equal(await taskNow(master, { framework_id: 'F2', id: 'a.2' }), undefined)
+  t.equal((await allTasks(master, v.object({ id: v.string() }))).length, 4)
+  t.match(
+    await resolveTaskDetails(master, { task: 'a.1', framework: 'two' }).catch(error => error),
+    {
+      code: 'not_found',
+    },
+  )
+  t.match(await resolveTaskDetails(master, { task: 'b.1', framework: 'two' }), { id: 'b.1' })
+  t.equal(await fetchTask(master, { framework_id: 'F2', id: 'a.2' }), undefined)
   const status = (value?: string) => ({
     state: 'TASK_RUNNING',
     ...(value && { container_status: { container_id: { value } } }),
@@ -169,7 +172,7 @@ t.test('tasks by id, by name, and as they are now', async t => {
 t.test('a list that is refused is no old list', async t => {
   const master = await answeringMaster(t, { '/list/tasks': new Refused(403, 'no') })
   const Row = v.object({ id: v.string() })
-  await t.rejects(listed(master, 'tasks', '', Row), { message: /returned HTTP 403: no$/ })
+  await t.rejects(fetchList(master, 'tasks', '', Row), { message: /returned HTTP 403: no$/ })
 })
 
 t.test('what a master says of the leader', async t => {

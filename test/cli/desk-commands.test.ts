@@ -3,9 +3,9 @@
 import { chmodSync, readFileSync, writeFileSync } from 'node:fs'
 import { setTimeout } from 'node:timers/promises'
 import t from 'tap'
-import { lsCommand } from '../../src/cli/desk/ls.ts'
-import { scpCommand } from '../../src/cli/desk/scp.ts'
-import { topCommand } from '../../src/cli/desk/top.ts'
+import { lsCommand } from '../../src/cli/task/files/ls.ts'
+import { scpCommand } from '../../src/cli/operator/scp.ts'
+import { topCommand } from '../../src/cli/task/usage/top.ts'
 import { type Answers, answeringMaster, Refused } from './answering-master.ts'
 import { forgetSignals, replace, terminal, withoutPauses } from './here.ts'
 

@@ -6,19 +6,19 @@ import t, { type Test } from 'tap'
 import { encodeRecord } from '../../src/base/record-io.ts'
 import { followTask } from '../../src/cli/client/follow-task.ts'
 import { Sandbox } from '../../src/cli/client/sandbox.ts'
-import { findCommand } from '../../src/cli/desk/find.ts'
-import { globber } from '../../src/cli/desk/glob.ts'
-import { lsCommand } from '../../src/cli/desk/ls.ts'
-import { psCommand } from '../../src/cli/desk/ps.ts'
-import type { Running } from '../../src/cli/desk/running.ts'
-import { tailCommand } from '../../src/cli/desk/tail.ts'
-import { topCommand } from '../../src/cli/desk/top.ts'
-import { topText } from '../../src/cli/desk/top-text.ts'
-import { bytesText } from '../../src/cli/desk/words.ts'
-import { stampText } from '../../src/cli/shell/when.ts'
-import { AgentCalls, ContainerInput } from '../../src/cli/task/agent-calls.ts'
-import { passInput, requireTerminal, windowSize } from '../../src/cli/task/conversation.ts'
-import { runningTask } from '../../src/cli/task/find-task.ts'
+import { findCommand } from '../../src/cli/task/files/find.ts'
+import { globMatcher } from '../../src/cli/task/files/glob.ts'
+import { lsCommand } from '../../src/cli/task/files/ls.ts'
+import { psCommand } from '../../src/cli/task/usage/ps.ts'
+import type { TaskWithUsage } from '../../src/cli/task/usage/running-tasks.ts'
+import { tailCommand } from '../../src/cli/task/files/tail.ts'
+import { topCommand } from '../../src/cli/task/usage/top.ts'
+import { topText } from '../../src/cli/task/usage/top-text.ts'
+import { bytesText } from '../../src/cli/shell/units.ts'
+import { stampText } from '../../src/cli/shell/time.ts'
+import { AgentCalls, ContainerInput } from '../../src/cli/task/session/agent-calls.ts'
+import { passInput, requireTerminal, windowSize } from '../../src/cli/task/session/stdio.ts'
+import { runningTask } from '../../src/cli/task/session/find-task.ts'
 import { inspectCommand } from '../../src/cli/task/inspect.ts'
 import { killCommand } from '../../src/cli/task/kill.ts'
 import { logsCommand } from '../../src/cli/task/logs.ts'
@@ -53,7 +53,7 @@ t.test('wildcards are those of find, and all other signs stand for themselves', 
     ['(a|b).$', '(a|b).$', 'a'],
     ['a*', 'a\nb', 'ba'],
   ] as const) {
-    t.strictSame([fits, fitsNot].map(globber(pattern)), [true, false], pattern)
+    t.strictSame([fits, fitsNot].map(globMatcher(pattern)), [true, false], pattern)
   }
   t.strictSame([1_023.94, 1_023.95, 2 ** 60].map(bytesText), ['1024 B', '1.0 KB', '1024.0 PB'])
 })
@@ -76,7 +76,7 @@ const row = (id: string, more: object = {}) => ({
 })
 
 t.test('top has what each task uses of what it may, and equal ones by their ids', async t => {
-  const running = (id: string, used?: object): Running => ({
+  const running = (id: string, used?: object): TaskWithUsage => ({
     task: row(id),
     used: used && { framework_id: 'F', id, ...used },
   })

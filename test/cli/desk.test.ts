@@ -6,16 +6,16 @@ import {
   endedBySignal,
   exitedWith,
 } from '../../src/agent/machine/processes/wait-status.ts'
-import { globber } from '../../src/cli/desk/glob.ts'
-import { type Running, runningTasks } from '../../src/cli/desk/running.ts'
-import { topText } from '../../src/cli/desk/top-text.ts'
-import { bytesText, timeText } from '../../src/cli/desk/words.ts'
+import { globMatcher } from '../../src/cli/task/files/glob.ts'
+import { type TaskWithUsage, runningTasks } from '../../src/cli/task/usage/running-tasks.ts'
+import { topText } from '../../src/cli/task/usage/top-text.ts'
+import { bytesText, cpuTimeText } from '../../src/cli/shell/units.ts'
 import { endText, taskExitStatus } from '../../src/cli/shell/task-end.ts'
 import { answeringMaster } from './answering-master.ts'
 
 t.test('wildcards', t => {
   const paths = ['a.log', 'logs/b.log', 'logs/old/c.log', 'logs/[x].txt', 'a+log']
-  const found = (pattern: string) => paths.filter(globber(pattern)).join(' ')
+  const found = (pattern: string) => paths.filter(globMatcher(pattern)).join(' ')
   t.equal(found('*.log'), 'a.log logs/b.log logs/old/c.log')
   t.equal(found('logs/*.log'), 'logs/b.log')
   t.equal(found('./logs/**/*.log'), 'logs/b.log logs/old/c.log')
@@ -24,7 +24,7 @@ t.test('wildcards', t => {
   t.equal(found('[!a-b].log'), 'logs/old/c.log')
   t.equal(found('a+log'), 'a+log')
   t.equal(found('*].txt'), 'logs/[x].txt')
-  t.throws(() => globber('[z-a]'), { message: /is not a valid glob/ })
+  t.throws(() => globMatcher('[z-a]'), { message: /is not a valid glob/ })
   t.end()
 })
 
@@ -51,14 +51,14 @@ t.test('exit statuses of tasks', t => {
 t.test('numbers for people', t => {
   const texts = [0, 1023, 1024, 1_048_575, 67_108_864].map(bytesText)
   t.strictSame(texts, ['0 B', '1023 B', '1.0 KB', '1.0 MB', '64.0 MB'])
-  t.equal(timeText(90_061.5), '25:01:01.500000')
-  t.equal(timeText(1.51), '00:00:01.510000')
-  t.equal(timeText(59.999_999_9), '00:01:00.000000')
+  t.equal(cpuTimeText(90_061.5), '25:01:01.500000')
+  t.equal(cpuTimeText(1.51), '00:00:01.510000')
+  t.equal(cpuTimeText(59.999_999_9), '00:01:00.000000')
   t.end()
 })
 
 t.test('top shows the largest first, and who is silent', t => {
-  const running = (id: string, used?: Partial<Running['used']>): Running => ({
+  const running = (id: string, used?: Partial<TaskWithUsage['used']>): TaskWithUsage => ({
     task: {
       id,
       name: id,

@@ -70,7 +70,7 @@ t.test('only tasks of the same definition are compared', async t => {
   const blamedIf = (since: number, started: number) =>
     failureFindings({
       ...{ failed: TWICE, others: [running('web', 'b', started)], activeAgents: 2 },
-      ...{ nowSeconds: NOW, inForceSince: new Map([['web', since]]) },
+      ...{ nowSeconds: NOW, definedSince: new Map([['web', since]]) },
     }).map(({ where }) => where)
   t.strictSame(blamedIf(NOW - 95, NOW - 90), ['web'], 'rolled back since')
   t.strictSame(blamedIf(NOW - 110, NOW - 120), ['web'], 'the previous definition works')

@@ -8,10 +8,14 @@ import { VERSION } from '../../src/base/version.ts'
 import { clockFindings } from '../../src/cli/doctor/clocks.ts'
 import { examine } from '../../src/cli/doctor/examine.ts'
 import { findingsText, note, wrong } from '../../src/cli/doctor/finding.ts'
-import { isHere, ownDiskFindings, serviceFindings } from '../../src/cli/doctor/local.ts'
-import { ahead, look } from '../../src/cli/doctor/look.ts'
-import { givenOut, masterFindings, type SeenMaster } from '../../src/cli/doctor/masters.ts'
-import { diskFindings, rightsFindings, versionFindings } from '../../src/cli/doctor/servers.ts'
+import { isLocal, inodeFindings, systemdFindings } from '../../src/cli/doctor/local.ts'
+import { clockSkew, probe } from '../../src/cli/doctor/probe.ts'
+import {
+  advertisedAddress,
+  masterFindings,
+  type MasterProbe,
+} from '../../src/cli/doctor/masters.ts'
+import { diskFindings, isolationFindings, versionFindings } from '../../src/cli/doctor/servers.ts'
 import { serve } from '../agent/web-servers.ts'
 import { Refused } from './answering-master.ts'
 import { replaceBuiltin } from './running.ts'
@@ -20,18 +24,18 @@ import { refusal, type Script, scripted } from './scripted.ts'
 const lines = (found: readonly { where: string; what: string }[]) =>
   found.map(({ where, what }) => `${where}: ${what}`)
 
-const master = (address: string, more: Partial<SeenMaster> = {}): SeenMaster => ({
+const master = (address: string, more: Partial<MasterProbe> = {}): MasterProbe => ({
   address,
   version: 'mesos-ts-10.1.0',
-  said: { leading: false, masters: [] },
+  leadership: { leading: false, masters: [] },
   ...more,
 })
 const leader = (address: string, metrics: Record<string, number | null> = {}, pid = address) =>
   master(address, {
-    said: { leading: true, masters: [], leader: { id: 'L', pid: `master@${pid}`, port: 1 } },
+    leadership: { leading: true, masters: [], leader: { id: 'L', pid: `master@${pid}`, port: 1 } },
     metrics,
   })
-const find = (...masters: SeenMaster[]) =>
+const find = (...masters: MasterProbe[]) =>
   lines(masterFindings(masters, { own: '10.0.0', hasAgents: true }))
 
 t.test('masters that do not vote are counted, unless their silence is told already', async t => {
@@ -64,7 +68,7 @@ t.test('masters that do not vote are counted, unless their silence is told alrea
 })
 
 t.test('only masters that answer as such are said to lead, or not to', async t => {
-  const stranger = master('x:1', { said: undefined })
+  const stranger = master('x:1', { leadership: undefined })
   t.strictSame(find(master('a:1'), stranger, master('b:1')), [
     'x:1: this process is not a master',
     'a:1, b:1: no leader is elected',
@@ -75,7 +79,10 @@ t.test('only masters that answer as such are said to lead, or not to', async t =
   ])
   t.strictSame(find(leader('a:1'), leader('alias:1')), [], 'one master may have two addresses')
   t.equal(
-    givenOut({ ...leader('a:1'), said: { ...leader('a:1').said!, leading: false } }),
+    advertisedAddress({
+      ...leader('a:1'),
+      leadership: { ...leader('a:1').leadership!, leading: false },
+    }),
     undefined,
   )
   t.match(find(leader('10.0.0.1:1', {}, '127.0.0.1:1')), {
@@ -109,7 +116,7 @@ t.test('texts of findings at their limits', async t => {
   )
   t.strictSame(disk(0, 'agent'), [])
   for (const flags of [undefined, {}, { isolation: 'cgroups/all' }])
-    t.strictSame(rightsFindings('a', { address: 'a', flags }), [])
+    t.strictSame(isolationFindings('a', { address: 'a', flags }), [])
   const clocks = (...ms: number[]) =>
     clockFindings(ms.map((aheadMs, i) => ({ address: `m${i}`, aheadMs }))).map(({ where }) => where)
   t.strictSame(
@@ -125,7 +132,7 @@ t.test('texts of findings at their limits', async t => {
     1,
   )
   t.equal(
-    ahead(new Date(0).toUTCString(), 5_000, 0),
+    clockSkew(new Date(0).toUTCString(), 5_000, 0),
     -4_000,
     'the clock of this machine was set meanwhile',
   )
@@ -136,12 +143,12 @@ t.test('this machine knows its addresses, its files, and its settings', async t 
     none: undefined,
     eth0: [{ address: '192.0.2.9' }, { address: '192.0.2.1' }],
   }))
-  t.strictSame(['192.0.2.1:1', '192.0.2.2:1', 'nonsense'].map(isHere), [true, false, false])
+  t.strictSame(['192.0.2.1:1', '192.0.2.2:1', 'nonsense'].map(isLocal), [true, false, false])
   let room = { files: 0, ffree: 0 }
   replaceBuiltin(t, fs, 'statfsSync', () => room)
   const disk = (files: number, ffree: number) => {
     room = { files, ffree }
-    return lines(ownDiskFindings('a', { address: 'a', flags: { work_dir: '/w' } }))
+    return lines(inodeFindings('a', { address: 'a', flags: { work_dir: '/w' } }))
   }
   t.strictSame(
     [disk(0, -1), disk(100, 5), disk(100, 4)],
@@ -149,7 +156,7 @@ t.test('this machine knows its addresses, its files, and its settings', async t 
   )
   const setting = `MESOS_WORK_DIR="${t.testdir()}/none"`
   const count = (text: string) =>
-    serviceFindings('master', [], t.testdir({ 'mesos-master': text })).length
+    systemdFindings('master', [], t.testdir({ 'mesos-master': text })).length
   t.strictSame([`#${setting}`, `${setting} x`, setting].map(count), [1, 1, 2])
 })
 
@@ -170,7 +177,7 @@ t.test(
       'GET /metrics/snapshot': noting({ a: 1, b: null }),
       'GET /flags': noting(refusal(500, { flags: {} })),
     })
-    const { aheadMs: _, ...seen } = await look({ address, authorization: 'Basic x' })
+    const { aheadMs: _, ...seen } = await probe({ address, authorization: 'Basic x' })
     t.strictSame(seen, {
       address,
       version: version.git_tag,
@@ -185,7 +192,7 @@ t.test(
     const sending = await serve(t, (_request, response) =>
       response.writeHead(307, { location: `//${address}/version` }).end(),
     )
-    t.equal((await look({ address: new URL(sending).host })).version, undefined)
+    t.equal((await probe({ address: new URL(sending).host })).version, undefined)
   },
 )
 

@@ -3,14 +3,14 @@
 import t from 'tap'
 import { clockFindings } from '../../src/cli/doctor/clocks.ts'
 import { findingsText, note, spanText, wrong } from '../../src/cli/doctor/finding.ts'
-import { ahead } from '../../src/cli/doctor/look.ts'
-import { masterFindings, type SeenMaster } from '../../src/cli/doctor/masters.ts'
+import { clockSkew } from '../../src/cli/doctor/probe.ts'
+import { masterFindings, type MasterProbe } from '../../src/cli/doctor/masters.ts'
 import { agentFinding, frameworkFinding, overviewFindings } from '../../src/cli/doctor/members.ts'
 import {
   diskFindings,
   isLoopback,
-  rightsFindings,
-  silentFinding,
+  isolationFindings,
+  noResponseFinding,
   versionFindings,
 } from '../../src/cli/doctor/servers.ts'
 
@@ -28,11 +28,11 @@ t.test('places with the same trouble share a line, and notes come last', async t
 t.test('a clock differs only by what seconds and a slow answer cannot explain', async t => {
   const date = 'Thu, 01 Jan 2026 00:00:10 GMT'
   const at = Date.parse(date)
-  t.equal(ahead(date, at - 500, at + 900), 0)
-  t.equal(ahead(date, at + 900, at + 900), 0)
-  t.equal(ahead(date, at + 8_000, at + 9_000), -7_000)
-  t.equal(ahead(date, at - 9_000, at - 8_000), 8_000)
-  t.equal(ahead('soon', at, at), undefined)
+  t.equal(clockSkew(date, at - 500, at + 900), 0)
+  t.equal(clockSkew(date, at + 900, at + 900), 0)
+  t.equal(clockSkew(date, at + 8_000, at + 9_000), -7_000)
+  t.equal(clockSkew(date, at - 9_000, at - 8_000), 8_000)
+  t.equal(clockSkew('soon', at, at), undefined)
   const seen = (...ms: readonly number[]) => ms.map((aheadMs, i) => ({ address: `m${i}`, aheadMs }))
   t.same(clockFindings(seen(0, -4_000, 4_900)), [])
   t.match(clockFindings(seen(0, 950_400_000, 0)), [
@@ -74,20 +74,20 @@ t.test('versions, disks and rights', async t => {
   t.same([disk(1e8), disk(null)], [[], []])
   t.match(whats(disk(99e6)), [/only 99 MB free/])
   const rights = (flags: Record<string, string>) =>
-    whats(rightsFindings(where, { address: where, flags }))
+    whats(isolationFindings(where, { address: where, flags }))
   t.match(rights({ launcher: 'posix' }), [/not use cgroups/])
   t.match(rights({ launcher: 'linux', isolation: 'posix/mem' }), [/more memory/])
   const flags = { isolation: 'posix/cpu,posix/mem,disk/du' }
-  t.match(rightsFindings(where, { address: where, flags }), [
+  t.match(isolationFindings(where, { address: where, flags }), [
     { todo: /^Add .* --isolation=disk\/du,cgroups\/cpu,cgroups\/mem$/ },
   ])
   t.same(rights({ launcher: 'linux', isolation: 'cgroups/cpu,cgroups/mem' }), [])
 })
 
-const master = (address: string, more: Partial<SeenMaster> = {}): SeenMaster => ({
+const master = (address: string, more: Partial<MasterProbe> = {}): MasterProbe => ({
   address,
   version: 'mesos-ts-0.1.0',
-  said: { leading: false, masters: [] },
+  leadership: { leading: false, masters: [] },
   ...more,
 })
 const leading = (address: string, pid = address, id = 'L') => ({
@@ -97,7 +97,7 @@ const leading = (address: string, pid = address, id = 'L') => ({
 const facts = { own: '0.1.0', hasAgents: false }
 
 t.test('masters: who leads, where, and who votes', async t => {
-  const find = (masters: readonly SeenMaster[], hasAgents = false) =>
+  const find = (masters: readonly MasterProbe[], hasAgents = false) =>
     whats(masterFindings(masters, { ...facts, hasAgents }))
   t.same(find([leading('10.0.0.1:5050'), master('10.0.0.2:5050')]), [])
   t.match(find([leading('10.0.0.1:5050', '127.0.1.1:5050')]), [/advertises .*127.0.1.1:5050/])
@@ -260,8 +260,8 @@ t.test('time spans use the largest fitting unit', async t => {
 
 t.test('why a process does not answer', async t => {
   const of = (isRefused: boolean) =>
-    silentFinding('a:1', { address: 'a:1', silent: { why: 'w', isRefused } }, 'agent')
-  t.equal(silentFinding('a:1', { address: 'a:1' }, 'agent'), undefined)
+    noResponseFinding('a:1', { address: 'a:1', failure: { why: 'w', isRefused } }, 'agent')
+  t.equal(noResponseFinding('a:1', { address: 'a:1' }, 'agent'), undefined)
   const what = 'the agent does not respond: w'
   t.match(of(true), {
     level: 'wrong',

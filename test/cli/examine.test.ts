@@ -3,7 +3,7 @@
 import { createServer } from 'node:http'
 import t, { type Test } from 'tap'
 import { VERSION } from '../../src/base/version.ts'
-import { isHere, ownDiskFindings, serviceFindings } from '../../src/cli/doctor/local.ts'
+import { isLocal, inodeFindings, systemdFindings } from '../../src/cli/doctor/local.ts'
 import { doctorCommand } from '../../src/cli/operator/doctor.ts'
 import { listen } from '../agent/web-servers.ts'
 import { type Answers, answeringMaster, Refused } from './answering-master.ts'
@@ -179,7 +179,7 @@ t.test('a master that shows nothing', async t => {
 })
 
 t.test('what only the machine itself can tell', async t => {
-  t.strictSame(['127.0.0.1:1', 'localhost:1', '[::1]:1', '192.0.2.1:1', 'x:1'].map(isHere), [
+  t.strictSame(['127.0.0.1:1', 'localhost:1', '[::1]:1', '192.0.2.1:1', 'x:1'].map(isLocal), [
     true,
     true,
     true,
@@ -188,12 +188,12 @@ t.test('what only the machine itself can tell', async t => {
   ])
   const dir = t.testdir()
   const disk = (work_dir?: string) =>
-    ownDiskFindings('a', { address: '', ...(work_dir !== undefined && { flags: { work_dir } }) })
+    inodeFindings('a', { address: '', ...(work_dir !== undefined && { flags: { work_dir } }) })
   t.strictSame(disk(), [])
   t.match(disk(`${dir}/none`), [
     { level: 'note', where: 'a', what: /^cannot inspect its --work_dir: ENOENT/ },
   ])
-  const services = (running: readonly string[]) => serviceFindings('agent', running, dir)
+  const services = (running: readonly string[]) => systemdFindings('agent', running, dir)
   t.strictSame(services([]), [], 'it has no service')
   t.testdir({ 'mesos-agent': {} })
   t.match(services([]), [{ level: 'wrong' }, { level: 'note', what: /mesos-agent cannot be read/ }])

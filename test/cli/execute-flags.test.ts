@@ -7,7 +7,7 @@ import {
   executeFlags,
   frameworkOf,
   outputsOf,
-  wantedOf,
+  workloadOf,
 } from '../../src/cli/execute/flags.ts'
 
 function parse(...argv: string[]) {
@@ -74,7 +74,7 @@ t.test('which flags go together', async t => {
 
 t.test('a task, with its container', async t => {
   const task = (...argv: string[]) => {
-    const { tasks, ...rest } = wantedOf(parse('--name=a', ...argv), '1f')
+    const { tasks, ...rest } = workloadOf(parse('--name=a', ...argv), '1f')
     t.strictSame(rest, { shownAs: 'a' })
     const [{ name, task_id, resources, ...more } = given('')] = tasks
     t.strictSame([tasks.length, name, task_id], [1, 'a', { value: 'a.1f' }])
@@ -120,13 +120,13 @@ t.test('a task, with its container', async t => {
 })
 
 t.test('a whole task, or a group with its executor, and where their output is', async t => {
-  const one = wantedOf(parse(TASK), '1f')
+  const one = workloadOf(parse(TASK), '1f')
   t.strictSame(one, { tasks: [given('one')] })
   t.strictSame(outputsOf(one), [{ executorId: 'one', below: '' }])
   const executor = { executor_id: { value: 'ex' }, command: { value: 'x' } }
-  const custom = wantedOf(parse(`--task=${JSON.stringify(given('one', { executor }))}`), '1f')
+  const custom = workloadOf(parse(`--task=${JSON.stringify(given('one', { executor }))}`), '1f')
   t.strictSame(outputsOf(custom), [{ executorId: 'ex', below: '' }])
-  const group = wantedOf(parse(GROUP), '1f')
+  const group = workloadOf(parse(GROUP), '1f')
   const own = {
     type: 'DEFAULT',
     executor_id: { value: 'default-executor' },
@@ -137,7 +137,7 @@ t.test('a whole task, or a group with its executor, and where their output is', 
     { executorId: 'default-executor', below: 'tasks/one/' },
     { executorId: 'default-executor', below: 'tasks/two/' },
   ])
-  t.strictSame(wantedOf(parse(GROUP, '--networks=x'), '1f').executor, {
+  t.strictSame(workloadOf(parse(GROUP, '--networks=x'), '1f').executor, {
     ...own,
     container: { type: 'MESOS', network_infos: [{ name: 'x' }] },
   })

@@ -1,7 +1,7 @@
 import t from 'tap'
 import { collectingLogger } from '../../src/base/log.ts'
 import { parseFlags } from '../../src/base/flags.ts'
-import { executeFlags, frameworkOf, wantedOf } from '../../src/cli/execute/flags.ts'
+import { executeFlags, frameworkOf, workloadOf } from '../../src/cli/execute/flags.ts'
 import { Follower, outputPath } from '../../src/cli/client/follower.ts'
 import { ExecuteScheduler } from '../../src/cli/execute/scheduler.ts'
 import { World } from '../../src/sim/world.ts'
@@ -53,7 +53,7 @@ async function running(...argv: string[]) {
   const why: { reason: string | undefined } = { reason: undefined }
   const scheduler = new ExecuteScheduler(
     { master: MASTER, framework: { user: 'u', ...frameworkOf(flags) } },
-    wantedOf(flags, '1f'),
+    workloadOf(flags, '1f'),
     {
       line: text => heard.push(text),
       notice: text => heard.push(`! ${text}`),

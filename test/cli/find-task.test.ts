@@ -1,7 +1,7 @@
 // Which task 'mesos task exec hello' means, as the lists of a master say.
 
 import t, { type Test } from 'tap'
-import { runningTask } from '../../src/cli/task/find-task.ts'
+import { runningTask } from '../../src/cli/task/session/find-task.ts'
 import { answeringMaster } from './answering-master.ts'
 
 const FRAMEWORKS = ['F1', 'F2', 'F3']

@@ -1,10 +1,10 @@
 // Output of tasks that is followed to their ends, over the loss of agents and masters, and the rest that a master keeps.
 
 import t, { type Test } from 'tap'
-import { tailCommand } from '../../src/cli/desk/tail.ts'
-import { drainText } from '../../src/cli/operator/drain.ts'
-import { drainCommand } from '../../src/cli/operator/service.ts'
-import { localTime } from '../../src/cli/shell/when.ts'
+import { tailCommand } from '../../src/cli/task/files/tail.ts'
+import { drainText } from '../../src/cli/operator/drain-progress.ts'
+import { drainCommand } from '../../src/cli/operator/drain-commands.ts'
+import { localTime } from '../../src/cli/shell/time.ts'
 import { killCommand } from '../../src/cli/task/kill.ts'
 import { logsCommand } from '../../src/cli/task/logs.ts'
 import type { AgentDrain } from '../../src/messages/draining.ts'

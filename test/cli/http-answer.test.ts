@@ -3,9 +3,14 @@
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
 import t, { type Test } from 'tap'
 import * as v from 'valibot'
-import { browseThrough, readThrough } from '../../src/cli/client/agent-files.ts'
-import { answerOf, noAnswer, readFrom, refusal } from '../../src/cli/client/http-answer.ts'
-import { tellMaster } from '../../src/cli/client/operator-call.ts'
+import { browseAgentFiles, agentFileReader } from '../../src/cli/client/agent-files.ts'
+import {
+  sendRequest,
+  connectionError,
+  fetchJson,
+  statusError,
+} from '../../src/cli/client/request.ts'
+import { callMaster } from '../../src/cli/client/operator-call.ts'
 import { listen } from '../agent/web-servers.ts'
 import { type Answers, answeringMaster } from './answering-master.ts'
 
@@ -26,7 +31,7 @@ t.test(
   async t => {
     const address = await echo(t)
     const sent = async (...[asked, authorization]: [object?, string?]) => {
-      const { status, text } = await answerOf({ address, authorization }, '/a?b=c', asked)
+      const { status, text } = await sendRequest({ address, authorization }, '/a?b=c', asked)
       return [status, JSON.parse(text)]
     }
     const url = '/a?b=c'
@@ -53,30 +58,30 @@ t.test(
 )
 
 t.test('no answer, and a refusal, say why', async t => {
-  const why = (error: object) => noAnswer('h:1', error).message
+  const why = (error: object) => connectionError('h:1', error).message
   t.equal(why({ code: 'ECONNREFUSED' }), 'No response from h:1: connection refused.')
   t.equal(why({ code: 'ENOTFOUND' }), 'No response from h:1: unknown host.')
   t.equal(why(new DOMException('', 'TimeoutError')), 'No response from h:1: request timed out.')
   t.equal(why(new Error('socket hang up')), 'No response from h:1: socket hang up.')
   t.equal(why(new Error('')), 'No response from h:1: no connection.')
-  t.match(noAnswer('h:1', {}, 'Look there.'), { code: 'unreachable', hint: 'Look there.' })
-  t.match(refusal('It', { status: 401, text: 'x' }), {
+  t.match(connectionError('h:1', {}, 'Look there.'), { code: 'unreachable', hint: 'Look there.' })
+  t.match(statusError('It', { status: 401, text: 'x' }), {
     code: 'unauthenticated',
     message: 'It requires authentication.',
     hint: /--principal/,
   })
-  t.match(refusal('It', { status: 500, text: ' down\n' }), {
+  t.match(statusError('It', { status: 500, text: ' down\n' }), {
     code: 'unavailable',
     message: 'It returned HTTP 500: down',
   })
-  t.equal(refusal('It', { status: 503, text: '\n' }).message, 'It returned HTTP 503')
+  t.equal(statusError('It', { status: 503, text: '\n' }).message, 'It returned HTTP 503')
 })
 
 t.test('an answer must be understood', async t => {
   const answers: Answers = { '/a': { n: 1 }, '/b': { n: 'x' }, '/c': 'no JSON' }
   const server = await answeringMaster(t, answers)
   const read = (path: string) =>
-    readFrom(server, path, v.object({ n: v.number() }), { expected: 'a number', hint: 'Look.' })
+    fetchJson(server, path, v.object({ n: v.number() }), { expected: 'a number', hint: 'Look.' })
   t.strictSame(await read('/a'), { n: 1 })
   for (const path of ['/b', '/c']) {
     await t.rejects(read(path), {
@@ -95,7 +100,7 @@ t.test('what an agent says about a file that it does not show', async t => {
     response.writeHead(given.status).end(given.text)
   })
   const master = { address: `127.0.0.1:${await listen(t, server)}` }
-  const read = (offset: number) => readThrough(() => master, 'S1')('/a b', offset, 7)
+  const read = (offset: number) => agentFileReader(() => master, 'S1')('/a b', offset, 7)
   const answer = (status: number, text: string) => Object.assign(given, { status, text })
 
   answer(200, '{"offset":5,"data":""}')
@@ -103,7 +108,7 @@ t.test('what an agent says about a file that it does not show', async t => {
   await read(0)
   const file = { path: '/a b', mode: '-rw', size: 1, nlink: 1, mtime: 0, uid: 'u', gid: 'g' }
   answer(200, JSON.stringify([file]))
-  t.strictSame(await browseThrough(master, 'S1', '/a b'), [file])
+  t.strictSame(await browseAgentFiles(master, 'S1', '/a b'), [file])
   const query = 'agent_id=S1&path=%2Fa+b'
   t.strictSame(asked, [
     `/files/read?${query}&offset=-1&encoding=base64`,
@@ -112,7 +117,7 @@ t.test('what an agent says about a file that it does not show', async t => {
   ])
   answer(404, '')
   t.equal(await read(0), undefined)
-  t.equal(await browseThrough(master, 'S1', '/'), undefined)
+  t.equal(await browseAgentFiles(master, 'S1', '/'), undefined)
   for (const [status, text, error] of [
     [404, "Agent 'S1' is not known.\n", ['unreachable', "Agent 'S1' is not known."]],
     [502, 'It does not answer.', ['unreachable', 'It does not answer.']],
@@ -131,7 +136,7 @@ t.test('a call is accepted, or refused in the words of the master', async t => {
   const master = await answeringMaster(t, answers)
   const hints: string[] = []
   const tell = () =>
-    tellMaster({ master: master.address }, { type: 'GET_HEALTH' } as never, said => {
+    callMaster({ master: master.address }, { type: 'GET_HEALTH' } as never, said => {
       hints.push(said)
       return 'Mend it.'
     })

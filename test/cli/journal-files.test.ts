@@ -11,7 +11,7 @@ function made(directory: string, maxBytes = 40_000) {
   const files = new JournalFiles({
     directory,
     maxBytes,
-    complain: why => complaints.push(why),
+    onError: why => complaints.push(why),
     now: () => clock.ms,
   })
   const read = async () => (await files.read()).map(bytes => Buffer.from(bytes).toString().trim())

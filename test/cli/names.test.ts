@@ -10,11 +10,11 @@ import { join } from 'node:path'
 import t, { type Test } from 'tap'
 import { type Logger, silentLogger } from '../../src/base/log.ts'
 import { VERSION } from '../../src/base/version.ts'
-import { framed, listenForQuestions } from '../../src/cli/names/dns-sockets.ts'
-import { followMasters } from '../../src/cli/names/master-feed.ts'
-import { ProxyFile } from '../../src/cli/names/proxy-file.ts'
-import { forwardTo } from '../../src/cli/names/resolvers.ts'
-import { namesCommand } from '../../src/cli/servers/names.ts'
+import { framed, listenForQueries } from '../../src/cli/dns/dns-sockets.ts'
+import { followMasters } from '../../src/cli/dns/master-feed.ts'
+import { ProxyFile } from '../../src/cli/dns/proxy-file.ts'
+import { forwardTo } from '../../src/cli/dns/resolvers.ts'
+import { dnsCommand } from '../../src/cli/servers/dns.ts'
 import { listen, serve } from '../agent/web-servers.ts'
 import { agent, task } from '../discovery/events.ts'
 import { replace } from './here.ts'
@@ -24,7 +24,7 @@ import { failureOf } from './scripted.ts'
 const ip = '127.0.0.1'
 
 t.test('which flags of mesos-dns are refused', async t => {
-  const errors = (...argv: string[]) => errorsOf(namesCommand, '--master=m:1', ...argv)
+  const errors = (...argv: string[]) => errorsOf(dnsCommand, '--master=m:1', ...argv)
   for (const right of [
     '--domain=a.b --ttl=0 --ip_sources=netinfo,host --timeout=60',
     '--resolvers=10.0.0.2,10.0.0.3:5353 --port=65535 --http_port=0',
@@ -100,13 +100,13 @@ t.test(
     let nowMs = 0
     t.capture(Date, 'now', () => nowMs)
     const seen: unknown[] = []
-    const inlets = {
+    const inputs = {
       leaderChanged: (known: object) => void seen.push(known),
       masterEvent: ({ type }: { type: string }) => void seen.push(type),
     }
     const { address } = leader
     leader.leader = {}
-    void followMasters({ master: address, caller: { principal: 'ann', secret: 'x' }, log, inlets })
+    void followMasters({ master: address, caller: { principal: 'ann', secret: 'x' }, log, inputs })
     for (const event of [{ type: 'HEARTBEAT' }, { type: 5 }, { type: 6 }, { type: 'OTHER' }])
       await leader.send(event)
     let pause = await leader.hangUp()
@@ -178,7 +178,7 @@ async function names(t: Test, ...argv: string[]) {
   replace(t, ProxyFile.prototype, 'follow', (address: string) => followed.push(address))
   const server = await running(
     t,
-    namesCommand,
+    dnsCommand,
     `--master=${leader.address}`,
     '--http_port=0',
     ...argv,
@@ -243,7 +243,7 @@ t.test('the flags of mesos-dns decide about names, other servers and Marathon', 
     `--resolvers=${ip}:${(await byDatagrams(t, () => [])).port},${ip}:${other.port}`,
   ]
   t.equal(
-    await begin(namesCommand, `--ip=${ip}`, '--quiet', ...own).catch(failureOf),
+    await begin(dnsCommand, `--ip=${ip}`, '--quiet', ...own).catch(failureOf),
     "invalid_value: Flag '--resolvers' includes this server, which would forward queries to itself.",
   )
 })
@@ -323,7 +323,7 @@ t.test('no more than 500 questions are passed on at once', async t => {
 
 t.test('questions that are too long get no answer', async t => {
   const asked: string[] = []
-  const server = await listenForQuestions({ ip, port: 0 }, (bytes, by, reply) => {
+  const server = await listenForQueries({ ip, port: 0 }, (bytes, by, reply) => {
     asked.push(`${by} ${bytes.length}`)
     reply(Buffer.from('ok'))
   })
@@ -345,7 +345,7 @@ t.test('questions that are too long get no answer', async t => {
 
 t.test('a port that cannot be had is refused with the reason', async t => {
   const taken = await byDatagrams(t, () => [])
-  const refusal = () => listenForQuestions(taken, () => {}).catch(failureOf)
+  const refusal = () => listenForQueries(taken, () => {}).catch(failureOf)
   t.equal(await refusal(), `conflict: Another DNS server is listening on ${ip}:${taken.port}.`)
   let code = 'EACCES'
   replace(t, Datagrams.prototype, 'bind', function (this: Datagrams) {

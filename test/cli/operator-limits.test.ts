@@ -12,18 +12,18 @@ import { candidates } from '../../src/cli/autocomplete.ts'
 import { httpRequest } from '../../src/cli/client/http.ts'
 import { schedulerAddress } from '../../src/cli/client/scheduler-address.ts'
 import { loadConfig, readText } from '../../src/cli/client/settings.ts'
-import { taskNow } from '../../src/cli/client/whole-task.ts'
+import { fetchTask } from '../../src/cli/client/task-details.ts'
 import { COMMANDS } from '../../src/cli/commands.ts'
-import { scpCommand } from '../../src/cli/desk/scp.ts'
+import { scpCommand } from '../../src/cli/operator/scp.ts'
 import { actorsCommand } from '../../src/cli/operator/actors.ts'
 import { goneCommand, listCommand } from '../../src/cli/operator/agents.ts'
 import { eventsCommand } from '../../src/cli/operator/events.ts'
 import { teardownCommand } from '../../src/cli/operator/frameworks.ts'
 import { giveBackCommand, holdingsCommand } from '../../src/cli/operator/holdings.ts'
-import { machineMeant, withoutMachines } from '../../src/cli/operator/machines.ts'
+import { resolveMachine, withoutMachines } from '../../src/cli/operator/machines.ts'
 import { resolveCommand } from '../../src/cli/operator/resolve.ts'
-import { drainCommand } from '../../src/cli/operator/service.ts'
-import { quotaCommand, weightCommand } from '../../src/cli/operator/sharing.ts'
+import { drainCommand } from '../../src/cli/operator/drain-commands.ts'
+import { quotaCommand, weightCommand } from '../../src/cli/operator/quota.ts'
 import { createCommand } from '../../src/cli/operator/volumes.ts'
 import { destroyCommand } from '../../src/cli/volumes/destroy.ts'
 import { whyCommand } from '../../src/cli/operator/why.ts'
@@ -261,8 +261,8 @@ t.test('a machine is meant by its address, and is the same only with the same on
     ['10.a', 'hostname'],
     ['a.10', 'hostname'],
   ] as const)
-    t.strictSame(machineMeant(said, [], []), { [kind]: said })
-  t.strictSame(machineMeant('10.0.0.1', [SLAVE], []), { hostname: 'host', ip: '10.0.0.1' })
+    t.strictSame(resolveMachine(said, [], []), { [kind]: said })
+  t.strictSame(resolveMachine('10.0.0.1', [SLAVE], []), { hostname: 'host', ip: '10.0.0.1' })
   const unavailability = { start: { nanoseconds: 0 } }
   const [one, other] = [{ ip: '10.0.0.1' }, { ip: '10.0.0.2' }]
   t.strictSame(
@@ -331,7 +331,7 @@ t.test(
     const server = await master(t, {
       'GET /tasks': { tasks: [task('G', 'a'), task('F', 'b'), task('F', 'a')] },
     })
-    t.strictSame(await taskNow(server, { framework_id: 'F', id: 'a' }), task('F', 'a'))
+    t.strictSame(await fetchTask(server, { framework_id: 'F', id: 'a' }), task('F', 'a'))
     const url = await serve(t, ({ url: path }, response) =>
       response.writeHead(Number(path!.slice(1)), path === '/307' ? {} : { location: '/200' }).end(),
     )

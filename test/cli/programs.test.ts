@@ -75,7 +75,7 @@ t.test('hyphens stand for underscores only where a command allows it', async t =
     await outcome(() => main(echo({ hasHyphens: true }), ['--dry-run'])),
     printed('dry_run=true'),
   )
-  t.match(await outcome(() => main(echo({ trouble: 2 }), ['--dry-run'])), {
+  t.match(await outcome(() => main(echo({ errorStatus: 2 }), ['--dry-run'])), {
     status: 2,
     err: /^echo: Unknown flag/,
   })
@@ -112,7 +112,7 @@ t.test(
     const run = () => Promise.reject(new UserError('conflict', 'No\u0007.', { hint: 'Later.' }))
     replace(t, process, 'argv', ['node', 'echo', '--name=x'])
     t.strictSame(await outcome(() => main(echo())), printed('name=x'))
-    t.strictSame(await outcome(() => main(echo({ run, trouble: 2 }))), {
+    t.strictSame(await outcome(() => main(echo({ run, errorStatus: 2 }))), {
       status: 2,
       out: '',
       err: 'echo: No?.\nLater.\n',

@@ -11,7 +11,7 @@ import { agentCommand } from '../../src/cli/servers/agent.ts'
 import { chronosCommand } from '../../src/cli/servers/chronos.ts'
 import { marathonCommand } from '../../src/cli/servers/marathon.ts'
 import { masterCommand } from '../../src/cli/servers/master.ts'
-import { namesCommand } from '../../src/cli/servers/names.ts'
+import { dnsCommand } from '../../src/cli/servers/dns.ts'
 import { yesFlag } from '../../src/cli/shell/confirm.ts'
 import type { AnyCommand } from '../../src/cli/shell/main.ts'
 import { jsonFlag } from '../../src/cli/shell/output.ts'
@@ -161,7 +161,7 @@ function flagsPage(): string {
     agentCommand,
     marathonCommand,
     chronosCommand,
-    namesCommand,
+    dnsCommand,
     localCommand,
   ]
   return blocks(

@@ -2,7 +2,7 @@
 
 import t from 'tap'
 import type { Resource } from '../../src/messages/resource.ts'
-import { machineMeant, withoutMachines } from '../../src/cli/operator/machines.ts'
+import { resolveMachine, withoutMachines } from '../../src/cli/operator/machines.ts'
 import { newVolume, toUnreserve } from '../../src/cli/operator/reserved.ts'
 
 const reserved = (name: string, value: number, more: Partial<Resource> = {}): Resource => ({
@@ -53,14 +53,14 @@ t.test('machines are meant by parts of their names', async t => {
     { hostname: 'host-8.example', pid: 'slave(1)@10.0.0.8:5051' },
   ]
   const seven = { hostname: 'host-7.example', ip: '10.0.0.7' }
-  t.strictSame(machineMeant('host-7', agents, []), seven)
-  t.strictSame(machineMeant('10.0.0.7', agents, []), seven)
-  t.strictSame(machineMeant('host-7', agents, [{ hostname: 'host-7.example' }]), {
+  t.strictSame(resolveMachine('host-7', agents, []), seven)
+  t.strictSame(resolveMachine('10.0.0.7', agents, []), seven)
+  t.strictSame(resolveMachine('host-7', agents, [{ hostname: 'host-7.example' }]), {
     hostname: 'host-7.example',
   })
-  t.strictSame(machineMeant('new', agents, []), { hostname: 'new' })
-  t.strictSame(machineMeant('10.0.0.9', agents, []), { ip: '10.0.0.9' })
-  t.throws(() => machineMeant('host', agents, []), { message: /matches 2 machines/ })
+  t.strictSame(resolveMachine('new', agents, []), { hostname: 'new' })
+  t.strictSame(resolveMachine('10.0.0.9', agents, []), { ip: '10.0.0.9' })
+  t.throws(() => resolveMachine('host', agents, []), { message: /matches 2 machines/ })
   const unavailability = { start: { nanoseconds: 1 } }
   const windows = [
     { machine_ids: [seven, { hostname: 'x' }], unavailability },

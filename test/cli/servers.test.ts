@@ -8,7 +8,7 @@ import { parseFlags } from '../../src/base/flags.ts'
 import { dashboard } from '../../src/cli/servers/dashboard.ts'
 import { httpTrust } from '../../src/cli/servers/http-trust.ts'
 import { masterCommand } from '../../src/cli/servers/master.ts'
-import { namesBeside, ownNames } from '../../src/cli/servers/own-names.ts'
+import { hostAliases, allowedHostNames } from '../../src/cli/servers/host-names.ts'
 import { addresses, serve, type Server } from '../../src/cli/servers/server.ts'
 import { forgetSignals } from './here.ts'
 import { httpRequest } from '../../src/cli/client/http.ts'
@@ -115,12 +115,15 @@ t.test('names by which a browser may call a server', async t => {
 10.0.0.2\ttwo.example two
 ::1 one six
 `
-  t.strictSame(namesBeside('one', hosts), ['one', 'one.example', 'six'])
-  t.strictSame(namesBeside('me', hosts), ['me'])
-  t.strictSame(namesBeside('10.0.0.1', hosts), ['10.0.0.1'])
-  const names = ownNames({ hostname: 'given', allowed_hosts: ['a', 'b'] })
+  t.strictSame(hostAliases('one', hosts), ['one', 'one.example', 'six'])
+  t.strictSame(hostAliases('me', hosts), ['me'])
+  t.strictSame(hostAliases('10.0.0.1', hosts), ['10.0.0.1'])
+  const names = allowedHostNames({ hostname: 'given', allowed_hosts: ['a', 'b'] })
   t.strictSame([names[0], ...names.slice(-2)], ['given', 'a', 'b'])
-  t.strictSame(ownNames({ hostname: undefined, allowed_hosts: undefined }), names.slice(1, -2))
+  t.strictSame(
+    allowedHostNames({ hostname: undefined, allowed_hosts: undefined }),
+    names.slice(1, -2),
+  )
 })
 
 /** Serves until `use` is done, and returns the exit status with the events in their order. */

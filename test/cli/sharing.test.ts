@@ -2,7 +2,7 @@
 
 import t from 'tap'
 import type { Flags } from '../../src/base/flags.ts'
-import { quotaCommand, weightCommand } from '../../src/cli/operator/sharing.ts'
+import { quotaCommand, weightCommand } from '../../src/cli/operator/quota.ts'
 import { answeringMaster as master } from './answering-master.ts'
 
 const cpus = (value: number) => ({ cpus: { value } })

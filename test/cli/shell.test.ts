@@ -5,11 +5,11 @@ import { flag } from '../../src/base/flags.ts'
 import { ageText } from '../../src/cli/shell/age.ts'
 import { amountsText } from '../../src/cli/shell/amounts.ts'
 import { nextArgument, nextName } from '../../src/cli/shell/complete.ts'
-import { isLively } from '../../src/cli/shell/output.ts'
+import { isInteractive } from '../../src/cli/shell/output.ts'
 import { withLongNames, withUnderscores } from '../../src/cli/shell/short.ts'
 import { clean, cleanLines, table } from '../../src/cli/shell/table.ts'
 import { endText, shellStatus, taskExitStatus, whyEnded } from '../../src/cli/shell/task-end.ts'
-import { clockText, parseShortDuration, parseWhen } from '../../src/cli/shell/when.ts'
+import { clockText, parseShortDuration, parseWhen } from '../../src/cli/shell/time.ts'
 
 t.test('tables and texts of strangers', async t => {
   t.equal(table([['A', 'BB'], ['ccc', '', 'd'], ['e\u001b\n']]), 'A    BB\nccc      d\ne??\n')
@@ -89,7 +89,7 @@ t.test('live output is for terminals', async t => {
     [true, { TERM: 'xterm' }, true],
     [true, { TERM: 'dumb' }, false],
   ] as const) {
-    t.equal(isLively({ isTTY }, env), is, JSON.stringify([isTTY, env]))
+    t.equal(isInteractive({ isTTY }, env), is, JSON.stringify([isTTY, env]))
   }
 })
 

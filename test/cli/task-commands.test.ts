@@ -7,22 +7,22 @@ import { join } from 'node:path'
 import t from 'tap'
 import { candidates } from '../../src/cli/autocomplete.ts'
 import { COMMANDS } from '../../src/cli/commands.ts'
-import { answerOf, readFromMaster } from '../../src/cli/client/http-answer.ts'
+import { sendRequest, readFromMaster } from '../../src/cli/client/request.ts'
 import { httpRequest } from '../../src/cli/client/http.ts'
-import { authorizationAtAgents, authorizationOf } from '../../src/cli/client/authorization.ts'
-import { listed } from '../../src/cli/client/listed.ts'
-import { agentMeant, taskMeant } from '../../src/cli/client/meant.ts'
-import { answerLimitMs, configPath, withConfig } from '../../src/cli/client/settings.ts'
-import { catCommand } from '../../src/cli/desk/cat.ts'
-import { findCommand } from '../../src/cli/desk/find.ts'
-import { listing, lsCommand } from '../../src/cli/desk/ls.ts'
-import { psCommand } from '../../src/cli/desk/ps.ts'
-import { silenceText } from '../../src/cli/desk/running.ts'
-import { stateCommand } from '../../src/cli/desk/state.ts'
-import { topCommand } from '../../src/cli/desk/top.ts'
-import { tailCommand } from '../../src/cli/desk/tail.ts'
-import { isSure } from '../../src/cli/shell/confirm.ts'
-import { isLively } from '../../src/cli/shell/output.ts'
+import { agentAuthorization, authorizationOf } from '../../src/cli/client/authorization.ts'
+import { fetchList } from '../../src/cli/client/lists.ts'
+import { resolveAgent, resolveTask } from '../../src/cli/client/resolve.ts'
+import { requestTimeoutMs, configPath, withConfig } from '../../src/cli/client/settings.ts'
+import { catCommand } from '../../src/cli/task/files/cat.ts'
+import { findCommand } from '../../src/cli/task/files/find.ts'
+import { listing, lsCommand } from '../../src/cli/task/files/ls.ts'
+import { psCommand } from '../../src/cli/task/usage/ps.ts'
+import { missingUsageText } from '../../src/cli/task/usage/running-tasks.ts'
+import { stateCommand } from '../../src/cli/operator/state.ts'
+import { topCommand } from '../../src/cli/task/usage/top.ts'
+import { tailCommand } from '../../src/cli/task/files/tail.ts'
+import { confirm } from '../../src/cli/shell/confirm.ts'
+import { isInteractive } from '../../src/cli/shell/output.ts'
 import { withLongNames } from '../../src/cli/shell/short.ts'
 import { listCommand } from '../../src/cli/task/commands.ts'
 import { inspectCommand } from '../../src/cli/task/inspect.ts'
@@ -280,9 +280,9 @@ t.test('ps and state', async t => {
   t.equal(await master.run(stateCommand), '{\n    "a": 1\n}\n')
   t.strictSame(JSON.parse(String(await master.run(stateCommand, 'host'))), slave)
   const many = Array.from({ length: 7 }, (_, i) => ({ slave_id: '', hostname: `h${i}`, why: 'w' }))
-  t.match(silenceText(many), /h4 \(w\) and 2 more$/)
-  t.notMatch(silenceText(many.slice(0, 5)), /more/)
-  t.equal(silenceText([]), '')
+  t.match(missingUsageText(many), /h4 \(w\) and 2 more$/)
+  t.notMatch(missingUsageText(many.slice(0, 5)), /more/)
+  t.equal(missingUsageText([]), '')
 })
 
 t.test('long lists come in pages, and all of them count', async t => {
@@ -296,19 +296,19 @@ t.test('long lists come in pages, and all of them count', async t => {
   }
   const master = await answeringMaster(t, answers)
   const Row = v.object({ id: v.string() })
-  t.strictSame((await listed(master, 'tasks', '', Row))?.map(({ id }) => id).at(-1), 't5000')
-  t.equal((await listed(master, 'tasks', '', Row))?.length, 5_001)
-  t.equal(await listed(master, 'agents', '', Row), undefined)
+  t.strictSame((await fetchList(master, 'tasks', '', Row))?.map(({ id }) => id).at(-1), 't5000')
+  t.equal((await fetchList(master, 'tasks', '', Row))?.length, 5_001)
+  t.equal(await fetchList(master, 'agents', '', Row), undefined)
   // A master of Mesos has no such lists.
   delete answers['/list/tasks']
   answers['/tasks'] = (query: URLSearchParams) => ({
     tasks: query.has('limit') ? page(query) : rows.filter(({ id }) => id === query.get('task_id')),
   })
-  t.equal((await taskMeant(master, 't5000')).id, 't5000')
-  t.equal((await taskMeant(master, 'F1/t5')).id, 't5')
-  t.equal((await taskMeant(master, 'T5000')).id, 't5000')
+  t.equal((await resolveTask(master, 't5000')).id, 't5000')
+  t.equal((await resolveTask(master, 'F1/t5')).id, 't5')
+  t.equal((await resolveTask(master, 'T5000')).id, 't5000')
   answers['/slaves'] = { slaves: [] }
-  t.strictSame(await agentMeant(master, 'M-S12'), { id: 'M-S12' })
+  t.strictSame(await resolveAgent(master, 'M-S12'), { id: 'M-S12' })
 })
 
 t.test('what answers is named if it is no master', async t => {
@@ -330,7 +330,7 @@ t.test('what answers is named if it is no master', async t => {
   answers['/x'] = { a: 1 }
   t.strictSame(await ask(), { a: 1 })
   server.refusal = [401, '']
-  const answer = await answerOf(server, '/x', { form: { a: 'b c' } })
+  const answer = await sendRequest(server, '/x', { form: { a: 'b c' } })
   t.equal(answer.status, 401)
   t.strictSame(server.calls, [{ a: 'b c' }])
 })
@@ -379,20 +379,20 @@ t.test('who asks: the command line, the environment, the configuration file', as
     path,
     `[master]\naddress = "m:1"\nprincipal = "ann"\nsecret = "s1"\n[agent]\ntimeout = 7\nprincipal = "bob"\nsecret = "file://${dir}/secret"\n`,
   )
-  t.equal(answerLimitMs(), 5_000)
+  t.equal(requestTimeoutMs(), 5_000)
   const env = { MESOS_CLI_CONFIG: path }
   const credentials = { MESOS_PRINCIPAL: 'ann', MESOS_SECRET: 's1' }
   t.strictSame(await withConfig(env, []), { ...env, MESOS_MASTER: 'm:1', ...credentials })
-  t.equal(answerLimitMs(), 7_000)
+  t.equal(requestTimeoutMs(), 7_000)
   t.match(await withConfig({ ...env, MESOS_MASTER: 'n:2' }, []), { MESOS_MASTER: 'n:2' })
   for (const flag of ['--principal=x', '--secret', '--cluster_secret=y']) {
     t.notOk('MESOS_SECRET' in (await withConfig(env, [flag])), flag)
   }
   t.ok('MESOS_SECRET' in (await withConfig(env, ['--secretary'])))
   t.notOk('MESOS_SECRET' in (await withConfig({ ...env, MESOS_CLUSTER_SECRET: 'x' }, [])))
-  t.equal(authorizationAtAgents({ principal: 'ann', secret: 's1' }), `Basic ${btoa('bob:s2')}`)
-  t.equal(authorizationAtAgents({ principal: 'eve', secret: 's' }), `Basic ${btoa('eve:s')}`)
-  t.match(authorizationAtAgents({ cluster_secret: 'x' }), /^Bearer /)
+  t.equal(agentAuthorization({ principal: 'ann', secret: 's1' }), `Basic ${btoa('bob:s2')}`)
+  t.equal(agentAuthorization({ principal: 'eve', secret: 's' }), `Basic ${btoa('eve:s')}`)
+  t.match(agentAuthorization({ cluster_secret: 'x' }), /^Bearer /)
   await t.rejects(withConfig({ MESOS_CLI_CONFIG: join(dir, 'none') }, []), {
     message: /\(set by MESOS_CLI_CONFIG\): no such file/,
   })
@@ -415,10 +415,10 @@ t.test('short options', async t => {
 })
 
 t.test('colours are for terminals', async t => {
-  t.equal(isLively({ isTTY: true }, {}), true)
-  t.equal(isLively({}, {}), false)
-  t.equal(isLively({ isTTY: true }, { NO_COLOR: '1' }), false)
-  t.equal(isLively({ isTTY: true }, { TERM: 'dumb' }), false)
+  t.equal(isInteractive({ isTTY: true }, {}), true)
+  t.equal(isInteractive({}, {}), false)
+  t.equal(isInteractive({ isTTY: true }, { NO_COLOR: '1' }), false)
+  t.equal(isInteractive({ isTTY: true }, { TERM: 'dumb' }), false)
 })
 
 t.test('only a yes is a yes', async t => {
@@ -428,12 +428,12 @@ t.test('only a yes is a yes', async t => {
     stderr!.on('data', piece => said.push(String(piece)))
     stdin!.write(`${typed}\n`)
     const streams = { stdin, stderr } as never
-    const isYes = await isSure({ yes: false }, 'destroys \u001B[2Jit', streams)
+    const isYes = await confirm({ yes: false }, 'destroys \u001B[2Jit', streams)
     return [isYes, /This destroys \?\[2Jit\. Continue\?/.test(said.join(''))]
   }
   for (const yes of ['y', ' YES ', 'yes']) t.strictSame(await ask(yes), [true, true], yes)
   for (const no of ['', 'n', 'yet', 'oh yes']) t.strictSame(await ask(no), [false, true], no)
   await t.rejects(ask('y', [false, true]), { message: /there is no terminal\. This destroys/ })
   await t.rejects(ask('y', [true, false]), { message: /there is no terminal/ })
-  t.equal(await isSure({ yes: true }, 'x', {} as never), true)
+  t.equal(await confirm({ yes: true }, 'x', {} as never), true)
 })

@@ -1,7 +1,7 @@
 // Times and durations as people write them.
 
 import t from 'tap'
-import { localTime, parseShortDuration, parseWhen, stampText } from '../../src/cli/shell/when.ts'
+import { localTime, parseShortDuration, parseWhen, stampText } from '../../src/cli/shell/time.ts'
 
 // All times of this machine's zone are made by the same function, so the tests hold in each zone.
 const at = (...parts: [number, number, number, number?, number?, number?]) =>

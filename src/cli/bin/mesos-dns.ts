@@ -1,6 +1,6 @@
 // mesos-dns: see ../servers/names.ts.
 
-import { namesCommand } from '../servers/names.ts'
+import { dnsCommand } from '../servers/dns.ts'
 import { main } from '../shell/main.ts'
 
-await main(namesCommand)
+await main(dnsCommand)

@@ -3,8 +3,8 @@
 import * as v from 'valibot'
 import { ListedAgent as Row } from '../../messages/list.ts'
 import type { Server } from './caller.ts'
-import { readFromMaster } from './http-answer.ts'
-import { listed } from './listed.ts'
+import { readFromMaster } from './request.ts'
+import { fetchList } from './lists.ts'
 
 const ListedAgent = v.object({
   id: v.string(),
@@ -19,7 +19,7 @@ export type ListedAgent = v.InferOutput<typeof ListedAgent>
 const List = v.object({ slaves: v.array(ListedAgent) })
 
 /** All agents that a master has registered, or the one with this id. */
-export async function agentsAt(master: Server, id?: string): Promise<readonly ListedAgent[]> {
+export async function listAgents(master: Server, id?: string): Promise<readonly ListedAgent[]> {
   const query = id === undefined ? '' : `?slave_id=${encodeURIComponent(id)}`
   const { slaves } = await readFromMaster(master, `/slaves${query}`, List)
   return slaves
@@ -29,12 +29,12 @@ export async function agentsAt(master: Server, id?: string): Promise<readonly Li
  * The agent's entry in `/slaves`, or its row of `/list/agents` if `/slaves` omits it (an
  * unreachable agent).
  */
-export async function wholeAgent(master: Server, id: string): Promise<object> {
+export async function agentDetails(master: Server, id: string): Promise<object> {
   const schema = v.object({ slaves: v.array(v.looseObject({ id: v.string() })) })
   const path = `/slaves?slave_id=${encodeURIComponent(id)}`
   const [agent] = (await readFromMaster(master, path, schema)).slaves
   if (agent) return agent
-  const rows = (await listed(master, 'agents', id, Row)) ?? []
+  const rows = (await fetchList(master, 'agents', id, Row)) ?? []
   return rows.find(row => row.id === id) ?? { id }
 }
 

@@ -5,7 +5,7 @@ import { type Address, addressOf, parseAddress, parsePid } from '../../actors/pi
 import type { Said } from '../../detector/search.ts'
 import { httpRequest, parseJson } from './http.ts'
 
-export const LeaderAnswer = v.object({
+export const LeaderResponse = v.object({
   leading: v.boolean(),
   leader: v.optional(
     v.object({
@@ -26,14 +26,14 @@ const isAddress = (text: string): boolean => parseAddress(text) !== undefined
  */
 export async function askMaster(
   master: Address,
-  limit: AbortSignal,
+  signal: AbortSignal,
   isOnly: boolean,
 ): Promise<Said | undefined> {
   const get = (path: string) =>
-    httpRequest(`http://${master}${path}`, { follows: false, signal: limit })
+    httpRequest(`http://${master}${path}`, { followsRedirects: false, signal })
   try {
-    const answer = v.safeParse(LeaderAnswer, parseJson((await get('/leader')).text))
-    if (answer.success) return saidBy(answer.output)
+    const answer = v.safeParse(LeaderResponse, parseJson((await get('/leader')).text))
+    if (answer.success) return toLeaderReport(answer.output)
     if (isOnly) return { leads: true, leader: [], masters: [] }
     const { headers } = await get('/redirect')
     const leader = /^\/\/([^/]+)$/.exec(headers.location ?? '')?.[1]
@@ -43,10 +43,10 @@ export async function askMaster(
   }
 }
 
-function saidBy({ leading, leader, masters }: v.InferOutput<typeof LeaderAnswer>): Said {
+function toLeaderReport({ leading, leader, masters }: v.InferOutput<typeof LeaderResponse>): Said {
   const pid = parsePid(leader?.pid ?? '')
-  const places = leader
+  const addresses = leader
     ? [`${leader.hostname}:${leader.port}`, ...(pid ? [addressOf(pid)] : [])]
     : []
-  return { leads: leading, leader: places.filter(isAddress), masters: masters.filter(isAddress) }
+  return { leads: leading, leader: addresses.filter(isAddress), masters: masters.filter(isAddress) }
 }

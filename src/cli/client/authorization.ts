@@ -19,7 +19,9 @@ export function authorizationOf({ cluster_secret, principal, secret }: Caller): 
 }
 
 /** As `authorizationOf`, for agents: the configuration file may have other credentials for them. */
-export function authorizationAtAgents(caller: Caller): string | undefined {
-  const isOther = caller.cluster_secret !== undefined && caller.principal === undefined
-  return authorizationOf((isOther ? undefined : agentCredentials(caller.principal)) ?? caller)
+export function agentAuthorization(caller: Caller): string | undefined {
+  const usesClusterSecret = caller.cluster_secret !== undefined && caller.principal === undefined
+  return authorizationOf(
+    (usesClusterSecret ? undefined : agentCredentials(caller.principal)) ?? caller,
+  )
 }

@@ -18,14 +18,14 @@ export interface Server {
 /** The flag `--master`, and the credentials. */
 export type Masters = Caller & { readonly master: string }
 
-export async function leaderOf(flags: Masters): Promise<Server> {
+export async function findLeader(flags: Masters): Promise<Server> {
   return serverAt(await leaderAddress(flags.master), flags)
 }
 
 export async function serverAt(address: string, caller: Caller): Promise<Server> {
   const { cluster_secret, principal, secret } = caller
-  const isNobody = (cluster_secret ?? principal ?? secret) === undefined
-  const authorization = isNobody
+  const isAnonymous = (cluster_secret ?? principal ?? secret) === undefined
+  const authorization = isAnonymous
     ? undefined
     : (await import('./authorization.ts')).authorizationOf(caller)
   return { address, authorization }

@@ -5,7 +5,7 @@ import { seconds } from '../../base/duration.ts'
 import { messageOf, UserError } from '../../base/errors.ts'
 import { nearest } from '../../base/nearest.ts'
 import { whyNoMasters } from '../../detector/location.ts'
-import { whyNoScheduler } from './scheduler-address.ts'
+import { validateSchedulerAddress } from './scheduler-address.ts'
 
 /** A principal with its secret. */
 export interface Credentials {
@@ -23,7 +23,7 @@ export interface Config {
   /** Separate credentials for requests to agents. */
   readonly agentCredentials?: Credentials
   /** Request timeout. */
-  readonly limitMs?: number
+  readonly timeoutMs?: number
 }
 
 type Table = Readonly<Record<string, unknown>>
@@ -36,54 +36,54 @@ export function readConfig(text: string, path: string): Config {
   const master = file.table('master', ['address', 'zookeeper', 'principal', 'secret'])
   const agent = file.table('agent', ['ssl', 'ssl_verify', 'timeout', 'principal', 'secret'])
   for (const key of ['address', 'principal', 'secret', 'zookeeper']) {
-    if (key in file.top) throw file.wrong([key], 'belongs in [master].')
+    if (key in file.top) throw file.invalid([key], 'belongs in [master].')
   }
-  const place = masterPlace(file, master)
+  const address = masterAddress(file, master)
   const marathon = addressIn(file, 'marathon')
   const chronos = addressIn(file, 'chronos')
   const credentials = credentialsIn(file, 'master', master)
   const agentCredentials = credentialsIn(file, 'agent', agent)
   const { ssl = false, ssl_verify: verify = false, timeout } = agent
-  if (typeof ssl !== 'boolean') throw file.wrong(['agent', 'ssl'], 'must be true or false.')
+  if (typeof ssl !== 'boolean') throw file.invalid(['agent', 'ssl'], 'must be true or false.')
   if (typeof verify !== 'boolean') {
-    throw file.wrong(['agent', 'ssl_verify'], 'must be true or false.')
+    throw file.invalid(['agent', 'ssl_verify'], 'must be true or false.')
   }
-  if (ssl) throw file.wrong(['agent', 'ssl'], 'must be false: agents do not support TLS.')
+  if (ssl) throw file.invalid(['agent', 'ssl'], 'must be false: agents do not support TLS.')
   if (timeout !== undefined && !(typeof timeout === 'number' && timeout > 0)) {
-    throw file.wrong(['agent', 'timeout'], 'must be a number of seconds above 0.')
+    throw file.invalid(['agent', 'timeout'], 'must be a number of seconds above 0.')
   }
   return {
-    ...(place !== undefined && { master: place }),
+    ...(address !== undefined && { master: address }),
     ...(marathon !== undefined && { marathon }),
     ...(chronos !== undefined && { chronos }),
     ...(credentials && { credentials }),
     ...(agentCredentials && { agentCredentials }),
-    ...(timeout !== undefined && { limitMs: seconds(timeout) }),
+    ...(timeout !== undefined && { timeoutMs: seconds(timeout) }),
   }
 }
 
 function addressIn(file: ConfigFile, name: 'marathon' | 'chronos'): string | undefined {
   const { address } = file.table(name, ['address'])
   if (address === undefined) return undefined
-  if (typeof address !== 'string') throw file.wrong([name, 'address'], 'must be a string.')
-  const problem = whyNoScheduler(address)
-  if (problem !== undefined) throw file.wrong([name, 'address'], `is invalid: ${problem}.`)
+  if (typeof address !== 'string') throw file.invalid([name, 'address'], 'must be a string.')
+  const problem = validateSchedulerAddress(address)
+  if (problem !== undefined) throw file.invalid([name, 'address'], `is invalid: ${problem}.`)
   return address
 }
 
-function masterPlace(file: ConfigFile, { address, zookeeper }: Table): string | undefined {
+function masterAddress(file: ConfigFile, { address, zookeeper }: Table): string | undefined {
   if (address !== undefined && zookeeper !== undefined) {
-    throw file.wrong(['master', 'address'], 'and [master.zookeeper] are mutually exclusive.')
+    throw file.invalid(['master', 'address'], 'and [master.zookeeper] are mutually exclusive.')
   }
   if (zookeeper !== undefined) return zooKeeperUrl(file)
   if (address === undefined) return undefined
-  if (typeof address !== 'string') throw file.wrong(['master', 'address'], 'must be a string.')
+  if (typeof address !== 'string') throw file.invalid(['master', 'address'], 'must be a string.')
   if (address.startsWith('https:')) {
-    throw file.wrong(['master', 'address'], 'must be host:port: masters do not support TLS.')
+    throw file.invalid(['master', 'address'], 'must be host:port: masters do not support TLS.')
   }
   const plain = address.replace(/^(http:)?\/\//, '').replace(/\/$/, '')
   const problem = whyNoMasters(plain)
-  if (problem !== undefined) throw file.wrong(['master', 'address'], `is invalid: ${problem}.`)
+  if (problem !== undefined) throw file.invalid(['master', 'address'], `is invalid: ${problem}.`)
   return plain
 }
 
@@ -92,23 +92,23 @@ function zooKeeperUrl(file: ConfigFile): string {
   const isList = Array.isArray(addresses) && addresses.every(each => typeof each === 'string')
   if (!isList || addresses.length === 0) {
     const key = ['master', 'zookeeper', 'addresses']
-    throw file.wrong(key, 'must be a list of host:port, such as ["10.0.0.1:2181"].')
+    throw file.invalid(key, 'must be a list of host:port, such as ["10.0.0.1:2181"].')
   }
   if (typeof path !== 'string' || !/^\/./.test(path)) {
-    throw file.wrong(['master', 'zookeeper', 'path'], 'must be a path, such as "/mesos".')
+    throw file.invalid(['master', 'zookeeper', 'path'], 'must be a path, such as "/mesos".')
   }
   const url = `zk://${addresses.join()}${path}`
   const problem = whyNoMasters(url)
   if (problem === undefined) return url
-  throw file.wrong(['master', 'zookeeper', 'addresses'], `is invalid: ${problem}.`)
+  throw file.invalid(['master', 'zookeeper', 'addresses'], `is invalid: ${problem}.`)
 }
 
 function credentialsIn(file: ConfigFile, name: string, table: Table): Credentials | undefined {
   const { principal, secret } = table
   if (principal === undefined && secret === undefined) return undefined
   for (const key of ['principal', 'secret']) {
-    if (table[key] === undefined) throw file.wrong([name, key], 'is missing.')
-    if (typeof table[key] !== 'string') throw file.wrong([name, key], 'must be a string.')
+    if (table[key] === undefined) throw file.invalid([name, key], 'is missing.')
+    if (typeof table[key] !== 'string') throw file.invalid([name, key], 'must be a string.')
   }
   return { principal: String(principal), secret: String(secret) }
 }
@@ -140,19 +140,19 @@ class ConfigFile {
     let found: unknown = this.top
     for (const key of keys) found = (found as Table)[key] ?? {}
     if (typeof found !== 'object' || found === null || Array.isArray(found)) {
-      throw this.wrong(keys, `must be a table: write [${name}] on a line of its own.`)
+      throw this.invalid(keys, `must be a table: write [${name}] on a line of its own.`)
     }
     for (const key of Object.keys(found)) {
       if (known.includes(key)) continue
       const guess = nearest(key, known)
       const advice =
         guess === undefined ? `valid keys: ${known.join(', ')}` : `did you mean '${guess}'?`
-      throw this.wrong([...keys, key], `is not a key of [${name}]; ${advice}`)
+      throw this.invalid([...keys, key], `is not a key of [${name}]; ${advice}`)
     }
     return found as Table
   }
 
-  wrong(keys: readonly string[], problem: string): UserError {
+  invalid(keys: readonly string[], problem: string): UserError {
     const line = lineOf(this.#text, keys)
     const where = line === undefined ? this.#path : `${this.#path}, line ${line}`
     return new UserError('invalid_flags', `${where}: '${keys.join('.')}' ${problem}`)

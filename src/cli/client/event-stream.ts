@@ -8,14 +8,14 @@ import { messageOf, UserError } from '../../base/errors.ts'
 import { parseInSteps, type Prune } from '../../base/json-steps.ts'
 import { RecordDecoder } from '../../base/record-io.ts'
 import type { Server } from './caller.ts'
-import { noAnswer, refusal, strangerAt } from './http-answer.ts'
+import { connectionError, statusError, notAMasterError } from './request.ts'
 
 /** The first event has the whole state of the cluster. */
 const MAX_RECORD_BYTES = 2 ** 30
 /** Nesting depth of the tasks in the first event: they are in `subscribed.get_state.get_tasks.tasks`. */
 const TASKS_DEPTH = 5
 /** Idle timeout of the connection: three heartbeat intervals. */
-const SILENCE_MS = seconds(45)
+const IDLE_TIMEOUT_MS = seconds(45)
 
 export interface EventOptions {
   /** Whether the master also reports when a task becomes healthy or unhealthy, and when a framework loses its scheduler. */
@@ -31,8 +31,8 @@ export interface EventOptions {
  */
 export async function followEvents(
   leader: Server,
-  take: (event: unknown) => Promise<void> | void,
-  connected: () => void,
+  onEvent: (event: unknown) => Promise<void> | void,
+  onConnect: () => void,
   { health = false, prune }: EventOptions = {},
 ): Promise<void> {
   const { address, authorization } = leader
@@ -47,21 +47,21 @@ export async function followEvents(
       { method: 'POST', headers },
       resolve,
     )
-    sent.once('error', error => reject(noAnswer(address, error)))
-    sent.setTimeout(SILENCE_MS, () => sent.destroy(new Error('no heartbeat from the master')))
+    sent.once('error', error => reject(connectionError(address, error)))
+    sent.setTimeout(IDLE_TIMEOUT_MS, () => sent.destroy(new Error('no heartbeat from the master')))
     sent.end(JSON.stringify({ type: 'SUBSCRIBE' }))
   })
   if (response.statusCode !== 200) {
     const text = (await response.setEncoding('utf8').toArray()).join('')
     const answer = { status: response.statusCode ?? 0, text }
-    throw (await strangerAt(leader, answer)) ?? refusal(`The master at ${address}`, answer)
+    throw (await notAMasterError(leader, answer)) ?? statusError(`The master at ${address}`, answer)
   }
-  connected()
+  onConnect()
   const decoder = new RecordDecoder(MAX_RECORD_BYTES)
   try {
-    for await (const piece of response) {
-      for (const record of decoder.take(piece as Uint8Array)) {
-        await take(await paced(systemClock, parseInSteps(record, TASKS_DEPTH, prune)))
+    for await (const chunk of response) {
+      for (const record of decoder.take(chunk as Uint8Array)) {
+        await onEvent(await paced(systemClock, parseInSteps(record, TASKS_DEPTH, prune)))
       }
     }
   } catch (error) {

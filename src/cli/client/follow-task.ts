@@ -3,22 +3,22 @@
 import { Backoff } from '../../base/backoff.ts'
 import { seconds } from '../../base/duration.ts'
 import { UserError } from '../../base/errors.ts'
-import { leaderOf, type Masters } from './caller.ts'
+import { findLeader, type Masters } from './caller.ts'
 import { Follower, type Print } from './follower.ts'
-import { hasEnded } from './meant.ts'
+import { hasEnded } from './resolve.ts'
 import { Sandbox } from './sandbox.ts'
-import { taskNow, type WholeTask } from './whole-task.ts'
+import { fetchTask, type TaskDetails } from './task-details.ts'
 
 /** The polling interval restarts at its minimum after new output. */
 const POLL_BACKOFF = { firstMs: 100, maxMs: 1_000 }
 /** Interval for polling the task's state. */
-const ASK_MS = 1_000
+const STATE_POLL_MS = 1_000
 /** How long the task may be unknown to the master. A new leader does not know the task until its agent has reregistered. */
-const UNKNOWN_MS = seconds(60)
+const UNKNOWN_TASK_TIMEOUT_MS = seconds(60)
 /** Maximum number of attempts to read the output of a terminated task. */
-const LAST_TRIES = 3
+const MAX_FINAL_READS = 3
 
-export interface Followed {
+export interface FollowedFile {
   readonly path: string
   readonly print: Print
 }
@@ -27,7 +27,7 @@ export interface FollowOptions {
   readonly masters: Masters
   /** The sandbox of the task, or the output that the master has kept in its place. */
   readonly sandbox: Sandbox
-  readonly files: readonly Followed[]
+  readonly files: readonly FollowedFile[]
   /** Number of last lines of each file to begin with; undefined: all. */
   readonly lines?: number | undefined
   /** Shows the user a message that is not file content. */
@@ -35,14 +35,14 @@ export interface FollowOptions {
 }
 
 /** Resolves with the task as it ended. Rejects with a `UserError` if the master has forgotten the task. */
-export async function followTask(options: FollowOptions): Promise<WholeTask> {
+export async function followTask(options: FollowOptions): Promise<TaskDetails> {
   const { masters, notice, sandbox } = options
   let { task } = sandbox
-  let master = await leaderOf(masters)
+  let master = await findLeader(masters)
   let files: FollowedFiles | undefined
-  let [askedAtMs, seenAtMs] = [Date.now(), Date.now()]
+  let [polledAtMs, seenAtMs] = [Date.now(), Date.now()]
   const backoff = new Backoff(POLL_BACKOFF)
-  let trouble = ''
+  let lastError = ''
   for (let tries = 0; ; ) {
     let pauseMs = POLL_BACKOFF.maxMs
     try {
@@ -57,32 +57,32 @@ export async function followTask(options: FollowOptions): Promise<WholeTask> {
       const isNew = (await files?.catchUp()) ?? false
       if (isLast) return task
       if (isNew) backoff.reset()
-      if (Date.now() - askedAtMs >= ASK_MS) {
-        askedAtMs = Date.now()
-        const now = await taskNow(master, task)
+      if (Date.now() - polledAtMs >= STATE_POLL_MS) {
+        polledAtMs = Date.now()
+        const now = await fetchTask(master, task)
         if (now) {
           task = now
-          seenAtMs = askedAtMs
-        } else if (askedAtMs - seenAtMs > UNKNOWN_MS) throw forgotten(task)
+          seenAtMs = polledAtMs
+        } else if (polledAtMs - seenAtMs > UNKNOWN_TASK_TIMEOUT_MS) throw unknownTask(task)
       }
-      if (trouble !== '') notice('Reconnected.')
-      trouble = ''
+      if (lastError !== '') notice('Reconnected.')
+      lastError = ''
       pauseMs = backoff.nextMs()
     } catch (error) {
-      if (!(error instanceof UserError) || error.code === 'conflict' || tries === LAST_TRIES) {
+      if (!(error instanceof UserError) || error.code === 'conflict' || tries === MAX_FINAL_READS) {
         throw error
       }
-      if (error.message !== trouble) notice(`${error.message} Retrying.`)
-      trouble = error.message
-      master = await leaderOf(masters).catch(() => master)
+      if (error.message !== lastError) notice(`${error.message} Retrying.`)
+      lastError = error.message
+      master = await findLeader(masters).catch(() => master)
       // The task may terminate while its agent is disconnected.
-      task = (await taskNow(master, task).catch(() => undefined)) ?? task
+      task = (await fetchTask(master, task).catch(() => undefined)) ?? task
     }
     await new Promise(resolve => setTimeout(resolve, pauseMs))
   }
 }
 
-const forgotten = ({ id }: WholeTask): UserError =>
+const unknownTask = ({ id }: TaskDetails): UserError =>
   new UserError('conflict', `The master no longer knows task '${id}'.`)
 
 class FollowedFiles {

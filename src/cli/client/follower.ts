@@ -15,7 +15,7 @@ export type ReadFile = (
 export type Print = (bytes: Uint8Array) => unknown
 
 /** Maximum size of one read. */
-export const STEP_BYTES = 64 * 1024
+export const CHUNK_BYTES = 64 * 1024
 const MARK_BYTES = 4 * 1024
 /** The most that an agent can be configured to retain. */
 const MAX_ROTATED_FILES = 1_000
@@ -93,7 +93,7 @@ export class Follower {
         const known = Buffer.concat([tail, bytes]).subarray(-MARK_BYTES)
         this.#mark = { offset: offset + bytes.length, tail: known }
       }
-      if (tail.length + next.length >= STEP_BYTES) continue
+      if (tail.length + next.length >= CHUNK_BYTES) continue
       if (this.#index === 0) return
       this.#previous = this.#mark
       this.#mark = START
@@ -110,11 +110,11 @@ export class Follower {
     let successor: number | undefined
     // Rotation only raises suffixes, so a search upwards cannot miss the file.
     for (let index = this.#index; index <= MAX_ROTATED_FILES; index++) {
-      const piece = await this.#bytes(index, offset - tail.length, STEP_BYTES)
+      const piece = await this.#bytes(index, offset - tail.length, CHUNK_BYTES)
       const next = piece && after(tail, piece)
       const isKnown = next !== undefined && index === this.#index
       // Saves a request while the file is idle, and in the middle of a long one.
-      const isPlain = piece?.length === STEP_BYTES || (index === 0 && next?.length === 0)
+      const isPlain = piece?.length === CHUNK_BYTES || (index === 0 && next?.length === 0)
       if (isKnown && offset > 0 && isPlain) return next
       const older = await this.#compareWithPrevious(index + 1)
       if (older === 'other') continue
@@ -156,7 +156,7 @@ export class Follower {
       if (lines === 0) return { index, offset: size, bytes: 0 }
       // The very last byte begins no line, even if it is a newline.
       for (let end = newer === 0 ? size - 1 : size; end > 0 && lines !== undefined; ) {
-        const from = Math.max(0, end - STEP_BYTES)
+        const from = Math.max(0, end - CHUNK_BYTES)
         const piece = (await this.#bytes(index, from, end - from)) ?? START.tail
         for (let i = Math.min(piece.length, end - from) - 1; i >= 0; i--) {
           if (piece[i] !== NEWLINE || --left > 0) continue

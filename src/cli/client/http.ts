@@ -3,7 +3,7 @@
 
 import { type IncomingMessage, request } from 'node:http'
 
-const MAX_REDIRECTIONS = 5
+const MAX_REDIRECTS = 5
 const TEMPORARY_REDIRECT = 307
 
 export interface HttpOptions {
@@ -13,24 +13,24 @@ export interface HttpOptions {
   readonly body?: string | undefined
   readonly signal: AbortSignal
   /** Whether to follow redirects, such as those of a master that does not lead. Default: yes. */
-  readonly follows?: boolean
+  readonly followsRedirects?: boolean
 }
 
-export interface Got {
+export interface RawResponse {
   readonly status: number
   readonly headers: IncomingMessage['headers']
   readonly text: string
 }
 
 /** Rejects if there is no response or it breaks off. After an abort, rejects with the signal's reason. */
-export async function httpRequest(url: string, options: HttpOptions): Promise<Got> {
+export async function httpRequest(url: string, options: HttpOptions): Promise<RawResponse> {
   let { headers } = options
   let at = new URL(url)
   for (let n = 0; ; n++) {
-    const got = await once(at, { ...options, ...(headers && { headers }) })
-    const { location } = got.headers
-    const isSent = got.status === TEMPORARY_REDIRECT && location !== undefined
-    if (options.follows === false || !isSent || n === MAX_REDIRECTIONS) return got
+    const response = await requestOnce(at, { ...options, ...(headers && { headers }) })
+    const { location } = response.headers
+    const isRedirect = response.status === TEMPORARY_REDIRECT && location !== undefined
+    if (options.followsRedirects === false || !isRedirect || n === MAX_REDIRECTS) return response
     const next = new URL(location, at)
     // Credentials are for the server that was named, and no other.
     if (next.host !== at.host && headers) {
@@ -41,18 +41,21 @@ export async function httpRequest(url: string, options: HttpOptions): Promise<Go
   }
 }
 
-function once(url: URL, { headers, body, signal, ...options }: HttpOptions): Promise<Got> {
+function requestOnce(
+  url: URL,
+  { headers, body, signal, ...options }: HttpOptions,
+): Promise<RawResponse> {
   return new Promise((resolve, reject) => {
     const fail = (error: unknown): void => reject(signal.aborted ? signal.reason : error)
     const method = options.method ?? (body === undefined ? 'GET' : 'POST')
     const sent = request(url, { method, signal, ...(headers && { headers }) }, response => {
-      const pieces: Buffer[] = []
+      const chunks: Buffer[] = []
       response
-        .on('data', (piece: Buffer) => pieces.push(piece))
+        .on('data', (chunk: Buffer) => chunks.push(chunk))
         .on('error', fail)
         .on('end', () => {
           const { statusCode: status = 0, headers: said } = response
-          resolve({ status, headers: said, text: Buffer.concat(pieces).toString() })
+          resolve({ status, headers: said, text: Buffer.concat(chunks).toString() })
         })
     })
     sent.on('error', fail).end(body)

@@ -12,77 +12,78 @@ import { hidePassword } from '../../zookeeper/url.ts'
 import { askMaster } from './ask-master.ts'
 import { locate } from './locate.ts'
 
-export const DEFAULT_LIMIT_MS = seconds(5)
-const PAUSE_MS = 100
+export const DEFAULT_TIMEOUT_MS = seconds(5)
+const RETRY_MS = 100
 
 /**
  * Finds the leader through any running master, or through ZooKeeper. Searches until there is a leader, and rejects with a
- * `UserError` after `limitMs`. A command that asks repeatedly passes the same `learned` each time. That set collects the
+ * `UserError` after `timeoutMs`. A command that asks repeatedly passes the same `learned` each time. That set collects the
  * addresses that masters report, so the leader is still found when all masters in `text` are gone.
  */
 export async function leaderAddress(
   text: string,
-  limitMs = DEFAULT_LIMIT_MS,
+  limitMs = DEFAULT_TIMEOUT_MS,
   learned = new Set<Address>(),
 ): Promise<Address> {
   const masters = await locate(text)
-  const limit = AbortSignal.timeout(limitMs)
-  if (isList(masters)) return tried(text, limitMs, limit, () => askMasters(masters, learned, limit))
+  const signal = AbortSignal.timeout(limitMs)
+  if (isList(masters))
+    return retryUntilFound(text, limitMs, signal, () => askMasters(masters, learned, signal))
   const events = { connected: () => {}, ended: () => {}, changed: () => {} }
   const { url, sessionTimeoutMs: timeoutMs } = masters
   const session = masters.open({ ...url, timeoutMs }, events)
   // At the limit, requests that still wait for ZooKeeper are rejected.
-  limit.addEventListener('abort', () => session.abandon())
+  signal.addEventListener('abort', () => session.abandon())
   try {
-    return await tried(text, limitMs, limit, () => lookInto(session, masters))
+    return await retryUntilFound(text, limitMs, signal, () => leaderInZooKeeper(session, masters))
   } finally {
     session.close()
   }
 }
 
-async function tried(
+async function retryUntilFound(
   text: string,
-  limitMs: number,
-  limit: AbortSignal,
+  timeoutMs: number,
+  signal: AbortSignal,
   find: () => Promise<string | undefined>,
 ): Promise<string> {
-  let why: string | undefined
-  while (!limit.aborted) {
+  let reason: string | undefined
+  while (!signal.aborted) {
     try {
       const found = await find()
       if (found !== undefined) return found
-      why = 'no leader is elected'
+      reason = 'no leader is elected'
     } catch (error) {
       // An error that the time limit caused is reported only if there was no earlier one.
-      why = limit.aborted ? (why ?? messageOf(error)) : messageOf(error)
+      reason = signal.aborted ? (reason ?? messageOf(error)) : messageOf(error)
     }
-    await new Promise(resolve => setTimeout(resolve, PAUSE_MS))
+    await new Promise(resolve => setTimeout(resolve, RETRY_MS))
   }
   throw new UserError(
     'timeout',
-    `Failed to detect master from '${hidePassword(text)}' within ${formatDuration(limitMs)}: ${why ?? 'timed out'}.`,
+    `Failed to detect master from '${hidePassword(text)}' within ${formatDuration(timeoutMs)}: ${reason ?? 'timed out'}.`,
   )
 }
 
 async function askMasters(
   masters: readonly Address[],
   learned: Set<Address>,
-  limit: AbortSignal,
+  signal: AbortSignal,
 ): Promise<Address> {
   const all = [...new Set([...masters, ...learned])]
   const isOnly = all.length === 1
-  const { leader, said } = await search(all, master => askMaster(master, limit, isOnly))
+  const { leader, said } = await search(all, master => askMaster(master, signal, isOnly))
   for (const answer of said.values()) {
     for (const each of [...(answer?.leader ?? []), ...(answer?.masters ?? [])]) learned.add(each)
   }
   if (leader !== undefined) return leader
   // If nothing listens at the only address, the caller's own request fails immediately with the
   // reason.
-  if (isOnly && !limit.aborted && said.get(all[0]!) === undefined) return all[0]!
+  if (isOnly && !signal.aborted && said.get(all[0]!) === undefined) return all[0]!
   throw new Error(whyNoLeader(said))
 }
 
-async function lookInto(
+async function leaderInZooKeeper(
   session: Session,
   { url: { path, servers } }: ZooKeeperMasters,
 ): Promise<string | undefined> {
@@ -97,11 +98,11 @@ async function lookInto(
   } catch (error) {
     if (!(error instanceof ZooKeeperError)) throw error
     const where = `ZooKeeper at ${servers.join()}`
-    throw new Error(whyNone(error, path, where), { cause: error })
+    throw new Error(zooKeeperReason(error, path, where), { cause: error })
   }
 }
 
-function whyNone(error: ZooKeeperError, path: string, where: string): string {
+function zooKeeperReason(error: ZooKeeperError, path: string, where: string): string {
   if (error.code === 'NO_NODE') return `there is no ${path} in ${where}`
   return error.isAnswer
     ? `${where} rejected the request: ${error.message}`

@@ -3,40 +3,40 @@
 import { UserError } from '../../base/errors.ts'
 import type { FileInfo } from '../../messages/files.ts'
 import { taskDirectory } from '../../messages/sandbox-path.ts'
-import { browseThrough, readThrough } from './agent-files.ts'
+import { browseAgentFiles, agentFileReader } from './agent-files.ts'
 import type { Server } from './caller.ts'
-import { Follower, type Print, type ReadFile, STEP_BYTES } from './follower.ts'
-import { containerOf, type WholeTask } from './whole-task.ts'
+import { Follower, type Print, type ReadFile, CHUNK_BYTES } from './follower.ts'
+import { containerOf, type TaskDetails } from './task-details.ts'
 
 /** Maximum number of concurrent reads of one file. */
-const AHEAD = 4
+const READ_AHEAD = 4
 
 export class Sandbox {
-  readonly task: WholeTask
+  readonly task: TaskDetails
   /** Reads a file, given its path relative to the sandbox. */
   readonly read: ReadFile
   readonly #master: () => Server
-  readonly #top: string
+  readonly #root: string
 
   /**
    * `master` returns the leading master, which may change while a file is followed. `readSaved`
    * replaces `read` if the sandbox is unavailable.
    */
-  constructor(master: () => Server, task: WholeTask, readSaved?: ReadFile) {
+  constructor(master: () => Server, task: TaskDetails, readSaved?: ReadFile) {
     this.task = task
     this.#master = master
-    this.#top = directoryOf(task)
-    const read = readThrough(master, task.slave_id)
+    this.#root = directoryOf(task)
+    const read = agentFileReader(master, task.slave_id)
     this.read =
       readSaved ?? ((path, offset, lengthBytes) => read(this.#pathOf(path), offset, lengthBytes))
   }
 
   /** The entries of a directory, by their paths in the sandbox; none if `path` is a file. Throws a `UserError` if it does not exist. */
   async list(path: string): Promise<readonly FileInfo[]> {
-    const top = this.#pathOf('')
-    const found = await browseThrough(this.#master(), this.task.slave_id, this.#pathOf(path))
+    const root = this.#pathOf('')
+    const found = await browseAgentFiles(this.#master(), this.task.slave_id, this.#pathOf(path))
     if (!found) throw this.missing(path)
-    return found.map(file => ({ ...file, path: file.path.slice(top.length) }))
+    return found.map(file => ({ ...file, path: file.path.slice(root.length) }))
   }
 
   /** Length of a file. Throws a `UserError` if it does not exist. */
@@ -50,14 +50,14 @@ export class Sandbox {
   async copy(path: string, print: Print): Promise<void> {
     const size = await this.sizeOf(path)
     const parts: Promise<Uint8Array>[] = []
-    for (let at = 0; at < size || parts.length > 0; at += STEP_BYTES) {
+    for (let at = 0; at < size || parts.length > 0; at += CHUNK_BYTES) {
       if (at < size) {
-        const part = this.#part(path, at, Math.min(STEP_BYTES, size - at))
+        const part = this.#part(path, at, Math.min(CHUNK_BYTES, size - at))
         // Avoids an unhandled rejection. The error is thrown when this part is awaited.
         part.catch(() => {})
         parts.push(part)
       }
-      if (parts.length === AHEAD || at + STEP_BYTES >= size) await print(await parts.shift()!)
+      if (parts.length === READ_AHEAD || at + CHUNK_BYTES >= size) await print(await parts.shift()!)
     }
   }
 
@@ -90,11 +90,11 @@ export class Sandbox {
   }
 
   #pathOf(path: string): string {
-    return `${this.#top}/${path}`
+    return `${this.#root}/${path}`
   }
 }
 
-function directoryOf(task: WholeTask): string {
+function directoryOf(task: TaskDetails): string {
   return taskDirectory({
     frameworkId: task.framework_id,
     executorId: task.executor_id,

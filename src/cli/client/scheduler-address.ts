@@ -9,5 +9,5 @@ export function schedulerAddress(text: string): string | undefined {
   return parseAddress(address) ? address : undefined
 }
 
-export const whyNoScheduler = (text: string): string | undefined =>
+export const validateSchedulerAddress = (text: string): string | undefined =>
   schedulerAddress(text) === undefined ? `'${text}' is not host:port` : undefined

@@ -3,10 +3,10 @@
 import * as v from 'valibot'
 import { UserError } from '../../base/errors.ts'
 import { flag } from '../../base/flags.ts'
-import { leaderOf, type Masters, type Server, serverAt } from './caller.ts'
+import { findLeader, type Masters, type Server, serverAt } from './caller.ts'
 import { clientFlags } from './client-flags.ts'
-import { readFromMaster } from './http-answer.ts'
-import { schedulerAddress, whyNoScheduler } from './scheduler-address.ts'
+import { readFromMaster } from './request.ts'
+import { schedulerAddress, validateSchedulerAddress } from './scheduler-address.ts'
 
 type Kind = 'marathon' | 'chronos'
 
@@ -15,7 +15,7 @@ const flagFor = (name: Kind, port: number) =>
     help: `Address of mesos-${name}.`,
     example: `10.0.0.1:${port}`,
     defaultText: 'discovered through the master',
-    validate: whyNoScheduler,
+    validate: validateSchedulerAddress,
   })
 
 export const servicesFlags = { ...clientFlags, marathon: flagFor('marathon', 8080) }
@@ -27,24 +27,28 @@ const Frameworks = v.object({
   ),
 })
 
-export const marathonOf = (
+export const findMarathon = (
   given: Masters & { readonly marathon?: string | undefined },
-): Promise<Server> => schedulerOf('marathon', given.marathon, given)
+): Promise<Server> => findScheduler('marathon', given.marathon, given)
 
-export const chronosOf = (
+export const findChronos = (
   given: Masters & { readonly chronos?: string | undefined },
-): Promise<Server> => schedulerOf('chronos', given.chronos, given)
+): Promise<Server> => findScheduler('chronos', given.chronos, given)
 
-async function schedulerOf(
+async function findScheduler(
   kind: Kind,
-  said: string | undefined,
+  configured: string | undefined,
   masters: Masters,
 ): Promise<Server> {
-  if (said !== undefined) return serverAt(schedulerAddress(said)!, masters)
-  const leader = await leaderOf(masters)
+  if (configured !== undefined) return serverAt(schedulerAddress(configured)!, masters)
+  const leader = await findLeader(masters)
   const { frameworks } = await readFromMaster(leader, '/frameworks', Frameworks)
-  const known = frameworks.filter(({ name, active }) => active && name.toLowerCase().includes(kind))
-  const addresses = new Set(known.flatMap(({ webui_url }) => schedulerAddress(webui_url) ?? []))
+  const registered = frameworks.filter(
+    ({ name, active }) => active && name.toLowerCase().includes(kind),
+  )
+  const addresses = new Set(
+    registered.flatMap(({ webui_url }) => schedulerAddress(webui_url) ?? []),
+  )
   const [address, ...others] = addresses
   const hint = `Set its address with '--${kind}=HOST:PORT', MESOS_${kind.toUpperCase()} or the configuration file.`
   if (address === undefined) {

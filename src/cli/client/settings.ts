@@ -16,7 +16,7 @@ export const configPath = (env: Environment = process.env): string =>
 /** Content of the file. A command reads it once, before its first request. */
 let config: Config = {}
 
-export const answerLimitMs = (): number => config.limitMs ?? seconds(5)
+export const requestTimeoutMs = (): number => config.timeoutMs ?? seconds(5)
 
 /**
  * The environment, with unset variables filled in from the configuration file. The file's credentials are used only if neither the environment
@@ -27,14 +27,14 @@ export async function withConfig(env: Environment, argv: readonly string[]): Pro
   if (!loaded) return env
   config = loaded
   const { master, marathon, chronos, credentials } = config
-  const saysWho =
+  const hasCredentials =
     ['PRINCIPAL', 'SECRET', 'CLUSTER_SECRET'].some(name => env[`MESOS_${name}`] !== undefined) ||
     argv.some(word => /^--(principal|secret|cluster_secret)(=|$)/.test(word))
   return {
     ...(master !== undefined && { MESOS_MASTER: master }),
     ...(marathon !== undefined && { MESOS_MARATHON: marathon }),
     ...(chronos !== undefined && { MESOS_CHRONOS: chronos }),
-    ...(!saysWho &&
+    ...(!hasCredentials &&
       credentials && {
         MESOS_PRINCIPAL: credentials.principal,
         MESOS_SECRET: credentials.secret,
@@ -67,11 +67,11 @@ export function readText(path: string, variable?: string): string | undefined {
   } catch (error) {
     const code = codeOf(error)
     if (variable === undefined && (code === 'ENOENT' || code === 'ENOTDIR')) return undefined
-    const why = code === 'ENOENT' ? 'no such file' : messageOf(error)
-    const said = variable === undefined ? '' : ` (set by ${variable})`
+    const reason = code === 'ENOENT' ? 'no such file' : messageOf(error)
+    const source = variable === undefined ? '' : ` (set by ${variable})`
     throw new UserError(
       'path_missing',
-      `Cannot read the configuration file ${path}${said}: ${why}.`,
+      `Cannot read the configuration file ${path}${source}: ${reason}.`,
     )
   }
 }

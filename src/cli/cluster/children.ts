@@ -58,9 +58,9 @@ export class Child {
   /** Sends the signal, and SIGKILL after `graceMs`. Resolves when the child and its process group are gone. */
   async stop(signal: NodeJS.Signals = 'SIGTERM', graceMs = GRACE_MS): Promise<void> {
     this.#signal(signal)
-    const insist = setTimeout(() => this.#signal('SIGKILL'), graceMs)
+    const killTimer = setTimeout(() => this.#signal('SIGKILL'), graceMs)
     await this.ended
-    clearTimeout(insist)
+    clearTimeout(killTimer)
     const { pid } = this.#process
     if (pid === undefined) return
     try {

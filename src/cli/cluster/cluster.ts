@@ -8,7 +8,7 @@ import { fileURLToPath } from 'node:url'
 import { AGENTS_ON_MACHINE } from '../../agent/machine/default-resources.ts'
 import { UserError } from '../../base/errors.ts'
 import { plural } from '../../base/plural.ts'
-import { agentsAt } from '../client/agents.ts'
+import { listAgents } from '../client/agents.ts'
 import type { Server } from '../client/caller.ts'
 import { Child } from './children.ts'
 import { checkDirectory } from '../servers/work-dir.ts'
@@ -40,10 +40,10 @@ export interface Cluster {
 }
 
 /** Time limit from the start of the processes to the last agent's registration. */
-const START_LIMIT_MS = 30_000
+const START_TIMEOUT_MS = 30_000
 const POLL_MS = 30
 /** Time for an agent to end its tasks: longer than `--executor_shutdown_grace_period`. */
-const LEAVING_MS = 10_000
+const AGENT_SHUTDOWN_MS = 10_000
 
 /**
  * Starts the processes and waits until all agents are registered. Rejects if the port is taken, a process ends, or `signal` is aborted; no
@@ -51,7 +51,7 @@ const LEAVING_MS = 10_000
  */
 export async function startCluster(
   options: ClusterOptions,
-  tell: (text: string) => void,
+  warn: (text: string) => void,
   signal: AbortSignal,
 ): Promise<Cluster> {
   const { ip, port, agents, resources: given } = options
@@ -71,9 +71,9 @@ export async function startCluster(
     await Promise.all(programs.map(child => child.stop()))
     // Tasks of checkpointing frameworks would outlive an agent that gets SIGTERM, and then lose their directories. An agent that is not ready yet
     // does not handle SIGUSR1, but has no tasks either.
-    const leaves = isTemporary && isReady
+    const killsTasks = isTemporary && isReady
     await Promise.all(
-      rest.map(agent => (leaves ? agent.stop('SIGUSR1', LEAVING_MS) : agent.stop())),
+      rest.map(agent => (killsTasks ? agent.stop('SIGUSR1', AGENT_SHUTDOWN_MS) : agent.stop())),
     )
     await master?.stop()
     if (isTemporary) rmSync(workDir, { recursive: true, force: true })
@@ -116,7 +116,7 @@ export async function startCluster(
         `--resources=${(typeof given === 'string' ? given : given?.[i]) ?? portsOf(i)}`,
       ])
     }
-    await registered({ address: master, authorization }, agents, children, signal)
+    await waitForAgents({ address: master, authorization }, agents, children, signal)
     isReady = true
     const lost = children[0]!.ended.then(
       // The message quotes the log, because a temporary directory is removed together with its logs.
@@ -125,7 +125,7 @@ export async function startCluster(
     )
     for (const child of children.slice(1)) {
       void child.ended.then(status => {
-        if (!stopping) tell(`${child.name} exited (${status}). See its log: ${child.logFile}`)
+        if (!stopping) warn(`${child.name} exited (${status}). See its log: ${child.logFile}`)
       })
     }
     const run: Cluster['run'] = (name, program, args, onLine) => {
@@ -153,13 +153,13 @@ export function portsOf(index: number): string {
 }
 
 /** Resolves when all agents are registered. Rejects if a process ends first. */
-async function registered(
+async function waitForAgents(
   master: Server,
   agents: number,
   children: readonly Child[],
   signal: AbortSignal,
 ): Promise<void> {
-  const end = performance.now() + START_LIMIT_MS
+  const end = performance.now() + START_TIMEOUT_MS
   for (;;) {
     signal.throwIfAborted()
     const failed = children.find(child => !child.running)
@@ -170,12 +170,12 @@ async function registered(
     }
     if ((await countAgents(master)) >= agents) return
     if (performance.now() > end) {
-      const said = children.map(child => `${child.name}:\n${child.lastWords(3)}`).join('\n')
+      const logs = children.map(child => `${child.name}:\n${child.lastWords(3)}`).join('\n')
       throw new UserError(
         'timeout',
         `Timed out waiting for ${plural(agents, 'agent')} to register.`,
         {
-          hint: said,
+          hint: logs,
         },
       )
     }
@@ -185,7 +185,7 @@ async function registered(
 
 /** 0 while the master does not answer. */
 async function countAgents(master: Server): Promise<number> {
-  const agents = await agentsAt(master).catch(() => [])
+  const agents = await listAgents(master).catch(() => [])
   return agents.filter(({ active }) => active).length
 }
 

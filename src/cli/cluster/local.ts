@@ -45,13 +45,15 @@ export const localCommand: Command<typeof clusterFlags> = {
   flags: clusterFlags,
   examples: ['mesos-local --num_agents=3'],
   run: (flags, { warnings }) => {
-    for (const warning of warnings) say(warning)
+    for (const warning of warnings) printLine(warning)
     const { num_agents } = flags
     return withCluster(clusterOptions(flags), async cluster => {
-      say(`A cluster of ${num_agents === 1 ? 'one agent' : `${num_agents} agents`} is running.`)
-      say(`Dashboard: http://${cluster.master}`)
-      say(`Logs: ${cluster.workDir}/*.log`)
-      say('Press Ctrl-C to stop it.')
+      printLine(
+        `A cluster of ${num_agents === 1 ? 'one agent' : `${num_agents} agents`} is running.`,
+      )
+      printLine(`Dashboard: http://${cluster.master}`)
+      printLine(`Logs: ${cluster.workDir}/*.log`)
+      printLine('Press Ctrl-C to stop it.')
       return 0
     })
   },
@@ -70,7 +72,7 @@ export function clusterOptions(flags: FlagValues<typeof clusterFlags>): ClusterO
   }
 }
 
-export function say(text: string): void {
+export function printLine(text: string): void {
   process.stdout.write(`${text}\n`)
 }
 
@@ -94,7 +96,7 @@ export async function withCluster(
   )
   let cluster: Cluster
   try {
-    cluster = await startCluster(options, say, abort.signal)
+    cluster = await startCluster(options, printLine, abort.signal)
   } catch (error) {
     if (abort.signal.aborted) return 0
     throw error
@@ -105,7 +107,7 @@ export async function withCluster(
       cluster.lost,
     ])
     if (typeof end !== 'string') return end[0]
-    say(end)
+    printLine(end)
     return 1
   } finally {
     await cluster.stop()

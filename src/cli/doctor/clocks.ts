@@ -1,27 +1,27 @@
 // Detects clock skew, which makes statuses seem to come from the future, and maintenance begin too early or too late. Pure.
 
 import { type Finding, spanText, wrong } from './finding.ts'
-import type { Seen } from './look.ts'
+import type { Probe } from './probe.ts'
 
-const MAX_MS = 5_000
-const TODO = "Enable NTP on that machine: 'timedatectl set-ntp true'."
+const MAX_SKEW_MS = 5_000
+const ADVICE = "Enable NTP on that machine: 'timedatectl set-ntp true'."
 
-export function clockFindings(seen: readonly Seen[]): readonly Finding[] {
-  const known = seen.flatMap(({ address, aheadMs }) =>
+export function clockFindings(probes: readonly Probe[]): readonly Finding[] {
+  const known = probes.flatMap(({ address, aheadMs }) =>
     aheadMs === undefined ? [] : [{ address, aheadMs }],
   )
-  const off = known.filter(({ aheadMs }) => Math.abs(aheadMs) > MAX_MS)
-  const [first] = off
-  const isOwn =
+  const skewed = known.filter(({ aheadMs }) => Math.abs(aheadMs) > MAX_SKEW_MS)
+  const [first] = skewed
+  const isLocalSkew =
     first !== undefined &&
     known.length > 1 &&
-    known.every(({ aheadMs }) => Math.abs(aheadMs - first.aheadMs) < MAX_MS)
-  if (isOwn)
-    return [wrong('this machine', `its clock is ${differs(-first.aheadMs)} all others`, TODO)]
-  return off.map(({ address, aheadMs }) =>
-    wrong(address, `its clock is ${differs(aheadMs)} this machine's`, TODO),
+    known.every(({ aheadMs }) => Math.abs(aheadMs - first.aheadMs) < MAX_SKEW_MS)
+  if (isLocalSkew)
+    return [wrong('this machine', `its clock is ${skewText(-first.aheadMs)} all others`, ADVICE)]
+  return skewed.map(({ address, aheadMs }) =>
+    wrong(address, `its clock is ${skewText(aheadMs)} this machine's`, ADVICE),
   )
 }
 
-const differs = (aheadMs: number): string =>
+const skewText = (aheadMs: number): string =>
   `${spanText(Math.abs(aheadMs))} ${aheadMs > 0 ? 'ahead of' : 'behind'}`

@@ -6,61 +6,61 @@ import { UserError } from '../../base/errors.ts'
 import { VERSION } from '../../base/version.ts'
 import { isList } from '../../detector/location.ts'
 import { ListedAgent, ListedFramework, Overview, TaskPage } from '../../messages/list.ts'
-import { LeaderAnswer } from '../client/ask-master.ts'
+import { LeaderResponse } from '../client/ask-master.ts'
 import { authorizationOf } from '../client/authorization.ts'
 import type { Server } from '../client/caller.ts'
-import { readFromMaster } from '../client/http-answer.ts'
+import { readFromMaster } from '../client/request.ts'
 import { leaderAddress } from '../client/leader.ts'
-import { listed } from '../client/listed.ts'
+import { fetchList } from '../client/lists.ts'
 import { locate } from '../client/locate.ts'
 import { clockFindings } from './clocks.ts'
 import { failureFindings, type RecentTasks } from './failures.ts'
 import { type Finding, note, wrong } from './finding.ts'
-import { isHere, ownDiskFindings, serviceFindings } from './local.ts'
-import { get, look, type Seen, valueOf } from './look.ts'
-import { givenOut, masterFindings, type SeenMaster } from './masters.ts'
+import { isLocal, inodeFindings, systemdFindings } from './local.ts'
+import { get, probe, type Probe, parseOrUndefined } from './probe.ts'
+import { advertisedAddress, masterFindings, type MasterProbe } from './masters.ts'
 import { agentFinding, frameworkFinding, overviewFindings } from './members.ts'
-import { askSchedulers, type ClusterView, type Targets } from './schedulers.ts'
-import { diskFindings, isLoopback, rightsFindings, versionFindings } from './servers.ts'
+import { checkSchedulers, type ClusterView, type Targets } from './schedulers.ts'
+import { diskFindings, isLoopback, isolationFindings, versionFindings } from './servers.ts'
 
-export interface Examined {
+export interface Report {
   readonly findings: readonly Finding[]
   /** Numbers of masters and agents that were checked. */
   readonly masters: number
   readonly agents: number
 }
 
-const AT_ONCE = 64
+const CONCURRENCY = 64
 const MAX_MASTERS = 64
 /** Maximum number of failed tasks, and of others, that are compared. */
 const MAX_TASKS = 1_000
 
-export async function examine(given: Targets): Promise<Examined> {
+export async function examine(given: Targets): Promise<Report> {
   const authorization = authorizationOf(given)
-  const masters = await askMasters(await startingPoints(given.master), authorization)
-  const leader = masters.find(({ said }) => said?.leading)
+  const masters = await probeMasters(await startingPoints(given.master), authorization)
+  const leader = masters.find(({ leadership }) => leadership?.leading)
   const master = leader && { address: leader.address, authorization }
-  const cluster = master && (await askLeader(master))
-  const agents = leader && cluster ? await askAgents(cluster.pids, givenOut(leader)) : []
+  const cluster = master && (await queryLeader(master))
+  const agents = leader && cluster ? await probeAgents(cluster.pids, advertisedAddress(leader)) : []
   const own = { own: VERSION, hasAgents: (cluster?.pids.size ?? 0) > 0 }
-  const schedulers = await askSchedulers(given, cluster?.view)
-  const inForceSince = new Map(schedulers.flatMap(report => report.inForceSince ?? []))
+  const schedulers = await checkSchedulers(given, cluster?.view)
+  const definedSince = new Map(schedulers.flatMap(report => report.definedSince ?? []))
   const findings = [
     ...masterFindings(masters, own),
-    ...masters.flatMap(seen => (isHere(seen.address) ? ownDiskFindings(seen.address, seen) : [])),
+    ...masters.flatMap(seen => (isLocal(seen.address) ? inodeFindings(seen.address, seen) : [])),
     ...(cluster?.findings ?? []),
-    ...(cluster?.recent ? failureFindings({ ...cluster.recent, inForceSince }) : []),
+    ...(cluster?.recent ? failureFindings({ ...cluster.recent, definedSince }) : []),
     ...schedulers.flatMap(report => report.findings),
-    ...agents.flatMap(aboutAgent),
+    ...agents.flatMap(agentProbeFindings),
     ...clockFindings([
       ...masters,
       ...agents.map(({ seen, where }) => ({ ...seen, address: where })),
     ]),
-    ...serviceFindings(
+    ...systemdFindings(
       'master',
-      masters.filter(({ said }) => said).map(({ address }) => address),
+      masters.filter(({ leadership }) => leadership).map(({ address }) => address),
     ),
-    ...(cluster ? serviceFindings('agent', [...cluster.pids.values()]) : []),
+    ...(cluster ? systemdFindings('agent', [...cluster.pids.values()]) : []),
   ]
   return { findings, masters: masters.length, agents: agents.length }
 }
@@ -72,28 +72,28 @@ async function startingPoints(text: string): Promise<readonly string[]> {
 }
 
 /** Asks the given masters, and all further masters that they report. */
-async function askMasters(
+async function probeMasters(
   from: readonly string[],
   authorization: string | undefined,
-): Promise<readonly SeenMaster[]> {
-  const asked = new Map<string, SeenMaster>()
+): Promise<readonly MasterProbe[]> {
+  const probed = new Map<string, MasterProbe>()
   for (let next = from; next.length > 0; ) {
-    const answers = await Promise.all(next.map(address => askMaster({ address, authorization })))
-    for (const answer of answers) asked.set(answer.address, answer)
-    const known = answers.flatMap(({ said }) => said?.masters ?? [])
-    next = [...new Set(known)].filter(each => !asked.has(each)).slice(0, MAX_MASTERS - asked.size)
+    const probes = await Promise.all(next.map(address => probeMaster({ address, authorization })))
+    for (const answer of probes) probed.set(answer.address, answer)
+    const known = probes.flatMap(({ leadership }) => leadership?.masters ?? [])
+    next = [...new Set(known)].filter(each => !probed.has(each)).slice(0, MAX_MASTERS - probed.size)
   }
-  return [...asked.values()]
+  return [...probed.values()]
 }
 
-async function askMaster(server: Server): Promise<SeenMaster> {
-  const seen = await look(server)
-  if (seen.silent) return seen
+async function probeMaster(server: Server): Promise<MasterProbe> {
+  const seen = await probe(server)
+  if (seen.failure) return seen
   const [leader, health] = await Promise.all(
     ['/leader', '/replicated-log/health'].map(path => get(server, path).catch(() => undefined)),
   )
   const unhealthy = health?.status === 503 ? health.text : undefined
-  return { ...seen, said: valueOf(leader, LeaderAnswer), unhealthy }
+  return { ...seen, leadership: parseOrUndefined(leader, LeaderResponse), unhealthy }
 }
 
 interface Cluster {
@@ -116,12 +116,12 @@ const Maintenance = v.object({
   ),
 })
 
-async function askLeader(leader: Server): Promise<Cluster> {
+async function queryLeader(leader: Server): Promise<Cluster> {
   try {
     const [overview, agents, frameworks, { slaves }, { down_machines: down }] = await Promise.all([
       readFromMaster(leader, '/list/overview', Overview),
-      listed(leader, 'agents', '', ListedAgent),
-      listed(leader, 'frameworks', '', ListedFramework),
+      fetchList(leader, 'agents', '', ListedAgent),
+      fetchList(leader, 'frameworks', '', ListedFramework),
       readFromMaster(leader, '/slaves', Agents),
       readFromMaster(leader, '/maintenance/status', Maintenance),
     ])
@@ -177,36 +177,36 @@ async function recentTasks(leader: Server, overview: Overview): Promise<RecentTa
   return { failed, others, activeAgents, nowSeconds: Date.now() / 1000 }
 }
 
-interface SeenAgent {
+interface AgentProbe {
   readonly where: string
-  readonly seen: Seen
+  readonly seen: Probe
 }
 
 /**
  * Agents get no credentials: without a cluster secret, any process can register as an agent. `master`: the leader's address. An agent on
  * another machine that advertises a loopback address is not asked, since the answer would come from this machine.
  */
-async function askAgents(
+async function probeAgents(
   pids: ReadonlyMap<string, string>,
   master: string | undefined,
-): Promise<readonly SeenAgent[]> {
+): Promise<readonly AgentProbe[]> {
   const left = [...pids]
-  const found: SeenAgent[] = []
+  const found: AgentProbe[] = []
   const worker = async () => {
     for (let next = left.pop(); next; next = left.pop()) {
       const [where, address] = next
       const isElsewhere = isLoopback(address) && master !== undefined && !isLoopback(master)
-      found.push({ where, seen: isElsewhere ? { address } : await look({ address }) })
+      found.push({ where, seen: isElsewhere ? { address } : await probe({ address }) })
     }
   }
-  await Promise.all(Array.from({ length: AT_ONCE }, worker))
+  await Promise.all(Array.from({ length: CONCURRENCY }, worker))
   return found.toSorted((a, b) => (a.where < b.where ? -1 : 1))
 }
 
-function aboutAgent({ where, seen }: SeenAgent): readonly Finding[] {
-  const { address, silent, version } = seen
-  if (silent) {
-    const what = `the agent is registered, but ${address} cannot be reached from here: ${silent.why}`
+function agentProbeFindings({ where, seen }: AgentProbe): readonly Finding[] {
+  const { address, failure, version } = seen
+  if (failure) {
+    const what = `the agent is registered, but ${address} cannot be reached from here: ${failure.why}`
     return [
       wrong(
         where,
@@ -222,7 +222,7 @@ function aboutAgent({ where, seen }: SeenAgent): readonly Finding[] {
   return [
     ...versionFindings(where, version, VERSION),
     ...diskFindings(where, seen, 'agent'),
-    ...rightsFindings(where, seen),
-    ...(isHere(address) ? ownDiskFindings(where, seen) : []),
+    ...isolationFindings(where, seen),
+    ...(isLocal(address) ? inodeFindings(where, seen) : []),
   ]
 }

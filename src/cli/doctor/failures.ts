@@ -26,7 +26,7 @@ export interface RecentTasks {
   readonly activeAgents: number
   readonly nowSeconds: number
   /** When each service's current definition took effect, in seconds, keyed by task name. */
-  readonly inForceSince?: ReadonlyMap<string, number>
+  readonly definedSince?: ReadonlyMap<string, number>
 }
 
 export function failureFindings(recent: RecentTasks): readonly Finding[] {
@@ -62,14 +62,14 @@ function blameAgent(
     const started = startOf(task)
     return from ? started >= from : started >= sinceSeconds && started <= untilSeconds
   }
-  const failElsewhere = new Set(crashed.filter(task => !isHere(task)).map(programOf))
+  const failElsewhere = new Set(crashed.filter(task => !isHere(task)).map(taskKindOf))
   const workHere = new Set(
-    working.filter(task => isHere(task) && startOf(task) >= sinceSeconds).map(programOf),
+    working.filter(task => isHere(task) && startOf(task) >= sinceSeconds).map(taskKindOf),
   )
-  const work = new Set(working.filter(task => !isHere(task) && isComparable(task)).map(programOf))
-  const onlyHere = here.filter(task => !failElsewhere.has(programOf(task)))
+  const work = new Set(working.filter(task => !isHere(task) && isComparable(task)).map(taskKindOf))
+  const onlyHere = here.filter(task => !failElsewhere.has(taskKindOf(task)))
   const workElsewhere = onlyHere.filter(
-    task => work.has(programOf(task)) && !workHere.has(programOf(task)),
+    task => work.has(taskKindOf(task)) && !workHere.has(taskKindOf(task)),
   )
   const blame = (tasks: readonly ListedTask[], evidence: string) => {
     const latest = tasks[0]!
@@ -98,16 +98,16 @@ function ownerFinding(tasks: readonly ListedTask[]): Finding {
 
 const startOf = ({ started, ended }: ListedTask): number => started ?? ended ?? 0
 
-const definedAt = (task: ListedTask, { inForceSince }: RecentTasks): number | undefined =>
-  schedulerKind(task.framework) === 'marathon' ? inForceSince?.get(task.name) : undefined
+const definedAt = (task: ListedTask, { definedSince }: RecentTasks): number | undefined =>
+  schedulerKind(task.framework) === 'marathon' ? definedSince?.get(task.name) : undefined
 
 const reasonOf = ({ message, state }: ListedTask): string => whyEnded({ message, reason: state })
 
 /** Frameworks count by name, because each run of a command such as `mesos execute` has a new id. */
-const programOf = ({ framework, name }: ListedTask): string => `${framework} ${name}`
+const taskKindOf = ({ framework, name }: ListedTask): string => `${framework} ${name}`
 
 const ownerOf = (task: ListedTask): string =>
-  schedulerKind(task.framework) ? programOf(task) : task.framework
+  schedulerKind(task.framework) ? taskKindOf(task) : task.framework
 
 function groups(tasks: readonly ListedTask[], keyOf: (task: ListedTask) => string): ListedTask[][] {
   const byKey = new Map<string, ListedTask[]>()

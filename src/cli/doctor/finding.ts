@@ -11,26 +11,26 @@ export interface Finding {
   readonly todo: string
 }
 
-type Maker = (where: string, what: string, todo: string) => Finding
-export const wrong: Maker = (where, what, todo) => ({ level: 'wrong', where, what, todo })
-export const note: Maker = (where, what, todo) => ({ level: 'note', where, what, todo })
+type FindingFactory = (where: string, what: string, todo: string) => Finding
+export const wrong: FindingFactory = (where, what, todo) => ({ level: 'wrong', where, what, todo })
+export const note: FindingFactory = (where, what, todo) => ({ level: 'note', where, what, todo })
 
-const NAMED = 3
+const MAX_NAMES = 3
 
 /** One line per problem, shared by all subjects that have it. */
 export function findingsText(findings: readonly Finding[]): string {
-  const alike = new Map<string, Finding[]>()
+  const groups = new Map<string, Finding[]>()
   for (const finding of findings) {
     const { level, what, todo } = finding
     const key = JSON.stringify([level, what, todo])
-    alike.set(key, [...(alike.get(key) ?? []), finding])
+    groups.set(key, [...(groups.get(key) ?? []), finding])
   }
-  return [...alike.values()]
+  return [...groups.values()]
     .toSorted((a, b) => rank(a) - rank(b))
     .map(group => {
       const { level, what, todo } = group[0]!
-      const names = group.slice(0, NAMED).map(({ where }) => where)
-      const more = group.length > NAMED ? ` and ${group.length - NAMED} more` : ''
+      const names = group.slice(0, MAX_NAMES).map(({ where }) => where)
+      const more = group.length > MAX_NAMES ? ` and ${group.length - MAX_NAMES} more` : ''
       const mark = level === 'note' ? 'note: ' : ''
       return `${clean(`${mark}${names.join(', ')}${more}: ${what}. ${todo}`)}\n`
     })

@@ -6,26 +6,26 @@ import { join } from 'node:path'
 import { parseAddress } from '../../actors/pid.ts'
 import { messageOf } from '../../base/errors.ts'
 import { type Finding, note, wrong } from './finding.ts'
-import type { Seen } from './look.ts'
+import type { Probe } from './probe.ts'
 import { isLoopback, type Kind } from './servers.ts'
 
 /** Whether a process with this address runs on this machine. */
-export function isHere(address: string): boolean {
+export function isLocal(address: string): boolean {
   const host = parseAddress(address)?.host
   const own = Object.values(networkInterfaces()).flatMap(infos => infos ?? [])
   return isLoopback(address) || own.some(info => info.address === host)
 }
 
-const MIN_FILES = 0.05
+const MIN_FREE_INODES = 0.05
 
 /** Findings about a process of this machine, from its own flags. */
-export function ownDiskFindings(where: string, { flags }: Seen): readonly Finding[] {
+export function inodeFindings(where: string, { flags }: Probe): readonly Finding[] {
   const path = flags?.['work_dir']
   if (path === undefined) return []
   const found: Finding[] = []
   try {
     const { files, ffree } = statfsSync(path)
-    if (files > 0 && ffree / files < MIN_FILES) {
+    if (files > 0 && ffree / files < MIN_FREE_INODES) {
       const what = `the disk with ${path} has only ${ffree} free inodes`
       found.push(
         wrong(
@@ -46,13 +46,13 @@ export function ownDiskFindings(where: string, { flags }: Seen): readonly Findin
  * Reports a service that is installed here, as docs/operating/systemd.md describes, but missing in the cluster. `etc`: the directory of its settings.
  * `running`: addresses of the cluster's processes of this kind.
  */
-export function serviceFindings(
+export function systemdFindings(
   kind: Kind,
   running: readonly string[],
   etc = '/etc/default',
 ): readonly Finding[] {
   const path = join(etc, `mesos-${kind}`)
-  if (running.some(isHere) || !existsSync(path)) return []
+  if (running.some(isLocal) || !existsSync(path)) return []
   const why = `Check 'systemctl status mesos-${kind}' and 'journalctl -u mesos-${kind}'.`
   const what = `${path} exists, but no ${kind} on this machine is in the cluster`
   return [wrong('this machine', what, why), ...directoryFindings(path)]

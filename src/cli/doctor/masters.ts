@@ -3,53 +3,53 @@
 import { plural } from '../../base/plural.ts'
 import type { InferOutput } from 'valibot'
 import { addressOf, parsePid } from '../../actors/pid.ts'
-import type { LeaderAnswer } from '../client/ask-master.ts'
+import type { LeaderResponse } from '../client/ask-master.ts'
 import { type Finding, wrong } from './finding.ts'
-import type { Seen } from './look.ts'
-import { diskFindings, isLoopback, silentFinding, versionFindings } from './servers.ts'
+import type { Probe } from './probe.ts'
+import { diskFindings, isLoopback, noResponseFinding, versionFindings } from './servers.ts'
 
-export interface SeenMaster extends Seen {
-  readonly said?: InferOutput<typeof LeaderAnswer> | undefined
+export interface MasterProbe extends Probe {
+  readonly leadership?: InferOutput<typeof LeaderResponse> | undefined
   /** Why the registry has no majority, in the master's words. */
   readonly unhealthy?: string | undefined
 }
 
 /** The address that a leading master advertises to agents and frameworks. */
-export function givenOut({ said }: SeenMaster): string | undefined {
-  const parsed = said?.leading ? parsePid(said.leader?.pid ?? '') : undefined
+export function advertisedAddress({ leadership }: MasterProbe): string | undefined {
+  const parsed = leadership?.leading ? parsePid(leadership.leader?.pid ?? '') : undefined
   return parsed && addressOf(parsed)
 }
 
 export function masterFindings(
-  masters: readonly SeenMaster[],
+  masters: readonly MasterProbe[],
   { own, hasAgents }: { readonly own: string; readonly hasAgents: boolean },
 ): readonly Finding[] {
   return [
     ...masters.flatMap(master => {
       const { address } = master
-      const silent = silentFinding(address, master, 'master')
+      const silent = noResponseFinding(address, master, 'master')
       if (silent) return [silent]
       const versions = versionFindings(address, master.version, own)
       if (versions.length > 0) return versions
       return [
-        ...strange(master),
-        ...loopback(master, hasAgents),
+        ...notMasterFindings(master),
+        ...loopbackFindings(master, hasAgents),
         ...diskFindings(address, master, 'master'),
       ]
     }),
-    ...leaders(masters),
-    ...voters(masters),
+    ...leaderFindings(masters),
+    ...voterFindings(masters),
   ]
 }
 
-function strange({ address, said }: SeenMaster): readonly Finding[] {
-  if (said) return []
+function notMasterFindings({ address, leadership }: MasterProbe): readonly Finding[] {
+  if (leadership) return []
   const what = 'this process is not a master'
   return [wrong(address, what, "Correct '--master', MESOS_MASTER or the configuration file.")]
 }
 
-function loopback(master: SeenMaster, hasAgents: boolean): readonly Finding[] {
-  const given = givenOut(master)
+function loopbackFindings(master: MasterProbe, hasAgents: boolean): readonly Finding[] {
+  const given = advertisedAddress(master)
   if (given === undefined || !isLoopback(given)) return []
   // A cluster on one machine may use loopback addresses.
   if (isLoopback(master.address) && (hasAgents || given === master.address)) return []
@@ -59,10 +59,10 @@ function loopback(master: SeenMaster, hasAgents: boolean): readonly Finding[] {
   ]
 }
 
-function leaders(masters: readonly SeenMaster[]): readonly Finding[] {
-  const leading = masters.filter(({ said }) => said?.leading)
+function leaderFindings(masters: readonly MasterProbe[]): readonly Finding[] {
+  const leading = masters.filter(({ leadership }) => leadership?.leading)
   const names = leading.map(({ address }) => address).join(', ')
-  const ids = new Set(leading.map(({ said }) => said?.leader?.id))
+  const ids = new Set(leading.map(({ leadership }) => leadership?.leader?.id))
   if (ids.size > 1) {
     const what = 'each of these masters leads a separate cluster'
     return [
@@ -73,7 +73,7 @@ function leaders(masters: readonly SeenMaster[]): readonly Finding[] {
       ),
     ]
   }
-  const alive = masters.filter(({ said }) => said)
+  const alive = masters.filter(({ leadership }) => leadership)
   if (leading.length > 0 || alive.length === 0 || masters.some(({ unhealthy }) => unhealthy))
     return []
   const what = 'no leader is elected'
@@ -82,20 +82,22 @@ function leaders(masters: readonly SeenMaster[]): readonly Finding[] {
   return [wrong(alive.map(({ address }) => address).join(', '), what, todo)]
 }
 
-function voters(masters: readonly SeenMaster[]): readonly Finding[] {
-  const sick = masters.find(({ unhealthy }) => unhealthy)
-  if (sick) {
-    const [what = '', ...todo] = sick.unhealthy!.trim().split('\n')
-    return [wrong(sick.address, what.replace(/\.$/, ''), todo.join(' '))]
+function voterFindings(masters: readonly MasterProbe[]): readonly Finding[] {
+  const unhealthyMaster = masters.find(({ unhealthy }) => unhealthy)
+  if (unhealthyMaster) {
+    const [what = '', ...todo] = unhealthyMaster.unhealthy!.trim().split('\n')
+    return [wrong(unhealthyMaster.address, what.replace(/\.$/, ''), todo.join(' '))]
   }
-  const figures = masters.find(({ said }) => said?.leading)?.metrics
-  const [voting, all] = ['voting', 'ensemble_size'].map(name => figures?.[`registrar/log/${name}`])
-  const given = masters.filter(({ silent }) => !silent)
-  const mute = given.filter(({ metrics }) => metrics?.['registrar/log/recovered'] === 0)
+  const leaderMetrics = masters.find(({ leadership }) => leadership?.leading)?.metrics
+  const [voting, all] = ['voting', 'ensemble_size'].map(
+    name => leaderMetrics?.[`registrar/log/${name}`],
+  )
+  const given = masters.filter(({ failure }) => !failure)
+  const notVoting = given.filter(({ metrics }) => metrics?.['registrar/log/recovered'] === 0)
   if (typeof voting !== 'number' || typeof all !== 'number' || voting >= all) return []
   // Masters that do not answer have their own findings. This finding would only repeat them.
-  if (mute.length === 0 && masters.length - given.length >= all - voting) return []
-  const where = mute.map(({ address }) => address).join(', ') || 'the registry'
+  if (notVoting.length === 0 && masters.length - given.length >= all - voting) return []
+  const where = notVoting.map(({ address }) => address).join(', ') || 'the registry'
   const what = `${plural(all - voting, 'master')} of ${all} ${all - voting === 1 ? 'does' : 'do'} not vote on the registry`
   const todo =
     "A master that started with an empty log votes after about 15 seconds. 'mesos-log members' lists the voters, and its '--remove' removes a permanently lost one."

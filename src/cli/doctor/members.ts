@@ -16,7 +16,7 @@ export type SchedulerKind = keyof typeof SCHEDULERS
 export const schedulerKind = (name: string): SchedulerKind | undefined =>
   (['marathon', 'chronos'] as const).find(kind => name.toLowerCase().includes(kind))
 
-const isAway = ({ state }: ListedAgent): boolean =>
+const isDisconnected = ({ state }: ListedAgent): boolean =>
   state === 'disconnected' || state === 'unreachable' || state === 'awaited'
 
 /** `all`: the cluster's agents, among which this one may be back under a new id. */
@@ -27,8 +27,10 @@ export function agentFinding(
 ): Finding | undefined {
   const { id, hostname, state, unfit, since } = agent
   const where = hostname === '' ? id : addressText(agent)
-  const neighbours = isAway(agent)
-    ? all.filter(other => other.hostname === hostname && !isAway(other) && other.state !== 'gone')
+  const neighbours = isDisconnected(agent)
+    ? all.filter(
+        other => other.hostname === hostname && !isDisconnected(other) && other.state !== 'gone',
+      )
     : []
   const successor = neighbours.find(({ port }) => port === agent.port)
   if (successor) {

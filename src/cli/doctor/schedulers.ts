@@ -5,16 +5,16 @@ import { UserError } from '../../base/errors.ts'
 import type { ListedAgent, ListedFramework } from '../../messages/list.ts'
 import { serviceName } from '../../services/model/ids.ts'
 import { type Masters, type Server, serverAt } from '../client/caller.ts'
-import { answerOf, readFrom, understood } from '../client/http-answer.ts'
+import { sendRequest, fetchJson, parseResponse } from '../client/request.ts'
 import { schedulerAddress } from '../client/scheduler-address.ts'
-import { jobsAt } from '../jobs/api.ts'
+import { listJobs } from '../jobs/api.ts'
 import { runsOf } from '../services/runs.ts'
 import { recentFailureAgeMs } from '../services/status.ts'
 import { type Finding, wrong } from './finding.ts'
 import { SCHEDULERS, type SchedulerKind, schedulerKind } from './members.ts'
 import {
   appFinding,
-  inForceSinceSeconds,
+  definedSinceSeconds,
   jobFinding,
   Service,
   Volume,
@@ -34,22 +34,24 @@ export interface ClusterView {
 export interface SchedulerReport {
   readonly findings: readonly Finding[]
   /** For each service: the name of its tasks, and since when its definition is in force. */
-  readonly inForceSince?: readonly (readonly [string, number])[]
+  readonly definedSince?: readonly (readonly [string, number])[]
 }
 
 const NOT_FOUND = 404
-const UNEXPECTED = 'mesos-marathon'
+const EXPECTED_MARATHON = 'mesos-marathon'
 
 /** Asks the scheduler that a flag names, or else all that are connected to the master. */
-export async function askSchedulers(
+export async function checkSchedulers(
   given: Targets,
   cluster?: ClusterView,
 ): Promise<readonly SchedulerReport[]> {
-  const asked = (['marathon', 'chronos'] as const).flatMap(kind => {
+  const reports = (['marathon', 'chronos'] as const).flatMap(kind => {
     const address = given[kind]
     if (address !== undefined) {
       return [
-        serverAt(schedulerAddress(address)!, given).then(server => ask(kind, server, cluster)),
+        serverAt(schedulerAddress(address)!, given).then(server =>
+          checkScheduler(kind, server, cluster),
+        ),
       ]
     }
     return (cluster?.frameworks ?? [])
@@ -57,22 +59,22 @@ export async function askSchedulers(
       .map(async ({ name, webui_url: url }) => {
         const advertised = schedulerAddress(url)
         // Any framework can register under this name, so it gets no credentials.
-        if (advertised !== undefined) return ask(kind, { address: advertised }, cluster)
+        if (advertised !== undefined) return checkScheduler(kind, { address: advertised }, cluster)
         const what = `its ${SCHEDULERS[kind]} could not be checked: it advertises no HTTP address`
         return { findings: [wrong(name, what, `Set its address with '--${kind}=HOST:PORT'.`)] }
       })
   })
-  return Promise.all(asked)
+  return Promise.all(reports)
 }
 
-async function ask(
+async function checkScheduler(
   kind: SchedulerKind,
   server: Server,
   cluster?: ClusterView,
 ): Promise<SchedulerReport> {
   try {
-    if (kind === 'marathon') return await askServices(server, cluster)
-    return { findings: (await jobsAt(server)).flatMap(job => jobFinding(job) ?? []) }
+    if (kind === 'marathon') return await checkServices(server, cluster)
+    return { findings: (await listJobs(server)).flatMap(job => jobFinding(job) ?? []) }
   } catch (error) {
     if (!(error instanceof UserError)) throw error
     const what = `its ${SCHEDULERS[kind]} could not be checked: ${error.message.replace(/\.$/, '')}`
@@ -84,18 +86,18 @@ async function ask(
   }
 }
 
-async function askServices(server: Server, cluster?: ClusterView): Promise<SchedulerReport> {
+async function checkServices(server: Server, cluster?: ClusterView): Promise<SchedulerReport> {
   const { master, agents } = cluster ?? {}
   const path = '/v2/apps?embed=apps.status&embed=apps.counts&embed=apps.lastTaskFailure'
-  const [{ apps }, answer] = await Promise.all([
-    readFrom(server, path, v.object({ apps: v.array(Service) }), { expected: UNEXPECTED }),
-    answerOf(server, '/v2/volumes'),
+  const [{ apps }, response] = await Promise.all([
+    fetchJson(server, path, v.object({ apps: v.array(Service) }), { expected: EXPECTED_MARATHON }),
+    sendRequest(server, '/v2/volumes'),
   ])
   // Older schedulers do not list volumes.
   const { volumes } =
-    answer.status === NOT_FOUND
+    response.status === NOT_FOUND
       ? { volumes: [] }
-      : understood(server, answer, v.object({ volumes: v.array(Volume) }), UNEXPECTED)
+      : parseResponse(server, response, v.object({ volumes: v.array(Volume) }), EXPECTED_MARATHON)
   const findings: Finding[] = []
   for (const app of apps) {
     const isSuspect = master && recentFailureAgeMs(app, Date.now()) !== undefined
@@ -104,6 +106,6 @@ async function askServices(server: Server, cluster?: ClusterView): Promise<Sched
   }
   return {
     findings: [...findings, ...volumes.flatMap(volume => volumeFinding(volume, agents) ?? [])],
-    inForceSince: apps.map(app => [serviceName(app.id), inForceSinceSeconds(app)]),
+    definedSince: apps.map(app => [serviceName(app.id), definedSinceSeconds(app)]),
   }
 }

@@ -1,9 +1,9 @@
 // Problems that any master or agent can have. Pure.
 
 import { type Finding, note, wrong } from './finding.ts'
-import type { Seen } from './look.ts'
+import type { Probe } from './probe.ts'
 
-const PROGRAM = /^mesos-ts-(\d+)\./
+const VERSION_TAG = /^mesos-ts-(\d+)\./
 const MIN_FREE = 0.1
 
 export type Kind = 'master' | 'agent'
@@ -12,33 +12,37 @@ export const isLoopback = (address: string): boolean =>
   /^(127\.|localhost(:|$)|\[?::1)/.test(address)
 
 /** The finding for a server that does not answer. */
-export function silentFinding(where: string, { silent }: Seen, kind: Kind): Finding | undefined {
-  if (!silent) return undefined
+export function noResponseFinding(
+  where: string,
+  { failure }: Probe,
+  kind: Kind,
+): Finding | undefined {
+  if (!failure) return undefined
   const start = `run 'systemctl start mesos-${kind}' on its machine; 'journalctl -u mesos-${kind}' shows why it exited`
-  const todo = silent.isRefused
+  const todo = failure.isRefused
     ? `Start it: ${start}.`
     : 'Check that its machine is up, its host name is correct, and no firewall blocks its port.'
-  return wrong(where, `the ${kind} does not respond: ${silent.why}`, todo)
+  return wrong(where, `the ${kind} does not respond: ${failure.why}`, todo)
 }
 
 /** Different major versions are incompatible. `own`: the version of this command. */
 export function versionFindings(
   where: string,
   version: string | undefined,
-  own: string,
+  localVersion: string,
 ): readonly Finding[] {
-  const major = PROGRAM.exec(version ?? '')?.[1]
+  const major = VERSION_TAG.exec(version ?? '')?.[1]
   if (major === undefined) {
     const what =
       'another program listens at this address, or Apache Mesos, whose protocol is incompatible'
     return [wrong(where, what, 'Check the address, or install mesos-ts on that machine.')]
   }
-  if (major === own.split('.')[0]) return []
-  const what = `version ${version!.slice('mesos-ts-'.length)} is incompatible with the local version ${own}`
+  if (major === localVersion.split('.')[0]) return []
+  const what = `version ${version!.slice('mesos-ts-'.length)} is incompatible with the local version ${localVersion}`
   return [wrong(where, what, 'Install the same version everywhere; masters first.')]
 }
 
-export function diskFindings(where: string, { metrics }: Seen, kind: Kind): readonly Finding[] {
+export function diskFindings(where: string, { metrics }: Probe, kind: Kind): readonly Finding[] {
   const free = metrics?.['system/work_dir_free_bytes']
   const total = metrics?.['system/work_dir_total_bytes']
   if (typeof free !== 'number' || !total || free / total >= MIN_FREE) return []
@@ -51,7 +55,7 @@ export function diskFindings(where: string, { metrics }: Seen, kind: Kind): read
 }
 
 /** Reports missing isolation: without cgroups, nothing limits the resources that a task uses. */
-export function rightsFindings(where: string, { flags }: Seen): readonly Finding[] {
+export function isolationFindings(where: string, { flags }: Probe): readonly Finding[] {
   const { launcher, isolation } = flags ?? {}
   if (launcher === 'posix') {
     const what = 'the agent does not use cgroups, so resource limits are not enforced'

@@ -37,7 +37,7 @@ export type Service = v.InferOutput<typeof Service>
  * The time from which all new tasks have the desired definition. A rollback restores the old
  * `lastConfigChangeAt`, and shows only in `lastScalingAt`.
  */
-export function inForceSinceSeconds({ versionInfo }: Service): number {
+export function definedSinceSeconds({ versionInfo }: Service): number {
   const { lastConfigChangeAt = '1970', lastScalingAt = '1970' } = versionInfo ?? {}
   return Math.max(Date.parse(lastConfigChangeAt), Date.parse(lastScalingAt)) / 1000
 }
@@ -56,24 +56,25 @@ export function appFinding(
   const count = `${available} of ${plural(instances, 'instance')} ${isChecked ? 'healthy' : 'running'}`
   const logs = `Check its logs: mesos service logs ${quote(id)}`
   const inspect = `Show the details: mesos service inspect ${quote(id)}`
-  const problem = (what: string, why: string, todo: string): Finding =>
+  const serviceProblem = (what: string, why: string, todo: string): Finding =>
     wrong(`service ${id}`, `${what} (${count})${why && `: ${why.replace(/\.$/, '')}`}`, todo)
   const waitsAnd = (past: string): string =>
     [waitsFor.replace(/\.$/, ''), past].filter(Boolean).join('; ')
-  if (state === 'failing') return problem('it is failing', waitsAnd(whyEnded(failure ?? {})), logs)
+  if (state === 'failing')
+    return serviceProblem('it is failing', waitsAnd(whyEnded(failure ?? {})), logs)
   const crashes = repeatedCrashes(app, runs, nowMs / 1000)
   if (crashes > 0) {
     const why = waitsAnd(`${crashes} recent crashes; latest reason: ${whyEnded(failure ?? {})}`)
     const isWaiting = state === 'waiting' && waitsFor !== ''
-    return problem(isWaiting ? 'it is waiting' : 'it crashes repeatedly', why, logs)
+    return serviceProblem(isWaiting ? 'it is waiting' : 'it crashes repeatedly', why, logs)
   }
-  if (state === 'waiting') return problem('it is waiting', waitsFor, inspect)
-  if (available === 0 && instances > 0) return problem('it is down', waitsFor, inspect)
+  if (state === 'waiting') return serviceProblem('it is waiting', waitsFor, inspect)
+  if (available === 0 && instances > 0) return serviceProblem('it is down', waitsFor, inspect)
   if (state === 'deploying' && app.deployments.length > 0) {
     return note(`service ${id}`, `it is being deployed (${count})`, inspect)
   }
   const isComplete = state === 'running' && available >= instances
-  return isComplete ? undefined : problem('it is degraded', waitsFor, inspect)
+  return isComplete ? undefined : serviceProblem('it is degraded', waitsFor, inspect)
 }
 
 /**
@@ -81,7 +82,7 @@ export function appFinding(
  * 0 once the service has been stable for twice as long as those replacements ran.
  */
 function repeatedCrashes(app: Service, runs: readonly Run[], nowSeconds: number): number {
-  const changed = inForceSinceSeconds(app)
+  const changed = definedSinceSeconds(app)
   const crashes = runs
     .filter(hasFailed)
     .map(({ ended = 0, started = ended }) => ({ started, ended }))
@@ -99,7 +100,7 @@ function repeatedCrashes(app: Service, runs: readonly Run[], nowSeconds: number)
 function inferState(app: Service, nowMs: number): string {
   if (app.instances === 0) return 'stopped'
   const failedAtMs = Date.parse(app.lastTaskFailure?.timestamp ?? '')
-  const isCurrent = failedAtMs / 1000 >= inForceSinceSeconds(app)
+  const isCurrent = failedAtMs / 1000 >= definedSinceSeconds(app)
   if (isCurrent && nowMs - failedAtMs < FAILING_WINDOW_MS) return 'failing'
   if (app.waitsFor !== '') return 'waiting'
   return app.deployments.length > 0 ? 'deploying' : 'running'

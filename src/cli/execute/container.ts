@@ -14,7 +14,7 @@ export const containerFlags = defineFlags({
   docker_image: flag.string({
     help: "Image to run the command in. With --no-shell or --containerizer=docker, --command may be omitted to run the image's default command.",
     example: 'busybox:1.36',
-    validate: problemWithImage,
+    validate: validateImage,
   }),
   networks: flag.list({
     help: 'Networks that the container joins. With --containerizer=docker, only one: host, bridge, none or a user-defined network.',
@@ -64,7 +64,7 @@ export function containerOf(flags: ContainerFlags): ContainerInfo | undefined {
 }
 
 /** A command without a shell. For Docker, `arguments` omits the program's name; for the Mesos containerizer the name comes first. */
-export function wordsOf(
+export function execCommandOf(
   command: string | undefined,
   { containerizer }: ContainerFlags,
 ): CommandInfo {
@@ -74,7 +74,7 @@ export function wordsOf(
   return { shell: false, value: words[0]!, arguments: words.slice(1) }
 }
 
-function problemWithImage(text: string): string | undefined {
+function validateImage(text: string): string | undefined {
   try {
     parseReference(text)
     return undefined

@@ -1,7 +1,7 @@
 // mesos-execute: runs one command on the cluster as if it ran locally: prints its output, and reports its success in the exit status.
 
 import { randomBytes } from 'node:crypto'
-import { checkExecuteFlags, executeFlags, frameworkOf, outputsOf, wantedOf } from './flags.ts'
+import { checkExecuteFlags, executeFlags, frameworkOf, outputsOf, workloadOf } from './flags.ts'
 import { addressOf } from '../../actors/pid.ts'
 import type { Command } from '../shell/main.ts'
 import { taskExitStatus } from '../shell/task-end.ts'
@@ -19,17 +19,17 @@ export const executeCommand: Command<typeof executeFlags> = {
   check: checkExecuteFlags,
   run: async (flags, { warnings }) => {
     for (const warning of warnings) process.stderr.write(`${warning}\n`)
-    const wanted = wantedOf(flags, randomBytes(4).toString('hex'))
+    const workload = workloadOf(flags, randomBytes(4).toString('hex'))
     const [{ runScheduler }, { ExecuteScheduler }, { Terminal }] = await Promise.all([
       import('../../framework/process/run.ts'),
       import('./scheduler.ts'),
       import('./terminal.ts'),
     ])
-    const watcher = new Terminal(flags, outputsOf(wanted), () => addressOf(scheduler.server))
+    const watcher = new Terminal(flags, outputsOf(workload), () => addressOf(scheduler.server))
     const options = { master: flags.master, framework: frameworkOf(flags) }
     const scheduler: InstanceType<typeof ExecuteScheduler> = new ExecuteScheduler(
       options,
-      wanted,
+      workload,
       watcher,
       flags.kill_after,
     )

@@ -12,7 +12,7 @@ import { type ExecutorInfo, TaskInfo } from '../../messages/task.ts'
 import { parseResources } from '../../resources/parse.ts'
 import { Resources } from '../../resources/resources.ts'
 import { callerFlags } from '../client/caller-flags.ts'
-import { containerErrors, containerFlags, containerOf, wordsOf } from './container.ts'
+import { containerErrors, containerFlags, containerOf, execCommandOf } from './container.ts'
 
 export const executeFlags = defineFlags({
   master: masterFlag(),
@@ -37,7 +37,7 @@ export const executeFlags = defineFlags({
   resources: flag.string({
     help: 'Resources of the task; mem and disk are in MB.',
     default: 'cpus:1;mem:128',
-    validate: problemWithResources,
+    validate: validateResources,
   }),
   task: flag.json(readTask, {
     help: 'Complete task as a v1 TaskInfo, instead of --name, --command, --env and --resources.',
@@ -82,8 +82,8 @@ export function checkExecuteFlags(flags: ExecuteFlags): string[] {
   if (task !== undefined && group !== undefined) {
     return ["Flags '--task' and '--task_group' are mutually exclusive."]
   }
-  const whole = task !== undefined ? 'task' : group !== undefined ? 'task_group' : undefined
-  if (whole !== undefined) {
+  const jsonFlagName = task !== undefined ? 'task' : group !== undefined ? 'task_group' : undefined
+  if (jsonFlagName !== undefined) {
     if (task !== undefined && networks !== undefined) {
       return ["Flag '--networks' cannot be used with '--task': set the networks in the TaskInfo."]
     }
@@ -94,13 +94,13 @@ export function checkExecuteFlags(flags: ExecuteFlags): string[] {
     return name === undefined && command === undefined && image === undefined
       ? []
       : [
-          `Flag '--${whole}' describes the whole ${whole === 'task' ? 'task' : 'group'}: leave out '--name', '--command' and '--docker_image'.`,
+          `Flag '--${jsonFlagName}' describes the whole ${jsonFlagName === 'task' ? 'task' : 'group'}: leave out '--name', '--command' and '--docker_image'.`,
         ]
   }
   const errors: string[] = []
   if (name === undefined) errors.push("Flag '--name' is required, for example '--name=hello'.")
-  const imageSays = image !== undefined && (!shell || flags.containerizer === 'docker')
-  if (command === undefined && !imageSays) {
+  const usesImageCommand = image !== undefined && (!shell || flags.containerizer === 'docker')
+  if (command === undefined && !usesImageCommand) {
     errors.push(
       "Flag '--command' is required, for example '--command=echo hello' (or give '--task').",
     )
@@ -109,23 +109,23 @@ export function checkExecuteFlags(flags: ExecuteFlags): string[] {
 }
 
 /** A task before an offer has decided its agent and resources. */
-export type WantedTask = Omit<TaskInfo, 'agent_id'>
+export type TaskSpec = Omit<TaskInfo, 'agent_id'>
 
 /** One task, or a group with the executor that it runs on. */
-export interface Wanted {
-  readonly tasks: readonly WantedTask[]
+export interface Workload {
+  readonly tasks: readonly TaskSpec[]
   readonly executor?: ExecutorInfo
   /** Name of the only task in messages, if its id was generated. */
-  readonly shownAs?: string
+  readonly displayName?: string
 }
 
 /** Resources of a group's executor, in addition to its tasks, as in Mesos' mesos-execute. */
 const GROUP_EXECUTOR_RESOURCES = 'cpus:0.1;mem:32;disk:32'
 
 /** `run` becomes a part of the task's id, so that the task of a second run with the same `--name` has another id. */
-export function wantedOf(flags: ExecuteFlags, run: string): Wanted {
+export function workloadOf(flags: ExecuteFlags, run: string): Workload {
   if (flags.task) return { tasks: [flags.task] }
-  if (!flags.task_group) return { tasks: [taskOf(flags, run)], shownAs: flags.name ?? '' }
+  if (!flags.task_group) return { tasks: [taskOf(flags, run)], displayName: flags.name ?? '' }
   // The tasks of a group share the networks of their executor.
   const container = containerOf(flags)
   const executor: ExecutorInfo = {
@@ -140,7 +140,7 @@ export function wantedOf(flags: ExecuteFlags, run: string): Wanted {
 /**
  * The executor of each task, and the task's directory in that executor's sandbox. See `outputPath`.
  */
-export function outputsOf({ tasks, executor }: Wanted): { executorId: string; below: string }[] {
+export function outputsOf({ tasks, executor }: Workload): { executorId: string; below: string }[] {
   return tasks.map(task => {
     const taskId = task.task_id.value
     if (executor) return { executorId: executor.executor_id.value, below: `tasks/${taskId}/` }
@@ -148,7 +148,7 @@ export function outputsOf({ tasks, executor }: Wanted): { executorId: string; be
   })
 }
 
-function taskOf(flags: ExecuteFlags, run: string): WantedTask {
+function taskOf(flags: ExecuteFlags, run: string): TaskSpec {
   const { name = '', command, shell, env, resources } = flags
   const container = containerOf(flags)
   return {
@@ -156,7 +156,9 @@ function taskOf(flags: ExecuteFlags, run: string): WantedTask {
     task_id: { value: `${name}.${run}` },
     resources: parseResources(resources).list(),
     command: {
-      ...(shell && command !== undefined ? { shell, value: command } : wordsOf(command, flags)),
+      ...(shell && command !== undefined
+        ? { shell, value: command }
+        : execCommandOf(command, flags)),
       ...(env && { environment: env }),
     },
     ...(container && { container }),
@@ -175,7 +177,7 @@ export function frameworkOf(flags: ExecuteFlags): FrameworkDescription {
   }
 }
 
-function problemWithResources(text: string): string | undefined {
+function validateResources(text: string): string | undefined {
   try {
     return parseResources(text).isEmpty ? 'no resources are specified' : undefined
   } catch (error) {
@@ -192,7 +194,7 @@ function readEnvironment(json: unknown): Environment {
   return { variables: Object.entries(plain).map(([name, value]) => ({ name, value })) }
 }
 
-function readTask(json: unknown): WantedTask {
+function readTask(json: unknown): TaskSpec {
   const shape = typeof json === 'object' && json !== null ? json : {}
   // A TaskInfo requires an agent, which is unknown before there is an offer. So a file may leave it out.
   const { agent_id: _, ...task } = read(
@@ -206,7 +208,7 @@ function readTask(json: unknown): WantedTask {
   return task
 }
 
-function readTaskGroup(json: unknown): readonly WantedTask[] {
+function readTaskGroup(json: unknown): readonly TaskSpec[] {
   const tasks = (json as { tasks?: unknown } | null)?.tasks
   if (!Array.isArray(tasks) || tasks.length === 0) {
     throw new UserError('invalid_value', "it is not a TaskGroupInfo: it has no list 'tasks'")

@@ -9,10 +9,10 @@ import type { ExecutorInfo } from '../../messages/task.ts'
 import { isTerminal, type TaskStatus } from '../../messages/status.ts'
 import { formatResources } from '../../resources/format.ts'
 import { Resources } from '../../resources/resources.ts'
-import type { Wanted } from './flags.ts'
+import type { Workload } from './flags.ts'
 import { statusText } from './text.ts'
 
-type WantedResources = Pick<ExecutorInfo, 'resources'>
+type ResourceRequest = Pick<ExecutorInfo, 'resources'>
 
 /** Receives the events of the task or group. */
 export interface Watcher {
@@ -28,37 +28,37 @@ export interface Watcher {
 }
 
 /** Time without a suitable offer before the reason is printed. */
-const TIMEOUT_MS = seconds(5)
+const EXPLAIN_DELAY_MS = seconds(5)
 /** Interval for checking whether that reason has changed. */
-const ASK_WHY_MS = seconds(10)
+const EXPLAIN_INTERVAL_MS = seconds(10)
 /** Time for a killed task to end, in addition to its own grace period. After that the framework stops waiting. */
-const KILL_LIMIT_MS = seconds(10)
+const KILL_TIMEOUT_MS = seconds(10)
 /** Filter for declined offers: an agent whose offer is too small need not be offered again at once. Other agents are not affected. */
 const DECLINE = { refuse_seconds: 5 }
 /** Interval for reconciling unreachable tasks: no status update is sent when an agent returns without the task. */
-const ASK_RETRY_MS = seconds(10)
+const RECONCILE_INTERVAL_MS = seconds(10)
 
-const NOT_KNOWN =
+const STATE_UNKNOWN =
   "The task's state is unknown; if it is still running, the master kills it when its agent reconnects."
 
 export class ExecuteScheduler extends Scheduler {
-  readonly #wanted: Wanted
+  readonly #workload: Workload
   readonly #watcher: Watcher
   readonly #killAfterMs: number | undefined
   readonly #needs: Resources
   #largest = Resources.empty
-  #impatience: Timer | undefined
+  #explainTimer: Timer | undefined
   /** The latest status of each task. Empty before the launch. */
   readonly #launched = new Map<string, TaskStatus>()
   #killing = false
   #interrupted = false
   /** The last explanation that the user got for the lack of a suitable offer. */
-  #told = ''
-  #isAsking = false
+  #lastExplanation = ''
+  #isReconciling = false
 
-  constructor(options: SchedulerOptions, wanted: Wanted, watcher: Watcher, killAfterMs?: number) {
+  constructor(options: SchedulerOptions, wanted: Workload, watcher: Watcher, killAfterMs?: number) {
     super(options)
-    this.#wanted = wanted
+    this.#workload = wanted
     this.#watcher = watcher
     this.#killAfterMs = killAfterMs
     this.#needs = Resources.sum(
@@ -85,27 +85,29 @@ export class ExecuteScheduler extends Scheduler {
     this.#watcher.line(`Subscribed with ID ${id.value}`)
     const running = [...this.#launched.values()].filter(({ state }) => !isTerminal(state))
     // A task may have ended while there was no master, or its launch may never have arrived. So the framework reconciles.
-    if (running.length > 0) this.#ask(running)
+    if (running.length > 0) this.#reconcileTasks(running)
     else if (this.#launched.size === 0)
-      this.#impatience ??= this.delay(TIMEOUT_MS, () => this.#explain())
+      this.#explainTimer ??= this.delay(EXPLAIN_DELAY_MS, () => this.#explain())
   }
 
-  #ask(about: readonly TaskStatus[]): void {
+  #reconcileTasks(about: readonly TaskStatus[]): void {
     this.reconcile(
       about.map(({ task_id, agent_id }) => ({ task_id, ...(agent_id && { agent_id }) })),
     )
   }
 
   /** Repeats the reconciliation while there are unreachable tasks. */
-  #askAgain(): void {
-    if (this.#isAsking) return
-    this.#isAsking = true
-    this.delay(ASK_RETRY_MS, () => {
-      this.#isAsking = false
-      const away = [...this.#launched.values()].filter(({ state }) => state === 'TASK_UNREACHABLE')
-      if (away.length === 0) return
-      if (this.isSubscribed) this.#ask(away)
-      this.#askAgain()
+  #reconcileLater(): void {
+    if (this.#isReconciling) return
+    this.#isReconciling = true
+    this.delay(RECONCILE_INTERVAL_MS, () => {
+      this.#isReconciling = false
+      const unreachable = [...this.#launched.values()].filter(
+        ({ state }) => state === 'TASK_UNREACHABLE',
+      )
+      if (unreachable.length === 0) return
+      if (this.isSubscribed) this.#reconcileTasks(unreachable)
+      this.#reconcileLater()
     })
   }
 
@@ -115,22 +117,22 @@ export class ExecuteScheduler extends Scheduler {
 
   protected override offers(offers: readonly Offer[]): void {
     for (const offer of offers) {
-      if (this.#launched.size > 0 || !this.#take(offer)) this.decline(offer, DECLINE)
+      if (this.#launched.size > 0 || !this.#tryLaunch(offer)) this.decline(offer, DECLINE)
     }
     if (this.#launched.size > 0) this.suppress()
   }
 
-  #take(offer: Offer): boolean {
+  #tryLaunch(offer: Offer): boolean {
     const offered = Resources.of(offer.resources)
-    const resources = partOf(offered, this.#needs, offer)
+    const resources = takeResources(offered, this.#needs, offer)
     if (!resources) {
       if (offered.get('cpus') >= this.#largest.get('cpus')) this.#largest = offered.unallocate()
       return false
     }
     const { agent_id } = offer
-    this.#impatience?.cancel()
+    this.#explainTimer?.cancel()
     this.#launch(offer, resources)
-    const { executor, tasks } = this.#wanted
+    const { executor, tasks } = this.#workload
     for (const { task_id } of tasks) {
       this.#launched.set(task_id.value, { task_id, agent_id, state: 'TASK_STAGING' })
     }
@@ -144,10 +146,10 @@ export class ExecuteScheduler extends Scheduler {
   /** `resources` is the part of the offer for all tasks and their executor. */
   #launch(offer: Offer, resources: Resources): void {
     const { agent_id } = offer
-    const { executor, tasks } = this.#wanted
+    const { executor, tasks } = this.#workload
     let left = resources
-    const share = (wanted: WantedResources): ExecutorInfo['resources'] => {
-      const one = partOf(left, Resources.of(wanted.resources), offer) ?? left
+    const share = (wanted: ResourceRequest): ExecutorInfo['resources'] => {
+      const one = takeResources(left, Resources.of(wanted.resources), offer) ?? left
       left = left.subtract(one)
       return [...one.list()]
     }
@@ -176,10 +178,10 @@ export class ExecuteScheduler extends Scheduler {
       : `The largest offer so far: ${formatResources(this.#largest)}`
     const text = `Waiting for an offer with ${formatResources(this.#needs)}. ${seen}.${why === undefined ? '' : `\n${why}`}`
     // Agent counts change all the time, so a change in them alone is not reported.
-    const news = text.replaceAll(/\d+ agents?/g, '')
-    if (news !== this.#told && this.isSubscribed) this.#watcher.notice(text)
-    this.#told = news
-    this.#impatience = this.delay(ASK_WHY_MS, () => this.#explain())
+    const summary = text.replaceAll(/\d+ agents?/g, '')
+    if (summary !== this.#lastExplanation && this.isSubscribed) this.#watcher.notice(text)
+    this.#lastExplanation = summary
+    this.#explainTimer = this.delay(EXPLAIN_INTERVAL_MS, () => this.#explain())
   }
 
   protected override async update(status: TaskStatus): Promise<void> {
@@ -195,17 +197,17 @@ export class ExecuteScheduler extends Scheduler {
     this.#launched.set(task_id.value, status)
     const isOver = [...this.#launched.values()].every(each => isTerminal(each.state))
     if (isOver) await this.resume(this.#watcher.ended())
-    const name = this.#wanted.shownAs ?? task_id.value
+    const name = this.#workload.displayName ?? task_id.value
     for (const line of statusText(status, name)) this.#watcher.line(line)
     if (first && this.#killAfterMs !== undefined) {
       this.delay(this.#killAfterMs, () => {
         this.#killing = true
-        if (!this.#leaveLost())
-          this.#kill(this.#open.filter(each => each.task_id.value === task_id.value))
+        if (!this.#exitIfUnreachable())
+          this.#kill(this.#active.filter(each => each.task_id.value === task_id.value))
       })
     }
-    if (state === 'TASK_UNREACHABLE') this.#askAgain()
-    if (!isOver) return void (this.#killing && this.#leaveLost())
+    if (state === 'TASK_UNREACHABLE') this.#reconcileLater()
+    if (!isOver) return void (this.#killing && this.#exitIfUnreachable())
     this.acknowledge(status)
     this.teardown()
   }
@@ -218,7 +220,7 @@ export class ExecuteScheduler extends Scheduler {
     this.#launched.clear()
     this.#watcher.notice('The offer was rescinded; waiting for another one.')
     this.revive()
-    this.#impatience = this.delay(TIMEOUT_MS, () => this.#explain())
+    this.#explainTimer = this.delay(EXPLAIN_DELAY_MS, () => this.#explain())
   }
 
   protected override error(message: string): void {
@@ -230,44 +232,44 @@ export class ExecuteScheduler extends Scheduler {
     if (this.#launched.size === 0 || !this.isSubscribed || this.#interrupted) return this.teardown()
     this.#interrupted = true
     this.#killing = true
-    if (this.#leaveLost()) return
+    if (this.#exitIfUnreachable()) return
     this.#watcher.notice('Killing the task; press Ctrl-C again to exit immediately.')
-    this.#kill(this.#open)
+    this.#kill(this.#active)
   }
 
-  get #open(): readonly TaskStatus[] {
+  get #active(): readonly TaskStatus[] {
     return [...this.#launched.values()].filter(({ state }) => !isTerminal(state))
   }
 
   /** Kills these tasks. Their ends may never be reported, for example because the agent is gone. */
   #kill(tasks: readonly TaskStatus[]): void {
     for (const { task_id, agent_id } of tasks) this.kill(task_id, agent_id)
-    const longest = this.#wanted.tasks.map(
+    const longest = this.#workload.tasks.map(
       ({ kill_policy: { grace_period: grace, shutdown_delay: delay } = {} }) =>
         (grace?.nanoseconds ?? 0) + (delay?.nanoseconds ?? 0),
     )
-    const limitMs = KILL_LIMIT_MS + Math.max(...longest) / 1e6
+    const limitMs = KILL_TIMEOUT_MS + Math.max(...longest) / 1e6
     this.delay(limitMs, () => {
-      const open = new Set(this.#open.map(({ task_id }) => task_id.value))
+      const open = new Set(this.#active.map(({ task_id }) => task_id.value))
       if (!tasks.some(({ task_id }) => open.has(task_id.value))) return
       const limit = formatDuration(limitMs)
-      this.#watcher.notice(`No terminal status update arrived within ${limit}. ${NOT_KNOWN}`)
+      this.#watcher.notice(`No terminal status update arrived within ${limit}. ${STATE_UNKNOWN}`)
       this.teardown()
     })
   }
 
   /** Ends the framework if only unreachable tasks are left to be killed. */
-  #leaveLost(): boolean {
-    const open = this.#open
+  #exitIfUnreachable(): boolean {
+    const open = this.#active
     if (open.some(({ state }) => state !== 'TASK_UNREACHABLE')) return false
-    this.#watcher.notice(`The agent ${open[0]?.agent_id?.value} is unreachable. ${NOT_KNOWN}`)
+    this.#watcher.notice(`The agent ${open[0]?.agent_id?.value} is unreachable. ${STATE_UNKNOWN}`)
     this.teardown()
     return true
   }
 }
 
 /** Takes the wanted resources from an offer: exactly these, or else the same amounts of any reservation. Undefined if the offer is too small. */
-function partOf(from: Resources, wanted: Resources, offer: Offer): Resources | undefined {
+function takeResources(from: Resources, wanted: Resources, offer: Offer): Resources | undefined {
   const role = offer.allocation_info?.role
   const exactly = role === undefined ? wanted : wanted.allocate(role)
   return from.contains(exactly) ? exactly : from.find(amountsOf(wanted))

@@ -1,18 +1,18 @@
 // The terminal side of mesos-execute: prints the task's states, and follows its output through the master.
 
 import * as v from 'valibot'
-import { readThrough } from '../client/agent-files.ts'
+import { agentFileReader } from '../client/agent-files.ts'
 import { authorizationOf } from '../client/authorization.ts'
 import type { Server } from '../client/caller.ts'
 import { Follower, outputPath } from '../client/follower.ts'
-import { answerOf } from '../client/http-answer.ts'
+import { sendRequest } from '../client/request.ts'
 import type { ExecuteFlags, outputsOf } from './flags.ts'
 import type { Watcher } from './scheduler.ts'
 import { WhyNoOffer, whyText } from './text.ts'
 
 const POLL_MS = 200
 /** Time after the task's end in which the rest of its output has to be read. */
-const LAST_READ_LIMIT_MS = 3_000
+const LAST_READ_TIMEOUT_MS = 3_000
 const LINE_END = 0x0a
 
 type Outputs = ReturnType<typeof outputsOf>
@@ -46,7 +46,7 @@ export class Terminal implements Watcher {
 
   launched(frameworkId: string, agentId: string): void {
     if (!this.#flags.follow) return
-    const read = readThrough(this.#server, agentId)
+    const read = agentFileReader(this.#server, agentId)
     this.#followers = this.#outputs.flatMap(({ executorId, below }) => {
       const follow = (file: 'stdout' | 'stderr', print: (bytes: Uint8Array) => void): Follower =>
         new Follower(outputPath(frameworkId, executorId, `${below}${file}`), read, print)
@@ -65,7 +65,7 @@ export class Terminal implements Watcher {
     try {
       const path = `/offers/why?framework_id=${encodeURIComponent(frameworkId)}`
       // Older masters answer 404.
-      const { status, text } = await answerOf(this.#server(), path)
+      const { status, text } = await sendRequest(this.#server(), path)
       return status === 200 ? whyText(v.parse(WhyNoOffer, JSON.parse(text))) : undefined
     } catch {
       return undefined
@@ -86,7 +86,7 @@ export class Terminal implements Watcher {
     const last = Promise.all(this.#followers.map(follower => follower.catchUp()))
     let limit: NodeJS.Timeout | undefined
     const late = new Promise<void>((_, reject) => {
-      limit = setTimeout(() => reject(new Error('timed out')), LAST_READ_LIMIT_MS)
+      limit = setTimeout(() => reject(new Error('timed out')), LAST_READ_TIMEOUT_MS)
     })
     try {
       await Promise.race([last, late])

@@ -3,16 +3,16 @@
 import * as v from 'valibot'
 import { UserError } from '../../base/errors.ts'
 import type { Server } from '../client/caller.ts'
-import { chosen } from '../client/choose.ts'
+import { resolveOne } from '../client/match.ts'
 import {
-  answerOf,
-  type Asked,
-  type HttpAnswer,
-  refusal,
-  understood,
-} from '../client/http-answer.ts'
+  sendRequest,
+  type RequestOptions,
+  type Response,
+  statusError,
+  parseResponse,
+} from '../client/request.ts'
 import { parseJson } from '../client/http.ts'
-import { chronosOf } from '../client/scheduler.ts'
+import { findChronos } from '../client/scheduler.ts'
 
 const BASE = '/v1/scheduler'
 
@@ -30,19 +30,23 @@ const Job = v.looseObject({
 })
 export type Job = v.InferOutput<typeof Job>
 
-const Refusal = v.object({ message: v.string() })
+const ErrorBody = v.object({ message: v.string() })
 
-export async function ask(server: Server, path: string, asked: Asked = {}): Promise<HttpAnswer> {
-  const answer = await answerOf(server, `${BASE}${path}`, asked)
-  if (answer.status < 300) return { ...answer, status: 200 }
-  const said = v.safeParse(Refusal, parseJson(answer.text))
+export async function request(
+  server: Server,
+  path: string,
+  options: RequestOptions = {},
+): Promise<Response> {
+  const response = await sendRequest(server, `${BASE}${path}`, options)
+  if (response.status < 300) return { ...response, status: 200 }
+  const said = v.safeParse(ErrorBody, parseJson(response.text))
   throw said.success
     ? new UserError('invalid_request', said.output.message)
-    : refusal(server.address, answer)
+    : statusError(server.address, response)
 }
 
 /** The texts in the answer's `Warning` header. */
-export const warningsIn = ({ headers }: HttpAnswer): string[] =>
+export const warningsIn = ({ headers }: Response): string[] =>
   [...(headers?.warning ?? '').matchAll(/299 - "([^"]*)"/g)].map(([, text = '']) => text)
 
 export async function read<T>(
@@ -50,15 +54,15 @@ export async function read<T>(
   path: string,
   schema: v.GenericSchema<unknown, T>,
 ): Promise<T> {
-  return understood(server, await ask(server, path), schema, 'mesos-chronos')
+  return parseResponse(server, await request(server, path), schema, 'mesos-chronos')
 }
 
-export const jobsAt = async (server: Server): Promise<readonly Job[]> =>
+export const listJobs = async (server: Server): Promise<readonly Job[]> =>
   (await read(server, '/jobs/summary?embed=runs', v.object({ jobs: v.array(Job) }))).jobs
 
 /** For shell completion. */
-export async function jobNames(given: Parameters<typeof chronosOf>[0]): Promise<string[]> {
-  return (await jobsAt(await chronosOf(given))).map(({ name }) => name)
+export async function jobNames(given: Parameters<typeof findChronos>[0]): Promise<string[]> {
+  return (await listJobs(await findChronos(given))).map(({ name }) => name)
 }
 
 export const JOB = {
@@ -67,8 +71,8 @@ export const JOB = {
   help: 'Job name, or a unique part of it.',
 }
 
-export async function jobMeant(server: Server, said: string): Promise<Job> {
-  const found = chosen(said, await jobsAt(server), {
+export async function resolveJob(server: Server, said: string): Promise<Job> {
+  const found = resolveOne(said, await listJobs(server), {
     kind: 'job',
     idOf: ({ name }) => name,
     namesOf: () => [],

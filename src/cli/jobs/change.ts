@@ -5,12 +5,12 @@ import * as v from 'valibot'
 import { messageOf, UserError } from '../../base/errors.ts'
 import { defineFlags } from '../../base/flags.ts'
 import { decodeText } from '../../base/text.ts'
-import { chronosOf, jobsFlags } from '../client/scheduler.ts'
-import { isSure, yesFlag } from '../shell/confirm.ts'
+import { findChronos, jobsFlags } from '../client/scheduler.ts'
+import { confirm, yesFlag } from '../shell/confirm.ts'
 import type { Command } from '../shell/main.ts'
 import { jsonFlag, show } from '../shell/output.ts'
 import { clean } from '../shell/table.ts'
-import { ask, JOB, jobMeant, jobsAt, read, warningsIn } from './api.ts'
+import { request, JOB, resolveJob, listJobs, read, warningsIn } from './api.ts'
 
 const flags = defineFlags({ ...jobsFlags, ...jsonFlag })
 
@@ -50,7 +50,7 @@ function definitionsIn(path: string): Definition[] {
 }
 
 /** Sorts parents before their children. Jobs in a dependency cycle stay at the end, and the scheduler refuses them. */
-function inOrder(jobs: readonly Definition[]): Definition[] {
+function parentsFirst(jobs: readonly Definition[]): Definition[] {
   const left = new Map(jobs.map(job => [job.name, job]))
   const sorted: Definition[] = []
   for (let size = -1; size !== sorted.length; ) {
@@ -79,17 +79,17 @@ export const addCommand: Command<typeof flags> = {
   ],
   examples: ['mesos job add nightly-report.json', 'mesos job add jobs/*.json'],
   run: async (given, { positional: paths }) => {
-    const jobs = inOrder(paths.flatMap(definitionsIn))
-    const server = await chronosOf(given)
-    const known = new Map((await jobsAt(server)).map(job => [job.name, job]))
+    const jobs = parentsFirst(paths.flatMap(definitionsIn))
+    const server = await findChronos(given)
+    const existing = new Map((await listJobs(server)).map(job => [job.name, job]))
     const results: { name: string; state: string; message?: string; warnings?: string[] }[] = []
     for (const { name, parents, isDisabled, json } of jobs) {
       try {
-        const warnings = warningsIn(await ask(server, routeFor(parents), { call: json }))
-        const before = known.get(name)
+        const warnings = warningsIn(await request(server, routeFor(parents), { call: json }))
+        const before = existing.get(name)
         if (before?.disabled && !before.schedule.startsWith('R0/') && !isDisabled)
           warnings.push(`was disabled and is enabled now. To undo: mesos job disable ${name}`)
-        const state = known.has(name) ? 'changed' : 'added'
+        const state = existing.has(name) ? 'changed' : 'added'
         results.push({ name, state, ...(warnings.length > 0 && { warnings }) })
         for (const warning of given.json ? [] : warnings) {
           process.stderr.write(`${clean(`note: ${name}: ${warning}`)}\n`)
@@ -115,10 +115,10 @@ export const killCommand: Command<typeof flags> = {
   flags,
   positionals: [JOB],
   examples: ['mesos job kill nightly-report'],
-  run: async (given, { positional: [said = ''] }) => {
-    const server = await chronosOf(given)
-    const { name, state } = await jobMeant(server, said)
-    await ask(server, `/task/kill/${encodeURIComponent(name)}`, { method: 'DELETE' })
+  run: async (given, { positional: [query = ''] }) => {
+    const server = await findChronos(given)
+    const { name, state } = await resolveJob(server, query)
+    await request(server, `/task/kill/${encodeURIComponent(name)}`, { method: 'DELETE' })
     const isRunning = state.endsWith('running')
     show(given.json, { name, state }, () =>
       isRunning ? `${name}: ${state}; kill requested.\n` : `${name} is not running.\n`,
@@ -129,29 +129,33 @@ export const killCommand: Command<typeof flags> = {
 
 const Definition = v.looseObject({ name: v.string(), disabled: v.boolean() })
 
-const switching = (word: 'enable' | 'disable', summary: string): Command<typeof flags> => ({
+const toggleCommand = (word: 'enable' | 'disable', summary: string): Command<typeof flags> => ({
   name: `mesos job ${word}`,
   summary,
   flags,
   positionals: [JOB],
   examples: [`mesos job ${word} nightly-report`],
-  run: async (given, { positional: [said = ''] }) => {
-    const server = await chronosOf(given)
-    const { name, parents } = await jobMeant(server, said)
+  run: async (given, { positional: [query = ''] }) => {
+    const server = await findChronos(given)
+    const { name, parents } = await resolveJob(server, query)
     const job = await read(server, `/job/${encodeURIComponent(name)}`, Definition)
     const disabled = word === 'disable'
-    const isNews = job.disabled !== disabled
-    if (isNews) await ask(server, routeFor(parents), { call: { ...job, disabled } })
-    show(given.json, { name, disabled }, () => `${name} is ${isNews ? '' : 'already '}${word}d.\n`)
+    const isChanged = job.disabled !== disabled
+    if (isChanged) await request(server, routeFor(parents), { call: { ...job, disabled } })
+    show(
+      given.json,
+      { name, disabled },
+      () => `${name} is ${isChanged ? '' : 'already '}${word}d.\n`,
+    )
     return 0
   },
 })
 
-export const disableCommand = switching(
+export const disableCommand = toggleCommand(
   'disable',
   'Disable a job until it is enabled again. Running tasks continue.',
 )
-export const enableCommand = switching(
+export const enableCommand = toggleCommand(
   'enable',
   'Enable a job from its next scheduled time. Runs missed while it was disabled are skipped.',
 )
@@ -164,20 +168,21 @@ export const deleteCommand: Command<typeof deleteFlags> = {
   flags: deleteFlags,
   positionals: [JOB],
   examples: ['mesos job delete nightly-report --yes'],
-  run: async (given, { positional: [said = ''] }) => {
-    const server = await chronosOf(given)
-    const { name, parents } = await jobMeant(server, said)
-    const children = (await jobsAt(server)).filter(job => job.parents.includes(name))
+  run: async (given, { positional: [query = ''] }) => {
+    const server = await findChronos(given)
+    const { name, parents } = await resolveJob(server, query)
+    const children = (await listJobs(server)).filter(job => job.parents.includes(name))
     const heirs = children.filter(child => parents.length > 0 || child.parents.length === 1)
-    const legacy = parents.length > 0 ? 'parents' : 'schedule'
+    const inheritance = parents.length > 0 ? 'parents' : 'schedule'
     const names = heirs.map(child => child.name).join(', ')
-    const rest = names === '' ? '' : `; ${names} will inherit its ${legacy}`
-    if (!(await isSure(given, `deletes the job ${name} with its history${rest}`))) return 1
-    await ask(server, `/job/${encodeURIComponent(name)}`, { method: 'DELETE' })
+    const rest = names === '' ? '' : `; ${names} will inherit its ${inheritance}`
+    if (!(await confirm(given, `deletes the job ${name} with its history${rest}`))) return 1
+    await request(server, `/job/${encodeURIComponent(name)}`, { method: 'DELETE' })
     show(
       given.json,
       { name, state: 'deleted' },
-      () => `${name} is deleted${names === '' ? '' : `, and its ${legacy} went to ${names}`}.\n`,
+      () =>
+        `${name} is deleted${names === '' ? '' : `, and its ${inheritance} went to ${names}`}.\n`,
     )
     return 0
   },

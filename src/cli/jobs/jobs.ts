@@ -4,16 +4,16 @@ import * as v from 'valibot'
 import { UserError } from '../../base/errors.ts'
 import { defineFlags, flag } from '../../base/flags.ts'
 import type { Server } from '../client/caller.ts'
-import { chronosOf, jobsFlags } from '../client/scheduler.ts'
-import { type Asker, following } from '../services/following.ts'
+import { findChronos, jobsFlags } from '../client/scheduler.ts'
+import { type SchedulerClient, failoverClient } from '../services/failover.ts'
 import type { Command } from '../shell/main.ts'
 import { jsonFlag, show } from '../shell/output.ts'
 import { clean, table } from '../shell/table.ts'
-import { ask, JOB, type Job, jobMeant, jobsAt, read } from './api.ts'
+import { request, JOB, type Job, resolveJob, listJobs, read } from './api.ts'
 
-const PAUSE_MS = 500
+const POLL_MS = 500
 /** A waiting command gives up after this many unanswered requests in a row. That takes a minute or longer. */
-const MAX_SILENCES = 120
+const MAX_FAILURES = 120
 
 const Run = v.looseObject({
   taskId: v.string(),
@@ -52,7 +52,7 @@ export const listCommand: Command<typeof listFlags> = {
   flags: listFlags,
   examples: ['mesos job list'],
   run: async given => {
-    const jobs = await jobsAt(await chronosOf(given))
+    const jobs = await listJobs(await findChronos(given))
     const rows = jobs.map(job => [
       job.name,
       job.state,
@@ -90,8 +90,8 @@ export const runCommand: Command<typeof runFlags> = {
     'mesos job run nightly-report --arguments=--full --no-wait',
   ],
   run: async (given, { positional: [said = ''] }) => {
-    const server = await chronosOf(given)
-    const { name, disabled } = await jobMeant(server, said)
+    const server = await findChronos(given)
+    const { name, disabled } = await resolveJob(server, said)
     if (disabled) {
       throw new UserError('conflict', `Job '${name}' is disabled.`, {
         hint: `To enable it: mesos job enable ${name}`,
@@ -102,63 +102,66 @@ export const runCommand: Command<typeof runFlags> = {
       given.arguments === undefined
         ? ''
         : `?${new URLSearchParams({ arguments: given.arguments }).toString()}`
-    await ask(server, `/job/${encodeURIComponent(name)}${query}`, { method: 'PUT' })
+    await request(server, `/job/${encodeURIComponent(name)}${query}`, { method: 'PUT' })
     if (!given.wait) {
       show(given.json, { name, status: 'Queued' }, () => `${name} is queued.\n`)
       return 0
     }
-    const run = await endOf(
-      following(server, () => chronosOf(given)),
+    const run = await waitForRun(
+      failoverClient(server, () => findChronos(given)),
       name,
       before,
       given.json,
     )
-    const isGood = run.status === 'Success'
-    const why = isGood || run.message === undefined ? '' : `: ${run.message}`
+    const isSuccess = run.status === 'Success'
+    const why = isSuccess || run.message === undefined ? '' : `: ${run.message}`
     const time = run.duration === 'N/A' ? '' : ` after ${run.duration}`
     show(given.json, run, () => clean(`${name}: ${run.status}${time}${why}`) + '\n')
-    if (!isGood && !given.json) {
+    if (!isSuccess && !given.json) {
       process.stderr.write(clean(`To see its logs: mesos job logs ${name}`) + '\n')
     }
-    return isGood ? 0 : 1
+    return isSuccess ? 0 : 1
   },
 }
 
 /** Retries a request while the schedulers elect a new leader. */
-async function patiently<T>(asker: Asker, question: (server: Server) => Promise<T>): Promise<T> {
-  for (let silences = 1; ; silences++) {
+async function withRetries<T>(
+  client: SchedulerClient,
+  request: (server: Server) => Promise<T>,
+): Promise<T> {
+  for (let failures = 1; ; failures++) {
     try {
-      return await asker(question)
+      return await client(request)
     } catch (error) {
-      const isSilence =
+      const isTransient =
         error instanceof UserError && ['unreachable', 'unavailable'].includes(error.code)
-      if (!isSilence || silences === MAX_SILENCES) throw error
+      if (!isTransient || failures === MAX_FAILURES) throw error
     }
-    await new Promise(resolve => setTimeout(resolve, PAUSE_MS))
+    await new Promise(resolve => setTimeout(resolve, POLL_MS))
   }
 }
 
 /** Waits for the end of the first new run that the schedule did not start, and returns its last attempt. `before`: task ids of earlier runs. */
-async function endOf(
-  asker: Asker,
+async function waitForRun(
+  client: SchedulerClient,
   name: string,
   before: ReadonlySet<string>,
   isJson: boolean,
 ): Promise<Run> {
-  for (let told = ''; ; await new Promise(resolve => setTimeout(resolve, PAUSE_MS))) {
+  for (let lastState = ''; ; await new Promise(resolve => setTimeout(resolve, POLL_MS))) {
     // The schedule may begin a run at the same time.
-    const runs = (await patiently(asker, server => historyOf(server, name))).filter(
+    const runs = (await withRetries(client, server => historyOf(server, name))).filter(
       ({ taskId, cause }) => !before.has(taskId) && cause !== 'schedule',
     )
     const dueMs = Math.min(...runs.map(run => Date.parse(run.due)))
     const attempts = runs.filter(run => Date.parse(run.due) === dueMs)
     const last = attempts.toSorted((a, b) => b.attempt - a.attempt)[0]
     if (last && !['Idle', 'Running'].includes(last.status)) return last
-    const { state, reason } = await patiently(asker, server => jobMeant(server, name))
+    const { state, reason } = await withRetries(client, server => resolveJob(server, name))
     const now = reason === undefined ? state : `${state}: ${reason}`
-    if (now !== told && isJson) show(true, { name, state, reason }, () => '')
-    else if (now !== told) process.stderr.write(`${clean(now)}\n`)
-    told = now
+    if (now !== lastState && isJson) show(true, { name, state, reason }, () => '')
+    else if (now !== lastState) process.stderr.write(`${clean(now)}\n`)
+    lastState = now
   }
 }
 
@@ -170,9 +173,9 @@ export const historyCommand: Command<typeof historyFlags> = {
   flags: historyFlags,
   positionals: [JOB],
   examples: ['mesos job history nightly-report'],
-  run: async (given, { positional: [said = ''] }) => {
-    const server = await chronosOf(given)
-    const { name } = await jobMeant(server, said)
+  run: async (given, { positional: [query = ''] }) => {
+    const server = await findChronos(given)
+    const { name } = await resolveJob(server, query)
     const runs = await historyOf(server, name)
     const rows = runs.map(run => [
       shortTime(run.due),

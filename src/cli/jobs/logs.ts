@@ -2,12 +2,12 @@
 
 import { UserError } from '../../base/errors.ts'
 import { defineFlags, flag } from '../../base/flags.ts'
-import { chronosOf, jobsFlags } from '../client/scheduler.ts'
-import { following } from '../services/following.ts'
+import { findChronos, jobsFlags } from '../client/scheduler.ts'
+import { failoverClient } from '../services/failover.ts'
 import type { Command } from '../shell/main.ts'
 import { clean } from '../shell/table.ts'
 import { logsCommand as taskLogs } from '../task/logs.ts'
-import { JOB, jobMeant } from './api.ts'
+import { JOB, resolveJob } from './api.ts'
 import { historyOf } from './jobs.ts'
 
 type Attempt = Awaited<ReturnType<typeof historyOf>>[number]
@@ -43,9 +43,9 @@ export const logsCommand: Command<typeof flags> = {
   positionals: [JOB],
   examples: ['mesos job logs --runs=3 nightly-report', 'mesos job logs -f nightly-report'],
   run: async (given, parsed) => {
-    const server = await chronosOf(given)
-    const { name } = await jobMeant(server, parsed.positional[0] ?? '')
-    const ask = following(server, () => chronosOf(given))
+    const server = await findChronos(given)
+    const { name } = await resolveJob(server, parsed.positional[0] ?? '')
+    const ask = failoverClient(server, () => findChronos(given))
     let history = await historyOf(server, name)
     const shown = history.filter(each => hasTask(each) || (given.follow && isOpen(each)))
     const dues = [...new Set(shown.map(({ due }) => due))].slice(0, given.runs)

@@ -7,8 +7,8 @@ import { defineFlags, flag } from '../../base/flags.ts'
 import { type ActorView, actorText, actorsTable } from './actors-text.ts'
 import { clientFlags } from '../client/client-flags.ts'
 import { authorizationOf } from '../client/authorization.ts'
-import { leaderOf, type Server } from '../client/caller.ts'
-import { readFrom } from '../client/http-answer.ts'
+import { findLeader, type Server } from '../client/caller.ts'
+import { fetchJson } from '../client/request.ts'
 import type { Command } from '../shell/main.ts'
 
 export const actorsFlags = defineFlags({
@@ -31,7 +31,7 @@ export const actorsCommand: Command<typeof actorsFlags> = {
   run: async (flags, { positional: [id] }) => {
     const server =
       flags.address === undefined
-        ? await leaderOf(flags)
+        ? await findLeader(flags)
         : { address: flags.address, authorization: authorizationOf(flags) }
     const actors = await fetchActors(server, id)
     if (id !== undefined && actors.length === 0) {
@@ -72,7 +72,7 @@ const Processes = v.array(
 /** Rejects with a `UserError` if nobody listens there, or another kind of server does. */
 function fetchActors(server: Server, id: string | undefined): Promise<readonly ActorView[]> {
   const query = id === undefined ? '' : `?id=${encodeURIComponent(id)}`
-  return readFrom(server, `/__processes__${query}`, Processes, {
+  return fetchJson(server, `/__processes__${query}`, Processes, {
     expected: 'a list of actors',
     hint: 'Give the host:port of a running master with --master, or of another process with --address.',
   })

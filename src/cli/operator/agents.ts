@@ -4,16 +4,16 @@ import * as v from 'valibot'
 import { defineFlags, flag } from '../../base/flags.ts'
 import { ListedAgent } from '../../messages/list.ts'
 import { message } from '../../messages/schema.ts'
-import { agentsAt, wholeAgent } from '../client/agents.ts'
-import { leaderOf, type Server } from '../client/caller.ts'
+import { listAgents, agentDetails } from '../client/agents.ts'
+import { findLeader, type Server } from '../client/caller.ts'
 import { AGENT, clientFlags } from '../client/client-flags.ts'
 import { parseJson } from '../client/http.ts'
-import { answerOf } from '../client/http-answer.ts'
-import { listed } from '../client/listed.ts'
-import { agentMeant } from '../client/meant.ts'
-import { tellMaster } from '../client/operator-call.ts'
+import { sendRequest } from '../client/request.ts'
+import { fetchList } from '../client/lists.ts'
+import { resolveAgent } from '../client/resolve.ts'
+import { callMaster } from '../client/operator-call.ts'
 import { servicesFlags } from '../client/scheduler.ts'
-import { isSure, yesFlag } from '../shell/confirm.ts'
+import { confirm, yesFlag } from '../shell/confirm.ts'
 import type { Command } from '../shell/main.ts'
 import { jsonFlag, objectText, oneLineFlag, show } from '../shell/output.ts'
 import { clean, table } from '../shell/table.ts'
@@ -38,17 +38,20 @@ export const listCommand: Command<typeof listFlags> = {
   short: { a: 'all' },
   examples: ['mesos agent list', 'mesos agent list --all'],
   run: async given => {
-    const leader = await leaderOf(given)
-    const all = given.all ? await listed(leader, 'agents', '', ListedAgent) : undefined
+    const leader = await findLeader(given)
+    const all = given.all ? await fetchList(leader, 'agents', '', ListedAgent) : undefined
     if (all) {
       show(given.json, all, () => (all.length > 0 ? longTable(all) : NONE))
       return 0
     }
-    const [agents, quiet] = await Promise.all([agentsAt(leader), given.json ? '' : quietAt(leader)])
+    const [agents, inactive] = await Promise.all([
+      listAgents(leader),
+      given.json ? '' : inactiveNotice(leader),
+    ])
     const rows = agents.map(({ id, hostname, active }) => [id, hostname, active ? 'True' : 'False'])
     show(given.json, agents, () => (rows.length > 0 ? table([HEAD, ...rows]) : NONE))
     // Not on standard output: scripts read the three columns there.
-    if (quiet !== '') process.stderr.write(quiet)
+    if (inactive !== '') process.stderr.write(inactive)
     return 0
   },
 }
@@ -58,14 +61,16 @@ const Counts = message({ agents: v.record(v.string(), v.number()) })
 const EXPECTED = ['active', 'gone']
 
 /** A line that counts the agents that are not active, by state. The short list omits disconnected agents, such as unreachable ones. */
-async function quietAt(leader: Server): Promise<string> {
-  const answer = await answerOf(leader, '/list/overview').catch(() => undefined)
+async function inactiveNotice(leader: Server): Promise<string> {
+  const answer = await sendRequest(leader, '/list/overview').catch(() => undefined)
   const counts = v.safeParse(Counts, parseJson(answer?.text ?? ''))
   if (!counts.success) return ''
-  const quiet = Object.entries(counts.output.agents).filter(([state]) => !EXPECTED.includes(state))
-  if (quiet.length === 0) return ''
-  const said = quiet.map(([state, count]) => `${count} ${state}`).join(', ')
-  return `Not active: ${said}. 'mesos agent list --all' lists them.\n`
+  const inactive = Object.entries(counts.output.agents).filter(
+    ([state]) => !EXPECTED.includes(state),
+  )
+  if (inactive.length === 0) return ''
+  const query = inactive.map(([state, count]) => `${count} ${state}`).join(', ')
+  return `Not active: ${query}. 'mesos agent list --all' lists them.\n`
 }
 
 function longTable(agents: readonly ListedAgent[]): string {
@@ -89,10 +94,10 @@ export const inspectCommand: Command<typeof inspectFlags> = {
   flags: inspectFlags,
   positionals: [AGENT],
   examples: ['mesos agent inspect host-7'],
-  run: async (given, { positional: [said = ''] }) => {
-    const leader = await leaderOf(given)
-    const { id } = await agentMeant(leader, said)
-    process.stdout.write(objectText(given.json, await wholeAgent(leader, id)))
+  run: async (given, { positional: [query = ''] }) => {
+    const leader = await findLeader(given)
+    const { id } = await resolveAgent(leader, query)
+    process.stdout.write(objectText(given.json, await agentDetails(leader, id)))
     return 0
   },
 }
@@ -106,9 +111,9 @@ export const goneCommand: Command<typeof goneFlags> = {
   flags: goneFlags,
   positionals: [AGENT],
   examples: ['mesos agent gone host-7'],
-  run: async (given, { positional: [said = ''] }) => {
-    const leader = await leaderOf(given)
-    const { id, hostname } = await agentMeant(leader, said)
+  run: async (given, { positional: [query = ''] }) => {
+    const leader = await findLeader(given)
+    const { id, hostname } = await resolveAgent(leader, query)
     const notice = await inventoryOf(given).then(
       ({ volumes }) => volumesNotice(volumes.filter(({ agentId }) => agentId === id)),
       // An old master does not list volumes.
@@ -116,10 +121,10 @@ export const goneCommand: Command<typeof goneFlags> = {
     )
     process.stderr.write(notice)
     const name = hostname === undefined ? id : `'${hostname}' (${id})`
-    const what = `marks agent ${name} of the master ${leader.address} gone permanently: its tasks are terminated, and its reservations and volumes are no longer offered. No data is deleted`
-    if (!(await isSure(given, what))) return 1
+    const action = `marks agent ${name} of the master ${leader.address} gone permanently: its tasks are terminated, and its reservations and volumes are no longer offered. No data is deleted`
+    if (!(await confirm(given, action))) return 1
     const agent_id = { value: id }
-    await tellMaster(given, { type: 'MARK_AGENT_GONE', mark_agent_gone: { agent_id } })
+    await callMaster(given, { type: 'MARK_AGENT_GONE', mark_agent_gone: { agent_id } })
     const done = { agent_id: id, hostname, state: 'gone' }
     show(given.json, done, () => `Agent ${clean(name)} is gone.\n`)
     return 0

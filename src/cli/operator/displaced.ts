@@ -1,8 +1,8 @@
 // Reports on the services whose instances a drain displaces.
 
 import { UserError } from '../../base/errors.ts'
-import { marathonOf } from '../client/scheduler.ts'
-import { type App, appsAt } from '../services/api.ts'
+import { findMarathon } from '../client/scheduler.ts'
+import { type App, listApps } from '../services/api.ts'
 import { isGlobal } from '../services/plan.ts'
 import { isReady, stateText } from '../services/status.ts'
 
@@ -11,18 +11,18 @@ export type Displaced = (isDrained: boolean) => Promise<readonly string[]>
 
 /** Must be called before the drain starts, while the instances are still on the agent. */
 export async function displacedFrom(
-  given: Parameters<typeof marathonOf>[0],
+  given: Parameters<typeof findMarathon>[0],
   agentId: string,
 ): Promise<Displaced> {
   const unknown = (error: unknown): readonly string[] => {
     if (!(error instanceof UserError)) throw error
     return [`The state of services is unknown: ${error.message}`]
   }
-  let server = await marathonOf(given).catch((error: unknown) => void unknown(error))
+  let server = await findMarathon(given).catch((error: unknown) => void unknown(error))
   if (!server) return () => Promise.resolve([])
   let before: readonly App[]
   try {
-    before = (await appsAt(server, '&embed=apps.tasks')).filter(
+    before = (await listApps(server, '&embed=apps.tasks')).filter(
       app => !isGlobal(app) && app.tasks?.some(task => task['slaveId'] === agentId),
     )
   } catch (error) {
@@ -32,8 +32,8 @@ export async function displacedFrom(
   return async isDrained => {
     if (before.length === 0) return []
     try {
-      server ??= await marathonOf(given)
-      const apps = new Map((await appsAt(server)).map(app => [app.id, app]))
+      server ??= await findMarathon(given)
+      const apps = new Map((await listApps(server)).map(app => [app.id, app]))
       return before.flatMap(old => displacedText(old, apps.get(old.id), isDrained) ?? [])
     } catch (error) {
       // Another scheduler may be elected meanwhile.

@@ -3,12 +3,12 @@
 import * as v from 'valibot'
 import { UserError } from '../../base/errors.ts'
 import { defineFlags, flag } from '../../base/flags.ts'
-import { leaderOf } from '../client/caller.ts'
+import { findLeader } from '../client/caller.ts'
 import { clientFlags } from '../client/client-flags.ts'
 import { followEvents } from '../client/event-stream.ts'
 import type { Command } from '../shell/main.ts'
-import { isLively, jsonFlag } from '../shell/output.ts'
-import { clockText } from '../shell/when.ts'
+import { isInteractive, jsonFlag } from '../shell/output.ts'
+import { clockText } from '../shell/time.ts'
 import { EventLines, MasterEvent } from './events-text.ts'
 
 const flags = defineFlags({
@@ -20,7 +20,7 @@ const flags = defineFlags({
   }),
 })
 
-const PAUSE_MS = 1_000
+const RETRY_MS = 1_000
 
 export const eventsCommand: Command<typeof flags> = {
   name: 'mesos events',
@@ -37,39 +37,39 @@ export const eventsCommand: Command<typeof flags> = {
       const line = lines.take(event)
       if (line === undefined) return
       const text = given.json ? JSON.stringify(event) : line
-      const [searched, wanted] = [text.toLowerCase(), words.map(word => word.toLowerCase())]
-      if (!wanted.every(word => searched.includes(word))) return
+      const [searched, filters] = [text.toLowerCase(), words.map(word => word.toLowerCase())]
+      if (!filters.every(word => searched.includes(word))) return
       process.stdout.write(`${given.json ? text : `${clockText(Date.now())}  ${coloured(text)}`}\n`)
     }
     for (let isFirst = true; ; isFirst = false) {
       try {
-        const leader = await leaderOf(given)
+        const leader = await findLeader(given)
         await followEvents(
           leader,
           event => print(v.parse(MasterEvent, event)),
           () => {
             const again = isFirst ? 'Waiting for events from' : 'Reconnected to'
-            if (isLively(process.stderr)) process.stderr.write(`${again} ${leader.address}.\n`)
+            if (isInteractive(process.stderr)) process.stderr.write(`${again} ${leader.address}.\n`)
           },
         )
         if (given.once) return 0
         process.stderr.write('The master closed the connection. Reconnecting.\n')
       } catch (error) {
-        const isAway = error instanceof UserError && !FINAL.has(error.code)
-        if (isFirst || given.once || !isAway) throw error
+        const isTransient = error instanceof UserError && !FATAL_CODES.has(error.code)
+        if (isFirst || given.once || !isTransient) throw error
       }
-      await new Promise(resolve => setTimeout(resolve, PAUSE_MS))
+      await new Promise(resolve => setTimeout(resolve, RETRY_MS))
     }
   },
 }
 
 /** Errors that a retry does not fix. */
-const FINAL = new Set(['unauthenticated', 'invalid_value', 'invalid_flags'])
+const FATAL_CODES = new Set(['unauthenticated', 'invalid_value', 'invalid_flags'])
 
 const [RED, GREEN, PLAIN] = ['\u001B[31m', '\u001B[32m', '\u001B[39m']
 
 function coloured(line: string): string {
-  if (!isLively()) return line
+  if (!isInteractive()) return line
   return line
     .replace(/TASK_(FAILED|ERROR|LOST|GONE\w*|DROPPED|UNREACHABLE)/, `${RED}$&${PLAIN}`)
     .replace(/TASK_(RUNNING|FINISHED)/, `${GREEN}$&${PLAIN}`)

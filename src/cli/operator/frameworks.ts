@@ -4,12 +4,12 @@ import * as v from 'valibot'
 import { UserError } from '../../base/errors.ts'
 import { defineFlags, flag } from '../../base/flags.ts'
 import { clientFlags } from '../client/client-flags.ts'
-import { leaderOf, type Server } from '../client/caller.ts'
-import { readFromMaster } from '../client/http-answer.ts'
-import { listed } from '../client/listed.ts'
-import { frameworkMeant } from '../client/meant.ts'
-import { tellMaster } from '../client/operator-call.ts'
-import { isSure, yesFlag } from '../shell/confirm.ts'
+import { findLeader, type Server } from '../client/caller.ts'
+import { readFromMaster } from '../client/request.ts'
+import { fetchList } from '../client/lists.ts'
+import { resolveFramework } from '../client/resolve.ts'
+import { callMaster } from '../client/operator-call.ts'
+import { confirm, yesFlag } from '../shell/confirm.ts'
 import type { Command } from '../shell/main.ts'
 import { jsonFlag, objectText, oneLineFlag, show } from '../shell/output.ts'
 import { clean, table } from '../shell/table.ts'
@@ -35,8 +35,8 @@ export const listCommand: Command<typeof listFlags> = {
   short: { a: 'all' },
   examples: ['mesos framework list --all'],
   run: async given => {
-    const leader = await leaderOf(given)
-    const all = (await listed(leader, 'frameworks', '', Row)) ?? (await ofOldMaster(leader))
+    const leader = await findLeader(given)
+    const all = (await fetchList(leader, 'frameworks', '', Row)) ?? (await ofOldMaster(leader))
     const shown = given.all ? all : all.filter(({ state }) => state === 'active')
     const rows = shown.map(({ id, state, hostname, name }) => [
       id,
@@ -79,25 +79,28 @@ export const inspectCommand: Command<typeof inspectFlags> = {
   flags: inspectFlags,
   positionals: [FRAMEWORK],
   examples: ['mesos framework inspect marathon'],
-  run: async (given, { positional: [said = ''] }) => {
-    const leader = await leaderOf(given)
-    const found = await whole(leader, (await frameworkMeant(leader, said)).id)
+  run: async (given, { positional: [query = ''] }) => {
+    const leader = await findLeader(given)
+    const found = await frameworkDetails(leader, (await resolveFramework(leader, query)).id)
     const { tasks: _, unreachable_tasks: _2, completed_tasks: _3, ...rest } = found
     process.stdout.write(objectText(given.json, rest))
     return 0
   },
 }
 
-const Whole = v.looseObject({
+const FrameworkDetails = v.looseObject({
   id: v.string(),
   name: v.string(),
   tasks: v.optional(v.array(v.unknown()), []),
 })
 
-async function whole(leader: Server, id: string): Promise<v.InferOutput<typeof Whole>> {
+async function frameworkDetails(
+  leader: Server,
+  id: string,
+): Promise<v.InferOutput<typeof FrameworkDetails>> {
   const schema = v.object({
-    frameworks: v.array(Whole),
-    completed_frameworks: v.optional(v.array(Whole), []),
+    frameworks: v.array(FrameworkDetails),
+    completed_frameworks: v.optional(v.array(FrameworkDetails), []),
   })
   const path = `/frameworks?framework_id=${encodeURIComponent(id)}`
   const { frameworks, completed_frameworks: ended } = await readFromMaster(leader, path, schema)
@@ -114,17 +117,17 @@ export const teardownCommand: Command<typeof teardownFlags> = {
   flags: teardownFlags,
   positionals: [FRAMEWORK],
   examples: ['mesos framework teardown old-batch'],
-  run: async (given, { positional: [said = ''] }) => {
-    const leader = await leaderOf(given)
-    const { id, name, state } = await frameworkMeant(leader, said)
+  run: async (given, { positional: [query = ''] }) => {
+    const leader = await findLeader(given)
+    const { id, name, state } = await resolveFramework(leader, query)
     if (state === 'completed') {
       throw new UserError('conflict', `Framework '${name}' (${id}) was already removed.`)
     }
-    const { length } = (await whole(leader, id)).tasks
+    const { length } = (await frameworkDetails(leader, id)).tasks
     const tasks = length === 0 ? '' : length === 1 ? ' and its task' : ` and its ${length} tasks`
-    const what = `removes framework '${name}' (${id})${tasks} at ${leader.address} permanently; its reservations and volumes remain`
-    if (!(await isSure(given, what))) return 1
-    await tellMaster(given, { type: 'TEARDOWN', teardown: { framework_id: { value: id } } })
+    const action = `removes framework '${name}' (${id})${tasks} at ${leader.address} permanently; its reservations and volumes remain`
+    if (!(await confirm(given, action))) return 1
+    await callMaster(given, { type: 'TEARDOWN', teardown: { framework_id: { value: id } } })
     const done = { framework_id: id, name, state: 'completed' }
     show(given.json, done, () => `Framework '${clean(name)}' (${id}) was removed.\n`)
     return 0

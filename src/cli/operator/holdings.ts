@@ -4,9 +4,9 @@ import { UserError } from '../../base/errors.ts'
 import { defineFlags, flag } from '../../base/flags.ts'
 import { type Holding, Holdings } from '../../messages/holding.ts'
 import { clientFlags } from '../client/client-flags.ts'
-import { leaderOf } from '../client/caller.ts'
-import { answerOf, readFromMaster, refusal } from '../client/http-answer.ts'
-import { agentMeant } from '../client/meant.ts'
+import { findLeader } from '../client/caller.ts'
+import { sendRequest, readFromMaster, statusError } from '../client/request.ts'
+import { resolveAgent } from '../client/resolve.ts'
 import type { Command } from '../shell/main.ts'
 import { ageText } from '../shell/age.ts'
 import { amountsText } from '../shell/amounts.ts'
@@ -29,7 +29,7 @@ export const holdingsCommand: Command<typeof listFlags> = {
   flags: listFlags,
   examples: ['mesos holdings --unused'],
   run: async given => {
-    const found = await readFromMaster(await leaderOf(given), '/holdings', Holdings)
+    const found = await readFromMaster(await findLeader(given), '/holdings', Holdings)
     const rows = found.holdings.filter(
       ({ frameworks = [] }) => !given.unused || frameworks.length === 0,
     )
@@ -54,7 +54,7 @@ export function holdingsText(rows: readonly Holding[], nowSeconds: number): stri
     volume ?? '-',
     principal ?? '-',
     rest.made === undefined ? '-' : ageText(rest.made, nowSeconds),
-    makerText(rest.maker),
+    creatorText(rest.maker),
     rest.frameworks?.map(({ name }) => name).join(', ') || 'nobody',
     rest.in_use ? 'yes' : 'no',
     rest.static ? 'static' : 'dynamic',
@@ -74,7 +74,7 @@ export function holdingsText(rows: readonly Holding[], nowSeconds: number): stri
   return table([head, ...cells])
 }
 
-function makerText(maker: Holding['maker']): string {
+function creatorText(maker: Holding['maker']): string {
   if (!maker) return '-'
   const { exists, framework_id: id, name } = maker
   if (id === undefined) return name === undefined ? 'an operator' : `operator ${name}`
@@ -102,14 +102,15 @@ export const giveBackCommand: Command<typeof giveBackFlags> = {
   positionals: [{ name: 'ROLE', required: true, help: "Role, as listed by 'mesos holdings'." }],
   examples: ['mesos give-back old-team --destroy_data'],
   run: async (given, { positional: [role = ''] }) => {
-    const leader = await leaderOf(given)
+    const leader = await findLeader(given)
     const { holdings } = await readFromMaster(leader, '/holdings', Holdings)
-    const agent = given.agent === undefined ? undefined : (await agentMeant(leader, given.agent)).id
-    const isMeant = (of: string): boolean => of === role || of.startsWith(`${role}/`)
+    const agent =
+      given.agent === undefined ? undefined : (await resolveAgent(leader, given.agent)).id
+    const isSelected = (of: string): boolean => of === role || of.startsWith(`${role}/`)
     const volumes = holdings.filter(
       each =>
         each.volume !== undefined &&
-        isMeant(each.role) &&
+        isSelected(each.role) &&
         (agent ?? each.agent_id) === each.agent_id,
     )
     if (volumes.length > 0 && !given.destroy_data) {
@@ -124,10 +125,12 @@ export const giveBackCommand: Command<typeof giveBackFlags> = {
     }
     // A volume may have been made since the check above, and disconnected agents may have more volumes.
     const keeping = given.destroy_data ? {} : { keep_data: 'true' }
-    const meant = { role, ...(agent !== undefined && { agent }) }
-    const answer = await answerOf(leader, '/give-back', { form: { ...meant, ...keeping } })
-    if (answer.status !== 200) throw refusal(`The master at ${leader.address}`, answer)
-    show(given.json, { ...meant, message: answer.text.trim() }, () => cleanLines(answer.text))
+    const selection = { role, ...(agent !== undefined && { agent }) }
+    const response = await sendRequest(leader, '/give-back', { form: { ...selection, ...keeping } })
+    if (response.status !== 200) throw statusError(`The master at ${leader.address}`, response)
+    show(given.json, { ...selection, message: response.text.trim() }, () =>
+      cleanLines(response.text),
+    )
     return 0
   },
 }

@@ -4,9 +4,9 @@ import { formatDuration } from '../../base/duration.ts'
 import type { MaintenanceWindow } from '../../messages/agent.ts'
 import { durationMs, type MachineID } from '../../messages/values.ts'
 import type { ListedAgent } from '../client/agents.ts'
-import { chosen, type Naming } from '../client/choose.ts'
+import { resolveOne, type Naming } from '../client/match.ts'
 import { clean } from '../shell/table.ts'
-import { localTime } from '../shell/when.ts'
+import { localTime } from '../shell/time.ts'
 
 const MACHINES: Naming<MachineID> = {
   kind: 'machine',
@@ -19,8 +19,8 @@ const MACHINES: Naming<MachineID> = {
  * Resolves a name to a scheduled machine or an agent's machine. Unknown names are accepted: the
  * agent may not have registered yet.
  */
-export function machineMeant(
-  said: string,
+export function resolveMachine(
+  query: string,
   agents: readonly Pick<ListedAgent, 'hostname' | 'pid'>[],
   scheduled: readonly MachineID[],
 ): MachineID {
@@ -28,8 +28,8 @@ export function machineMeant(
     hostname,
     ip: pid.slice(pid.indexOf('@') + 1, pid.lastIndexOf(':')),
   }))
-  const found = chosen(said, scheduled, MACHINES) ?? chosen(said, known, MACHINES)
-  return found ?? (/^[\d.]+$|:/.test(said) ? { ip: said } : { hostname: said })
+  const found = resolveOne(query, scheduled, MACHINES) ?? resolveOne(query, known, MACHINES)
+  return found ?? (/^[\d.]+$|:/.test(query) ? { ip: query } : { hostname: query })
 }
 
 export const nameOf = ({ hostname, ip }: MachineID): string => hostname || ip || '?'

@@ -5,16 +5,16 @@ import { problemWith } from '../../base/flag.ts'
 import { defineFlags, flag } from '../../base/flags.ts'
 import { MaintenanceSchedule } from '../../messages/agent.ts'
 import { MachineID } from '../../messages/values.ts'
-import { agentsAt } from '../client/agents.ts'
-import { leaderOf, type Server } from '../client/caller.ts'
+import { listAgents } from '../client/agents.ts'
+import { findLeader, type Server } from '../client/caller.ts'
 import { clientFlags } from '../client/client-flags.ts'
-import { readFromMaster } from '../client/http-answer.ts'
-import { tellMaster } from '../client/operator-call.ts'
+import { readFromMaster } from '../client/request.ts'
+import { callMaster } from '../client/operator-call.ts'
 import type { Command } from '../shell/main.ts'
 import { jsonFlag, show } from '../shell/output.ts'
 import { clean, table } from '../shell/table.ts'
-import { parseShortDuration, parseWhen } from '../shell/when.ts'
-import { machineMeant, nameOf, windowText, withoutMachines } from './machines.ts'
+import { parseShortDuration, parseWhen } from '../shell/time.ts'
+import { resolveMachine, nameOf, windowText, withoutMachines } from './machines.ts'
 
 const HOSTS = {
   name: 'HOST',
@@ -26,11 +26,11 @@ const HOSTS = {
 const scheduleAt = (leader: Server) =>
   readFromMaster(leader, '/maintenance/schedule', MaintenanceSchedule)
 
-async function machinesMeant(leader: Server, said: readonly string[]): Promise<MachineID[]> {
-  const agents = await agentsAt(leader)
+async function resolveMachines(leader: Server, queries: readonly string[]): Promise<MachineID[]> {
+  const agents = await listAgents(leader)
   const { windows = [] } = await scheduleAt(leader)
   const scheduled = windows.flatMap(({ machine_ids = [] }) => machine_ids)
-  return said.map(each => machineMeant(each, agents, scheduled))
+  return queries.map(each => resolveMachine(each, agents, scheduled))
 }
 
 const scheduleFlags = defineFlags({
@@ -66,14 +66,14 @@ export const scheduleCommand: Command<typeof scheduleFlags> = {
   check: ({ cancel, for: duration }, hosts) =>
     hosts.length === 0 && (cancel || duration !== undefined) ? ['Missing argument HOST.'] : [],
   run: async (given, { positional: hosts }) => {
-    const leader = await leaderOf(given)
+    const leader = await findLeader(given)
     const { windows = [] } = await scheduleAt(leader)
     if (hosts.length === 0) {
       const text = () => windows.map(windowText).join('') || 'No maintenance is scheduled.\n'
       show(given.json, windows, text)
       return 0
     }
-    const machines = await machinesMeant(leader, hosts)
+    const machines = await resolveMachines(leader, hosts)
     const others = withoutMachines(windows, machines)
     const start = { nanoseconds: parseWhen(given.from, Date.now()) * 1e6 }
     const duration =
@@ -82,7 +82,7 @@ export const scheduleCommand: Command<typeof scheduleFlags> = {
         : { duration: { nanoseconds: parseShortDuration(given.for) * 1e6 } }
     const added = { machine_ids: machines, unavailability: { start, ...duration } }
     const schedule = { windows: given.cancel ? others : [...others, added] }
-    await tellMaster(given, {
+    await callMaster(given, {
       type: 'UPDATE_MAINTENANCE_SCHEDULE',
       update_maintenance_schedule: { schedule },
     })
@@ -104,8 +104,8 @@ export const startCommand: Command<typeof flags> = {
   positionals: [HOSTS],
   examples: ['mesos maintenance start host-7'],
   run: async (given, { positional: hosts }) => {
-    const machines = await machinesMeant(await leaderOf(given), hosts)
-    await tellMaster(given, { type: 'START_MAINTENANCE', start_maintenance: { machines } }, why =>
+    const machines = await resolveMachines(await findLeader(given), hosts)
+    await callMaster(given, { type: 'START_MAINTENANCE', start_maintenance: { machines } }, why =>
       why.includes('not part of')
         ? `Schedule it first: mesos maintenance schedule ${hosts.join(' ')} --from=now`
         : undefined,
@@ -123,8 +123,8 @@ export const stopCommand: Command<typeof flags> = {
   positionals: [HOSTS],
   examples: ['mesos maintenance stop host-7'],
   run: async (given, { positional: hosts }) => {
-    const machines = await machinesMeant(await leaderOf(given), hosts)
-    await tellMaster(
+    const machines = await resolveMachines(await findLeader(given), hosts)
+    await callMaster(
       given,
       { type: 'STOP_MAINTENANCE', stop_maintenance: { machines } },
       () => "'mesos maintenance status' lists the hosts that are down.",
@@ -160,7 +160,7 @@ export const statusCommand: Command<typeof statusFlags> = {
   flags: statusFlags,
   examples: ['mesos maintenance status'],
   run: async given => {
-    const status = await readFromMaster(await leaderOf(given), '/maintenance/status', Status)
+    const status = await readFromMaster(await findLeader(given), '/maintenance/status', Status)
     const rows = [
       ...status.draining_machines.map(({ id, statuses }) => [
         nameOf(id),

@@ -8,11 +8,11 @@ import { stateResources } from '../../resources/format.ts'
 import { parseResourceList } from '../../resources/parse.ts'
 import { Resources } from '../../resources/resources.ts'
 import { validateRole } from '../../resources/roles.ts'
-import { leaderOf } from '../client/caller.ts'
+import { findLeader } from '../client/caller.ts'
 import { AGENT, clientFlags } from '../client/client-flags.ts'
-import { agentMeant } from '../client/meant.ts'
-import { tellMaster } from '../client/operator-call.ts'
-import { reservedAt, unreserved } from '../client/reserved-at.ts'
+import { resolveAgent } from '../client/resolve.ts'
+import { callMaster } from '../client/operator-call.ts'
+import { fetchReserved, unreserved } from '../client/reservations.ts'
 import { amountsText } from '../shell/amounts.ts'
 import type { Command } from '../shell/main.ts'
 import { jsonFlag, show } from '../shell/output.ts'
@@ -24,7 +24,7 @@ export const ROLE = { name: 'ROLE', required: true, help: 'Role, such as eng or 
 const flags = defineFlags({ ...clientFlags, ...jsonFlag })
 const problem = problemWith(parseResourceList)
 
-const wrongWords = (role = '', amounts?: string): readonly string[] => {
+const argumentErrors = (role = '', amounts?: string): readonly string[] => {
   const why =
     role === '*'
       ? "'*' is not a valid role here: it denotes unreserved resources."
@@ -48,9 +48,9 @@ export const reserveCommand: Command<typeof flags> = {
     },
   ],
   examples: ["mesos reserve host-7 eng 'cpus:4;mem:8192'"],
-  check: (_, [, role, amounts]) => wrongWords(role, amounts),
-  run: async (given, { positional: [said = '', role = '', amounts = ''] }) => {
-    const { id, hostname = id } = await agentMeant(await leaderOf(given), said)
+  check: (_, [, role, amounts]) => argumentErrors(role, amounts),
+  run: async (given, { positional: [query = '', role = '', amounts = ''] }) => {
+    const { id, hostname = id } = await resolveAgent(await findLeader(given), query)
     const { principal } = given
     const reservation = {
       type: 'DYNAMIC',
@@ -61,7 +61,7 @@ export const reserveCommand: Command<typeof flags> = {
       ...unreserved(resource),
       reservations: [reservation],
     }))
-    await tellMaster(given, {
+    await callMaster(given, {
       type: 'RESERVE_RESOURCES',
       reserve_resources: { agent_id: { value: id }, resources },
     })
@@ -85,12 +85,12 @@ export const unreserveCommand: Command<typeof flags> = {
     { name: 'RESOURCES', help: "Resources to release, such as 'cpus:2'. Default: all." },
   ],
   examples: ['mesos unreserve host-7 eng', "mesos unreserve host-7 eng 'cpus:2'"],
-  check: (_, [, role, amounts]) => wrongWords(role, amounts),
-  run: async (given, { positional: [said = '', role = '', amounts] }) => {
-    const leader = await leaderOf(given)
-    const { id, hostname = id } = await agentMeant(leader, said)
-    const wanted = amounts === undefined ? undefined : parseResourceList(amounts)
-    const resources = toUnreserve(await reservedAt(leader, id, role), wanted)
+  check: (_, [, role, amounts]) => argumentErrors(role, amounts),
+  run: async (given, { positional: [query = '', role = '', amounts] }) => {
+    const leader = await findLeader(given)
+    const { id, hostname = id } = await resolveAgent(leader, query)
+    const requested = amounts === undefined ? undefined : parseResourceList(amounts)
+    const resources = toUnreserve(await fetchReserved(leader, id, role), requested)
     if (resources.length === 0) {
       throw new UserError(
         'not_found',
@@ -100,15 +100,15 @@ export const unreserveCommand: Command<typeof flags> = {
         },
       )
     }
-    await tellMaster(given, {
+    await callMaster(given, {
       type: 'UNRESERVE_RESOURCES',
       unreserve_resources: { agent_id: { value: id }, resources: [...resources] },
     })
-    const ended = amounts ?? textOf(resources)
+    const released = amounts ?? textOf(resources)
     show(
       given.json,
-      { agent_id: id, hostname, role, unreserved: ended },
-      () => `No longer reserved for role '${role}' on ${clean(hostname)}: ${ended}\n`,
+      { agent_id: id, hostname, role, unreserved: released },
+      () => `No longer reserved for role '${role}' on ${clean(hostname)}: ${released}\n`,
     )
     return 0
   },

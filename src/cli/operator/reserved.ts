@@ -17,27 +17,27 @@ const amountOf = ({ scalar }: Resource): number => toMilli(scalar?.value ?? 0)
  */
 export function toUnreserve(
   reserved: readonly Resource[],
-  wanted: readonly Resource[] | undefined,
+  requested: readonly Resource[] | undefined,
 ): readonly Resource[] {
   const free = reserved.filter(each => isDynamic(each) && !isVolume(each))
-  if (!wanted) return free
-  return wanted.flatMap((want): readonly Resource[] => {
-    const same = free.filter(({ name }) => name === want.name)
-    if (want.type !== 'SCALAR') {
+  if (!requested) return free
+  return requested.flatMap((request): readonly Resource[] => {
+    const same = free.filter(({ name }) => name === request.name)
+    if (request.type !== 'SCALAR') {
       const { reservations = [] } = same[0] ?? {}
-      return [{ ...want, reservations }]
+      return [{ ...request, reservations }]
     }
-    let missing = amountOf(want)
+    let missing = amountOf(request)
     const taken = same.flatMap(each => {
       const milli = Math.min(missing, amountOf(each))
       missing -= milli
       return milli > 0 ? [{ ...each, scalar: { value: fromMilli(milli) } }] : []
     })
     if (missing === 0) return taken
-    const had = fromMilli(amountOf(want) - missing)
+    const available = fromMilli(amountOf(request) - missing)
     throw new UserError(
       'conflict',
-      `Only ${want.name}:${had} is reserved on this agent, excluding volumes.`,
+      `Only ${request.name}:${available} is reserved on this agent, excluding volumes.`,
     )
   })
 }

@@ -5,8 +5,8 @@ import { defineFlags, flag } from '../../base/flags.ts'
 import { whyNoMasters } from '../../detector/location.ts'
 import { serverAt } from '../client/caller.ts'
 import { clientFlags } from '../client/client-flags.ts'
-import { strangerAt } from '../client/http-answer.ts'
-import { DEFAULT_LIMIT_MS, leaderAddress } from '../client/leader.ts'
+import { notAMasterError } from '../client/request.ts'
+import { DEFAULT_TIMEOUT_MS, leaderAddress } from '../client/leader.ts'
 import type { Command } from '../shell/main.ts'
 import { jsonFlag, show } from '../shell/output.ts'
 
@@ -14,7 +14,7 @@ export const resolveFlags = defineFlags({
   ...clientFlags,
   ...jsonFlag,
   timeout: flag.duration({
-    default: DEFAULT_LIMIT_MS,
+    default: DEFAULT_TIMEOUT_MS,
     min: 1,
     help: 'Timeout for finding the leader.',
   }),
@@ -37,7 +37,7 @@ export const resolveCommand: Command<typeof resolveFlags> = {
     const address = await leaderAddress(master, values.timeout)
     // `leaderAddress` accepts a single address without checking that the server there is a master.
     if (address === master) {
-      const stranger = await strangerAt(await serverAt(address, values), { status: 404 })
+      const stranger = await notAMasterError(await serverAt(address, values), { status: 404 })
       if (stranger) throw stranger
     }
     show(values.json, { master: address }, () => `${address}\n`)

@@ -2,9 +2,9 @@
 
 import * as v from 'valibot'
 import { defineFlags } from '../../base/flags.ts'
-import { leaderOf } from '../client/caller.ts'
+import { findLeader } from '../client/caller.ts'
 import { clientFlags } from '../client/client-flags.ts'
-import { readFromMaster } from '../client/http-answer.ts'
+import { readFromMaster } from '../client/request.ts'
 import { amountsText } from '../shell/amounts.ts'
 import type { Command } from '../shell/main.ts'
 import { jsonFlag, show } from '../shell/output.ts'
@@ -31,14 +31,14 @@ export const rolesCommand: Command<typeof flags> = {
   flags,
   examples: ['mesos role list'],
   run: async given => {
-    const { roles } = await readFromMaster(await leaderOf(given), '/roles', Roles)
+    const { roles } = await readFromMaster(await findLeader(given), '/roles', Roles)
     const rows = roles.map(({ name, weight, frameworks, quota, ...amounts }) => [
       name,
       String(weight),
       String(frameworks.length),
-      ...[amounts.allocated, amounts.offered, amounts.reserved].map(wordsOf),
-      wordsOf(quota?.guarantee ?? {}),
-      wordsOf(quota?.limit ?? {}),
+      ...[amounts.allocated, amounts.offered, amounts.reserved].map(amountsCell),
+      amountsCell(quota?.guarantee ?? {}),
+      amountsCell(quota?.limit ?? {}),
     ])
     const head = [
       'ROLE',
@@ -57,7 +57,7 @@ export const rolesCommand: Command<typeof flags> = {
   },
 }
 
-function wordsOf(amounts: Readonly<Record<string, unknown>>): string {
+function amountsCell(amounts: Readonly<Record<string, unknown>>): string {
   const some = Object.entries(amounts).filter(([, value]) => typeof value === 'number' && value > 0)
   return amountsText(Object.fromEntries(some)) || '-'
 }

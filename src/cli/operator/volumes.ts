@@ -4,11 +4,11 @@ import { parseBytes } from '../../base/bytes.ts'
 import { UserError } from '../../base/errors.ts'
 import { problemWith } from '../../base/flag.ts'
 import { defineFlags, flag } from '../../base/flags.ts'
-import { leaderOf } from '../client/caller.ts'
+import { findLeader } from '../client/caller.ts'
 import { AGENT, clientFlags } from '../client/client-flags.ts'
-import { agentMeant } from '../client/meant.ts'
-import { tellMaster } from '../client/operator-call.ts'
-import { reservedAt } from '../client/reserved-at.ts'
+import { resolveAgent } from '../client/resolve.ts'
+import { callMaster } from '../client/operator-call.ts'
+import { fetchReserved } from '../client/reservations.ts'
 import type { Command } from '../shell/main.ts'
 import { jsonFlag, show } from '../shell/output.ts'
 import { clean } from '../shell/table.ts'
@@ -42,12 +42,12 @@ export const createCommand: Command<typeof createFlags> = {
     const problem = size === undefined ? undefined : sizeProblem(size)
     return problem === undefined ? [] : [problem]
   },
-  run: async (given, { positional: [said = '', role = '', volume = '', size = ''] }) => {
-    const leader = await leaderOf(given)
-    const { id, hostname = id } = await agentMeant(leader, said)
+  run: async (given, { positional: [query = '', role = '', volume = '', size = ''] }) => {
+    const leader = await findLeader(given)
+    const { id, hostname = id } = await resolveAgent(leader, query)
     const sizeMb = parseBytes(size) / MB
     const { path = volume, principal } = given
-    const reserved = await reservedAt(leader, id, role)
+    const reserved = await fetchReserved(leader, id, role)
     const resource = newVolume(reserved, { id: volume, sizeMb, path, principal })
     if (!resource) {
       throw new UserError(
@@ -58,7 +58,7 @@ export const createCommand: Command<typeof createFlags> = {
         },
       )
     }
-    await tellMaster(given, {
+    await callMaster(given, {
       type: 'CREATE_VOLUMES',
       create_volumes: { agent_id: { value: id }, volumes: [resource] },
     })

@@ -4,9 +4,9 @@ import { UserError } from '../../base/errors.ts'
 import { defineFlags, flag } from '../../base/flags.ts'
 import { Why, type WhyReason } from '../../messages/why.ts'
 import { clientFlags } from '../client/client-flags.ts'
-import { leaderOf } from '../client/caller.ts'
-import { answerOf, readFromMaster, strangerAt } from '../client/http-answer.ts'
-import { agentMeant, frameworkMeant, taskMeant } from '../client/meant.ts'
+import { findLeader } from '../client/caller.ts'
+import { sendRequest, readFromMaster, notAMasterError } from '../client/request.ts'
+import { resolveAgent, resolveFramework, resolveTask } from '../client/resolve.ts'
 import { amountsText } from '../shell/amounts.ts'
 import type { Command } from '../shell/main.ts'
 import { clean, table } from '../shell/table.ts'
@@ -28,7 +28,7 @@ const whyFlags = defineFlags({
 
 const SUBJECTS = ['framework', 'role', 'agent', 'task'] as const
 /** The master accepts only full ids and names. */
-const MEANT = { framework: frameworkMeant, agent: agentMeant, task: taskMeant }
+const RESOLVERS = { framework: resolveFramework, agent: resolveAgent, task: resolveTask }
 
 export const whyCommand: Command<typeof whyFlags> = {
   name: 'mesos why',
@@ -41,17 +41,17 @@ export const whyCommand: Command<typeof whyFlags> = {
       ? []
       : ["Specify exactly one of '--framework', '--role', '--agent' and '--task'."],
   run: async given => {
-    const leader = await leaderOf(given)
+    const leader = await findLeader(given)
     const subject = SUBJECTS.find(name => given[name] !== undefined)!
     const pathOf = (name: string) => `/why?${new URLSearchParams({ [subject]: name }).toString()}`
     let path = pathOf(given[subject]!)
-    let { status, text } = await answerOf(leader, path)
+    let { status, text } = await sendRequest(leader, path)
     if (status === 404 && subject !== 'role') {
-      path = pathOf((await MEANT[subject](leader, given[subject]!)).id)
-      ;({ status, text } = await answerOf(leader, path))
+      path = pathOf((await RESOLVERS[subject](leader, given[subject]!)).id)
+      ;({ status, text } = await sendRequest(leader, path))
     }
     if (status === 404) {
-      throw (await strangerAt(leader, { status })) ?? new UserError('not_found', text.trim())
+      throw (await notAMasterError(leader, { status })) ?? new UserError('not_found', text.trim())
     }
     if (given.json && status === 200) {
       process.stdout.write(`${text}\n`)

@@ -15,7 +15,7 @@ import { messageOf, UserError } from '../../base/errors.ts'
 import { locate } from '../client/locate.ts'
 import type { Command } from '../shell/main.ts'
 import { foreignToAgent } from './foreign-flags.ts'
-import { measureDisk } from './own-metrics.ts'
+import { measureDisk } from './process-metrics.ts'
 import { type Finish, serve, type Server } from './server.ts'
 import { checkDirectory, makeDirectory } from './work-dir.ts'
 

@@ -24,10 +24,15 @@ export function httpTrust(
   name: string,
   flags: ServerFlags,
 ): HttpTrust & { readonly warnings: readonly string[] } {
-  const asked = Object.entries(REALMS).filter(([flag]) => flags[flag as keyof typeof REALMS])
+  const protectedRealms = Object.entries(REALMS).filter(
+    ([flag]) => flags[flag as keyof typeof REALMS],
+  )
   const flag = name === 'agent' ? 'http_credentials' : 'credentials'
   const path = flags[flag]
-  const trust = { server: `mesos-${name}`, closed: new Set(asked.map(([, realm]) => realm)) }
+  const trust = {
+    server: `mesos-${name}`,
+    closed: new Set(protectedRealms.map(([, realm]) => realm)),
+  }
   if (path !== undefined) {
     const credentials = credentialsIn(path, flag)
     const isExposed = statSync(path).mode & BY_OTHERS
@@ -36,10 +41,10 @@ export function httpTrust(
       : []
     return { ...trust, credentials, warnings }
   }
-  if (asked[0] && flags.cluster_secret === undefined) {
+  if (protectedRealms[0] && flags.cluster_secret === undefined) {
     throw new UserError(
       'invalid_value',
-      `Flag '--${asked[0][0]}' would reject every request: no credentials are configured.`,
+      `Flag '--${protectedRealms[0][0]}' would reject every request: no credentials are configured.`,
       {
         hint: `Pass a credentials file with '--${flag}', or a cluster secret with '--cluster_secret'.`,
       },

@@ -21,7 +21,7 @@ export interface JournalFilesOptions {
   /** Maximum total size of all files. 0 keeps nothing, and removes old files. */
   readonly maxBytes: number
   /** Called when writes or reads begin to fail. */
-  readonly complain: (why: string) => void
+  readonly onError: (why: string) => void
   /** The current time in milliseconds, for the pause after an error. */
   readonly now: () => number
 }
@@ -40,8 +40,8 @@ export class JournalFiles implements Journal {
   #parts: Part[] | undefined
   /** Whether the next record needs a new file: the latest one may end with half a record, or is from an earlier process. */
   #isClosed = true
-  #isIll = false
-  #restsUntilMs = Number.NEGATIVE_INFINITY
+  #isFailing = false
+  #pausedUntilMs = Number.NEGATIVE_INFINITY
 
   constructor(options: JournalFilesOptions) {
     this.#o = options
@@ -55,7 +55,7 @@ export class JournalFiles implements Journal {
         return []
       }
       const records: Uint8Array[] = []
-      for (const { number } of await this.#look()) {
+      for (const { number } of await this.#listParts()) {
         for (const record of recordsIn(await readFile(this.#path(number)))) records.push(record)
       }
       return records
@@ -67,7 +67,7 @@ export class JournalFiles implements Journal {
 
   append(record: Uint8Array): void {
     const { maxBytes, now } = this.#o
-    if (record.length + LENGTH_BYTES > maxBytes / PARTS || now() < this.#restsUntilMs) return
+    if (record.length + LENGTH_BYTES > maxBytes / PARTS || now() < this.#pausedUntilMs) return
     if (this.#waitingBytes + record.length > MAX_WAITING_BYTES) return
     this.#waiting.push(record)
     this.#waitingBytes += record.length
@@ -88,7 +88,7 @@ export class JournalFiles implements Journal {
         length.writeUInt32LE(record.length)
         await this.#write(Buffer.concat([length, record]))
       }
-      this.#isIll = false
+      this.#isFailing = false
     } catch (error) {
       this.#waiting.clear()
       this.#waitingBytes = 0
@@ -101,15 +101,15 @@ export class JournalFiles implements Journal {
 
   /** The file that receives the next `bytes`. */
   async #latest(bytes: number): Promise<Part> {
-    const parts = await this.#look()
-    const most = this.#o.maxBytes / PARTS
+    const parts = await this.#listParts()
+    const maxPartBytes = this.#o.maxBytes / PARTS
     const last = parts.at(-1)
-    if (last && !this.#isClosed && last.bytes + bytes <= most) return last
+    if (last && !this.#isClosed && last.bytes + bytes <= maxPartBytes) return last
     const part = { number: (last?.number ?? 0) + 1, bytes: 0 }
     parts.push(part)
     this.#isClosed = false
     let total = parts.reduce((sum, each) => sum + each.bytes, 0)
-    while (parts.length > 1 && total + most > this.#o.maxBytes) {
+    while (parts.length > 1 && total + maxPartBytes > this.#o.maxBytes) {
       const oldest = parts.shift()!
       total -= oldest.bytes
       await rm(this.#path(oldest.number), { force: true })
@@ -128,7 +128,7 @@ export class JournalFiles implements Journal {
     }
   }
 
-  async #look(): Promise<Part[]> {
+  async #listParts(): Promise<Part[]> {
     if (this.#parts) return this.#parts
     const { directory } = this.#o
     await mkdir(directory, { recursive: true, mode: 0o700 })
@@ -147,10 +147,10 @@ export class JournalFiles implements Journal {
     this.#isClosed = true
     // The directory may have been removed.
     this.#parts = undefined
-    this.#restsUntilMs = this.#o.now() + PAUSE_MS
-    if (this.#isIll) return
-    this.#isIll = true
-    this.#o.complain(messageOf(error))
+    this.#pausedUntilMs = this.#o.now() + PAUSE_MS
+    if (this.#isFailing) return
+    this.#isFailing = true
+    this.#o.onError(messageOf(error))
   }
 }
 

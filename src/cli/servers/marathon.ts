@@ -9,9 +9,9 @@ import type { Command } from '../shell/main.ts'
 import { checkElection, schedulerFlags, serveScheduler } from './scheduler.ts'
 
 /** Maximum size of a readiness check's response body that is retained. */
-const KEPT_BYTES = 16 * 1024
+const MAX_BODY_BYTES = 16 * 1024
 /** Timeout for asking the master how many agents it has. */
-const COUNT_MS = 2_000
+const COUNT_TIMEOUT_MS = 2_000
 
 const flags = { ...schedulerFlags('marathon', 8080), ...marathonFlags }
 
@@ -53,14 +53,14 @@ export const marathonCommand: Command<typeof flags> = {
           },
           about: { name, version: VERSION, flags: printableFlags(flags, values) },
           sendProbe: async ({ host, port, page, keepsBody }, signal) => {
-            const bytes = keepsBody ? KEPT_BYTES : 0
+            const bytes = keepsBody ? MAX_BODY_BYTES : 0
             if (page)
               return replyOf({ host, port, client: 'mesos-marathon', ...page }, signal, { bytes })
             if (await connects({ host, port }, signal)) return { status: 200 }
             throw new Error('no connection')
           },
           countAgents: async page => {
-            const signal = AbortSignal.timeout(COUNT_MS)
+            const signal = AbortSignal.timeout(COUNT_TIMEOUT_MS)
             const { text } = await httpRequest(`${page}metrics/snapshot`, { signal })
             return agentsIn(parseJson(text))
           },

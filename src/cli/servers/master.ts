@@ -12,7 +12,7 @@ import { parseZooKeeperUrl } from '../../zookeeper/url.ts'
 import type { Command } from '../shell/main.ts'
 import { foreignToMaster } from './foreign-flags.ts'
 import { JournalFiles } from './journal-files.ts'
-import { measureDisk } from './own-metrics.ts'
+import { measureDisk } from './process-metrics.ts'
 import { serve } from './server.ts'
 import { checkDirectory } from './work-dir.ts'
 
@@ -90,7 +90,7 @@ export const masterCommand: Command<typeof masterFlags> = {
           journal: new JournalFiles({
             directory: join(workDir, 'kept_tails'),
             maxBytes: flags.kept_tails,
-            complain: error =>
+            onError: error =>
               log.warn({ error }, 'failed to persist the last output of failed tasks'),
             now: () => runtime.clock.now(),
           }),

@@ -99,7 +99,7 @@ export function checkElection(
   return problems
 }
 
-export interface Served {
+export interface SchedulerSpec {
   /** Paths that a standby passes on to the leader. */
   readonly paths: readonly string[]
   /** Name of the response header in which a standby gives the leader's address. */
@@ -113,7 +113,7 @@ export function serveScheduler(
   name: string,
   flags: Flags,
   warnings: readonly string[],
-  { paths, header, page, make }: Served,
+  { paths, header, page, make }: SchedulerSpec,
 ): Promise<number> {
   const workDir = flags.work_dir ?? join(homedir(), '.mesos', name)
   if (flags.work_dir === undefined) makeDirectory('work_dir', workDir)

@@ -11,9 +11,9 @@ import { type Logger, LogLines, type LogThreshold } from '../../base/log.ts'
 import { whyNoIp } from '../../base/server-flags.ts'
 import { onParentEnd } from '../../framework/process/parent.ts'
 import { onStopSignal } from '../../framework/process/stop-signals.ts'
-import { measureProcess } from './own-metrics.ts'
-import { ANY, whyUnreachable } from './own-address.ts'
-import { ownNames } from './own-names.ts'
+import { measureProcess } from './process-metrics.ts'
+import { ANY, loopbackWarning } from './advertised-address.ts'
+import { allowedHostNames } from './host-names.ts'
 
 /** Flags of both masters and agents. */
 export interface ServerFlags {
@@ -53,14 +53,14 @@ export interface Server {
   /** Host name or address for people and tools. */
   readonly hostname: string
   /** Shuts the process down gracefully. */
-  readonly end: (why: Ending) => void
+  readonly end: (why: ShutdownReason) => void
 }
 
 /**
  * Why a server shuts down. `parent`: its parent exited. `told`: another process requested it.
  * `done`: its work is complete.
  */
-export type Ending = 'done' | 'SIGINT' | 'SIGTERM' | 'parent' | 'told' | 'failure'
+export type ShutdownReason = 'done' | 'SIGINT' | 'SIGTERM' | 'parent' | 'told' | 'failure'
 
 /** Runs before the runtime ends. */
 export type Finish = () => Promise<void>
@@ -93,11 +93,11 @@ export async function serve(
   const trust = httpTrust(name, flags)
   const { log, logTail, logFile, lostLines } = openLog(name, flags)
   for (const warning of [...warnings, ...trust.warnings]) log.warn(warning)
-  const ending = deferred<Ending>()
-  const end = (why: Ending): void => ending.resolve(why)
+  const ending = deferred<ShutdownReason>()
+  const end = (why: ShutdownReason): void => ending.resolve(why)
   onSignal(end)
   const { listen, advertise } = await addresses(flags)
-  const unreachable = whyUnreachable({ ...flags, listen, advertise }, networkInterfaces())
+  const unreachable = loopbackWarning({ ...flags, listen, advertise }, networkInterfaces())
   if (unreachable !== undefined) log.warn({ address: advertise }, unreachable)
   const own = flags.hostname ?? (flags.hostname_lookup ? await nameOf(advertise) : advertise)
   const runtime = await systemRuntime({
@@ -131,7 +131,7 @@ export async function serve(
   )
   const isOperator = operatorCheck(flags, () => byOldSecret.increment())
   runtime.installFirewall(flags.firewall_rules ?? {})
-  runtime.installHostNames(ownNames({ ...flags, hostname: own }))
+  runtime.installHostNames(allowedHostNames({ ...flags, hostname: own }))
   runtime.installAuthentication({ ...trust, isOperator })
   log.info({ address: runtime.address, ip: listen }, 'listening')
   let finish: Finish | void
@@ -150,15 +150,15 @@ export async function serve(
   return why === 'failure' || why === 'told' ? 1 : 0
 }
 
-function onSignal(end: (why: Ending) => void): void {
+function onSignal(end: (why: ShutdownReason) => void): void {
   // A second signal exits immediately.
   onStopSignal(['SIGINT', 'SIGTERM'], end, () => process.exit(1))
   onParentEnd(() => end('parent'))
 }
 
 const LOCAL = '127.0.0.1'
-const LOOKUP_LIMIT_MS = 2_000
-const DISCOVERY_LIMIT_MS = 30_000
+const LOOKUP_TIMEOUT_MS = 2_000
+const DISCOVERY_TIMEOUT_MS = 30_000
 
 /** The address to listen on, and the one to advertise. Defaults as in Mesos: all addresses, and the hostname's address. */
 export async function addresses({
@@ -178,18 +178,18 @@ export async function addresses({
 
 async function discovered(command: string): Promise<string> {
   const { execFile } = await import('node:child_process')
-  const said = await new Promise<string>((resolve, reject) => {
-    execFile('/bin/sh', ['-c', command], { timeout: DISCOVERY_LIMIT_MS }, (error, stdout) => {
-      if (error) reject(refused(error.message))
+  const output = await new Promise<string>((resolve, reject) => {
+    execFile('/bin/sh', ['-c', command], { timeout: DISCOVERY_TIMEOUT_MS }, (error, stdout) => {
+      if (error) reject(discoveryError(error.message))
       else resolve(stdout.trim())
     })
   })
-  const why = whyNoIp(said)
-  if (why !== undefined) throw refused(why)
-  return said
+  const why = whyNoIp(output)
+  if (why !== undefined) throw discoveryError(why)
+  return output
 }
 
-const refused = (why: string): UserError =>
+const discoveryError = (why: string): UserError =>
   new UserError('invalid_value', `'--ip_discovery_command' did not print an IP address: ${why}.`)
 
 /** The DNS name of an address. A failed lookup is an error: with a fallback, the server's name would change as soon as DNS answers again. */
@@ -208,7 +208,7 @@ async function nameOf(address: string): Promise<string> {
 
 async function ownAddress(): Promise<string> {
   const limit = new Promise<string>(resolve => {
-    setTimeout(() => resolve(LOCAL), LOOKUP_LIMIT_MS).unref()
+    setTimeout(() => resolve(LOCAL), LOOKUP_TIMEOUT_MS).unref()
   })
   const { lookup } = await import('node:dns/promises')
   const found = lookup(hostname(), { family: 4 }).then(

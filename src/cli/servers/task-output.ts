@@ -3,7 +3,7 @@
 import * as v from 'valibot'
 import type { Output } from '../../jobs/notices/notice.ts'
 import { serverAt } from '../client/caller.ts'
-import { answerOf, NO_MASTER, understood } from '../client/http-answer.ts'
+import { sendRequest, EXPECTED_MASTER, parseResponse } from '../client/request.ts'
 
 const Stream = v.optional(v.object({ data: v.string() }))
 const Answer = v.object({ stdout: Stream, stderr: Stream })
@@ -17,8 +17,8 @@ export async function readTaskOutput(
 ): Promise<Output | undefined> {
   const master = await serverAt(address, { cluster_secret })
   const query = new URLSearchParams({ framework, task })
-  const answer = await answerOf(master, `/task/output?${query.toString()}`)
+  const answer = await sendRequest(master, `/task/output?${query.toString()}`)
   if (answer.status === 404) return undefined
-  const { stdout, stderr } = understood(master, answer, Answer, NO_MASTER)
+  const { stdout, stderr } = parseResponse(master, answer, Answer, EXPECTED_MASTER)
   return (stdout ?? stderr) && { stdout: stdout?.data ?? '', stderr: stderr?.data ?? '' }
 }

@@ -22,7 +22,7 @@ export function checkDirectory(flag: string, path: string): void {
       throw refuse(
         'path_missing',
         'does not exist',
-        `Create it: ${asOwner(path)}mkdir -p ${quote(path)}\nIf its disk is not mounted, mount that instead: a new directory has none of the data.`,
+        `Create it: ${sudoPrefix(path)}mkdir -p ${quote(path)}\nIf its disk is not mounted, mount that instead: a new directory has none of the data.`,
       )
     }
     if (code === 'ENOTDIR') {
@@ -32,7 +32,7 @@ export function checkDirectory(flag: string, path: string): void {
         'Choose another directory.',
       )
     }
-    throw refuse('not_permitted', `is not accessible (${code})`, mendRights(path))
+    throw refuse('not_permitted', `is not accessible (${code})`, chownHint(path))
   }
   if (!isDirectory) {
     throw refuse(
@@ -51,17 +51,17 @@ export function checkDirectory(flag: string, path: string): void {
         `Choose another directory, or remount it: sudo mount -o remount,rw ${quote(mountOf(path))}`,
       )
     }
-    throw refuse('not_permitted', `is not writable by user ${userName()}`, mendRights(path))
+    throw refuse('not_permitted', `is not writable by user ${userName()}`, chownHint(path))
   }
   // Directories of the kernel (/proc, /sys) seem writable, but cannot hold files.
-  const problem = whyNoFile(path)
+  const problem = probeWrite(path)
   if (problem !== undefined) {
     throw refuse('not_permitted', `cannot hold files (${problem})`, 'Choose a directory on a disk.')
   }
 }
 
 /** Why a file cannot be created in a directory. A full disk does not count, since there may be room again soon. */
-function whyNoFile(path: string): string | undefined {
+function probeWrite(path: string): string | undefined {
   const probe = join(path, `.mesos-probe-${process.pid}`)
   try {
     writeFileSync(probe, '')
@@ -83,11 +83,11 @@ export function makeDirectory(flag: string, path: string): void {
   checkDirectory(flag, path)
 }
 
-const mendRights = (path: string): string =>
+const chownHint = (path: string): string =>
   `Change its owner: sudo chown -R ${userName()} ${quote(path)}`
 
 /** `sudo ` if the nearest existing directory above `path` is not writable. */
-function asOwner(path: string): string {
+function sudoPrefix(path: string): string {
   let parent = dirname(resolve(path))
   while (!existsSync(parent) && parent !== dirname(parent)) parent = dirname(parent)
   try {

@@ -8,7 +8,7 @@ const waitsForVolume = (app: App): boolean =>
   volumeMountsOf(app).length > 0 &&
   /to offer the volume|needs the volume|unreachable \(/.test(app.waitsFor)
 
-const fitsNowhere = ({ waitsFor }: App): boolean =>
+const cannotBePlaced = ({ waitsFor }: App): boolean =>
   /no offer suits|kept on the old version/.test(waitsFor)
 
 /** Whether the change `version`, or an unfinished earlier one, gave the app another definition. */
@@ -29,7 +29,7 @@ export function adviceFor(
         `${id} needs the agent that has its volume: bring it back ('mesos reactivate AGENT' after a drain, 'mesos maintenance stop HOST' after maintenance), or use 'mesos volume restore' if the machine is lost.`,
     )
   const broken = pending.find(
-    app => isChanged(app) && !waitsForVolume(app) && (hasFailures(app) || fitsNowhere(app)),
+    app => isChanged(app) && !waitsForVolume(app) && (hasFailures(app) || cannotBePlaced(app)),
   )
   if (!broken) return advice
   const group = broken.id.slice(1, broken.id.lastIndexOf('/'))

@@ -3,10 +3,10 @@
 import * as v from 'valibot'
 import { type ErrorCode, UserError } from '../../base/errors.ts'
 import type { Server } from '../client/caller.ts'
-import { answerOf, type Asked, refusal, understood } from '../client/http-answer.ts'
+import { sendRequest, type RequestOptions, statusError, parseResponse } from '../client/request.ts'
 import { parseJson } from '../client/http.ts'
 
-export const NO_MARATHON = 'mesos-marathon'
+export const EXPECTED_MARATHON = 'mesos-marathon'
 
 const Failure = v.object({
   message: v.optional(v.string(), ''),
@@ -79,7 +79,7 @@ export const Task = v.looseObject({
 const Apps = v.object({ apps: v.array(App) })
 
 /** `query`: more parameters, each after an `&`. */
-export const appsAt = async (server: Server, query = ''): Promise<readonly App[]> =>
+export const listApps = async (server: Server, query = ''): Promise<readonly App[]> =>
   (await read(server, `/v2/apps?embed=apps.lastTaskFailure&embed=apps.status${query}`, Apps)).apps
 
 /** The app's persistent volumes. */
@@ -97,7 +97,7 @@ const Deployment = v.object({
 })
 export type Deployment = v.InferOutput<typeof Deployment>
 
-export const deploymentsAt = (server: Server): Promise<readonly Deployment[]> =>
+export const listDeployments = (server: Server): Promise<readonly Deployment[]> =>
   read(server, '/v2/deployments', v.array(Deployment))
 
 /** A GET request that throws on any error status, including 404. */
@@ -106,9 +106,9 @@ export async function read<T>(
   path: string,
   schema: v.GenericSchema<unknown, T>,
 ): Promise<T> {
-  const answer = await answerOf(server, path)
-  if (answer.status >= 400) throw refused(server, answer)
-  return understood(server, answer, schema, NO_MARATHON)
+  const response = await sendRequest(server, path)
+  if (response.status >= 400) throw schedulerError(server, response)
+  return parseResponse(server, response, schema, EXPECTED_MARATHON)
 }
 
 /** As `read`, but undefined for 404. */
@@ -117,26 +117,30 @@ export async function readIfFound<T>(
   path: string,
   schema: v.GenericSchema<unknown, T>,
 ): Promise<T | undefined> {
-  const answer = await answerOf(server, path)
-  if (answer.status === 404) return undefined
-  if (answer.status >= 400) throw refused(server, answer)
-  return understood(server, answer, schema, NO_MARATHON)
+  const response = await sendRequest(server, path)
+  if (response.status === 404) return undefined
+  if (response.status >= 400) throw schedulerError(server, response)
+  return parseResponse(server, response, schema, EXPECTED_MARATHON)
 }
 
-const Begun = v.object({
+const StartedDeployment = v.object({
   version: v.string(),
   deploymentId: v.string(),
   warnings: v.optional(v.array(v.object({ path: v.string(), message: v.string() })), []),
 })
-export type Begun = v.InferOutput<typeof Begun>
+export type StartedDeployment = v.InferOutput<typeof StartedDeployment>
 
-export async function change(server: Server, path: string, asked: Asked): Promise<Begun> {
-  const answer = await answerOf(server, path, asked)
-  if (answer.status >= 300) throw refused(server, answer)
-  return understood(server, { ...answer, status: 200 }, Begun, NO_MARATHON)
+export async function change(
+  server: Server,
+  path: string,
+  options: RequestOptions,
+): Promise<StartedDeployment> {
+  const response = await sendRequest(server, path, options)
+  if (response.status >= 300) throw schedulerError(server, response)
+  return parseResponse(server, { ...response, status: 200 }, StartedDeployment, EXPECTED_MARATHON)
 }
 
-const Refusal = v.object({
+const ErrorBody = v.object({
   message: v.string(),
   details: v.optional(
     v.union([v.string(), v.array(v.object({ path: v.string(), errors: v.array(v.string()) }))]),
@@ -155,18 +159,18 @@ export const locked = (): UserError =>
   })
 
 /** The error for a refused request, with all reasons in the response. */
-export function refused(
+export function schedulerError(
   server: Server,
-  answer: { readonly status: number; readonly text: string },
+  response: { readonly status: number; readonly text: string },
 ): UserError {
-  const said = v.safeParse(Refusal, parseJson(answer.text))
-  if (!said.success || answer.status === 401) return refusal(server.address, answer)
-  const { message, details = [] } = said.output
+  const body = v.safeParse(ErrorBody, parseJson(response.text))
+  if (!body.success || response.status === 401) return statusError(server.address, response)
+  const { message, details = [] } = body.output
   const lines =
     typeof details === 'string'
       ? [details]
       : details.flatMap(({ path, errors }) => errors.map(error => `${path} ${error}`))
-  const code = CODES[answer.status] ?? 'unavailable'
+  const code = CODES[response.status] ?? 'unavailable'
   if (code === 'conflict' && message.includes('locked')) return locked()
   return new UserError(code, [message, ...lines.map(line => `  ${line}`)].join('\n'))
 }

@@ -2,16 +2,16 @@
 
 import { defineFlags, flag } from '../../base/flags.ts'
 import { plural } from '../../base/plural.ts'
-import { marathonOf, servicesFlags } from '../client/scheduler.ts'
+import { findMarathon, servicesFlags } from '../client/scheduler.ts'
 import type { Command } from '../shell/main.ts'
 import { jsonFlag, show } from '../shell/output.ts'
 import { change } from './api.ts'
 import { definitionOf } from './differences.ts'
-import { definitionAt, versionMeant, versionsOf } from './history.ts'
-import { SERVICE, serviceMeant } from './meant.ts'
+import { definitionAt, resolveVersion, versionsOf } from './history.ts'
+import { SERVICE, resolveService } from './resolve.ts'
 import { follow, forced, waitFlags } from './progress.ts'
 import { rollbackTarget, type Target } from './rollback-target.ts'
-import type { Past } from './stack.ts'
+import type { PastVersion } from './stack.ts'
 
 const flags = defineFlags({ ...servicesFlags, ...waitFlags, ...jsonFlag })
 
@@ -33,16 +33,21 @@ export const scaleCommand: Command<typeof flags> = {
     isCount(count)
       ? []
       : [`'${count}' is not a valid number of instances; expected for example 5 or +2.`],
-  run: async (given, { positional: [said = '', count = ''] }) => {
-    const server = await marathonOf(given)
-    const { id, instances: now } = await serviceMeant(server, said)
+  run: async (given, { positional: [query = '', count = ''] }) => {
+    const server = await findMarathon(given)
+    const { id, instances: now } = await resolveService(server, query)
     const instances = Math.max(0, /^[+-]/.test(count) ? now + Number(count) : Number(count))
     if (instances === now) {
       show(given.json, { id, instances }, () => `${id} already has ${plural(now, 'instance')}.\n`)
       return 0
     }
-    const asked = { method: 'PUT', call: { instances } } as const
-    return follow(server, await change(server, forced(`/v2/apps${id}`, given), asked), [id], given)
+    const request = { method: 'PUT', call: { instances } } as const
+    return follow(
+      server,
+      await change(server, forced(`/v2/apps${id}`, given), request),
+      [id],
+      given,
+    )
   },
 }
 
@@ -62,12 +67,12 @@ export const restartCommand: Command<typeof restartFlags> = {
   flags: restartFlags,
   positionals: [SERVICE],
   examples: ['mesos service restart web', 'mesos service restart web --rebalance'],
-  run: async (given, { positional: [said = ''] }) => {
-    const server = await marathonOf(given)
-    const { id } = await serviceMeant(server, said)
+  run: async (given, { positional: [query = ''] }) => {
+    const server = await findMarathon(given)
+    const { id } = await resolveService(server, query)
     const path = `/v2/apps${id}/restart${given.rebalance ? '?rebalance=true' : ''}`
-    const begun = await change(server, forced(path, given), { call: {} })
-    return follow(server, { ...begun, isRestart: true }, [id], given)
+    const started = await change(server, forced(path, given), { call: {} })
+    return follow(server, { ...started, isRestart: true }, [id], given)
   },
 }
 
@@ -83,12 +88,12 @@ export const rollbackCommand: Command<typeof flags> = {
     },
   ],
   examples: ['mesos service rollback web', 'mesos service rollback web 2026-12-21T19'],
-  run: async (given, { positional: [said = '', wanted] }) => {
-    const server = await marathonOf(given)
-    const app = await serviceMeant(server, said)
+  run: async (given, { positional: [query = '', versionQuery] }) => {
+    const server = await findMarathon(given)
+    const app = await resolveService(server, query)
     const { id, deployments } = app
     const earlier = (await versionsOf(server, id)).filter(version => version !== app.version)
-    async function* pastVersions(): AsyncGenerator<Past> {
+    async function* pastVersions(): AsyncGenerator<PastVersion> {
       for (const [i, version] of earlier.entries()) {
         const apps = new Map([[id, await definitionAt(server, id, version)]])
         yield { version, until: earlier[i - 1] ?? app.version, apps }
@@ -96,9 +101,9 @@ export const rollbackCommand: Command<typeof flags> = {
     }
     const choose = `mesos service rollback ${id} VERSION`
     const { version, instances }: Target =
-      wanted === undefined
+      versionQuery === undefined
         ? await rollbackTarget(given, id, new Map([[id, app]]), pastVersions(), choose)
-        : { version: versionMeant(wanted, earlier) }
+        : { version: resolveVersion(versionQuery, earlier) }
     const count = instances?.get(id)
     const call =
       count === undefined
@@ -107,9 +112,9 @@ export const rollbackCommand: Command<typeof flags> = {
     const path = forced(`/v2/apps${id}${count === undefined ? '' : '?partialUpdate=false'}`, {
       force: given.force || deployments.length > 0,
     })
-    const begun = await change(server, path, { method: 'PUT', call })
+    const started = await change(server, path, { method: 'PUT', call })
     const replaced = deployments.length > 0 ? ', replacing its unfinished deployment' : ''
     if (!given.json) process.stderr.write(`Rolling ${id} back to ${version}${replaced}.\n`)
-    return follow(server, begun, [id], given)
+    return follow(server, started, [id], given)
   },
 }

@@ -12,7 +12,7 @@ import { clean } from '../shell/table.ts'
 
 const NAMES = ['compose.yaml', 'compose.yml', 'docker-compose.yaml', 'docker-compose.yml'] as const
 
-export interface Chosen {
+export interface ComposeFlags {
   readonly path?: string | undefined
   readonly env_file?: string | undefined
   readonly project_name?: string | undefined
@@ -40,7 +40,7 @@ function textOf(path: string): string | undefined {
 
 /** Throws a `UserError` if there is no such file. */
 export async function composeFile(
-  chosen: Chosen,
+  options: ComposeFlags,
   env: NodeJS.ProcessEnv = process.env,
 ): Promise<ComposeFile> {
   const [{ readCompose }, { readVariables }] = await Promise.all([
@@ -49,31 +49,33 @@ export async function composeFile(
   ])
   const partial = new Set<string>()
   const withEnvFile = (known: Lookup, directory: string): Lookup => {
-    const more = readVariables(envText(chosen.env_file, directory), known, partial)
+    const more = readVariables(envText(options.env_file, directory), known, partial)
     return name => known(name) ?? more.get(name)
   }
   // As in Compose, the `.env` of this directory may name the file, and then takes precedence over
   // the `.env` next to that file. An empty value counts as unset.
   const inEnv: Lookup = name => env[name]
-  const here = chosen.path === undefined ? withEnvFile(inEnv, '.') : inEnv
-  const said = chosen.path ?? (here('COMPOSE_FILE') || undefined)
+  const here = options.path === undefined ? withEnvFile(inEnv, '.') : inEnv
+  const explicitPath = options.path ?? (here('COMPOSE_FILE') || undefined)
   const { path, source } =
-    said === '-' ? { path: 'stdin', source: decodeText(await buffer(process.stdin)) } : find(said)
-  const override = said === undefined ? overrideOf(path) : undefined
+    explicitPath === '-'
+      ? { path: 'stdin', source: decodeText(await buffer(process.stdin)) }
+      : find(explicitPath)
+  const override = explicitPath === undefined ? overrideOf(path) : undefined
   const directory = dirname(resolve(path))
   const variables = withEnvFile(here, directory)
   const surroundings: ComposeOptions = {
     variables,
     readFile: name => textOf(resolve(directory, name)),
-    project: chosen.project_name ?? (variables('COMPOSE_PROJECT_NAME') || undefined),
+    project: options.project_name ?? (variables('COMPOSE_PROJECT_NAME') || undefined),
     directory: basename(directory),
-    profiles: chosen.profile ?? variables('COMPOSE_PROFILES')?.split(',') ?? [],
-    containerizer: chosen.containerizer ?? 'docker',
+    profiles: options.profile ?? variables('COMPOSE_PROFILES')?.split(',') ?? [],
+    containerizer: options.containerizer ?? 'docker',
   }
   const convert: ComposeFile['convert'] = instancesOf =>
     readCompose(source, { ...surroundings, ...(instancesOf && { instancesOf }) })
   const groupId = (): string | undefined => {
-    if (chosen.project_name === undefined && partial.has('COMPOSE_PROJECT_NAME')) return undefined
+    if (options.project_name === undefined && partial.has('COMPOSE_PROJECT_NAME')) return undefined
     // The id depends on an incomplete variable if another value for that variable changes the id.
     const other: Lookup = name => (partial.has(name) ? `${variables(name)}x` : variables(name))
     const { id } = readCompose(source, { ...surroundings, variables: other })
@@ -86,12 +88,12 @@ export async function composeFile(
  * A missing `.env` is fine. An unreadable one is an error, since services would be deployed without
  * its values.
  */
-function envText(said: string | undefined, directory: string): string {
-  const path = said ?? resolve(directory, '.env')
+function envText(explicitPath: string | undefined, directory: string): string {
+  const path = explicitPath ?? resolve(directory, '.env')
   const text = textOf(path)
   if (text !== undefined) return text
   // Python's virtual environments are often directories of this name.
-  if (said === undefined && (!existsSync(path) || statSync(path).isDirectory())) return ''
+  if (explicitPath === undefined && (!existsSync(path) || statSync(path).isDirectory())) return ''
   throw new UserError('path_missing', `Cannot read the env file '${path}'.`)
 }
 
@@ -100,15 +102,18 @@ const overrideOf = (path: string): string | undefined =>
 
 const SEVERAL = "'docker compose config | mesos deploy - --yes' deploys several files as one"
 
-function find(said: string | undefined): { readonly path: string; readonly source: string } {
-  if (said !== undefined) {
+function find(explicitPath: string | undefined): {
+  readonly path: string
+  readonly source: string
+} {
+  if (explicitPath !== undefined) {
     try {
-      return { path: said, source: decodeText(readFileSync(said)) }
+      return { path: explicitPath, source: decodeText(readFileSync(explicitPath)) }
     } catch (error) {
       throw new UserError(
         'path_missing',
-        `Cannot read the Compose file '${said}': ${messageOf(error)}`,
-        said.includes(delimiter) ? { hint: `${SEVERAL}.` } : {},
+        `Cannot read the Compose file '${explicitPath}': ${messageOf(error)}`,
+        explicitPath.includes(delimiter) ? { hint: `${SEVERAL}.` } : {},
       )
     }
   }

@@ -4,9 +4,9 @@ import { isDeepStrictEqual } from 'node:util'
 import { UserError } from '../../base/errors.ts'
 import { defineFlags, type FlagValues, flag } from '../../base/flags.ts'
 import type { Server } from '../client/caller.ts'
-import { answerOf } from '../client/http-answer.ts'
-import { marathonOf, servicesFlags } from '../client/scheduler.ts'
-import { isSure, yesFlag } from '../shell/confirm.ts'
+import { sendRequest } from '../client/request.ts'
+import { findMarathon, servicesFlags } from '../client/scheduler.ts'
+import { confirm, yesFlag } from '../shell/confirm.ts'
 import type { Command } from '../shell/main.ts'
 import { jsonFlag, show } from '../shell/output.ts'
 import { clean } from '../shell/table.ts'
@@ -79,19 +79,19 @@ export const deployCommand: Command<typeof flags> = {
     const file = await composeFile({ ...given, path })
     const first = file.convert()
     if (!first.group) {
-      const mistakes = { ...first, notes: first.notes.filter(({ isError }) => isError) }
+      const errors = { ...first, notes: first.notes.filter(({ isError }) => isError) }
       throw new UserError(
         'invalid_value',
-        `Nothing was changed.\n${notesText(file.path, mistakes).trimEnd()}`,
+        `Nothing was changed.\n${notesText(file.path, errors).trimEnd()}`,
       )
     }
-    const server = await marathonOf(given)
+    const server = await findMarathon(given)
     const { id } = first.group
-    const present = await appsOf(server, id)
-    const converted = file.convert(app => present.get(app)?.instances)
+    const current = await appsOf(server, id)
+    const converted = file.convert(app => current.get(app)?.instances)
     process.stderr.write(overrideText(file) + notesText(file.path, converted))
     const planFor = (body: object): Promise<Plan> =>
-      planOf(server, id, body, present).catch((error: unknown) => {
+      planOf(server, id, body, current).catch((error: unknown) => {
         throw located(error, file.path, converted)
       })
     let group = converted.group ?? first.group
@@ -105,25 +105,25 @@ export const deployCommand: Command<typeof flags> = {
     const ids = group.apps.map(app => app.id!)
     const isUnchanged = keepsDefinitions(plan)
     if (plan.steps.length === 0 || (isUnchanged && plan.conflicts.length > 0 && !given.force)) {
-      const apps = ids.flatMap(app => present.get(app) ?? [])
+      const apps = ids.flatMap(app => current.get(app) ?? [])
       return verify(server, id, file.path, apps, given)
     }
-    if (present.size === 0 && !given.force) await refuseIfStateIsLost(given, ids)
-    const isBlocked = !given.force && !plan.conflicts.every(each => isFailing(each, id, present))
+    if (current.size === 0 && !given.force) await refuseIfStateIsLost(given, ids)
+    const isBlocked = !given.force && !plan.conflicts.every(each => isFailing(each, id, current))
     if (isBlocked && !given.dry_run) throw locked()
     show(given.json, { group: id, ...planJson(plan) }, () => planText(plan))
     if (isBlocked) process.stderr.write("note: replacing that deployment requires '--force'\n")
     if (given.dry_run) return 0
-    if (!(await isSure(given, `${summary(plan)} in ${id} at ${server.address}`))) return 1
+    if (!(await confirm(given, `${summary(plan)} in ${id} at ${server.address}`))) return 1
     const force = given.force || plan.conflicts.length > 0
-    const asked = { method: 'PUT', call: group } as const
-    const begun = await change(server, forced(`/v2/groups${id}`, { force }), asked)
-    const warnings = begun.warnings.map(warning => {
+    const request = { method: 'PUT', call: group } as const
+    const started = await change(server, forced(`/v2/groups${id}`, { force }), request)
+    const warnings = started.warnings.map(warning => {
       const message = locate(file.path, converted, warning.path, warning.message)
       return message === undefined ? warning : { path: '', message }
     })
-    const isFirst = present.size === 0
-    return follow(server, { ...begun, warnings, isFirst }, ids, given)
+    const isFirst = current.size === 0
+    return follow(server, { ...started, warnings, isFirst }, ids, given)
   },
 }
 
@@ -131,10 +131,10 @@ export const deployCommand: Command<typeof flags> = {
 const isFailing = (
   { affectedApps }: Deployment,
   group: string,
-  present: ReadonlyMap<string, App>,
+  current: ReadonlyMap<string, App>,
 ): boolean =>
   affectedApps.every(id => id.startsWith(`${group}/`)) &&
-  [...present.values()].some(app => affectedApps.includes(app.id) && hasFailures(app))
+  [...current.values()].some(app => affectedApps.includes(app.id) && hasFailures(app))
 
 /**
  * The stored strategies of services that were only scaled since this file was deployed. A strategy
@@ -188,7 +188,7 @@ async function verify(
   if (given.dry_run) return 0
   // The cause may have been fixed outside the file, so the next attempt should not be delayed.
   for (const { id } of pending.filter(hasFailures)) {
-    await answerOf(server, `/v2/queue${id}/delay`, { method: 'DELETE' })
+    await sendRequest(server, `/v2/queue${id}/delay`, { method: 'DELETE' })
   }
   if (!given.wait) return pending.some(app => statusOf(app).state === 'failing') ? 1 : 0
   const version = apps.reduce((last, app) => (app.version > last ? app.version : last), '')

@@ -4,14 +4,14 @@ import * as v from 'valibot'
 import { UserError } from '../../base/errors.ts'
 import { defineFlags, flag } from '../../base/flags.ts'
 import type { Server } from '../client/caller.ts'
-import { chosen } from '../client/choose.ts'
-import { marathonOf, servicesFlags } from '../client/scheduler.ts'
+import { resolveOne } from '../client/match.ts'
+import { findMarathon, servicesFlags } from '../client/scheduler.ts'
 import type { Command } from '../shell/main.ts'
 import { jsonFlag, show } from '../shell/output.ts'
 import { table } from '../shell/table.ts'
 import { App, read } from './api.ts'
 import { changesBetween } from './differences.ts'
-import { SERVICE, serviceMeant } from './meant.ts'
+import { SERVICE, resolveService } from './resolve.ts'
 
 const flags = defineFlags({
   ...servicesFlags,
@@ -31,15 +31,15 @@ export const versionsOf = async (server: Server, id: string): Promise<readonly s
 export const definitionAt = (server: Server, id: string, version: string): Promise<App> =>
   read(server, `/v2/apps${id}/versions/${version}`, App)
 
-export function versionMeant(said: string, versions: readonly string[]): string {
-  const found = chosen(said, versions, {
+export function resolveVersion(query: string, versions: readonly string[]): string {
+  const found = resolveOne(query, versions, {
     kind: 'version',
     idOf: version => version,
     namesOf: () => [],
     hint: 'Use more of the version.',
   })
   if (found !== undefined) return found
-  throw new UserError('not_found', `There is no earlier version '${said}'.`)
+  throw new UserError('not_found', `There is no earlier version '${query}'.`)
 }
 
 export const historyCommand: Command<typeof flags> = {
@@ -50,9 +50,9 @@ export const historyCommand: Command<typeof flags> = {
   short: { n: 'lines' },
   positionals: [SERVICE],
   examples: ['mesos service history web', 'mesos service history -n 50 web'],
-  run: async (given, { positional: [said = ''] }) => {
-    const server = await marathonOf(given)
-    const { id, version: now } = await serviceMeant(server, said)
+  run: async (given, { positional: [query = ''] }) => {
+    const server = await findMarathon(given)
+    const { id, version: now } = await resolveService(server, query)
     const all = await versionsOf(server, id)
     // Fetches one more version than is shown, to compute the changes of the oldest shown version.
     const shown = await Promise.all(

@@ -1,10 +1,10 @@
 // The end of the output of a service's last failed instance.
 
 import { UserError } from '../../base/errors.ts'
-import { leaderOf, type Masters } from '../client/caller.ts'
-import { sandboxOrRest } from '../client/kept-output.ts'
+import { findLeader, type Masters } from '../client/caller.ts'
+import { sandboxOrSavedOutput } from '../client/saved-output.ts'
 import { Sandbox } from '../client/sandbox.ts'
-import { wholeTask } from '../client/whole-task.ts'
+import { resolveTaskDetails } from '../client/task-details.ts'
 import type { App } from './api.ts'
 
 const MAX_LINES = 10
@@ -16,9 +16,9 @@ export async function lastOutput(masters: Masters, app: App): Promise<readonly s
   if (task === undefined) return []
   const lines: string[] = []
   try {
-    const master = await leaderOf(masters)
-    const own = new Sandbox(() => master, await wholeTask(master, { task }))
-    const sandbox = await sandboxOrRest(own, master, () => {})
+    const master = await findLeader(masters)
+    const own = new Sandbox(() => master, await resolveTaskDetails(master, { task }))
+    const sandbox = await sandboxOrSavedOutput(own, master, () => {})
     for (const stream of ['stdout', 'stderr']) {
       const size = (await sandbox.read(stream, -1, 0))?.offset ?? 0
       const end = await sandbox.read(stream, Math.max(0, size - MAX_BYTES), MAX_BYTES)

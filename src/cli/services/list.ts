@@ -2,12 +2,12 @@
 
 import * as v from 'valibot'
 import { defineFlags } from '../../base/flags.ts'
-import { marathonOf, servicesFlags } from '../client/scheduler.ts'
+import { findMarathon, servicesFlags } from '../client/scheduler.ts'
 import type { Command } from '../shell/main.ts'
 import { jsonFlag, objectText, oneLineFlag, show } from '../shell/output.ts'
 import { table } from '../shell/table.ts'
-import { appsAt, read } from './api.ts'
-import { SERVICE, serviceMeant } from './meant.ts'
+import { listApps, read } from './api.ts'
+import { SERVICE, resolveService } from './resolve.ts'
 import { programsOf, stateText } from './status.ts'
 
 const listFlags = defineFlags({ ...servicesFlags, ...jsonFlag })
@@ -19,7 +19,9 @@ export const listCommand: Command<typeof listFlags> = {
   flags: listFlags,
   examples: ['mesos service list'],
   run: async given => {
-    const apps = (await appsAt(await marathonOf(given))).toSorted((a, b) => (a.id < b.id ? -1 : 1))
+    const apps = (await listApps(await findMarathon(given))).toSorted((a, b) =>
+      a.id < b.id ? -1 : 1,
+    )
     const rows = apps.map(app => [
       app.id,
       `${app.tasksRunning}/${app.instances}`,
@@ -45,8 +47,8 @@ export const inspectCommand: Command<typeof inspectFlags> = {
   positionals: [SERVICE],
   examples: ['mesos service inspect web'],
   run: async (given, { positional: [said = ''] }) => {
-    const server = await marathonOf(given)
-    const { id } = await serviceMeant(server, said)
+    const server = await findMarathon(given)
+    const { id } = await resolveService(server, said)
     const { app } = await read(server, `/v2/apps${id}`, v.object({ app: v.looseObject({}) }))
     process.stdout.write(objectText(given.json, app))
     return 0

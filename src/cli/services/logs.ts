@@ -5,22 +5,22 @@ import * as v from 'valibot'
 import { UserError } from '../../base/errors.ts'
 import { defineFlags, type FlagValues, flag } from '../../base/flags.ts'
 import { flat, serviceName } from '../../services/model/ids.ts'
-import { leaderOf, type Server } from '../client/caller.ts'
+import { findLeader, type Server } from '../client/caller.ts'
 import { followTask } from '../client/follow-task.ts'
-import { answerOf } from '../client/http-answer.ts'
-import { sandboxOrRest } from '../client/kept-output.ts'
-import { listed } from '../client/listed.ts'
-import { everyTask, hasEnded } from '../client/meant.ts'
+import { sendRequest } from '../client/request.ts'
+import { sandboxOrSavedOutput } from '../client/saved-output.ts'
+import { fetchList } from '../client/lists.ts'
+import { allTasks, hasEnded } from '../client/resolve.ts'
 import { Sandbox } from '../client/sandbox.ts'
-import { marathonOf, servicesFlags } from '../client/scheduler.ts'
-import { taskNow, type WholeTask } from '../client/whole-task.ts'
-import { JsonLines } from '../desk/json-lines.ts'
+import { findMarathon, servicesFlags } from '../client/scheduler.ts'
+import { fetchTask, type TaskDetails } from '../client/task-details.ts'
+import { JsonLines } from '../shell/json-lines.ts'
 import type { Command } from '../shell/main.ts'
 import { jsonFlag } from '../shell/output.ts'
 import { clean } from '../shell/table.ts'
 import { endText } from '../shell/task-end.ts'
 import { read } from './api.ts'
-import { SERVICE, serviceMeant } from './meant.ts'
+import { SERVICE, resolveService } from './resolve.ts'
 import { NamedLines } from './named-lines.ts'
 
 const STREAMS = ['stdout', 'stderr'] as const
@@ -72,11 +72,11 @@ export const logsCommand: Command<typeof flags> = {
   positionals: [SERVICE],
   examples: ['mesos service logs web', 'mesos service logs -f --ended=0 web'],
   run: async (given, { positional: [name = ''] }) => {
-    const server = await marathonOf(given)
-    const { id, lastTaskFailure: last } = await serviceMeant(server, name)
+    const server = await findMarathon(given)
+    const { id, lastTaskFailure: last } = await resolveService(server, name)
     const Info = v.object({ frameworkId: v.nullish(v.string()) })
     const service = { id, ...(await read(server, '/v2/info', Info)) }
-    const master = await leaderOf(given)
+    const master = await findLeader(given)
     if (given.follow) return follow(given, master, service, server)
     const all = await tasksOf(master, service)
     const started = all.filter(task => !hasEnded(task) && task.state !== 'TASK_STAGING')
@@ -102,7 +102,7 @@ function reasonOf(error: unknown): string {
 async function tasksOf(master: Server, { id, frameworkId }: Service): Promise<readonly Row[]> {
   // Tasks of `/shop/web` are named `web.shop`, and their ids begin with `shop_web.`.
   const [prefix, name] = [`${flat(id)}.`, serviceName(id)]
-  const rows = (await listed(master, 'tasks', prefix, Row)) ?? (await everyTask(master, Row))
+  const rows = (await fetchList(master, 'tasks', prefix, Row)) ?? (await allTasks(master, Row))
   return rows
     .filter(row => row.id.startsWith(prefix) && row.name === name)
     .filter(row => row.framework_id === (frameworkId ?? row.framework_id))
@@ -176,10 +176,10 @@ async function follow(
       const reason = reasonOf(error)
       if (reason !== problem) notice(`${reason} Retrying.`)
       problem = reason
-      master = await leaderOf(given).catch(() => master)
+      master = await findLeader(given).catch(() => master)
     }
     // Logs do not depend on the scheduler, so its absence is no error.
-    const answer = answerOf(scheduler, `/v2/apps${service.id}/tasks`).catch(() => undefined)
+    const answer = sendRequest(scheduler, `/v2/apps${service.id}/tasks`).catch(() => undefined)
     void answer.then(got => (isDeleted ||= got?.status === 404))
     await pause(POLL_INTERVAL_MS)
   }
@@ -188,14 +188,14 @@ async function follow(
 
 /** Returns false if the master could not be asked for the task, so that it is to be retried. */
 async function followInstance(given: Given, row: Row, lines: number | undefined): Promise<boolean> {
-  const tell = (text: string): void => notice(`${row.id}: ${text}`)
+  const warn = (text: string): void => notice(`${row.id}: ${text}`)
   if (hasEnded(row)) await pause(FLUSH_DELAY_MS)
   const output = outputOf(given, row)
   let sandbox: Sandbox | undefined
   try {
-    sandbox = await sandboxOf(await leaderOf(given), row, tell)
+    sandbox = await sandboxOf(await findLeader(given), row, warn)
     const { files } = output
-    const task = await followTask({ masters: given, sandbox, files, lines, notice: tell })
+    const task = await followTask({ masters: given, sandbox, files, lines, notice: warn })
     output.end()
     notice(endOf(task))
     return true
@@ -206,13 +206,13 @@ async function followInstance(given: Given, row: Row, lines: number | undefined)
   }
 }
 
-async function sandboxOf(master: Server, row: Row, tell: (text: string) => void): Promise<Sandbox> {
-  const task = await taskNow(master, row)
+async function sandboxOf(master: Server, row: Row, warn: (text: string) => void): Promise<Sandbox> {
+  const task = await fetchTask(master, row)
   if (!task) throw new UserError('not_found', 'The master no longer knows this task.')
-  return sandboxOrRest(new Sandbox(() => master, task), master, tell)
+  return sandboxOrSavedOutput(new Sandbox(() => master, task), master, warn)
 }
 
-const endOf = (task: WholeTask): string =>
+const endOf = (task: TaskDetails): string =>
   endText(task.id, task.statuses.findLast(hasEnded) ?? task)
 
 function outputOf({ json }: Given, { id }: Row) {

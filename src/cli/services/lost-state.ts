@@ -2,8 +2,8 @@
 
 import * as v from 'valibot'
 import { UserError } from '../../base/errors.ts'
-import { leaderOf, type Masters } from '../client/caller.ts'
-import { listed } from '../client/listed.ts'
+import { findLeader, type Masters } from '../client/caller.ts'
+import { fetchList } from '../client/lists.ts'
 import { runsOf } from './runs.ts'
 
 const Framework = v.object({ id: v.string(), state: v.string() })
@@ -30,8 +30,8 @@ async function findOrphan(
   masters: Masters,
   ids: readonly string[],
 ): Promise<{ readonly id: string; readonly framework: string } | undefined> {
-  const master = await leaderOf(masters)
-  const frameworks = (await listed(master, 'frameworks', '', Framework)) ?? []
+  const master = await findLeader(masters)
+  const frameworks = (await fetchList(master, 'frameworks', '', Framework)) ?? []
   const disconnected = frameworks.filter(({ state }) =>
     ['disconnected', 'recovered'].includes(state),
   )

@@ -11,21 +11,21 @@ export interface Printers {
 
 /** Prints only complete lines, so that instances never mix within a line. */
 export class NamedLines implements Printers {
-  readonly #rests = new Map<string, Buffer>()
+  readonly #partialLines = new Map<string, Buffer>()
 
   printer(name: string): Print {
     return bytes => {
-      const all = Buffer.concat([this.#rests.get(name) ?? Buffer.alloc(0), bytes])
+      const all = Buffer.concat([this.#partialLines.get(name) ?? Buffer.alloc(0), bytes])
       const end = all.lastIndexOf(0x0a) + 1
-      this.#rests.set(name, all.subarray(end))
+      this.#partialLines.set(name, all.subarray(end))
       return end === 0 ? undefined : this.#write(name, all.subarray(0, end - 1).toString())
     }
   }
 
   end(): void {
-    for (const [name, rest] of this.#rests)
+    for (const [name, rest] of this.#partialLines)
       if (rest.length > 0) void this.#write(name, rest.toString())
-    this.#rests.clear()
+    this.#partialLines.clear()
   }
 
   #write(name: string, text: string): unknown {

@@ -5,16 +5,16 @@ import { UserError } from '../../base/errors.ts'
 import { plural } from '../../base/plural.ts'
 import { isSingle, ON_EVERY_AGENT } from '../../services/model/app.ts'
 import type { Server } from '../client/caller.ts'
-import { answerOf, understood } from '../client/http-answer.ts'
+import { sendRequest, parseResponse } from '../client/request.ts'
 import { clean } from '../shell/table.ts'
 import {
   App,
   type Deployment,
-  deploymentsAt,
-  NO_MARATHON,
+  listDeployments,
+  EXPECTED_MARATHON,
   read,
   readIfFound,
-  refused,
+  schedulerError,
   volumeMountsOf,
 } from './api.ts'
 import { changesBetween, definitionOf } from './differences.ts'
@@ -120,26 +120,26 @@ export const conflictsOf = async (
   server: Server,
   ids: readonly string[],
 ): Promise<readonly Deployment[]> =>
-  (await deploymentsAt(server)).filter(each => each.affectedApps.some(id => ids.includes(id)))
+  (await listDeployments(server)).filter(each => each.affectedApps.some(id => ids.includes(id)))
 
 /** Effects of a PUT of `body`, in the order in which they would happen. */
 export async function planOf(
   server: Server,
   group: string,
   body: object,
-  present: ReadonlyMap<string, App>,
+  current: ReadonlyMap<string, App>,
 ): Promise<Plan> {
-  const isLocked = [...present.values()].some(({ deployments }) => deployments.length > 0)
+  const isLocked = [...current.values()].some(({ deployments }) => deployments.length > 0)
   const path = `/v2/groups${group}?dryRun=true${isLocked ? '&force=true' : ''}`
-  const answer = await answerOf(server, path, { method: 'PUT', call: body })
-  if (answer.status >= 400) throw refused(server, answer)
-  const planned = understood(server, answer, Planned, NO_MARATHON)
+  const response = await sendRequest(server, path, { method: 'PUT', call: body })
+  if (response.status >= 400) throw schedulerError(server, response)
+  const planned = parseResponse(server, response, Planned, EXPECTED_MARATHON)
   const next = new Map(planned.apps.map(app => [app.id, app]))
   const steps = planned.steps
     .flatMap(step => step.actions)
     .filter(({ action }) => action !== 'StartApplication')
     .map(({ action, app: id }): Step => {
-      const before = present.get(id)
+      const before = current.get(id)
       const after = action === 'StopApplication' ? undefined : (next.get(id) ?? before)
       const outdated = planned.outdated && (planned.outdated[id] ?? 0)
       const [from, to] = [before && stored(before), after && stored(after)]
@@ -210,7 +210,7 @@ const SIGNS = { start: '+', replace: '~', scale: '~', change: '~', stop: '-' } a
 export function planText({ steps, volumes, conflicts }: Plan): string {
   const lines = [
     ...steps.flatMap(step => [
-      `${SIGNS[step.action]} ${step.id}: ${sentence(step)}`,
+      `${SIGNS[step.action]} ${step.id}: ${stepText(step)}`,
       ...step.changes.map(change => `    ${change}`),
     ]),
     ...volumes.map(volumeLine),
@@ -224,7 +224,7 @@ export function planText({ steps, volumes, conflicts }: Plan): string {
 
 const instances = (count: number): string => plural(count, 'instance')
 
-function sentence({ action, before, after, outdated, changes }: Step): string {
+function stepText({ action, before, after, outdated, changes }: Step): string {
   const now = before?.instances ?? 0
   if (!after) return `remove, stopping ${instances(now)}`
   const hasUnused = after.instances < now && !isGlobal(after) && volumeMountsOf(after).length > 0

@@ -3,12 +3,12 @@
 import { UserError } from '../../base/errors.ts'
 import { flag } from '../../base/flags.ts'
 import type { Server } from '../client/caller.ts'
-import { marathonOf } from '../client/scheduler.ts'
+import { findMarathon } from '../client/scheduler.ts'
 import { show } from '../shell/output.ts'
 import { clean } from '../shell/table.ts'
 import { adviceFor, isChangedBy } from './advice.ts'
-import { type App, appsAt, type Begun, deploymentsAt } from './api.ts'
-import { following } from './following.ts'
+import { type App, listApps, type StartedDeployment, listDeployments } from './api.ts'
+import { failoverClient } from './failover.ts'
 import { lastOutput } from './last-output.ts'
 import {
   isRolledBack,
@@ -36,7 +36,7 @@ export const waitFlags = {
   }),
 }
 
-export type Waiting = Parameters<typeof marathonOf>[0] & {
+export type WaitOptions = Parameters<typeof findMarathon>[0] & {
   readonly wait: boolean
   readonly timeout?: number | undefined
   readonly json: boolean
@@ -47,28 +47,28 @@ export const forced = (path: string, { force }: { readonly force: boolean }): st
 
 export interface Poller {
   /** Undefined if the scheduler does not answer. The next request then looks for a new leader. */
-  ask<T>(question: (server: Server) => Promise<T>): Promise<T | undefined>
+  ask<T>(request: (server: Server) => Promise<T>): Promise<T | undefined>
   /** Prints each line only once, because failing instances repeat their states. */
   report(lines: readonly string[]): void
   pause(): Promise<void>
 }
 
-export function pollerFor(server: Server, id: string | undefined, given: Waiting): Poller {
-  const ask = following(server, () => marathonOf(given))
+export function pollerFor(server: Server, id: string | undefined, given: WaitOptions): Poller {
+  const ask = failoverClient(server, () => findMarathon(given))
   const printed = new Set<string>()
   const report = (lines: readonly string[]): void => {
-    const news = [...new Set(lines)].filter(line => !printed.has(line))
-    for (const line of news) printed.add(line)
-    if (!given.json) printErrors(news)
-    else if (news.length > 0) {
-      show(true, { deployment_id: id ?? null, state: 'running', waits_for: news }, () => '')
+    const newLines = [...new Set(lines)].filter(line => !printed.has(line))
+    for (const line of newLines) printed.add(line)
+    if (!given.json) printErrors(newLines)
+    else if (newLines.length > 0) {
+      show(true, { deployment_id: id ?? null, state: 'running', waits_for: newLines }, () => '')
     }
   }
   return {
     report,
     pause: () => new Promise(resolve => setTimeout(resolve, POLL_INTERVAL_MS)),
-    ask: question =>
-      ask(question).catch((error: unknown) => {
+    ask: request =>
+      ask(request).catch((error: unknown) => {
         if (!(error instanceof UserError) || error.code === 'unauthenticated') throw error
         report([error.message])
         return undefined
@@ -81,7 +81,7 @@ function printErrors(lines: readonly string[]): void {
 }
 
 /** A change to follow. It has no deployment if only instances are missing. */
-type Followed = Omit<Begun, 'deploymentId'> & {
+type Followed = Omit<StartedDeployment, 'deploymentId'> & {
   readonly deploymentId: string | undefined
   readonly isRestart?: boolean
   /** The stack had no services before, so a rollback is no remedy. */
@@ -91,12 +91,12 @@ type Followed = Omit<Begun, 'deploymentId'> & {
 /** Resolves to the exit status: 0 only if all services `ids` were seen to run their definitions. */
 export async function follow(
   server: Server,
-  begun: Followed,
+  started: Followed,
   ids: readonly string[],
-  given: Waiting,
+  given: WaitOptions,
 ): Promise<number> {
-  const { deploymentId: id, version } = begun
-  printErrors(begun.warnings.map(({ path, message }) => `note: ${path && `${path} `}${message}`))
+  const { deploymentId: id, version } = started
+  printErrors(started.warnings.map(({ path, message }) => `note: ${path && `${path} `}${message}`))
   if (!given.wait) {
     const running = { deployment_id: id, version, state: 'running' }
     show(given.json, running, () => `Deployment ${id} continues in the background.\n`)
@@ -106,11 +106,11 @@ export async function follow(
   const rollout = new Rollout({ version, ids, startedAtMs: Date.now(), timeoutMs: given.timeout })
   let last: Observation | undefined
   for (;;) {
-    const seen = await poller.ask(leader => observe(leader, id, ids))
-    last = seen ?? last
-    if (seen) poller.report(progressLines(seen, version))
-    const verdict = rollout.observe(seen, Date.now())
-    if (verdict) return conclude(verdict, last, begun, ids, given)
+    const observation = await poller.ask(leader => observe(leader, id, ids))
+    last = observation ?? last
+    if (observation) poller.report(progressLines(observation, version))
+    const verdict = rollout.observe(observation, Date.now())
+    if (verdict) return conclude(verdict, last, started, ids, given)
     await poller.pause()
   }
 }
@@ -120,11 +120,11 @@ async function observe(
   id: string | undefined,
   ids: readonly string[],
 ): Promise<Observation> {
-  const deployment = (await deploymentsAt(server)).find(each => each.id === id)
+  const deployment = (await listDeployments(server)).find(each => each.id === id)
   let prefix = ids[0] ?? ''
   while (!ids.every(each => each.startsWith(prefix))) prefix = prefix.slice(0, -1)
   // The versions of the tasks tell what is outdated where the scheduler has no `status`.
-  const apps = await appsAt(server, `&embed=apps.tasks&id=${prefix}`)
+  const apps = await listApps(server, `&embed=apps.tasks&id=${prefix}`)
   return { deployment, apps: apps.filter(app => ids.includes(app.id)) }
 }
 
@@ -173,18 +173,18 @@ function problemOf(id: string, app: App | undefined, version: string): string | 
 
 async function conclude(
   verdict: Verdict,
-  seen: Observation | undefined,
+  observation: Observation | undefined,
   { deploymentId: id, version, isRestart = false, isFirst = false }: Followed,
   ids: readonly string[],
-  given: Waiting,
+  given: WaitOptions,
 ): Promise<number> {
   const result = { deployment_id: id ?? null, version }
   if (verdict === 'done') {
     show(given.json, { ...result, state: 'done', failures: [] }, () => 'Done.\n')
     return 0
   }
-  const apps = seen?.apps ?? []
-  const failures = (seen ? ids : []).flatMap(
+  const apps = observation?.apps ?? []
+  const failures = (observation ? ids : []).flatMap(
     each =>
       problemOf(
         each,
@@ -199,15 +199,15 @@ async function conclude(
     id !== undefined && !isRestart && isChangedBy(app, version)
   const advice = adviceFor(apps, isChanged, isFirst)
   if (!given.json) printErrors([...failures, ...output])
-  const goesOn =
-    seen && !seen.deployment
+  const continuation =
+    observation && !observation.deployment
       ? 'The scheduler keeps trying'
       : `Deployment ${id} continues in the background`
   if (verdict === 'timeout' || verdict === 'stalled') {
-    const stalled = `There was no progress for ${PROGRESS_TIMEOUT_MS / 60_000} minutes. ${goesOn}.`
+    const stalled = `There was no progress for ${PROGRESS_TIMEOUT_MS / 60_000} minutes. ${continuation}.`
     const late =
-      seen && !seen.deployment
-        ? `Not all instances are running yet. ${goesOn}.`
+      observation && !observation.deployment
+        ? `Not all instances are running yet. ${continuation}.`
         : `Deployment ${id} has not finished yet. It continues in the background.`
     throw new UserError('timeout', verdict === 'stalled' ? stalled : late, {
       hint: [
@@ -233,7 +233,7 @@ async function conclude(
   if (given.json || verdict === 'replaced') return 1
   const ending =
     verdict === 'failing'
-      ? [`Failed. ${goesOn}.`, ...advice].join(' ')
+      ? [`Failed. ${continuation}.`, ...advice].join(' ')
       : `The deployment ${logs ? 'failed, and ' : ''}was rolled back.`
   printErrors([ending, ...(logs ? [`${logs}.`] : [])])
   return 1

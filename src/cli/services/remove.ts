@@ -4,22 +4,22 @@ import * as v from 'valibot'
 import { UserError } from '../../base/errors.ts'
 import { defineFlags, type FlagValues, flag } from '../../base/flags.ts'
 import { Holdings } from '../../messages/holding.ts'
-import { leaderOf, type Masters, type Server } from '../client/caller.ts'
-import { answerOf, readFromMaster } from '../client/http-answer.ts'
-import { marathonOf, servicesFlags } from '../client/scheduler.ts'
-import { isSure, yesFlag } from '../shell/confirm.ts'
+import { findLeader, type Masters, type Server } from '../client/caller.ts'
+import { sendRequest, readFromMaster } from '../client/request.ts'
+import { findMarathon, servicesFlags } from '../client/scheduler.ts'
+import { confirm, yesFlag } from '../shell/confirm.ts'
 import type { Command } from '../shell/main.ts'
 import { jsonFlag, show } from '../shell/output.ts'
 import {
   type App,
   change,
-  deploymentsAt,
+  listDeployments,
   read,
   readIfFound,
-  refused,
+  schedulerError,
   volumeMountsOf,
 } from './api.ts'
-import { EXACT_SERVICE, notAStack, serviceMeant } from './meant.ts'
+import { EXACT_SERVICE, notAStack, resolveService } from './resolve.ts'
 import {
   appsOf,
   conflictsOf,
@@ -32,7 +32,7 @@ import {
 } from './plan.ts'
 import { follow, pollerFor, waitFlags } from './progress.ts'
 import { PROGRESS_TIMEOUT_MS } from './rollout.ts'
-import { groupHere, groupNamed, pastVersions } from './stack.ts'
+import { groupOfComposeFile, groupNamed, pastVersions } from './stack.ts'
 
 const flags = defineFlags({
   ...servicesFlags,
@@ -70,23 +70,24 @@ export const downCommand: Command<typeof flags> = {
   examples: ['mesos down', 'mesos down shop --volumes'],
   check,
   run: async (given, { positional: [name] }) => {
-    const group = name === undefined ? await groupHere('mesos down') : await groupNamed(name)
+    const group =
+      name === undefined ? await groupOfComposeFile('mesos down') : await groupNamed(name)
     if (group === '/') throw new UserError('invalid_value', `'${name}' is not the name of a stack.`)
-    const server = await marathonOf(given)
-    const present = await appsOf(server, group)
+    const server = await findMarathon(given)
+    const current = await appsOf(server, group)
     const all = await volumesAt(server)
-    const last = present.size === 0 && (await pastVersions(server, group, present).next()).value
+    const last = current.size === 0 && (await pastVersions(server, group, current).next()).value
     const named = [...(last ? last.apps.values() : [])]
       .flatMap(volumeMountsOf)
       .map(({ persistent }) => persistent?.name)
     const volumes = all?.filter(({ appId, name }) =>
-      appId === null ? name.startsWith(`${group}/`) : present.has(appId),
+      appId === null ? name.startsWith(`${group}/`) : current.has(appId),
     )
     // Another stack may have used a volume with an absolute name since this one did.
     const spared = (all ?? []).filter(
       each => each.appId === null && named.includes(each.name) && !volumes?.includes(each),
     )
-    if (present.size === 0 && !volumes?.length && spared.length === 0) {
+    if (current.size === 0 && !volumes?.length && spared.length === 0) {
       if (name !== undefined && !last) {
         const hint = "Use its full name, as in the first column of 'mesos service list'."
         throw (
@@ -97,7 +98,7 @@ export const downCommand: Command<typeof flags> = {
       show(given.json, { group, steps: [] }, () => `${group} has no services and no volumes.\n`)
       return 0
     }
-    const removal = { subject: { group }, path: `/v2/groups${group}`, apps: [...present.values()] }
+    const removal = { subject: { group }, path: `/v2/groups${group}`, apps: [...current.values()] }
     return remove(server, { ...removal, volumes, spared }, given)
   },
 }
@@ -111,8 +112,8 @@ export const removeCommand: Command<typeof flags> = {
   examples: ['mesos service remove web', 'mesos service remove /shop/db --volumes'],
   check,
   run: async (given, { positional: [name = ''] }) => {
-    const server = await marathonOf(given)
-    const app = await serviceMeant(server, name, { isExact: true })
+    const server = await findMarathon(given)
+    const app = await resolveService(server, name, { isExact: true })
     const volumes = (await volumesAt(server))?.filter(({ appId }) => appId === app.id)
     const removal = { subject: { id: app.id }, path: `/v2/apps${app.id}`, apps: [app] }
     return remove(server, { ...removal, volumes }, given)
@@ -196,19 +197,19 @@ async function remove(server: Server, removal: Removal, given: Given): Promise<n
     isIdle ? `${planText(plan)}${where} has no services.${kept}\n` : planText(plan),
   )
   if (given.dry_run || isIdle) return 0
-  const what = `${summary(plan)}${isStack ? ` in ${where}` : ''} at ${server.address}`
-  if (!(await isSure(given, what))) return 1
+  const action = `${summary(plan)}${isStack ? ` in ${where}` : ''} at ${server.address}`
+  if (!(await confirm(given, action))) return 1
   // The volumes are deleted individually afterwards, so that only those in the plan are affected.
-  const begun =
+  const started =
     ids.length === 0
       ? undefined
       : await change(server, `${path}?force=true&wipe=false`, { method: 'DELETE' })
-  if (begun && !given.wait) return follow(server, begun, [], given)
-  await removed(server, begun?.deploymentId, ids, destroyed, given)
+  if (started && !given.wait) return follow(server, started, [], given)
+  await waitForRemoval(server, started?.deploymentId, ids, destroyed, given)
   const isUnobserved = !volumes && plan.volumes.length > 0
   show(
     given.json,
-    { deployment_id: begun?.deploymentId ?? null, state: 'done', failures: [] },
+    { deployment_id: started?.deploymentId ?? null, state: 'done', failures: [] },
     () =>
       isUnobserved
         ? "The instances have terminated. This scheduler does not report when their volumes are deleted: see 'mesos volume list'.\n"
@@ -218,7 +219,7 @@ async function remove(server: Server, removal: Removal, given: Given): Promise<n
 }
 
 /** Waits until the tasks of the apps `ids` have ended, and then deletes the volumes. */
-async function removed(
+async function waitForRemoval(
   server: Server,
   deploymentId: string | undefined,
   ids: readonly string[],
@@ -228,23 +229,25 @@ async function removed(
   const poller = pollerFor(server, deploymentId, given)
   const endMs = Date.now() + (given.timeout ?? Number.POSITIVE_INFINITY)
   let progress = { state: '', atMs: Date.now() }
-  const findAway = awayFinder(given)
-  let allAwaySinceMs = Infinity
+  const findUnreachable = unreachableVolumeFinder(given)
+  let allUnreachableSinceMs = Infinity
   for (;;) {
     const left = await poller.ask(async leader => {
       const { lines, isUnreachable } = await stillRunning(leader, deploymentId, ids)
       if (lines.length > 0 && !isUnreachable) return lines
       const existing = await destroy(leader, volumes)
       if (existing instanceof UserError) return existing
-      const away = await findAway(existing)
-      if (away.length === 0 || away.length < existing.length) allAwaySinceMs = Infinity
-      else if (Date.now() >= allAwaySinceMs + AWAY_TIMEOUT_MS) return notDeleted(away, lines)
-      else allAwaySinceMs = Math.min(allAwaySinceMs, Date.now())
-      const deleting = existing.filter(volume => !away.includes(volume))
+      const unreachable = await findUnreachable(existing)
+      if (unreachable.length === 0 || unreachable.length < existing.length)
+        allUnreachableSinceMs = Infinity
+      else if (Date.now() >= allUnreachableSinceMs + UNREACHABLE_TIMEOUT_MS)
+        return notDeleted(unreachable, lines)
+      else allUnreachableSinceMs = Math.min(allUnreachableSinceMs, Date.now())
+      const deleting = existing.filter(volume => !unreachable.includes(volume))
       return [
         ...lines,
         ...deleting.map(({ name, host }) => `volume ${name}: being deleted on ${host}`),
-        ...away.map(awayLine),
+        ...unreachable.map(unreachableLine),
       ]
     })
     if (left instanceof UserError) throw left
@@ -270,17 +273,19 @@ async function removed(
 }
 
 /** Agents re-register within this time after a master failover. */
-const AWAY_TIMEOUT_MS = 10_000
+const UNREACHABLE_TIMEOUT_MS = 10_000
 
 const Agents = v.object({ slaves: v.array(v.object({ id: v.string(), active: v.boolean() })) })
 
 /** Finds the volumes that no active agent has. If no master answers, it finds none. */
-function awayFinder(masters: Masters): (volumes: readonly Volume[]) => Promise<readonly Volume[]> {
+function unreachableVolumeFinder(
+  masters: Masters,
+): (volumes: readonly Volume[]) => Promise<readonly Volume[]> {
   let leader: Promise<Server> | undefined
   return async volumes => {
     if (volumes.length === 0) return []
     try {
-      const master = await (leader ??= leaderOf(masters))
+      const master = await (leader ??= findLeader(masters))
       const { slaves } = await readFromMaster(master, '/slaves', Agents)
       const { holdings } = await readFromMaster(master, '/holdings', Holdings)
       const active = new Set(slaves.filter(agent => agent.active).map(({ id }) => id))
@@ -294,12 +299,12 @@ function awayFinder(masters: Masters): (volumes: readonly Volume[]) => Promise<r
   }
 }
 
-const awayLine = ({ name, id, host, agentId }: Volume): string =>
+const unreachableLine = ({ name, id, host, agentId }: Volume): string =>
   `volume ${name} (${id}): not deleted, because its agent ${agentId} on ${host} is gone, unreachable or inactive`
 
-function notDeleted(away: readonly Volume[], tasks: readonly string[]): UserError {
-  const commands = away.map(({ id }) => `mesos volume destroy '${id}' --force`)
-  return new UserError('unavailable', [...tasks, ...away.map(awayLine)].join('\n'), {
+function notDeleted(unreachable: readonly Volume[], tasks: readonly string[]): UserError {
+  const commands = unreachable.map(({ id }) => `mesos volume destroy '${id}' --force`)
+  return new UserError('unavailable', [...tasks, ...unreachable.map(unreachableLine)].join('\n'), {
     hint: `The data is deleted when the agent reconnects. If it is permanently lost: ${commands.join('; ')}`,
   })
 }
@@ -314,7 +319,7 @@ async function stillRunning(
   ids: readonly string[],
 ): Promise<{ readonly lines: readonly string[]; readonly isUnreachable: boolean }> {
   if (deploymentId === undefined) return { lines: [], isUnreachable: false }
-  const isDeploying = (await deploymentsAt(server)).some(({ id }) => id === deploymentId)
+  const isDeploying = (await listDeployments(server)).some(({ id }) => id === deploymentId)
   const { tasks } = await read(server, '/v2/tasks', Tasks)
   const left = tasks.filter(({ appId }) => ids.includes(appId))
   const lines = left.map(({ appId, host, state }) =>
@@ -345,10 +350,11 @@ async function destroy(
         )
       }
       const path = `/v2/volumes/${encodeURIComponent(id)}`
-      const answer = await answerOf(server, path, { method: 'DELETE' })
-      if (answer.status >= 400 && answer.status !== 404) {
-        if (answer.status === 409 || answer.status >= 500) throw refused(server, answer)
-        return refused(server, answer)
+      const response = await sendRequest(server, path, { method: 'DELETE' })
+      if (response.status >= 400 && response.status !== 404) {
+        if (response.status === 409 || response.status >= 500)
+          throw schedulerError(server, response)
+        return schedulerError(server, response)
       }
     }
   }

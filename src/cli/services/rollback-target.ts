@@ -1,13 +1,13 @@
 // Chooses the version that a rollback returns to: the newest earlier release that did not fail.
 
 import { UserError } from '../../base/errors.ts'
-import { leaderOf, type Masters } from '../client/caller.ts'
+import { findLeader, type Masters } from '../client/caller.ts'
 import { clean } from '../shell/table.ts'
 import type { App } from './api.ts'
 import { changesBetween } from './differences.ts'
 import { stored } from './plan.ts'
 import { hasFailed, type Run, runsOf } from './runs.ts'
-import type { Past } from './stack.ts'
+import type { PastVersion } from './stack.ts'
 import { outdatedVersions, statusOf } from './status.ts'
 
 /** A task that ran for so long counts as a success of its version, unless it was unhealthy. */
@@ -20,20 +20,21 @@ const MIN_RUN_SECONDS = 10
 export function whyFailed(
   past: App,
   until: string,
-  present: App | undefined,
+  current: App | undefined,
   runs: readonly Run[],
 ): string | undefined {
-  const isPresent = past.version === present?.version
-  if (isPresent && statusOf(present).state !== 'failing') return undefined
-  const untilMs = isPresent ? Infinity : Date.parse(until)
-  const own = runs.filter(({ started, ended = 0 }) => {
+  const isCurrent = past.version === current?.version
+  if (isCurrent && statusOf(current).state !== 'failing') return undefined
+  const untilMs = isCurrent ? Infinity : Date.parse(until)
+  const versionRuns = runs.filter(({ started, ended = 0 }) => {
     const atMs = (started ?? ended) * 1000
     return atMs >= Date.parse(past.version) && atMs < untilMs
   })
   const hasWorked = ({ started, ended = Number.POSITIVE_INFINITY, healthy }: Run): boolean =>
     started !== undefined && healthy !== false && ended - started >= MIN_RUN_SECONDS
-  if (own.some(hasFailed) && !own.some(hasWorked)) return `the instances of ${past.id} failed`
-  const [oldest] = present ? outdatedVersions(present) : []
+  if (versionRuns.some(hasFailed) && !versionRuns.some(hasWorked))
+    return `the instances of ${past.id} failed`
+  const [oldest] = current ? outdatedVersions(current) : []
   const isUnfinished = oldest && oldest.version < (past.versionInfo?.lastConfigChangeAt ?? '')
   return isUnfinished ? `the update of ${past.id} did not finish` : undefined
 }
@@ -85,8 +86,8 @@ export interface Target {
 export async function rollbackTarget(
   masters: Masters,
   subject: string,
-  present: ReadonlyMap<string, App>,
-  versions: AsyncIterable<Past>,
+  current: ReadonlyMap<string, App>,
+  versions: AsyncIterable<PastVersion>,
   choose: string,
 ): Promise<Target> {
   const note = (text: string): void => void process.stderr.write(`note: ${clean(text)}\n`)
@@ -95,7 +96,7 @@ export async function rollbackTarget(
   const cachedRuns = async (id: string): Promise<readonly Run[]> => {
     if (!isKnown || cache.has(id)) return cache.get(id) ?? []
     try {
-      cache.set(id, await runsOf(await leaderOf(masters), id))
+      cache.set(id, await runsOf(await findLeader(masters), id))
     } catch (error) {
       if (!(error instanceof UserError)) throw error
       isKnown = false
@@ -106,7 +107,7 @@ export async function rollbackTarget(
   const definedUntil = new Map<string, string>()
   let skipped = 0
   let fallback: Target | undefined
-  const history = [present]
+  const history = [current]
   for await (const { version, until, apps } of versions) {
     history.push(apps)
     let why: string | undefined
@@ -115,18 +116,18 @@ export async function rollbackTarget(
       const key = `${app.id} ${since}`
       if (!definedUntil.has(key)) definedUntil.set(key, until)
       // A version without instances has no runs, so those of the same definition count.
-      const isStopped = app.instances === 0 && app.version !== present.get(app.id)?.version
+      const isStopped = app.instances === 0 && app.version !== current.get(app.id)?.version
       const [past, end] = isStopped
         ? [{ ...app, version: since }, definedUntil.get(key)!]
         : [app, until]
-      why ??= whyFailed(past, end, present.get(app.id), await cachedRuns(app.id))
-      const isPresent = since === present.get(app.id)?.versionInfo?.lastConfigChangeAt
-      if (!isPresent && neverRan(app, definedUntil.get(key)!, await cachedRuns(app.id)))
+      why ??= whyFailed(past, end, current.get(app.id), await cachedRuns(app.id))
+      const isCurrent = since === current.get(app.id)?.versionInfo?.lastConfigChangeAt
+      if (!isCurrent && neverRan(app, definedUntil.get(key)!, await cachedRuns(app.id)))
         why ??= `no instance of ${app.id} started`
     }
     // Past a failed release, a version equal to the current one means that the failure is already
     // rolled back.
-    if (skipped === 0 && isSameRelease(present, apps)) {
+    if (skipped === 0 && isSameRelease(current, apps)) {
       if (why === undefined) fallback ??= { version }
     } else if (why === undefined) {
       return { version, instances: scaledSince(history) }

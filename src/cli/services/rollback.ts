@@ -2,14 +2,14 @@
 
 import { UserError } from '../../base/errors.ts'
 import { defineFlags, flag } from '../../base/flags.ts'
-import { marathonOf, servicesFlags } from '../client/scheduler.ts'
-import { isSure, yesFlag } from '../shell/confirm.ts'
+import { findMarathon, servicesFlags } from '../client/scheduler.ts'
+import { confirm, yesFlag } from '../shell/confirm.ts'
 import type { Command } from '../shell/main.ts'
 import { jsonFlag, show } from '../shell/output.ts'
 import { cleanLines, table } from '../shell/table.ts'
 import { change } from './api.ts'
-import { versionMeant } from './history.ts'
-import { notAStack } from './meant.ts'
+import { resolveVersion } from './history.ts'
+import { notAStack } from './resolve.ts'
 import {
   appsOf,
   groupBodyAt,
@@ -22,10 +22,10 @@ import {
 import { follow, forced, waitFlags } from './progress.ts'
 import { rollbackTarget, type Target } from './rollback-target.ts'
 import {
-  groupHere,
+  groupOfComposeFile,
   groupNamed,
   groupVersions,
-  type Past,
+  type PastVersion,
   pastVersions,
   versionText,
 } from './stack.ts'
@@ -61,19 +61,20 @@ export const rollbackCommand: Command<typeof flags> = {
     'mesos rollback shop --list',
     'mesos rollback shop --to=2026-12-21T19:30',
   ],
-  run: async (given, { positional: [said] }) => {
-    const group = said === undefined ? await groupHere('mesos rollback') : await groupNamed(said)
-    const server = await marathonOf(given)
-    const present = await appsOf(server, group)
-    if (present.size === 0 && (await pastVersions(server, group, present).next()).done) {
+  run: async (given, { positional: [name] }) => {
+    const group =
+      name === undefined ? await groupOfComposeFile('mesos rollback') : await groupNamed(name)
+    const server = await findMarathon(given)
+    const current = await appsOf(server, group)
+    if (current.size === 0 && (await pastVersions(server, group, current).next()).done) {
       throw (
-        (await notAStack(server, said, 'mesos service rollback')) ??
+        (await notAStack(server, name, 'mesos service rollback')) ??
         new UserError('not_found', `There are no services in ${group}.`)
       )
     }
     if (given.list) {
-      const versions: Past[] = []
-      for await (const past of pastVersions(server, group, present)) versions.push(past)
+      const versions: PastVersion[] = []
+      for await (const past of pastVersions(server, group, current)) versions.push(past)
       const rows = versions.map(({ version, apps }) => [
         version,
         [...apps.values()].map(versionText).join(' '),
@@ -92,15 +93,15 @@ export const rollbackCommand: Command<typeof flags> = {
     const choose = `mesos rollback ${group.slice(1)} --to=VERSION`
     const { version, instances }: Target =
       given.to === undefined
-        ? await rollbackTarget(given, group, present, pastVersions(server, group, present), choose)
-        : { version: versionMeant(given.to, await groupVersions(server, group)) }
+        ? await rollbackTarget(given, group, current, pastVersions(server, group, current), choose)
+        : { version: resolveVersion(given.to, await groupVersions(server, group)) }
     const call = instances?.size
       ? await groupBodyAt(server, group, version, instances)
       : { version }
-    const plan = await planOf(server, group, call, present)
+    const plan = await planOf(server, group, call, current)
     const isIdle = keepsDefinitions(plan) && plan.steps.every(({ action }) => action === 'change')
     if (isIdle && plan.conflicts.length === 0) {
-      const pending = [...present.values()].filter(app => !isReady(app))
+      const pending = [...current.values()].filter(app => !isReady(app))
       const states = pending.map(app => `${app.id}: ${stateText(app)}`)
       show(given.json, { group, version, steps: [] }, () =>
         pending.length === 0
@@ -116,16 +117,16 @@ export const rollbackCommand: Command<typeof flags> = {
       { group, version, ...planJson(plan) },
       () => `Roll back to ${version}:\n${planText(plan)}`,
     )
-    if (!(await isSure(given, `${summary(plan)} in ${group} at ${server.address}`))) return 1
-    const asked = { method: 'PUT', call } as const
+    if (!(await confirm(given, `${summary(plan)} in ${group} at ${server.address}`))) return 1
+    const request = { method: 'PUT', call } as const
     const force = given.force || plan.conflicts.length > 0
-    const begun = await change(server, forced(`/v2/groups${group}`, { force }), asked)
+    const started = await change(server, forced(`/v2/groups${group}`, { force }), request)
     // Services that the rollback leaves as they are have to run, too.
-    const ids = new Set(present.keys())
+    const ids = new Set(current.keys())
     for (const { id, after } of plan.steps) {
       if (after) ids.add(id)
       else ids.delete(id)
     }
-    return follow(server, begun, [...ids], given)
+    return follow(server, started, [...ids], given)
   },
 }

@@ -54,25 +54,26 @@ export class Rollout {
    * Undefined while the change is in progress. `seen` is undefined if the scheduler did not
    * respond.
    */
-  observe(seen: Observation | undefined, nowMs: number): Verdict | undefined {
+  observe(observation: Observation | undefined, nowMs: number): Verdict | undefined {
     const { startedAtMs, timeoutMs } = this.#target
     const isLate = timeoutMs !== undefined && nowMs > startedAtMs + timeoutMs
-    const verdict = seen && this.#judge(seen, nowMs, isLate)
+    const verdict = observation && this.#evaluate(observation, nowMs, isLate)
     if (verdict) return verdict
     if (isLate) return 'timeout'
     const isStalled = timeoutMs === undefined && nowMs - this.#progressAtMs > PROGRESS_TIMEOUT_MS
     return isStalled ? 'stalled' : undefined
   }
 
-  #judge(seen: Observation, nowMs: number, isLate: boolean): Verdict | undefined {
+  #evaluate(observation: Observation, nowMs: number, isLate: boolean): Verdict | undefined {
     const { version, ids } = this.#target
-    const { deployment, apps } = seen
+    const { deployment, apps } = observation
     const changed = apps.filter(app => app.version > version)
     if (!deployment) {
       if (apps.length < ids.length) return 'replaced'
       if (!changed.every(app => isRolledBack(app, version))) return 'replaced'
     }
-    if (this.#hasProgressed(seen)) [this.#progressAtMs, this.#failingSinceMs] = [nowMs, undefined]
+    if (this.#hasProgressed(observation))
+      [this.#progressAtMs, this.#failingSinceMs] = [nowMs, undefined]
 
     const state = apps
       .map(app => `${statusOf(app).upToDate} ${app.lastTaskFailure?.timestamp}`)

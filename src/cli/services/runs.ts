@@ -3,7 +3,7 @@
 import * as v from 'valibot'
 import { flat, serviceName } from '../../services/model/ids.ts'
 import type { Server } from '../client/caller.ts'
-import { listed } from '../client/listed.ts'
+import { fetchList } from '../client/lists.ts'
 
 const FAILED = new Set(['TASK_FAILED', 'TASK_FINISHED', 'TASK_ERROR'])
 
@@ -22,6 +22,6 @@ export const hasFailed = ({ state, healthy }: Run): boolean =>
   FAILED.has(state) || healthy === false
 
 export async function runsOf(master: Server, id: string): Promise<readonly Run[]> {
-  const rows = await listed(master, 'tasks', `${flat(id)}.`, Run)
+  const rows = await fetchList(master, 'tasks', `${flat(id)}.`, Run)
   return rows?.filter(({ name }) => name === serviceName(id)) ?? []
 }

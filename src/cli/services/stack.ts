@@ -22,7 +22,7 @@ export async function groupNamed(name: string): Promise<string> {
  * The group of the Compose file in this directory. The file need not be deployable: its variables
  * may have been set only for `mesos deploy`.
  */
-export async function groupHere(command: string): Promise<string> {
+export async function groupOfComposeFile(command: string): Promise<string> {
   const id = (await composeFile({})).groupId()
   if (id !== undefined) return id
   throw new UserError(
@@ -32,7 +32,7 @@ export async function groupHere(command: string): Promise<string> {
   )
 }
 
-export interface Past {
+export interface PastVersion {
   readonly version: string
   /** The version that followed it. */
   readonly until: string
@@ -52,11 +52,11 @@ export const versionText = ({ id, version }: App): string =>
 export async function* pastVersions(
   server: Server,
   group: string,
-  present: ReadonlyMap<string, App>,
-): AsyncGenerator<Past, undefined> {
+  current: ReadonlyMap<string, App>,
+): AsyncGenerator<PastVersion, undefined> {
   const keyOf = (apps: ReadonlyMap<string, App>): string =>
     [...apps.values()].map(versionText).toSorted().join(' ')
-  let last = keyOf(present)
+  let last = keyOf(current)
   let until = ''
   for (const version of await groupVersions(server, group)) {
     const apps = await appsOf(server, group, version)

@@ -69,18 +69,18 @@ export const outdatedVersions = (app: App): Status['versions'] =>
 
 /** The programs that still run, and the desired one: `web:1 (2 running) → web:2 (0 running)`. */
 export function programsOf(app: App): string {
-  const wanted = programOf(app)
+  const desired = programOf(app)
   const outdated = outdatedVersions(app)
-  if (outdated.length === 0) return wanted
+  if (outdated.length === 0) return desired
   const old = outdated.map(({ version, instances, image, ...command }) => {
     const program = programOf(image === undefined ? command : { container: { docker: { image } } })
-    return `${program === wanted ? `version ${version}` : program} (${instances} running)`
+    return `${program === desired ? `version ${version}` : program} (${instances} running)`
   })
   const current = statusOf(app).versions.reduce(
     (sum, { isCurrent, instances }) => sum + (isCurrent ? instances : 0),
     0,
   )
-  return `${old.join(', ')} → ${wanted} (${current} running)`
+  return `${old.join(', ')} → ${desired} (${current} running)`
 }
 
 /** With `nowMs`, it also mentions a failure from which the service has recovered. */

@@ -27,14 +27,14 @@ const listOf = (name: string): List | undefined => LIST_OF[name.toLowerCase()]
 
 /** Completes the name of a command. `before`: the words between `mesos` and the cursor. Undefined if a command is there already. */
 export function nextName(names: readonly string[], before: readonly string[]): Next | undefined {
-  const said = before[0] === 'help' ? before.slice(1) : before
-  const isNamed = names.some(name => name === said.slice(0, name.split(' ').length).join(' '))
-  const start = said.map(word => `${word} `).join('')
-  const below = names.filter(name => name.startsWith(start)).map(name => name.slice(start.length))
-  if (below.length === 0 || (isNamed && said.length > 0 && below.every(name => name === ''))) {
+  const typed = before[0] === 'help' ? before.slice(1) : before
+  const isNamed = names.some(name => name === typed.slice(0, name.split(' ').length).join(' '))
+  const start = typed.map(word => `${word} `).join('')
+  const rest = names.filter(name => name.startsWith(start)).map(name => name.slice(start.length))
+  if (rest.length === 0 || (isNamed && typed.length > 0 && rest.every(name => name === ''))) {
     return undefined
   }
-  const words = [...new Set(below.map(name => name.split(' ')[0]!))]
+  const words = [...new Set(rest.map(name => name.split(' ')[0]!))]
   return { prefix: '', words: before.length === 0 ? [...words, 'help'] : words }
 }
 
@@ -60,8 +60,9 @@ export function nextArgument(
     const { type } = (flagName === undefined ? undefined : flags[flagName]) ?? {}
     return type !== undefined && type !== 'boolean'
   }
-  const place = before.filter((word, i) => !word.startsWith('-') && !isValue(i)).length
-  const argument = positionals[place] ?? (positionals.at(-1)?.rest ? positionals.at(-1) : undefined)
+  const position = before.filter((word, i) => !word.startsWith('-') && !isValue(i)).length
+  const argument =
+    positionals[position] ?? (positionals.at(-1)?.rest ? positionals.at(-1) : undefined)
   return { prefix: '', words: argument?.values ?? [], list: listOf(argument?.name ?? '') }
 }
 

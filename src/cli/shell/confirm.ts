@@ -17,22 +17,22 @@ export const yesFlag = {
  * Whether the user confirms. `action` completes a sentence that begins with "This": `destroys
  * volume 'x'`. Throws a `UserError` without a terminal.
  */
-export async function isSure(
+export async function confirm(
   { yes }: { readonly yes: boolean },
-  what: string,
+  action: string,
   { stdin, stderr }: Pick<typeof process, 'stdin' | 'stderr'> = process,
 ): Promise<boolean> {
   if (yes) return true
   if (!stdin.isTTY || !stderr.isTTY) {
     throw new UserError(
       'invalid_flags',
-      `Nothing was changed: confirmation is required, but there is no terminal. This ${what}.`,
+      `Nothing was changed: confirmation is required, but there is no terminal. This ${action}.`,
       { hint: "Pass '--yes' to confirm." },
     )
   }
   const terminal = createInterface({ input: stdin, output: stderr })
   try {
-    const answer = await terminal.question(clean(`This ${what}. Continue? [y/N] `))
+    const answer = await terminal.question(clean(`This ${action}. Continue? [y/N] `))
     if (/^\s*y(es)?\s*$/i.test(answer)) return true
     stderr.write('Nothing was changed.\n')
     return false

@@ -19,7 +19,7 @@ export interface Command<F extends Flags> extends CommandHelp {
   /** Errors in the combination of values, in the form of `parseFlags`. */
   check?(this: void, values: FlagValues<F>, positional: readonly string[]): readonly string[]
   /** Exit status after a refused command line or a `UserError`, for commands where 1 has another meaning. Default 1. */
-  readonly trouble?: number
+  readonly errorStatus?: number
   /** Whether master addresses and credentials are read from the user's configuration file. Implied for all commands with `masterFlag`. */
   readonly isClient?: boolean
   /** Another prefix than `MESOS_` that environment variables may have, for compatibility with another program: `MARATHON_`. */
@@ -64,7 +64,7 @@ async function status<F extends Flags>(
   command: Command<F>,
   argv: readonly string[],
 ): Promise<number> {
-  const { name, flags, foreign, positionals = [], trouble = 1, short = {} } = command
+  const { name, flags, foreign, positionals = [], errorStatus = 1, short = {} } = command
   const words = command.hasHyphens ? withUnderscores(flags, argv) : argv
   // Flags are read again with the configuration file, but a pipe such as `file:///dev/fd/63` can be read only once.
   const files = new Map<string, Buffer>()
@@ -94,11 +94,11 @@ async function status<F extends Flags>(
     const errors = parsed.ok
       ? (command.check?.(parsed.values, parsed.positional) ?? [])
       : parsed.errors
-    if (!parsed.ok || errors.length > 0) return refuse(name, errors, trouble)
+    if (!parsed.ok || errors.length > 0) return usageError(name, errors, errorStatus)
     return await command.run(parsed.values, parsed)
   } catch (error) {
     process.stderr.write(`${name}: ${cleanLines(describeError(error))}\n`)
-    return trouble
+    return errorStatus
   }
 }
 
@@ -116,7 +116,7 @@ function print(text: string): number {
   return 0
 }
 
-function refuse(name: string, errors: readonly string[], trouble: number): number {
+function usageError(name: string, errors: readonly string[], trouble: number): number {
   for (const error of errors) process.stderr.write(`${name}: ${error}\n`)
   process.stderr.write(`Try '${name} --help'.\n`)
   return trouble

@@ -25,7 +25,7 @@ export function show(json: boolean, value: unknown, text: () => string): void {
 }
 
 /** Whether output to the stream may use colours and redraw lines: only in a terminal, and never with NO_COLOR. */
-export function isLively(
+export function isInteractive(
   { isTTY }: { readonly isTTY?: boolean } = process.stdout,
   env: Readonly<Record<string, string | undefined>> = process.env,
 ): boolean {

@@ -34,8 +34,8 @@ export function withUnderscores(
 ): string[] {
   const end = argv.includes('--') ? argv.indexOf('--') : argv.length
   return argv.map((word, i) => {
-    const [said = '', name = ''] = /^--([a-z]+(?:-[a-z]+)+)(?==|$)/.exec(word) ?? []
+    const [match = '', name = ''] = /^--([a-z]+(?:-[a-z]+)+)(?==|$)/.exec(word) ?? []
     const known = name.replaceAll('-', '_')
-    return i < end && Object.hasOwn(flags, known) ? `--${known}${word.slice(said.length)}` : word
+    return i < end && Object.hasOwn(flags, known) ? `--${known}${word.slice(match.length)}` : word
   })
 }

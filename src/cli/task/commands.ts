@@ -7,16 +7,16 @@ import { defineFlags, flag } from '../../base/flags.ts'
 import { message } from '../../messages/schema.ts'
 import type { Command } from '../shell/main.ts'
 import { clientFlags } from '../client/client-flags.ts'
-import { authorizationAtAgents } from '../client/authorization.ts'
-import { leaderOf } from '../client/caller.ts'
-import { everyTask } from '../client/meant.ts'
-import { TASK as ANY_TASK } from '../desk/task-flags.ts'
+import { agentAuthorization } from '../client/authorization.ts'
+import { findLeader } from '../client/caller.ts'
+import { allTasks } from '../client/resolve.ts'
+import { TASK as ANY_TASK } from './flags.ts'
 import { jsonFlag, show } from '../shell/output.ts'
 import { table } from '../shell/table.ts'
 import { shellStatus } from '../shell/task-end.ts'
-import { AgentCalls } from './agent-calls.ts'
-import { passInput, passOutput, requireTerminal, windowSize } from './conversation.ts'
-import { runningTask } from './find-task.ts'
+import { AgentCalls } from './session/agent-calls.ts'
+import { passInput, passOutput, requireTerminal, windowSize } from './session/stdio.ts'
+import { runningTask } from './session/find-task.ts'
 
 const TASK = { ...ANY_TASK, required: true }
 
@@ -41,7 +41,7 @@ export const listCommand: Command<typeof listFlags> = {
   short: { a: 'all' },
   examples: ['mesos task list --all'],
   run: async flags => {
-    const tasks = await everyTask(await leaderOf(flags), Row)
+    const tasks = await allTasks(await findLeader(flags), Row)
     const shown = flags.all ? tasks : tasks.filter(({ state }) => state === 'TASK_RUNNING')
     show(flags.json, shown, () => (shown.length === 0 ? NO_TASKS : tableOf(shown)))
     return 0
@@ -88,7 +88,7 @@ export const execCommand: Command<typeof execFlags> = {
   run: async (flags, { positional: [id = '', program = '', ...args] }) => {
     if (flags.tty) requireTerminal()
     const { containerId: parent, address } = await runningTask(flags, id)
-    const calls = new AgentCalls({ address, authorization: authorizationAtAgents(flags) })
+    const calls = new AgentCalls({ address, authorization: agentAuthorization(flags) })
     const containerId = { value: randomUUID(), parent }
     const output = await calls.output({
       type: 'LAUNCH_NESTED_CONTAINER_SESSION',
@@ -137,7 +137,7 @@ export const attachCommand: Command<typeof attachFlags> = {
   examples: ['mesos task attach shell.1', 'mesos task attach --no-stdin web.1'],
   run: async (flags, { positional: [id = ''] }) => {
     const { containerId, address } = await runningTask(flags, id)
-    const calls = new AgentCalls({ address, authorization: authorizationAtAgents(flags) })
+    const calls = new AgentCalls({ address, authorization: agentAuthorization(flags) })
     const output = await calls.output({
       type: 'ATTACH_CONTAINER_OUTPUT',
       attach_container_output: { container_id: containerId },

@@ -3,12 +3,12 @@
 import { messageOf, UserError } from '../../base/errors.ts'
 import { defineFlags, flag } from '../../base/flags.ts'
 import { clientFlags } from '../client/client-flags.ts'
-import { leaderOf, type Server } from '../client/caller.ts'
-import { answerOf, refusal } from '../client/http-answer.ts'
-import { hasEnded, type MeantTask, taskMeant } from '../client/meant.ts'
+import { findLeader, type Server } from '../client/caller.ts'
+import { sendRequest, statusError } from '../client/request.ts'
+import { hasEnded, type ResolvedTask, resolveTask } from '../client/resolve.ts'
 import { endText } from '../shell/task-end.ts'
-import { taskNow } from '../client/whole-task.ts'
-import { TASK } from '../desk/task-flags.ts'
+import { fetchTask } from '../client/task-details.ts'
+import { TASK } from './flags.ts'
 import type { Command } from '../shell/main.ts'
 import { jsonFlag, show } from '../shell/output.ts'
 import { clean } from '../shell/table.ts'
@@ -25,7 +25,7 @@ const flags = defineFlags({
   }),
 })
 
-const ASK_MS = 300
+const POLL_MS = 300
 
 export const killCommand: Command<typeof flags> = {
   name: 'mesos task kill',
@@ -35,18 +35,18 @@ export const killCommand: Command<typeof flags> = {
   positionals: [{ ...TASK, required: true, rest: true }],
   examples: ['mesos task kill web.1', 'mesos task kill --wait --grace=5secs web.1 web.2'],
   run: async (values, { positional }) => {
-    const master = await leaderOf(values)
+    const master = await findLeader(values)
     // If a name is wrong, nothing is killed.
-    const tasks = await Promise.all(positional.map(said => taskMeant(master, said)))
+    const tasks = await Promise.all(positional.map(said => resolveTask(master, said)))
     let status = 0
     await Promise.all(
       tasks.map(async task => {
         try {
           const note = await kill(master, task, values.grace)
-          const told: Said = { said: note || `${task.id}: kill requested` }
-          const { said, state } = values.wait ? await endOf(master, task) : told
-          const done = { framework_id: task.framework_id, task_id: task.id, state, message: said }
-          show(values.json, done, () => `${clean(said)}\n`)
+          const requested: KillResult = { message: note || `${task.id}: kill requested` }
+          const { message, state } = values.wait ? await waitForEnd(master, task) : requested
+          const done = { framework_id: task.framework_id, task_id: task.id, state, message }
+          show(values.json, done, () => `${clean(message)}\n`)
         } catch (error) {
           if (!(error instanceof UserError)) throw error
           status = 1
@@ -59,32 +59,36 @@ export const killCommand: Command<typeof flags> = {
 }
 
 /** Resolves with the master's note on the kill, which may be empty. */
-async function kill(master: Server, task: MeantTask, graceMs: number | undefined): Promise<string> {
+async function kill(
+  master: Server,
+  task: ResolvedTask,
+  graceMs: number | undefined,
+): Promise<string> {
   const form = {
     framework: task.framework_id,
     task: task.id,
     ...(graceMs !== undefined && { grace: String(graceMs / 1_000) }),
   }
-  const answer = await answerOf(master, '/kill', { form })
-  const text = answer.text.trim()
-  if (answer.status === 202) return text
-  if (answer.status === 409) throw new UserError('conflict', text)
-  throw refusal(`The master at ${master.address}`, answer)
+  const response = await sendRequest(master, '/kill', { form })
+  const text = response.text.trim()
+  if (response.status === 202) return text
+  if (response.status === 409) throw new UserError('conflict', text)
+  throw statusError(`The master at ${master.address}`, response)
 }
 
-interface Said {
-  readonly said: string
+interface KillResult {
+  readonly message: string
   readonly state?: string
 }
 
-async function endOf(master: Server, task: MeantTask): Promise<Said> {
+async function waitForEnd(master: Server, task: ResolvedTask): Promise<KillResult> {
   for (;;) {
-    const now = await taskNow(master, task)
-    if (!now) return { said: `Task '${task.id}' is gone.` }
+    const now = await fetchTask(master, task)
+    if (!now) return { message: `Task '${task.id}' is gone.` }
     if (hasEnded(now)) {
       const end = now.statuses.findLast(hasEnded) ?? now
-      return { said: endText(now.id, end), state: end.state }
+      return { message: endText(now.id, end), state: end.state }
     }
-    await new Promise(resolve => setTimeout(resolve, ASK_MS))
+    await new Promise(resolve => setTimeout(resolve, POLL_MS))
   }
 }

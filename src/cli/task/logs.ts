@@ -3,9 +3,9 @@
 import { defineFlags, flag } from '../../base/flags.ts'
 import { followTask } from '../client/follow-task.ts'
 import { endText, taskExitStatus } from '../shell/task-end.ts'
-import { hasEnded } from '../client/meant.ts'
-import { JsonLines } from '../desk/json-lines.ts'
-import { checkTask, outputMeant, TASK, taskFlags } from '../desk/task-flags.ts'
+import { hasEnded } from '../client/resolve.ts'
+import { JsonLines } from '../shell/json-lines.ts'
+import { checkTask, resolveOutput, TASK, taskFlags } from './flags.ts'
 import type { Command } from '../shell/main.ts'
 import { jsonFlag } from '../shell/output.ts'
 import { clean } from '../shell/table.ts'
@@ -47,7 +47,7 @@ export const logsCommand: Command<typeof flags> = {
     const { lines, only, follow } = values
     const notice = (text: string): void =>
       void process.stderr.write(`mesos task logs: ${clean(text)}\n`)
-    const sandbox = await outputMeant(values, positional, notice)
+    const sandbox = await resolveOutput(values, positional, notice)
     const objects = new JsonLines()
     const files = STREAMS.filter(path => (only ?? path) === path).map(path => ({
       path,

@@ -6,10 +6,10 @@ import { addressOf, parsePid } from '../../actors/pid.ts'
 import { seconds } from '../../base/duration.ts'
 import { messageOf, UserError } from '../../base/errors.ts'
 import { VolumeUsage } from '../../messages/holding.ts'
-import { agentsAt, type ListedAgent } from '../client/agents.ts'
-import { authorizationAtAgents } from '../client/authorization.ts'
+import { listAgents, type ListedAgent } from '../client/agents.ts'
+import { agentAuthorization } from '../client/authorization.ts'
 import type { Caller, Server } from '../client/caller.ts'
-import { noAnswer, readFrom, refusal } from '../client/http-answer.ts'
+import { connectionError, fetchJson, statusError } from '../client/request.ts'
 import type { Volume } from './inventory.ts'
 
 /** A transfer may take any time; TCP keep-alive detects an agent that has vanished. */
@@ -19,7 +19,7 @@ type Named = Pick<Volume, 'id' | 'role'>
 
 export function serverOf({ pid }: ListedAgent, caller: Caller): Server | undefined {
   const parsed = parsePid(pid)
-  return parsed && { address: addressOf(parsed), authorization: authorizationAtAgents(caller) }
+  return parsed && { address: addressOf(parsed), authorization: agentAuthorization(caller) }
 }
 
 /** Undefined if the agent is not registered. */
@@ -28,13 +28,13 @@ export async function agentServer(
   agentId: string,
   caller: Caller,
 ): Promise<Server | undefined> {
-  const [agent] = await agentsAt(leader, agentId)
+  const [agent] = await listAgents(leader, agentId)
   return agent && serverOf(agent, caller)
 }
 
 /** Resolves with a function that gives the bytes that a volume of this agent uses. */
 export async function usageAt(agent: Server): Promise<(volume: Named) => number | undefined> {
-  const { volumes } = await readFrom(agent, '/volumes', VolumeUsage, {
+  const { volumes } = await fetchJson(agent, '/volumes', VolumeUsage, {
     expected: 'a list of volumes',
   })
   return ({ id, role }) => volumes.find(each => each.id === id && each.role === role)?.used_bytes
@@ -83,7 +83,7 @@ async function stream(
   sent.setSocketKeepAlive(true, KEEP_ALIVE_MS)
   const response = await new Promise<IncomingMessage>((resolve, reject) => {
     const fail = (error: unknown): void =>
-      reject(error instanceof UserError ? error : noAnswer(address, error))
+      reject(error instanceof UserError ? error : connectionError(address, error))
     sent.on('response', resolve).on('error', fail)
     if (body) pipeline(body, sent).catch(fail)
     else sent.end()
@@ -102,5 +102,5 @@ async function stream(
       hint: 'Upgrade the agent.',
     })
   }
-  throw refusal(`The agent at ${address}`, { status, text })
+  throw statusError(`The agent at ${address}`, { status, text })
 }

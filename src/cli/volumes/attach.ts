@@ -67,14 +67,14 @@ export const attachCommand: Command<typeof flags> = {
     show(
       given.json,
       { volume: id, ...slot, former: former?.id },
-      () => `${clean(`Volume ${id} is now '${fullName(slot)}'.`)}\n${keptText(former)}`,
+      () => `${clean(`Volume ${id} is now '${fullName(slot)}'.`)}\n${previousVolumeText(former)}`,
     )
     return 0
   },
 }
 
 /** Describes the volume that was replaced. */
-export function keptText(former: Volume | undefined): string {
+export function previousVolumeText(former: Volume | undefined): string {
   if (!former) return ''
   const { id, agentId, hostname, holding, managed } = former
   const attach = `mesos volume attach '${id}' --replica=${managed?.replica}`

@@ -5,13 +5,13 @@ import { UserError } from '../../base/errors.ts'
 import { defineFlags, flag } from '../../base/flags.ts'
 import { Holdings } from '../../messages/holding.ts'
 import { OperationList } from '../../messages/operation-list.ts'
-import { agentsAt } from '../client/agents.ts'
+import { listAgents } from '../client/agents.ts'
 import type { Masters, Server } from '../client/caller.ts'
-import { readFromMaster } from '../client/http-answer.ts'
-import { tellMaster } from '../client/operator-call.ts'
-import { reservedAt } from '../client/reserved-at.ts'
+import { readFromMaster } from '../client/request.ts'
+import { callMaster } from '../client/operator-call.ts'
+import { fetchReserved } from '../client/reservations.ts'
 import { servicesFlags } from '../client/scheduler.ts'
-import { isSure, yesFlag } from '../shell/confirm.ts'
+import { confirm, yesFlag } from '../shell/confirm.ts'
 import type { Command } from '../shell/main.ts'
 import { jsonFlag, show } from '../shell/output.ts'
 import { clean } from '../shell/table.ts'
@@ -61,7 +61,7 @@ export const destroyCommand: Command<typeof flags> = {
     const service = serviceOf(volume)
     const then = service ? `; service ${service} then starts on a new, empty volume` : ''
     const what = `destroys volume ${labelOf(volume)} with all data in it${then}`
-    if (!(await isSure(given, what))) return 1
+    if (!(await confirm(given, what))) return 1
     const state = managed
       ? await destroyByScheduler(requireScheduler(inventory), volume, given.force)
       : await destroyByMaster(given, inventory.leader, volume)
@@ -102,8 +102,8 @@ async function destroyByScheduler(
 
 async function destroyByMaster(masters: Masters, leader: Server, volume: Volume): Promise<Outcome> {
   const { id, agentId, role } = volume
-  const reserved = await reservedAt(leader, agentId, role)
-  await tellMaster(masters, {
+  const reserved = await fetchReserved(leader, agentId, role)
+  await callMaster(masters, {
     type: 'DESTROY_VOLUMES',
     destroy_volumes: {
       agent_id: { value: agentId },
@@ -123,7 +123,7 @@ async function destroyByMaster(masters: Masters, leader: Server, volume: Volume)
   const isKept = holdings.some(
     each => each.agent_id === agentId && each.role === role && each.volume === id,
   )
-  if (!isKept && (await agentsAt(leader, agentId)).length > 0) return 'destroyed'
+  if (!isKept && (await listAgents(leader, agentId)).length > 0) return 'destroyed'
   throw new UserError('conflict', `The agent has not destroyed volume ${labelOf(volume)}.`, {
     hint: 'Check that the agent is reachable, and check its log.',
   })

@@ -4,9 +4,9 @@
 import { messageOf, UserError } from '../../base/errors.ts'
 import { flag } from '../../base/flags.ts'
 import { type Holding, Holdings } from '../../messages/holding.ts'
-import { leaderOf, type Masters, type Server } from '../client/caller.ts'
-import { readFromMaster } from '../client/http-answer.ts'
-import { marathonOf } from '../client/scheduler.ts'
+import { findLeader, type Masters, type Server } from '../client/caller.ts'
+import { readFromMaster } from '../client/request.ts'
+import { findMarathon } from '../client/scheduler.ts'
 import { clean } from '../shell/table.ts'
 import { listVolumes, type ServiceVolume } from './scheduler.ts'
 
@@ -32,7 +32,7 @@ export interface Inventory {
 export type InventoryFlags = Masters & { readonly marathon?: string | undefined }
 
 export async function inventoryOf(flags: InventoryFlags): Promise<Inventory> {
-  const leader = await leaderOf(flags)
+  const leader = await findLeader(flags)
   const { holdings } = await readFromMaster(leader, '/holdings', Holdings)
   const found = await schedulerVolumes(flags)
   return { leader, scheduler: found?.scheduler, volumes: merged(holdings, found?.volumes ?? []) }
@@ -42,7 +42,7 @@ async function schedulerVolumes(
   flags: InventoryFlags,
 ): Promise<{ scheduler: Server; volumes: readonly ServiceVolume[] } | undefined> {
   try {
-    const scheduler = await marathonOf(flags)
+    const scheduler = await findMarathon(flags)
     const volumes = await listVolumes(scheduler)
     return volumes && { scheduler, volumes }
   } catch (error) {

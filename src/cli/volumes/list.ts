@@ -3,11 +3,11 @@
 import { messageOf } from '../../base/errors.ts'
 import { defineFlags } from '../../base/flags.ts'
 import type { Holding } from '../../messages/holding.ts'
-import { agentsAt } from '../client/agents.ts'
+import { listAgents } from '../client/agents.ts'
 import type { Caller } from '../client/caller.ts'
 import { servicesFlags } from '../client/scheduler.ts'
 import { agentCredentials } from '../client/settings.ts'
-import { bytesText } from '../desk/words.ts'
+import { bytesText } from '../shell/units.ts'
 import type { Command } from '../shell/main.ts'
 import { jsonFlag, show } from '../shell/output.ts'
 import { clean, table } from '../shell/table.ts'
@@ -59,7 +59,7 @@ async function usedBytes(
   // master are not sent to all of them.
   const isTrusted = (caller.cluster_secret ?? agentCredentials(caller.principal)) !== undefined
   const used = new Map<Volume, number>()
-  const agents = (await agentsAt(leader)).values()
+  const agents = (await listAgents(leader)).values()
   const work = async (): Promise<void> => {
     for (const agent of agents) {
       const own = volumes.filter(({ holding }) => holding?.agent_id === agent.id)

@@ -7,13 +7,13 @@ import { megabytes } from '../../base/bytes.ts'
 import { messageOf, UserError } from '../../base/errors.ts'
 import { defineFlags, flag, type FlagValues } from '../../base/flags.ts'
 import type { Server } from '../client/caller.ts'
-import { agentMeant } from '../client/meant.ts'
+import { resolveAgent } from '../client/resolve.ts'
 import { servicesFlags } from '../client/scheduler.ts'
 import type { Command } from '../shell/main.ts'
 import { jsonFlag, show } from '../shell/output.ts'
 import { clean } from '../shell/table.ts'
 import { agentServer, upload, usageAt } from './agent.ts'
-import { keptText } from './attach.ts'
+import { previousVolumeText } from './attach.ts'
 import {
   forceFlag,
   fullName,
@@ -66,7 +66,7 @@ export const restoreCommand: Command<typeof flags> = {
     }
     const inventory = await inventoryOf(given)
     const { leader, volumes } = inventory
-    const agentId = given.agent && (await agentMeant(leader, given.agent)).id
+    const agentId = given.agent && (await resolveAgent(leader, given.agent)).id
     const all = matchingVolumes(text, volumes, true)
     const matches = all.filter(each => each.managed ?? each.agentId === (agentId ?? each.agentId))
     const present = all.length > 0 || !inventory.scheduler ? onlyVolume(text, matches) : undefined
@@ -170,7 +170,8 @@ async function replace(
       former: former?.id,
       state: 'restored',
     },
-    () => `${clean(`Volume '${fullName(slot)}' is restored on ${host}.`)}\n${keptText(former)}`,
+    () =>
+      `${clean(`Volume '${fullName(slot)}' is restored on ${host}.`)}\n${previousVolumeText(former)}`,
   )
 }
 

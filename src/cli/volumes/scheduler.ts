@@ -3,8 +3,8 @@
 import * as v from 'valibot'
 import { seconds } from '../../base/duration.ts'
 import type { Server } from '../client/caller.ts'
-import { answerOf, type Asked, understood } from '../client/http-answer.ts'
-import { NO_MARATHON, refused } from '../services/api.ts'
+import { sendRequest, type RequestOptions, parseResponse } from '../client/request.ts'
+import { EXPECTED_MARATHON, schedulerError } from '../services/api.ts'
 
 const ServiceVolume = v.object({
   id: v.string(),
@@ -38,14 +38,16 @@ async function get<T>(
   path: string,
   schema: v.GenericSchema<unknown, T>,
 ): Promise<T | undefined> {
-  const answer = await answerOf(server, path)
-  return answer.status === 404 ? undefined : understood(server, answer, schema, NO_MARATHON)
+  const response = await sendRequest(server, path)
+  return response.status === 404
+    ? undefined
+    : parseResponse(server, response, schema, EXPECTED_MARATHON)
 }
 
-async function send(server: Server, path: string, asked: Asked): Promise<string> {
-  const answer = await answerOf(server, path, asked)
-  if (answer.status >= 300) throw refused(server, answer)
-  return answer.text
+async function send(server: Server, path: string, options: RequestOptions): Promise<string> {
+  const response = await sendRequest(server, path, options)
+  if (response.status >= 300) throw schedulerError(server, response)
+  return response.text
 }
 
 /** Undefined if the scheduler is too old to have the route. */
@@ -60,7 +62,7 @@ export async function createVolume(
   call: Pick<ServiceVolume, 'name' | 'agentId' | 'size'>,
 ): Promise<ServiceVolume> {
   const text = await send(server, '/v2/volumes', { call })
-  return understood(server, { status: 200, text }, One, NO_MARATHON).volume
+  return parseResponse(server, { status: 200, text }, One, EXPECTED_MARATHON).volume
 }
 
 export async function attachVolume(

@@ -4,9 +4,9 @@ import { createSocket, Socket as Datagrams } from 'node:dgram'
 import { once } from 'node:events'
 import { connect } from 'node:net'
 import t, { type Test } from 'tap'
-import { framed, listenForQuestions } from '../../../src/cli/names/dns-sockets.ts'
-import { defaultAccount } from '../../../src/cli/names/proxy-file.ts'
-import { forwardTo } from '../../../src/cli/names/resolvers.ts'
+import { framed, listenForQueries } from '../../../src/cli/dns/dns-sockets.ts'
+import { defaultAccount } from '../../../src/cli/dns/proxy-file.ts'
+import { forwardTo } from '../../../src/cli/dns/resolvers.ts'
 import { replace } from '../here.ts'
 import { until } from '../running.ts'
 
@@ -15,7 +15,7 @@ const QUERY = Buffer.alloc(12, 1)
 const LONG_MS = 60_000
 
 async function echoServer(t: Test, at: string): Promise<number> {
-  const server = await listenForQuestions({ ip: at, port: 0 }, (message, _, reply) => {
+  const server = await listenForQueries({ ip: at, port: 0 }, (message, _, reply) => {
     setImmediate(() => reply(message))
   })
   t.teardown(() => server.close())
@@ -42,7 +42,7 @@ t.test('a query from port 0 is dropped, and a late reply is harmless', async t =
     return bind.apply(this, args as never)
   })
   const replies: ((answer: Uint8Array) => void)[] = []
-  const server = await listenForQuestions({ ip, port: 0 }, (_, __, reply) => replies.push(reply))
+  const server = await listenForQueries({ ip, port: 0 }, (_, __, reply) => replies.push(reply))
   for (const port of [0, server.port]) sockets[0]!.emit('message', QUERY, { address: ip, port })
   t.equal(replies.length, 1)
   server.close()

@@ -2,8 +2,8 @@
 
 import t, { type Test } from 'tap'
 import { COMMANDS } from '../../../src/cli/commands.ts'
-import { taskMeant } from '../../../src/cli/client/meant.ts'
-import { serviceMeant } from '../../../src/cli/services/meant.ts'
+import { resolveTask } from '../../../src/cli/client/resolve.ts'
+import { resolveService } from '../../../src/cli/services/resolve.ts'
 import { downCommand, removeCommand } from '../../../src/cli/services/remove.ts'
 import { rollbackCommand } from '../../../src/cli/services/rollback.ts'
 import type { Volume } from '../../../src/cli/volumes/inventory.ts'
@@ -55,7 +55,7 @@ t.test(
     const { script, address } = await scripted(t, [], {})
     const resolve = (query: string, ids: readonly string[], isExact = false) => {
       script['GET /v2/apps'] = { apps: ids.map(id => ({ id, instances: 1, version: '' })) }
-      return serviceMeant({ address }, query, { isExact }).then(({ id }) => id, failureOf)
+      return resolveService({ address }, query, { isExact }).then(({ id }) => id, failureOf)
     }
     t.equal(await resolve('shop-web', ['/shop/web', '/shop-web']), '/shop-web')
     t.equal(await resolve('/web', ['/shop/web', '/web']), '/web')
@@ -90,7 +90,7 @@ t.test('a task is found by the spellings of its service', async t => {
       const rows = tasks.filter(({ id, name }) => words.every(w => `${id} ${name}`.includes(w)))
       return { total: rows.length, rows }
     }
-    return taskMeant({ address }, query).then(({ id }) => id, failureOf)
+    return resolveTask({ address }, query).then(({ id }) => id, failureOf)
   }
   const [web, admin] = [task('/shop/web', 1), task('/shop/web-admin', 1)]
   const crashed = [task('/shop/web', 2, 10), task('/shop/web', 3, 20)]

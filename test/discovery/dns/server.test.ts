@@ -8,8 +8,8 @@ import { systemRuntime } from '../../../src/actors/system-runtime.ts'
 import { bodyText } from '../../../src/actors/http.ts'
 import { silentLogger } from '../../../src/base/log.ts'
 import { SeededRandom } from '../../../src/base/random.ts'
-import { framed, listenForQuestions } from '../../../src/cli/names/dns-sockets.ts'
-import { forwardTo } from '../../../src/cli/names/resolvers.ts'
+import { framed, listenForQueries } from '../../../src/cli/dns/dns-sockets.ts'
+import { forwardTo } from '../../../src/cli/dns/resolvers.ts'
 import { answer } from '../../../src/discovery/dns/answer.ts'
 import { type Query, readQuery } from '../../../src/discovery/dns/query.ts'
 import { groupsOf, writeReply } from '../../../src/discovery/dns/reply.ts'
@@ -129,7 +129,7 @@ async function serve(t: Test, options: Partial<DnsServiceOptions> = {}) {
     )
   })
   runtime.delegate = 'names'
-  const server = await listenForQuestions({ ip: IP, port: 0 }, inlets.query)
+  const server = await listenForQueries({ ip: IP, port: 0 }, inlets.query)
   t.teardown(async () => {
     server.close()
     await runtime.shutdown()

@@ -6,7 +6,7 @@ import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import t from 'tap'
 import { silentLogger } from '../../../src/base/log.ts'
-import { ProxyFile } from '../../../src/cli/names/proxy-file.ts'
+import { ProxyFile } from '../../../src/cli/dns/proxy-file.ts'
 import { atOnce } from '../../../src/base/steps.ts'
 import { type App, readApps } from '../../../src/discovery/haproxy/apps.ts'
 import {

@@ -10,7 +10,7 @@ import { decodeText } from '../../../base/text.ts'
 import type { Runtime } from '../../../actors/runtime/runtime.ts'
 import { systemRuntime } from '../../../actors/system-runtime.ts'
 import type { Command } from '../../shell/main.ts'
-import { ownNames } from '../../servers/own-names.ts'
+import { allowedHostNames } from '../../servers/host-names.ts'
 import { addresses } from '../../servers/server.ts'
 import { type Append, appendAll, fillings, openWriter } from './appends.ts'
 import { Lines } from '../lines.ts'
@@ -116,7 +116,7 @@ async function startRuntime(values: Values): Promise<Runtime> {
     ...(values.cluster_secret !== undefined && { trust: { secret: values.cluster_secret } }),
   })
   runtime.installFirewall(values.firewall_rules ?? {})
-  runtime.installHostNames(ownNames(values))
+  runtime.installHostNames(allowedHostNames(values))
   return runtime
 }
 

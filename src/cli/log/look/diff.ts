@@ -33,7 +33,7 @@ export const diffCommand: Command<typeof flags> = {
     'mesos-log diff /var/lib/mesos-1 /var/lib/mesos-2',
     'mesos-log diff /var/lib/mesos-1@17 /var/lib/mesos-2@17',
   ],
-  trouble: 2,
+  errorStatus: 2,
   check: checkSides,
   run: async (values, { positional }) => {
     const [a, b] = await Promise.all([
