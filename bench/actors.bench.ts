@@ -33,12 +33,17 @@ const RING_HOPS = 10_000
 const SPAWNED = 1_000_000
 const REMOTE_NOTES = 500_000
 const ECHOES = 5_000
-/** About the size of a question of `ask_one` on the wire. Its answer is shorter, while the yardstick sends all bytes back. */
+/**
+ * About the size of an `ask_one` request on the wire. Its response is shorter, while the baseline
+ * echoes all bytes.
+ */
 const ECHO_BYTES = 56
 const CALLERS = 256
 const ASKERS = 64
 const CALLS_MADE = 51_200
-/** How many messages and questions `@effect/cluster` gets. They are fewer, so that both runs take about the same time. */
+/**
+ * `@effect/cluster` gets fewer messages and requests, so that both runs take about the same time.
+ */
 const EFFECT_MESSAGES = 2_560
 const CROWD = 1_000
 const BROADCASTS = 100
@@ -139,7 +144,7 @@ export const experiments = [
       },
       [CALLS_EFFECT]: {
         unit: 'requests/s',
-        yardstick: { what: `@effect/cluster, ${CALLERS} questions open to that entity` },
+        yardstick: { what: `@effect/cluster, ${CALLERS} concurrent requests to that entity` },
         goal: { atLeast: 3 },
       },
     },

@@ -1,5 +1,5 @@
-// The base class of all actors. An actor has state that only its own turns touch, and handlers that serve its messages.
-// docs/developing/actors.md shows how to write one.
+// The base class of all actors. An actor has private state and handles one event at a time;
+// handling one event is a "turn". See docs/developing/actors.md.
 
 import type { Logger } from '../base/log.ts'
 import type { Random } from '../base/random.ts'
@@ -37,16 +37,19 @@ export interface Context {
 }
 
 export interface TerminateOptions {
-  /** Serve the events in the mailbox before ending. Otherwise they are dropped, and their askers get an `AskError`. */
+  /**
+   * Handle the queued events before terminating. Otherwise they are dropped, and pending `ask`s
+   * reject with `AskError`.
+   */
   readonly drain?: boolean
 }
 
 export interface LinkOptions {
   /**
-   * Check the connection to the other process, in case it died silently. The process is pinged at once, and the
-   * connection is given up if nothing is heard for as long as a greeting may take (`greetingLimitMs`, 10 s): all links
-   * over it then break, and the next message or link dials anew. Without this option (libprocess' REUSE) an open
-   * connection is trusted, and the ordinary pings find out if it is dead.
+   * Ping the other process immediately, in case it died silently. If nothing arrives within
+   * `greetingLimitMs` (10 s), the connection is closed, all links over it break, and the next
+   * message or link reconnects. Without this option (libprocess' REUSE) only the periodic pings
+   * detect a dead connection.
    */
   readonly reconnect?: boolean
 }
@@ -75,34 +78,37 @@ export interface Hooks {
 /** A symbol, since an actor may have a method of any name. */
 export const WRAP = Symbol('wrap')
 
-/** The method by which the runtime takes an actor over. Authors of actors do not call it. */
+/** Called by the runtime when it spawns an actor. Not for authors of actors. */
 export const ATTACH = Symbol('attach')
 
 /**
- * To write an actor, subclass this, declare what it serves, and spawn it. One event is served at a time, in order, and
- * to its end. A handler may be `async`: what it awaits from `ask` or `resume` comes back through the mailbox, so its
- * continuation is a turn like any other, and never happens after the actor's end. The actor's state may have changed
- * between two turns.
+ * To write an actor, subclass this, declare the protocols it serves, and spawn it. Events are
+ * handled one at a time, in order. A handler may be `async`: results of `ask` and `resume` arrive
+ * through the mailbox, so each continuation is a separate turn and never runs after the actor has
+ * terminated. State may change between two turns.
  */
 export abstract class Actor {
   /** The protocols that this actor serves: `[serve(SomeProtocol, { … })]`. */
   abstract readonly serves: readonly Served[]
   /** Actors that are spawned without an id are called `prefix(1)`, `prefix(2)` … */
   readonly idPrefix: string = 'actor'
-  /** What an error in a handler ends: only this actor, or the whole process if it is useless without this actor. */
+  /**
+   * What an exception in a handler terminates: this actor, or the whole process if it cannot work
+   * without this actor.
+   */
   readonly failureEnds: 'actor' | 'process' = 'actor'
 
   #context: Context | undefined;
 
   [ATTACH](context: Context): Hooks {
-    if (this.#context) throw new Error('an actor can be spawned once only')
+    if (this.#context) throw new Error('an actor can be spawned only once')
     this.#context = context
-    // The hooks are protected methods, so the compiler has to be told. A wrapper object for each actor would be a
-    // quarter of an idle actor's memory.
+    // The hooks are protected methods, hence the cast. A wrapper object would be a quarter of an
+    // idle actor's memory.
     return this as unknown as Hooks
   }
 
-  /** The runtime's services. They work from `initialize` on, and so does everything below. */
+  /** The runtime's services. These and the methods below are available from `initialize` on. */
   protected get context(): Context {
     if (!this.#context) throw new Error('the actor has not been spawned')
     return this.#context
@@ -131,17 +137,17 @@ export abstract class Actor {
   protected finalize(): void {}
 
   /**
-   * Called when a linked actor ended, failed, was never there, or cannot be reached any more (it may still live): `why`
-   * says which. It is called once for each link, even if `link` was called several times, and the link is gone then.
+   * Called when a linked actor terminated, failed, does not exist or became unreachable (it may
+   * still run). Called once per link, even after several `link` calls; the link is then removed.
    */
   protected exited(_pid: Pid, _why: ExitReason): void | Promise<void> {}
 
-  /** The typed address of another actor, by which to tell and ask it. */
+  /** A typed reference to another actor, for `tell` and `ask`. */
   protected ref<E extends Entries>(definition: Protocol<E>, to: Pid): Ref<E> {
     return this.context.ref(definition, to)
   }
 
-  /** Typed addresses of many actors, by which to tell all of them the same. The message is encoded only once. */
+  /** A typed reference for broadcasting to many actors. Each message is encoded only once. */
   protected refs<E extends Entries>(definition: Protocol<E>, to: readonly Pid[]): Refs<E> {
     return this.context.refs(definition, to)
   }
@@ -152,8 +158,8 @@ export abstract class Actor {
   }
 
   /**
-   * Pauses a handler (`await this.sleep(100)`) for `ms` milliseconds. Other events are served meanwhile. If the actor
-   * ends before that, the handler does not go on.
+   * Suspends a handler (`await this.sleep(100)`) while other events are handled. Never resolves if
+   * the actor terminates first.
    */
   protected sleep(ms: number): Promise<void> {
     return new Promise(resolve => this.context.delay(ms, resolve))
@@ -168,8 +174,9 @@ export abstract class Actor {
   }
 
   /**
-   * Makes a callback for others to call: `child.on('exit', this.defer(status => …))`. Each call puts `run`, with the
-   * same arguments, at the end of this actor's mailbox. After the actor's end a call does nothing.
+   * Wraps a callback for outside code: `child.on('exit', this.defer(status => …))`. Each call
+   * queues `run`, with the same arguments, in this actor's mailbox. Calls after termination are
+   * ignored.
    */
   protected defer<A extends unknown[]>(run: (...args: A) => unknown): (...args: A) => void {
     return this.context.defer(run)
@@ -185,8 +192,8 @@ export abstract class Actor {
   }
 
   /**
-   * Serves a protocol by handing all of its messages to another actor, unchanged: `serves = [serve(Mine, { … }),
-   * this.delegate(Theirs, () => this.#worker)]`. Answers go straight to the actor that asked.
+   * Serves a protocol by forwarding all its messages to another actor: `serves = [serve(Mine, { …
+   * }), this.delegate(Theirs, () => this.#worker)]`. Responses go directly to the requester.
    */
   protected delegate<E extends Entries>(definition: Protocol<E>, to: () => Pid): Served {
     const handler = (name: keyof E) => (body: never, _: Pid, envelope: Envelope) =>
@@ -198,7 +205,9 @@ export abstract class Actor {
     }
   }
 
-  /** Asks for one call of `exited` when an actor ends. If there is no such actor, `exited` is called at once. */
+  /**
+   * Requests one call of `exited` when an actor terminates, or immediately if it does not exist.
+   */
   protected link(to: Pid, options?: LinkOptions): void {
     this.context.link(to, options)
   }
@@ -217,8 +226,8 @@ export abstract class Actor {
   }
 
   /**
-   * The body of an HTTP response that is written piece by piece: `return { status: 200, stream }`, then write to it.
-   * The connection is broken off when the actor ends.
+   * Creates a streaming response body: `return { status: 200, stream }`, then write to it. The
+   * connection is aborted when the actor terminates.
    */
   protected stream(options: StreamOptions = {}): BodyStream {
     return this.context.stream(options)
@@ -235,16 +244,16 @@ export abstract class Actor {
   }
 
   /**
-   * Ends an actor of this process; without an argument, this one, after the current turn. What waits in the actor's
-   * mailbox is dropped, or served first with `{ drain: true }`.
+   * Terminates a local actor; by default this one, after the current turn. Queued events are
+   * dropped, or handled first with `{ drain: true }`.
    */
   protected terminate(of: Pid = this.self, options?: TerminateOptions): void {
     this.context.terminate(of, options)
   }
 
   /**
-   * Waits for the end of an actor of this process. Resolves to true when it has ended, to false if there is none or it
-   * has not ended in time. An actor that waits for itself waits for ever.
+   * Resolves to true when a local actor has terminated; to false if it does not exist or the
+   * timeout expires. An actor that waits for itself waits forever.
    */
   protected waitFor(of: Pid, options: WaitOptions = {}): Promise<boolean> {
     return this.context.waitFor(of, options)

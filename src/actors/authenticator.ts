@@ -1,5 +1,5 @@
-// How two processes prove to each other who they are. `trust/handshake.ts` decides when a proof is needed. What a proof
-// is made of is up to an `Authenticator`, so that certificates, say, can take the place of the shared secret.
+// Mutual authentication of two processes. `trust/handshake.ts` decides when a proof is needed; an
+// `Authenticator` defines the proof, so that certificates could replace the shared secret.
 
 import type { Address } from './pid.ts'
 
@@ -40,10 +40,10 @@ export interface Authenticator {
    */
   connect?(): Authenticator
   /**
-   * The `features` of this side's claims, by which both sides agree on a key if they have several. `nonce`: the one in these claims.
-   * `dialler`: the claims of the side that dialled; undefined if this side dials. Absent: none.
+   * The `features` of this side's claims, used to agree on one of several keys. `nonce` is this
+   * side's; `dialler` is undefined if this side connects. Default: none.
    */
   features?(nonce: string, dialler: Claims | undefined): readonly string[]
-  /** Whether the other side has proved its claims by an old secret, which is about to be refused. */
+  /** Whether the other side authenticated with the previous cluster secret. */
   readonly isByOldSecret?: boolean
 }

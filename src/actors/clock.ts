@@ -1,4 +1,4 @@
-// The clock tells the time and starts timers. It is passed as an argument, so that the simulator can replace it.
+// Time and timers. Passed as an argument, so that the simulator can replace them.
 
 /** A pending delay. */
 export interface Timer {
@@ -17,9 +17,9 @@ export interface Clock {
   /** Runs `fn` once, `ms` milliseconds from now. */
   delay(ms: number, fn: () => void): Timer
   /**
-   * Runs `fn` after the running code and all promise continuations that are ready, before time moves. With `letOthers`,
-   * sockets and timers are served first. Without it they have to wait, but never for long, not even if each `fn` asks
-   * for the next one.
+   * Runs `fn` after the current code and all ready promise continuations, before time advances.
+   * With `letOthers`, sockets and timers are served first. Without it they wait, but only briefly,
+   * even if each `fn` schedules another.
    */
   soon(fn: () => void, letOthers?: boolean): void
 }

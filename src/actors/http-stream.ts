@@ -1,4 +1,5 @@
-// The body of an HTTP response that an actor writes piece by piece, and the HTTP server reads as fast as its client.
+// A streaming HTTP response body: an actor writes chunks, and the server sends them at the client's
+// pace.
 
 import { Fifo } from '../base/fifo.ts'
 
@@ -17,13 +18,13 @@ export type StreamEnd = 'ended' | 'failed' | 'gone' | 'slow'
 
 const encoder = new TextEncoder()
 
-/** A piece counts as at least this much, since even a short one takes memory. */
+/** A chunk counts as at least this many bytes, for its memory overhead. */
 const MIN_BYTES = 100
 const costOf = (piece: Uint8Array): number => Math.max(piece.length, MIN_BYTES)
 
 /**
- * The body of a streaming response (`{ status: 200, stream }`), for one reader. What the client has not read yet is
- * kept, up to `maxBufferedBytes`. A client that leaves more unread is disconnected; others do not notice.
+ * The body of a streaming response (`{ status: 200, stream }`), for one reader. Buffers up to
+ * `maxBufferedBytes`; a slower client is disconnected.
  */
 export class BodyStream implements AsyncIterable<Uint8Array> {
   readonly #options: BodyStreamOptions
@@ -46,7 +47,7 @@ export class BodyStream implements AsyncIterable<Uint8Array> {
     return this.#end === undefined
   }
 
-  /** Appends a piece. Returns false if nobody will read it. */
+  /** Appends a chunk. Returns false if the stream is closed. */
   write(chunk: string | Uint8Array): boolean {
     if (this.#end) return false
     const bytes = typeof chunk === 'string' ? encoder.encode(chunk) : chunk
@@ -65,7 +66,10 @@ export class BodyStream implements AsyncIterable<Uint8Array> {
     this.#finish('ended')
   }
 
-  /** Breaks the connection off, so that the client does not take what it got for the whole response. */
+  /**
+   * Aborts the connection, so that the client does not mistake the partial response for a complete
+   * one.
+   */
   fail(reason: string): void {
     this.#fail('failed', reason)
   }

@@ -17,11 +17,15 @@ export interface HttpRequest {
    */
   readonly pieces?: AsyncIterable<Uint8Array>
   /**
-   * Principal of the caller. Set if the route's realm is closed and the caller gave the credentials of a principal. A caller
-   * with the cluster's secret has no name. Code of this process may set it too, and is served without credentials then.
+   * The caller's principal, if the route requires authentication and the caller sent credentials.
+   * Unset for a caller with the cluster secret. In-process callers may set it to skip
+   * authentication.
    */
   readonly principal?: string
-  /** The route's realm is closed, and the caller has proved to know the cluster's secret. */
+  /**
+   * The route requires authentication, and the caller presented a token derived from the cluster
+   * secret.
+   */
   readonly isOperator?: true
 }
 
@@ -38,8 +42,8 @@ export interface HttpResponse {
 }
 
 /**
- * A long body in several pieces, which are sent one after the other. Putting them together would take more time than all the rest, since
- * the system has to find new memory for that.
+ * A large body in chunks. Concatenating them would cost more than sending them, because of the
+ * allocation.
  */
 export class Pieces {
   readonly pieces: readonly Uint8Array[]
@@ -112,8 +116,9 @@ export function methodNotAllowed(allowed: readonly string[], received: string): 
 }
 
 /**
- * Purpose of a route. Operators can close each realm separately, so that it requires credentials (`routes/authentication.ts`): `readonly`
- * only shows something, `readwrite` may change something, `scheduler` serves frameworks. Everybody may call an `open` route.
+ * Operators can require authentication for each realm separately (`routes/authentication.ts`):
+ * `readonly` routes only read, `readwrite` routes may change state, `scheduler` routes serve
+ * frameworks. `open` routes never require it.
  */
 export type Realm = 'open' | 'readonly' | 'readwrite' | 'scheduler'
 
@@ -161,7 +166,7 @@ export function withoutSlashesAtEnd(path: string): string {
   return path.slice(0, end)
 }
 
-/** A path with one slash in front and none behind. */
+/** The path with one leading slash and no trailing one. */
 export function trimmedPath(path: string): string {
   let start = 0
   while (path[start] === '/') start++

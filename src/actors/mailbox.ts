@@ -1,4 +1,4 @@
-// The events that an actor handles, and the queue in which they wait. An actor learns nothing in any other way.
+// An actor's events, which are its only input, and their queue.
 
 import { Fifo } from '../base/fifo.ts'
 import type { HttpRequest, HttpResponse } from './http.ts'
@@ -6,7 +6,7 @@ import type { Charge } from './limits/backlog.ts'
 import type { Pid } from './pid.ts'
 import type { AskFailure, Entry, Handler } from './protocol.ts'
 
-/** Where the answer to a question goes. Only the first call has an effect. */
+/** Completes an `ask`. Only the first call has an effect. */
 export interface Reply {
   answer(value: unknown): void
   fail(code: AskFailure, text: string): void
@@ -30,7 +30,7 @@ export interface Served {
 }
 
 export type ActorEvent =
-  /** A message of an actor, here or in another process. With `reply` it is a question. */
+  /** A message from a local or remote actor. With `reply` it is a request. */
   | {
       readonly type: 'message'
       readonly served: Served
@@ -62,14 +62,14 @@ export type ActorEvent =
   | { readonly type: 'terminate' }
 
 export type Request = Extract<ActorEvent, { type: 'http' }>
-/** All events that are served in the order in which they came. */
+/** The events that are handled in arrival order. */
 export type OrderedEvent = Exclude<ActorEvent, Request>
 
 /** These two events have no data, so all actors share one object of each. */
 export const INITIALIZE: ActorEvent = { type: 'initialize' }
 export const TERMINATE: ActorEvent = { type: 'terminate' }
 
-/** When so many events have been taken from the array, the free space at its front is given back. */
+/** The array is compacted after this many events have been taken from it. */
 const MOVE_AT = 1_024
 /** Longer arrays are not kept for reuse. */
 const LONGEST_SPARE = 4_096

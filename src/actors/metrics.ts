@@ -1,4 +1,5 @@
-// The metrics of a process, by name. Counting costs an addition; the rest is done when somebody reads the metrics.
+// The metrics of a process. Counting costs one addition; all other work happens when the metrics
+// are read.
 
 import type { Steps } from '../base/steps.ts'
 import type { Clock } from './clock.ts'
@@ -169,8 +170,8 @@ export class Metrics implements MetricsScope {
   }
 
   /**
-   * All values by name, sorted by name. Gauges that have not answered within `timeoutMs` are left out; without it the
-   * snapshot waits for all of them.
+   * All values, sorted by name. Gauges that take longer than `timeoutMs` are omitted; by default
+   * the snapshot waits for all.
    */
   async snapshot(clock: Clock, timeoutMs?: number): Promise<Record<string, number>> {
     const values = new Map<string, number>()
@@ -200,7 +201,7 @@ export class Metrics implements MetricsScope {
   }
 
   #add(name: string, metric: Metric): void {
-    if (this.#metrics.has(name)) throw new Error(`a metric named '${name}' exists already`)
+    if (this.#metrics.has(name)) throw new Error(`a metric named '${name}' already exists`)
     this.#metrics.set(name, metric)
   }
 
@@ -219,7 +220,7 @@ export class Metrics implements MetricsScope {
       await Promise.race([all, late])
       stop()
     }
-    // A copy, since gauges that answer late still add their values to the original.
+    // A copy, because late gauges still add their values to the original.
     return new Map(values)
   }
 

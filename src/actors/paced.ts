@@ -1,4 +1,4 @@
-// Runs a long computation in short pieces, so that it hardly delays actors and sockets.
+// Runs a long computation in time slices, so that it hardly delays actors and sockets.
 
 import type { Steps } from '../base/steps.ts'
 import type { Clock } from './clock.ts'

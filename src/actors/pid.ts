@@ -11,7 +11,7 @@ export type Pid = string & { readonly __brand: 'Pid' }
 
 const ADDRESS = /^([^\s@:/]{1,255}):(\d{1,5})$/
 
-/** Puts a pid together from an actor's id and its process' address. */
+/** Builds a pid from an actor's id and its process' address. */
 export function pid(id: string, address: Address): Pid {
   return `${id}@${address}` as Pid
 }
@@ -26,7 +26,7 @@ export function addressOf(value: Pid): Address {
   return value.slice(value.indexOf('@') + 1)
 }
 
-/** Splits `host:port`; undefined when the text is no address. */
+/** Splits `host:port`; undefined if the text is not an address. */
 export function parseAddress(text: string): { host: string; port: number } | undefined {
   const match = ADDRESS.exec(text)
   if (!match) return undefined
@@ -34,7 +34,7 @@ export function parseAddress(text: string): { host: string; port: number } | und
   return port <= 65_535 ? { host: match[1]!, port } : undefined
 }
 
-/** Checks a text from outside; undefined when it is no pid. */
+/** Validates untrusted text; undefined if it is not a pid. */
 export function parsePid(text: string): Pid | undefined {
   const at = text.indexOf('@')
   if (at <= 0 || at > 512 || !parseAddress(text.slice(at + 1))) return undefined

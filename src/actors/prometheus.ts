@@ -13,7 +13,7 @@ export interface Description {
   readonly labels?: Readonly<Record<string, string>>
   /** The unit of the metric's own value. Prometheus gets bytes. */
   readonly unit?: 'megabytes'
-  /** Whether a gauge only goes up while the process lives. */
+  /** Export the gauge as a counter, because it only increases. */
   readonly counts?: boolean
 }
 
@@ -64,7 +64,7 @@ export function* prometheusText(samples: readonly Sample[], allNames = false): S
     const text = Object.entries(how.labels ?? {})
       .map(([label, content]) => `${label}="${escape(content).replaceAll('"', '\\"')}"`)
       .join()
-    // Two names may become the same for Prometheus, which refuses a whole text if a series is in it twice.
+    // Two names may map to the same series, and Prometheus rejects a whole scrape with a duplicate.
     if (family.type !== type || family.series.has(text)) continue
     const factor = how.unit === undefined ? 1 : BYTES_PER_MEGABYTE
     family.series.set(

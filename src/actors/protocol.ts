@@ -1,17 +1,17 @@
-// Protocols are defined once, as values. From a definition come the types of the handlers, the types of what may be
-// sent, and the schemas that check messages of other processes.
+// A protocol is defined once, as a value. It yields the types of handlers and messages, and the
+// schemas that validate messages from other processes.
 
 import type { GenericSchema, InferOutput } from 'valibot'
 import type { Pid } from './pid.ts'
 
-/** A request that is answered. */
+/** A request with a response. */
 export interface Call<Req extends GenericSchema, Res extends GenericSchema> {
   readonly kind: 'call'
   readonly request: Req
   readonly response: Res
 }
 
-/** A message that is not answered; delivery is not promised. */
+/** A one-way message; delivery is not guaranteed. */
 export interface Cast<Msg extends GenericSchema> {
   readonly kind: 'cast'
   readonly request: Msg
@@ -32,7 +32,7 @@ export interface Protocol<E extends Entries = Entries> {
   readonly wire: { readonly [K in keyof E]: string }
 }
 
-/** Declares a request and the shape of its answer. */
+/** Declares a request and the schema of its response. */
 export function call<const Req extends GenericSchema, const Res extends GenericSchema>(
   request: Req,
   response: Res,
@@ -76,9 +76,9 @@ export type ResponseOf<T> = T extends { response: infer S extends GenericSchema 
   : never
 
 /**
- * The handlers of a protocol, one for each message: a missing, extra or mistyped one is a type error. What the handler
- * of a question returns is the answer. If it returns a promise, the answer is sent when the promise settles, which may
- * be in a later turn. Questions that are still open when the actor ends fail with `FAILED`. `envelope` is for
+ * One handler for each message of a protocol; a missing, extra or mistyped one is a type error. A
+ * request handler returns the response, or a promise of it, which may settle in a later turn.
+ * Requests still pending when the actor terminates fail with `FAILED`. `envelope` is for
  * `Ref.forward`.
  */
 export type Handlers<E extends Entries> = {
@@ -91,7 +91,10 @@ export type Handlers<E extends Entries> = {
     : (message: RequestOf<E[K]>, from: Pid, envelope: Envelope) => void | Promise<void>
 }
 
-/** The message that a handler is serving, for `Ref.forward`: its sender and, for a question, where the answer goes. */
+/**
+ * Identifies the message being handled, for `Ref.forward`: its sender and, for a request, where the
+ * response goes.
+ */
 export interface Envelope {
   readonly from: Pid
 }
@@ -109,7 +112,7 @@ export function serve<E extends Entries>(definition: Protocol<E>, handlers: Hand
   return { protocol: definition, handlers }
 }
 
-/** Why an `ask` got no answer. */
+/** Why an `ask` failed. */
 export type AskFailure =
   /** There is no actor of that id. The request was certainly not served. */
   | 'NO_SUCH_ACTOR'
@@ -141,7 +144,8 @@ export interface Ref<E extends Entries> {
   /** Sends a one-way message. It arrives at most once, and in order with others of the same sender to this actor. */
   tell<K extends CastNames<E>>(name: K, message: RequestOf<E[K]>): void
   /**
-   * Sends a request; rejects with `AskError`. Without `timeoutMs` it waits until the answer or the connection's end.
+   * Sends a request; rejects with `AskError`. Without `timeoutMs` it waits until the response
+   * arrives or the connection closes.
    */
   ask<K extends CallNames<E>>(
     name: K,
@@ -149,10 +153,10 @@ export interface Ref<E extends Entries> {
     options?: { readonly timeoutMs?: number },
   ): Promise<ResponseOf<E[K]>>
   /**
-   * Hands the message that is being served to another actor, with this body. A handler does so last: `return
-   * other.forward(envelope, 'name', body)`. The answer (or failure) goes from the other actor straight to the one that
-   * asked, even if this actor has ended by then. An actor of the same process gets the first sender as `from`; one of
-   * another process gets this actor, since no process can speak in the name of another.
+   * Forwards the message being handled to another actor, with this body. Call it last: `return
+   * other.forward(envelope, 'name', body)`. The response or failure goes directly to the requester,
+   * even if this actor has terminated. A local actor sees the original sender as `from`; a remote
+   * one sees this actor, because a process cannot impersonate another.
    */
   forward<K extends keyof E>(
     envelope: Envelope,
@@ -161,12 +165,12 @@ export interface Ref<E extends Entries> {
   ): E[K]['kind'] extends 'call' ? ResponseOf<E[K]> : void
 }
 
-/** Typed addresses of many actors, of this or other processes, by which to tell all of them the same. */
+/** A typed reference for broadcasting to many local or remote actors. */
 export interface Refs<E extends Entries> {
   readonly pids: readonly Pid[]
   /**
-   * Sends a one-way message to each of them, as `Ref.tell` does, but encodes it only once. Throws if the message cannot
-   * be encoded; nobody has been told then.
+   * Like `Ref.tell` for each actor, but encodes the message only once. If encoding fails, throws
+   * and sends nothing.
    */
   tell<K extends CastNames<E>>(name: K, message: RequestOf<E[K]>): void
 }

@@ -1,4 +1,4 @@
-// Starts its child actors again when they fail, after a longer pause each time, and gives up if they fail too often.
+// Restarts failed child actors with exponential backoff, and fails itself if they fail too often.
 
 import { assert } from '../base/assert.ts'
 import { backoffMs } from '../base/backoff.ts'
@@ -8,7 +8,7 @@ import type { ExitReason } from './mailbox.ts'
 import { idOf, type Pid } from './pid.ts'
 import type { Served } from './protocol.ts'
 
-/** How an actor is started, and started again. */
+/** How to start and restart an actor. */
 export interface Child {
   /** The actor has this id each time it is started, so that its address stays valid. */
   readonly id: string
@@ -25,24 +25,27 @@ export interface SupervisorOptions {
   readonly maxRestarts?: number
   /** Default: one minute. */
   readonly windowMs?: number
-  /** The pause before a first restart. It doubles with each further restart within the window. Default 100. */
+  /**
+   * The delay before the first restart. It doubles with each restart within the window. Default
+   * 100.
+   */
   readonly backoffMs?: number
-  /** The longest pause. Default 10 s. */
+  /** The maximum delay. Default 10 s. */
   readonly maxBackoffMs?: number
 }
 
 /**
- * A supervisor starts its children in order when it starts itself. A child that fails (one of its handlers threw) is
- * started again under its id; the other children do not notice. A child that ends in any other way has done its work
- * and is forgotten. Until a failed child is back, messages to its id are lost and an `ask` rejects with
- * `NO_SUCH_ACTOR`. An actor that is linked to a child hears of each end, and has to link again.
+ * Starts its children in order. A child that fails (a handler threw) is restarted under the same
+ * id, without affecting the others. A child that terminates normally is removed. Until a failed
+ * child is back, messages to it are lost and `ask` rejects with `NO_SUCH_ACTOR`. Linked actors are
+ * notified of each failure, and must link again.
  *
- * When failures come too often, restarts do not help: the supervisor itself fails, and ends with all its children. Its
- * own supervisor then starts the whole group anew, or the process ends (`failureEnds`). A child whose failure ends the
- * process is not started again.
+ * After too many failures the supervisor itself fails and terminates its children. Its own
+ * supervisor then restarts the whole group, or the process exits (`failureEnds`). A child with
+ * `failureEnds: 'process'` is not restarted.
  *
- * If all children are known beforehand, `new Supervisor({ children: [{ id: 'counter', start: () => new Counter() }] })`
- * is enough. A subclass can serve messages, and add children with `supervise`.
+ * For a fixed set of children, `new Supervisor({ children: [{ id: 'counter', start: () => new
+ * Counter() }] })` is enough. A subclass can serve messages, and add children with `supervise`.
  */
 export class Supervisor extends Actor {
   override readonly idPrefix: string = 'supervisor'
@@ -50,7 +53,7 @@ export class Supervisor extends Actor {
 
   readonly #options: Required<SupervisorOptions>
   readonly #children = new Map<Pid, Child>()
-  /** Timers of the failed children that will be started again. */
+  /** Restart timers of failed children. */
   readonly #waiting = new Map<Pid, Timer>()
   /** The times of the restarts within the window. */
   #restartsMs: number[] = []
@@ -82,7 +85,7 @@ export class Supervisor extends Actor {
     return pid
   }
 
-  /** Ends a child and forgets it. */
+  /** Terminates a child and stops supervising it. */
   protected dismiss(pid: Pid): void {
     if (!this.#children.delete(pid)) return
     this.unlink(pid)
@@ -106,12 +109,12 @@ export class Supervisor extends Actor {
     if (earlier >= maxRestarts) {
       this.#children.delete(pid)
       throw new Error(
-        `${idOf(pid)} failed, after ${earlier} restarts within ${windowMs} ms: ${idOf(this.self)} gives up; why it failed is in the log, before this`,
+        `${idOf(pid)} failed after ${earlier} restarts within ${windowMs} ms, so ${idOf(this.self)} gives up; see the earlier log lines for the cause`,
       )
     }
     this.#restartsMs.push(nowMs)
     const delayMs = backoffMs({ firstMs, maxMs }, earlier)
-    this.log.warn({ child: pid, delayMs, restarts: earlier + 1 }, 'a failed actor is started again')
+    this.log.warn({ child: pid, delayMs, restarts: earlier + 1 }, 'restarting failed actor')
     const again = this.delay(delayMs, () => {
       this.#waiting.delete(pid)
       this.supervise(child)

@@ -1,4 +1,4 @@
-// Makes the runtime of a real process, with the system's clock, entropy and network.
+// Creates the runtime of a real process, with the system's clock, entropy and network.
 
 import { availableParallelism, freemem, loadavg, totalmem } from 'node:os'
 import { UserError } from '../base/errors.ts'
@@ -32,14 +32,14 @@ export interface SystemRuntimeOptions {
     readonly socket?: string
   }
   readonly limits?: Partial<Limits>
-  /** How processes prove to each other who they are. Absent: no authentication. */
+  /** Credentials for authenticating with other processes. Absent: no authentication. */
   readonly trust?: Trust
   readonly fatal?: Fatal
 }
 
 /**
- * The cluster's secret, or a token that was made from it for this process. `old` and `tokens`: what is accepted beside the secret, as in
- * `MemberOptions`.
+ * The cluster secret (with `MemberOptions` for previous secrets), or a token derived from it for
+ * this process.
  */
 export type Trust = ({ readonly secret: string } & MemberOptions) | { readonly token: string }
 

@@ -9,7 +9,7 @@ export function toBase64(bytes: Uint8Array): string {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('base64')
 }
 
-/** Whether `text` is base64 that `fromBase64` takes. */
+/** Whether `fromBase64` accepts `text`. */
 export function isBase64(text: string): boolean {
   return text.length % 4 === 0 && FORM.test(text)
 }

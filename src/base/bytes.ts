@@ -19,23 +19,23 @@ export function parseBytes(text: string): number {
   const [, digits, name] = /^(\d+(?:\.\d+)?)?(.*)$/s.exec(text)!
   const units = `the units are ${UNITS.join(', ')}`
   if (digits === undefined) {
-    if (text.startsWith('-')) throw wrong(text, 'it is negative', 'Write for example 10MB.')
-    throw wrong(text, 'it has no number', 'Write for example 10MB or 2GB.')
+    if (text.startsWith('-')) throw wrong(text, 'negative value', 'Write for example 10MB.')
+    throw wrong(text, 'missing number', 'Write for example 10MB or 2GB.')
   }
-  if (name === '') throw wrong(text, 'it has no unit', `Write for example ${digits}MB; ${units}.`)
+  if (name === '') throw wrong(text, 'missing unit', `Write for example ${digits}MB; ${units}.`)
   const unit = name!.toUpperCase()
   if (!Object.hasOwn(BYTES_PER, unit)) {
     // The first letter tells which unit was meant by `M`, `MiB` or `Mb`.
     const meant = UNITS.find(u => u[0] === unit.trim()[0]) ?? 'MB'
-    throw wrong(text, `'${name}' is no unit`, `Write for example ${digits}${meant}; ${units}.`)
+    throw wrong(text, `unknown unit '${name}'`, `Write for example ${digits}${meant}; ${units}.`)
   }
   const sizeBytes = Number(digits) * BYTES_PER[unit as Unit]
   if (digits.includes('.')) {
     const whole = formatBytes(Math.round(sizeBytes))
-    throw wrong(text, 'fractions are not understood', `Write for example ${whole}.`)
+    throw wrong(text, 'fractions are not supported', `Write for example ${whole}.`)
   }
   if (!Number.isSafeInteger(sizeBytes)) {
-    throw wrong(text, 'it is too large', `The largest is ${formatBytes(2 ** 53 - 2 ** 40)}.`)
+    throw wrong(text, 'too large', `The maximum is ${formatBytes(2 ** 53 - 2 ** 40)}.`)
   }
   return sizeBytes
 }

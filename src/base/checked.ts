@@ -1,9 +1,9 @@
-// Checks data from outside against a schema. Errors name the wrong field.
+// Validates untrusted data against a schema. Errors name the invalid field.
 
 import * as v from 'valibot'
 import { UserError } from './errors.ts'
 
-/** Describes the first mistake, after the name of its field. `quote` is put around the name. */
+/** Describes the first issue, prefixed with the path of its field in `quote`s. */
 export function problemIn([first]: Issues, quote: "'" | '' = ''): string {
   const at = v.getDotPath(first)
   return at === null ? first.message : `${quote}${at}${quote}: ${first.message}`
@@ -11,7 +11,7 @@ export function problemIn([first]: Issues, quote: "'" | '' = ''): string {
 
 type Issues = readonly [v.BaseIssue<unknown>, ...v.BaseIssue<unknown>[]]
 
-/** Returns the value as its schema reads it. Throws a `UserError` if it does not fit. */
+/** Returns the parsed value, or throws a `UserError`. */
 export function checked<T>(schema: v.GenericSchema<unknown, T>, value: unknown): T {
   const found = v.safeParse(schema, value)
   if (found.success) return found.output

@@ -52,15 +52,15 @@ export function parseDuration(text: string): number {
   const [, digits, name] = /^(\d+(?:\.\d+)?|\.\d+)?(.*)$/s.exec(text)!
   const units = `the units are ${UNITS.join(', ')}`
   if (digits === undefined) {
-    if (text.startsWith('-')) throw wrong(text, 'it is negative', 'Write for example 15secs.')
-    throw wrong(text, 'it has no number', 'Write for example 15secs, 1.5mins or 200ms.')
+    if (text.startsWith('-')) throw wrong(text, 'negative value', 'Write for example 15secs.')
+    throw wrong(text, 'missing number', 'Write for example 15secs, 1.5mins or 200ms.')
   }
-  if (name === '') throw wrong(text, 'it has no unit', `Write for example ${digits}secs; ${units}.`)
+  if (name === '') throw wrong(text, 'missing unit', `Write for example ${digits}secs; ${units}.`)
   if (Object.hasOwn(MS_PER, name!)) return toMs(digits, MS_PER[name as Unit])
   const plain = name!.trim().toLowerCase()
   const meant =
     UNITS.find(u => u === plain) ?? (Object.hasOwn(MEANT, plain) ? MEANT[plain] : 'secs')
-  throw wrong(text, `'${name}' is no unit`, `Write for example ${digits}${meant}; ${units}.`)
+  throw wrong(text, `unknown unit '${name}'`, `Write for example ${digits}${meant}; ${units}.`)
 }
 
 // Rounded to nanoseconds, which is Mesos' precision: 1.1secs is 1100 and not 1100.0000000000002.

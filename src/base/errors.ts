@@ -1,8 +1,8 @@
-// The errors that may happen in operation. HTTP answers, replies of actors and commands all use this one table.
+// Operational errors. HTTP responses, actor replies and commands share this table.
 
 /** The meaning of an error code. */
 export interface ErrorKind {
-  /** The status of an HTTP answer with this error. */
+  /** The HTTP status for this error. */
   readonly status: number
   /** True: the request certainly had no effect, so it is safe to repeat. False: it may have had one. */
   readonly definite: boolean
@@ -11,63 +11,75 @@ export interface ErrorKind {
 }
 
 /**
- * Error codes by name. A client looks at `definite` before it tries again: after an error that is not definite, it
- * first has to find out what happened, unless the request is idempotent.
+ * Clients check `definite` before they retry: after an indefinite error they must first find out
+ * what happened, unless the request is idempotent.
  */
 export const ERRORS = {
-  // Mistakes of the client.
+  // Client errors.
   invalid_request: { status: 400, definite: true, sentence: 'The request is malformed.' },
-  invalid_value: { status: 400, definite: true, sentence: 'A value is not of the expected form.' },
-  invalid_flags: { status: 400, definite: true, sentence: 'The flags are wrong.' },
-  unauthenticated: { status: 401, definite: true, sentence: 'Credentials are missing or wrong.' },
-  forbidden: { status: 403, definite: true, sentence: 'The principal may not do this.' },
-  not_found: { status: 404, definite: true, sentence: 'There is no such thing here.' },
-  method_not_allowed: { status: 405, definite: true, sentence: 'The method is not served here.' },
-  not_acceptable: { status: 406, definite: true, sentence: 'No accepted media type is served.' },
-  conflict: { status: 409, definite: true, sentence: 'It contradicts the present state.' },
-  too_large: { status: 413, definite: true, sentence: 'It exceeds a limit on size.' },
+  invalid_value: { status: 400, definite: true, sentence: 'A value is invalid.' },
+  invalid_flags: { status: 400, definite: true, sentence: 'The flags are invalid.' },
+  unauthenticated: { status: 401, definite: true, sentence: 'Credentials are missing or invalid.' },
+  forbidden: { status: 403, definite: true, sentence: 'The principal is not authorized.' },
+  not_found: { status: 404, definite: true, sentence: 'The resource was not found.' },
+  method_not_allowed: { status: 405, definite: true, sentence: 'The method is not allowed.' },
+  not_acceptable: {
+    status: 406,
+    definite: true,
+    sentence: 'None of the accepted media types is supported.',
+  },
+  conflict: {
+    status: 409,
+    definite: true,
+    sentence: 'The request conflicts with the current state.',
+  },
+  too_large: { status: 413, definite: true, sentence: 'The request exceeds a size limit.' },
   unsupported_media_type: {
     status: 415,
     definite: true,
-    sentence: 'The media type of the body is not understood.',
+    sentence: 'The media type of the body is not supported.',
   },
   too_many_requests: { status: 429, definite: true, sentence: 'A rate limit was reached.' },
 
-  // Errors of the server.
-  not_leading: { status: 307, definite: true, sentence: 'Another master leads.' },
-  not_implemented: { status: 501, definite: true, sentence: 'It is not implemented.' },
-  unavailable: { status: 503, definite: true, sentence: 'It cannot be served at present.' },
-  internal: { status: 500, definite: false, sentence: 'An error inside the program; see its log.' },
+  // Server errors.
+  not_leading: { status: 307, definite: true, sentence: 'This master is not the leader.' },
+  not_implemented: { status: 501, definite: true, sentence: 'The operation is not implemented.' },
+  unavailable: { status: 503, definite: true, sentence: 'The service is temporarily unavailable.' },
+  internal: { status: 500, definite: false, sentence: 'Internal error; see the log.' },
   store_failed: {
     status: 500,
     definite: false,
     sentence: 'The write was not confirmed; it may have been stored.',
   },
 
-  // Errors of the network.
-  unreachable: { status: 502, definite: true, sentence: 'No connection could be made.' },
+  // Network errors.
+  unreachable: { status: 502, definite: true, sentence: 'Failed to connect.' },
   connection_lost: {
     status: 502,
     definite: false,
-    sentence: 'The connection broke before the answer came.',
+    sentence: 'The connection was lost before the response arrived.',
   },
-  timeout: { status: 504, definite: false, sentence: 'No answer came in time.' },
+  timeout: { status: 504, definite: false, sentence: 'The request timed out.' },
 
-  // Errors of the machine.
+  // Operating-system errors.
   path_missing: { status: 500, definite: true, sentence: 'A file or directory is missing.' },
   not_a_directory: { status: 500, definite: true, sentence: 'A path is not a directory.' },
-  not_permitted: { status: 500, definite: true, sentence: 'The system does not permit it.' },
+  not_permitted: {
+    status: 500,
+    definite: true,
+    sentence: 'The operating system denied permission.',
+  },
   path_in_use: { status: 500, definite: true, sentence: 'Another process uses the directory.' },
-  address_in_use: { status: 500, definite: true, sentence: 'Another process has the port.' },
+  address_in_use: { status: 500, definite: true, sentence: 'Another process uses the port.' },
   disk_full: { status: 507, definite: false, sentence: 'The disk is full.' },
-  data_damaged: { status: 500, definite: true, sentence: 'Stored data is damaged.' },
+  data_damaged: { status: 500, definite: true, sentence: 'Stored data is corrupt.' },
 } as const satisfies Readonly<Record<string, ErrorKind>>
 
 export type ErrorCode = keyof typeof ERRORS
 
 /**
- * An error that may happen in operation, and is no bug of the program. `message` names the flag, field or file and what
- * is wrong with it; `hint` says what to do. People see it without a stack. A bug is an `AssertionError` instead.
+ * An expected operational error, shown without a stack. `message` names the flag, field or file and
+ * the problem; `hint` says what to do. Bugs are `AssertionError`s instead.
  */
 export class UserError extends Error {
   override readonly name = 'UserError'
@@ -94,9 +106,8 @@ export class UserError extends Error {
 }
 
 /**
- * The text by which commands report something that was thrown. For a `UserError` that is the message and, on a line of
- * its own, the hint. For any other error it is the stack, since the program has a bug, and its maintainer has to see
- * where.
+ * How commands print a thrown value: a `UserError`'s message and hint, or the stack of any other
+ * error, which is a bug.
  */
 export function describeError(error: unknown): string {
   if (error instanceof UserError) {

@@ -42,7 +42,7 @@ export interface FlagOptions<T> {
   readonly shown?: (value: T) => string
   /** The value of `--name` without a value. If this is set, a value is taken only after `=`, as with booleans. */
   readonly bare?: string
-  /** Says what is wrong with a value, as the end of the sentence "Flag '--x': …"; undefined if nothing is. */
+  /** Returns the problem with a value, to follow "Flag '--x': "; undefined if it is valid. */
   readonly validate?: (value: T) => string | undefined
 }
 
@@ -67,7 +67,7 @@ export interface Flag<T> {
   parse(text: string): Exclude<T, undefined>
   /** Prints a value so that `parse` gives the same value again. */
   format(value: Exclude<T, undefined>): string
-  /** Prints a value for everybody to see, without secrets. */
+  /** Formats a value for display, without secrets. */
   show(value: Exclude<T, undefined>): string
 }
 
@@ -171,7 +171,7 @@ function parseJson(text: string): unknown {
   try {
     return JSON.parse(text)
   } catch (error) {
-    return refuse(`it is not JSON: ${messageOf(error)}`)
+    return refuse(`invalid JSON: ${messageOf(error)}`)
   }
 }
 
@@ -192,7 +192,7 @@ const text = (type: FlagType, placeholder: string, expected: string, example: st
 
 const nonEmpty = (kind: Kind<string>): Kind<string> => ({
   ...kind,
-  parse: value => (value === '' ? refuse('it is empty') : value),
+  parse: value => (value === '' ? refuse('the value is empty') : value),
 })
 
 /** Makes a `validate` from a function that reads a text and throws if it is wrong. */
@@ -328,19 +328,19 @@ export const flag = {
         parse: word =>
           choices.find(c => c === word) ??
           new Map(Object.entries(options.spellings ?? {})).get(word) ??
-          refuse(`'${word}' is not known`),
+          refuse(`unknown value '${word}'`),
         format: identity,
       },
       options,
     ),
 
-  /** Words separated by commas. Blanks around them are ignored. */
+  /** A comma-separated list. Spaces around items are ignored. */
   list: <const O extends FlagOptions<readonly string[]>>(options: O) =>
     make<readonly string[], O>(
       {
         type: 'list',
         placeholder: 'A,B',
-        expected: 'words separated by commas',
+        expected: 'a comma-separated list',
         example: options.default?.join(',') ?? 'a,b',
         parse: splitList,
         format: words => words.join(','),

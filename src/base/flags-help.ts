@@ -85,14 +85,14 @@ export function helpText(command: CommandHelp): string {
     lines.push('', group)
     for (const row of rows) if (row.group === group) lines.push(...rowLines(row, short))
   }
-  lines.push('', 'Always', '  --help', '  --version', '', ...wrap(SOURCES, 0))
+  lines.push('', 'General', '  --help', '  --version', '', ...wrap(SOURCES, 0))
   if (examples.length > 0) lines.push('', 'Examples', ...examples.map(e => `  ${e}`))
   return `${lines.join('\n')}\n`
 }
 
 const SOURCES =
-  'A flag is given as --name=value (or --name value), a true-or-false flag as --name or --no-name. ' +
-  'The variable shown sets it too; the command line wins. A value file:///path stands for the content of ' +
+  'Write flags as --name=value or --name value, and boolean flags as --name or --no-name. ' +
+  'The environment variable shown also sets a flag; the command line takes precedence. The value file:///path is replaced by the content of ' +
   'that file. Durations are written like 10ms, 15secs, 1.5mins, 2hrs, 1days, 2weeks; sizes like 512KB, 10MB, 2GB.'
 
 const usageOf = (p: Positional): string => {

@@ -1,5 +1,5 @@
-// Reads command-line flags as Mesos does. The command line wins over the environment, `file://` stands for any value,
-// and all errors are reported at once.
+// Parses command-line flags as Mesos does. The command line overrides the environment, any value
+// can be read from a `file://` URL, and all errors are reported together.
 
 import { assert } from './assert.ts'
 import { messageOf, UserError } from './errors.ts'
@@ -139,7 +139,7 @@ interface Given {
 
 interface Words {
   readonly given: Map<string, Given>
-  /** Flags that were given with a mistake. They are not reported as missing as well. */
+  /** Flags that were given incorrectly, so that they are not also reported as missing. */
   readonly failed: Set<string>
   readonly positional: string[]
   readonly foreign: ForeignGiven[]
@@ -213,7 +213,7 @@ function takeFlag(
     return false
   }
   if (negated && (!boolean || value !== undefined)) {
-    const way = boolean ? 'takes no value' : `is only for true-or-false flags; write '--${as}=…'`
+    const way = boolean ? 'takes no value' : `is only for boolean flags; write '--${as}=…'`
     return fail(`Flag '--no-${as}' ${way}.`)
   }
   const alone = boolean ? String(!negated) : flag.bare
@@ -301,7 +301,7 @@ function unreadable(name: string, flag: AnyFlag, given: Given, error: unknown): 
     return `${given.origin}: ${error.message}.`
   }
   if (flag.secret) return `${given.origin}: the value is wrong; ${expected}.`
-  // The hint of the parser has an example that is closer to what was meant.
+  // The parser's hint has an example closer to the input.
   const hint = error instanceof UserError ? error.hint : undefined
   const advice = hint === undefined ? `${expected}.` : `expected ${flag.expected}. ${hint}`
   return `${given.origin}: ${messageOf(error)}; ${advice}`

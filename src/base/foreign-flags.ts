@@ -1,13 +1,13 @@
 // Flags of Mesos that this program does not have. Irrelevant flags are ignored, so that start scripts of Mesos keep working. All others are refused
 // with an explanation before anything starts.
 
-/** How the program responds when a foreign flag is given. */
+/** How the program treats an unsupported flag. */
 export interface ForeignFlag {
   /** Why the flag has no effect here, and what takes its place: one or more sentences. */
   readonly why: string
   /** Whether the program refuses to start with this flag, because its user would rely on the flag's effect. */
   readonly isRefused: boolean
-  /** Values that ask for what this program does anyway. They cause neither a warning nor an error. */
+  /** Values that match this program's behaviour, and so cause neither a warning nor an error. */
   readonly usual: readonly string[]
 }
 
@@ -22,7 +22,7 @@ export interface ForeignGiven {
   readonly origin: string
 }
 
-/** Makes the definitions. `names` are separated by blanks: a flag often has an old name, too. */
+/** `names` is space-separated, because a flag often has a deprecated name too. */
 export function foreignFlags(
   list: readonly (readonly [
     names: string,
@@ -55,7 +55,10 @@ export function judgeForeign(
   return { errors, warnings }
 }
 
-/** Reads a word of the command line as a foreign flag; undefined if it is none. `isNext`: its value is the next word. */
+/**
+ * Parses an argument as an unsupported flag; undefined if it is not one. `isNext`: the next
+ * argument is its value.
+ */
 export function foreignWord(
   known: ForeignFlags,
   word: string,

@@ -1,4 +1,4 @@
-// How lists for people are searched and sorted.
+// Searching and sorting of lists in the CLI and the dashboard.
 
 /** A value by which a list is sorted. */
 export type SortValue = string | number | undefined

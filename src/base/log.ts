@@ -6,7 +6,7 @@ export type LogLevel = 'debug' | 'info' | 'warn' | 'error'
 export const LOG_LEVELS = ['debug', 'info', 'warn', 'error', 'silent'] as const
 export type LogThreshold = (typeof LOG_LEVELS)[number]
 
-/** Logs a record: fields for machines, then a sentence for people. An `Error` may take the place of the fields. */
+/** Logs structured fields and a message. An `Error` may replace the fields. */
 export interface LogMethod {
   (fields: object, message: string): void
   (message: string): void
@@ -112,11 +112,11 @@ export interface Repeats {
 }
 
 /**
- * Limits a record that would be logged again and again, such as one about a peer that does not answer. The function
- * that it returns calls `say` at most once in `everyMs`, with the number of calls that were left out in between.
+ * Rate-limits a repetitive log line. The returned function calls `write` at most once per
+ * `everyMs`, with the number of calls suppressed in between:
  *
- *     const sometimes = onceAWhile(() => clock.now(), seconds(30))
- *     sometimes(repeats => log.warn({ master, ...repeats }, 'no answer from the master'))
+ *     const limited = rateLimited(() => clock.now(), seconds(30))
+ *     limited(repeats => log.warn({ master, ...repeats }, 'no response from the master'))
  */
 export function onceAWhile(
   clockNow: () => number,

@@ -1,4 +1,4 @@
-// Finds the known word that was most likely meant by an unknown one.
+// "Did you mean …?" suggestions.
 
 /**
  * How many edits (insert, delete or replace a letter, or swap two neighbours) lead from `a` to `b`. This is the optimal

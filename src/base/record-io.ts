@@ -21,8 +21,8 @@ export function encodeRecord(bytes: Uint8Array | string): Uint8Array {
 }
 
 /**
- * Finds the records in a stream whose pieces may end anywhere. Newlines before a length are ignored, as RecordIO
- * demands.
+ * Splits a stream into records, at any chunk boundaries. Newlines before a length are ignored, as
+ * RecordIO requires.
  */
 export class RecordDecoder {
   readonly #maxBytes: number
@@ -41,8 +41,8 @@ export class RecordDecoder {
   }
 
   /**
-   * Takes a piece, and returns the records that are complete now. Throws a `UserError` if a length is missing or too
-   * large.
+   * Consumes a chunk and returns the records it completes. Throws a `UserError` if a length is
+   * missing or too large.
    */
   take(piece: Uint8Array): Uint8Array[] {
     const isFirst = this.#bytes === 0

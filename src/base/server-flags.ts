@@ -24,14 +24,14 @@ export function addressFlags({
   return {
     ip: flag.string({
       group: 'Where',
-      help: 'Address to listen on. 0.0.0.0 is all of them.',
-      defaultText: "all, and the address that the machine's hostname resolves to for others",
+      help: 'IP address to listen on. 0.0.0.0 means all interfaces.',
+      defaultText: 'all interfaces; advertises the address of the host name',
       example: '127.0.0.1',
       validate: whyNoIp,
     }),
     ip_discovery_command: flag.string({
       group: 'Where',
-      help: 'Command for /bin/sh that prints the address to listen on, instead of --ip.',
+      help: 'Shell command that prints the IP address to listen on. Alternative to --ip.',
       example: "hostname -I | cut -d' ' -f1",
     }),
     port: flag.integer({
@@ -44,7 +44,7 @@ export function addressFlags({
     }),
     advertise_ip: flag.string({
       group: 'Where',
-      help: `Address by which others reach this ${server}, if it is not --ip.`,
+      help: `IP address at which other processes reach this ${server}, if it differs from --ip.`,
       example: '203.0.113.5',
       validate: text =>
         whyNoIp(text) ?? (text === '0.0.0.0' ? 'nobody can be reached at 0.0.0.0' : undefined),
@@ -53,26 +53,26 @@ export function addressFlags({
       group: 'Where',
       min: 1,
       max: 65_535,
-      help: `Port by which others reach this ${server}, if it is not --port.`,
+      help: `Port at which other processes reach this ${server}, if it differs from --port.`,
     }),
     hostname: flag.string({
       group: 'Where',
       help: hostnameHelp,
-      defaultText: 'the address that is advertised',
+      defaultText: 'the advertised address',
       example: `${server}-1.example.org`,
       validate: whyNoHostname,
     }),
     hostname_lookup: flag.boolean({
       group: 'Where',
       default: false,
-      help: 'Without --hostname it is the name that the advertised address has, by DNS or /etc/hosts.',
+      help: 'Without --hostname, look up the host name of the advertised address in DNS or /etc/hosts.',
     }),
   }
 }
 
 const BYTE = /^(25[0-5]|2[0-4]\d|1\d\d|[1-9]?\d)$/
 
-/** Says why a text is no IPv4 address; undefined if it is one. */
+/** Returns an error text unless `text` is an IPv4 address. */
 export function whyNoIp(text: string): string | undefined {
   const parts = text.split('.')
   if (parts.length === 4 && parts.every(part => BYTE.test(part))) return undefined
@@ -82,7 +82,7 @@ export function whyNoIp(text: string): string | undefined {
 const LONGEST_HOSTNAME = 253
 
 function whyNoHostname(text: string): string | undefined {
-  if (text === '') return 'it is empty'
+  if (text === '') return 'the value is empty'
   if (text.length <= LONGEST_HOSTNAME && /^\w([\w.-]*\w)?$/.test(text)) return undefined
   return `'${text}' is not a host name`
 }
@@ -93,11 +93,11 @@ export const logFlags = {
     group: 'Log',
     default: 'info',
     spellings: { INFO: 'info', WARNING: 'warn', ERROR: 'error' },
-    help: 'Records below this level are not written. INFO, WARNING and ERROR are other names for these levels.',
+    help: 'Minimum level to log. INFO, WARNING and ERROR are accepted as aliases.',
   }),
   log_dir: flag.path({
     group: 'Log',
-    help: 'Directory for files with the log: mesos-master.INFO or mesos-agent.INFO, and the same with .WARNING and .ERROR for what is worse. They are shown at /files, too.',
+    help: 'Directory for log files: mesos-master.INFO or mesos-agent.INFO, and .WARNING and .ERROR files for those levels and above. They are also served at /files.',
     defaultText: 'no files',
     example: '/var/log/mesos',
   }),
@@ -105,21 +105,21 @@ export const logFlags = {
     group: 'Log',
     default: 2 ** 30,
     min: 2 ** 20,
-    help: 'How much disk the files of --log_dir may take. The oldest records are removed.',
+    help: 'Maximum total size of the files in --log_dir. The oldest are deleted.',
   }),
   external_log_file: flag.path({
     group: 'Log',
-    help: 'File to which another program writes the log, such as one that reads standard error. It is only shown: at /files and in the dashboard.',
+    help: 'Log file that another program writes, such as a collector of standard error. It is only read, for /files and the dashboard.',
     defaultText: 'none',
     example: '/var/log/mesos/master.log',
   }),
   quiet: flag.boolean({
     group: 'Log',
-    help: 'Write no log to standard error.',
+    help: 'Do not log to standard error.',
   }),
   log_format: flag.choice(['text', 'json'], {
     group: 'Log',
     default: 'text',
-    help: 'One readable line a record, or one JSON object.',
+    help: 'Log format: one line of text or one JSON object per record.',
   }),
 }

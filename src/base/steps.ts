@@ -1,6 +1,6 @@
 // Long work as a generator of steps, so that the caller can handle other events between two steps.
 
-/** Work in steps, and its result. */
+/** A computation that yields between steps and returns a `T`. */
 export type Steps<T> = Generator<void, T, void>
 
 export function atOnce<T>(steps: Steps<T>): T {

@@ -1,5 +1,6 @@
-// Decodes text that people saved: files of flag values, configuration, and the bodies of requests. Editors and shells write UTF-8 with a
-// byte-order mark, and UTF-16; both are read. Text in any other encoding is refused, because a guess would change its letters silently.
+// Decodes user-supplied text: flag files, configuration and request bodies. Accepts UTF-8 and
+// UTF-16, with or without a byte-order mark, as editors and shells write them. Other encodings are
+// rejected, because a wrong guess would silently change characters.
 
 import { UserError } from './errors.ts'
 
@@ -108,7 +109,7 @@ function nameOf(bytes: Uint8Array, at: number): string {
 
 /** The index of the first byte that is not valid UTF-8. */
 function firstWrong(bytes: Uint8Array): number {
-  // In `mended`, invalid bytes are replaced by U+FFFD.
+  // In `repaired`, invalid bytes are replaced by U+FFFD.
   const mended = new TextEncoder().encode(MENDING.decode(bytes))
   let at = 0
   while (bytes[at] === mended[at]) at++

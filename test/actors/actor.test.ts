@@ -1,4 +1,4 @@
-// Actors in one process and in two: turns, order, timers, ends, links, and how an `ask` can fail.
+// Local and remote actors: turns, ordering, timers, termination, links, and failures of `ask`.
 
 import t from 'tap'
 import { Actor } from '../../src/actors/actor.ts'
@@ -44,14 +44,14 @@ t.test('actors tell and ask others in the same process and in another one', asyn
   })
 })
 
-t.test('ids are unique, and made from the prefix if none is given', async t => {
+t.test('ids are unique, and generated from the prefix by default', async t => {
   await withStage(t, async ({ world, runtime }) => {
     const one = new Probe()
     t.equal(runtime(A).spawn(one), `probe(1)@${A}`)
     t.equal(runtime(A).spawn(new Probe()), `probe(2)@${A}`)
     t.equal(runtime(A).spawn(new Probe(), 'master'), `master@${A}`)
-    t.throws(() => runtime(A).spawn(new Probe(), 'master'), { message: /'master' exists already/ })
-    t.throws(() => runtime(A).spawn(one, 'again'), { message: /spawned once/ })
+    t.throws(() => runtime(A).spawn(new Probe(), 'master'), { message: /'master' already exists/ })
+    t.throws(() => runtime(A).spawn(one, 'again'), { message: /spawned only once/ })
     t.throws(() => new Probe().self, { message: /not been spawned/ })
     await world.settle()
     t.strictSame(runtime(A).actors, ['probe(1)', 'probe(2)', 'master'], 'no trace of the refused')
@@ -82,7 +82,7 @@ t.test('initialize is served first, then the waiting messages in order', async t
   })
 })
 
-t.test('terminate drops waiting messages, and fails waiting questions', async t => {
+t.test('terminate drops queued messages and fails queued requests', async t => {
   await withStage(t, async ({ world, probe, runtime }) => {
     const { probe: actor, pid: self } = probe(A)
     await world.settle()
@@ -100,7 +100,7 @@ t.test('terminate drops waiting messages, and fails waiting questions', async t 
   })
 })
 
-t.test('an actor ends itself after its turn', async t => {
+t.test('an actor that terminates itself completes its turn first', async t => {
   await withStage(t, async ({ world, probe, runtime }) => {
     const { pid: self, probe: actor } = probe(A, {
       echo: (self, text) => {
@@ -188,7 +188,7 @@ t.test('a continuation is a turn of its own', async t => {
   })
 })
 
-t.test('a handler that awaits something does not go on after the end of its actor', async t => {
+t.test('a suspended handler does not resume after its actor has terminated', async t => {
   await withStage(t, async ({ world, probe, runtime }) => {
     const far = probe(B)
     const log: string[] = []
@@ -216,7 +216,7 @@ t.test('a handler that awaits something does not go on after the end of its acto
   })
 })
 
-t.test('an actor that has ended does nothing', async t => {
+t.test('a terminated actor has no effects', async t => {
   await withStage(t, async ({ world, probe, runtime }) => {
     const far = probe(B, {
       echo: (self, text) => {
@@ -240,7 +240,7 @@ t.test('an actor that has ended does nothing', async t => {
   })
 })
 
-t.test('an ask fails with the code that fits', async t => {
+t.test('an ask fails with the matching error code', async t => {
   await withStage(t, async ({ world, probe, runtime, log }) => {
     const never = new Promise<string>(() => {})
     const slow = probe(B, { echo: () => never }, 'slow')
@@ -325,7 +325,7 @@ t.test('an AskError names the actor, the message and the reason', async t => {
   })
 })
 
-t.test('a question that fails while another is awaited is no unhandled rejection', async t => {
+t.test('a request that fails while another is awaited is not an unhandled rejection', async t => {
   await withStage(t, async ({ world, probe }) => {
     const { probe: actor } = probe(A, {
       initialize: async self => {
@@ -391,7 +391,7 @@ t.test('the failure of an actor with failureEnds = process ends the process', as
   })
 })
 
-t.test('a linked actor hears of each end once', async t => {
+t.test('a linked actor is notified of each termination once', async t => {
   await withStage(t, async ({ world, probe, runtime }) => {
     const near = probe(A, {}, 'near')
     const far = probe(B, {}, 'far')
@@ -446,7 +446,7 @@ t.test('a linked actor hears of each end once', async t => {
   })
 })
 
-t.test('in a world, messages within a process share no objects', async t => {
+t.test('in the simulator, local messages share no objects', async t => {
   await withStage(t, async ({ world, runtime }) => {
     class Keeper extends Actor {
       readonly kept: object[] = []
@@ -490,7 +490,7 @@ t.test(
   },
 )
 
-t.test('other actors of the process get their turns beside a busy one', async t => {
+t.test('a busy actor does not starve the others', async t => {
   for (const wait of [undefined, Promise.resolve()]) {
     await withStage(t, async ({ world, probe, runtime }) => {
       const order: string[] = []
@@ -530,7 +530,7 @@ t.test('/__processes__ shows the waiting events', async t => {
   })
 })
 
-t.test('a timer that has fired can still be cancelled by an event before its own', async t => {
+t.test('an earlier event can cancel a timer that has fired but is still queued', async t => {
   const world = new World({ log: silentLogger })
   const seen: string[] = []
   class Canceller extends Actor {

@@ -53,7 +53,7 @@ async function answers(
   return found
 }
 
-t.test('a closed realm is for principals with credentials, and others are as before', async t => {
+t.test('a protected realm requires credentials, and other realms do not', async t => {
   const credentials = new Credentials(FILE)
   const refused = '401 Basic realm="mesos-master-readonly"'
   const readonly = { credentials, closed: new Set(['readonly'] as const) }
@@ -80,7 +80,7 @@ t.test('a closed realm is for principals with credentials, and others are as bef
   ])
 })
 
-t.test("who knows the cluster's secret may do everything; others may look", async t => {
+t.test('with a cluster secret, changes require its token and reads do not', async t => {
   t.strictSame(
     await answers({ isOperator }, [
       ['readonly'],
@@ -111,7 +111,7 @@ t.test("who knows the cluster's secret may do everything; others may look", asyn
   )
 })
 
-t.test('a refusal says what is missing, or wrong', async t => {
+t.test('a 401 response says whether credentials are missing or invalid', async t => {
   const refusal = async (trust: Partial<HttpTrust>, authorization?: string) => {
     let said: unknown
     await withStage(t, async ({ world, probe, runtime }) => {
@@ -127,20 +127,17 @@ t.test('a refusal says what is missing, or wrong', async t => {
     })
     return said
   }
-  const token = "a token of the cluster's secret, as the command mesos sends with --cluster_secret"
-  t.equal(await refusal({ isOperator }), `This needs credentials: ${token}.\n`)
-  t.equal(
-    await refusal({ isOperator }, OPS),
-    `These credentials are not accepted here: ${token}.\n`,
-  )
+  const token = "a token derived from the cluster secret (mesos --cluster_secret=…)"
+  t.equal(await refusal({ isOperator }), `Authentication required: send ${token}.\n`)
+  t.equal(await refusal({ isOperator }, OPS), `Invalid credentials: send ${token}.\n`)
   const credentials = new Credentials(FILE)
   t.equal(
     await refusal({ isOperator, credentials }),
-    'This needs credentials: a principal and its secret (curl --user PRINCIPAL:SECRET).\n',
+    'Authentication required: send a principal and its secret (curl --user PRINCIPAL:SECRET).\n',
   )
 })
 
-t.test('credentials are read as people save them', async t => {
+t.test('credentials files are parsed as editors save them', async t => {
   const windows = FILE.replaceAll(',', ',\r\n')
   const files = [
     Buffer.from(`\ufeff${windows}\r\n`),
@@ -150,18 +147,18 @@ t.test('credentials are read as people save them', async t => {
   for (const file of files) t.equal(new Credentials(decodeText(file)).principalOf(OPS), 'ops')
 })
 
-t.test('wrong credentials are refused with what to do, and without their secrets', async t => {
+t.test('invalid credentials files are rejected with advice, without quoting secrets', async t => {
   const one = (credential: string) => `{"credentials":[${credential}]}`
   const cases = {
-    'ops hunter2\nweb hunter2\n': /has the form 'principal secret'.* write {"credentials":/,
-    '{"credentials":[{"principal":"ops","secret":"hunter2"]}': /^it is not JSON; write/,
-    '': /^it is not JSON/,
+    'ops hunter2\nweb hunter2\n': /the format 'principal secret'.* write {"credentials":/,
+    '{"credentials":[{"principal":"ops","secret":"hunter2"]}': /^invalid JSON; write/,
+    '': /^invalid JSON/,
     '{"principal":"ops","secret":"hunter2"}': /^credentials: /,
     [one('{"principal":"ops"}')]: /^credentials\.0\.secret: /,
-    [one('{"principal":"a:b","secret":"hunter2"}')]: /^credentials\.0\.principal: .* no colon/,
+    [one('{"principal":"a:b","secret":"hunter2"}')]: /^credentials\.0\.principal: must not contain a colon/,
     [one('{"principal":"a","secret":"hunter2"},{"principal":"a","secret":"x"}')]:
-      /'a' is there twice/,
-    [one('')]: /has no credentials/,
+      /'a' is listed twice/,
+    [one('')]: /list of credentials is empty/,
   }
   for (const [file, message] of Object.entries(cases)) {
     t.throws(() => new Credentials(file), { message })

@@ -64,7 +64,7 @@ async function withActor(options: Partial<RuntimeOptions> = {}) {
   return made
 }
 
-t.test('an actor’s own /version and /health come before those of the process', async t => {
+t.test('an actor’s /version and /health override the built-in ones', async t => {
   const bare = alone()
   t.equal(told(await bare.get('/version')), `200 ${JSON.stringify(VERSION_INFO)}`)
   t.equal(told(await bare.get('/health')), '200 ')
@@ -171,7 +171,7 @@ t.test('/logging/toggle makes the log more verbose for a while', async t => {
     ['duration=1mins', "Expecting 'level=value' in query.\n"],
     ['level=x&duration=1mins', "Failed to convert 'x' to a number.\n"],
     ['level=-1&duration=1mins', "Invalid level '-1'.\n"],
-    ['level=1&duration=1', "'1' is not a duration: it has no unit\n"],
+    ['level=1&duration=1', "'1' is not a duration: missing unit\n"],
   ]) {
     t.match(told(await get(`/logging/toggle?${query}`)), `400 ${answer!.trim()}`)
   }
@@ -197,7 +197,7 @@ t.test('/logging/toggle makes the log more verbose for a while', async t => {
 })
 
 t.test(
-  '/logging/toggle refuses less than the first level, and logs with a fixed level',
+  '/logging/toggle rejects a level below the original, and a logger with a fixed level',
   async t => {
     const debug = alone({
       log: createLogger({ level: 'debug', format: 'json', name: 'x', destination: { write() {} } }),
@@ -210,7 +210,7 @@ t.test(
   },
 )
 
-t.test('/__processes__ shows what waits in the order in which it will be served', async t => {
+t.test('/__processes__ lists queued events in handling order', async t => {
   await withStage(t, async ({ world, runtime, probe }) => {
     const { pid: other } = probe(B, {}, 'other')
     await world.settle()
@@ -293,7 +293,7 @@ t.test('with ?jsonp= the JSON answer to a GET becomes a script', async t => {
   t.equal((await get('/state?jsonp=')).status, 400)
 })
 
-t.test('while a process starts, its actors are only not there yet', async t => {
+t.test('while a process starts, unknown paths get 503 instead of 404', async t => {
   const { runtime, get } = alone()
   runtime.isStarting = true
   t.match(await get('/state'), { status: 503, headers: { 'retry-after': '1' } })
@@ -335,18 +335,18 @@ t.test('invalid firewall rules are refused', async t => {
   t.strictSame(readFirewallRules(rules), rules)
   t.strictSame(readFirewallRules({}), {})
   for (const [json, why] of [
-    [[], 'it is not a JSON object'],
-    [null, 'it is not a JSON object'],
-    [{ disabled_endpoint: {} }, "'disabled_endpoint' is no rule that is known"],
+    [[], 'the value is not a JSON object'],
+    [null, 'the value is not a JSON object'],
+    [{ disabled_endpoint: {} }, "unknown rule 'disabled_endpoint'"],
     [{ disabled_endpoints: '/state' }, "'disabled_endpoints' is not a JSON object"],
     [{ disabled_endpoints: {} }, "'disabled_endpoints.paths' is not an array"],
-    [{ disabled_endpoints: { paths: ['state'] } }, 'the path "state" does not begin with \'/\''],
+    [{ disabled_endpoints: { paths: ['state'] } }, 'the path "state" does not start with \'/\''],
   ] as const) {
     t.throws(() => readFirewallRules(json), { message: why }, why)
   }
 })
 
-t.test("a cluster's secret closes what acts on a GET", async t => {
+t.test('a cluster secret protects GET routes that change state', async t => {
   const { runtime, get } = alone()
   const isOperator = (token: string) => token === 'token'
   runtime.installAuthentication({ server: 'mesos-master', closed: new Set(), isOperator })
@@ -374,7 +374,7 @@ t.test('the profiler has to be enabled, and runs only once at a time', async t =
     },
   }
   const broken = alone({ profiler: () => Promise.reject(new Error('no inspector')) })
-  t.match(told(await broken.get('/profiler/start')), /^500 .*its log says why/)
+  t.match(told(await broken.get('/profiler/start')), /^500 .*see the server's log/)
   const { get } = alone({ profiler: () => Promise.resolve(profiler) })
   t.equal(told(await get('/profiler/stop')), '400 Profiler is not running.\n')
   t.equal(told(await get('/profiler/start')), '200 Profiler started.\n')

@@ -1,4 +1,5 @@
-// A process that has more to do than it can: who is heard when. Each note takes a millisecond of a clock that otherwise stands still.
+// Fairness in an overloaded process. Each message takes one millisecond on an otherwise frozen
+// clock.
 
 import t from 'tap'
 import { text } from '../../src/actors/http.ts'
@@ -62,7 +63,7 @@ const note = (it: string) => [
   { text: it, tags: ['x'.repeat(2_000)] },
 ]
 
-t.test('who was quiet is heard before the next words of those who never stop', async t => {
+t.test('a message of an idle peer is read before the next ones of busy peers', async t => {
   const { world, connect, probe, heard } = busy()
   const [one, two, quiet] = [await connect(B), await connect(C), await connect(D)]
   for (const name of names('b', 100)) one.send(note(name))
@@ -78,7 +79,7 @@ t.test('who was quiet is heard before the next words of those who never stop', a
   t.notOk(one.got.paused || two.got.paused)
 })
 
-t.test('a long message is heard in parts, and others in between', async t => {
+t.test('a long message is read in parts, interleaved with other peers', async t => {
   const { world, connect, probe, heard } = busy()
   const [long, other] = [await connect(B), await connect(C)]
   long.send(...names('b', 100).map(note))
@@ -89,7 +90,7 @@ t.test('a long message is heard in parts, and others in between', async t => {
   t.strictSame(heard('b'), names('b', 101))
 })
 
-t.test('what a process said before its connection broke is heard before the end', async t => {
+t.test('messages received before a disconnect are delivered before the exited event', async t => {
   const { world, connect, probe, heard } = busy()
   const peer = await connect(B)
   probe.link(pid('far', B))
@@ -102,7 +103,7 @@ t.test('what a process said before its connection broke is heard before the end'
   t.equal(heard('b').length, 50)
 })
 
-t.test('requests overtake messages, but many of them do not keep messages waiting', async t => {
+t.test('HTTP requests overtake messages without starving them', async t => {
   const { runtime, world, connect, probe } = busy()
   const peer = await connect(B)
   for (const name of names('b', 50)) peer.send(note(name))

@@ -108,7 +108,7 @@ t.test('malformed messages are refused with a reason', async t => {
   t.throws(() => decode(encode(new Date(0))), MalformedError, 'a Date is no part of a message')
 })
 
-t.test('a message that is cut off anywhere is refused', async t => {
+t.test('a message that is truncated anywhere is rejected', async t => {
   const message = encode([
     [0, { address: 'a:1', n: [1, -1, 1.5, 300, 70_000, 2 ** 40], s: 'x'.repeat(40) }],
     [1, 'to', 'from', 'p/m', { b: Buffer.alloc(300), u: undefined, l: 'y'.repeat(300) }],
@@ -135,7 +135,7 @@ t.test('a message of very many empty lists is refused', async t => {
   t.throws(() => decode(bomb), { name: 'MalformedError', message: /more than 1000000 lists/ })
 })
 
-t.test('names of prototypes are ordinary keys', async t => {
+t.test('__proto__ and constructor keys do not change prototypes', async t => {
   const evil = bytes(
     '82 a9 5f5f70726f746f5f5f 81 a8 706f6c6c75746564 c3 ab 636f6e7374727563746f72 01',
   )
@@ -256,7 +256,7 @@ t.test('a getter may encode a large value while its object is being encoded', as
 })
 
 t.test(
-  'a tell without a beginning gets that of the tell before it; all other frames stay the same',
+  'an again frame gets the head of the previous tell; other frames are unchanged',
   async () => {
     const id = fc.constantFrom('a', 'b', 'master', 'x'.repeat(40))
     const tell = fc.tuple(fc.constant(1), id, id, fc.constantFrom('p/m', 'p/n'), plain)
@@ -286,7 +286,7 @@ t.test(
   },
 )
 
-t.test('a message with very many values that are no frames is refused', async t => {
+t.test('a message with too many values that are not frames is rejected', async t => {
   const strays = (count: number) => encode([[1, 'a', 'b', 'p/m', 0], ...Array(count).fill(null)])
   t.equal((decodeFrames(strays(1_000)) as unknown[]).length, 1_001)
   t.throws(() => decodeFrames(strays(1_001)), MalformedError)

@@ -1,4 +1,5 @@
-// Which of two connections with one process stays, step by step; and why a connection is given up.
+// Duplicate connections between two processes, step by step, and the reasons for closing a
+// connection.
 
 import { deepEqual } from 'node:assert/strict'
 import t from 'tap'
@@ -133,18 +134,21 @@ function started(limits: Partial<Limits> = {}) {
   }
 }
 
-t.test('of crossing dials the smaller address keeps its own, if it has greeted', async t => {
-  const { tell, incoming, told } = started()
-  const own = tell(HIGH).opened()
-  t.strictSame(incoming().greets(HIGH).got, [DUPLICATE])
-  t.strictSame(own.greets(HIGH).got, ['hello 0', 'link x'])
-  const late = tell('y:1')
-  t.strictSame(incoming().greets('y:1').got, ['hello 0', 'link x'])
-  t.strictSame([late.opened().got, told], [['closed: given up'], []])
-})
+t.test(
+  'with concurrent dials, the smaller address keeps its own connection if it has sent its greeting',
+  async t => {
+    const { tell, incoming, told } = started()
+    const own = tell(HIGH).opened()
+    t.strictSame(incoming().greets(HIGH).got, [DUPLICATE])
+    t.strictSame(own.greets(HIGH).got, ['hello 0', 'link x'])
+    const late = tell('y:1')
+    t.strictSame(incoming().greets('y:1').got, ['hello 0', 'link x'])
+    t.strictSame([late.opened().got, told], [['closed: given up'], []])
+  },
+)
 
 t.test(
-  'the greater address lets the latest crossing dial wait for the outcome of its own',
+  'the greater address holds the latest incoming dial until its own dial is decided',
   async t => {
     const outcomes: readonly (readonly [(own: Wire) => unknown, string[], string[]])[] = [
       [own => own.greets(LOW), ['link x'], [DUPLICATE]],
@@ -171,26 +175,23 @@ t.test('a crossing dial that has ended does not take over', async t => {
   t.strictSame(told, [`lost ${LOW}: ${BROKEN}`])
 })
 
-t.test(
-  'what waited for a refused dial goes over the connection that is there, or comes',
-  async t => {
-    const { tell, incoming, connected, told, warnings } = started()
-    const there = connected(LOW)
-    tell('alias:1').opened().events.closed(`duplicate of ${LOW}`)
-    t.strictSame(there.got, ['link x'])
-    t.strictSame([tell('alias:1', 'y'), there.got], [undefined, ['link y']])
-    for (const name of [HIGH, 'other:1']) {
-      const address = name === HIGH ? HIGH : 'b:1'
-      const refused = tell(name).opened()
-      refused.events.closed(`duplicate of ${address}`)
-      refused.says([FRAME.link, 'ignored'])
-      t.strictSame(incoming().greets(address).got, ['hello 0', 'link x'])
-    }
-    t.strictSame([told, warnings()], [[], 0])
-  },
-)
+t.test('frames queued for a refused dial move to the surviving connection', async t => {
+  const { tell, incoming, connected, told, warnings } = started()
+  const there = connected(LOW)
+  tell('alias:1').opened().events.closed(`duplicate of ${LOW}`)
+  t.strictSame(there.got, ['link x'])
+  t.strictSame([tell('alias:1', 'y'), there.got], [undefined, ['link y']])
+  for (const name of [HIGH, 'other:1']) {
+    const address = name === HIGH ? HIGH : 'b:1'
+    const refused = tell(name).opened()
+    refused.events.closed(`duplicate of ${address}`)
+    refused.says([FRAME.link, 'ignored'])
+    t.strictSame(incoming().greets(address).got, ['hello 0', 'link x'])
+  }
+  t.strictSame([told, warnings()], [[], 0])
+})
 
-t.test('a new connection replaces an open one only if its sender has seen that', async t => {
+t.test('a new connection replaces an open one only if its generation is newer', async t => {
   const { tell, incoming, connected, told, reads, peers } = started()
   const old = connected(LOW)
   t.strictSame(incoming().greets(LOW, 0).got, [DUPLICATE])
@@ -205,7 +206,7 @@ t.test('a new connection replaces an open one only if its sender has seen that',
   t.strictSame(tell(LOW).opened().got, ['hello 2'], 'the next dial counts both')
 })
 
-t.test('a dial that is accepted replaces what was open, also of an earlier process', async t => {
+t.test('an accepted dial replaces the open connection, even of an earlier incarnation', async t => {
   for (const [incarnation, reason] of [
     [LOW, 'replaced by a new connection'],
     ['next', 'the process has been restarted'],
@@ -217,23 +218,23 @@ t.test('a dial that is accepted replaces what was open, also of an earlier proce
   }
 })
 
-t.test('the latest rival for an address gets it when its holder has not answered', async t => {
+t.test('the latest claimant gets an address whose holder does not answer the ping', async t => {
   const { clock, peers, incoming, connected, tell } = started()
   const holder = connected(LOW)
   const [first, second] = [incoming().greets(LOW, 0, 'one'), incoming().greets(LOW, 0, 'two')]
   peers.sending.flush()
   await clock.advance(4_999)
-  t.match(first.got, [/^closed: another process lives at a:1/])
+  t.match(first.got, [/^closed: another process already uses a:1/])
   t.strictSame([holder.got, second.got], [['ping'], []])
   await clock.advance(1)
   tell(LOW)
-  t.strictSame(holder.got, ['closed: no answer to a ping within 5000 ms'])
+  t.strictSame(holder.got, ['closed: no response to a ping within 5000 ms'])
   t.strictSame(second.got, ['hello 0', 'link x'])
   await clock.advance(10_000)
   t.notMatch(second.got.join(), /closed/)
 })
 
-t.test('a doubt waits while nothing is read, and concerns only open connections', async t => {
+t.test('a probe waits while reading is paused, and applies only to open connections', async t => {
   const { clock, peers, connected, tell, told } = started()
   const wire = connected(LOW)
   const dial = tell(HIGH)
@@ -243,66 +244,63 @@ t.test('a doubt waits while nothing is read, and concerns only open connections'
   t.strictSame([told, wire.isPaused, dial.opened().isPaused], [[], true, true])
   peers.pause(false)
   await clock.advance(50)
-  t.strictSame([told, dial.isPaused], [[`lost ${LOW}: no answer to a ping within 100 ms`], false])
+  t.strictSame([told, dial.isPaused], [[`lost ${LOW}: no response to a ping within 100 ms`], false])
 })
 
-t.test(
-  'only what an operator should look into is warned of, and counted by its reason',
-  async t => {
-    type Bench = ReturnType<typeof started>
-    const cases: readonly (readonly [(it: Bench) => unknown, number, ...string[]])[] = [
-      [it => it.tell(LOW).events.closed('connect ECONNREFUSED'), 0],
-      [it => it.tell(LOW).opened().events.closed(BROKEN), 0],
-      [it => it.tell(LOW).opened().events.closed('wrong version'), 1],
-      [it => it.incoming().events.closed(`duplicate of ${LOW}`), 0],
-      [it => it.tell(LOW).opened().greets(LOW).events.closed(`duplicate of ${LOW}`), 0],
-      [
-        it => it.connected(LOW).events.closed('too large', 'message_too_large'),
-        1,
-        'message_too_large 1',
-      ],
-      [it => (it.tell(LOW), it.clock.advance(10_000)), 0],
-      [it => (it.incoming(), it.clock.advance(10_000)), 1, 'greeting 1'],
-      [it => it.incoming().says([FRAME.ping]), 1, 'greeting 1'],
-      [it => it.incoming().greets(SELF), 1, 'greeting 1'],
-      [it => it.connected(LOW).events.message(encode('no list')), 1, 'malformed 1'],
-      [it => (it.connected(LOW), it.clock.advance(100_000)), 0, 'silent 1'],
-    ]
-    for (const [happen, warnings, ...cutOffs] of cases) {
-      const it = started()
-      await happen(it)
-      t.strictSame(
-        [it.told.length, it.warnings(), await it.cutOffs()],
-        [1, warnings, cutOffs],
-        String(happen),
-      )
-    }
-  },
-)
+t.test('only actionable disconnects are logged as warnings and counted by reason', async t => {
+  type Bench = ReturnType<typeof started>
+  const cases: readonly (readonly [(it: Bench) => unknown, number, ...string[]])[] = [
+    [it => it.tell(LOW).events.closed('connect ECONNREFUSED'), 0],
+    [it => it.tell(LOW).opened().events.closed(BROKEN), 0],
+    [it => it.tell(LOW).opened().events.closed('wrong version'), 1],
+    [it => it.incoming().events.closed(`duplicate of ${LOW}`), 0],
+    [it => it.tell(LOW).opened().greets(LOW).events.closed(`duplicate of ${LOW}`), 0],
+    [
+      it => it.connected(LOW).events.closed('too large', 'message_too_large'),
+      1,
+      'message_too_large 1',
+    ],
+    [it => (it.tell(LOW), it.clock.advance(10_000)), 0],
+    [it => (it.incoming(), it.clock.advance(10_000)), 1, 'greeting 1'],
+    [it => it.incoming().says([FRAME.ping]), 1, 'greeting 1'],
+    [it => it.incoming().greets(SELF), 1, 'greeting 1'],
+    [it => it.connected(LOW).events.message(encode('no list')), 1, 'malformed 1'],
+    [it => (it.connected(LOW), it.clock.advance(100_000)), 0, 'silent 1'],
+  ]
+  for (const [happen, warnings, ...cutOffs] of cases) {
+    const it = started()
+    await happen(it)
+    t.strictSame(
+      [it.told.length, it.warnings(), await it.cutOffs()],
+      [1, warnings, cutOffs],
+      String(happen),
+    )
+  }
+})
 
-t.test('a place among the half-open is free again after a greeting, or an end', async t => {
+t.test('a half-open slot is released after the handshake or a disconnect', async t => {
   const { incoming, connected, cutOffs } = started({ maxHalfOpen: 1 })
   connected(LOW)
   const waiting = incoming()
   const refused = incoming().greets(HIGH)
   refused.events.closed(BROKEN)
-  t.strictSame(refused.got, ['closed: too many connections wait to be accepted'])
+  t.strictSame(refused.got, ['closed: too many connections are in the handshake'])
   waiting.events.closed(BROKEN)
   connected(HIGH)
   t.strictSame(await cutOffs(), ['half_open 1'])
 })
 
-t.test('a full queue ends its connection at once, and its process is not dialled', async t => {
+t.test('a full queue closes the connection immediately and starts dial backoff', async t => {
   const { tell, connected, cutOffs, told } = started({ maxQueuedBytes: 1_000 })
   const wire = connected(LOW)
   wire.bufferedBytes = 850
   tell(LOW)
   t.equal(wire.got[0], 'closed at once: queue full')
   t.strictSame([tell(LOW), await cutOffs()], [undefined, ['queue_full 2']])
-  t.match(told[1], /it did not read what was sent to it before$/)
+  t.match(told[1], /the peer recently stopped reading, so it is not dialled yet$/)
 })
 
-t.test('a process that shuts down sends what is left, and takes no connection', async t => {
+t.test('shutdown flushes queued frames and accepts no new connection', async t => {
   const { clock, peers, tell, incoming, connected, told } = started()
   const wire = connected(HIGH)
   const rival = incoming().greets(HIGH, 0, 'rival')
@@ -329,11 +327,13 @@ t.test('an address without a port is not dialled', async t => {
   await clock.settle()
   t.strictSame(
     told,
-    ['nat:0', 'nonsense'].map(it => `lost ${it}: it has no port to dial and no connection`),
+    ['nat:0', 'nonsense'].map(
+      it => `lost ${it}: the peer does not listen on a port and is not connected`,
+    ),
   )
 })
 
-t.test('a peer that was quiet is answered at once while others wait to be read', async t => {
+t.test('an idle peer gets its response immediately while other messages are unread', async t => {
   const { peers, reads, connected } = started()
   const [busy, quiet] = [connected(LOW), connected(HIGH)]
   reads.now = false
@@ -355,7 +355,7 @@ t.test('a peer that was quiet is answered at once while others wait to be read',
 })
 
 t.test(
-  'a process without a proof is listed under the address that it claims, until it is accepted',
+  'an unauthenticated process is listed under its claimed address until it is accepted',
   async t => {
     const { refusals, incoming, connected } = started()
     const auth = { scheme: 's', principal: 'p', nonce: 'n' }
@@ -368,13 +368,13 @@ t.test(
     }
     incoming().says([FRAME.hello, { ...hello, address: HIGH, version: 0 }])
     incoming().says([FRAME.hello, { ...hello, auth }])
-    t.match(refusals.list, { length: 1, 0: { address: LOW, reason: /must prove who it is/ } })
+    t.match(refusals.list, { length: 1, 0: { address: LOW, reason: /authentication required/ } })
     connected(LOW)
     t.strictSame(refusals.list, [])
   },
 )
 
-t.test('gauges count connections by their state, and what waits in both directions', async t => {
+t.test('gauges count connections by state, and queued data in both directions', async t => {
   const { clock, metrics, peers, reads, tell, incoming, connected } = started({
     maxWaitingEvents: 1,
   })

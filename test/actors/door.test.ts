@@ -1,4 +1,4 @@
-// What other processes may send, before and after they are accepted: each limit, and random messages.
+// Limits on peers before and after the handshake, and fuzzing of the handshake.
 
 import { equal, ok } from 'node:assert/strict'
 import t from 'tap'
@@ -47,39 +47,36 @@ function honest(address = B) {
   return { hello, proof }
 }
 
-t.test(
-  'with a secret, messages of a process are ignored until it has proved who it is',
-  async t => {
-    const { connect, world, probe, metric } = door({ secret: true })
-    const { hello, proof } = honest()
-    const eager = connect()
-    eager.send(hello, note('too early'))
-    t.match(eager.got.closed, /did not greet first/)
-    const plain = connect()
-    plain.greet()
-    plain.send(note('believe me'))
-    t.match(plain.got.closed, /--cluster_secret/)
-    t.strictSame(plain.got.sent, [], 'nor is it told anything')
-    const good = connect()
-    good.send(hello)
-    good.send(proof(last(good.got.sent)), note('welcome'))
-    await world.settle()
-    t.strictSame(probe.heard, ['welcome'])
-    t.strictSame(
-      await Promise.all(['cut_off', 'cut_off/unproved', 'connected', 'half_open'].map(metric)),
-      [2, 1, 1, 0],
-    )
-  },
-)
+t.test('with a secret, messages of a process are ignored until it has authenticated', async t => {
+  const { connect, world, probe, metric } = door({ secret: true })
+  const { hello, proof } = honest()
+  const eager = connect()
+  eager.send(hello, note('too early'))
+  t.match(eager.got.closed, /did not start with a greeting/)
+  const plain = connect()
+  plain.greet()
+  plain.send(note('believe me'))
+  t.match(plain.got.closed, /--cluster_secret/)
+  t.strictSame(plain.got.sent, [], 'nor is it told anything')
+  const good = connect()
+  good.send(hello)
+  good.send(proof(last(good.got.sent)), note('welcome'))
+  await world.settle()
+  t.strictSame(probe.heard, ['welcome'])
+  t.strictSame(
+    await Promise.all(['cut_off', 'cut_off/unproved', 'connected', 'half_open'].map(metric)),
+    [2, 1, 1, 0],
+  )
+})
 
-t.test('processes that are not accepted yet have limits of size, number and time', async t => {
+t.test('handshakes are limited in size, number and time', async t => {
   const limits = { maxHalfOpenPerHost: 3, maxHalfOpen: 5, maxGreetingBytes: 1_000 }
   const { connect, world, metric, hello } = door({ limits })
   const from = (host: string) => connect({ bytes: 0 }, `${host}:4711`)
   const first = [1, 2, 3].map(() => from('192.0.2.1'))
-  t.match(from('192.0.2.1').got.closed, /too many connections wait/, 'of one host')
+  t.match(from('192.0.2.1').got.closed, /too many connections are in the handshake/, 'of one host')
   const others = [from('192.0.2.2'), from('192.0.2.3')]
-  t.match(from('192.0.2.4').got.closed, /too many connections wait/, 'of all')
+  t.match(from('192.0.2.4').got.closed, /too many connections are in the handshake/, 'of all')
   t.equal(await metric('half_open'), 5)
   first[0]!.greet()
   t.equal(await metric('half_open'), 4, 'who has greeted gives its place back')
@@ -87,7 +84,7 @@ t.test('processes that are not accepted yet have limits of size, number and time
   large.send([FRAME.hello, { ...hello(C), note: 'x'.repeat(1_000) }])
   t.match(large.got.closed, /too large/)
   await world.advance(10_000)
-  t.ok([...first.slice(1), ...others].every(each => each.got.closed === 'no greeting in time'))
+  t.ok([...first.slice(1), ...others].every(each => each.got.closed === 'handshake timed out'))
   t.strictSame(
     await Promise.all(['half_open', 'cut_off/half_open', 'cut_off/greeting'].map(metric)),
     [0, 2, 5],
@@ -110,26 +107,23 @@ t.test('a few malformed frames are tolerated, a hundred are not', async t => {
   t.equal(await metric('cut_off/malformed'), 1)
 })
 
-t.test(
-  'a peer that sends more than it may is read from more slowly, and nothing is lost',
-  async t => {
-    const { connect, world, probe } = door({ limits: { maxMessagesPerSecond: 10 } })
-    const fast = connect()
-    fast.greet()
-    const other = connect()
-    other.greet(C)
-    fast.send(...Array.from({ length: 40 }, (_, i) => note(`${i}`)))
-    t.equal(fast.got.paused, true)
-    t.equal(other.got.paused, false)
-    await world.advance(2_900)
-    t.equal(fast.got.paused, true)
-    await world.advance(300)
-    t.equal(fast.got.paused, false, 'three seconds for what was above')
-    t.equal(probe.heard.length, 40)
-  },
-)
+t.test('a peer above its rate limit is throttled without losing messages', async t => {
+  const { connect, world, probe } = door({ limits: { maxMessagesPerSecond: 10 } })
+  const fast = connect()
+  fast.greet()
+  const other = connect()
+  other.greet(C)
+  fast.send(...Array.from({ length: 40 }, (_, i) => note(`${i}`)))
+  t.equal(fast.got.paused, true)
+  t.equal(other.got.paused, false)
+  await world.advance(2_900)
+  t.equal(fast.got.paused, true)
+  await world.advance(300)
+  t.equal(fast.got.paused, false, 'three seconds for what was above')
+  t.equal(probe.heard.length, 40)
+})
 
-t.test('a peer from which nothing is read is not given up for its silence', async t => {
+t.test('a paused peer is not disconnected for its silence', async t => {
   const { connect, world, probe } = door({ limits: { maxMessagesPerSecond: 10 } })
   const fast = connect()
   fast.greet()
@@ -141,55 +135,56 @@ t.test('a peer from which nothing is read is not given up for its silence', asyn
   await world.advance(5_000)
   t.equal(fast.got.paused, false)
   await world.advance(11_000)
-  t.match(fast.got.closed, /no answer to a ping/, 'but when it is read again and has said nothing')
+  t.match(
+    fast.got.closed,
+    /no response to a ping/,
+    'but when it is read again and has said nothing',
+  )
 })
 
-t.test(
-  'above the limit for all peers, nothing is read from those with most waiting messages',
-  async t => {
-    const limits = { maxTotalWaitingBytes: 100_000 }
-    const { connect, world, runtime, metric } = door({ limits })
-    // All other messages wait behind the first one, until the turn that serves it has ended.
-    const slow = new Probe({
-      note: self => (self.heard.length === 1 ? Promise.resolve() : undefined),
-    })
-    runtime.spawn(slow, 'slow')
-    const peers = [B, C, '10.0.0.4:1', '10.0.0.5:1'].map(address => {
-      const peer = connect()
-      peer.greet(address)
-      return peer
-    })
-    const kilobytes = (count: number) => note('x'.repeat(count * 1_000), 'slow')
-    peers[0]!.send(note('go', 'slow'))
-    peers[0]!.send(kilobytes(60))
-    peers[1]!.send(kilobytes(20))
-    t.ok(peers.every(({ got }) => !got.paused))
-    peers[2]!.send(kilobytes(21))
-    peers[0]!.send(kilobytes(1))
-    t.strictSame(
-      peers.map(({ got }) => got.paused),
-      [true, false, false, false],
-      'above the limit, peers with more than a fourth of it',
-    )
-    peers[3]!.send(kilobytes(110))
-    peers[1]!.send(kilobytes(1))
-    t.strictSame(
-      peers.map(({ got }) => got.paused),
-      [true, true, false, true],
-      'above twice the limit, all peers',
-    )
-    t.ok((await metric('waiting_bytes')) > 200_000)
-    await world.settle()
-    t.ok(
-      peers.every(({ got }) => !got.paused),
-      'then all are read from again',
-    )
-    t.equal(await metric('waiting_bytes'), 0)
-    t.equal(slow.heard.length, 7)
-  },
-)
+t.test('above the total backlog limit, the peers with the largest backlog are paused', async t => {
+  const limits = { maxTotalWaitingBytes: 100_000 }
+  const { connect, world, runtime, metric } = door({ limits })
+  // All other messages wait behind the first one, until the turn that serves it has ended.
+  const slow = new Probe({
+    note: self => (self.heard.length === 1 ? Promise.resolve() : undefined),
+  })
+  runtime.spawn(slow, 'slow')
+  const peers = [B, C, '10.0.0.4:1', '10.0.0.5:1'].map(address => {
+    const peer = connect()
+    peer.greet(address)
+    return peer
+  })
+  const kilobytes = (count: number) => note('x'.repeat(count * 1_000), 'slow')
+  peers[0]!.send(note('go', 'slow'))
+  peers[0]!.send(kilobytes(60))
+  peers[1]!.send(kilobytes(20))
+  t.ok(peers.every(({ got }) => !got.paused))
+  peers[2]!.send(kilobytes(21))
+  peers[0]!.send(kilobytes(1))
+  t.strictSame(
+    peers.map(({ got }) => got.paused),
+    [true, false, false, false],
+    'above the limit, peers with more than a fourth of it',
+  )
+  peers[3]!.send(kilobytes(110))
+  peers[1]!.send(kilobytes(1))
+  t.strictSame(
+    peers.map(({ got }) => got.paused),
+    [true, true, false, true],
+    'above twice the limit, all peers',
+  )
+  t.ok((await metric('waiting_bytes')) > 200_000)
+  await world.settle()
+  t.ok(
+    peers.every(({ got }) => !got.paused),
+    'then all are read from again',
+  )
+  t.equal(await metric('waiting_bytes'), 0)
+  t.equal(slow.heard.length, 7)
+})
 
-t.test('above the limit of bytes for all peers, the one that reads least is cut off', async t => {
+t.test('above the total send-queue limit, the slowest reader is disconnected', async t => {
   const limits = { maxTotalQueuedBytes: 10_000_000 }
   const { connect, world, probe, metric } = door({ limits })
   const deaf = { bytes: 0 }
@@ -209,12 +204,12 @@ t.test('above the limit of bytes for all peers, the one that reads least is cut 
   await world.settle()
   t.strictSame(
     peers.map(({ got }) => got.closed),
-    ['queue full, of all peers together', '', ''],
+    ['queue full (total for all peers)', '', ''],
   )
   t.equal(await metric('cut_off/queue_full'), 1)
 })
 
-t.test('the events of a peer that is gone count until they are served', async t => {
+t.test('queued events of a disconnected peer count until they are handled', async t => {
   const { connect, runtime, world, metric } = door()
   const slow = new Probe({
     note: self => (self.heard.length === 1 ? Promise.resolve() : undefined),
@@ -264,7 +259,7 @@ function meaning(bytes: Uint8Array): string {
 
 const SAFE = 'heard'
 t.test(
-  'no sequence of messages before a proof makes the runtime throw, keep anything or deliver a message',
+  'no messages before authentication make the runtime throw, leak state or deliver a message',
   async t => {
     for (const secret of [true, false]) {
       const { connect, world, runtime, probe, metric, hello } = door({ secret })
@@ -325,45 +320,51 @@ t.test(
   },
 )
 
-t.test('nor does any sequence of answers to a dial', async t => {
-  const { open, world, probe, runtime, metric } = door({ secret: true })
-  await fc.assert(
-    fc.asyncProperty(fc.array(fc.option(change), { minLength: 3, maxLength: 3 }), async changes => {
-      probe.heard.length = 0
-      probe.link(pid('far', B))
-      await world.settle()
-      const { got, events } = open()
-      const theirs = new Handshake({
-        address: B,
-        incarnation: B,
-        authenticator: member(),
-        outgoing: false,
-      })
-      const say = (frame: Frame, how: Change | null): void => {
-        for (const bytes of how ? changed(encode([frame]), how) : [encode([frame])]) {
-          events.message(bytes)
-        }
-      }
-      const step = theirs.receive(last(got.sent))
-      if (step && 'send' in step) say(step.send, changes[0]!)
-      const verdict = theirs.receive(last(got.sent))
-      if (verdict && 'greeted' in verdict) say(theirs.greeting(0), changes[1]!)
-      say(note('hello') as never, changes[2]!)
-      await world.settle()
-      if (!(verdict && 'greeted' in verdict)) {
-        ok(!probe.heard.includes('hello'), 'a message was delivered without a proof')
-      }
-      events.closed('gone')
-      await world.settle()
-      probe.unlink(pid('far', B))
-    }),
-    { numRuns: 1_000 },
-  )
-  t.strictSame(runtime.actors, ['x'])
-  t.equal(await metric('connected'), 0)
-  await world.advance(60_000)
-  t.equal(world.clock.pending, 0)
-})
+t.test(
+  'no responses to a dial make the runtime throw, leak state or deliver a message',
+  async t => {
+    const { open, world, probe, runtime, metric } = door({ secret: true })
+    await fc.assert(
+      fc.asyncProperty(
+        fc.array(fc.option(change), { minLength: 3, maxLength: 3 }),
+        async changes => {
+          probe.heard.length = 0
+          probe.link(pid('far', B))
+          await world.settle()
+          const { got, events } = open()
+          const theirs = new Handshake({
+            address: B,
+            incarnation: B,
+            authenticator: member(),
+            outgoing: false,
+          })
+          const say = (frame: Frame, how: Change | null): void => {
+            for (const bytes of how ? changed(encode([frame]), how) : [encode([frame])]) {
+              events.message(bytes)
+            }
+          }
+          const step = theirs.receive(last(got.sent))
+          if (step && 'send' in step) say(step.send, changes[0]!)
+          const verdict = theirs.receive(last(got.sent))
+          if (verdict && 'greeted' in verdict) say(theirs.greeting(0), changes[1]!)
+          say(note('hello') as never, changes[2]!)
+          await world.settle()
+          if (!(verdict && 'greeted' in verdict)) {
+            ok(!probe.heard.includes('hello'), 'a message was delivered without a proof')
+          }
+          events.closed('gone')
+          await world.settle()
+          probe.unlink(pid('far', B))
+        },
+      ),
+      { numRuns: 1_000 },
+    )
+    t.strictSame(runtime.actors, ['x'])
+    t.equal(await metric('connected'), 0)
+    await world.advance(60_000)
+    t.equal(world.clock.pending, 0)
+  },
+)
 
 t.test('a greeting of any shape is either valid or malformed', async t => {
   const { connect, hello } = door()

@@ -73,7 +73,7 @@ t.test('the last 32 entries are kept, oldest first', t => {
   t.end()
 })
 
-t.test('a long name is cut', t => {
+t.test('a long name is truncated', t => {
   const long = `/${'x'.repeat(10_000)}`
   const entries = recorded(
     ['http', long, 'GET', 0],
@@ -87,7 +87,7 @@ t.test('a long name is cut', t => {
   t.end()
 })
 
-t.test('a name of 200 characters is kept whole', t => {
+t.test('a name of 200 characters is not truncated', t => {
   const name = 'x'.repeat(200)
   const entries = recorded(['http', name, 'GET', 0], ['http', `${name}y`, 'GET', 0])
   t.strictSame(
@@ -122,7 +122,7 @@ t.test('entries are shown with the types of libprocess', t => {
   t.end()
 })
 
-t.test('an entry as a line of text', t => {
+t.test('an entry is formatted as one line', t => {
   const entries = recorded(
     ['message', 'chat/note', 'a@h:1', 0],
     ['message', 'chat/note', 'a@h:1', 61_001],

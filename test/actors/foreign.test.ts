@@ -1,4 +1,4 @@
-// Requests that pages of other web sites send through an operator's browser are refused.
+// Protection against cross-site request forgery and DNS rebinding.
 
 import t from 'tap'
 import { type HttpRequest, type Realm, text } from '../../src/actors/http.ts'
@@ -8,7 +8,7 @@ import { A, withStage } from './probe.ts'
 
 const host = '10.0.0.1:5050'
 
-t.test('programs and pages of this server pass, pages of other servers do not', t => {
+t.test('non-browser and same-origin requests pass; cross-origin requests do not', t => {
   const passes = (headers: Record<string, string>) =>
     whyForeign({ headers }, () => true) === undefined
   const origin = 'http://mesos.example'
@@ -72,7 +72,7 @@ t.test('a page may change something only under a name of this server', t => {
   t.end()
 })
 
-t.test('--allowed_hosts takes names alone', t => {
+t.test('--allowed_hosts accepts only host names', t => {
   t.equal(whyNoHosts(['mesos.example', '.example', '*', 'a']), undefined)
   for (const wrong of ['http://a.example', 'a.example:80', '*.example', 'a b', '.', '-']) {
     t.match(whyNoHosts(['a.example', wrong]), `'${wrong}' is not a host name`)

@@ -1,4 +1,4 @@
-// Frames of messages between processes: valid ones of each kind, and the complaints about malformed ones.
+// Validation of frames: valid ones of each kind, and the errors for malformed ones.
 
 import t from 'tap'
 import {
@@ -108,8 +108,8 @@ t.test('the first malformed frame is described, and the others are counted', t =
   for (const [bad, first] of [
     ['x', 'a frame must be a list, not string'],
     [null, 'a frame must be a list, not null'],
-    [[99, 'from the future'], 'no frame of kind 99 has these 2 members'],
-    [['tell'], 'no frame of a kind of type string has these 1 members'],
+    [[99, 'from the future'], 'invalid frame of kind 99 with 2 members'],
+    [['tell'], 'invalid frame of kind of type string with 1 members'],
   ] as const) {
     t.strictSame(checkMessage([good, bad, good, 7]), { valid: [good, good], malformed: 2, first })
   }
@@ -120,7 +120,7 @@ t.test('the first malformed frame is described, and the others are counted', t =
   t.end()
 })
 
-t.test('greetings and pings do not concern actors', t => {
+t.test('greetings and pings are not actor frames', t => {
   t.strictSame(
     VALID.filter(isActorFrame).map(([kind]) => kind),
     [1, 2, 3, 4, 5, 6, 7, 7, 7],

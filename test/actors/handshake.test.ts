@@ -1,4 +1,4 @@
-// The handshake with a secret: who is accepted by a proof or a token, and who is not. Step by step, and in a world.
+// Authentication by secret or token, step by step and in the simulator.
 
 import t from 'tap'
 import type { Authenticator } from '../../src/actors/authenticator.ts'
@@ -108,14 +108,14 @@ t.test(
     const [, key] = deriveToken(SECRET, EXECUTOR).split(':')
     const forged = tokenAuthenticator(`${executorPrincipal('F', 'other')}:${key}`, entropy)
     refused(side(NAT, forged, true), side(B, member(), false), 'nor be somebody else')
-    t.throws(() => tokenAuthenticator(`cluster:${key}`, entropy), /not one that an agent made/)
+    t.throws(() => tokenAuthenticator(`cluster:${key}`, entropy), /must be issued by an agent/)
     for (const none of ['', 'x', ':', `${EXECUTOR}:12`, `${EXECUTOR}:${'x'.repeat(64)}`]) {
       t.throws(() => tokenAuthenticator(none, entropy), { name: 'UserError' })
     }
   },
 )
 
-t.test('only the side that sent the challenge can end the handshake', async t => {
+t.test('only the side that sent the challenge can complete the handshake', async t => {
   const trusting: Authenticator = { ...member(), verify: () => true }
   delete (trusting as { connect?: unknown }).connect
   /** The dialler's decision when the acceptor's last greeting has other claims than its challenge. */
@@ -136,7 +136,7 @@ t.test('only the side that sent the challenge can end the handshake', async t =>
   t.strictSame(ended({}, { nonce: 'another' }), refused)
 })
 
-t.test('a process that knows two secrets meets those that know one of them', async t => {
+t.test('a process with two secrets connects to processes with either one', async t => {
   const both = memberAuthenticator(OTHER, entropy, { old: SECRET })
   const meets = (dialler: Authenticator, acceptor: Authenticator) => {
     const { at, by } = meet(side(A, dialler, true), side(B, acceptor, false))
@@ -154,7 +154,7 @@ t.test('a process that knows two secrets meets those that know one of them', asy
   t.throws(() => memberAuthenticator(OTHER, entropy, { old: 'hunter2' }), { name: 'UserError' })
 })
 
-t.test('a process that cannot say which secret it knows is tried with each in turn', async t => {
+t.test('an older process that does not name its key is tried with each secret in turn', async t => {
   // As in versions that know one secret only.
   const own = member(OTHER)
   const plain = { ...own, connect: () => ({ ...own.connect!(), features: () => [] }) }
@@ -166,23 +166,20 @@ t.test('a process that cannot say which secret it knows is tried with each in tu
   t.strictSame([meets(), meets(), meets(), meets()], [false, true, true, true])
 })
 
-t.test(
-  'the token of an earlier secret is good for its executor as long as it is known',
-  async t => {
-    const known = deriveToken(SECRET, EXECUTOR)
-    const acceptor = memberAuthenticator(OTHER, entropy, {
-      tokens: principal => (principal === EXECUTOR ? ['no token', known] : []),
-    })
-    const { at, by } = meet(side(NAT, holder(), true), side(B, acceptor, false))
-    t.match([at, by], [{ principal: EXECUTOR }, { principal: 'cluster' }])
-    const other = meet(side(NAT, holder('executor/F/other'), true), side(B, acceptor, false))
-    t.match(other.at, { refused: WRONG_SECRET })
-    const claimsAddress = meet(side(A, holder(), true), side(B, acceptor, false))
-    t.match(claimsAddress.at, { refused: WRONG_SECRET })
-  },
-)
+t.test('an executor token from an earlier secret is valid while it is listed', async t => {
+  const known = deriveToken(SECRET, EXECUTOR)
+  const acceptor = memberAuthenticator(OTHER, entropy, {
+    tokens: principal => (principal === EXECUTOR ? ['no token', known] : []),
+  })
+  const { at, by } = meet(side(NAT, holder(), true), side(B, acceptor, false))
+  t.match([at, by], [{ principal: EXECUTOR }, { principal: 'cluster' }])
+  const other = meet(side(NAT, holder('executor/F/other'), true), side(B, acceptor, false))
+  t.match(other.at, { refused: WRONG_SECRET })
+  const claimsAddress = meet(side(A, holder(), true), side(B, acceptor, false))
+  t.match(claimsAddress.at, { refused: WRONG_SECRET })
+})
 
-t.test('tokens of operators are good for both secrets', async t => {
+t.test('operator tokens of both secrets are accepted', async t => {
   let old = 0
   const check = operatorCheck({ cluster_secret: OTHER, old_cluster_secret: SECRET }, () => old++)!
   t.ok(check(operatorToken(OTHER)))
@@ -196,12 +193,12 @@ t.test('tokens of operators are good for both secrets', async t => {
 
 t.test('a short secret is refused', async t => {
   t.equal(secretProblem('x'.repeat(32)), undefined)
-  t.match(secretProblem('hunter2'), /it has 7 characters, and 32 are the least/)
+  t.match(secretProblem('hunter2'), /7 characters; the minimum is 32/)
   t.notMatch(secretProblem('hunter2'), 'hunter2')
   t.throws(() => memberAuthenticator('hunter2', entropy), { name: 'UserError' })
 })
 
-t.test('a proof is of no use a second time, or in the other direction', async t => {
+t.test('a proof cannot be replayed or reflected', async t => {
   const heard = meet(side(A, member(), true), side(B, member(), false)).said
   const [hello, challenge, proof, last] = heard as [Frame, Frame, Frame, Frame]
 
@@ -223,7 +220,7 @@ t.test('a proof is of no use a second time, or in the other direction', async t 
   t.match(victim.receive([FRAME.hello, { ...reflected, auth }]), { refused: WRONG_SECRET })
 })
 
-t.test('a change of any frame on its way is noticed', async t => {
+t.test('tampering with any frame is detected', async t => {
   const claim = fc.constantFrom(
     'address',
     'incarnation',
@@ -290,7 +287,7 @@ const secured = (
 })
 
 t.test(
-  'a world with a secret: dials that cross, a process behind NAT, an executor with a token',
+  'with a secret, concurrent dials, a process behind NAT and an executor with a token all connect',
   async t => {
     const options = secured((address, entropy) =>
       address === 'exec-1:0'
@@ -336,7 +333,7 @@ t.test(
   },
 )
 
-t.test('a world in which one process has no secret, or a wrong one', async t => {
+t.test('a process with a missing or wrong secret does not connect', async t => {
   for (const [theirs, expected] of [
     [undefined, NEEDS_SECRET],
     [OTHER, WRONG_SECRET],

@@ -1,4 +1,4 @@
-// Rounds of pings: who is pinged, and when a silent peer is given up.
+// Ping rounds, and the timeout for silent peers.
 
 import t from 'tap'
 import { DEFAULT_LIMITS } from '../../src/actors/limits/limits.ts'
@@ -39,7 +39,7 @@ function rounds(silenceLimitMs = 2_500) {
   return { clock, heartbeat, peer, round, all }
 }
 
-t.test('a silent peer is pinged each round, and given up after its limit', async t => {
+t.test('a silent peer is pinged each round, and disconnected after the timeout', async t => {
   const { clock, heartbeat, peer, round } = rounds()
   const silent = peer('silent')
   const lively = peer('lively')
@@ -67,7 +67,7 @@ t.test('a single message from a peer ends its silence', async t => {
   }
 })
 
-t.test('only peers that are read from can be silent', async t => {
+t.test('paused peers do not count as silent', async t => {
   const { heartbeat, peer, round } = rounds()
   const paused = peer('paused')
   paused.allPaused = true

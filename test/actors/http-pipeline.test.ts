@@ -3,7 +3,7 @@ import t from 'tap'
 import { Pieces, text } from '../../src/actors/http.ts'
 import { HttpServer } from '../../src/actors/system/http-server.ts'
 
-t.test('a client may send thousands of requests without waiting for answers', async t => {
+t.test('a client may pipeline thousands of requests', async t => {
   const server = new HttpServer()
   server.handle = ({ path }) => Promise.resolve(text(200, `${path};`))
   const socket = connect(await server.listen('127.0.0.1', 0), '127.0.0.1')
@@ -24,31 +24,28 @@ t.test('a client may send thousands of requests without waiting for answers', as
   )
 })
 
-t.test(
-  'long answers arrive whole and in their order, however much their client sends for them',
-  async t => {
-    const server = new HttpServer()
-    const letters = ['a', 'b', 'c', 'd']
-    // More than the system takes at once.
-    const body = (letter: string) =>
-      new Pieces(Array.from({ length: 100 }, () => Buffer.alloc(100_000, letter)))
-    server.handle = ({ path }) => Promise.resolve({ status: 200, body: body(path.slice(1)) })
-    const socket = connect(await server.listen('127.0.0.1', 0), '127.0.0.1')
-    t.teardown(() => server.close())
-    socket.write(letters.map(letter => `GET /${letter} HTTP/1.1\r\nhost: x\r\n\r\n`).join(''))
-    const counts = new Map<string, number>()
-    let leftBytes = letters.length * 10_000_000
-    await new Promise<void>(resolve => {
-      socket.on('data', piece => {
-        // Heads have none of these letters several times in a row.
-        for (const [run] of String(piece).matchAll(/a{4,}|b{4,}|c{4,}|d{4,}/g)) {
-          counts.set(run[0]!, (counts.get(run[0]!) ?? 0) + run.length)
-          leftBytes -= run.length
-        }
-        if (leftBytes <= 3 * letters.length) resolve()
-      })
+t.test('large pipelined responses arrive complete and in order', async t => {
+  const server = new HttpServer()
+  const letters = ['a', 'b', 'c', 'd']
+  // More than the system takes at once.
+  const body = (letter: string) =>
+    new Pieces(Array.from({ length: 100 }, () => Buffer.alloc(100_000, letter)))
+  server.handle = ({ path }) => Promise.resolve({ status: 200, body: body(path.slice(1)) })
+  const socket = connect(await server.listen('127.0.0.1', 0), '127.0.0.1')
+  t.teardown(() => server.close())
+  socket.write(letters.map(letter => `GET /${letter} HTTP/1.1\r\nhost: x\r\n\r\n`).join(''))
+  const counts = new Map<string, number>()
+  let leftBytes = letters.length * 10_000_000
+  await new Promise<void>(resolve => {
+    socket.on('data', piece => {
+      // Heads have none of these letters several times in a row.
+      for (const [run] of String(piece).matchAll(/a{4,}|b{4,}|c{4,}|d{4,}/g)) {
+        counts.set(run[0]!, (counts.get(run[0]!) ?? 0) + run.length)
+        leftBytes -= run.length
+      }
+      if (leftBytes <= 3 * letters.length) resolve()
     })
-    socket.destroy()
-    t.same([...counts.keys()], letters)
-  },
-)
+  })
+  socket.destroy()
+  t.same([...counts.keys()], letters)
+})

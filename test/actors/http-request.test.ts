@@ -1,4 +1,4 @@
-// HTTP requests as actors get them, requests that are refused before that, and the compression of answers.
+// Parsing and rejection of HTTP requests, and compression of responses.
 
 import { Readable } from 'node:stream'
 import { gzipSync } from 'node:zlib'
@@ -38,7 +38,11 @@ t.test('an actor gets the parts of a request', async t => {
     clientIp: '10.0.0.7',
   })
   const least = {
-    ...{ method: 'GET', path: '/', query: '', headers: {}, body: '' },
+    method: 'GET',
+    path: '/',
+    query: '',
+    headers: {},
+    body: '',
     clientIp: '10.0.0.7',
   }
   t.strictSame(shown(await read({})), least)
@@ -79,7 +83,7 @@ t.test('a stream of records is read by its handler', async t => {
   }
 })
 
-t.test('the largest body has 16 MiB, before and after it is inflated', async t => {
+t.test('a body is limited to 16 MiB, before and after it is inflated', async t => {
   const tooLarge = `413 The request body is larger than ${MOST} bytes.\n`
   for (const [bytes, isRefused] of [
     [MOST, false],
@@ -97,7 +101,7 @@ t.test('the largest body has 16 MiB, before and after it is inflated', async t =
 })
 
 t.test('the bodies of all requests together have a limit', async t => {
-  const busy = '503 Too many large requests at once; try again.\n'
+  const busy = '503 Too many concurrent large requests; retry later.\n'
   // Each piece takes 200 bytes beside its own.
   t.equal(((await read({}, [Buffer.alloc(100)], 300)) as HttpRequest).body.length, 100)
   t.equal(shown(await read({}, [Buffer.alloc(101)], 300)), busy)
@@ -117,7 +121,7 @@ t.test('the bodies of all requests together have a limit', async t => {
   t.equal(bodies.bytes, 0)
 })
 
-t.test('a client that leaves before the end of its body gets nothing', async t => {
+t.test('a request is dropped if the client disconnects before the end of the body', async t => {
   const body = new Readable({ read() {} })
   const reading = readRequest(
     Object.assign(body, { headers: {} }) as never,
@@ -128,7 +132,7 @@ t.test('a client that leaves before the end of its body gets nothing', async t =
   await t.rejects(reading, { message: 'the request ended early' })
 })
 
-t.test('gzip is accepted if it is named, or everything is, and not with a weight of 0', t => {
+t.test('gzip is accepted by name or wildcard, unless its weight is 0', t => {
   for (const [header, accepts] of [
     ['gzip', true],
     ['X-GZIP', true],

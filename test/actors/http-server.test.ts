@@ -92,7 +92,7 @@ t.test('bodies of 1 KiB or more are compressed for clients that accept it', asyn
   t.equal((await ask(port, {})).headers.vary, 'accept-encoding')
 })
 
-t.test('a body in pieces arrives whole, compressed or not', async t => {
+t.test('a chunked body arrives complete, compressed or not', async t => {
   const pieces = ['a', 'ü', ''].map(letter => Buffer.from(letter.repeat(1_000)))
   const page = { ...text(200, ''), body: new Pieces(pieces) }
   const port = await serve(t, () => page)
@@ -103,7 +103,7 @@ t.test('a body in pieces arrives whole, compressed or not', async t => {
   t.equal((await ask(port, { method: 'HEAD' })).headers['content-length'], '3000')
 })
 
-t.test('a client may keep its connection for as long as it likes', async t => {
+t.test('idle connections have no timeout', async t => {
   const connections: object[] = []
   const server = new HttpServer({ stallLimitMs: 20 })
   server.handle = async ({ path }) => {
@@ -125,7 +125,7 @@ t.test('a client may keep its connection for as long as it likes', async t => {
   t.equal(new Set(connections).size, 1)
 })
 
-t.test('scripts that speak HTTP by hand are understood', async t => {
+t.test('minimal hand-written requests are accepted', async t => {
   const port = await serve(t, ({ path, query }) => text(200, `${path} ${query.get('a')}`))
   const answerTo = async (head: string) => {
     const socket = connect(port, '127.0.0.1').setEncoding('utf8')
@@ -141,7 +141,7 @@ t.test('scripts that speak HTTP by hand are understood', async t => {
   t.match(refused, /^HTTP\/1.1 404.*content-length: 14\r\n.*404 Not Found.$/s)
 })
 
-t.test('a client that would prefer HTTP/2 is served all the same', async t => {
+t.test('a request with Upgrade: h2c is served as HTTP/1.1', async t => {
   const port = await serve(t, ({ method, headers, body }) =>
     text(
       200,
@@ -181,7 +181,7 @@ t.test('compressed request bodies are inflated, up to the limit', async t => {
   t.match(await post(bomb), /^413 The request body is larger than/)
 })
 
-t.test('a stream is sent while it is made, as fast as its client reads', async t => {
+t.test('a stream is produced at the pace of its client', async t => {
   let made = 0
   let ended = false
   async function* pieces() {
@@ -254,7 +254,7 @@ t.test('TCP probes a client that is silent', async t => {
   t.ok(hasTimer(), 'the system has a timer for it')
 })
 
-t.test('a client that vanishes without a word loses its stream', async t => {
+t.test('the stream of a vanished client is closed', async t => {
   const resent = new Map<number, () => string>()
   let looks = 0
   /** The kernel's table, except for how often something was sent to a client again, or a client was asked for room. */
@@ -294,7 +294,7 @@ t.test('a client that vanishes without a word loses its stream', async t => {
   clients[0]!.destroy()
 })
 
-t.test('so it does when the client disconnects before the response begins', async t => {
+t.test('the iterator also ends if the client disconnects before the response starts', async t => {
   const asked = deferred()
   const gone = deferred()
   const ended = deferred()
@@ -389,7 +389,7 @@ t.test('a connection with too many unanswered requests is closed', async t => {
   t.equal((await fetch(`http://127.0.0.1:${port}/health`)).status, 200)
 })
 
-t.test('an actor writes to streams, and hears of clients that are gone', async t => {
+t.test('an actor writes to streams, and is notified of disconnects', async t => {
   const runtime = await systemRuntime({
     log: silentLogger,
     listen: { ip: '127.0.0.1', port: 0 },
@@ -470,7 +470,7 @@ t.test('connections above the limit are closed and counted', async t => {
 })
 
 t.test(
-  'a client that never ends the head of its request is disconnected; others are served meanwhile',
+  'a client that never completes its headers is disconnected without blocking others',
   async t => {
     const { port } = await guarded(t, () => text(200, 'ok'), { headLimitMs: 100 })
     const slow = connect(port, '127.0.0.1')
@@ -487,28 +487,25 @@ t.test(
   },
 )
 
-t.test(
-  'a client that never ends the body of its request is answered 408 after two minutes',
-  async t => {
-    const { port, metric } = await guarded(t, () => text(200, 'ok'), {})
-    mock.timers.enable({ apis: ['setTimeout'] })
-    t.teardown(() => mock.timers.reset())
-    const headers = { 'content-length': 10 }
-    const slow = request({ host: '127.0.0.1', port, agent: false, method: 'POST', headers })
-    let status: number | undefined
-    slow.on('response', response => (status = response.statusCode)).on('error', () => {})
-    slow.write('half')
-    while ((await metric('body_bytes')) === 0) await new Promise(done => setImmediate(done))
-    // When another request has been answered, all earlier answers have arrived.
-    mock.timers.tick(119_999)
-    t.equal((await ask(port)).status, 200)
-    t.equal(status, undefined, 'it has two minutes')
-    mock.timers.tick(1)
-    t.equal((await ask(port)).status, 200)
-    t.equal(status, 408)
-    slow.destroy()
-  },
-)
+t.test('a client that never completes its body gets 408 after two minutes', async t => {
+  const { port, metric } = await guarded(t, () => text(200, 'ok'), {})
+  mock.timers.enable({ apis: ['setTimeout'] })
+  t.teardown(() => mock.timers.reset())
+  const headers = { 'content-length': 10 }
+  const slow = request({ host: '127.0.0.1', port, agent: false, method: 'POST', headers })
+  let status: number | undefined
+  slow.on('response', response => (status = response.statusCode)).on('error', () => {})
+  slow.write('half')
+  while ((await metric('body_bytes')) === 0) await new Promise(done => setImmediate(done))
+  // When another request has been answered, all earlier answers have arrived.
+  mock.timers.tick(119_999)
+  t.equal((await ask(port)).status, 200)
+  t.equal(status, undefined, 'it has two minutes')
+  mock.timers.tick(1)
+  t.equal((await ask(port)).status, 200)
+  t.equal(status, 408)
+  slow.destroy()
+})
 
 t.test('the bodies of all unanswered requests together have a limit', async t => {
   const release = deferred()
@@ -544,7 +541,7 @@ t.test('a client that does not read its response is disconnected', async t => {
   deaf.destroy()
 })
 
-t.test('many clients that come at once do not wait for a piece of work each', async t => {
+t.test('a burst of connections is accepted without a slice of work between each two', async t => {
   const port = await serve(t, () => text(200, ''))
   let pieces = 0
   let isBusy = true

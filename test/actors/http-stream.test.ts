@@ -1,4 +1,4 @@
-// The body of a response that is written piece by piece: what its reader gets, and how it ends.
+// Streaming response bodies: what the reader gets, and how a stream ends.
 
 import t from 'tap'
 import { BodyStream, type StreamEnd } from '../../src/actors/http-stream.ts'
@@ -14,7 +14,7 @@ function opened(maxBufferedBytes = 1_000) {
   return { stream, ends, reader, read }
 }
 
-t.test('pieces are read in order, before and after they are written', async t => {
+t.test('chunks are read in order, whether the reader or the writer is first', async t => {
   const { stream, ends, read } = opened()
   const early = read()
   t.ok(stream.write('ü'))
@@ -37,7 +37,7 @@ t.test('pieces are read in order, before and after they are written', async t =>
   t.strictSame([ends, await read()], [['ended'], 'the end'])
 })
 
-t.test('a reader that waits hears of the end', async t => {
+t.test('a waiting reader is woken when the stream ends', async t => {
   const { stream, read } = opened()
   const waiting = read()
   stream.end()
@@ -72,7 +72,7 @@ t.test('a reader that leaves too much unread is cut off', async t => {
   await t.rejects(read(), { message: 'more than 1000 bytes are unread' })
 })
 
-t.test('when the reader leaves, nothing is kept for it', async t => {
+t.test('the buffer is dropped when the reader disconnects', async t => {
   const { stream, ends, reader } = opened()
   stream.write('unread')
   t.strictSame(await reader.return!(), { done: true, value: undefined })

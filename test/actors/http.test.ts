@@ -133,7 +133,7 @@ t.test('a request is served in a turn of its actor', async t => {
         get(stage, '/master/end'),
         get(stage, '/master/state'),
       ),
-      ['503 master ended before it answered.\n', '200 bye', '503 The actor has ended.\n'],
+      ['503 master terminated before it responded.\n', '200 bye', '503 The actor has ended.\n'],
       'every request is answered',
     )
   })
@@ -164,16 +164,16 @@ t.test('a handler that throws ends its actor, unless it serves a GET', async t =
       await world.settle()
       const response = get(stage, '/x/boom', { method })
       await world.settle()
-      t.match(await response, { status: 500, body: /its log says why/ })
+      t.match(await response, { status: 500, body: /see the server's log/ })
       t.strictSame(runtime(A).actors, method === 'GET' ? ['x'] : [])
       t.match(stage.log.messages('error'), [
-        method === 'GET' ? 'a request failed' : /^the actor failed/,
+        method === 'GET' ? 'failed to handle request' : /^the actor failed/,
       ])
     })
   }
 })
 
-t.test('the refusal of a method names the methods that are served', t => {
+t.test('a 405 response lists the allowed methods', t => {
   t.match(methodNotAllowed(['GET', 'POST'], 'PUT'), {
     status: 405,
     headers: { allow: 'GET, POST' },
@@ -198,7 +198,7 @@ t.test('a route is also found by its name with .json, which old scripts use', t 
   t.end()
 })
 
-t.test('a body is read alike as a text, as bytes and in pieces', t => {
+t.test('a body reads the same as text, bytes or chunks', t => {
   const bytes = Buffer.from('für')
   const pieces = new Pieces([bytes.subarray(0, 2), new Uint8Array(), bytes.subarray(2)])
   t.equal(pieces.length, 4, 'in bytes')
@@ -211,7 +211,7 @@ t.test('a body is read alike as a text, as bytes and in pieces', t => {
   t.end()
 })
 
-t.test('responses of each type', t => {
+t.test('text and JSON responses have their content types', t => {
   t.strictSame(text(404, 'no'), {
     status: 404,
     headers: { 'content-type': 'text/plain; charset=utf-8' },
@@ -225,7 +225,7 @@ t.test('responses of each type', t => {
   t.end()
 })
 
-t.test('slashes at the beginning and at the end of a path', t => {
+t.test('leading and trailing slashes are normalized', t => {
   for (const [path, trimmed, without] of [
     ['', '/', ''],
     ['/', '/', ''],
@@ -239,7 +239,7 @@ t.test('slashes at the beginning and at the end of a path', t => {
   t.end()
 })
 
-t.test('JSON becomes a script only for the name of a function', t => {
+t.test('JSONP accepts only a function name as callback', t => {
   const request = (jsonp?: string, method = 'GET') => ({
     method,
     path: '/',

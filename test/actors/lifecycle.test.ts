@@ -1,4 +1,4 @@
-// Ends of actors and their reasons, waiting for them, forwarded messages, late answers, callbacks.
+// Termination and its reasons, waiting for it, forwarding, late responses and callbacks.
 
 import t from 'tap'
 import * as v from 'valibot'
@@ -8,7 +8,7 @@ import { call, cast, protocol, serve } from '../../src/actors/protocol.ts'
 import { type Deferred, deferred } from '../../src/base/deferred.ts'
 import { A, B, C, Chat, outcome, Probe, withStage } from './probe.ts'
 
-t.test('a linked actor is told why the other one ended', async t => {
+t.test('a linked actor receives the reason of a termination', async t => {
   await withStage(t, async ({ world, probe, runtime, restart }) => {
     for (const at of [A, B]) {
       const ends = probe(at)
@@ -55,7 +55,7 @@ t.test(
   },
 )
 
-t.test('an actor ends another one at once, or after its waiting messages', async t => {
+t.test('an actor terminates another one immediately, or after draining its mailbox', async t => {
   await withStage(t, async ({ world, probe, runtime }) => {
     const now = probe(A)
     const later = probe(A)
@@ -95,7 +95,7 @@ t.test(
   },
 )
 
-t.test('waiting ends with the actor, or after its time', async t => {
+t.test('a wait resolves when the actor terminates or the timeout expires', async t => {
   await withStage(t, async ({ world, probe, runtime }) => {
     const target = probe(A)
     const waiter = probe(A, {
@@ -139,25 +139,28 @@ t.test('an actor that ends while it waits leaves no timer', async t => {
   })
 })
 
-t.test('other events are served during a sleep, and nothing goes on after the end', async t => {
-  await withStage(t, async ({ world, probe, runtime }) => {
-    const { probe: actor, pid: self } = probe(A, {
-      note: async (self, text) => {
-        await self.sleep(10)
-        self.heard.push(`${text} slept`)
-        await self.sleep(1_000)
-        self.heard.push(`${text} slept long`)
-      },
+t.test(
+  'other events are handled during a sleep, which does not resume after termination',
+  async t => {
+    await withStage(t, async ({ world, probe, runtime }) => {
+      const { probe: actor, pid: self } = probe(A, {
+        note: async (self, text) => {
+          await self.sleep(10)
+          self.heard.push(`${text} slept`)
+          await self.sleep(1_000)
+          self.heard.push(`${text} slept long`)
+        },
+      })
+      for (const text of ['a', 'b']) runtime(A).ref(Chat, self).tell('note', { text })
+      await world.advance(10)
+      t.strictSame(actor.heard, ['a', 'b', 'a slept', 'b slept'])
+      runtime(A).terminate(self)
+      await world.advance(2_000)
+      t.equal(actor.heard.length, 4)
+      t.strictSame(world.leftovers(), [])
     })
-    for (const text of ['a', 'b']) runtime(A).ref(Chat, self).tell('note', { text })
-    await world.advance(10)
-    t.strictSame(actor.heard, ['a', 'b', 'a slept', 'b slept'])
-    runtime(A).terminate(self)
-    await world.advance(2_000)
-    t.equal(actor.heard.length, 4)
-    t.strictSame(world.leftovers(), [])
-  })
-})
+  },
+)
 
 t.test('a deferred callback runs in a turn of its actor', async t => {
   await withStage(t, async ({ world, probe, runtime, log }) => {
@@ -191,7 +194,7 @@ t.test('a deferred callback runs in a turn of its actor', async t => {
   })
 })
 
-t.test('a question may be answered in a later turn', async t => {
+t.test('a request may be answered in a later turn', async t => {
   await withStage(t, async ({ world, probe, runtime }) => {
     const open: Deferred<string>[] = []
     const keeper = probe(B, {
@@ -246,7 +249,7 @@ class Front extends Actor {
   }
 }
 
-t.test('the answer to a forwarded question goes straight to the actor that asked', async t => {
+t.test('the response to a forwarded request goes directly to the requester', async t => {
   await withStage(t, async ({ world, probe, runtime }) => {
     for (const [front, back, asker] of [
       [A, A, A],
@@ -296,7 +299,7 @@ t.test('the answer to a forwarded question goes straight to the actor that asked
   })
 })
 
-t.test('a question that cannot be forwarded fails', async t => {
+t.test('a request that cannot be forwarded fails', async t => {
   await withStage(t, async ({ world, runtime }) => {
     for (const at of [A, B]) {
       const front = runtime(A).spawn(new Front(pid('nobody', at)))
@@ -308,7 +311,7 @@ t.test('a question that cannot be forwarded fails', async t => {
   })
 })
 
-t.test('a question fails if it, or its answer, cannot be encoded', async t => {
+t.test('a request fails if it or its response cannot be encoded', async t => {
   const noText = (value: unknown) => value as string
   await withStage(t, async ({ world, probe, runtime }) => {
     const answers = probe(A, {
@@ -331,7 +334,7 @@ t.test('a question fails if it, or its answer, cannot be encoded', async t => {
   })
 })
 
-t.test('code that is no actor can tell many actors the same', async t => {
+t.test('code outside of actors can broadcast', async t => {
   await withStage(t, async ({ world, probe, runtime }) => {
     const all = [probe(A), probe(B), probe(B)]
     const many = runtime(A).refs(
@@ -401,46 +404,39 @@ t.test('a protocol is delegated to the actor that is named at that moment', asyn
   })
 })
 
-t.test(
-  'a link with reconnect soon finds out that a connection is dead, and leaves a living one alone',
-  async t => {
-    await withStage(
-      t,
-      async ({ world, probe, runtime }) => {
-        const far = probe(B)
-        const [believer, doubter] = [probe(A).probe, probe(A).probe]
-        believer.link(far.pid)
-        doubter.link(far.pid)
-        doubter.link(probe(A).pid, { reconnect: true })
-        doubter.link(pid('x', C), { reconnect: true })
-        await world.advance(100)
-        doubter.heard.splice(0)
-        for (const _ of [1, 2]) doubter.link(far.pid, { reconnect: true })
-        await world.advance(60_000)
-        t.strictSame([believer.heard, doubter.heard], [[], []], 'it lives')
+t.test('a link with reconnect detects a dead connection early, and keeps a live one', async t => {
+  await withStage(
+    t,
+    async ({ world, probe, runtime }) => {
+      const far = probe(B)
+      const [believer, doubter] = [probe(A).probe, probe(A).probe]
+      believer.link(far.pid)
+      doubter.link(far.pid)
+      doubter.link(probe(A).pid, { reconnect: true })
+      doubter.link(pid('x', C), { reconnect: true })
+      await world.advance(100)
+      doubter.heard.splice(0)
+      for (const _ of [1, 2]) doubter.link(far.pid, { reconnect: true })
+      await world.advance(60_000)
+      t.strictSame([believer.heard, doubter.heard], [[], []], 'it lives')
 
-        world.network.partition([A], [B])
-        doubter.link(far.pid, { reconnect: true })
-        await world.advance(9_000)
-        t.strictSame(doubter.heard, [], 'it may only be slow')
-        await world.advance(2_000)
-        const exited = [`exited ${far.pid}`]
-        t.strictSame(
-          [believer.heard, doubter.heard],
-          [exited, exited],
-          'the connection is given up',
-        )
-        t.strictSame(doubter.reasons.at(-1), 'unreachable')
+      world.network.partition([A], [B])
+      doubter.link(far.pid, { reconnect: true })
+      await world.advance(9_000)
+      t.strictSame(doubter.heard, [], 'it may only be slow')
+      await world.advance(2_000)
+      const exited = [`exited ${far.pid}`]
+      t.strictSame([believer.heard, doubter.heard], [exited, exited], 'the connection is given up')
+      t.strictSame(doubter.reasons.at(-1), 'unreachable')
 
-        world.network.heal()
-        await world.advance(1_000)
-        doubter.link(far.pid, { reconnect: true })
-        await world.advance(1_000)
-        runtime(B).terminate(far.pid)
-        await world.advance(100)
-        t.strictSame(doubter.reasons.at(-1), 'ended', 'a link made anew goes over a new connection')
-      },
-      { limits: { pingIntervalMs: 60_000, silenceLimitMs: 300_000 } },
-    )
-  },
-)
+      world.network.heal()
+      await world.advance(1_000)
+      doubter.link(far.pid, { reconnect: true })
+      await world.advance(1_000)
+      runtime(B).terminate(far.pid)
+      await world.advance(100)
+      t.strictSame(doubter.reasons.at(-1), 'ended', 'a link made anew goes over a new connection')
+    },
+    { limits: { pingIntervalMs: 60_000, silenceLimitMs: 300_000 } },
+  )
+})

@@ -1,4 +1,4 @@
-// Limits on what other processes may have waiting here, may send, and may make this process log. Each at its boundary.
+// Backlog, rate, connection and log limits, each at its boundary.
 
 import t from 'tap'
 import { Backlog, Charge, Load } from '../../src/actors/limits/backlog.ts'
@@ -50,7 +50,7 @@ t.test('the bytes of a message count once, until its last event is served', t =>
   t.end()
 })
 
-t.test('above a limit nothing is read from a peer, until a fifth of that is left', t => {
+t.test('a peer is paused above a limit, until its backlog is down to a fifth', t => {
   const { all, peer } = backlog()
   const [many, large] = [peer(), peer()]
   const state = () => [many.said, large.said, all.paused, all.pauses]
@@ -74,7 +74,7 @@ t.test('above a limit nothing is read from a peer, until a fifth of that is left
   t.end()
 })
 
-t.test('above the limit for all, each peer may have its share, above twice the limit none', t => {
+t.test('above the total limit each peer gets its share, and above twice the limit none', t => {
   const limits = { maxTotalWaitingBytes: 3_000, maxWaitingBytes: 100_000, maxWaitingEvents: 99 }
   const { all, peer } = backlog(limits)
   const [one, two, three] = [peer(), peer(), peer()]
@@ -101,7 +101,7 @@ t.test('above the limit for all, each peer may have its share, above twice the l
   t.end()
 })
 
-t.test('a peer of which nothing waits is read from, whatever others do', t => {
+t.test('a peer without a backlog is never paused', t => {
   const { all, peer } = backlog({ maxTotalWaitingBytes: 100, maxWaitingBytes: 100_000 })
   const [flood, quiet] = [peer(), peer()]
   const little = quiet.sends(1)
@@ -121,7 +121,7 @@ t.test('a peer of which nothing waits is read from, whatever others do', t => {
   t.end()
 })
 
-t.test('a peer is told only of changes', t => {
+t.test('the pause callback is called only on changes', t => {
   const said: boolean[] = []
   const load = new Load(paused => void said.push(paused))
   for (const paused of [false, true, true, false, false]) load.pause(paused)
@@ -129,7 +129,7 @@ t.test('a peer is told only of changes', t => {
   t.end()
 })
 
-t.test('a bucket lets a burst through, and then so much a second', t => {
+t.test('a token bucket allows a burst, then its rate', t => {
   const bucket = new TokenBucket(10, 5, 1_000)
   t.equal(bucket.take(5, 1_000), 0, 'all at once')
   t.equal(bucket.take(1, 1_000), 100)
@@ -161,7 +161,7 @@ t.test('connections are limited for one host and for all', t => {
   t.end()
 })
 
-t.test('the host of a socket', t => {
+t.test('hostOf strips the port', t => {
   for (const [remote, host] of [
     ['192.0.2.1:40000', '192.0.2.1'],
     ['::ffff:192.0.2.1:40000', '::ffff:192.0.2.1'],
@@ -208,7 +208,7 @@ t.test('a warning is logged once a minute, and says how many were left out', asy
   t.strictSame(logged(), [['warn', 'bad', { peer: 'p51', why: 'bad', suppressed: 2 }]])
 })
 
-t.test('of all slow readers together, the slowest is to be cut off', t => {
+t.test('above the total limit, the slowest reader is chosen for disconnection', t => {
   const reader = () => {
     const peer = new Peer(false)
     const waiting = { bytes: 0 }

@@ -24,7 +24,7 @@ const ask = (socketPath: string, path: string): Promise<number | undefined> =>
     asking.once('error', reject).end()
   })
 
-t.test('a server answers at a socket of the machine, too', async t => {
+t.test('a server also serves a Unix socket', async t => {
   const socket = `${directory(t)}/s`
   const runtime = await listen(socket)
   t.equal(await ask(socket, '/health'), 200)
@@ -34,7 +34,7 @@ t.test('a server answers at a socket of the machine, too', async t => {
   t.notOk(existsSync(socket))
 })
 
-t.test('the socket of a server that was killed is replaced, another file is not', async t => {
+t.test('a stale socket is replaced; another kind of file is not', async t => {
   const dir = directory(t)
   const left = createServer()
   await new Promise<void>(resolve => left.listen(`${dir}/old`, resolve))
@@ -45,5 +45,5 @@ t.test('the socket of a server that was killed is replaced, another file is not'
   t.equal(await ask(`${dir}/s`, '/health'), 200)
   await runtime.shutdown()
   writeFileSync(`${dir}/file`, 'mine')
-  await t.rejects(listen(`${dir}/file`), /there is a file already/)
+  await t.rejects(listen(`${dir}/file`), /the file exists and is not a socket/)
 })

@@ -1,4 +1,4 @@
-// Clients that are lost without a word are recognized by the kernel's table of connections.
+// Vanished clients are detected through the kernel's table of TCP connections.
 
 import { mock } from 'node:test'
 import t from 'tap'

@@ -31,7 +31,7 @@ const request = (path: string, isUrgent = false): Request => ({
   isUrgent,
 })
 
-t.test('events leave in the order in which they came, however many wait', t => {
+t.test('events are dequeued in order, at any queue length', t => {
   // Long runs, since a long queue gives space back while it is used.
   const step = fc.record({
     way: fc.constantFrom('push', 'push', 'shift', 'drain'),
@@ -88,7 +88,7 @@ t.test('requests have queues of their own, and urgent ones come first', t => {
   t.end()
 })
 
-t.test("the news of one actor's end can be taken out, and nothing else goes", t => {
+t.test('withdrawExited removes only the exited event of that actor', t => {
   const mailbox = new Mailbox()
   const events: ActorEvent[] = [exited('x'), call('one'), exited('y'), exited('x'), call('two')]
   for (const event of events) mailbox.push(event as OrderedEvent)

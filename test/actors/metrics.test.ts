@@ -8,7 +8,7 @@ import { A, withStage } from './probe.ts'
 
 const clock = new VirtualClock()
 
-t.test('others are served while many values are read', async t => {
+t.test('reading many metrics yields to the event loop', async t => {
   let nowMs = 0
   let pauses = 0
   const busy = {
@@ -48,9 +48,9 @@ t.test('a name can be taken only once', async t => {
   const metrics = new Metrics()
   metrics.counter('a')
   for (const again of ['counter', 'timing'] as const) {
-    t.throws(() => metrics[again]('a'), { message: /'a' exists already/ }, again)
+    t.throws(() => metrics[again]('a'), { message: /'a' already exists/ }, again)
   }
-  t.throws(() => metrics.gauge('a', () => 1), { message: /'a' exists already/ })
+  t.throws(() => metrics.gauge('a', () => 1), { message: /'a' already exists/ })
   metrics.remove('a')
   t.doesNotThrow(() => metrics.gauge('a', () => 1))
 })
@@ -115,7 +115,7 @@ t.test('percentiles of a timing are those of its latest measurements', async () 
   )
 })
 
-t.test("Prometheus' text", async t => {
+t.test('metrics are exported in the Prometheus text format', async t => {
   const metrics = new Metrics()
   metrics.counter('master/tasks_finished', 'Tasks that finished\nwell.').increment(2)
   metrics.counter('master_tasks/finished').increment(9)
@@ -203,7 +203,7 @@ t.test("Prometheus' text has the names and units of version 0.1.0, too", async t
   t.match(all, '\nstore_seconds_sum 3\n')
 })
 
-t.test('names of Prometheus have no digit in front', async t => {
+t.test('Prometheus names do not start with a digit', async t => {
   const metrics = new Metrics()
   metrics.counter('2nd/p99').increment()
   metrics.counter('disk0/p50').increment()
@@ -227,7 +227,7 @@ t.test('names of Prometheus have no digit in front', async t => {
   )
 })
 
-t.test('gauges whose names come and go', async t => {
+t.test('dynamically named gauges appear and disappear', async t => {
   const metrics = new Metrics()
   const roles = new Map([['roles/a', 1]])
   metrics.counter('taken').increment()
@@ -310,7 +310,7 @@ t.test('a scope removes what was registered through it, and nothing else', async
     scope.gauges(() => [['d', 4]])
   }
   fill()
-  t.throws(() => scope.counter('other'), { message: /exists already/ })
+  t.throws(() => scope.counter('other'), { message: /already exists/ })
   const names = async () =>
     Object.keys(await metrics.snapshot(clock)).filter(name => !name.includes('/'))
   t.strictSame(await names(), ['a', 'b', 'c_ms', 'd', 'other'])

@@ -1,4 +1,4 @@
-// The frames by which links and questions are kept in order between two processes.
+// The frames that implement links and requests between two processes.
 
 import t from 'tap'
 import { pid } from '../../src/actors/pid.ts'
@@ -25,7 +25,7 @@ async function connected() {
   return { world, runtime, one, two, b, c, frames }
 }
 
-t.test('another process hears of the first link to its actor, and of the last unlink', async t => {
+t.test('only the first link and the last unlink are sent to the other process', async t => {
   const { runtime, one, two, frames } = await connected()
   for (const probe of [one, one, two]) probe.link(FAR)
   one.link(pid('other', B))
@@ -54,7 +54,7 @@ t.test('the end of one actor breaks its links only, and can be linked to again',
   t.strictSame(await frames(), [[FRAME.ping], [FRAME.link, 'far']])
 })
 
-t.test('a process is told of the ends that it has asked for, and still wants', async t => {
+t.test('a process gets exited frames only for its current links', async t => {
   const { runtime, b, frames } = await connected()
   b.send([FRAME.link, 'one'], [FRAME.link, 'two'], [FRAME.link, 'none'], [FRAME.unlink, 'two'])
   t.strictSame(await frames(), [[FRAME.exited, 'none', 'absent']])
@@ -62,7 +62,7 @@ t.test('a process is told of the ends that it has asked for, and still wants', a
   t.strictSame(await frames(), [[FRAME.exited, 'one', 'ended']])
 })
 
-t.test('an answer counts only from the process that was asked, and only once', async t => {
+t.test('a response counts only once, and only from the process that got the request', async t => {
   const { runtime, one, b, c, frames } = await connected()
   const cases: readonly (readonly [string, number, ...unknown[]])[] = [
     ['right', FRAME.reply, { text: 'right' }],
@@ -82,7 +82,7 @@ t.test('an answer counts only from the process that was asked, and only once', a
   }
 })
 
-t.test('one reference tells and asks by turns, each under its own name', async t => {
+t.test('one reference alternates tells and asks with the correct names', async t => {
   const { world, runtime, one, frames } = await connected()
   const ref = one.other(FAR)
   for (let i = 0; i < 2; i++) {
@@ -105,7 +105,7 @@ t.test('one reference tells and asks by turns, each under its own name', async t
   t.equal(runtime.ties.questions, 0, 'a question whose time is over is forgotten')
 })
 
-t.test('each message that cannot be delivered is counted, and its asker is told why', async t => {
+t.test('each undeliverable message is counted, and its request fails with the reason', async t => {
   const { runtime, one, b, frames } = await connected()
   const ask = (id: string, name: string, body: object, number: number) =>
     b.send([FRAME.ask, id, '', `test.chat/${name}`, body, number])

@@ -1,4 +1,4 @@
-// The example of a test in docs/developing/actors.md, and what else that way of testing promises.
+// The test example of docs/developing/actors.md, and the guarantees of that test helper.
 
 import t from 'tap'
 import * as v from 'valibot'
@@ -54,7 +54,7 @@ class SlowLamp extends Actor {
   ]
 }
 
-t.test('questions that take time are answered together, and only that time passes', async t => {
+t.test('slow requests run concurrently, and the clock advances only as far as needed', async t => {
   const test = new ActorTest(new NightLight())
   test.ref(Lamp).tell('set', { on: true })
   const slow = test.spawn(new SlowLamp(30_000), 'slow')
@@ -64,7 +64,7 @@ t.test('questions that take time are answered together, and only that time passe
   await test.stop()
 })
 
-t.test('a question without an answer is said to have none', async t => {
+t.test('a request without a response is reported as such', async t => {
   const test = new ActorTest(new SlowLamp(100_000))
   await t.rejects(test.ref(Lamp).ask('look', {}), { message: /an answer to look/ })
   const limited = test.ref(Lamp).ask('look', {}, { timeoutMs: 10 })

@@ -1,4 +1,4 @@
-// The frames that wait for one peer: complete, in order, and in messages within the limit.
+// A peer's send queue: frames come out complete, in order, and in messages within the limit.
 
 import t from 'tap'
 import { Outbox, SharedFrame } from '../../src/actors/peers/outbox.ts'
@@ -80,7 +80,7 @@ function add(outbox: Outbox, way: string, frame: Frame) {
   return overflow
 }
 
-t.test('the common beginning of several tells is in each message once', async t => {
+t.test('the shared head of several tells is sent once per message', async t => {
   const outbox = new Outbox()
   const texts = Array.from({ length: 100 }, (_, i) => `${i} ${'x'.repeat(20)}`)
   for (const text of texts) outbox.addParts(ALIKE, { text }, undefined, LIMITS)
@@ -92,7 +92,7 @@ t.test('the common beginning of several tells is in each message once', async t 
   t.strictSame(read(messages), texts.map(note))
 })
 
-t.test('a beginning is left out only if the frame before has the same', async t => {
+t.test('a head is omitted only if the previous frame has the same one', async t => {
   const outbox = new Outbox()
   const other = encodeHead(5, [FRAME.tell, 'to', 'other', 'p/m'])
   const say = (head: Uint8Array, text: string) =>

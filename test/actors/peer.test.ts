@@ -1,4 +1,4 @@
-// One other process: its names, what is gathered for it, and when that is sent.
+// A peer's names and send queue, and when the queue is flushed.
 
 import t from 'tap'
 import { DEFAULT_LIMITS, type Limits } from '../../src/actors/limits/limits.ts'
@@ -45,7 +45,7 @@ const sized = (bytes: number): Frame => {
   return frame(length)
 }
 
-t.test('frames are gathered, and sent in one message', t => {
+t.test('queued frames are sent in one message', t => {
   const { peer, sent, limits, buffered } = connected()
   t.ok(peer.gather(link('a'), limits) && peer.gather(link('b'), limits))
   buffered.bytes = 5
@@ -90,7 +90,7 @@ t.test('64 KiB are sent before the turn ends', t => {
   t.end()
 })
 
-t.test('a peer for which too much waits is reported until it is given up', t => {
+t.test('an overflowing queue is reported until the peer is disconnected', t => {
   const made = connected({ maxQueuedBytes: 1_000, maxMessageBytes: 500 })
   const { peer, sent, limits, buffered } = made
   t.notOk(peer.gather(sized(496), limits), 'a single frame that is too large')
@@ -111,17 +111,17 @@ t.test('a peer for which too much waits is reported until it is given up', t => 
   t.end()
 })
 
-t.test('nothing is kept for a peer that did not read before', t => {
+t.test('no frames are queued for a peer in dial backoff', t => {
   const { limits } = connected()
   const peer = new Peer(true).shun()
   t.equal(peer.state, 'awaited')
   t.ok(peer.gather(link('a'), limits))
   t.equal(peer.queuedBytes, 0)
-  t.equal(peer.flush(limits), 'it did not read what was sent to it before')
+  t.equal(peer.flush(limits), 'the peer recently stopped reading, so it is not dialled yet')
   t.end()
 })
 
-t.test('a peer takes over what waits for another one of the same process', t => {
+t.test('a peer inherits the queue of another connection to the same process', t => {
   const [from, into] = [connected(), connected()]
   from.peer.addresses.add('b:1').add('b.example:1')
   into.peer.addresses.add('b:1')
@@ -172,7 +172,7 @@ t.test('the actors of a peer have pids at its address', t => {
   t.end()
 })
 
-t.test('nothing is read from a peer for any of four reasons', t => {
+t.test('each of four conditions pauses reading', t => {
   const { peer, paused, clock } = connected()
   const reasons: readonly ((is: boolean) => void)[] = [
     is => (peer.allPaused = is),
@@ -192,7 +192,7 @@ t.test('nothing is read from a peer for any of four reasons', t => {
   t.end()
 })
 
-t.test('a peer that is heard is doubted no more', async t => {
+t.test('any message from a peer cancels its probe', async t => {
   const { peer, clock } = connected()
   let lives = 0
   const doubt = () => {

@@ -44,59 +44,56 @@ t.test('a process that cannot be dialled is reached over the connection that it 
   })
 })
 
-t.test(
-  'if both sides dial at once, there is one connection, and all messages arrive in order',
-  async () => {
-    const choice = fc.record({
-      seed: fc.integer({ min: 0, max: 0xffff_ffff }),
-      // When each side sends something, and by which name it dials the other.
-      said: fc.array(
-        fc.record({ by: fc.constantFrom('a', 'b'), atMs: fc.nat(60), alias: fc.boolean() }),
-        { minLength: 1, maxLength: 12 },
-      ),
-      aliasOf: fc.constantFrom(A, B),
-    })
-    await fc.assert(
-      fc.asyncProperty(choice, async ({ seed, said, aliasOf }) => {
-        const { world, probe } = stage({ ...LATENCY, seed })
-        world.network.alias('localhost:1', aliasOf)
-        const a = probe(A)
-        const b = probe(B)
-        await world.settle()
-        const answers: string[] = []
-        const expected: Record<string, string[]> = { a: [], b: [] }
-        for (const [i, { by, atMs, alias }] of said.entries()) {
-          const [from, to] = by === 'a' ? [a, b] : [b, a]
-          const address = alias && to.pid.endsWith(aliasOf) ? 'localhost:1' : undefined
-          const target = address ? pid('probe(1)', address) : to.pid
-          // Order is promised for each pair of addresses.
-          const text = `${address ?? 'plain'} ${i}`
-          from.probe.delay(atMs, () => {
-            from.probe.link(target)
-            from.probe.chat(target).tell('note', { text })
-            from.probe
-              .chat(target)
-              .ask('echo', { text })
-              .then(answer => answers.push(answer.text), String)
-            expected[by === 'a' ? 'b' : 'a']!.push(text)
-          })
-        }
-        await world.advance(9_000)
-        const byName = (texts: readonly string[]) => texts.toSorted((x, y) => key(x) - key(y))
-        const key = (text: string) => (text.startsWith('plain') ? 0 : 1)
-        deepEqual(byName(a.probe.heard), byName(expected['a']!), 'what a heard')
-        deepEqual(byName(b.probe.heard), byName(expected['b']!), 'what b heard')
-        equal(answers.length, said.length, 'answered questions')
-        equal(world.network.connections, 1, 'connections')
-        await world.stop()
-        deepEqual(world.leftovers(), [])
-      }),
-      { numRuns: 300 },
-    )
-  },
-)
+t.test('concurrent dials leave one connection, and all messages arrive in order', async () => {
+  const choice = fc.record({
+    seed: fc.integer({ min: 0, max: 0xffff_ffff }),
+    // When each side sends something, and by which name it dials the other.
+    said: fc.array(
+      fc.record({ by: fc.constantFrom('a', 'b'), atMs: fc.nat(60), alias: fc.boolean() }),
+      { minLength: 1, maxLength: 12 },
+    ),
+    aliasOf: fc.constantFrom(A, B),
+  })
+  await fc.assert(
+    fc.asyncProperty(choice, async ({ seed, said, aliasOf }) => {
+      const { world, probe } = stage({ ...LATENCY, seed })
+      world.network.alias('localhost:1', aliasOf)
+      const a = probe(A)
+      const b = probe(B)
+      await world.settle()
+      const answers: string[] = []
+      const expected: Record<string, string[]> = { a: [], b: [] }
+      for (const [i, { by, atMs, alias }] of said.entries()) {
+        const [from, to] = by === 'a' ? [a, b] : [b, a]
+        const address = alias && to.pid.endsWith(aliasOf) ? 'localhost:1' : undefined
+        const target = address ? pid('probe(1)', address) : to.pid
+        // Order is promised for each pair of addresses.
+        const text = `${address ?? 'plain'} ${i}`
+        from.probe.delay(atMs, () => {
+          from.probe.link(target)
+          from.probe.chat(target).tell('note', { text })
+          from.probe
+            .chat(target)
+            .ask('echo', { text })
+            .then(answer => answers.push(answer.text), String)
+          expected[by === 'a' ? 'b' : 'a']!.push(text)
+        })
+      }
+      await world.advance(9_000)
+      const byName = (texts: readonly string[]) => texts.toSorted((x, y) => key(x) - key(y))
+      const key = (text: string) => (text.startsWith('plain') ? 0 : 1)
+      deepEqual(byName(a.probe.heard), byName(expected['a']!), 'what a heard')
+      deepEqual(byName(b.probe.heard), byName(expected['b']!), 'what b heard')
+      equal(answers.length, said.length, 'answered questions')
+      equal(world.network.connections, 1, 'connections')
+      await world.stop()
+      deepEqual(world.leftovers(), [])
+    }),
+    { numRuns: 300 },
+  )
+})
 
-t.test('no process is accepted as this very one, not even this one under another name', async t => {
+t.test('a process refuses a connection from itself, even under another name', async t => {
   await withStage(t, async ({ world, probe }) => {
     world.network.alias('localhost:5051', A)
     const listener = probe(A)
@@ -131,7 +128,7 @@ t.test('a crash ends links in both directions, and a restart is a new process', 
   )
 })
 
-t.test('a restarted process replaces the connection that its peer takes for alive', async t => {
+t.test('a restarted process replaces its stale connection', async t => {
   await withStage(
     t,
     async ({ world, probe, restart }) => {
@@ -181,7 +178,7 @@ t.test('of two live processes with one address the first keeps it', async t => {
       master.probe.chat(first.pid).tell('note', { text: 'still you?' })
       await world.advance(100)
       t.strictSame(first.probe.heard, ['still you?'])
-      const reason = `another process lives at ${B}: set --advertise_ip or --advertise_port`
+      const reason = `another process already uses ${B}: set --advertise_ip or --advertise_port`
       const warned = log.records.filter(r => r.level === 'warn' && r.fields['reason'] === reason)
       t.equal(warned.length, 2, 'both sides say why')
       void second.shutdown()
@@ -191,24 +188,21 @@ t.test('of two live processes with one address the first keeps it', async t => {
   )
 })
 
-t.test(
-  'a process that connects anew keeps its address from another one that waits for it',
-  async t => {
-    const { world, connect, hello } = bare()
-    const [silent, other, again] = [connect(), connect(), connect()]
-    silent.greet()
-    await world.settle()
-    other.send([FRAME.hello, { ...hello(B), incarnation: 'other' }])
-    await world.settle()
-    t.equal(other.got.sent.length, 0, 'waits until the first one has answered')
-    again.send([FRAME.hello, { ...hello(B), generation: 1 }])
-    await world.settle()
-    t.match(
-      [silent, other, again].map(({ got }) => got.closed),
-      ['replaced by a new connection', /another process lives/, ''],
-    )
-  },
-)
+t.test('a reconnecting process keeps its address against a waiting claimant', async t => {
+  const { world, connect, hello } = bare()
+  const [silent, other, again] = [connect(), connect(), connect()]
+  silent.greet()
+  await world.settle()
+  other.send([FRAME.hello, { ...hello(B), incarnation: 'other' }])
+  await world.settle()
+  t.equal(other.got.sent.length, 0, 'waits until the first one has answered')
+  again.send([FRAME.hello, { ...hello(B), generation: 1 }])
+  await world.settle()
+  t.match(
+    [silent, other, again].map(({ got }) => got.closed),
+    ['replaced by a new connection', /another process already uses/, ''],
+  )
+})
 
 t.test('silence ends a connection on both sides; after healing a new one works', async t => {
   await withStage(
@@ -244,30 +238,33 @@ t.test('silence ends a connection on both sides; after healing a new one works',
   )
 })
 
-t.test('one side can dial again while the other takes the old connection for alive', async t => {
-  await withStage(
-    t,
-    async ({ world, probe }) => {
-      const one = probe(A, {}, 'one')
-      const two = probe(B, {}, 'two')
-      two.probe.link(one.pid)
-      await world.advance(100)
-      // From now on A's messages are lost. A's side of the connection ends, and B does not hear of that.
-      world.network.partition([A], [B])
-      await world.advance(10_000)
-      one.probe.chat(two.pid).tell('note', { text: 'lost in the cut link' })
-      world.network.cutOff(A)
-      await world.advance(100)
-      t.strictSame(two.probe.heard, [], 'B noticed nothing')
-      world.network.heal()
-      one.probe.chat(two.pid).tell('note', { text: 'on a new connection' })
-      await world.advance(100)
-      t.strictSame(two.probe.heard, [`exited ${one.pid}`, 'on a new connection'])
-      t.equal(world.network.connections, 1)
-    },
-    LATENCY,
-  )
-})
+t.test(
+  'one side can reconnect while the other still considers the old connection open',
+  async t => {
+    await withStage(
+      t,
+      async ({ world, probe }) => {
+        const one = probe(A, {}, 'one')
+        const two = probe(B, {}, 'two')
+        two.probe.link(one.pid)
+        await world.advance(100)
+        // From now on A's messages are lost. A's side of the connection ends, and B does not hear of that.
+        world.network.partition([A], [B])
+        await world.advance(10_000)
+        one.probe.chat(two.pid).tell('note', { text: 'lost in the cut link' })
+        world.network.cutOff(A)
+        await world.advance(100)
+        t.strictSame(two.probe.heard, [], 'B noticed nothing')
+        world.network.heal()
+        one.probe.chat(two.pid).tell('note', { text: 'on a new connection' })
+        await world.advance(100)
+        t.strictSame(two.probe.heard, [`exited ${one.pid}`, 'on a new connection'])
+        t.equal(world.network.connections, 1)
+      },
+      LATENCY,
+    )
+  },
+)
 
 t.test('connections come back after random partitions, crashes and restarts', async () => {
   const step = fc.record({
@@ -318,7 +315,7 @@ t.test('connections come back after random partitions, crashes and restarts', as
   )
 })
 
-t.test('all messages of a turn to one process travel together', async t => {
+t.test('all messages of a turn to one process are batched', async t => {
   await withStage(t, async ({ world, probe }) => {
     const far = probe(B)
     let messages = 0
@@ -350,7 +347,7 @@ t.test('all messages of a turn to one process travel together', async t => {
   })
 })
 
-t.test('turns that follow on each other share network messages, 33 turns each at most', async t => {
+t.test('up to 33 consecutive turns share a network message', async t => {
   const { world, runtime, connect } = bare()
   const speaker = new Probe()
   runtime.spawn(speaker, 'speaker')
@@ -431,7 +428,7 @@ t.test(
   },
 )
 
-t.test('a process without a port may connect just when it is written to', async t => {
+t.test('a process without a port may connect while a message to it is pending', async t => {
   const { world, runtime, connect } = bare()
   runtime.ref(Chat, pid('x', NAT)).tell('note', { text: 'are you there?' })
   const { greet, got } = connect()
@@ -443,13 +440,13 @@ t.test('a process without a port may connect just when it is written to', async 
 t.test('a process without a valid greeting is cut off', async t => {
   const { world, log, connect, hello } = bare()
   const cases: [string, unknown[] | Uint8Array, RegExp][] = [
-    ['another frame first', [[FRAME.ping]], /did not greet first/],
-    ['another version', [[FRAME.hello, { ...hello(B), version: 1 }]], /version 1 is not ours, 2/],
-    ['our own address', [[FRAME.hello, hello(A)]], /this very process/],
+    ['another frame first', [[FRAME.ping]], /did not start with a greeting/],
+    ['another version', [[FRAME.hello, { ...hello(B), version: 1 }]], /wire version 1; expected 2/],
+    ['our own address', [[FRAME.hello, hello(A)]], /identity of this process/],
     ['no msgpack', new Uint8Array([0xc1]), /malformed/],
     ['no list', encode({ hello: 'world' }), /malformed/],
-    ['a bad address', [[FRAME.hello, hello('http://x/')], [FRAME.ping]], /did not greet first/],
-    ['no address', [[FRAME.hello, {}], [FRAME.ping]], /did not greet first/],
+    ['a bad address', [[FRAME.hello, hello('http://x/')], [FRAME.ping]], /did not start with a greeting/],
+    ['no address', [[FRAME.hello, {}], [FRAME.ping]], /did not start with a greeting/],
   ]
   for (const [name, message, expected] of cases) {
     const { events, got, send } = connect()
@@ -464,7 +461,7 @@ t.test('a process without a valid greeting is cut off', async t => {
   await world.advance(9_000)
   t.equal(silent.got.closed, '')
   await world.advance(2_000)
-  t.strictSame([silent.got.closed, nonsense.got.closed], Array(2).fill('no greeting in time'))
+  t.strictSame([silent.got.closed, nonsense.got.closed], Array(2).fill('handshake timed out'))
   await world.advance(DEFAULT_LIMITS.pingIntervalMs)
   t.equal(world.clock.pending, 0, 'and no timer is left of them')
 
@@ -705,51 +702,48 @@ t.test('a greeting with an impossible number of connections is refused', async t
   const { send, got } = connect()
   send([FRAME.hello, { ...hello(B), generation: Number.MAX_SAFE_INTEGER }])
   await world.advance(11_000)
-  t.equal(got.closed, 'no greeting in time')
+  t.equal(got.closed, 'handshake timed out')
   t.strictSame(got.sent, [])
 })
 
-t.test(
-  'nothing is read from a peer with too many waiting messages; others are read from',
-  async t => {
-    const { world, runtime, connect } = bare({ maxWaitingEvents: 50 })
-    // A message is read when it arrives, unless a continuation must run before. So messages wait behind the first one.
-    const probe = new Probe({
-      note: self => (self.heard.length === 1 ? Promise.resolve() : undefined),
-    })
-    runtime.spawn(probe, 'x')
-    let waiting = -1
-    const free = new Probe({ note: async () => void (waiting = await metric('waiting_bytes')) })
-    runtime.spawn(free, 'y')
-    const metric = async (name: string): Promise<number> =>
-      (await runtime.metrics.snapshot(world.clock))[`actors/peers/${name}`]!
-    const flood = connect()
-    flood.greet()
-    const other = connect()
-    other.greet(C)
-    const note = [FRAME.tell, 'x', 'y', 'test.chat/note', { text: '' }]
-    const frames = Array.from({ length: 1_000 }, () => note)
-    for (let i = 0; i < 100; i++) flood.send(...frames)
-    let wasPaused = false
-    world.clock.delay(0, () => {
-      wasPaused = flood.got.paused
-      t.equal(other.got.paused, false, 'nobody else waits for that')
-      t.equal(connect().got.paused, false, 'nor those who come now')
-      other.send([FRAME.tell, 'y', 'y', 'test.chat/note', { text: 'heard at once' }])
-    })
-    await world.settle()
-    t.equal(wasPaused, true)
-    t.equal(flood.got.paused, false, 'and on it goes')
-    t.equal(probe.heard.length, 100_000)
-    t.strictSame(free.heard, ['heard at once'])
-    t.ok(waiting > 1_000_000, 'while much of the flood still waited')
-    t.equal(await metric('waiting_events'), 0)
-    t.equal(await metric('waiting_bytes'), 0)
-    t.equal(await metric('pauses'), 1)
-  },
-)
+t.test('only a peer with too many queued messages is paused', async t => {
+  const { world, runtime, connect } = bare({ maxWaitingEvents: 50 })
+  // A message is read when it arrives, unless a continuation must run before. So messages wait behind the first one.
+  const probe = new Probe({
+    note: self => (self.heard.length === 1 ? Promise.resolve() : undefined),
+  })
+  runtime.spawn(probe, 'x')
+  let waiting = -1
+  const free = new Probe({ note: async () => void (waiting = await metric('waiting_bytes')) })
+  runtime.spawn(free, 'y')
+  const metric = async (name: string): Promise<number> =>
+    (await runtime.metrics.snapshot(world.clock))[`actors/peers/${name}`]!
+  const flood = connect()
+  flood.greet()
+  const other = connect()
+  other.greet(C)
+  const note = [FRAME.tell, 'x', 'y', 'test.chat/note', { text: '' }]
+  const frames = Array.from({ length: 1_000 }, () => note)
+  for (let i = 0; i < 100; i++) flood.send(...frames)
+  let wasPaused = false
+  world.clock.delay(0, () => {
+    wasPaused = flood.got.paused
+    t.equal(other.got.paused, false, 'nobody else waits for that')
+    t.equal(connect().got.paused, false, 'nor those who come now')
+    other.send([FRAME.tell, 'y', 'y', 'test.chat/note', { text: 'heard at once' }])
+  })
+  await world.settle()
+  t.equal(wasPaused, true)
+  t.equal(flood.got.paused, false, 'and on it goes')
+  t.equal(probe.heard.length, 100_000)
+  t.strictSame(free.heard, ['heard at once'])
+  t.ok(waiting > 1_000_000, 'while much of the flood still waited')
+  t.equal(await metric('waiting_events'), 0)
+  t.equal(await metric('waiting_bytes'), 0)
+  t.equal(await metric('pauses'), 1)
+})
 
-t.test('nothing is read from any peer while very many events of this process wait', async t => {
+t.test('all peers are paused while too many local events are queued', async t => {
   const { world, runtime, connect } = bare()
   const probe = new Probe({ note: () => Promise.resolve() })
   const self = runtime.ref(Chat, runtime.spawn(probe, 'x'))
@@ -768,19 +762,22 @@ t.test('nothing is read from any peer while very many events of this process wai
   t.equal(probe.heard.length, 60_000)
 })
 
-t.test('nor while they wait behind asynchronous turns', async t => {
-  const { world, runtime, connect } = bare()
-  const probe = new Probe({ note: () => Promise.resolve() })
-  runtime.spawn(probe, 'x')
-  const flood = connect()
-  flood.greet()
-  const note = [FRAME.tell, 'x', 'y', 'test.chat/note', { text: '' }]
-  for (let i = 0; i < 60; i++) flood.send(...Array.from({ length: 1_000 }, () => note))
-  let wasPaused = false
-  world.clock.delay(0, () => {
-    wasPaused = flood.got.paused
-  })
-  await world.settle()
-  t.equal(wasPaused, true)
-  t.equal(flood.got.paused, false)
-})
+t.test(
+  'all peers are paused while too many local events are queued behind asynchronous turns',
+  async t => {
+    const { world, runtime, connect } = bare()
+    const probe = new Probe({ note: () => Promise.resolve() })
+    runtime.spawn(probe, 'x')
+    const flood = connect()
+    flood.greet()
+    const note = [FRAME.tell, 'x', 'y', 'test.chat/note', { text: '' }]
+    for (let i = 0; i < 60; i++) flood.send(...Array.from({ length: 1_000 }, () => note))
+    let wasPaused = false
+    world.clock.delay(0, () => {
+      wasPaused = flood.got.paused
+    })
+    await world.settle()
+    t.equal(wasPaused, true)
+    t.equal(flood.got.paused, false)
+  },
+)

@@ -1,4 +1,4 @@
-// An actor for tests. It serves a small protocol as the test says, and remembers all messages.
+// A scriptable test actor that records all messages.
 
 import type { Test } from 'tap'
 import * as v from 'valibot'

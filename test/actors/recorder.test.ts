@@ -55,7 +55,7 @@ const fail = (): never => {
 }
 const BOOM = { name: 'TypeError', message: 'boom', code: 'EBOOM' }
 
-t.test('each thing that an actor does is on record, with what came of it', async t => {
+t.test('each action of an actor is recorded with its result', async t => {
   const told = { to: FAR, name: 'test.chat/note', body: { text: 'a' } }
   const asked = { did: 'ask', op: 0, to: FAR, name: 'test.chat/echo', body: { text: 'a' } }
   const deeds: readonly [
@@ -159,7 +159,7 @@ t.test('each thing that an actor does is on record, with what came of it', async
   }
 })
 
-t.test('what an actor reads is on record', async t => {
+t.test('clock readings and other inputs are recorded', async t => {
   const child = pid('probe(1)', A)
   t.strictSame(await recorded(self => self.terminate(self.spawn(new Probe()))), {
     reads: ['spawn'],
@@ -171,7 +171,7 @@ t.test('what an actor reads is on record', async t => {
   })
 })
 
-t.test('answers and responses are on record, with the number of their event', async t => {
+t.test('replies and HTTP responses are recorded with the number of their event', async t => {
   await withStage(t, async ({ world, runtime, probe }) => {
     const recorder = new Recorder()
     const actor = new Probe({
@@ -251,7 +251,7 @@ t.test('a record of another version is refused', t => {
   t.strictSame(parseRecording(encode(record)), parsed)
   for (const wrong of [{ version: 2 }, { events: [7] }, { truncated: undefined }]) {
     t.throws(() => parseRecording(encode({ ...record, ...wrong })), {
-      message: /^no record of an actor: /,
+      message: /^not an actor recording: /,
     })
   }
   t.end()

@@ -1,4 +1,4 @@
-// Pieces of work of a few milliseconds, and how HTTP requests share them with all else. Each turn takes as long as the test says.
+// Time slices, and the share of HTTP requests in them. The test sets the duration of each turn.
 
 import t from 'tap'
 import { paced } from '../../src/actors/paced.ts'
@@ -73,7 +73,7 @@ t.test('requests are served up to their share of a slice', t => {
   t.end()
 })
 
-t.test('after a request with promises to wait for, others wait for these too', t => {
+t.test('an asynchronous request yields to its continuations before the next request', t => {
   const { clock, pass } = stopwatch()
   const requests = new Requests(clock)
   const { cell, seen } = server(pass, 1, true)
@@ -86,7 +86,7 @@ t.test('after a request with promises to wait for, others wait for these too', t
   t.end()
 })
 
-t.test('long work lets sockets have their turn every four milliseconds', async t => {
+t.test('paced work yields to the event loop every four milliseconds', async t => {
   let nowMs = 100
   const pauses: unknown[] = []
   const soon = (run: () => void, letOthers?: boolean): void => {

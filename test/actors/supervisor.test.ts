@@ -1,4 +1,4 @@
-// Which children are started again, when, how often, and what happens if that does not help.
+// Restarts of failed children: backoff, limits and escalation.
 
 import t, { type Test } from 'tap'
 import type { Actor } from '../../src/actors/actor.ts'
@@ -60,7 +60,7 @@ async function supervised(
   })
 }
 
-t.test('a child that fails is started again, with the same id and fresh state', async t => {
+t.test('a failed child is restarted with the same id and fresh state', async t => {
   await supervised(t, { backoffMs: 10 }, async ({ world, probe, log }, f) => {
     await f.tell('one', 'what it knew')
     const witness = probe(B)
@@ -77,11 +77,11 @@ t.test('a child that fails is started again, with the same id and fresh state', 
     t.equal(f.started('two').length, 1, 'the other one has not noticed')
     t.strictSame(witness.probe.heard, [`exited one@${A}`])
     t.strictSame(witness.probe.reasons, ['failed'])
-    t.strictSame(log.messages('warn'), ['a failed actor is started again'])
+    t.strictSame(log.messages('warn'), ['restarting failed actor'])
   })
 })
 
-t.test('a child that ends without a failure is not started again', async t => {
+t.test('a child that terminates normally is not restarted', async t => {
   await supervised(t, { backoffMs: 10 }, async ({ world, runtime }, f) => {
     await f.tell('one', 'end')
     runtime(A).terminate(pid('two', A))
@@ -90,7 +90,7 @@ t.test('a child that ends without a failure is not started again', async t => {
   })
 })
 
-t.test('the pause before each restart within the window doubles, up to a limit', async t => {
+t.test('the restart delay doubles within the window, up to the maximum', async t => {
   const options = { backoffMs: 100, maxBackoffMs: 300, windowMs: 10_000 }
   await supervised(t, options, async ({ world }, f) => {
     const waited: number[] = []
@@ -126,13 +126,13 @@ t.test(
       const report = log.records.findLast(({ fields }) => fields['actor'] === 'supervisor(1)')
       t.match(report?.fields['error'], {
         message:
-          'one failed, after 2 restarts within 1000 ms: supervisor(1) gives up; why it failed is in the log, before this',
+          'one failed after 2 restarts within 1000 ms, so supervisor(1) gives up; see the earlier log lines for the cause',
       })
     })
   },
 )
 
-t.test('a supervisor of supervisors starts a whole group again', async t => {
+t.test('a supervisor of supervisors restarts a whole group', async t => {
   await withStage(t, async stage => {
     const { world, runtime } = stage
     const f = family(stage)
@@ -253,13 +253,13 @@ async function startsOfHopeless(t: Test, options: SupervisorOptions, forMs: numb
   return startsMs
 }
 
-t.test('without options there are five restarts a minute, after 0.1 s to 10 s', async t => {
+t.test('by default there are five restarts per minute, with delays from 0.1 s to 10 s', async t => {
   t.strictSame(await startsOfHopeless(t, {}, 100_000), [0, 100, 300, 700, 1_500, 3_100])
   const many = await startsOfHopeless(t, { maxRestarts: 9 }, 100_000)
   t.strictSame(many.slice(-3), [12_700, 22_700, 32_700])
 })
 
-t.test('a restart is forgotten when the window has passed since', async t => {
+t.test('a restart no longer counts after the window', async t => {
   const options = { maxRestarts: 1, windowMs: 1_000, maxBackoffMs: 1_000 }
   t.strictSame(
     await startsOfHopeless(t, { ...options, backoffMs: 1_000 }, 3_500),

@@ -28,7 +28,7 @@ t.test('a process has the address at which others reach it', async t => {
   t.not(inside[0], inside[1])
 })
 
-t.test('a process measures its machine and its HTTP server', async t => {
+t.test('a process exports metrics of its host and its HTTP server', async t => {
   const { address } = await start(t, { listen })
   const stats = await (await fetch(`http://${address}/system/stats.json`)).json()
   t.match(stats, {

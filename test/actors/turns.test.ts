@@ -1,4 +1,5 @@
-// What a process does next, when it lets sockets have their turn, and when it sends. Actors and connections are stand-ins.
+// The scheduling loop: order of work, yielding to sockets, and flushing. Actors and connections are
+// fakes.
 
 import { equal } from 'node:assert/strict'
 import t from 'tap'
@@ -72,21 +73,24 @@ function started() {
   return { time, turns, inbox, sending, backlog, state, actor, seen, run }
 }
 
-t.test('requests come first, then each actor with what it has, then unread messages', async t => {
-  const { turns, actor, inbox, run } = started()
-  let more = 1
-  const a = actor('a', 2, () => void (a.mailbox.length += Math.max(0, more--)))
-  const b = actor('b', 1)
-  inbox.unread = 2
-  turns.requested(b)
-  t.ok(a.queued)
-  t.equal(run(), 'request b a×2 b a read×2 send')
-  t.strictSame([a.queued, b.queued], [false, false])
-  turns.requested(b)
-  t.equal(run(), '| request b send')
-})
+t.test(
+  'HTTP requests come first, then each actor’s queued events, then unread messages',
+  async t => {
+    const { turns, actor, inbox, run } = started()
+    let more = 1
+    const a = actor('a', 2, () => void (a.mailbox.length += Math.max(0, more--)))
+    const b = actor('b', 1)
+    inbox.unread = 2
+    turns.requested(b)
+    t.ok(a.queued)
+    t.equal(run(), 'request b a×2 b a read×2 send')
+    t.strictSame([a.queued, b.queued], [false, false])
+    turns.requested(b)
+    t.equal(run(), '| request b send')
+  },
+)
 
-t.test('a message is read at once, unless continuations or sockets are to come first', async t => {
+t.test('a message is read immediately, unless continuations or sockets must run first', async t => {
   const { time, turns, actor, inbox, state, seen, run } = started()
   const arrive = (): string => (inbox.unread++, turns.arrived(), seen())
   state.onRead = () => void actor('a', 1)
@@ -102,7 +106,7 @@ t.test('a message is read at once, unless continuations or sockets are to come f
   t.strictSame([turns.nowMs, turns.startMs()], [10, 1_050])
 })
 
-t.test('what is delivered waits for a run, and for the continuations of the last turn', async t => {
+t.test('delivered events wait for a run, and for the continuations of the last turn', async t => {
   const { time, turns, actor, inbox, seen, run } = started()
   actor('idle', 1, () => (time.nowMs += 5))
   turns.delivered()
@@ -126,7 +130,7 @@ t.test('a slice ends by its events, by its time, or by the bytes that it has sen
   t.equal(much.run(), 'a×32 send | a×8 read×2 send')
 })
 
-t.test('each slice reads one message, however busy the own actors are', async t => {
+t.test('each slice reads one message, however busy the local actors are', async t => {
   const { actor, inbox, run } = started()
   actor('a', 6_500)
   inbox.unread = 3
@@ -134,7 +138,7 @@ t.test('each slice reads one message, however busy the own actors are', async t 
 })
 
 t.test(
-  'what is sent waits for continuations and for unread messages, but not for long',
+  'outgoing messages are held for continuations and unread messages, up to a limit',
   async t => {
     const chain = started()
     chain.actor('a', 40, () => true)
@@ -163,7 +167,7 @@ t.test('requests that have used up their share go on in the next slice', async t
   t.equal(run(), '| request a×2 send | request a send')
 })
 
-t.test('nothing is read above fifty thousand own events, until ten thousand are left', async t => {
+t.test('reading pauses above 50,000 local events, and resumes below 10,000', async t => {
   const pausedAt = (...counts: number[]): boolean => {
     const { actor, backlog, inbox, state, run } = started()
     actor('first', 10_002, () => true)

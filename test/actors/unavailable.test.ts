@@ -1,4 +1,5 @@
-// A process whose actors are not at work answers 503. A 404 would tell clients that what they ask for is gone.
+// A starting or stopping process returns 503. A 404 would tell clients that the resource was
+// deleted.
 
 import t from 'tap'
 import { Actor } from '../../src/actors/actor.ts'

@@ -40,7 +40,7 @@ function messages() {
   return { unread, peer, come, next, rest }
 }
 
-t.test('peers take turns of about as many bytes', t => {
+t.test('peers take turns of about the same number of bytes', t => {
   const { come, rest, unread } = messages()
   for (const name of ['a1', 'a2', 'a3', 'a4', 'b1', 'b2', 'b3', 'c1', 'a5']) come(name)
   t.equal(unread.count, 9)
@@ -62,7 +62,7 @@ t.test('a turn ends with the message that uses it up', t => {
   t.end()
 })
 
-t.test('a peer that was quiet comes next, but not twice', t => {
+t.test('an idle peer goes first, but only once', t => {
   const { come, next, rest } = messages()
   for (const name of ['a1', 'a2', 'a3', 'a4', 'a5', 'b1', 'b2', 'b3', 'b4', 'b5']) come(name)
   t.strictSame([next(), next(), next(), next(), next()], ['a1!', 'a2!', 'b1!', 'b2!', 'a3'])
@@ -99,32 +99,35 @@ t.test('the messages of one peer can be taken alone', t => {
   t.end()
 })
 
-t.test('whatever comes and goes, each peer is heard in its order, and nothing stays', t => {
-  const step = fc.record({ way: fc.constantFrom('come', 'come', 'take', 'back'), who: fc.nat(3) })
-  fc.assert(
-    fc.property(fc.array(step, { maxLength: 60 }), steps => {
-      const { unread, come, next, rest } = messages()
-      const sent: string[] = []
-      const got: string[] = []
-      for (const [i, { way, who }] of steps.entries()) {
-        const name = `${'abcd'[who]}${i}`
-        if (way === 'come') {
-          sent.push(name)
-          come(name)
-        } else if (way === 'take') got.push(next() ?? '')
-        else {
-          const message = unread.take()
-          if (message) unread.putBack(message)
+t.test(
+  'for any sequence of operations, each peer’s messages are read in order and none remains',
+  t => {
+    const step = fc.record({ way: fc.constantFrom('come', 'come', 'take', 'back'), who: fc.nat(3) })
+    fc.assert(
+      fc.property(fc.array(step, { maxLength: 60 }), steps => {
+        const { unread, come, next, rest } = messages()
+        const sent: string[] = []
+        const got: string[] = []
+        for (const [i, { way, who }] of steps.entries()) {
+          const name = `${'abcd'[who]}${i}`
+          if (way === 'come') {
+            sent.push(name)
+            come(name)
+          } else if (way === 'take') got.push(next() ?? '')
+          else {
+            const message = unread.take()
+            if (message) unread.putBack(message)
+          }
         }
-      }
-      got.push(...rest().split(' '))
-      const heard = got.filter(Boolean).map(name => name.replace('!', ''))
-      for (const peer of 'abcd') {
-        const of = (names: readonly string[]) => names.filter(name => name.startsWith(peer))
-        deepEqual(of(heard), of(sent))
-      }
-    }),
-    { numRuns: 300 },
-  )
-  t.end()
-})
+        got.push(...rest().split(' '))
+        const heard = got.filter(Boolean).map(name => name.replace('!', ''))
+        for (const peer of 'abcd') {
+          const of = (names: readonly string[]) => names.filter(name => name.startsWith(peer))
+          deepEqual(of(heard), of(sent))
+        }
+      }),
+      { numRuns: 300 },
+    )
+    t.end()
+  },
+)

@@ -1,4 +1,5 @@
-// Two runtimes over real sockets, and strangers who connect to them. This file ends only if no socket is left open.
+// Two runtimes over real sockets, and hostile clients. This file exits only if no socket is left
+// open.
 
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
@@ -282,7 +283,7 @@ t.test('connections with invalid data are closed, and the server goes on', async
   t.strictSame([cutOff('message_too_large'), cutOff('malformed')], [4, 5])
 })
 
-t.test('a peer whose greeting arrives together with much else is not cut off', async t => {
+t.test('a peer whose greeting arrives together with much data is not disconnected', async t => {
   const { server, port, serves } = await pair(t)
   const ws = await stranger(port)
   const greeting = encode([hello('eager')])
@@ -330,7 +331,7 @@ function rawSocket(ws: WebSocket): Socket {
   return (ws as unknown as { readonly [name: string]: Socket })['_socket']!
 }
 
-t.test('upgrades that are no connections of this project are refused', async t => {
+t.test('upgrades from browsers or with another subprotocol are refused', async t => {
   const { port, serves } = await pair(t)
   const refused = (protocols: string[], headers: Record<string, string> = {}) =>
     new Promise(resolve => {

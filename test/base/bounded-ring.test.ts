@@ -54,7 +54,7 @@ t.test('an invalid capacity is refused', async t => {
   t.throws(() => new BoundedRing(1.5), AssertionError)
 })
 
-t.test('merged items find their places, and the oldest make room', async t => {
+t.test('merged items are inserted in order, and the oldest are dropped', async t => {
   const ring = new BoundedRing<{ at: number; of: string }>(4)
   const shown = () => [...ring].map(({ at, of }) => `${at}${of}`).join(' ')
   const item = (at: number, of: string) => ({ at, of })

@@ -38,16 +38,16 @@ t.test('a printed size is read as the same size', async () => {
 
 t.test('errors say what is wrong and suggest what was meant', async t => {
   const hints: Readonly<Record<string, readonly [RegExp, RegExp]>> = {
-    '10': [/'10' is not a size in bytes: it has no unit/, /10MB; the units are B, KB, MB, GB, TB/],
-    '10GiB': [/'GiB' is no unit/, /10GB/],
-    '10k': [/'k' is no unit/, /10KB/],
-    '10 GB': [/' GB' is no unit/, /10GB/],
-    '10bytes': [/'bytes' is no unit/, /10B;/],
-    '10 frogs': [/' frogs' is no unit/, /10MB/],
-    '1.5GB': [/fractions are not understood/, /1536MB/],
+    '10': [/'10' is not a size in bytes: missing unit/, /10MB; the units are B, KB, MB, GB, TB/],
+    '10GiB': [/unknown unit 'GiB'/, /10GB/],
+    '10k': [/unknown unit 'k'/, /10KB/],
+    '10 GB': [/unknown unit ' GB'/, /10GB/],
+    '10bytes': [/unknown unit 'bytes'/, /10B;/],
+    '10 frogs': [/unknown unit ' frogs'/, /10MB/],
+    '1.5GB': [/fractions are not supported/, /1536MB/],
     '9999999TB': [/too large/, /8191TB/],
-    '-1MB': [/it is negative/, /10MB/],
-    MB: [/it has no number/, /10MB/],
+    '-1MB': [/negative value/, /10MB/],
+    MB: [/missing number/, /10MB/],
   }
   for (const [text, [message, hint]] of Object.entries(hints)) {
     t.throws(() => parseBytes(text), expected(message, hint), text)

@@ -1,4 +1,4 @@
-// Data from outside is read by its schema, or refused with the name of the field that is wrong.
+// Validation by schema, with errors that name the invalid field.
 
 import t from 'tap'
 import * as v from 'valibot'
@@ -9,11 +9,11 @@ const schema = v.object({
   ports: v.optional(v.array(v.number('it is no number')), []),
 })
 
-t.test('a value that fits is returned as the schema reads it', async t => {
+t.test('a valid value is returned as parsed', async t => {
   t.strictSame(checked(schema, { name: 'a', other: 1 }), { name: 'a', ports: [] })
 })
 
-t.test('the first mistake is described, after its field', async t => {
+t.test('the first issue is described after the name of its field', async t => {
   const refused = (value: unknown, message: string) =>
     t.throws(() => checked(schema, value), { code: 'invalid_value', message })
   refused({ name: 1, ports: ['x'] }, 'name: it is no text')

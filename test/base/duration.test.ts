@@ -62,23 +62,23 @@ t.test('a printed duration is read as the same duration, within 15 digits', asyn
 
 t.test('errors say what is wrong and suggest what was meant', async t => {
   const hints: Readonly<Record<string, readonly [RegExp, RegExp]>> = {
-    '15': [/'15' is not a duration: it has no unit/, /15secs; the units are ns, us, ms, secs/],
-    '15s': [/'s' is no unit/, /15secs/],
-    '3 hours': [/' hours' is no unit/, /3hrs/],
-    '3 mins': [/' mins' is no unit/, /3mins/],
-    '2fortnights': [/'fortnights' is no unit/, /2secs/],
-    '1e3secs': [/'e3secs' is no unit/, /1secs/],
-    '-1secs': [/it is negative/, /15secs/],
-    secs: [/it has no number/, /1\.5mins/],
-    '': [/it has no number/, /200ms/],
-    '5toString': [/'toString' is no unit/, /5secs/],
+    '15': [/'15' is not a duration: missing unit/, /15secs; the units are ns, us, ms, secs/],
+    '15s': [/unknown unit 's'/, /15secs/],
+    '3 hours': [/unknown unit ' hours'/, /3hrs/],
+    '3 mins': [/unknown unit ' mins'/, /3mins/],
+    '2fortnights': [/unknown unit 'fortnights'/, /2secs/],
+    '1e3secs': [/unknown unit 'e3secs'/, /1secs/],
+    '-1secs': [/negative value/, /15secs/],
+    secs: [/missing number/, /1\.5mins/],
+    '': [/missing number/, /200ms/],
+    '5toString': [/unknown unit 'toString'/, /5secs/],
   }
   for (const [text, [message, hint]] of Object.entries(hints)) {
     t.throws(() => parseDuration(text), expected(message, hint), text)
   }
 })
 
-t.test('usual names of units are understood in the advice', async t => {
+t.test('errors suggest the Mesos unit for common unit names', async t => {
   const meant: Readonly<Record<string, string>> = {
     secs: 's sec second seconds Seconds constructor',
     mins: 'm min minute minutes M',

@@ -32,7 +32,7 @@ t.test('a UserError shows its message and hint, any other error its stack', asyn
   t.equal(error.status, 500)
   t.equal(error.cause, cause)
   t.equal(describeError(error), "'/x' is not writable\nRun chown on it.")
-  t.equal(describeError(new UserError('not_found')), 'There is no such thing here.')
+  t.equal(describeError(new UserError('not_found')), 'The resource was not found.')
   t.match(describeError(new AssertionError('sum is right')), /AssertionError: sum is right\n +at /)
   t.equal(describeError('thrown text'), 'thrown text')
   t.equal(messageOf(error), "'/x' is not writable")

@@ -2,7 +2,7 @@ import t from 'tap'
 import { Fifo } from '../../src/base/fifo.ts'
 import fc from '../properties.ts'
 
-t.test('items leave in the order in which they came, however many wait', async () => {
+t.test('items are dequeued in order, at any queue length', async () => {
   const steps = fc.array(fc.integer({ min: -3000, max: 3000 }), { maxLength: 20 })
   fc.assert(
     fc.property(steps, counts => {

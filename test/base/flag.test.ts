@@ -40,7 +40,7 @@ t.test('a number may have a sign, a fraction and an exponent', async t => {
   )
 })
 
-t.test('bounds belong to what is allowed', async t => {
+t.test('bounds are inclusive', async t => {
   const texts = ['1', '2', '3', '4', '5']
   const [small, large] = ["'1' is too small", "'5' is too large"]
   t.strictSame(read(flag.integer({ help, min: 2, max: 4 }), texts), [small, 2, 3, 4, large])
@@ -72,13 +72,13 @@ t.test('a list has no empty words', async t => {
   ])
 })
 
-t.test('a path is not empty, a text may be', async t => {
-  t.strictSame(read(flag.path({ help }), ['', ' ', '/x']), ['it is empty', ' ', '/x'])
-  t.strictSame(read(flag.file({ help }), ['', '/x']), ['it is empty', '/x'])
+t.test('a path must not be empty; a string may be', async t => {
+  t.strictSame(read(flag.path({ help }), ['', ' ', '/x']), ['the value is empty', ' ', '/x'])
+  t.strictSame(read(flag.file({ help }), ['', '/x']), ['the value is empty', '/x'])
   t.strictSame(read(flag.string({ help }), ['', 'x']), ['', 'x'])
 })
 
-t.test('an example is the default, the least value, or a usual one', async t => {
+t.test('the example is the default, the minimum, or a typical value', async t => {
   const examples = (flags: readonly { readonly example: string }[]) => flags.map(it => it.example)
   t.strictSame(
     examples([
@@ -125,7 +125,7 @@ t.test('an example is the default, the least value, or a usual one', async t => 
   )
 })
 
-t.test('a value is printed for everybody without its secrets', async t => {
+t.test('a value is displayed without its secrets', async t => {
   const url = flag.string({ help, shown: value => value.replace(/:.*@/, ':…@') })
   t.equal(url.show('u:p@host'), 'u:…@host')
   t.equal(url.format('u:p@host'), 'u:p@host')
@@ -133,12 +133,12 @@ t.test('a value is printed for everybody without its secrets', async t => {
   t.equal(flag.string({ help }).show('p'), 'p')
 })
 
-t.test('another sentence can say what is expected', async t => {
+t.test('the description of the expected value can be overridden', async t => {
   t.equal(flag.string({ help, expected: 'a name' }).expected, 'a name')
   t.equal(flag.string({ help }).expected, 'text')
 })
 
-t.test('a function that throws becomes a check', async t => {
+t.test('problemWith turns a throwing parser into a validator', async t => {
   const validate = problemWith(text => JSON.parse(text))
   t.equal(validate('{}'), undefined)
   t.match(validate('{'), /JSON/)

@@ -1,4 +1,4 @@
-// The help of a command, word by word.
+// The exact help text of a command.
 
 import t from 'tap'
 import { defineFlags, flag } from '../../src/base/flags.ts'
@@ -25,17 +25,17 @@ const help: CommandHelp = {
 }
 
 const END = `
-Always
+General
   --help
   --version
 
-A flag is given as --name=value (or --name value), a true-or-false flag as --name or --no-name. The
-variable shown sets it too; the command line wins. A value file:///path stands for the content of
-that file. Durations are written like 10ms, 15secs, 1.5mins, 2hrs, 1days, 2weeks; sizes like 512KB,
-10MB, 2GB.
+Write flags as --name=value or --name value, and boolean flags as --name or --no-name. The
+environment variable shown also sets a flag; the command line takes precedence. The value
+file:///path is replaced by the content of that file. Durations are written like 10ms, 15secs,
+1.5mins, 2hrs, 1days, 2weeks; sizes like 512KB, 10MB, 2GB.
 `
 
-t.test('the text of --help', async t => {
+t.test('--help prints usage, arguments, flags and examples', async t => {
   t.equal(
     helpText(help),
     `Usage: tail [flags] <file> <more>...
@@ -90,7 +90,7 @@ ${END}`,
   )
 })
 
-t.test('lines have up to 100 letters', async t => {
+t.test('lines are wrapped at 100 columns', async t => {
   const wrapped = (text: string) => {
     const lines = helpText({ ...help, summary: text }).split('\n')
     return lines.slice(2, lines.indexOf('', 2))
@@ -102,7 +102,7 @@ t.test('lines have up to 100 letters', async t => {
   t.strictSame(wrapped('a\n  b'), ['a b'])
 })
 
-t.test('the same facts as data', async t => {
+t.test('describeFlags returns the same facts as data', async t => {
   t.strictSame(describeFlags(flags).slice(1), [
     {
       name: 'lines',

@@ -84,7 +84,7 @@ function errors(argv: readonly string[], rest: Partial<FlagInput> = {}): readonl
   return result.ok ? [] : result.errors
 }
 
-t.test('defaults', async t => {
+t.test('absent flags get their defaults', async t => {
   t.same(values([]), {
     work_dir: '/w',
     port: 5050,
@@ -126,7 +126,7 @@ t.test('values have the types of their definitions', async t => {
   t.equal(v.prot, undefined)
 })
 
-t.test('each kind from the command line', async t => {
+t.test('each kind of flag is parsed from the command line', async t => {
   const argv = [
     '--port=1',
     '--no-hostname_lookup',
@@ -249,7 +249,7 @@ t.test(
       '--strict=yes':
         "'yes' is neither true nor false; expected true or false, for example '--strict=true'.",
       '--agent_ping_timeout=20':
-        "'20' is not a duration: it has no unit; expected a duration from 1secs to 15mins. " +
+        "'20' is not a duration: missing unit; expected a duration from 1secs to 15mins. " +
         'Write for example 20secs; the units are ns, us, ms, secs, mins, hrs, days, weeks.',
       '--agent_ping_timeout=1hrs':
         "'1hrs' is too large; expected a duration from 1secs to 15mins, for example '--agent_ping_timeout=15secs'.",
@@ -258,20 +258,20 @@ t.test(
       '--headroom=x':
         "'x' is not a number; expected a number, at least 0, for example '--headroom=0.1'.",
       '--role_sorter=dfr':
-        "'dfr' is not known; expected one of drf, random, for example '--role_sorter=drf'.",
+        "unknown value 'dfr'; expected one of drf, random, for example '--role_sorter=drf'.",
       '--role_sorter=constructor':
-        "'constructor' is not known; expected one of drf, random, for example '--role_sorter=drf'.",
-      '--roles=a,b,c,d': "too many; expected words separated by commas, for example '--roles=a,b'.",
+        "unknown value 'constructor'; expected one of drf, random, for example '--role_sorter=drf'.",
+      '--roles=a,b,c,d': "too many; expected a comma-separated list, for example '--roles=a,b'.",
       '--weights={}':
         'weights are a list; expected JSON, or the absolute path of a file with JSON, ' +
         `for example '--weights={"key":"value"}'.`,
       '--credentials=':
-        "it is empty; expected the path of a file, for example '--credentials=/etc/mesos/file'.",
+        "the value is empty; expected the path of a file, for example '--credentials=/etc/mesos/file'.",
     }
     for (const [word, message] of Object.entries(cases)) {
       t.same(errors([word]), [`Flag '${word.replace(/=.*/, '')}': ${message}`])
     }
-    t.match(errors(['--weights={']), [/^Flag '--weights': it is not JSON: /])
+    t.match(errors(['--weights={']), [/^Flag '--weights': invalid JSON: /])
   },
 )
 
@@ -281,11 +281,11 @@ t.test('all errors are reported together', async t => {
     {
       ok: false,
       errors: [
-        "Flag '--no-port' is only for true-or-false flags; write '--port=…'.",
+        "Flag '--no-port' is only for boolean flags; write '--port=…'.",
         "Flag '--no-strict' takes no value.",
         "Flag '--cluster' is given more than once.",
         "Flag '--work_dir' is required; write for example '--work_dir=/var/lib/mesos' or set MESOS_WORK_DIR.",
-        "Flag '--role_sorter': 'x' is not known; expected one of drf, random, for example '--role_sorter=drf'.",
+        "Flag '--role_sorter': unknown value 'x'; expected one of drf, random, for example '--role_sorter=drf'.",
         "Unexpected argument 'stray'.",
       ],
     },
@@ -307,7 +307,7 @@ t.test('positional arguments are checked', async t => {
   t.same(errors([], { positionals }), ['Argument <master> is missing: Its address.'])
 })
 
-t.test('what stands behind a command belongs to it, and not to us', async t => {
+t.test('arguments after a command are passed to it unparsed', async t => {
   const positionals = [
     { name: 'task', help: 'Its id.', required: true },
     { name: 'command', help: 'What to run.', isCommand: true, rest: true },
@@ -437,7 +437,7 @@ t.test('a flag with a bare value takes no other word', async t => {
   t.match(read(), { ok: true, values: { color: undefined } })
 })
 
-t.test('a flag that was given wrongly is not missing as well', async t => {
+t.test('an invalid flag is not also reported as missing', async t => {
   t.strictSame(parse(['--work_dir']), {
     ok: false,
     errors: ["Flag '--work_dir' has no value; write for example '--work_dir=/var/lib/mesos'."],
@@ -452,12 +452,12 @@ t.test('a flag that was given wrongly is not missing as well', async t => {
   t.match(parse(['-work_dir=/w']), { ok: false, errors: { length: 1 } })
 })
 
-t.test('the first question is answered', async t => {
+t.test('the first of --help and --version wins', async t => {
   t.match(parse(['--version', '--help']), { wants: 'version' })
   t.match(parse(['--help', '--version']), { wants: 'help' })
 })
 
-t.test('the own name in the environment wins over the deprecated one', async t => {
+t.test('the current variable name wins over the deprecated one', async t => {
   const env = { MESOS_AGENT_PING_TIMEOUT: '2secs', MESOS_SLAVE_PING_TIMEOUT: '3secs' }
   t.match(parse(['--work_dir=/w'], { env }), {
     values: { agent_ping_timeout: 2_000 },
@@ -465,7 +465,7 @@ t.test('the own name in the environment wins over the deprecated one', async t =
   })
 })
 
-t.test('each missing argument is named, and each that is too many', async t => {
+t.test('each missing and each surplus argument is reported', async t => {
   const two = [
     { name: 'a', help: 'A.', required: true },
     { name: 'b', help: 'B.', required: true },

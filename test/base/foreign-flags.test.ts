@@ -1,4 +1,4 @@
-// Flags of Mesos that a program does not have: what is ignored with a warning, refused with the reason, or the same as usual.
+// Unsupported Mesos flags: ignored with a warning, rejected with a reason, or accepted silently.
 
 import t from 'tap'
 import { foreignFlags, foreignWord } from '../../src/base/foreign-flags.ts'
@@ -13,7 +13,7 @@ const flags = defineFlags({ port: flag.integer({ default: 1, help: 'Port.' }) })
 const parse = (argv: readonly string[], env = {}) =>
   parseFlags(flags, { argv, env, readFile: () => '', foreign })
 
-t.test('taken with a warning, however the value is written', async t => {
+t.test('an ignored flag causes a warning, however its value is written', async t => {
   for (const argv of [
     ['--webui_dir=/x'],
     ['--webui_dir', '/x'],
@@ -31,14 +31,14 @@ t.test('taken with a warning, however the value is written', async t => {
   })
 })
 
-t.test('refused, on the command line and in the environment', async t => {
+t.test('a rejected flag is an error on the command line and in the environment', async t => {
   const errors = ["Flag '--acls': Nobody checks them."]
   t.strictSame(parse(['--acls={}']), { ok: false, errors })
   t.match(parse([], { MESOS_ACLS: '{}' }), { ok: false, errors: [/'MESOS_ACLS': Nobody/] })
   t.match(parse(['--authenticate_slaves']), { ok: false, errors: [/Use a secret/] })
 })
 
-t.test('what asks for the usual is taken in silence', async t => {
+t.test('a value that matches the built-in behaviour is accepted silently', async t => {
   for (const argv of [['--no-authenticate_agents'], ['--authenticate_slaves=false']]) {
     t.match(parse(argv), { ok: true, warnings: { length: 0 } })
   }

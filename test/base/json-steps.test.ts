@@ -30,7 +30,7 @@ t.test('any value is read as by JSON.parse', async t => {
   )
 })
 
-t.test('what is no JSON is refused in the same words', async t => {
+t.test('invalid JSON fails with the error of JSON.parse', async t => {
   const long = JSON.stringify({ a: [[[[[{ b: [1, { c: PADDING }] }]]]]], d: {}, e: null })
   fc.assert(
     fc.property(
@@ -57,12 +57,12 @@ t.test('what is no JSON is refused in the same words', async t => {
   }
 })
 
-t.test('a name such as __proto__ is one like any other', async t => {
+t.test('__proto__ is an ordinary key', async t => {
   const text = `{"__proto__": {"a": 1}, "b": ${JSON.stringify(PADDING)}}`
   t.strictSame(Object.keys(read(text) as object), ['__proto__', 'b'])
 })
 
-t.test('each of many things is a step', async t => {
+t.test('each item of a long list takes one step', async t => {
   const tasks = Array.from({ length: 1_000 }, (_, id) => ({ id, labels: 'x'.repeat(100) }))
   const state = { subscribed: { get_state: { get_tasks: { tasks } } } }
   const steps = parseInSteps(new TextEncoder().encode(JSON.stringify(state)), 5)

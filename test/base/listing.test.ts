@@ -32,7 +32,7 @@ t.test('blanks around the words of a search do not matter', async t => {
   t.strictSame(wordsOf(''), [])
 })
 
-t.test('texts sort as people count', async t => {
+t.test('strings sort in natural order', async t => {
   const compareTexts = (a: string, b: string) => compareKeys(sortKey(a), sortKey(b), false)
   const texts = [
     '',
@@ -67,7 +67,7 @@ t.test('texts sort as people count', async t => {
   ])
 })
 
-t.test('numbers sort by size, and zeros in front do not count', async t => {
+t.test('numbers sort by value, ignoring leading zeros', async t => {
   const rows = [10, 9, -1, 0].map((value, at): Row => ({ at, value }))
   t.strictSame(
     sorted(rows, { valueOf: row => row.value, descending: false }).map(row => row.value),

@@ -1,4 +1,4 @@
-// The files of --log_dir: who gets which record, how much disk they take, and what happens when the disk is full or gone.
+// The files of --log_dir: levels, rotation, and a full or missing disk.
 
 import {
   appendFileSync,
@@ -32,7 +32,7 @@ function made(directory: string, maxBytes = 1e6) {
   return { files, complaints, clock, read }
 }
 
-t.test('each file has what is as bad as its name, in both formats', async t => {
+t.test('each file has the records of its level and above, in both formats', async t => {
   for (const format of ['text', 'json'] as const) {
     const { files, read } = made(join(t.testdir(), 'deep', format))
     const destination = { write: () => {} }
@@ -62,14 +62,14 @@ t.test('the files never take more than their space, and keep the newest lines', 
   t.match(later.read('INFO'), line(1_999) + line(2_000), 'a new process goes on in the same file')
 })
 
-t.test('a disk that is full or gone ends nothing, and is used again when it is back', async t => {
+t.test('a full or missing disk does not throw, and writing resumes when it is back', async t => {
   const directory = join(t.testdir(), 'logs')
   mkdirSync(directory)
   symlinkSync('/dev/full', join(directory, 'mesos-master.INFO'))
   const { files, complaints, clock, read } = made(directory)
   files.write('one\n', 'info')
   files.write('two\n', 'info')
-  t.match(complaints, [/mesos-master\.INFO, which is tried again: ENOSPC/])
+  t.match(complaints, [/mesos-master\.INFO, will retry: ENOSPC/])
   rmSync(join(directory, 'mesos-master.INFO'))
   files.write('three\n', 'info')
   clock.ms += 10_000
@@ -95,7 +95,7 @@ t.test("another program's log is shown as it is", async t => {
   t.equal(tail.total, 0, 'a path that leads nowhere')
 })
 
-t.test("of another program's long log only the end is read at once", async t => {
+t.test('a large read of an external log returns only the end', async t => {
   const path = join(t.testdir(), 'log')
   const tail = new FileTail(path)
   const mb = 2 ** 20
@@ -109,7 +109,7 @@ t.test("of another program's long log only the end is read at once", async t => 
   t.equal(String(tail.read(0, 5).bytes), 'begin')
 })
 
-t.test('a file is full when the next line does not fit, and is renamed then', async t => {
+t.test('a file is rotated when the next line does not fit', async t => {
   const directory = t.testdir()
   // The space of INFO is four fifths, for five files: 16 bytes each.
   const { files, read } = made(directory, 100)
@@ -129,23 +129,26 @@ t.test('a file is full when the next line does not fit, and is renamed then', as
   t.equal(read('INFO'), 'y\nz\n', 'after the end it goes on')
 })
 
-t.test('a file rests for ten seconds after an error, and complains once', async t => {
-  const directory = join(t.testdir(), 'logs')
-  writeFileSync(directory, 'no directory')
-  const { files, complaints, clock, read } = made(directory)
-  files.write('one\n', 'info')
-  clock.ms = 10_000
-  files.write('two\n', 'info')
-  t.equal(complaints.length, 1)
-  rmSync(directory)
-  clock.ms = 19_999
-  files.write('three\n', 'info')
-  clock.ms = 20_000
-  files.write('four\n', 'info')
-  t.equal(read('INFO'), 'four\n')
-  rmSync(directory, { recursive: true })
-  files.close()
-  writeFileSync(directory, 'no directory')
-  files.write('five\n', 'info')
-  t.equal(complaints.length, 2, 'a new error is told again')
-})
+t.test(
+  'after an error a file is retried in ten seconds, and the error is reported once',
+  async t => {
+    const directory = join(t.testdir(), 'logs')
+    writeFileSync(directory, 'no directory')
+    const { files, complaints, clock, read } = made(directory)
+    files.write('one\n', 'info')
+    clock.ms = 10_000
+    files.write('two\n', 'info')
+    t.equal(complaints.length, 1)
+    rmSync(directory)
+    clock.ms = 19_999
+    files.write('three\n', 'info')
+    clock.ms = 20_000
+    files.write('four\n', 'info')
+    t.equal(read('INFO'), 'four\n')
+    rmSync(directory, { recursive: true })
+    files.close()
+    writeFileSync(directory, 'no directory')
+    files.write('five\n', 'info')
+    t.equal(complaints.length, 2, 'a new error is told again')
+  },
+)

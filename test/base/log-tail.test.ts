@@ -1,7 +1,7 @@
 import t from 'tap'
 import { LogTail } from '../../src/base/log-tail.ts'
 
-t.test('of a long log the end is kept, and every part of it can be read', async t => {
+t.test('the end of a long log is retained, and every part of it can be read', async t => {
   const tail = new LogTail()
   const lines = Array.from({ length: 70_000 }, (_, i) => `line ${i} ${'ü'.repeat(i % 80)}\n`)
   for (const line of lines) tail.write(line)
@@ -22,7 +22,7 @@ t.test('of a long log the end is kept, and every part of it can be read', async 
   t.strictSame(tail.read(tail.total, 10).bytes.length, 0)
 })
 
-t.test('a read begins and ends where it was asked to', async t => {
+t.test('a read returns exactly the requested range', async t => {
   const tail = new LogTail()
   const read = (offset: number, length: number) => {
     const { offset: from, bytes } = tail.read(offset, length)
@@ -55,7 +55,7 @@ t.test('a line is kept until four megabytes follow it', async t => {
   t.equal(tail.read(0, 4).offset, 4 + half.length)
 })
 
-t.test('a log that has turned over several times still has its last four megabytes', async t => {
+t.test('the last four megabytes are retained after several wraparounds', async t => {
   const tail = new LogTail()
   const megabyte = 1024 * 1024
   for (const [i, letter] of 'abcdefghijkl'.split('').entries()) {

@@ -1,4 +1,5 @@
-// The files of --log_dir are written in a thread: a disk that takes nothing holds up nobody, and no line is lost silently.
+// The files of --log_dir are written in a thread: a stalled disk does not block the process, and no
+// line is lost silently.
 
 import { execFileSync } from 'node:child_process'
 import { closeSync, constants, mkdirSync, openSync, readFileSync, readSync } from 'node:fs'
@@ -20,7 +21,7 @@ function made(directory: string, queueBytes = 2 ** 16, code = program) {
   return { thread, complaints, read }
 }
 
-t.test('items leave the queue whole and in their order, also across its end', t => {
+t.test('items are dequeued intact and in order, also across the wraparound', t => {
   const queue = new SharedQueue(64)
   const other = new SharedQueue(queue.memory)
   const taken: string[] = []
@@ -70,11 +71,11 @@ t.test('without its thread nothing is written, and each line counts as lost', as
   thread.write('a line\n', 'info')
   t.equal(thread.lost, 1)
   t.ok(thread.drain(0), 'nobody waits for it')
-  t.match(complaints, [/^no more of the log is written to /])
+  t.match(complaints, [/^stopped writing the log to /])
   t.equal(complaints.length, 1)
 })
 
-t.test('a disk that takes nothing holds up nobody, and the log says what is missing', async t => {
+t.test('a stalled disk does not block, and the log reports the lost lines', async t => {
   const directory = join(t.testdir(), 'logs')
   mkdirSync(directory)
   const path = join(directory, 'x.INFO')
@@ -84,7 +85,7 @@ t.test('a disk that takes nothing holds up nobody, and the log says what is miss
   const line = (n: number) => `${n}\n`.padStart(50, '.')
   for (let n = 0; n < 100; n++) thread.write(line(n), 'info')
   t.notOk(thread.drain(10))
-  t.match(complaints, [/--log_dir does not take the log in time/])
+  t.match(complaints, [/--log_dir is too slow/])
   const { lost } = thread
   t.ok(lost > 50 && lost < 100, `${lost} lines were lost`)
 
@@ -96,7 +97,7 @@ t.test('a disk that takes nothing holds up nobody, and the log says what is miss
   const text = said.toString('utf8', 0, readSync(reader, said))
   closeSync(reader)
   const kept = Array.from({ length: 100 - lost }, (_, n) => line(n)).join('')
-  const gap = `(${lost} lines were lost: the disk did not take them in time)\n`
+  const gap = `(${lost} lines were lost: the disk was too slow)\n`
   t.equal(text, `${kept}${gap}well again\n`)
   t.equal(complaints.length, 1)
 })

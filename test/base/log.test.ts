@@ -31,7 +31,7 @@ t.test('the silent log accepts all calls', async t => {
   t.equal(silentLogger.level, 'silent')
 })
 
-t.test('onceAWhile limits calls, and counts those that it leaves out', async t => {
+t.test('rateLimited limits calls, and counts the suppressed ones', async t => {
   let now = 0
   const said: unknown[] = []
   const sometimes = onceAWhile(() => now, 100)

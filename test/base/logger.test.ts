@@ -69,7 +69,7 @@ t.test('fields of all types are printed', async t => {
   )
 })
 
-t.test('a text from outside cannot fake a record', async t => {
+t.test('untrusted text cannot forge a record', async t => {
   const { log, lines } = make()
   log.info({ name: 'x\nE1123 forged', esc: '\u001b[2J\u009b' }, 'hello\nI1123 forged')
   t.equal(lines.join('').split('\n').length, 2)
@@ -165,39 +165,36 @@ t.test('the level changes for a log and all its children', async t => {
   }
 })
 
-t.test(
-  'a reader that hangs is waited for once, and the lines that it missed are counted',
-  async t => {
-    let room = 10
-    let waits = 0
-    let read = ''
-    const pipe = new PipeDestination(
-      bytes => {
-        if (room === 0) throw Object.assign(new Error('full'), { code: 'EAGAIN' })
-        const taken = Buffer.from(bytes).subarray(0, room)
-        read += taken.toString()
-        room -= taken.length
-        return taken.length
-      },
-      () => void waits++,
-    )
-    pipe.write('first\n')
-    pipe.write('second is cut in two\n')
-    t.equal(waits, 199)
-    for (let i = 0; i < 50; i++) pipe.write(`${i}\n`)
-    t.equal(waits, 199, 'no more waits')
-    room = 10_000
-    pipe.write('again\n')
-    t.equal(read, 'first\nseco\n(51 lines were lost: nobody read them)\nagain\n')
-    room = 3
-    pipe.write('all\n')
-    room = 10_000
-    pipe.write('well\n')
-    t.match(read, /all\n\(1 lines were lost: nobody read them\)\nwell\n$/)
-  },
-)
+t.test('a blocked reader is waited for once, and its lost lines are counted', async t => {
+  let room = 10
+  let waits = 0
+  let read = ''
+  const pipe = new PipeDestination(
+    bytes => {
+      if (room === 0) throw Object.assign(new Error('full'), { code: 'EAGAIN' })
+      const taken = Buffer.from(bytes).subarray(0, room)
+      read += taken.toString()
+      room -= taken.length
+      return taken.length
+    },
+    () => void waits++,
+  )
+  pipe.write('first\n')
+  pipe.write('second is cut in two\n')
+  t.equal(waits, 199)
+  for (let i = 0; i < 50; i++) pipe.write(`${i}\n`)
+  t.equal(waits, 199, 'no more waits')
+  room = 10_000
+  pipe.write('again\n')
+  t.equal(read, 'first\nseco\n(51 lines were lost: standard error was not read)\nagain\n')
+  room = 3
+  pipe.write('all\n')
+  room = 10_000
+  pipe.write('well\n')
+  t.match(read, /all\n\(1 lines were lost: standard error was not read\)\nwell\n$/)
+})
 
-t.test('a value is quoted where it could be taken for more than one', async t => {
+t.test('ambiguous values are quoted', async t => {
   const { log, lines } = make()
   const text = (fields: object) => {
     log.info(fields, 'm')
@@ -238,7 +235,7 @@ t.test('only errors among the causes are shown, and the hint of each', async t =
     [
       'failed bug=boom\n    Error: boom\n    caused by\n    Create it.\n    Then go on.\n',
       'failed odd=odd\n    odd\n',
-      'failed plain="No answer came in time."\n',
+      'failed plain="The request timed out."\n',
     ],
   )
 })

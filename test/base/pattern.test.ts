@@ -79,7 +79,7 @@ t.test('where case is ignored, a negated set excludes both cases of its letters'
   )
 })
 
-t.test('places and repetitions match as those of JavaScript do, on all short texts', async t => {
+t.test('anchors and repetitions match as in JavaScript, on all short texts', async t => {
   let texts = ['']
   for (let i = 0; i < 4; i++)
     texts = ['', ...texts.flatMap(text => ['a', ' ', '\n'].map(it => it + text))]

@@ -1,4 +1,4 @@
-// Records in a stream, however that is cut into pieces.
+// RecordIO streams, at any chunk boundaries.
 
 import t from 'tap'
 import { encodeRecord, RecordDecoder } from '../../src/base/record-io.ts'
@@ -25,7 +25,7 @@ t.test('a record is its length in bytes and its content', async t => {
   t.equal(text(encodeRecord('')), '0\n')
 })
 
-t.test('records are found whatever the pieces are', async t => {
+t.test('records are decoded at any chunk boundaries', async t => {
   const all = ['a', '123456789', '', '12\n34', 'x'.repeat(300), 'Zoë', '']
   const stream = Buffer.concat(all.map(each => encodeRecord(each)))
   const blanks = Buffer.concat(all.map(each => Buffer.concat([bytes('\n\n'), encodeRecord(each)])))
@@ -35,7 +35,7 @@ t.test('records are found whatever the pieces are', async t => {
   }
 })
 
-t.test('a stream that ends within a record is known by that', async t => {
+t.test('a stream that ends within a record is detected', async t => {
   const decoder = new RecordDecoder(10)
   t.notOk(decoder.isWithin)
   t.strictSame(decoder.take(bytes('3\nab')), [])
@@ -46,13 +46,13 @@ t.test('a stream that ends within a record is known by that', async t => {
   t.ok(decoder.isWithin, 'the length is part of it')
 })
 
-t.test('what is no length, or too large a one, is refused', async t => {
+t.test('an invalid or too large length is rejected', async t => {
   t.strictSame(decoded(encodeRecord('x'.repeat(10)), 100, 10), ['x'.repeat(10)])
   t.throws(() => decoded(encodeRecord('x'.repeat(11)), 100, 10), {
     code: 'invalid_value',
     message: 'a record has 11 bytes, more than 10',
   })
   for (const wrong of ['x', '1x\na', '-1\n', '1/\n', '1:\n', '{"type": 1}', '0000000000001\na'])
-    t.throws(() => decoded(bytes(wrong), 100), { message: /does not begin with its length/ }, wrong)
+    t.throws(() => decoded(bytes(wrong), 100), { message: /does not start with its length/ }, wrong)
   t.strictSame(decoded(bytes('000000000001\na'), 100), ['a'])
 })

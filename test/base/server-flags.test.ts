@@ -32,13 +32,13 @@ t.test('an address has four numbers up to 255', async t => {
   t.equal(problem('--ip=localhost'), "'localhost' is not an IPv4 address")
 })
 
-t.test('others are told an address that leads somewhere', async t => {
+t.test('--advertise_ip must be a reachable address', async t => {
   t.equal(problem('--advertise_ip=203.0.113.5'), undefined)
   t.equal(problem('--advertise_ip=0.0.0.0'), 'nobody can be reached at 0.0.0.0')
   t.equal(problem('--advertise_ip=x'), "'x' is not an IPv4 address")
 })
 
-t.test('a port to listen on may be any, one to advertise is a real one', async t => {
+t.test('--port may be 0, but --advertise_port may not', async t => {
   t.equal(problem('--port=0'), undefined)
   t.equal(problem('--port=65535'), undefined)
   t.equal(problem('--port=65536'), "'65536' is too large")
@@ -53,13 +53,13 @@ t.test('a host name has letters, digits, dots and dashes', async t => {
   for (const name of ['a', 'ab', 'master-1.example.org', '10.0.0.1', `a${'b'.repeat(252)}`]) {
     t.equal(problem(`--hostname=${name}`), undefined, name)
   }
-  t.equal(problem('--hostname='), 'it is empty')
+  t.equal(problem('--hostname='), 'the value is empty')
   for (const name of ['a b', '-a', 'a-', '.a', 'a.', 'a/b', 'a:1', 'a\n', 'a'.repeat(254)]) {
     t.equal(problem(`--hostname=${name}`), `'${name}' is not a host name`)
   }
 })
 
-t.test('a server without flags listens everywhere, and logs what matters', async t => {
+t.test('by default a server listens on all interfaces and logs at level info', async t => {
   t.match(parse(), {
     ok: true,
     values: {

@@ -4,7 +4,7 @@ import t from 'tap'
 import { SortedList } from '../../src/base/sorted-list.ts'
 import fc from '../properties.ts'
 
-t.test('items come and go, in whatever order', async t => {
+t.test('the list stays sorted through any additions and removals', async t => {
   const change = fc.tuple(fc.boolean(), fc.nat(2000))
   fc.assert(
     fc.property(
@@ -38,7 +38,7 @@ t.test('items come and go, in whatever order', async t => {
   )
 })
 
-t.test('a part that lies in several pieces has as many items as were asked for', t => {
+t.test('a slice across several chunks has the requested length', t => {
   const list = new SortedList<number>((a, b) => a - b)
   const all = Array.from({ length: 3_000 }, (_, i) => i)
   for (const item of all) list.add(item)

@@ -1,5 +1,3 @@
-// `atOnce` does work that is written in steps without a pause.
-
 import t from 'tap'
 import { atOnce, type Steps } from '../../src/base/steps.ts'
 

@@ -7,7 +7,7 @@ const TEXT = '{\n  "name": "Zoë, 東京 😀"\n}\n'
 const bytes = (text: string, encoding: BufferEncoding) => Buffer.from(text, encoding)
 const bigEndian = (text: string) => bytes(text, 'utf16le').swap16()
 
-t.test('UTF-8 and UTF-16, with and without a mark', async t => {
+t.test('UTF-8 and UTF-16 are decoded, with or without a byte-order mark', async t => {
   for (const [how, saved] of [
     ['UTF-8', bytes(TEXT, 'utf8')],
     ['UTF-8 with a mark', bytes(`\uFEFF${TEXT}`, 'utf8')],
@@ -64,11 +64,11 @@ t.test('other encodings are refused, with their names and the first wrong byte',
   }
 })
 
-t.test('line ends of Windows, and what stands behind the last word', async t => {
+t.test('decodeLines converts CRLF and trims trailing whitespace', async t => {
   t.equal(decodeLines(bytes('a\r\nb \r\n\r\n', 'utf8')), 'a\nb')
 })
 
-t.test('the bytes that only Windows uses for letters are told from Latin-1', async t => {
+t.test('Windows-1252 is distinguished from Latin-1', async t => {
   const why = (...saved: number[]) => {
     try {
       return decodeText(Buffer.from(saved))
@@ -85,7 +85,7 @@ t.test('the bytes that only Windows uses for letters are told from Latin-1', asy
   t.match(why(0xe0, 0xe1, 0xe2), 'in a national encoding, such as Windows-1251 or GBK: byte 0xE0')
 })
 
-t.test('a plain text has plain line ends, and nothing behind the last word', async t => {
+t.test('plainLines converts CRLF and trims trailing whitespace', async t => {
   t.equal(plainLines('a\r\n b \r\n\r\n'), 'a\n b')
   t.equal(plainLines(' a\rb'), ' a\rb')
   t.equal(plainLines('\r\n'), '')

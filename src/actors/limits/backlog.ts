@@ -1,10 +1,10 @@
-// Counts the messages of other processes that wait in mailboxes here, for each process that sent them. If more wait
-// from a process than its limit, nothing more is read from that process until they are served; reading from the others
-// goes on. No turn ever waits for something to be read, so the number of waiting messages always goes down.
+// Backpressure: counts each peer's messages that wait in local mailboxes. Above a peer's limit,
+// reading from that peer pauses until they are handled. No turn blocks on a read, so the backlog
+// always drains.
 //
-// Two limits hold for each peer. The third holds for all peers together: above it, nothing is read from a peer that
-// uses more than its share of the limit; above twice the limit, nothing is read from any peer with waiting messages. So
-// the total stays bounded, however many peers send.
+// Two limits apply to each peer, and a third to all peers together. Above the third, peers that
+// exceed their share are paused; above twice that, all peers with queued messages are. So the total
+// is bounded for any number of peers.
 
 export interface BacklogLimits {
   /** How many events of one peer may wait in mailboxes. */
@@ -24,7 +24,7 @@ const RESUME_AT = 0.2
 export class Load {
   events = 0
   bytes = 0
-  /** Whether nothing is read from the peer because of its backlog. */
+  /** Whether reading from the peer is paused because of its backlog. */
   paused = false
   readonly #pause: (paused: boolean) => void
 
@@ -92,7 +92,10 @@ export class Backlog {
     return this.#paused.size
   }
 
-  /** Called after a message of a peer, when all that could be served at once has been served. */
+  /**
+   * Pauses the peer if its backlog is too large. Called after each of its messages has been
+   * dispatched.
+   */
   came(load: Load): void {
     if (load.events === 0 || load.paused || !this.#isAbove(load, 1)) return
     load.pause(true)
@@ -100,7 +103,7 @@ export class Backlog {
     this.pauses++
   }
 
-  /** Called after events were served. Reading goes on from peers with few waiting messages. */
+  /** Resumes peers whose backlog has shrunk. Called after events were handled. */
   review(): void {
     for (const load of this.#paused) {
       if (load.events > 0 && this.#isAbove(load, RESUME_AT)) continue
@@ -109,7 +112,7 @@ export class Backlog {
     }
   }
 
-  /** Forgets a peer that is gone. Its waiting messages still count for the total. */
+  /** Removes a disconnected peer. Its queued messages still count towards the total. */
   forget(load: Load): void {
     this.#paused.delete(load)
   }

@@ -1,5 +1,5 @@
-// Warnings about mistakes of other processes. Each is logged often enough to see who makes the mistakes, but never so
-// often that another process can fill the disk with log lines.
+// Rate-limited warnings about other processes: frequent enough to identify a misbehaving peer, but
+// a peer cannot fill the disk with log lines.
 
 import type { Logger } from '../../base/log.ts'
 import type { Clock } from '../clock.ts'
@@ -22,7 +22,7 @@ export class Complaints {
     this.#sinceMs = clock.now()
   }
 
-  /** Logs a warning about `culprit`. If the same one was logged lately, it is only counted. */
+  /** Logs a warning about a peer, or only counts it if the same one was logged in this period. */
   warn(culprit: string, fields: object, message: string): void {
     const now = this.#clock.now()
     if (now - this.#sinceMs >= PERIOD_MS) {

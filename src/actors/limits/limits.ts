@@ -1,4 +1,4 @@
-// The limits on what a process takes from other processes, and on what it keeps for them.
+// Limits on what a process accepts from other processes and queues for them.
 
 import type { Authenticator } from '../authenticator.ts'
 import type { Clock } from '../clock.ts'
@@ -9,24 +9,29 @@ export interface Limits extends BacklogLimits {
   /** The largest WebSocket message that is sent or accepted, in bytes. A larger one ends its connection. */
   readonly maxMessageBytes: number
   /**
-   * How much memory the messages that wait for one peer may take, in bytes; see `onTheWire`. Above that the peer is cut
-   * off, and links to it end.
+   * Maximum memory of one peer's send queue, in bytes; see `onTheWire`. Above it the peer is
+   * disconnected, and links to it break.
    */
   readonly maxQueuedBytes: number
-  /** How many bytes may wait for all peers. Above that the peer with the longest send queue is cut off. */
+  /**
+   * Maximum size of all send queues, in bytes. Above it the peer with the longest queue is
+   * disconnected.
+   */
   readonly maxTotalQueuedBytes: number
-  /** A peer from which nothing was heard for this long is pinged. */
+  /** A peer that has been silent for this long is pinged. */
   readonly pingIntervalMs: number
-  /** A peer from which nothing was heard for this long, rounded up to whole ping intervals, is given up. */
+  /**
+   * A peer that has been silent for this long, rounded up to whole ping intervals, is disconnected.
+   */
   readonly silenceLimitMs: number
-  /** How long it may take from dialling to the other side's greeting. */
+  /** Timeout from dialling to the other side's greeting. */
   readonly greetingLimitMs: number
   /** The largest message that a process may send before it is accepted, in bytes. */
   readonly maxGreetingBytes: number
-  /** How many connections of one host, and of all hosts, may wait to be accepted. More are refused. */
+  /** Maximum number of incoming connections in the handshake, per host and in total. */
   readonly maxHalfOpenPerHost: number
   readonly maxHalfOpen: number
-  /** A peer that sends more malformed frames than this in a ping interval is cut off. */
+  /** A peer that sends more malformed frames than this in one ping interval is disconnected. */
   readonly maxMalformed: number
   /**
    * Rate limit for the messages of one peer, as an average per second. Above it, reading from the peer is throttled.
@@ -57,13 +62,14 @@ export interface Meeting {
 export const DEFAULT_LIMITS: Limits = {
   maxMessageBytes: 64 * 1024 * 1024,
   maxQueuedBytes: 256 * 1024 * 1024,
-  // Mesos has the same ping timeout for agents, so that a network which pauses for a minute costs no tasks. The end of
-  // a process is seen at once all the same, since its socket ends.
+  // Mesos' ping timeout for agents, so that a one-minute network outage costs no tasks. A process
+  // that exits is still detected immediately, because its socket closes.
   pingIntervalMs: 15_000,
   silenceLimitMs: 75_000,
   greetingLimitMs: 10_000,
   maxGreetingBytes: 16 * 1024,
-  // A whole cluster may connect at once, and a test has all of it on one host. A half-open connection waits for two answers at most.
+  // A whole cluster may connect concurrently, in tests from one host. A handshake takes at most two
+  // round trips.
   maxHalfOpenPerHost: 4_096,
   maxHalfOpen: 16_384,
   maxMalformed: 100,

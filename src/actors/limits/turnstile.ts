@@ -8,7 +8,7 @@ export class Turnstile {
   /** How many connections were refused. */
   refused = 0
 
-  /** With `mostOfOne` below `most`, one host alone cannot take all places. */
+  /** With `maxPerHost` below `maxTotal`, one host cannot use up all connections. */
   constructor(mostOfOne: number, most: number) {
     this.#mostOfOne = mostOfOne
     this.#most = most
@@ -19,8 +19,8 @@ export class Turnstile {
   }
 
   /**
-   * Counts a connection, and returns the function to call when it ends (a second call does nothing); undefined if there
-   * are too many.
+   * Counts a connection and returns an idempotent function that releases it; undefined if a limit
+   * is reached.
    */
   enter(host: string): (() => void) | undefined {
     const count = this.#byHost.get(host) ?? 0

@@ -1,11 +1,12 @@
-// Counts how many connections with each other process this one has seen established. `peers.ts` says what that is for.
+// Counts the connections established with each other process. `peers.ts` uses the count to
+// recognize reconnects.
 
 import type { Address } from '../pid.ts'
 import { MAX_GENERATION } from '../wire/frames.ts'
 
 /**
- * At most this many counts are kept. If a count is forgotten, and its connection dies unnoticed, that process has to wait until the
- * silence limit ends the old connection.
+ * If a count is evicted and its connection dies unnoticed, that process can reconnect only after
+ * the silence timeout.
  */
 const MOST = 100_000
 

@@ -1,5 +1,6 @@
-// Finds connections that are dead although nobody has closed them. Silence is counted in rounds of pings, not in time:
-// if this process itself stood still, for garbage collection or a debugger, that is one round, and no peer is given up.
+// Detects connections that died without being closed. Silence is counted in ping rounds, not in
+// time: a pause of this process (garbage collection, a debugger) counts as one round, and
+// disconnects no peer.
 
 import type { Clock, Timer } from '../clock.ts'
 import type { Limits } from '../limits/limits.ts'

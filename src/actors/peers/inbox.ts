@@ -1,5 +1,6 @@
-// Reads the messages of all connections: they are decoded, checked, charged to their sender, and handed over by frame. A message that is
-// not read at once waits undecoded. A decoded message takes several times as much memory, and V8's collector would have to copy it.
+// Decodes, validates and dispatches incoming messages, and charges them to their peer's backlog.
+// Queued messages stay encoded: decoded, they take several times the memory, and V8's collector
+// would have to copy them.
 
 import type { Clock } from '../clock.ts'
 import { type Backlog, Charge } from '../limits/backlog.ts'
@@ -22,9 +23,9 @@ export interface InboxOptions {
   readonly complaints: Complaints
   readonly backlog: Backlog
   readonly host: PeersHost
-  /** Does what a step of the handshake asks for. False if the peer is gone after that. */
+  /** Performs a handshake step. Returns false if that closed the connection. */
   step(peer: Peer, step: Step): boolean
-  /** Sends what was gathered for a peer. */
+  /** Flushes the peer's send queue. */
   answered(peer: Peer): void
   /** Called after a message with a ping in it. */
   pinged(peer: Peer): void
@@ -60,14 +61,15 @@ export class Inbox {
     peer.applyPause()
   }
 
-  /** Reads the message whose turn it is, or a part of a long one, and has its events served. */
+  /** Reads the next message, or a part of a long one, and has its events handled. */
   next(): void {
     const message = this.#unread.take()
     if (!message) return
     const { peer } = message
     const pinged = this.#read(message, TURN_BYTES)
     this.#o.host.delivered()
-    // While messages are unread, answers are batched. A peer that had nothing queued gets its answers at once: it may be blocked on them.
+    // While messages are unread, responses are batched. A previously idle peer gets its responses
+    // immediately: it may be blocked on them.
     if (this.#unread.isFresh && this.unread > 0) this.#o.answered(peer)
     this.#o.backlog.came(peer.load)
     // A few wrong frames may come from a later version. Many come from an attacker, or from a broken program.
@@ -78,7 +80,10 @@ export class Inbox {
     peer.applyPause()
   }
 
-  /** Reads all unread messages of a peer whose connection has ended. Actors must get these messages before they learn of the end. */
+  /**
+   * Reads all remaining messages of a disconnected peer. Actors must receive these before they
+   * learn of the disconnect.
+   */
   finish(peer: Peer): void {
     for (let it = this.#unread.takeOf(peer); it; it = this.#unread.takeOf(peer)) {
       this.#read(it, Number.POSITIVE_INFINITY)
@@ -90,7 +95,10 @@ export class Inbox {
     for (let it = this.#unread.takeOf(peer); it; it = this.#unread.takeOf(peer)) it.charge.served()
   }
 
-  /** Hands over the frames in the next `mostBytes` of a message, and puts back the rest. Returns whether a ping was among them. */
+  /**
+   * Dispatches the frames in the next `maxBytes` of a message, and requeues the rest. Returns
+   * whether there was a ping.
+   */
   #read(message: Unread, mostBytes: number): boolean {
     const { peer, bytes } = message
     message.frames ??= this.#decode(message)
@@ -113,15 +121,15 @@ export class Inbox {
   #greeted(peer: Peer, frame: Frame): void {
     const step = peer.state === 'greeting' && !peer.hello && peer.handshake!.receive(frame)
     if (step) this.#o.step(peer, step)
-    else this.#o.giveUp(peer, 'it did not greet first', 'greeting')
+    else this.#o.giveUp(peer, 'the peer did not start with a greeting', 'greeting')
   }
 
-  /** Returns the valid frames of a message; none if its peer is cut off. */
+  /** Returns the valid frames of a message; none if the peer is disconnected for it. */
   #decode(message: Unread): readonly Frame[] {
     const { peer, bytes } = message
     const { limits } = this.#o
     if (peer.state !== 'open' && bytes.length > limits.maxGreetingBytes) {
-      this.#o.giveUp(peer, 'its greeting is too large', 'greeting')
+      this.#o.giveUp(peer, "the peer's greeting is too large", 'greeting')
       return []
     }
     try {
@@ -134,7 +142,8 @@ export class Inbox {
     } catch (error) {
       if (!(error instanceof MalformedError)) throw error
       this.#malformedFrom(peer, error.message, 1)
-      // An answer or the end of a link may have been in the message, and would be waited for in vain.
+      // The message may have held a response or an exit notice, which an actor would wait for
+      // forever.
       this.#o.end(peer, 'malformed message', 'malformed')
       return []
     }

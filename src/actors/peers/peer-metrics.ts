@@ -1,4 +1,4 @@
-// Metrics of connections: their state, and why this process cut some of them off.
+// Metrics of connections: their state, and why this process closed them.
 
 import type { Backlog } from '../limits/backlog.ts'
 import type { Turnstile } from '../limits/turnstile.ts'
@@ -10,18 +10,18 @@ const CUT_OFFS = [
   'queue_full',
   'message_too_large',
   'malformed',
-  /** The peer did not prove who it is. */
+  /** The peer failed to authenticate. */
   'unproved',
   /** The peer sent no greeting in time, or one that is too large, of another version, or otherwise not acceptable. */
   'greeting',
-  /** Too many other connections wait to be accepted. */
+  /** Too many other connections are in the handshake. */
   'half_open',
   'silent',
 ] as const
 
 /**
- * Why this process cut a peer off. Each reason is a metric below `actors/peers/cut_off/`. The end of a process and a
- * broken network are not counted.
+ * Why this process disconnected a peer; each reason is a metric below `actors/peers/cut_off/`.
+ * Process exits and network failures are not counted.
  */
 export type CutOff = (typeof CUT_OFFS)[number]
 
@@ -35,7 +35,7 @@ export class CutOffs {
       const about = {
         name: 'actors/peers/cut_off',
         labels: { reason: why },
-        help: 'Processes whose connection this one has ended.',
+        help: 'Connections that this process closed because of the peer.',
       }
       this.#counters.set(why, metrics.counter(`actors/peers/cut_off/${why}`, about))
     }
@@ -75,19 +75,31 @@ export function watchPeers(
   gauge(
     'by_old_secret',
     () => count(({ state, isByOldSecret }) => (state === 'open' && isByOldSecret ? 1 : 0)),
-    'Connections that were made with the old cluster secret.',
+    'Connections authenticated with the old cluster secret.',
   )
-  gauge('half_open', () => halfOpen.inside, 'Connections that wait to be accepted.')
+  gauge(
+    'half_open',
+    () => halfOpen.inside,
+    'Incoming connections that have not completed the handshake.',
+  )
   gauge(
     'queued_bytes',
     () => count(({ queuedBytes }) => queuedBytes),
-    'What waits to be sent to other processes.',
+    'Bytes queued for sending to other processes.',
   )
-  gauge('waiting_events', () => backlog.events, 'Messages that wait to be served.')
-  gauge('waiting_bytes', () => backlog.bytes, 'The size of the messages that wait to be served.')
-  gauge('paused', () => backlog.paused, 'Processes that are not read from, since too much waits.')
+  gauge('waiting_events', () => backlog.events, 'Received messages that have not been handled yet.')
+  gauge(
+    'waiting_bytes',
+    () => backlog.bytes,
+    'Size of the received messages that have not been handled yet.',
+  )
+  gauge(
+    'paused',
+    () => backlog.paused,
+    'Connections on which reading is paused because of their backlog.',
+  )
   gauge('pauses', () => backlog.pauses, {
-    help: 'How often a process was not read from, since too much waited.',
+    help: 'Times that reading from a connection was paused because of its backlog.',
     counts: true,
   })
 }

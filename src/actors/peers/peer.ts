@@ -1,4 +1,4 @@
-// One other process: its addresses, the connection to it, and what waits to be sent to it.
+// A remote process: its addresses, its connection and its send queue.
 
 import type { Timer } from '../clock.ts'
 import { type Charge, Load } from '../limits/backlog.ts'
@@ -12,17 +12,18 @@ import type { Channel } from './transport.ts'
 import type { Unread } from './unread.ts'
 
 /**
- * - `dialling`: there is no socket yet. Frames wait.
- * - `greeting`: there is a socket, but the other side has not said who it is, or its greeting waits for the outcome of
- *   this
- *   process' own dial. Frames wait.
- * - `awaited`: this process does not dial, but the other side's dial may be on its way. Frames wait for that.
- * - `open`: frames are sent.
- * - `ended`: the connection is gone. A new connection is a new peer.
+ * - `dialling`: there is no socket yet.
+ * - `greeting`: the handshake is in progress, or waits for the outcome of this process' own dial.
+ * - `awaited`: this process does not dial, but the other side's dial may be on its way.
+ * - `open`: frames are sent. In the states above they are queued.
+ * - `ended`: the connection is closed. A new connection is a new `Peer`.
  */
 export type PeerState = 'dialling' | 'greeting' | 'awaited' | 'open' | 'ended'
 
-/** Gathered frames of this size are sent before the turn ends. A longer message would hardly be more efficient. */
+/**
+ * Queued frames are sent before the turn ends once they reach this size. Longer messages gain
+ * little.
+ */
 const EARLY_BYTES = 64 * 1024
 
 /**
@@ -41,9 +42,9 @@ export class Peer {
   readonly addresses = new Set<Address>()
   /** The peer's greeting, once it is accepted. */
   hello: Hello | undefined
-  /** The principal whose secret the peer has proved to know; undefined if this process asks for no proofs. */
+  /** The peer's authenticated principal; undefined if authentication is disabled. */
   principal: string | undefined
-  /** Whether the peer has proved itself by the old secret (`--old_cluster_secret`). */
+  /** Whether the peer authenticated with `--old_cluster_secret`. */
   isByOldSecret = false
   handshake: Handshake | undefined
   /** The peer's messages that wait in mailboxes here. */
@@ -51,7 +52,7 @@ export class Peer {
   /** Messages of the peer that have not been read, in order. */
   readonly unread: Unread[] = []
   unreadBytes = 0
-  /** The charge of the message that is being handed out. */
+  /** The charge of the message that is being dispatched. */
   charge: Charge | undefined
   /** How many malformed frames came since the last round of pings. */
   malformed = 0
@@ -59,28 +60,33 @@ export class Peer {
   bucket: TokenBucket | undefined
   /** Timer that runs while reading is paused because the peer exceeded its rate limit. */
   throttle: Timer | undefined
-  /** Whether this process reads from no peer at all. */
+  /** Whether reading from all peers is paused. */
   allPaused = false
   #channelPaused = false
-  /** Gives back the peer's place among the half-open connections. */
+  /** Releases the peer's slot among the half-open connections. */
   leave: (() => void) | undefined
   /** How many connections with this incarnation were established, this one included; see `peers.ts`. */
   generation = 0
   /** The other side's dial, which crossed this one and waits for its outcome. */
   crossing: Peer | undefined
-  /** The numbers of questions that the peer has not answered. */
+  /** The numbers of the requests that the peer has not answered. */
   readonly asks = new Set<number>()
   /** The ids of this process' actors that the peer's actors are linked to. */
   readonly watches = new Set<string>()
-  /** Whether anything came since the last round of pings, and for how many rounds nothing did. */
+  /**
+   * Whether anything was received since the last ping round, and for how many rounds nothing was.
+   */
   heard = true
   silentRounds = 0
-  /** A new process that claims this peer's address, and gets it if this peer is dead; see `rivals.ts`. */
+  /**
+   * A new process that claims this peer's address, and gets it if this peer is dead; see
+   * `address-conflict.ts`.
+   */
   rival: Peer | undefined
-  /** Called when the peer has answered the ping of `Peers.doubt`, or its process has connected anew. */
+  /** Called when the peer has answered the ping of `Peers.probe`, or has reconnected. */
   lives: (() => void) | undefined
   greetingLimit: Timer | undefined
-  /** Timeout for the ping of `Peers.doubt`. Anything that comes from the peer cancels it. */
+  /** Timeout of `Peers.probe`. Any message from the peer cancels it. */
   doubt: Timer | undefined
   /** Whether the next `flush` looks at the peer. */
   dirty = false
@@ -89,9 +95,9 @@ export class Peer {
 
   readonly #senders = new Map<string, Pid>()
   readonly #outbox = new Outbox()
-  /** Why no frames are kept for the peer; undefined if they are. */
+  /** Set while the peer is in dial backoff: the reason why its frames are dropped. */
   #shunned: string | undefined
-  /** The limit that was exceeded by what waits for the peer. */
+  /** The limit that the send queue exceeded. */
   #overflow: string | undefined
 
   constructor(outgoing: boolean) {
@@ -114,7 +120,6 @@ export class Peer {
     return known
   }
 
-  /** Notes that something came from the peer. */
   hear(): void {
     this.heard = true
     if (!this.doubt) return
@@ -130,12 +135,15 @@ export class Peer {
     this.throttle?.cancel()
   }
 
-  /** The name of the peer in complaints. For an incoming connection not yet accepted it is only the host, since the port changes each time. */
+  /**
+   * The peer's name in rate-limited warnings. Before an incoming connection is accepted it is only
+   * the host, because the port changes each time.
+   */
   get culprit(): string {
     return this.hello || this.outgoing ? this.label : this.label.replace(/:\d+$/, '')
   }
 
-  /** Gives the peer its socket. The handshake begins. */
+  /** Attaches the socket and starts the handshake. */
   attach(channel: Channel, options: Meeting): void {
     const { address, incarnation, authenticator, limits, clock } = options
     const { outgoing } = this
@@ -146,7 +154,7 @@ export class Peer {
     this.applyPause()
   }
 
-  /** Whether nothing is read from the peer, for whatever reason. */
+  /** Whether reading from the peer is paused, for any reason. */
   get paused(): boolean {
     return (
       this.unreadBytes > MAX_UNREAD_BYTES ||
@@ -180,20 +188,20 @@ export class Peer {
   }
 
   /**
-   * Adds a frame to this turn's message. The frame is encoded at once, so later changes of the sender's objects have no
-   * effect, and an error of encoding is thrown in the turn that sends. Returns false if the frame alone is larger than
-   * a message may be: then only this frame is dropped.
+   * Queues a frame. It is encoded immediately, so later changes to the sender's objects have no
+   * effect, and an encoding error is thrown in the sender's turn. Returns false, and drops only
+   * this frame, if it exceeds the maximum message size.
    */
   gather(frame: Frame, limits: Limits): boolean {
     return !this.#takes() || this.#added(this.#outbox.add(frame, limits))
   }
 
-  /** As `gather`, for a frame whose beginning is encoded already. */
+  /** Like `enqueue`, for a frame whose head is already encoded. */
   gatherParts(head: Uint8Array, body: unknown, tail: number | undefined, limits: Limits): boolean {
     return !this.#takes() || this.#added(this.#outbox.addParts(head, body, tail, limits))
   }
 
-  /** As `gather`, for a frame that is encoded already, since many peers get it. */
+  /** Like `enqueue`, for an encoded frame that many peers get. */
   gatherShared(frame: SharedFrame, limits: Limits): boolean {
     return !this.#takes() || this.#added(this.#outbox.addShared(frame, limits))
   }
@@ -204,10 +212,13 @@ export class Peer {
     return true
   }
 
-  /** Keeps no frames for the peer, and has it given up at the next `flush`, unless the other side dials before that. */
+  /**
+   * Drops the peer's frames and closes it at the next `flush`, unless the other side connects
+   * first.
+   */
   shun(): this {
     this.state = 'awaited'
-    this.#shunned = 'it did not read what was sent to it before'
+    this.#shunned = 'the peer recently stopped reading, so it is not dialled yet'
     return this
   }
 
@@ -216,8 +227,8 @@ export class Peer {
   }
 
   /**
-   * Sends the gathered frames once they reach `EARLY_BYTES`, so that the other side can work on them while this turn goes on.
-   * Returns how many bytes were sent. If a limit is exceeded, nothing is sent, and `flush` reports it.
+   * Sends the queued frames once they reach `EARLY_BYTES`, so that the peer can work on them during
+   * this turn. Returns the bytes sent. If a limit is exceeded, sends nothing; `flush` reports it.
    */
   flushEarly(limits: Limits): number {
     const sizeBytes = this.#outbox.length
@@ -227,7 +238,10 @@ export class Peer {
     return sizeBytes
   }
 
-  /** Sends what was gathered, if the connection is open. Returns a reason if the peer must be given up. */
+  /**
+   * Sends the queued frames if the connection is open. Returns a reason if the peer must be
+   * disconnected.
+   */
   flush(limits: Limits): string | undefined {
     const hopeless = this.#overflow ?? this.#shunned
     if (hopeless !== undefined) return hopeless
@@ -242,7 +256,10 @@ export class Peer {
     for (const message of this.#outbox.take()) this.channel!.send(message)
   }
 
-  /** Takes over the addresses, the waiting frames and the open questions of another peer object of the same process. */
+  /**
+   * Takes over the addresses, queued frames and pending requests of another `Peer` of the same
+   * process.
+   */
   inherit(from: Peer): void {
     for (const address of from.addresses) this.addresses.add(address)
     this.#outbox.append(from.#outbox)

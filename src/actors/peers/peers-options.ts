@@ -14,12 +14,12 @@ import type { Transport } from './transport.ts'
 
 /** The runtime, as `Peers` sees it. */
 export interface PeersHost {
-  /** Called after a message has come. The host calls `Inbox.next` when there is time to read it. */
+  /** A message has arrived. The host calls `Inbox.next` when it has time to read it. */
   arrived(): void
   received(peer: Peer, frame: ActorFrame): void
   /** Called after the frames of a message, or of a part of it, have been handed over. */
   delivered(): void
-  /** A peer is gone, or could not be reached. Questions to it fail, and links to it end. */
+  /** A peer disconnected or is unreachable. Requests to it fail, and links to it break. */
   lost(peer: Peer, reason: string): void
 }
 
@@ -33,7 +33,7 @@ export interface PeersOptions {
   readonly refusals: Refusals
   readonly limits: Limits
   readonly metrics: MetricsScope
-  /** Proves who this process is, and checks the proofs of others. Absent: no authentication. */
+  /** Absent: no authentication. */
   readonly authenticator?: Authenticator
   readonly host: PeersHost
 }

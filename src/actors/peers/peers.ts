@@ -33,7 +33,10 @@ import { Sending } from './sending.ts'
 import { Shunned } from './shunned.ts'
 import { BROKEN, type Channel, type ChannelEvents } from './transport.ts'
 
-/** The reason for closing a refused connection begins with this. The address of the process that refuses it follows. */
+/**
+ * Prefix of the close reason of a duplicate connection, followed by the refusing process' address.
+ * Peers parse it.
+ */
 const DUPLICATE = 'duplicate of '
 
 export class Peers {
@@ -87,7 +90,10 @@ export class Peers {
     options.transport.onChannel(channel => this.#accepted(channel))
   }
 
-  /** The peer at an address, dialled if there is no connection. The answer stays right until that peer has ended. */
+  /**
+   * The peer at an address, dialled if there is no connection. The result is valid until that peer
+   * has ended.
+   */
   at(address: Address): Peer {
     return this.#byAddress.get(address) ?? this.#dial(address)
   }
@@ -97,15 +103,15 @@ export class Peers {
     return this.#byAddress.get(address)
   }
 
-  /** Pings a process to see if its connection is dead. If nothing is heard within `limitMs`, it is given up. */
+  /** Pings a process, and closes its connection if nothing arrives within `limitMs`. */
   doubt(address: Address, limitMs = this.#o.limits.greetingLimitMs): void {
     const peer = this.#byAddress.get(address)
     if (peer?.state !== 'open' || peer.doubt) return
     peer.doubt = this.#o.clock.delay(limitMs, () => {
       peer.doubt = undefined
-      // Nothing is being read from the peer, so its answer may have arrived. Try again later.
+      // Reading is paused, so the response may have arrived unseen. Retry later.
       if (peer.paused) this.doubt(address, limitMs)
-      else this.#end(peer, `no answer to a ping within ${limitMs} ms`)
+      else this.#end(peer, `no response to a ping within ${limitMs} ms`)
     })
     this.sending.send(peer, [FRAME.ping])
   }
@@ -129,8 +135,8 @@ export class Peers {
   }
 
   /**
-   * Cuts off a peer whose send queue is full. The connection is closed at once, without sending the queue, and the peer is not dialled for
-   * a while: otherwise the queue would fill up again.
+   * Disconnects a peer whose send queue is full, without sending the queue. The peer is not dialled
+   * for a while, or the queue would fill up again.
    */
   #overflowed(peer: Peer, overflow: string): void {
     if (peer.state === 'ended') return
@@ -149,7 +155,9 @@ export class Peers {
     if (this.#closed || !parsed || parsed.port === 0) {
       // The other process may be dialling this one right now. Its connection then takes over what waits here.
       peer.state = 'awaited'
-      const reason = this.#closed ? 'shutting down' : 'it has no port to dial and no connection'
+      const reason = this.#closed
+        ? 'shutting down'
+        : 'the peer does not listen on a port and is not connected'
       this.#o.clock.soon(() => this.#end(peer, reason))
       return peer
     }
@@ -173,7 +181,7 @@ export class Peers {
     const host = hostOf(channel.remote)
     const leave = this.#halfOpen.enter(host)
     if (!leave) {
-      const reason = 'too many connections wait to be accepted'
+      const reason = 'too many connections are in the handshake'
       this.#cutOffs.count('half_open')
       this.#o.complaints.warn(host, { reason }, 'connection refused')
       channel.close(reason)
@@ -202,8 +210,8 @@ export class Peers {
 
   #limitGreeting(peer: Peer): void {
     peer.greetingLimit = this.#o.clock.delay(this.#o.limits.greetingLimitMs, () => {
-      if (peer.outgoing) this.#end(peer, 'no greeting in time')
-      else this.#giveUp(peer, 'no greeting in time', 'greeting')
+      if (peer.outgoing) this.#end(peer, 'handshake timed out')
+      else this.#giveUp(peer, 'handshake timed out', 'greeting')
     })
   }
 
@@ -216,12 +224,15 @@ export class Peers {
     this.#say(peer, peer.handshake!.greeting(generation))
   }
 
-  /** Sends a frame of a handshake at once, in a message of its own. */
+  /** Sends a handshake frame immediately, as a separate message. */
   #say(peer: Peer, frame: Frame): void {
     peer.channel!.send(encode([frame]))
   }
 
-  /** Does what a step of the handshake asks for. False if the peer is gone, so that no more of its frames are read. */
+  /**
+   * Performs a handshake step. Returns false if that closed the connection, so that no more of its
+   * frames are read.
+   */
   #took(peer: Peer, step: Step): boolean {
     if ('send' in step) this.#say(peer, step.send)
     else if ('refused' in step) {
@@ -240,14 +251,17 @@ export class Peers {
     return peer.state !== 'ended'
   }
 
-  /** Decides between a new connection and the one that its address has already. True if the new one is taken. */
+  /**
+   * Chooses between a new connection and the existing one with the same address. Returns true if
+   * the new one wins.
+   */
   #settle(peer: Peer, existing: Peer): boolean {
     const hello = peer.hello!
     if (existing.state === 'open') {
       if (existing.principal !== peer.principal) {
         // The log must not blame the process that has this address.
         peer.hello = undefined
-        this.#giveUp(peer, `${hello.address} is connected already, as somebody else`, 'unproved')
+        this.#giveUp(peer, `${hello.address} is already connected as another principal`, 'unproved')
         return false
       }
       const same = existing.hello?.incarnation === hello.incarnation
@@ -299,18 +313,20 @@ export class Peers {
     peer.crossing = undefined
     const fields = { peer: peer.label, remote: peer.channel?.remote }
     this.#o.log.debug(fields, 'connected')
-    if (peer.isByOldSecret) this.#o.log.info(fields, 'connected by the old cluster secret')
+    if (peer.isByOldSecret) this.#o.log.info(fields, 'connected with the old cluster secret')
     this.sending.flushOne(peer)
   }
 
-  /** Closes a connection that another one replaces. Actors are not told of a loss, since nothing is lost. */
+  /** Closes a duplicate connection. Actors are not notified, because no message is lost. */
   #refuse(peer: Peer): void {
     this.#forget(peer)
     if (peer.crossing) this.#refuse(peer.crossing)
     peer.channel?.close(DUPLICATE + this.#o.address)
   }
 
-  /** Moves the addresses, the waiting frames and the open questions of `from` to `into`, and refuses `from`. */
+  /**
+   * Moves the addresses, queued frames and pending requests of `from` to `into`, and closes `from`.
+   */
   #merge(from: Peer, into: Peer): void {
     into.inherit(from)
     for (const address of from.addresses) this.#byAddress.set(address, into)
@@ -342,8 +358,8 @@ export class Peers {
   /** The other side refused this connection, since it has another one with this process, or is about to have it. */
   #refused(peer: Peer, address: Address): void {
     if (this.#yield(peer)) return
-    // The other side has proved nothing yet. With authentication, its claim alone must not redirect messages to a
-    // process that was not dialled.
+    // The other side is not authenticated yet, so its claim must not redirect messages to a process
+    // that was not dialled.
     if (this.#o.authenticator && !peer.addresses.has(address)) {
       return this.#giveUp(peer, `refused as a duplicate of ${address}, which was not dialled`)
     }
@@ -357,7 +373,8 @@ export class Peers {
   }
 
   /**
-   * Ends a connection with a warning, for a reason that an operator should look into. The restart of a process is not such a reason.
+   * Closes a connection with a warning, for reasons that an operator should investigate. A peer's
+   * restart is not one.
    */
   #giveUp(peer: Peer, reason: string, cutOff?: CutOff): void {
     if (peer.state === 'ended') return

@@ -1,5 +1,5 @@
-// Processes that were refused lately because they did not prove who they are. The log reports a refusal only once a minute; the dashboard
-// has to show it for as long as it lasts.
+// Processes that recently failed to authenticate. The log reports each only once a minute; the
+// dashboard shows it for as long as it lasts.
 
 import type { Clock } from '../clock.ts'
 
@@ -30,12 +30,12 @@ export class Refusals {
     }
   }
 
-  /** Forgets the refusal of a process. To be called when the process was accepted. */
+  /** Call this when the process has been accepted. */
   over(address: string): void {
     this.#byAddress.delete(address)
   }
 
-  /** The refusals, sorted by address, so that the list stays the same while the same processes try again and again. */
+  /** Sorted by address, so that the list is stable while the same processes retry. */
   get list(): readonly Refusal[] {
     const sinceMs = this.#clock.now() - OVER_MS
     return [...this.#byAddress.values()]

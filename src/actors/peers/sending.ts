@@ -1,5 +1,5 @@
-// Sends to all peers. What actors send in a turn is gathered, and leaves at the end of the turn as one message for each
-// peer, or earlier if the batch is large.
+// Batches what actors send during a turn into one message per peer, sent at the end of the turn, or
+// earlier if the batch is large.
 
 import type { Limits } from '../limits/limits.ts'
 import type { Frame } from '../wire/frames.ts'
@@ -14,7 +14,7 @@ export class Sending {
   /** Bytes sent since the last `flush` because they were too many to wait for the next one. */
   sentEarlyBytes = 0
 
-  /** `overflowed` is called when more waits for a peer than a limit allows. It has to give the peer up. */
+  /** `overflowed` is called when a send queue exceeds a limit, and must disconnect the peer. */
   constructor(limits: Limits, overflowed: (peer: Peer, reason: string) => void) {
     this.#limits = limits
     this.#slow = new SlowReaders(limits.maxTotalQueuedBytes)
@@ -31,7 +31,10 @@ export class Sending {
     return gathered
   }
 
-  /** Schedules the frames gathered for `peer` for the next `flush`, or sends them now if the batch is large. */
+  /**
+   * Schedules the peer's queued frames for the next `flush`, or sends them now if the batch is
+   * large.
+   */
   gathered(peer: Peer): void {
     this.sentEarlyBytes += peer.flushEarly(this.#limits)
     this.mark(peer)
@@ -44,7 +47,7 @@ export class Sending {
     this.#dirty.push(peer)
   }
 
-  /** Sends all that was gathered, one message for each peer. */
+  /** Sends all queued frames, one message per peer. */
   flush(): void {
     this.sentEarlyBytes = 0
     const dirty = this.#dirty
@@ -60,10 +63,9 @@ export class Sending {
     const overflow = peer.flush(this.#limits)
     if (overflow !== undefined) return this.#overflowed(peer, overflow)
     const worst = this.#slow.flushed(peer)
-    if (worst) this.#overflowed(worst, 'queue full, of all peers together')
+    if (worst) this.#overflowed(worst, 'queue full (total for all peers)')
   }
 
-  /** Forgets a peer that is gone. */
   forget(peer: Peer): void {
     this.#slow.forget(peer)
   }

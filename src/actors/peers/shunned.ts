@@ -1,10 +1,10 @@
-// Remembers processes that were cut off because they did not read. They are not dialled for a while: otherwise their send queues would fill
-// up again. They can dial this process as soon as they work again.
+// Processes that were disconnected because they stopped reading. They are not dialled for a while,
+// or their send queues would fill up again. They may reconnect by themselves at any time.
 
 import type { Clock } from '../clock.ts'
 import type { Address } from '../pid.ts'
 
-/** If more processes are stuck at once, all are forgotten. Dialling one too early costs only memory. */
+/** Above this number the list is cleared. Dialling a process too early only costs memory. */
 const MOST = 1_000
 
 export class Shunned {

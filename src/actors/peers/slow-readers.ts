@@ -1,5 +1,5 @@
-// Limits how many bytes wait to be sent to all peers together; each peer also has a limit of its own. Above the limit,
-// the peer with the longest send queue is cut off. Only peers with long queues are counted, so the others cost nothing.
+// Limits the total size of all send queues: above the limit, the peer with the longest queue is
+// disconnected. Only long queues are tracked, so the others cost nothing.
 
 import type { Peer } from './peer.ts'
 
@@ -14,7 +14,7 @@ export class SlowReaders {
     this.#mostBytes = mostBytes
   }
 
-  /** Called after something was sent to a peer. Returns the peer that must be cut off, if too much waits for all. */
+  /** Call after sending to a peer. Returns the peer to disconnect, if the total is exceeded. */
   flushed(peer: Peer): Peer | undefined {
     if (peer.queuedBytes < MUCH_BYTES) {
       this.#peers.delete(peer)

@@ -1,10 +1,10 @@
-// The interface of a network. It has as little as possible: greetings, links, queues and limits are built on it
-// (`peers.ts`), so that the simulated network runs the same code as the real one.
+// The minimal interface of a network. Handshakes, links, queues and limits are built on top
+// (`peers.ts`), so that the simulator runs the same code as production.
 
 import type { Address } from '../pid.ts'
 import type { CutOff } from './peer-metrics.ts'
 
-/** If nobody listens at a dialled address, the reason of the closed channel begins with this. The words are Node's. */
+/** Prefix of the close reason if nothing listens at the dialled address. The text is Node's. */
 export const NOBODY_LISTENS = 'connect ECONNREFUSED'
 
 /** The reason of a channel that ended without a closing message, for example because the other process was killed. */
@@ -20,9 +20,9 @@ export interface Channel {
   send(bytes: Uint8Array): void
   /** Stops or resumes reading. While nothing is read, the other side's queue grows, not this side's. */
   pause(paused: boolean): void
-  /** Tells the transport that the other side is accepted, so that the limits for strangers no longer apply to it. */
+  /** The handshake has succeeded, so its size limit no longer applies. */
   accepted?(): void
-  /** Ends the channel after all that was sent, or with `atOnce` without waiting for that. Both sides get `closed`. */
+  /** Closes the channel after flushing it, or with `abort` immediately. Both sides get `closed`. */
   close(reason: string, atOnce?: boolean): void
 }
 

@@ -1,9 +1,10 @@
-// The messages that have come from other processes and have not been read yet. The messages of one peer are read in order. The peers take
-// turns of about the same number of bytes.
+// Fair queueing of received messages. Each peer's messages are read in order, and peers take turns
+// of about the same number of bytes.
 //
-// A peer that had no unread messages comes before all others, for one turn. So a framework that asks one question does not wait until a
-// thousand busy agents have had their turns. After that turn the peer queues with the others, until one of its turns finds no message. So
-// no peer gets a larger share by sending a little at a time. (The two lists are those by which FQ-CoDel shares a network link, RFC 8290.)
+// A previously idle peer goes first for one turn, so a framework with a single request does not
+// wait behind a thousand busy agents. It then queues with the others until one of its turns finds
+// no message, so sending a little at a time gains no larger share. These are the two lists of
+// FQ-CoDel (RFC 8290).
 
 import type { Charge } from '../limits/backlog.ts'
 import type { Frame } from '../wire/frames.ts'
@@ -15,7 +16,7 @@ export interface Unread {
   readonly bytes: Uint8Array
   /** Counts the message as an event of its peer while it waits. */
   charge: Charge
-  /** The frames of the message, once it is decoded. Those before `at` have been handed over. */
+  /** Set once the message is decoded. The frames before `at` have been dispatched. */
   frames: readonly Frame[] | undefined
   at: number
 }
@@ -85,7 +86,7 @@ export class UnreadMessages {
         if (peer.unread.length > 0) return peer
       }
     }
-    /* c8 ignore next -- Each peer of which something waits is in one of the two, or has its turn. */
+    /* c8 ignore next -- Each peer with unread messages is in one of the two sets, or is the current one. */
     return undefined
   }
 

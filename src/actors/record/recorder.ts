@@ -168,11 +168,11 @@ const Header = v.object({
 })
 
 /**
- * Reads the result of `toBytes`. Throws if it is no record, or of another version. Only for files that can be trusted.
+ * Parses the result of `toBytes`; throws for other data or another version. Only for trusted files.
  */
 export function parseRecording(bytes: Uint8Array): Recording {
   const parsed = v.safeParse(Header, decode(bytes))
-  if (!parsed.success) throw new Error(`no record of an actor: ${parsed.issues[0].message}`)
+  if (!parsed.success) throw new Error(`not an actor recording: ${parsed.issues[0].message}`)
   const { self, actor, truncated, events } = parsed.output
   return {
     self: self as Pid,

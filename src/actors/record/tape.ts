@@ -1,4 +1,5 @@
-// The inputs and outputs of an actor, as data. A recorder writes this down. A replay compares it with a record.
+// An actor's inputs and outputs as data. A recorder stores them; a replay compares them with a
+// recording.
 
 import { isDeepStrictEqual } from 'node:util'
 import { messageOf } from '../../base/errors.ts'
@@ -9,10 +10,13 @@ import type { Pid } from '../pid.ts'
 import { AskError, type Envelope, type Handler } from '../protocol.ts'
 import { decode, encode } from '../wire/codec.ts'
 
-/** A value as msgpack, or why it cannot be kept. It is encoded at once, since its owner may change it later. */
+/**
+ * A value as msgpack, or why it cannot be recorded. It is encoded immediately, because its owner
+ * may change it later.
+ */
 export type Kept = Uint8Array | { readonly lost: string }
 
-/** An error. Only the name of its class is kept; `AskError` is the one class that a replay makes again. */
+/** Only the class name of an error is recorded; a replay restores no class but `AskError`. */
 export interface KeptError {
   readonly name: string
   readonly message: string
@@ -20,7 +24,8 @@ export interface KeptError {
 }
 
 /**
- * An event that an actor handles. `op` is the number of the output that caused it: a timer, a question, a callback.
+ * An event that an actor handles. `op` numbers the output that caused it: a timer, a request or a
+ * callback.
  */
 export type Input =
   | { readonly on: 'initialize' | 'finalize' }
@@ -94,13 +99,13 @@ function plain(value: unknown): unknown {
   return Object.fromEntries(Object.entries(value).map(([key, member]) => [key, plain(member)]))
 }
 
-/** The value that `keep` encoded. Throws if it could not be kept. */
+/** Decodes the result of `capture`. Throws if the value could not be recorded. */
 export function unkeep(kept: Kept): unknown {
   if (kept instanceof Uint8Array) return bare(decode(kept))
   throw new Error(`it could not be recorded: ${kept.lost}`)
 }
 
-/** The value with all its bytes as `Uint8Array`, as the types say. The decoder makes Node's `Buffer` of them. */
+/** Converts the decoder's `Buffer`s to the plain `Uint8Array`s that the types declare. */
 export function bare(value: unknown): unknown {
   if (value instanceof Uint8Array) {
     return new Uint8Array(value.buffer, value.byteOffset, value.byteLength)
@@ -124,9 +129,8 @@ export function unkeepError({ name, message, code }: KeptError): Error {
   return Object.assign(new Error(message), { name, ...(code !== undefined && { code }) })
 }
 
-/** Encodes an HTTP request; `unkeepRequest` decodes it. */
 export function keepRequest({ method, path, query, headers, body, principal }: HttpRequest): Kept {
-  // People pass records on, so the caller's password or token is left out.
+  // Recordings get shared, so the caller's password or token is omitted.
   const { authorization: _, ...others } = headers
   const named = principal === undefined ? {} : { principal }
   return keep({ method, path, query: query.toString(), headers: others, body, ...named })
@@ -142,7 +146,7 @@ export function unkeepRequest(kept: Kept): HttpRequest {
  * event goes through `input`, and each thing that the actor does goes through `did`.
  */
 export abstract class Tape {
-  /** Questions that the actor has to answer, with the number of their event. */
+  /** Pending requests, with the numbers of their events. */
   readonly #open = new Map<Envelope, number>()
 
   /** The number of the event being served. */
@@ -206,9 +210,7 @@ export abstract class Tape {
     }
   }
 
-  /**
-   * Called when a message is forwarded. Returns the number of its event if it is a question, which others answer now.
-   */
+  /** Called when a message is forwarded. For a request, returns the number of its event. */
   handOver(envelope: Envelope): number | undefined {
     const of = this.#open.get(envelope)
     this.#open.delete(envelope)
@@ -226,7 +228,7 @@ export abstract class Tape {
     }
   }
 
-  /** Runs a handler and returns its result. Notes the result or the failure, at once or when its promise settles. */
+  /** Runs a handler and records its result or failure, immediately or when its promise settles. */
   #guard<T>(run: () => T, done?: (result: Awaited<T>) => void): T {
     const failed = (error: unknown): void => this.did({ did: 'fail', error: keepError(error) })
     let result: T

@@ -1,4 +1,4 @@
-// The context of an actor that is recorded or replayed. It tells the tape of each call, and passes the call on.
+// The context of a recorded or replayed actor: logs each call on the tape, then delegates it.
 
 import type { Logger } from '../../base/log.ts'
 import type { Random } from '../../base/random.ts'

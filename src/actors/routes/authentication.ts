@@ -1,5 +1,5 @@
-// Authenticates HTTP requests before any handler runs. Each route belongs to a realm, and the flags of the process say which realms are
-// closed (need credentials).
+// Authenticates HTTP requests before any handler runs. Each route belongs to a realm, and flags say
+// which realms require credentials.
 
 import { type HttpRequest, type HttpResponse, type Realm, text } from '../http.ts'
 import type { Credentials } from './credentials.ts'
@@ -24,7 +24,10 @@ export class Authentication {
     this.#trust = trust
   }
 
-  /** The request as its handler gets it, with its principal; or the refusal. `acts`: whether the request may change something. */
+  /**
+   * Returns the request with its principal, or the 401 response. `mutates`: whether the request may
+   * change state.
+   */
   check(
     request: HttpRequest,
     realm: Realm,
@@ -51,9 +54,8 @@ export class Authentication {
 }
 
 /**
- * Whether a request needs credentials. A cluster with a secret asks for them on every request that changes something, and on the scheduler
- * API: otherwise strangers could do over HTTP what the secret keeps them from doing over WebSocket. Requests that only show something need
- * them only if a flag says so.
+ * With a cluster secret, all mutating requests and the scheduler API require credentials; otherwise
+ * HTTP would bypass the secret. Read-only requests require them only if a flag says so.
  */
 function isClosed({ closed, isOperator }: HttpTrust, realm: Realm, acts: boolean): boolean {
   if (realm === 'open') return false
@@ -61,10 +63,9 @@ function isClosed({ closed, isOperator }: HttpTrust, realm: Realm, acts: boolean
 }
 
 function refusalText(authorization: string, hasCredentials: boolean): string {
-  const what =
-    authorization === '' ? 'This needs credentials' : 'These credentials are not accepted here'
+  const what = authorization === '' ? 'Authentication required' : 'Invalid credentials'
   const which = hasCredentials
     ? 'a principal and its secret (curl --user PRINCIPAL:SECRET)'
-    : "a token of the cluster's secret, as the command mesos sends with --cluster_secret"
-  return `${what}: ${which}.\n`
+    : 'a token derived from the cluster secret (mesos --cluster_secret=…)'
+  return `${what}: send ${which}.\n`
 }

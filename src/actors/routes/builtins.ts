@@ -28,7 +28,7 @@ export interface Profiler {
   stop(): Promise<string>
 }
 
-/** The machine's processors, load and memory, for the metrics `system/…`. */
+/** The host's CPUs, load and memory, for the metrics `system/…`. */
 export interface SystemStats {
   cpus(): number
   /** The load over 1, 5 and 15 minutes. */
@@ -76,28 +76,28 @@ export class Builtins {
     this.logLevel = new LogLevel(host.log, host.clock)
     this.#add(
       '/__processes__',
-      'Actors, what waits in their mailboxes, and what they were served last. ?id=master: more of one',
+      'List actors with their queued and recent events. ?id=master shows more events of one actor.',
       request => json(this.#processes(request.query.get('id'))),
     )
     this.#add(
       '/help',
-      'This. /help/<id> and /help/<id>/<name> for less; ?format=json',
+      'List HTTP endpoints. /help/<id> and /help/<id>/<name> filter the list; ?format=json returns JSON.',
       request => help(this.#helpful(), request.path, request.query),
       { realm: 'open' },
     )
     this.#add(
       '/logging/toggle',
-      'Verbosity of the log; ?level=1&duration=15mins sets it.',
+      'Return the log verbosity. ?level=1&duration=15mins sets it temporarily.',
       request => this.logLevel.toggle(request),
       ACTS_ON_GET,
     )
     this.#add(
       '/metrics',
-      "All metrics, in Prometheus' text format. ?timeout=10secs; ?names=all: also every name of version 0.1.0",
+      "Return all metrics in Prometheus' text format. Options: ?timeout=10secs; ?names=all adds every name of version 0.1.0.",
       ({ query }) => {
         const names = query.get('names')
         if (names !== null && names !== 'all')
-          return text(400, `Invalid 'names': only 'all' is known.\n`)
+          return text(400, `Invalid 'names': expected 'all'.\n`)
         return this.#metrics(query, async timeoutMs => ({
           status: 200,
           headers: { 'content-type': 'text/plain; version=0.0.4; charset=utf-8' },
@@ -106,17 +106,25 @@ export class Builtins {
       },
     )
     const prometheus = this.#routes.get('/metrics')!
-    this.#add('/metrics/prometheus', "As '/metrics'; Marathon has that name.", prometheus.handler)
-    this.#add('/metrics/snapshot', 'All metrics, as a JSON object. ?timeout=10secs', request =>
-      this.#metrics(request.query, async timeoutMs =>
-        json(await host.metrics.snapshot(host.clock, timeoutMs)),
-      ),
+    this.#add('/metrics/prometheus', "Same as /metrics, under Marathon's path.", prometheus.handler)
+    this.#add(
+      '/metrics/snapshot',
+      'Return all metrics as a JSON object. Option: ?timeout=10secs.',
+      request =>
+        this.#metrics(request.query, async timeoutMs =>
+          json(await host.metrics.snapshot(host.clock, timeoutMs)),
+        ),
     )
     this.#addProfiler()
     this.#addSystem()
     const forAll = { realm: 'open', yields: true } as const
-    this.#add('/version', 'The version of the program.', () => json(VERSION_INFO), forAll)
-    this.#add('/health', '200 while the process answers.', () => ({ status: 200 }), forAll)
+    this.#add('/version', 'Return the version.', () => json(VERSION_INFO), forAll)
+    this.#add(
+      '/health',
+      'Return 200 while the process is responsive.',
+      () => ({ status: 200 }),
+      forAll,
+    )
   }
 
   /** The route that serves a path; undefined if none of these does. */
@@ -150,7 +158,7 @@ export class Builtins {
     }
     this.#add(
       '/profiler/start',
-      'Starts to sample what the process does.',
+      'Start the CPU profiler.',
       enabled(async it => {
         if (it.running) return text(400, 'Profiler is already started.\n')
         await it.start()
@@ -160,7 +168,7 @@ export class Builtins {
     )
     this.#add(
       '/profiler/stop',
-      'Ends that, and hands out the profile.',
+      'Stop the CPU profiler and return the profile.',
       enabled(async it => {
         if (!it.running) return text(400, 'Profiler is not running.\n')
         const headers = { 'content-disposition': 'attachment; filename=profile.cpuprofile' }
@@ -178,19 +186,19 @@ export class Builtins {
     const { system, metrics } = this.#host
     if (!system) return
     const readings: Readonly<Record<string, readonly [() => number, help: string]>> = {
-      cpus_total: [() => system.cpus(), 'The CPUs of this machine.'],
-      load_1min: [() => system.loads()[0]!, 'The load of this machine over a minute.'],
-      load_5min: [() => system.loads()[1]!, 'The load of this machine over 5 minutes.'],
-      load_15min: [() => system.loads()[2]!, 'The load of this machine over 15 minutes.'],
-      mem_free_bytes: [() => system.memFreeBytes(), 'The free memory of this machine.'],
-      mem_total_bytes: [() => system.memTotalBytes(), 'The memory of this machine.'],
+      cpus_total: [() => system.cpus(), 'Number of CPUs of this host.'],
+      load_1min: [() => system.loads()[0]!, 'Load average of this host over 1 minute.'],
+      load_5min: [() => system.loads()[1]!, 'Load average of this host over 5 minutes.'],
+      load_15min: [() => system.loads()[2]!, 'Load average of this host over 15 minutes.'],
+      mem_free_bytes: [() => system.memFreeBytes(), 'Free memory of this host.'],
+      mem_total_bytes: [() => system.memTotalBytes(), 'Total memory of this host.'],
     }
     for (const [name, [read, help]] of Object.entries(readings)) {
       metrics.gauge(`system/${name}`, read, help)
     }
     this.#add(
       '/system/stats.json',
-      'Load and memory of the machine.',
+      "Return the host's load and memory.",
       () =>
         json(Object.fromEntries(Object.entries(readings).map(([name, [read]]) => [name, read()]))),
       { realm: 'open' },

@@ -1,4 +1,4 @@
-// The principals that may call over HTTP, and how a request proves that it comes from one of them.
+// HTTP Basic authentication against the principals of `--credentials`.
 
 import { createHash, timingSafeEqual } from 'node:crypto'
 import * as v from 'valibot'
@@ -11,11 +11,11 @@ const CredentialsFile = v.object({
     v.object({
       principal: v.pipe(
         v.string(),
-        v.nonEmpty('it is empty'),
+        v.nonEmpty('must not be empty'),
         // HTTP ends the name at the first colon.
-        v.excludes(':', 'a principal that calls over HTTP has no colon in its name'),
+        v.excludes(':', 'must not contain a colon, which HTTP Basic authentication does not allow'),
       ),
-      secret: v.pipe(v.string(), v.nonEmpty('it is empty')),
+      secret: v.pipe(v.string(), v.nonEmpty('must not be empty')),
     }),
   ),
 })
@@ -30,14 +30,17 @@ export class Credentials {
   constructor(text: string) {
     for (const { principal, secret } of checked(CredentialsFile, parse(text)).credentials) {
       if (this.#digests.has(principal)) {
-        throw new UserError('invalid_value', `the principal '${principal}' is there twice`)
+        throw new UserError('invalid_value', `principal '${principal}' is listed twice`)
       }
       this.#digests.set(principal, digest(secret))
     }
-    if (this.#digests.size === 0) throw new UserError('invalid_value', 'it has no credentials')
+    if (this.#digests.size === 0)
+      throw new UserError('invalid_value', 'the list of credentials is empty')
   }
 
-  /** The principal whose secret stands in a header `Authorization: Basic …`; undefined if it is no principal's. */
+  /**
+   * The principal of an `Authorization: Basic …` header; undefined if the credentials are invalid.
+   */
   principalOf(authorization: string): string | undefined {
     const encoded = /^basic +([\w+/=-]+) *$/i.exec(authorization)?.[1]
     if (encoded === undefined) return undefined
@@ -60,8 +63,8 @@ function parse(text: string): unknown {
     // The parser's own message would quote the text, and with it a secret.
     const isPlain = /^\s*[^\s{["]+[ \t]+\S+[ \t]*$/m.test(text) && !text.trimStart().startsWith('{')
     const why = isPlain
-      ? "it has the form 'principal secret', which Mesos does not read any more"
-      : 'it is not JSON'
+      ? "the format 'principal secret' is no longer supported by Mesos"
+      : 'invalid JSON'
     throw new UserError('invalid_value', `${why}; write ${EXAMPLE}`)
   }
 }

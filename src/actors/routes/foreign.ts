@@ -6,13 +6,14 @@ import { type IsOwnHost, nameIn } from './host-names.ts'
 
 const REFUSED = text(
   403,
-  'A page of another origin may not change anything here. A proxy that changes the header Host has to send X-Forwarded-Host.\n',
+  'A page of another origin may not change state here. A proxy that rewrites the Host header must send X-Forwarded-Host.\n',
 )
 
 /**
- * Returns the refusal for a request from a page of another origin, or from a page under a host name that is not this server's; undefined for pages of
- * this server, and for programs, which send none of these headers. Browsers leave out `Sec-Fetch-Site` if the address is neither https nor
- * this machine. `Origin` then says where the page came from.
+ * Returns a 403 response for a request from a page of another origin, or from a page under an
+ * unknown host name; undefined for this server's pages and for non-browser clients, which send
+ * neither header. Browsers omit `Sec-Fetch-Site` unless the address is https or local; `Origin`
+ * decides then.
  */
 export function whyForeign(
   { headers }: Pick<HttpRequest, 'headers'>,
@@ -41,7 +42,7 @@ function isSameOrigin(origin: string, headers: HttpRequest['headers']): boolean 
 const unknownName = (name: string): HttpResponse =>
   text(
     403,
-    `Pages may not change anything here under the name '${name}', which this server does not know. If the name is right, start the server with --allowed_hosts=${name}, or open the page by an IP address.\n`,
+    `Browser requests may not change state under the unknown host name '${name}'. If the name is correct, start the server with --allowed_hosts=${name}, or open the page by its IP address.\n`,
   )
 
 /** Host name and port, without the default ports 80 and 443, which browsers leave out. */

@@ -6,7 +6,6 @@ import { whyNoIp } from '../../base/server-flags.ts'
 /** Whether `host` is one of this server's own. `host` is a name or an IP address, with or without a port. */
 export type IsOwnHost = (host: string) => boolean
 
-/** Stands for every name. */
 const EVERY = '*'
 const LOCAL = ['localhost', '.localhost']
 
@@ -31,10 +30,10 @@ export const nameIn = (host: string): string => plain(host.trim().replace(/:\d*$
 
 const plain = (name: string): string => name.toLowerCase().replace(/\.$/, '')
 
-/** Says why a list of names is invalid for `ownHosts`; undefined if it is valid. */
+/** Returns the problem with a list of names for `ownHosts`; undefined if it is valid. */
 export function whyNoHosts(names: readonly string[]): string | undefined {
   const wrong = names.find(name => name !== EVERY && !/^\.?\w([\w.-]*\w)?$/.test(name))
   return wrong === undefined
     ? undefined
-    : `'${wrong}' is not a host name; a name has neither http:// nor a port`
+    : `'${wrong}' is not a host name; omit the scheme and the port`
 }

@@ -11,13 +11,13 @@ const GROUP = 'HTTP'
 export const httpFlags = {
   firewall_rules: flag.json(readFirewallRules, {
     group: GROUP,
-    help: 'JSON object of the rules that refuse requests: the paths in disabled_endpoints are answered 403.',
+    help: 'Firewall rules as JSON. Requests for the paths in disabled_endpoints get status 403.',
     example: '{"disabled_endpoints":{"paths":["/files/browse"]}}',
   }),
   allowed_hosts: flag.list({
     group: GROUP,
-    help: 'More names under which browsers may change something here, such as that of a proxy. .example.org stands for all names that end so, and * for every name.',
-    defaultText: "IP addresses, localhost, --hostname and the machine's own names",
+    help: "Additional host names from which browsers may change state, such as a proxy's name. .example.org matches all subdomains, and * matches every name.",
+    defaultText: "IP addresses, localhost, --hostname and the host's own names",
     example: 'mesos.example.org',
     validate: whyNoHosts,
   }),
@@ -25,25 +25,25 @@ export const httpFlags = {
 
 const CREDENTIALS = {
   group: GROUP,
-  help: 'JSON file of the principals that may call over HTTP where --authenticate_http_… asks who calls: {"credentials":[{"principal":"ops","secret":"…"}]}',
+  help: 'JSON file with the principals and secrets that the --authenticate_http_… flags accept: {"credentials":[{"principal":"ops","secret":"…"}]}',
   example: '/etc/mesos/credentials.json',
 }
 const authenticators = {
   group: GROUP,
   default: 'basic',
-  help: 'How callers prove who they are. There is one way: basic, a principal and its secret.',
+  help: 'HTTP authentication scheme. Only basic is supported.',
 } as const
 
 /** Part of the flags of masters and agents: which requests need authentication. */
 export const authenticationFlags = {
   authenticate_http_readonly: flag.boolean({
     group: GROUP,
-    help: 'Answer requests that only show something (/state, sandboxes, metrics) only to principals with credentials.',
+    help: 'Require credentials for read-only endpoints (/state, sandboxes, metrics).',
   }),
   authenticate_http_readwrite: flag.boolean({
     group: GROUP,
     aliases: ['authenticate_http'],
-    help: 'Answer requests that may change something (/api/v1, /machine/down) only to principals with credentials.',
+    help: 'Require credentials for endpoints that may change state (/api/v1, /machine/down).',
   }),
   http_authenticators: flag.choice(['basic'], authenticators),
 }
@@ -52,7 +52,7 @@ export const masterAuthenticationFlags = {
   credentials: flag.file(CREDENTIALS),
   authenticate_http_frameworks: flag.boolean({
     group: GROUP,
-    help: 'Serve frameworks that connect over HTTP only if they have credentials.',
+    help: 'Require credentials from frameworks that connect over HTTP.',
   }),
   http_framework_authenticators: flag.choice(['basic'], authenticators),
 }
@@ -60,13 +60,13 @@ export const masterAuthenticationFlags = {
 export const agentAuthenticationFlags = { http_credentials: flag.file(CREDENTIALS) }
 
 /**
- * Checks the JSON of `--firewall_rules`, Mesos' message `Firewall`. Throws a `UserError` that names the mistake: a rule
- * that was silently ignored would protect nobody.
+ * Validates `--firewall_rules`, Mesos' message `Firewall`. Throws a `UserError` for unknown rules
+ * too: silently ignoring one would leave endpoints exposed.
  */
 export function readFirewallRules(value: unknown): FirewallRules {
-  const rules = objectOf(value, 'it')
+  const rules = objectOf(value, 'the value')
   for (const name of Object.keys(rules)) {
-    if (name !== 'disabled_endpoints') throw wrong(`'${name}' is no rule that is known`)
+    if (name !== 'disabled_endpoints') throw wrong(`unknown rule '${name}'`)
   }
   if (rules['disabled_endpoints'] === undefined) return {}
   const rule = objectOf(rules['disabled_endpoints'], "'disabled_endpoints'")
@@ -74,7 +74,7 @@ export function readFirewallRules(value: unknown): FirewallRules {
   if (!Array.isArray(paths)) throw wrong("'disabled_endpoints.paths' is not an array")
   for (const path of paths as readonly unknown[]) {
     if (typeof path !== 'string' || !path.startsWith('/')) {
-      throw wrong(`the path ${JSON.stringify(path)} does not begin with '/'`)
+      throw wrong(`the path ${JSON.stringify(path)} does not start with '/'`)
     }
   }
   return { disabled_endpoints: { paths: paths as readonly string[] } }

@@ -68,7 +68,7 @@ export class LogLevel {
 
   #set(verbosity: number): void {
     if (verbosity !== this.#verbosity) {
-      this.#log.info({ from: this.#verbosity, to: verbosity }, 'verbosity of the log changed')
+      this.#log.info({ from: this.#verbosity, to: verbosity }, 'changed log verbosity')
     }
     this.#verbosity = verbosity
     this.#log.setLevel?.(verbosity > 0 ? 'debug' : this.#original)

@@ -1,5 +1,5 @@
-// Routes an HTTP request to a built-in route, an actor's route, or a fixed response. Firewall and
-// authentication decide first whether it is answered.
+// Routes an HTTP request to a built-in route, an actor's route or a static response, after the
+// firewall and authentication have allowed it.
 
 import {
   findRoute,
@@ -25,9 +25,9 @@ function unavailable(why: string): HttpResponse {
 const STARTING = unavailable('starting')
 const ENDING = unavailable('ending')
 
-/** The methods of requests that only look at something, unless their route says otherwise. */
+/** Read-only, unless the route says otherwise. */
 const LOOKS = new Set(['GET', 'HEAD'])
-/** The realms in which a request with another method may change something. */
+/** The realms in which other methods may change state. */
 const CHANGING: ReadonlySet<Realm> = new Set(['readwrite', 'scheduler'])
 
 export interface RouterHost {

@@ -122,7 +122,7 @@ export class CellContext implements Context {
     this.#cell.addRoute({ path, help, handler, realm })
   }
 
-  /** The stream is broken off when the actor ends. `onClosed` is called in a turn of the actor. */
+  /** The stream is aborted when the actor terminates. `onClosed` runs in a turn of the actor. */
   stream(options: StreamOptions): BodyStream {
     const cell = this.#cell
     const { maxBufferedBytes = STREAM_BUFFER_BYTES, onClosed } = options

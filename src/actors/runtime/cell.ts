@@ -28,7 +28,7 @@ export interface CellHost {
   runnable(cell: Cell): void
   /** An HTTP request waits in the cell's mailbox. */
   requested(cell: Cell): void
-  /** Removes a cell that has ended, and tells the actors that are linked to it. */
+  /** Removes a terminated cell, and notifies the actors linked to it. */
   ended(cell: Cell, why: 'ended' | 'failed'): void
   /** Called when an actor with `failureEnds: 'process'` has failed. */
   fatal(cell: Cell, error: unknown, lastEvents: readonly string[]): void
@@ -74,7 +74,7 @@ export class Cell {
   #pending: Set<{ readonly label: string; readonly sinceMs: number }> | undefined
   #timers: Set<Timer> | undefined
   #routes: Map<string, Route> | undefined
-  /** Questions and HTTP requests whose handlers were called and have not answered yet. */
+  /** Pending `ask`s and HTTP requests whose handlers have been called. */
   #unanswered: Set<Reply> | undefined
   #unresponded: Set<Respond> | undefined
 
@@ -149,7 +149,7 @@ export class Cell {
     if (!this.queued) this.#host.runnable(this)
   }
 
-  /** Ends the actor: at once, dropping what waits in its mailbox, or with `drain` after all of that. */
+  /** Terminates the actor: immediately, dropping its queued events, or with `drain` after them. */
   terminate({ drain }: TerminateOptions = AT_ONCE): void {
     if (this.ended) return
     if (!drain) for (const event of this.mailbox.drain()) refuse(event)
@@ -285,7 +285,8 @@ export class Cell {
   }
 
   /**
-   * Gives up a question, for another actor to answer; undefined if the message is no question, or is answered already.
+   * Detaches a request, for another actor to answer; undefined if the message is one-way or already
+   * answered.
    */
   handOver(envelope: Envelope): Reply | undefined {
     const { reply } = envelope as ActorEvent & { type: 'message' }
@@ -298,7 +299,7 @@ export class Cell {
       reply.answer(value)
       this.#unanswered?.delete(reply)
     } catch (error) {
-      // The answer could not be encoded. The question counts as unanswered, so its asker gets `FAILED`.
+      // The response could not be encoded. The request is still pending, so it fails with `FAILED`.
       this.fail(error)
     }
   }
@@ -311,10 +312,11 @@ export class Cell {
       if (this.#unresponded?.delete(respond)) respond(response)
     }
     const failed = (error: unknown): void => {
-      done(text(500, 'The request failed inside the server; its log says why.\n'))
+      done(text(500, "Internal server error; see the server's log.\n"))
       const { method, path } = event.request
       // A safe request changes nothing (RFC 9110, 9.2.1), so the actor's state is as good as it was before.
-      if (method === 'GET' || method === 'HEAD') this.log.error({ error, path }, 'a request failed')
+      if (method === 'GET' || method === 'HEAD')
+        this.log.error({ error, path }, 'failed to handle request')
       else this.fail(error)
     }
     try {
@@ -337,7 +339,7 @@ export class Cell {
     return true
   }
 
-  /** Ends the actor, since a handler threw and its state cannot be trusted any more. */
+  /** Terminates the actor, because its state cannot be trusted after an exception. */
   fail(error: unknown): void {
     if (this.ended) return
     const lastEvents = this.lastEvents().map(flightText)
@@ -360,10 +362,10 @@ export class Cell {
     this.ended = true
     for (const event of this.mailbox.drain()) refuse(event)
     for (const reply of this.#unanswered ?? NONE)
-      reply.fail('FAILED', `${this.pid} ended before it answered`)
+      reply.fail('FAILED', `${this.pid} terminated before it responded`)
     this.#unanswered?.clear()
     for (const respond of this.#unresponded ?? NONE)
-      respond(text(503, `${this.id} ended before it answered.\n`))
+      respond(text(503, `${this.id} terminated before it responded.\n`))
     this.#unresponded?.clear()
     for (const timer of this.#timers ?? NONE) timer.cancel()
     this.#timers?.clear()
@@ -393,7 +395,7 @@ const NO_ROUTES: ReadonlyMap<string, Route> = new Map()
 const NONE: readonly never[] = []
 const NO_TIMER: Timer = { cancel: () => {} }
 
-/** Answers a question or an HTTP request that will not be served. */
+/** Fails an `ask` or an HTTP request that will not be handled. */
 function refuse(event: ActorEvent): void {
   if (event.type === 'message') {
     event.charge?.served()

@@ -1,4 +1,4 @@
-// Brings messages and answers from senders to mailboxes, within this process and from other processes.
+// Delivers messages and responses to mailboxes, from local actors and from other processes.
 
 import * as v from 'valibot'
 import { formatBytes } from '../../base/bytes.ts'
@@ -57,7 +57,7 @@ export class Delivery implements RefHost {
     this.#isolate = options.isolate
   }
 
-  /** How many questions to other processes have not been answered. */
+  /** Number of pending requests to other processes. */
   get questions(): number {
     return this.#asked.size
   }
@@ -135,7 +135,7 @@ export class Delivery implements RefHost {
     }
   }
 
-  /** Fails all questions to a process whose connection is gone. It may have served some of them. */
+  /** Fails all requests to a disconnected process. It may have handled some of them. */
   lost(peer: Peer, reason: string): void {
     for (const number of peer.asks) {
       const asked = this.#asked.get(number)
@@ -155,7 +155,7 @@ export class Delivery implements RefHost {
     if (pending.done) return
     const expire = (): void => {
       forget?.()
-      pending.fail('TIMEOUT', `no answer within ${timeoutMs} ms: ${what}`)
+      pending.fail('TIMEOUT', `no response within ${timeoutMs} ms: ${what}`)
     }
     const { clock } = this.#o
     const fired = (done: () => void) => () => {
@@ -167,7 +167,7 @@ export class Delivery implements RefHost {
       : clock.delay(timeoutMs, expire)
   }
 
-  /** Warns of a message that is too large and was dropped. The connection stays, for the other actors that use it. */
+  /** Warns that an oversized message was dropped. The connection stays open for other actors. */
   tooLarge(peer: Peer, name: string): string {
     const text = `message larger than ${formatBytes(this.#o.peers.limits.maxMessageBytes)}, dropped`
     this.oversized++
@@ -181,8 +181,8 @@ export class Delivery implements RefHost {
   ): void {
     const { sending } = this.#o.peers
     if (!sending.send(peer, frame)) {
-      const text = this.tooLarge(peer, 'an answer')
-      sending.send(peer, [FRAME.fail, frame[1], 'FAILED', `the answer is a ${text}`])
+      const text = this.tooLarge(peer, 'a response')
+      sending.send(peer, [FRAME.fail, frame[1], 'FAILED', `response: ${text}`])
     }
     this.#o.wake()
   }
@@ -268,11 +268,15 @@ export class Delivery implements RefHost {
 
   #refused(id: string, name: string, reply: Reply | undefined, from: Peer | Pid): void {
     this.unknown++
-    this.#complain(from, { to: id, message: name }, 'message that its actor does not know, dropped')
-    reply?.fail('REFUSED', `${id} does not know the message ${name}`)
+    this.#complain(
+      from,
+      { to: id, message: name },
+      'dropped message that its actor does not handle',
+    )
+    reply?.fail('REFUSED', `${id} does not handle the message ${name}`)
   }
 
-  /** Warns of messages from other processes, as often as `Complaints` allows. Logs those of this process at `debug`. */
+  /** Logs a rate-limited warning for a remote sender, and a debug line for a local one. */
   #complain(from: Peer | Pid, fields: object, text: string): void {
     if (typeof from === 'string') this.#o.log.debug({ from, ...fields }, text)
     else this.#o.complaints.warn(from.label, fields, text)
@@ -283,10 +287,10 @@ export class Delivery implements RefHost {
     if (!asked) return
     const checked = v.safeParse(asked.response, body)
     if (checked.success) asked.reply.answer(checked.output)
-    else asked.reply.fail('FAILED', `the answer has the wrong shape: ${problemIn(checked.issues)}`)
+    else asked.reply.fail('FAILED', `invalid response: ${problemIn(checked.issues)}`)
   }
 
-  /** Removes a question that `peer` answers; undefined if that process was not asked it. */
+  /** Removes the request that `peer` answers; undefined if it was not sent to that peer. */
   #take(peer: Peer, number: number): Asked | undefined {
     if (!peer.asks.delete(number)) return undefined
     const asked = this.#asked.get(number)
@@ -295,7 +299,7 @@ export class Delivery implements RefHost {
   }
 }
 
-/** A question that waits for its answer. It settles at most once, and for an actor only in one of its turns. */
+/** A pending request. It settles at most once, and for an actor only in one of its turns. */
 class Pending implements Reply {
   readonly promise: Promise<unknown>
   timer: Timer | undefined
@@ -312,7 +316,7 @@ class Pending implements Reply {
     })
   }
 
-  /** Whether the answer has come. For an actor, the promise settles in a later turn. */
+  /** Whether the response has arrived. For an actor, the promise settles in a later turn. */
   get done(): boolean {
     return this.#done
   }
@@ -323,8 +327,8 @@ class Pending implements Reply {
 
   fail(code: AskFailure, text: string): void {
     if (this.#done) return
-    // If two questions are asked at once, the second may fail while the first is awaited. Without this, Node would take
-    // it for an unhandled rejection.
+    // Of two concurrent requests, the second may fail while the first is awaited. Node must not
+    // treat that as an unhandled rejection.
     this.promise.catch(() => {})
     this.#settle(() => this.#reject(new AskError(code, text)))
   }
@@ -338,7 +342,7 @@ class Pending implements Reply {
   }
 }
 
-/** The reason that another process gives for a failed question. Any reason that it may not give counts as `FAILED`. */
+/** A peer may report only these two codes; any other becomes `FAILED`. */
 function failureOf(code: string): AskFailure {
   return code === 'NO_SUCH_ACTOR' || code === 'REFUSED' ? code : 'FAILED'
 }

@@ -1,5 +1,6 @@
-// Tells an actor when an actor that it is linked to ends. The end of an actor of another process is reported by that
-// process, or concluded from the loss of the connection. The actor may still live then, as with libprocess' links.
+// Notifies an actor when a linked actor terminates. A remote actor's termination is reported by its
+// process, or inferred from a lost connection; in that case it may still run, as with libprocess'
+// links.
 
 import type { LinkOptions } from '../actor.ts'
 import type { ExitReason } from '../mailbox.ts'
@@ -83,8 +84,8 @@ export class Links {
   }
 
   /**
-   * Whether an actor of a peer is still linked by another of the peer's addresses. The peer knows only one link for all
-   * of them, so it must not be told to forget that.
+   * Whether a peer's actor is still linked through another of the peer's addresses. The peer has
+   * one link for all of them, which must then stay.
    */
   #linkedByOtherName(peer: Peer, id: string): boolean {
     for (const address of peer.addresses) {
@@ -93,7 +94,7 @@ export class Links {
     return false
   }
 
-  /** A peer wants to be told when this process' actor `id` ends. */
+  /** A peer has linked to the local actor `id`. */
   watched(peer: Peer, id: string): void {
     const cell = this.#o.cell(id)
     if (!cell) {
@@ -131,7 +132,8 @@ export class Links {
 
   /** The connection to a peer is gone, or could not be made. This ends all links over it, in both directions. */
   lost(peer: Peer, reason: string): void {
-    // A process listens as long as it lives, so its actors are gone if nobody listens.
+    // A running process always listens, so a refused connection means that its actors no longer
+    // exist.
     const why = reason.startsWith(NOBODY_LISTENS) ? 'absent' : 'unreachable'
     for (const id of peer.watches) this.#o.cell(id)?.remoteWatchers?.delete(peer)
     peer.watches.clear()

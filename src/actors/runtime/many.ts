@@ -43,7 +43,7 @@ export class ManyRefs<E extends Entries> implements Refs<E> {
     const from = this.#from
     if (from?.ended) return
     const wire = this.#wire[name]
-    // The message is encoded before anybody is told, in case that fails.
+    // Encode first, so that nothing is sent if encoding fails.
     const body = this.#remote.length > 0 || this.#local.length > 1 ? encode(message) : undefined
     this.#local.forEach((target, i) => {
       // Actors share no objects, so all but the first get a copy.

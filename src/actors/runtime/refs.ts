@@ -20,7 +20,7 @@ export interface Target {
   served: Served | undefined
 }
 
-/** A question that waits for its answer. */
+/** A pending request. */
 export interface Waiting extends Reply {
   readonly promise: Promise<unknown>
 }
@@ -30,7 +30,7 @@ export interface RefHost {
   readonly peers: Peers
   local(target: Target, name: string, body: unknown, from: Pid, reply: Reply | undefined): void
   waiting(from: Cell | undefined): Waiting
-  /** Remembers a question to another process. Returns the question's number. */
+  /** Registers a request to another process, and returns its number. */
   asked(peer: Peer, reply: Reply, response: v.GenericSchema): number
   forget(number: number, address: Address): void
   /** Reports that a message to `peer` is too large to be sent. Returns the text for the sender's `AskError`. */
@@ -105,11 +105,13 @@ export class RemoteRef<E extends Entries> {
   readonly #host: RefHost
   /** The peer of the last message. It is used until it has ended; then it is looked up again. */
   #peer: Peer | undefined
-  /** The encoded beginning of the last message. It is used again, since messages of one name often come in a row. */
+  /**
+   * The encoded head of the last message, reused because messages of one name often come in a row.
+   */
   #head: Uint8Array | undefined
   #headKind: Kind | undefined
   #headName: keyof E | undefined
-  /** All encoded beginnings. Made when there are two. */
+  /** All encoded heads. Created once there are two. */
   #heads: { readonly tells: Heads<E>; readonly asks: Heads<E> } | undefined
 
   constructor(host: RefHost, definition: Protocol<E>, to: Pid, from: Cell | undefined) {
@@ -196,7 +198,7 @@ export class RemoteRef<E extends Entries> {
       const { wire } = this.#definition
       const from = this.#from?.id ?? ''
       head = encodeHead(kind === FRAME.tell ? 5 : 6, [kind, this.#id, from, wire[name]])
-      // Many references send only one kind of message, so the first beginning is not put into the tables.
+      // Many references send only one kind of message, so the first head does not create the maps.
       if (!isFirst) {
         const all = (this.#heads ??= { tells: new Map(), asks: new Map() })
         ;(kind === FRAME.tell ? all.tells : all.asks).set(name, head)

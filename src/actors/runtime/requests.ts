@@ -1,8 +1,8 @@
-// Serves HTTP requests ahead of all messages. A person, a health check or a load balancer waits for the answer, and requests are few. So
-// even a master with a backlog of a hundred thousand messages answers them at once.
+// Serves HTTP requests ahead of all messages: they are few, and a person, health check or load
+// balancer is waiting. So even a master with 100,000 queued messages responds immediately.
 //
-// Requests may overtake messages, since no order was ever promised between the two: they come over different connections. Two requests
-// are served in the order in which they came.
+// Requests may overtake messages, because they arrive over different connections and no order is
+// guaranteed. Among themselves they stay in arrival order.
 
 import { Fifo } from '../../base/fifo.ts'
 import type { Clock } from '../clock.ts'

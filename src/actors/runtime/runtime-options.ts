@@ -1,4 +1,4 @@
-// The options of a runtime. All that touches the world, such as time and network, is passed in.
+// The options of a runtime. All I/O, such as time and network, is injected.
 
 import type { Logger } from '../../base/log.ts'
 import type { Random } from '../../base/random.ts'
@@ -18,7 +18,7 @@ export interface RuntimeOptions {
   readonly transport: Transport
   readonly log: Logger
   readonly limits?: Partial<Limits>
-  /** Proves who this process is, and checks the proofs of others. Absent: no authentication. */
+  /** Absent: no authentication. */
   readonly authenticator?: Authenticator
   /** Encodes and checks messages within this process, too, so that no two actors can share an object. For tests. */
   readonly isolate?: boolean

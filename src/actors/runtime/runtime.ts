@@ -1,4 +1,4 @@
-// The runtime of one process: its actors, the order in which they are served, and the way to other processes.
+// The runtime of one process: its actors, their scheduling, and the connections to other processes.
 
 import type { Logger } from '../../base/log.ts'
 import type { Random } from '../../base/random.ts'
@@ -139,7 +139,7 @@ export class Runtime {
    */
   spawn(actor: Actor, id?: string, { record }: SpawnOptions = {}): Pid {
     const name = id ?? this.#generateId(actor.idPrefix)
-    if (this.#cells.has(name)) throw new Error(`an actor with the id '${name}' exists already`)
+    if (this.#cells.has(name)) throw new Error(`an actor with the id '${name}' already exists`)
     const self = pid(name, this.address)
     const cell = new Cell(name, self, actor, this.log, this.#cellHost)
     const context = new CellContext(cell, this.#contextHost)
@@ -153,8 +153,8 @@ export class Runtime {
   }
 
   /**
-   * Ends an actor of this process: at once, dropping what waits in its mailbox, or with `drain` after all of that has
-   * been served. The turn that is being served runs to its end. Does nothing if there is no such actor.
+   * Terminates a local actor: immediately, dropping its queued events, or with `drain` after them.
+   * The current turn completes. Does nothing if there is no such actor.
    */
   terminate(of: Pid, options: TerminateOptions = {}): void {
     const cell = this.#cells.get(idOf(of))
@@ -187,12 +187,12 @@ export class Runtime {
     })
   }
 
-  /** A typed address, for code that is no actor. `ask` gives an ordinary promise. */
+  /** A typed reference for code outside of actors. `ask` returns an ordinary promise. */
   ref<E extends Entries>(definition: Protocol<E>, to: Pid): Ref<E> {
     return this.#delivery.ref(definition, to, undefined)
   }
 
-  /** Typed addresses of many actors, for telling all of them the same. */
+  /** A typed reference for broadcasting to many actors. */
   refs<E extends Entries>(definition: Protocol<E>, to: readonly Pid[]): Refs<E> {
     return this.#delivery.refs(definition, to, undefined)
   }
@@ -228,29 +228,30 @@ export class Runtime {
       return withJsonp(request, await this.#router.answer(request))
     } catch (error) {
       // Only a built-in route can throw here. A failing actor answers its requests itself.
-      this.log.error({ error, path: request.path }, 'a request failed')
-      return text(500, 'The request failed inside the server; its log says why.\n')
+      this.log.error({ error, path: request.path }, 'failed to handle request')
+      return text(500, "Internal server error; see the server's log.\n")
     }
   }
 
-  /** The ids of all living actors. */
+  /** The ids of all running actors. */
   get actors(): readonly string[] {
     return [...this.#cells.keys()]
   }
 
-  /** How many links to actors of other processes there are, and how many questions to them are unanswered. */
+  /** The numbers of links and of pending requests to other processes. */
   get ties(): { readonly links: number; readonly questions: number } {
     return { links: this.#links.count, questions: this.#delivery.questions }
   }
 
   /**
-   * Principal that the process at an address has proved to be; undefined if it is not connected, or if proofs are not asked for.
+   * The authenticated principal of the process at an address; undefined if it is not connected, or
+   * authentication is disabled.
    */
   principalOf(address: Address): string | undefined {
     return this.#peers.find(address)?.principal
   }
 
-  /** Processes that were refused lately, because they did not prove who they are. */
+  /** Processes that recently failed to authenticate. */
   get refused(): readonly Refusal[] {
     return this.#refusals.list
   }
@@ -260,7 +261,7 @@ export class Runtime {
       this.metrics.gauge(`actors/dropped/${why}`, () => this.dropped[why], {
         name: 'actors/dropped',
         labels: { reason: why },
-        help: 'Messages of other processes that were dropped.',
+        help: 'Dropped messages from other processes.',
         counts: true,
       })
     }

@@ -29,11 +29,15 @@ const LOOK_EVERY = 16
  */
 const PAUSE_ABOVE = 50_000
 const RESUME_BELOW = 10_000
-/** When so many cells have been taken from the run queue, the free space at its front is given back. */
+/** The run queue is compacted after this many cells have been taken from it. */
 const MOVE_AT = 1_024
-/** After this many runs in a row that were cut short by continuations, the messages that were gathered are sent. */
+/**
+ * Queued messages are sent after this many consecutive runs that yielded to promise continuations.
+ */
 const MAX_UNSENT_RUNS = 32
-/** While incoming messages are unread, gathered messages are sent after this many events, or this many slices. */
+/**
+ * While incoming messages are unread, queued messages are sent after this many events or slices.
+ */
 const MAX_UNSENT_EVENTS = 256
 const MAX_UNSENT_SLICES = 4
 
@@ -51,7 +55,7 @@ export class Turns {
   #yielding = false
   /** Events served in this slice. */
   #served = 0
-  /** Pieces of work, and events, since gathered messages were sent. */
+  /** Runs and events since queued messages were last sent. */
   #unsentRuns = 0
   #unsentEvents = 0
   #paused = false
@@ -91,8 +95,8 @@ export class Turns {
   }
 
   /**
-   * A message has come. If nothing else is to be done it is read now: its objects then die young, and an answer leaves without another
-   * round of the event loop.
+   * A message has arrived. An idle process reads it immediately: its objects then die young, and
+   * the response leaves in the same iteration of the event loop.
    */
   arrived(): void {
     if (this.#working || this.#yielding) return
@@ -130,7 +134,7 @@ export class Turns {
     if (!this.#yielding) {
       this.#slice.begin()
       this.#serve()
-      // One message is read in each slice, however much the actors of this process have to say to each other.
+      // Each slice reads at least one message, however busy the local actors are.
       if (isNewSlice) inbox.next()
       while (inbox.unread > 0 && this.#isFree) inbox.next()
       this.#slice.end()
@@ -157,7 +161,7 @@ export class Turns {
    */
   #gathers(isOver: boolean): boolean {
     const { inbox, sending } = this.#peers
-    // Messages of a turn's continuations go out together with the turn's own. The continuations run at once.
+    // A turn's continuations run next, so their messages are batched with the turn's own.
     if (this.#yielding && !isOver) return this.#unsentRuns < MAX_UNSENT_RUNS
     return (
       inbox.unread > 0 &&

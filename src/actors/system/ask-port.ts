@@ -18,7 +18,7 @@ export interface Page {
   readonly client: string
 }
 
-/** The status with which a page answers; its body is not read. Rejects if nothing answers before `signal` is aborted. */
+/** Resolves to the response status, without reading the body. Rejects if `signal` aborts first. */
 export const statusOf = async (page: Page, signal: AbortSignal, socket?: Duplex): Promise<number> =>
   (await replyOf(page, signal, { socket, bytes: 0 })).status
 
@@ -28,7 +28,7 @@ export interface Reply {
   readonly body: string
 }
 
-/** The response of a page, with at most the first `bytes` bytes of its body. Otherwise as `statusOf`. */
+/** Like `probeStatus`, with at most the first `bytes` bytes of the body. */
 export function replyOf(
   { scheme, host, port, path, client }: Page,
   signal: AbortSignal,
@@ -78,7 +78,7 @@ export function replyOf(
   })
 }
 
-/** Whether a port takes connections. */
+/** Whether a port accepts connections. */
 export function connects(
   { host, port }: Pick<Page, 'host' | 'port'>,
   signal: AbortSignal,

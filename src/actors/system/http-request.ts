@@ -16,8 +16,8 @@ const REQUEST_LIMIT_MS = 120_000
 const STREAM = /^application\/(recordio|x-tar)\b/i
 const NO_BYTES = new Uint8Array()
 
-const TOO_SLOW = text(408, 'The request did not come in time.\n')
-const BUSY = text(503, 'Too many large requests at once; try again.\n')
+const TOO_SLOW = text(408, 'Timed out while reading the request body.\n')
+const BUSY = text(503, 'Too many concurrent large requests; retry later.\n')
 const NO_ROOM: HttpResponse = { ...BUSY, headers: { ...BUSY.headers, 'retry-after': '1' } }
 
 /** Counts the bytes that the body of one request takes. */
@@ -106,7 +106,7 @@ async function inflate(body: Uint8Array): Promise<Uint8Array | 'invalid' | 'too 
   })
 }
 
-/** The memory that each piece takes beside its bytes. It is counted, since a client may send very small pieces. */
+/** Memory overhead per chunk. It is counted because a client may send tiny chunks. */
 const PIECE_BYTES = 200
 
 /** Resolves to the whole body, or to the reason for refusing it. Rejects if the client disconnects before the end. */

@@ -15,8 +15,9 @@ import { LostClients } from './lost-clients.ts'
 import { accepted } from './system-clock.ts'
 
 /**
- * Long answers leave in portions of this size, and one portion in each round of the event loop. The kernel copies all that is written:
- * without portions, twenty dashboards that fetch the state of a large cluster at once would delay a health check by a tenth of a second.
+ * Large responses are written in portions of this size, one per iteration of the event loop. The
+ * kernel copies every write: otherwise twenty dashboards fetching a large cluster's state would
+ * delay a health check by 100 ms.
  */
 const PORTION_BYTES = 512 * 1024
 /** A client that reads nothing of its response for this long is disconnected. */
@@ -29,19 +30,19 @@ const HEAD_LIMIT_MS = 10_000
 /** How often the server looks for clients that take longer. */
 const CHECK_INTERVAL_MS = 2_000
 /**
- * After so much silence on a connection, TCP probes whether the client is still there; one that vanished is noticed ten
- * seconds later. Some answers take as long as a task runs, and nothing else would notice that their client is gone.
+ * TCP keep-alive probes start after this idle time, and detect a vanished client ten seconds later.
+ * Some responses last as long as a task runs, and nothing else would detect it.
  */
 const PROBE_AFTER_MS = 60_000
 /**
- * At most this many requests of one connection may wait for their answers. With more, the connection is closed. Schedulers acknowledge
- * updates without waiting for the answers, and thousands of tasks may end at once.
+ * A connection with more pending requests is closed. Schedulers pipeline their acknowledgements,
+ * and thousands of tasks may finish together.
  */
 const MAX_PIPELINED = 10_000
-/** The most connections of one host, and of all hosts. WebSockets of other processes do not count. */
+/** Connection limits per host and in total. WebSockets of other processes do not count. */
 const MAX_CONNECTIONS_PER_HOST = 5_000
 const MAX_CONNECTIONS = 10_000
-/** The most bytes that the bodies of all unanswered requests may take. Requests above that are answered 503. */
+/** Maximum total size of the bodies of pending requests. Further requests get status 503. */
 const MAX_BODIES_BYTES = 256 * 1024 * 1024
 
 export interface HttpServerOptions {
@@ -100,7 +101,7 @@ export class HttpServer {
       void this.#serve(request, response)
     })
     this.#server.on('connection', socket => {
-      // The connection is known already if its client wanted to change the protocol.
+      // A connection whose upgrade was declined is already counted.
       if (this.#leave.has(socket)) return
       accepted()
       const leave = this.#connections.enter(socket.remoteAddress ?? '')
@@ -143,14 +144,14 @@ export class HttpServer {
     gauge(
       'connections_refused',
       () => this.#connections.refused,
-      'HTTP connections that were refused, since there were too many.',
+      'HTTP connections refused because of the connection limit.',
       true,
     )
-    gauge('body_bytes', () => this.#bodies.bytes, 'The size of the requests that are being read.')
+    gauge('body_bytes', () => this.#bodies.bytes, 'Size of the request bodies being read.')
     gauge(
       'bodies_refused',
       () => this.#bodies.refused,
-      'Requests that were refused, since too much was being read.',
+      'Requests refused because of the limit on the total size of bodies.',
       true,
     )
   }

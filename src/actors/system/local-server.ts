@@ -1,4 +1,4 @@
-// A Unix socket at which programs of this machine reach a server.
+// A Unix socket for local clients of a server.
 
 import { chmod, lstat, unlink } from 'node:fs/promises'
 import { connect, createServer, type Socket } from 'node:net'
@@ -10,8 +10,8 @@ export interface LocalServer {
 }
 
 /**
- * Listens at `path` for every user of the machine. A socket that an earlier process left there is replaced. Rejects with a `UserError`
- * if anything else is there, or the socket of a process that lives.
+ * Listens at `path`, accessible to all local users. Replaces a stale socket. Rejects with a
+ * `UserError` if the path is another kind of file, or a socket in use.
  */
 export async function listenLocally(
   path: string,
@@ -34,7 +34,10 @@ async function makeRoom(path: string): Promise<void> {
   const there = await lstat(path).catch(() => undefined)
   if (!there) return
   if (!there.isSocket()) {
-    throw new UserError('invalid_value', `Cannot listen at '${path}': there is a file already.`)
+    throw new UserError(
+      'invalid_value',
+      `Cannot listen at '${path}': the file exists and is not a socket.`,
+    )
   }
   if (await answers(path)) {
     throw new UserError('address_in_use', `Another process listens at '${path}'.`)

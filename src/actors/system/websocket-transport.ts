@@ -20,7 +20,10 @@ const SUBPROTOCOL = 'mesos-ts.1'
 /** How long a closing handshake may take before the socket is dropped. */
 const CLOSE_LIMIT_MS = 500
 const DIAL_LIMIT_MS = 10_000
-/** How many bytes a process may send before it is accepted, so that strangers take little memory. */
+/**
+ * Limit on the bytes received during the handshake, so that unauthenticated peers take little
+ * memory.
+ */
 const MAX_GREETING_BYTES = 64 * 1024
 /** RFC 6455 allows 123 bytes of reason. */
 const MAX_REASON_BYTES = 123
@@ -65,7 +68,7 @@ export class WebSocketTransport implements Transport {
       })
     } catch {
       // The address is neither a name nor an IP address, such as 1.2.3.4.5:80.
-      setImmediate(() => events.closed(`${address} cannot be the address of a process`))
+      setImmediate(() => events.closed(`invalid address ${address}`))
       return
     }
     const stranger = new Stranger(ws)
@@ -118,13 +121,13 @@ export class WebSocketTransport implements Transport {
     })
     ws.on('message', (data, isBinary) => {
       if (isBinary) return events.message(data as Buffer)
-      failure ??= 'a text message'
+      failure ??= 'received a text message'
       cutOff ??= 'malformed'
       ws.close(1003, 'binary messages only')
     })
     ws.on('close', (code, reason) => {
       this.#sockets.delete(ws)
-      if (stranger.wasCutOff) return events.closed('its greeting is too large', 'greeting')
+      if (stranger.wasCutOff) return events.closed("the peer's greeting is too large", 'greeting')
       const how = code === NO_CLOSE_FRAME ? BROKEN : `closed with code ${code}`
       events.closed(failure ?? (reason.length > 0 ? reason.toString() : how), cutOff)
     })
@@ -199,7 +202,7 @@ class WebSocketChannel implements Channel {
   }
 }
 
-/** Counts the bytes of a process that is not accepted yet. With too many, the connection is ended. */
+/** Counts the bytes received during the handshake, and aborts the connection above the limit. */
 class Stranger {
   readonly #ws: WebSocket
   #socket: Duplex | undefined
@@ -244,7 +247,7 @@ function refuse(socket: Duplex, status: string): void {
   socket.end(`HTTP/1.1 ${status}\r\nconnection: close\r\ncontent-length: 0\r\n\r\n`)
 }
 
-/** Whether an error says that nobody listens at the address; if a name has several addresses, at none of them. */
+/** Whether the connection was refused; for a name with several addresses, at all of them. */
 function isRefusal(error: NodeJS.ErrnoException): boolean {
   const all = error instanceof AggregateError ? (error.errors as NodeJS.ErrnoException[]) : [error]
   return all.every(({ code }) => code === 'ECONNREFUSED')

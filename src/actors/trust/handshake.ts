@@ -1,4 +1,4 @@
-// How a connection begins: each side says who it is and, if a secret is set, proves it before it is told anything.
+// The handshake: each side identifies itself and, if a secret is set, authenticates before any message is sent.
 //
 //     without a secret                 with one
 //     dialler   hello     ->           dialler   hello, nonce               ->
@@ -6,9 +6,9 @@
 //                                                proof                      ->
 //                                                <-  hello, proof                acceptor
 //
-// The dialler proves itself first, so that a stranger who dials gets no proof that he could try secrets on. A side with
-// an authenticator never goes on without a proof, whatever the other side offers, so no attacker can talk it out of
-// that. There are no sockets and no timers here.
+// The dialler proves itself first, so that an attacker who dials gets no proof to test guessed secrets against. A side with
+// an authenticator never goes on without a proof, whatever the other side offers, which prevents downgrade
+// attacks. There are no sockets and no timers here.
 
 import type { Authenticator, Claims, Exchange } from '../authenticator.ts'
 import type { Address } from '../pid.ts'
@@ -19,8 +19,8 @@ export type Step =
   /** Send this frame. The other side has to answer it. */
   | { readonly send: Frame }
   /**
-   * Accept the other side. `principal` says who it has proved to be; undefined if proofs are not asked for. `isByOldSecret`: as in
-   * `Authenticator`.
+   * Accept the other side. `principal` is undefined if authentication is disabled. `isByOldSecret`:
+   * see `Authenticator`.
    */
   | {
       readonly greeted: Hello
@@ -40,9 +40,9 @@ export interface HandshakeOptions {
 
 // These texts are sent as the reason of a closed WebSocket, which has at most 123 bytes.
 export const NEEDS_SECRET =
-  'it must prove who it is: start both with the same --cluster_secret (MESOS_CLUSTER_SECRET)'
+  'authentication required: start both with the same --cluster_secret (MESOS_CLUSTER_SECRET)'
 export const WRONG_SECRET =
-  'its proof is wrong: --cluster_secret (MESOS_CLUSTER_SECRET) differs between the two'
+  'authentication failed: --cluster_secret (MESOS_CLUSTER_SECRET) differs between the two processes'
 
 const unproved = (refused: string): Step => ({ refused, unproved: true })
 
@@ -58,7 +58,7 @@ export class Handshake {
     this.#authenticator = options.authenticator?.connect?.() ?? options.authenticator
   }
 
-  /** The address that the other side claims to have, proved or not. */
+  /** The address that the other side claims, authenticated or not. */
   get claimed(): Address | undefined {
     return this.#claimed
   }
@@ -150,19 +150,19 @@ export class Handshake {
     return { greeted: hello, principal: hello.auth!.principal, isByOldSecret }
   }
 
-  /** Refuses a greeting with which there can be no connection; undefined if there can. */
+  /** Refuses an incompatible greeting; undefined if it is acceptable. */
   #problem(hello: Hello): Step | undefined {
     const { address, incarnation } = this.#o
     const authenticator = this.#authenticator
     const refuse = (refused: string): Step => ({ refused, unproved: false })
     if (hello.version !== WIRE_VERSION) {
-      return refuse(`wire version ${hello.version} is not ours, ${WIRE_VERSION}`)
+      return refuse(`unsupported wire version ${hello.version}; expected ${WIRE_VERSION}`)
     }
-    // Every process that dials is told this one's incarnation, so a greeting with the same incarnation may be a
-    // stranger's. Messages over such a connection would pass for those of this process' own actors. This also refuses a
-    // process that dials itself by another name: it has to use its own address.
+    // Every dialler learns this process' incarnation, so an attacker could replay it, and its
+    // messages would pass for those of local actors. This also refuses a process that dials itself
+    // under another name.
     if (hello.incarnation === incarnation || hello.address === address) {
-      return refuse(`it calls itself ${hello.address}, which is this very process`)
+      return refuse(`the peer claims the identity of this process, at ${hello.address}`)
     }
     if (authenticator && hello.auth?.scheme !== authenticator.scheme) return unproved(NEEDS_SECRET)
     return undefined

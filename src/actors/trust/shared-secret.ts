@@ -18,7 +18,7 @@ export const MEMBER = 'cluster'
 const NONCE_BYTES = 32
 const KEY_BYTES = 32
 
-/** Returns random bytes that nobody can foresee. In a real process they must come from the system. */
+/** Returns unpredictable bytes. In a real process they must come from the operating system. */
 export type Entropy = (count: number) => Uint8Array
 
 /** The principal of an executor. */
@@ -69,7 +69,7 @@ export function operatorCheck(
 export interface MemberOptions {
   /** The previous secret. Processes that know only the previous secret are accepted, and it is used to dial them. */
   readonly old?: string | undefined
-  /** Tokens by which a principal is accepted although they were made of an earlier secret. */
+  /** A principal's tokens that stay valid although they were derived from an earlier secret. */
   readonly tokens?: (principal: string) => readonly string[]
 }
 
@@ -83,7 +83,7 @@ export function memberAuthenticator(
   for (const each of secrets) {
     const problem = secretProblem(each)
     if (problem !== undefined) {
-      throw new UserError('invalid_value', `The cluster secret: ${problem}.`)
+      throw new UserError('invalid_value', `The cluster secret is ${problem}.`)
     }
   }
   const own = secrets.map(each => deriveKey(each, MEMBER))
@@ -108,7 +108,10 @@ export function memberAuthenticator(
 export function tokenAuthenticator(token: string, entropy: Entropy): Authenticator {
   const parsed = parseToken(token)
   if (!parsed) {
-    throw new UserError('invalid_value', 'The authentication token is not one that an agent made.')
+    throw new UserError(
+      'invalid_value',
+      'The authentication token is malformed; it must be issued by an agent.',
+    )
   }
   const { principal, key } = parsed
   return authenticator(principal, entropy, (others, claims) =>
@@ -127,7 +130,7 @@ function parseToken(
     : { principal, key }
 }
 
-/** Returns the keys by which another process may prove itself; none to refuse that process. */
+/** Returns the keys with which another process may authenticate; none to refuse it. */
 type KeysFor = (others: Role, claims: Claims) => readonly Uint8Array[]
 
 interface Several {

@@ -1,4 +1,4 @@
-// The flags by which commands get the secret that all processes of their cluster share, and the previous secret.
+// The flags for the cluster secret and for the previous secret.
 
 import { flag } from '../../base/flag.ts'
 import { MIN_SECRET_LENGTH, secretProblem } from './secret-rule.ts'
@@ -8,8 +8,8 @@ export const trustFlags = {
   cluster_secret: flag.string({
     group: 'Trust',
     secret: true,
-    help: 'Secret that all processes of the cluster share. With it, each has to prove to the other that it knows it before either is heard. Best in a file that only its owner can read.',
-    expected: `at least ${MIN_SECRET_LENGTH} characters, as 'openssl rand -hex 32' makes them`,
+    help: 'Secret shared by all processes of the cluster. If set, processes must authenticate each other with it. Store it in a file that only its owner can read.',
+    expected: `at least ${MIN_SECRET_LENGTH} characters, such as the output of 'openssl rand -hex 32'`,
     example: 'file:///etc/mesos/secret',
     validate: secretProblem,
   }),
@@ -21,7 +21,7 @@ export const processTrustFlags = {
   old_cluster_secret: flag.string({
     group: 'Trust',
     secret: true,
-    help: 'The secret before --cluster_secret, while the cluster changes from one to the other: processes that know only the old one are believed as well. docs/operating/security.md has the steps.',
+    help: 'Previous value of --cluster_secret, still accepted while the secret is rotated. See docs/operating/security.md.',
     expected: `at least ${MIN_SECRET_LENGTH} characters, the earlier value of --cluster_secret`,
     example: 'file:///etc/mesos/secret.old',
     validate: secretProblem,

@@ -16,7 +16,7 @@ export const FRAME = {
   reply: 3,
   /** [fail, number, code, text] */
   fail: 4,
-  /** [link, id]: asks to be told when that actor of the receiver ends */
+  /** [link, id]: requests an `exited` frame when that actor of the receiver terminates */
   link: 5,
   /** [unlink, id] */
   unlink: 6,
@@ -31,12 +31,13 @@ export const FRAME = {
   challenge: 10,
   proof: 11,
   /**
-   * [again, body]: a tell with the same beginning as the last tell in the message; `decodeFrames` restores the beginning
+   * [again, body]: a tell with the same head as the previous tell of the message; see
+   * `decodeFrames`
    */
   again: 12,
 } as const
 
-/** The version of this format. Since version 2 a tell may leave out its beginning (`FRAME.again`). */
+/** Since version 2 a tell may omit its head (`FRAME.again`). */
 export const WIRE_VERSION = 2
 
 /** A greeting: the first frame of each side, in a message of its own. It says who that side is. */
@@ -50,7 +51,7 @@ export interface Hello {
   readonly version: number
   /** Optional features of the format that the process knows. They are used if both sides know them. */
   readonly features: readonly string[]
-  /** Present if the process proves who it is, and asks the other side for a proof; see trust/handshake.ts. */
+  /** Present if the process requires authentication; see trust/handshake.ts. */
   readonly auth?:
     | {
         readonly scheme: string
@@ -145,8 +146,8 @@ export interface Checked {
 }
 
 /**
- * Checks the frames of a decoded message, without their bodies, which are checked by the schemas of their protocols. A
- * malformed frame does not affect the others. Throws `MalformedError` if the message is no list.
+ * Validates the frames of a decoded message; their protocols validate the bodies. A malformed frame
+ * does not affect the others. Throws `MalformedError` if the message is not a list.
  */
 export function checkMessage(message: unknown): Checked {
   if (!Array.isArray(message)) throw new MalformedError('a message must be a list of frames')
@@ -191,7 +192,6 @@ function hasOutline(f: unknown): boolean {
 function describe(frame: unknown): string {
   if (!Array.isArray(frame))
     return `a frame must be a list, not ${frame === null ? 'null' : typeof frame}`
-  const kind =
-    typeof frame[0] === 'number' ? `kind ${frame[0]}` : `a kind of type ${typeof frame[0]}`
-  return `no frame of ${kind} has these ${frame.length} members`
+  const kind = typeof frame[0] === 'number' ? `kind ${frame[0]}` : `kind of type ${typeof frame[0]}`
+  return `invalid frame of ${kind} with ${frame.length} members`
 }

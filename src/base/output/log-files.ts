@@ -106,9 +106,9 @@ class RotatedFile {
       this.#release()
       this.#restsUntilMs = now() + PAUSE_MS
       if (this.#isIll) return
-      // Set first: `complain` may write to this log, and that line must be dropped.
+      // Set first: `onError` may write to this log, and that line must be dropped.
       this.#isIll = true
-      complain(`the log cannot be written to ${path}, which is tried again: ${messageOf(error)}`)
+      complain(`failed to write the log to ${path}, will retry: ${messageOf(error)}`)
     }
   }
 

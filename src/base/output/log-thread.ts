@@ -32,7 +32,7 @@ export class LogThread {
   #hasEnded = false
   /** Number of lines that were lost since the last line that was queued. */
   #missing = 0
-  /** All lines that were lost because the disk did not take them in time, or the thread has ended. */
+  /** All lines dropped because the disk was too slow or the thread had exited. */
   lost = 0
 
   constructor({ files, program, complain, queueBytes = QUEUE_BYTES }: LogThreadOptions) {
@@ -43,7 +43,7 @@ export class LogThread {
     worker.on('message', complain)
     worker.on('error', ({ message }) => {
       this.#hasEnded = true
-      complain(`no more of the log is written to ${files.directory}: ${message}`)
+      complain(`stopped writing the log to ${files.directory}: ${message}`)
     })
     worker.unref()
   }
@@ -54,15 +54,13 @@ export class LogThread {
       return
     }
     if (this.#missing > 0) {
-      const gap = `(${this.#missing} lines were lost: the disk did not take them in time)\n`
+      const gap = `(${this.#missing} lines were lost: the disk was too slow)\n`
       if (this.#put(gap, 'error')) this.#missing = 0
     }
     if (this.#missing === 0 && this.#put(line, level)) return
     this.lost++
     if (this.#missing++ === 0) {
-      this.#complain(
-        'the disk of --log_dir does not take the log in time, and lines are left out there',
-      )
+      this.#complain('the disk of --log_dir is too slow; dropping lines from the log files')
     }
   }
 

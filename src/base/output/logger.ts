@@ -1,5 +1,5 @@
-// The log of a real process: lines of text for people, or pino's JSON for machines. Each record is written to
-// standard error before the call returns.
+// The logger of a real process: text lines or pino's JSON. Each record is written to standard error
+// before the call returns.
 
 import { writeSync } from 'node:fs'
 import { type Logger as Pino, pino, stdSerializers } from 'pino'
@@ -16,7 +16,7 @@ import {
 import { fieldText, headText, recordText } from '../log-text.ts'
 import { wallClock } from './wall-clock.ts'
 
-/** Takes the lines. Each ends with a newline. */
+/** Receives log lines, each with its newline. */
 export interface LogDestination {
   write(line: string): void
 }
@@ -170,7 +170,7 @@ export class PipeDestination implements LogDestination {
   write(line: string): void {
     const lost = this.#lost
     if (lost > 0) {
-      const gap = `${this.#broken ? '\n' : ''}(${lost} lines were lost: nobody read them)\n`
+      const gap = `${this.#broken ? '\n' : ''}(${lost} lines were lost: standard error was not read)\n`
       if (this.#put(gap, 0) !== 'written') return void this.#lost++
       this.#lost = 0
       this.#broken = false
