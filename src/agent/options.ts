@@ -19,7 +19,7 @@ import { type AgentFlags, agentFlags } from './flags.ts'
 import { agentResources, type Machine } from './machine/default-resources.ts'
 import type { AgentSetup, AgentWorld } from './context.ts'
 
-/** The options that come from the machine and the process, not from flags. */
+/** The options that come from the host and the process, not from flags. */
 export interface AgentProcess extends AgentWorld {
   readonly masters: Masters
   /** The address by which others reach the agent's process. */
@@ -28,7 +28,7 @@ export interface AgentProcess extends AgentWorld {
   readonly workDir: string
   readonly runtimeDir: string
   readonly machine: Machine
-  /** Measures the machine again: its resources may grow or shrink while the agent runs. */
+  /** Measures the host again: its resources may grow or shrink while the agent runs. */
   readonly look?: () => Promise<Machine>
   readonly version: string
   /** The content of the file of `--jwt_secret_key`. */

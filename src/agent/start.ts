@@ -134,7 +134,7 @@ function usableGpus(flags: AgentFlags): Gpus | undefined {
   )
 }
 
-/** The agent's interfaces to this machine, and the launcher that starts containers. */
+/** The agent's interfaces to this host, and the launcher that starts containers. */
 async function systemWorld(
   { runtime, log, flags, workDir, runtimeDir, env }: StartAgentOptions,
   machine: Machine,

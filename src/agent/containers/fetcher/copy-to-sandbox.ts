@@ -69,14 +69,12 @@ const resolveInSandbox = ({ entries }: Destination, name: string): string =>
   Buffer.from(entries.resolve(Buffer.from(name).toString('latin1')), 'latin1').toString()
 
 /** Whether a file is a zip archive. Its first bytes take precedence over its name. A zip archive may have a program in front. */
-async function isZip(file: string, packing: 'tar' | 'zip'): Promise<boolean> {
+async function isZip(file: string, format: 'tar' | 'zip'): Promise<boolean> {
   const opened = await open(file, 'r')
   try {
     const { buffer, bytesRead } = await opened.read(Buffer.alloc(512), 0, 512, 0)
     const first = buffer.toString('latin1', 0, bytesRead)
-    return packing === 'tar'
-      ? /^PK(\x03\x04|\x05\x06)/.test(first)
-      : !first.startsWith('ustar', 257)
+    return format === 'tar' ? /^PK(\x03\x04|\x05\x06)/.test(first) : !first.startsWith('ustar', 257)
   } finally {
     await opened.close()
   }
@@ -123,7 +121,7 @@ async function gunzip(
 
 const TAR = ['tar', ...EXTRACT, '--no-same-owner'] as const
 
-/** Starts programs that unpack, in the sandbox and under the task's account. */
+/** Starts programs that unpack, in the sandbox and under the task's user. */
 const spawnInSandbox =
   ({ sandbox, account, stop }: Destination): SpawnCommand =>
   (program, args) =>

@@ -22,7 +22,7 @@ export interface DownloadOptions {
   readonly stallMs: number
 }
 
-/** Options to run a program under the task's account, without the agent's environment. */
+/** Options to run a program under the task's user, without the agent's environment. */
 export const asAccount = (account: Account | undefined) => ({
   ...(account && { uid: account.uid, gid: account.gid }),
   env: { LC_ALL: 'C', PATH: '/usr/bin:/bin' },
@@ -77,7 +77,7 @@ export async function download(
 }
 
 /**
- * Reads a local file with cat(1) under the task's account, which may have fewer rights than the agent. Node would give cat only the
+ * Reads a local file with cat(1) under the task's user, which may have fewer rights than the agent. Node would give cat only the
  * account's primary group; setpriv(1) gives it all of the account's groups.
  */
 function readLocalFile(path: string, account: Account | undefined, signal: AbortSignal): Readable {

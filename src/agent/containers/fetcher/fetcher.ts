@@ -43,7 +43,7 @@ export interface FetchRequest {
 
 /** Maximum number of files that one command may extract. */
 const MAX_ENTRIES = 1_000_000
-/** Other accounts can pass through the directory, but cannot list it. */
+/** Other users can pass through the directory, but cannot list it. */
 const TRAVERSE_ONLY_MODE = 0o711
 
 interface CacheEntry {

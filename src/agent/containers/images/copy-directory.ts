@@ -6,7 +6,7 @@ import type { Overlay } from '../spec/container.ts'
 
 // Arguments: rootfs, path, target, and for overlayfs its directory and options. Links in the path
 // are not followed, since they could lead out of the image. Files lose their setuid and setgid
-// bits and their capabilities, since accounts of the machine may reach a volume.
+// bits and their capabilities, since accounts of the host may reach a volume.
 const SCRIPT = `
 if [ "$4" ]; then
   cd -P "$4" && LIBMOUNT_FORCE_MOUNT2=always "$0" -c -t overlay -o "$5" overlay "$1" || exit

@@ -1,10 +1,11 @@
-// Makes a root file system by copying an image's layers on top of each other, for machines without overlayfs.
+// Creates a root file system by copying an image's layers on top of each other, for hosts without overlayfs.
 //
-// A layer may have a directory where the layer below has a link, which could lead anywhere on the machine. So whatever is in the way of a
+// A layer may have a directory where the layer below has a link, which could lead anywhere on the host. So whatever is in the way of a
 // layer is moved aside first, and cp(1) then writes only into real directories. This is safe because no other process writes to the
 // target in the meantime.
 
 import { lstat, mkdir, readdir, rename } from 'node:fs/promises'
+import { codeOf } from '../../../base/errors.ts'
 import { run } from '../../machine/processes/run-program.ts'
 import type { TreeLayer } from './merged-tree.ts'
 
@@ -48,7 +49,7 @@ async function kindOf(path: Buffer): Promise<'directory' | 'other' | undefined> 
   try {
     return (await lstat(path)).isDirectory() ? 'directory' : 'other'
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined
+    if (codeOf(error) === 'ENOENT') return undefined
     throw error
   }
 }

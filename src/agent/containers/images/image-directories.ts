@@ -71,7 +71,7 @@ async function missingDirectory(tree: MergedTree, directory: string): Promise<st
 }
 
 /**
- * Makes directories below `target`, or changes those that are there. No other process writes to `target` in the meantime. A link of the
+ * Creates directories below `target`, or changes those that are there. No other process writes to `target` in the meantime. A link of the
  * image is never followed, since all parents of a directory are in the list.
  */
 export async function createDirectories(

@@ -21,7 +21,7 @@ const OPAQUE = '.wh..wh..opq'
 const AUFS_PREFIX = '.wh..wh.'
 
 const OPAQUE_XATTR = 'trusted.overlay.opaque'
-/** Attributes that an image may set. Others control the machine: `trusted.overlay.` tells overlayfs what to show. */
+/** Attributes that an image may set. Others control the host: `trusted.overlay.` tells overlayfs what to show. */
 const XATTRS = /^(user\.|security\.capability$)/
 
 export interface LayerLimits {
@@ -29,7 +29,7 @@ export interface LayerLimits {
   readonly bytes: number
 }
 
-/** How an unpacked layer marks removed files: as overlayfs does, or only by the lists in `Marks`. */
+/** How an unpacked layer marks removed files: as overlayfs does, or only by the lists in `LayerMarks`. */
 export type MarkStyle = 'overlay' | 'list'
 
 /** What a layer changes in lower layers, as lists of paths (latin1: one character per byte). */

@@ -25,7 +25,7 @@ export class Links {
 
   /**
    * Returns the same path without links and dots. With `stays` 'in root' there is nothing above the root, as in a file system: `/..` is
-   * `/`. With 'below', an absolute link or a link that leads above the root yields `Astray`.
+   * `/`. With 'below', an absolute link or a link that leads above the root yields `UnresolvedLink`.
    */
   follow(path: string, stays: 'in root' | 'below'): string | UnresolvedLink {
     const left = path.split('/').toReversed()

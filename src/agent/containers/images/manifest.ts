@@ -150,7 +150,7 @@ export interface ManifestWalk {
   readonly layer: (descriptor: Descriptor) => string
 }
 
-/** Follows indices to the manifest for this machine, and reads it. */
+/** Follows indices to the manifest for this host, and reads it. */
 export async function followManifests(walk: ManifestWalk): Promise<Manifest> {
   const { reference, architecture, get, layer } = walk
   let { first: text, name } = walk

@@ -4,6 +4,7 @@
 
 import type { Stats } from 'node:fs'
 import { lstat, readlink } from 'node:fs/promises'
+import { codeOf } from '../../../base/errors.ts'
 import type { LayerMarks } from './layer-entries.ts'
 
 export interface TreeLayer extends LayerMarks {
@@ -90,7 +91,7 @@ async function statInLayer(layer: Layer, path: string): Promise<Stats | 'hidden'
 }
 
 function ifMissing(error: unknown): undefined {
-  if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error
+  if (codeOf(error) !== 'ENOENT') throw error
 }
 
 /** Whether a layer hides this path in lower layers, by a whiteout or an opaque directory. */

@@ -56,7 +56,7 @@ export function resolveRemote({ name, tag, digest }: Reference, registry: string
 
 export const isHub = (host: string): boolean => HUB_NAMES.has(host)
 
-/** As with Docker, only registries on this machine are used without TLS. */
+/** As with Docker, only registries on this host are used without TLS. */
 function urlOf(host: string): URL {
   if (isHub(host)) return new URL(DOCKER_HUB)
   const isLocal = /^(?:localhost|127(?:\.\d{1,3}){3})(?::|$)/.test(host)

@@ -39,7 +39,7 @@ const ARCHITECTURES: Readonly<Record<string, string>> = {
   s390x: 's390x',
 }
 
-/** Undefined if the agent uses no images and an earlier one left none. Rejects with a `UserError` if the machine lacks something. */
+/** Undefined if the agent uses no images and an earlier one left none. Rejects with a `UserError` if the host lacks something. */
 export async function startProvisioner({
   flags,
   workDir,

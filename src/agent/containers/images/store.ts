@@ -33,7 +33,7 @@ import { unpackLayer } from './unpack.ts'
 /** Limits for one layer: above any useful image, and small enough for a disk. */
 const LIMITS: LayerLimits = { entries: 500_000, bytes: 32 * 2 ** 30 }
 
-/** How many layers are unpacked at a time. Each needs a process, and more would not be faster. */
+/** How many layers are unpacked concurrently. Each needs a process, and more would not be faster. */
 const MAX_UNPACKING = 4
 
 const text = v.string()
@@ -206,7 +206,7 @@ export class ImageStore {
     }
   }
 
-  /** Removes all images except `kept`, and removes layers that no image and no container needs. Resolves with the number of removed layers. */
+  /** Removes all images except `retained`, and removes layers that no image and no container needs. Resolves with the number of removed layers. */
   async prune(retained: ReadonlySet<string>): Promise<number> {
     const removed = this.images.filter(({ name }) => !retained.has(name))
     for (const { name } of removed) this.#images.delete(name)

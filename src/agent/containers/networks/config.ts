@@ -82,7 +82,7 @@ export function isAtLeast(version: string, requested: string): boolean {
   return true
 }
 
-/** Whether one of the network's plugins maps ports of the machine to containers. */
+/** Whether one of the network's plugins maps ports of the host to containers. */
 export function mapsPorts({ plugins }: NetworkConfig): boolean {
   return plugins.some(
     // Mesos' own plugin reads the port mappings from `args`, and declares no capability.

@@ -15,7 +15,7 @@ export interface CniIsolatorOptions {
   readonly store: Pick<NetworkStore, 'path'>
   /** Path of nsenter(1). */
   readonly nsenter: string
-  /** Resolves the links in a path of the machine. Undefined if there is no such file. */
+  /** Resolves the links in a path of the host. Undefined if there is no such file. */
   readonly realPath: (path: string) => string | undefined
   /** Reads /proc/<pid>/net/dev. Undefined without `--network_cni_metrics`. */
   readonly interfacesOf: ((pid: number) => string) | undefined
@@ -42,12 +42,12 @@ export function cniIsolator(options: CniIsolatorOptions): Isolator {
       entrance: [nsenter, `--net=${store.path(id, 'ns')}`, `--uts=${store.path(id, 'uts')}`, '--'],
     }
     into.namespaces.add('mount')
-    // An executor listens in the container's network, so it cannot use the machine's address.
+    // An executor listens in the container's network, so it cannot use the host's address.
     into.env['LIBPROCESS_IP'] = ANY_ADDRESS
     for (const name of ['hosts', 'hostname', 'resolv.conf'] as const) {
       if (name === 'resolv.conf' && !joined.hasResolvConf) continue
       const path = `/etc/${name}`
-      // Without an image the container sees the machine's file system: mount over the real file, and create none.
+      // Without an image the container sees the host's file system: mount over the real file, and create none.
       const at = config.rootfs === undefined ? realPath(path) : path
       if (at === undefined) continue
       // These mounts come first, so that a volume of the container can replace them.

@@ -18,7 +18,7 @@ export function hostsText(hostname: string, results: readonly PluginResult[]): s
 }
 
 /**
- * The text of resolv.conf(5). Undefined if no network names a server: the container then sees the machine's file. The domain comes
+ * The text of resolv.conf(5). Undefined if no network names a server: the container then sees the host's file. The domain comes
  * from the last network that has one.
  */
 export function resolvText(results: readonly PluginResult[]): string | undefined {

@@ -109,7 +109,7 @@ export class NetworkStore {
     await writeFile(this.path(id, name), text)
   }
 
-  /** Makes a network namespace without interfaces, and one for the hostname. Rejects with a `UserError` if that fails. */
+  /** Creates a network namespace without interfaces, and one for the hostname. Rejects with a `UserError` if that fails. */
   async createNamespaces(id: string, hostname: string, stop?: AbortSignal): Promise<void> {
     for (const name of NAMESPACES) await writeFile(this.path(id, name), '')
     const { ok, stderr } = await this.#o.plugins.run({

@@ -39,7 +39,7 @@ export interface NetworksOptions {
   readonly store: NetworkStore
   readonly configs: NetworkConfigs
   readonly plugins: Plugins
-  /** Name servers for a network whose plugins name none. Undefined: use the machine's. */
+  /** Name servers for a network whose plugins name none. Undefined: use the host's. */
   readonly dnsOf?: (network: string) => Dns | undefined
   /** Token of this work directory's agents. */
   readonly owner: string

@@ -7,7 +7,7 @@ import { UserError } from '../../../base/errors.ts'
 import { type Asked, BoundedPrograms } from '../../machine/processes/bounded-programs.ts'
 import { isExecutable } from '../../machine/executable.ts'
 
-/** How many plugins run at a time. More would mostly wait for the locks of iptables and of the address pool. */
+/** How many plugins run concurrently. More would mostly wait for the locks of iptables and of the address pool. */
 const MAX_CONCURRENT = 8
 const TIMEOUT_MS = 60_000
 const MAX_STDOUT = 2 ** 20

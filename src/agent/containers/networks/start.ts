@@ -1,4 +1,4 @@
-// Assembles the isolator network/cni, and checks that the machine has the programs that it needs.
+// Assembles the isolator network/cni, and checks that the host has the programs that it needs.
 
 import { existsSync, readFileSync, realpathSync } from 'node:fs'
 import { setTimeout } from 'node:timers/promises'

@@ -1,5 +1,5 @@
 // The values that are written to cgroups for an amount of resources. The constants are Mesos' own (cgroups/constants.hpp,
-// cgroups2/constants.hpp), so that containers of Mesos and of this agent share a machine fairly.
+// cgroups2/constants.hpp), so that containers of Mesos and of this agent share a host fairly.
 
 const MB = 2 ** 20
 
@@ -36,7 +36,7 @@ export function memoryBytes(megabytes: number): number {
 }
 
 /**
- * Value of `oom_score_adj` for a container that may use more memory than it requested. When the machine runs out of memory, the kernel
+ * Value of `oom_score_adj` for a container that may use more memory than it requested. When the host runs out of memory, the kernel
  * kills processes with a high value first. The smaller the request, the higher the value, as in Kubernetes and Mesos.
  */
 export function oomScoreAdj(requestBytes: number, machineBytes: number): number {

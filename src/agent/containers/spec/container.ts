@@ -25,13 +25,13 @@ export interface ContainerConfig {
   /** Upper bounds above the request; Infinity means unlimited. A resource without a limit is bounded by the request, or not at all. */
   readonly limits: Partial<Amounts>
   readonly info: ContainerInfo | undefined
-  /** Path of the sandbox on the machine. */
+  /** Path of the sandbox on the host. */
   readonly sandbox: string
   /** Sandbox of the parent container. */
   readonly parentSandbox?: string
   readonly parent?: ParentContainer
   readonly volumes?: readonly PersistentVolume[]
-  /** Path of the container's root file system on the machine; absent: the container shares the machine's. */
+  /** Path of the container's root file system on the host; absent: the container shares the host's. */
   readonly rootfs?: string
   /** Account that the program runs under; absent: the agent's. */
   readonly account?: Account

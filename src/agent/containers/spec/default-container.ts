@@ -89,7 +89,7 @@ export function withDefaultContainer(
 }
 
 /**
- * As `contained`, for a task group. The default executor has no process: it gets only the default network, which all tasks of the group
+ * As `withDefaultContainer`, for a task group. The default executor has no process: it gets only the default network, which all tasks of the group
  * share. Each task gets the rest of the default container.
  */
 export function groupWithDefaultContainer(

@@ -39,12 +39,12 @@ export const DEFAULT_ISOLATION = 'posix/cpu,posix/mem'
 export const LAUNCHERS = ['posix', 'linux'] as const
 export type LauncherName = (typeof LAUNCHERS)[number]
 
-/** Other names for isolators, or for several at once. */
+/** Other names for isolators, or for groups of them. */
 const ALIASES: Readonly<Record<string, readonly IsolatorName[]>> = {
   process: ['posix/cpu', 'posix/mem'],
   cgroups: ['cgroups/cpu', 'cgroups/mem'],
   'cgroups/all': ISOLATORS.filter(name => name.startsWith('cgroups/')),
-  // This isolator only shares the machine's files, which containers do anyway unless another isolator changes that.
+  // This isolator only shares the host's files, which containers do anyway unless another isolator changes that.
   'filesystem/posix': [],
   'posix/disk': ['disk/du'],
 }

@@ -10,15 +10,15 @@ import type { WindowSize } from './program-io.ts'
 export type Namespace = 'mount' | 'pid' | 'ipc'
 
 export interface LaunchPlan {
-  /** Namespaces that are made for the container. */
+  /** Namespaces that are created for the container. */
   readonly namespaces: Set<Namespace>
   /** Mounts in the new mount namespace. The launcher puts them into an order in which none hides another. */
   readonly mounts: Mount[]
-  /** The container's own root file system; absent: it shares the machine's. */
+  /** The container's own root file system; absent: it shares the host's. */
   root?: Root
   /** Files with secrets, which only the container sees. */
   readonly secrets: Secret[]
-  /** The container's own network; absent: it is on the machine's. */
+  /** The container's own network; absent: it is on the host's. */
   network?: ContainerNetwork
   /** The program to run instead of the command's; an image's configuration may set it. */
   program?: Pick<LaunchSpec, 'argv' | 'argv0'>
@@ -26,7 +26,7 @@ export interface LaunchPlan {
   readonly env: Record<string, string>
   /** Wrapper commands in front of the program's command line. Each wrapper execs the next; the first is the outermost. */
   readonly prefix: string[][]
-  /** Owner of the files and directories that are made for the container in sandboxes; absent: the agent's account. */
+  /** Owner of the files and directories that are created for the container in sandboxes; absent: the agent's account. */
   owner?: Account
   /** No further program, such as a check, can be run in the container. */
   readonly isClosed?: boolean
@@ -70,9 +70,9 @@ export interface ContainerNetwork {
   readonly entrance: readonly [string, ...string[]]
 }
 
-/** A container's own root file system, and what the container sees of the machine in it. */
+/** A container's own root file system, and what the container sees of the host in it. */
 export interface Root {
-  /** Path on the machine. */
+  /** Path on the host. */
   readonly path: string
   readonly overlay?: Overlay
   /** The directory that is mounted as the container's /dev. */
@@ -82,12 +82,12 @@ export interface Root {
   readonly workingDirectory?: string
 }
 
-/** A directory with device files, and with programs of the machine that run in any root file system. */
+/** A directory with device files, and with programs of the host that run in any root file system. */
 export interface Toolbox {
   readonly directory: string
-  /** Files of the machine for name resolution, such as /etc/hosts. A container with its own network mounts other files over them. */
+  /** Files of the host for name resolution, such as /etc/hosts. A container with its own network mounts other files over them. */
   readonly networkFiles: readonly string[]
-  /** How a program of the machine is called inside the container; `program` is its path on the machine. */
+  /** How a program of the host is called inside the container; `program` is its path on the host. */
   command(program: string): readonly string[]
   /** A command line for inside the container that runs `argv` in a terminal of the container's own. */
   inTerminal(argv: readonly string[]): readonly string[]

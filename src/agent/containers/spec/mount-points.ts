@@ -8,7 +8,7 @@ const FORBIDDEN_IN_ROOTFS: readonly string[] = ['/dev', '/proc', '/sys']
 /** Allowed nevertheless: these directories are for containers to write to. */
 const ALLOWED: readonly string[] = ['/dev/shm', '/dev/mqueue']
 
-/** Forbidden in a container that shares the machine's files: also the machine's programs and their configuration. */
+/** Forbidden in a container that shares the host's files: also the host's programs and their configuration. */
 const FORBIDDEN_ON_HOST: readonly string[] = [
   ...FORBIDDEN_IN_ROOTFS,
   '/bin',

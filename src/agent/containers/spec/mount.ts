@@ -9,13 +9,13 @@ export interface MountPoint {
   readonly path: string
 }
 
-/** A directory or file of the machine that the container sees at another place. */
+/** A directory or file of the host that the container sees at another place. */
 interface Bind {
   readonly kind: 'bind'
   readonly isFile?: boolean
-  /** Absolute path on the machine. */
+  /** Absolute path on the host. */
   readonly source: string
-  /** A path below `source` that is mounted instead. Missing parts are made; none may be a symbolic link. */
+  /** A path below `source` that is mounted instead. Missing parts are created; none may be a symbolic link. */
   readonly below?: string
   readonly at: MountPoint
   /** A read-only bind hides other mounts below the source, since they would stay writable. */

@@ -13,7 +13,7 @@ const HOSTNAME = /^[a-zA-Z0-9]([a-zA-Z0-9.-]{0,62}[a-zA-Z0-9])?$/
 
 export type NamedNetwork = NetworkInfo & { readonly name: string }
 
-/** The networks to attach a container to; if there are none, it is on the machine's network. Entries without a name are ignored, as in Mesos. */
+/** The networks to attach a container to; if there are none, it is on the host's network. Entries without a name are ignored, as in Mesos. */
 export function namedNetworks(container: ContainerInfo | undefined): NamedNetwork[] {
   if (container?.type === 'DOCKER') return []
   return (container?.network_infos ?? []).flatMap(({ name, ...info }) =>

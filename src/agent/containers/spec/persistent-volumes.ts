@@ -7,12 +7,12 @@ import { normalizePath } from './mount.ts'
 
 export interface PersistentVolume {
   readonly id: string
-  /** Path of the data on the machine. */
+  /** Path of the data on the host. */
   readonly path: string
   /** Where the container sees the volume; a relative path is in the sandbox. */
   readonly containerPath: string
   readonly isReadOnly: boolean
-  /** Several containers may use the volume at once. */
+  /** Several containers may use the volume concurrently. */
   readonly isShared: boolean
   /** The volume is a whole disk (a MOUNT disk), so the size of that disk bounds the volume. */
   readonly isWholeDisk: boolean
@@ -43,7 +43,7 @@ export function persistentVolumes(
   return [...found.values()]
 }
 
-/** A directory of the machine, and a path below it. */
+/** A directory of the host, and a path below it. */
 export interface Source {
   readonly source: string
   readonly below: string
@@ -51,7 +51,7 @@ export interface Source {
 }
 
 /**
- * Where a path of a sandbox really leads: into a persistent volume that the container sees there, or to the sandbox itself. On the machine
+ * Where a path of a sandbox really leads: into a persistent volume that the container sees there, or to the sandbox itself. On the host
  * the volume's place in the sandbox is an empty directory or a link.
  */
 export function inSandboxWith(

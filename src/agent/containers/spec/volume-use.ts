@@ -140,7 +140,7 @@ export class VolumeUse {
 
   /**
    * Links volumes into the sandbox of a running container. `sandbox` is undefined if the container has its own root file system, where such
-   * links cannot reach the machine. Throws a `UserError` if a volume cannot be added.
+   * links cannot reach the host. Throws a `UserError` if a volume cannot be added.
    */
   add(
     containerId: string,

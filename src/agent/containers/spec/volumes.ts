@@ -1,4 +1,4 @@
-// Volumes of a container: files and directories of the machine or of a sandbox that the container sees at another place.
+// Volumes of a container: files and directories of the host or of a sandbox that the container sees at another place.
 
 import { UserError } from '../../../base/errors.ts'
 import type { ContainerInfo } from '../../../messages/container.ts'
@@ -100,7 +100,7 @@ export function imagePaths(
 }
 
 /**
- * Where a container sees a volume. Throws a `UserError` if the machine has no mount point there, or if the volume would cover what the
+ * Where a container sees a volume. Throws a `UserError` if the host has no mount point there, or if the volume would cover what the
  * container's init needs.
  */
 export function resolveMountPoint(
@@ -116,7 +116,7 @@ export function resolveMountPoint(
   return at
 }
 
-/** Resolves symbolic links on the machine once. The later mount follows no links, so nobody can redirect it by changing a link meanwhile. */
+/** Resolves symbolic links on the host once. The later mount follows no links, so nobody can redirect it by changing a link meanwhile. */
 function resolveOnHost(
   { path }: MountPoint,
   what: 'file' | 'directory',

@@ -1,4 +1,4 @@
-// The certificates that servers are checked against: those of this machine, as for curl, and those that Docker has for a registry.
+// The certificates that servers are checked against: those of this host, as for curl, and those that Docker has for a registry.
 
 import { readdir, readFile, stat } from 'node:fs/promises'
 import { createSecureContext, rootCertificates, type SecureContext } from 'node:tls'
@@ -27,7 +27,7 @@ interface CachedContext {
 export class Certificates {
   readonly #env: Environment
   readonly #registries: string
-  /** Cached TLS contexts by registry; '' for all other servers. Reading the machine's certificates blocks the process for some 50 ms. */
+  /** Cached TLS contexts by registry; '' for all other servers. Reading the host's certificates blocks the process for some 50 ms. */
   readonly #cache = new Map<string, CachedContext>()
 
   /** `registries` is Docker's directory, with a directory for each registry. */
@@ -54,7 +54,7 @@ export class Certificates {
     return context
   }
 
-  /** Files and directories with trusted certificate authorities: those that environment variables name, or else the machine's. */
+  /** Files and directories with trusted certificate authorities: those that environment variables name, or else the host's. */
   async #store(): Promise<string[]> {
     const { CURL_CA_BUNDLE, SSL_CERT_FILE, SSL_CERT_DIR = '' } = this.#env
     const named = [CURL_CA_BUNDLE, SSL_CERT_FILE, ...SSL_CERT_DIR.split(':')]

@@ -1,9 +1,9 @@
-// An HTTP client that behaves like curl: it uses proxies and this machine's certificates, follows redirects, and retries if a server is busy.
+// An HTTP client that behaves like curl: it uses proxies and this host's certificates, follows redirects, and retries if a server is busy.
 
 import { setTimeout as after } from 'node:timers/promises'
 import type { IncomingHttpHeaders, IncomingMessage, OutgoingHttpHeaders } from 'node:http'
 import type { SecureContext } from 'node:tls'
-import { UserError } from '../../../base/errors.ts'
+import { codeOf, UserError } from '../../../base/errors.ts'
 import { Certificates } from './certificates.ts'
 import { sendRequest } from './connect.ts'
 import type { StallTimer } from './stall-timer.ts'
@@ -80,7 +80,7 @@ export class WebClient {
         response = await this.#follow(url, options)
         if (!RETRY_STATUSES.has(response.status)) return response
       } catch (error) {
-        if (!RETRY_ERRORS.has((error as NodeJS.ErrnoException).code ?? '')) throw error
+        if (!RETRY_ERRORS.has(codeOf(error) ?? '')) throw error
         failure = error
       }
       const retryAfterMs = response && retryAfter(response.headers['retry-after'])

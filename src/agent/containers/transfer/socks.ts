@@ -24,7 +24,7 @@ export async function throughSocks(
   try {
     await once(connection, 'connect')
     const isSocks4 = kind.startsWith('socks4')
-    // With SOCKS 4a and 5h the proxy resolves the name; with 4 and 5 this machine does.
+    // With SOCKS 4a and 5h the proxy resolves the name; with 4 and 5 this host does.
     const isByProxy = kind === 'socks4a' || kind === 'socks5h'
     const found = isByProxy ? undefined : await lookup(target.host, isSocks4 ? { family: 4 } : {})
     const [userId, ...password] = login?.toString().split(':') ?? []

@@ -44,7 +44,7 @@ export class StallTimer {
     this.#controller.abort()
   }
 
-  /** Waits for `work`, which must settle when `signal` is aborted. Rejects with a `Stalled` if the server takes too long. */
+  /** Waits for `work`, which must settle when `signal` is aborted. Rejects with a `StallError` if the server takes too long. */
   async during<T>(work: Promise<T>): Promise<T> {
     const { stallMs, minBytes } = this.#limits
     const since = performance.now()

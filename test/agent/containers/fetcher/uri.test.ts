@@ -9,12 +9,12 @@ t.test('parses URIs', t => {
     parseUri({ value, ...more }, { home })
   t.match(of('http://h/a/b.tar.gz?x=1#y'), {
     name: 'b.tar.gz',
-    packing: 'tar',
+    format: 'tar',
     cached: false,
     isExecutable: false,
   })
-  t.match(of('file:///a/b.zip'), { source: { path: '/a/b.zip' }, packing: 'zip' })
-  t.match(of('/a/b.gz'), { source: { path: '/a/b.gz' }, packing: 'gz' })
+  t.match(of('file:///a/b.zip'), { source: { path: '/a/b.zip' }, format: 'zip' })
+  t.match(of('/a/b.gz'), { source: { path: '/a/b.gz' }, format: 'gz' })
   t.equal(of('/a/B.TAR.ZST').format, 'tar')
   t.equal(of('/a/download?x=b.zip', { output_file: 'b.zip' }).format, 'zip')
   t.equal(of('/a/b.zip', { output_file: 'b' }).format, undefined, 'its name in the sandbox counts')
@@ -29,8 +29,8 @@ t.test('parses URIs', t => {
   t.equal(of('http://h/a%20b').name, 'a b')
   t.equal(of('http://h/%e9%zz').name, '%e9%zz', 'a name that is not UTF-8')
   t.match(of(' file://localhost/a/b.zip'), { source: { path: '/a/b.zip' } })
-  t.match(of('http://h/get?id=1', { output_file: 'a.tgz' }), { packing: 'tar' })
-  t.match(of('http://h/a.tgz', { output_file: 'a.packed' }), { packing: undefined })
+  t.match(of('http://h/get?id=1', { output_file: 'a.tgz' }), { format: 'tar' })
+  t.match(of('http://h/a.tgz', { output_file: 'a.packed' }), { format: undefined })
   const secret = of('http://me:secret@h/a?sig=secret')
   t.equal(secret.uri, 'http://***@h/a?sig=***')
   t.match(secret, { source: { url: { password: 'secret', search: '?sig=secret' } } })
@@ -64,8 +64,8 @@ t.test('detects the archive format by file name', async t => {
     zip: ['a.zip', 'a.ZIP'],
     gz: ['a.gz', 'a.tar.gz.gz', 'tar.gz'],
   }
-  for (const [packing, all] of Object.entries(names)) {
-    for (const name of all) t.equal(archiveFormatOf(name), packing, name)
+  for (const [format, all] of Object.entries(names)) {
+    for (const name of all) t.equal(archiveFormatOf(name), format, name)
   }
   for (const name of ['a', 'atar', 'a.tar.lz', 'a.gz.txt', 'a.zipped', 'a.xz']) {
     t.equal(archiveFormatOf(name), undefined, name)

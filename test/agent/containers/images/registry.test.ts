@@ -24,12 +24,12 @@ const asRoot = {
 const reference = parseReference
 const layer = (name: string): Buffer => tarOf([{ name, data: name }])
 const base64 = (text: string): string => Buffer.from(text).toString('base64')
-const LIMITS = { stallMs: 60_000, leastBytes: 1 }
+const LIMITS = { stallMs: 60_000, minBytes: 1 }
 const web = new WebClient({})
 
 async function start(
   t: Test,
-  more: { readonly config?: unknown; readonly stallMs?: number; readonly leastBytes?: number } = {},
+  more: { readonly config?: unknown; readonly stallMs?: number; readonly minBytes?: number } = {},
 ): Promise<{ server: RegistryServer; store: ImageStore; top: string }> {
   const { config, ...limits } = more
   const server = new RegistryServer()
@@ -231,7 +231,7 @@ t.test('follows blob redirects without sending credentials', asRoot, async t => 
 })
 
 t.test('rejects content that fails verification', asRoot, async t => {
-  const { server, store } = await start(t, { stallMs: 300, leastBytes: 1_000 })
+  const { server, store } = await start(t, { stallMs: 300, minBytes: 1_000 })
   const put = (name: string, bytes: Buffer | ((digest: string) => Buffer)) => {
     server.image(name, { layers: [layer(name)] }, '1')
     const digest = sha256(gzipSync(layer(name)))
