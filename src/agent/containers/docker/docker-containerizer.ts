@@ -14,6 +14,7 @@ import type { SandboxFetch } from '../spec/processes.ts'
 import type { Input } from '../spec/program-io.ts'
 import type { Amounts } from '../spec/container.ts'
 import type { ContainerStatistics } from '../spec/usage.ts'
+import type { Resume } from '../spec/local-actor.ts'
 import type { VolumeUse } from '../spec/volume-use.ts'
 import { type Isolator, measure, resize } from '../isolators/isolator.ts'
 import type { PersistentVolume } from '../spec/persistent-volumes.ts'
@@ -64,6 +65,8 @@ export interface DockerContainerizerOptions {
   readonly volumes: VolumeUse
   readonly killsOrphans: boolean
   readonly fetch?: SandboxFetch | undefined
+  /** Brings the results of I/O into turns of the actor. Absent: there is no actor. */
+  readonly resume?: Resume | undefined
   readonly clock: Clock
   readonly log: Logger
 }
@@ -74,10 +77,12 @@ export class DockerContainerizer implements Processes {
   readonly #execs: DockerExecs
   readonly #launching = new Map<string, AbortController>()
   readonly #containers = new Map<string, DockerContainer>()
+  readonly #resume: Resume
   #isClosed = false
 
   constructor(options: DockerContainerizerOptions) {
     this.#o = options
+    this.#resume = options.resume ?? (promise => promise)
     const { docker, questions, clock, log } = options
     this.#execs = new DockerExecs({ ...options, token: options.settings.token })
     this.#ends = new DockerEnds({ docker, questions, clock, log, isClosed: () => this.#isClosed })
@@ -90,16 +95,19 @@ export class DockerContainerizer implements Processes {
     const abort = new AbortController()
     this.#launching.set(id, abort)
     try {
-      await this.#o.fetch?.(spec, abort.signal)
+      if (this.#o.fetch) await this.#resume(this.#o.fetch(spec, abort.signal))
       const { image, force_pull_image = false } = spec.container.docker!
-      await this.#o.pulls.have(image, force_pull_image, abort.signal)
+      const pulling = this.#o.pulls.have(image, force_pull_image, abort.signal)
+      // The name is not validated yet, and may contain credentials.
+      const name = image.replace(/^.*@(?!sha256:)/s, '***@')
+      await this.#resume(pulling, `container ${id}: pulling image ${name}`)
       this.#check(abort.signal)
       this.#o.volumes.begin(spec, undefined, 'mounts')
       if (spec.volumes) await this.#seedVolumes(spec, image, abort.signal)
       records.add(id)
       await this.#create(spec)
       this.#check(abort.signal)
-      return await this.#start(spec)
+      return await this.#resume(this.#start(spec), `container ${id}: starting the Docker container`)
     } catch (error) {
       this.#clear(id, 'now')
       throw error
@@ -131,7 +139,10 @@ export class DockerContainerizer implements Processes {
     const { containerId } = spec
     const removeLater = (name: string): void => removals.add(name)
     const source = { docker, token: settings.token, containerId, image, signal, removeLater }
-    await volumes.seed(spec, undefined, (path, target) => copyDirectory(source, path, target))
+    const seeding = volumes.seed(spec, undefined, (path, target) =>
+      copyDirectory(source, path, target),
+    )
+    await this.#resume(seeding, `container ${containerId}: seeding volumes`)
     this.#check(signal)
   }
 
@@ -141,7 +152,10 @@ export class DockerContainerizer implements Processes {
     const { words, environment } = runOptions(spec, { ...settings, envPath: records.envPath(id) })
     records.writeEnvironment(id, environment)
     try {
-      const { ok, stderr } = await docker.run(['create', ...words])
+      const { ok, stderr } = await this.#resume(
+        docker.run(['create', ...words]),
+        `container ${id}: creating the Docker container`,
+      )
       if (!ok) throw new UserError('internal', `Docker did not create it: ${messageIn(stderr)}`)
     } finally {
       records.removeEnvironment(id)
@@ -167,11 +181,11 @@ export class DockerContainerizer implements Processes {
     const ended = client.exited.then(() => void (hasEnded = true))
     for (let waitMs = FIRST_POLL_MS; ; waitMs = Math.min(2 * waitMs, MAX_POLL_MS)) {
       const pause = new Promise<void>(resolve => clock.delay(waitMs, resolve))
-      await (hasEnded ? pause : Promise.race([ended, pause]))
+      await this.#resume(hasEnded ? pause : Promise.race([ended, pause]))
       // The agent is shutting down. The next agent will inspect the container.
       if (this.#isClosed) return new Promise(() => {})
       const isLast = hasEnded
-      const state = await questions.inspect(name).catch((): typeof UNKNOWN => UNKNOWN)
+      const state = await this.#resume(questions.inspect(name)).catch((): typeof UNKNOWN => UNKNOWN)
       // The container may be running, so the launch must not be reported as failed.
       if (state === UNKNOWN) continue
       if (state?.hasStarted) return this.#watched(spec, client, state)
@@ -207,7 +221,7 @@ export class DockerContainerizer implements Processes {
     this.#o.cgroups.add(id, first)
     const exited = async (): Promise<number> => {
       const ofClient = await client.exited
-      const waitStatus = await this.#ends.of(container, ofClient)
+      const waitStatus = await this.#resume(this.#ends.of(container, ofClient))
       this.#clear(id, 'later')
       return waitStatus
     }
@@ -235,8 +249,10 @@ export class DockerContainerizer implements Processes {
       !this.#isClosed;
       waitMs = Math.min(2 * waitMs, MAX_RETRY_MS)
     ) {
-      const { ok, stderr } = await docker.run(['rm', '--force', '--volumes', '--', name])
-      if (ok || (await questions.left([name])).length === 0) return records.remove(id)
+      const { ok, stderr } = await this.#resume(
+        docker.run(['rm', '--force', '--volumes', '--', name]),
+      )
+      if (ok || (await this.#resume(questions.left([name]))).length === 0) return records.remove(id)
       log.warn(
         { container_id: name, error: messageIn(stderr) },
         'not removed by Docker; tried again',
@@ -260,8 +276,8 @@ export class DockerContainerizer implements Processes {
         .filter(({ container }) => container?.type === 'DOCKER')
         .map(one => [containerName(one.containerId), one]),
     )
-    const names = await this.#o.questions.names()
-    const states = await this.#o.questions.inspectAll(names)
+    const names = await this.#resume(this.#o.questions.names())
+    const states = await this.#resume(this.#o.questions.inspectAll(names))
     for (const [name, one] of ours) {
       const { containerId: id } = one
       const client = clients.get(id)

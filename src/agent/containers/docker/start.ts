@@ -11,6 +11,7 @@ import { blkioIsolator } from '../isolators/cgroups-pids-cpuset-blkio.ts'
 import type { SandboxFetch } from '../spec/processes.ts'
 import type { DefaultContainerFlags } from '../spec/default-container.ts'
 import type { Processes } from '../spec/processes.ts'
+import type { Resume } from '../spec/local-actor.ts'
 import type { VolumeUse } from '../spec/volume-use.ts'
 import { DockerCgroups } from './docker-cgroups.ts'
 import { commandEnvironment, DockerCommand, findCommand } from './docker-command.ts'
@@ -36,6 +37,7 @@ export interface DockerStart {
   /** The agent's PATH. */
   readonly path: string
   readonly metrics?: Pick<MetricsScope, 'timing'>
+  readonly resume?: Resume
   readonly clock: Clock
   readonly log: Logger
   /** Fills sandboxes before a launch. */
@@ -106,6 +108,7 @@ export async function startDocker(start: DockerStart): Promise<Closable> {
     volumes: start.volumes,
     killsOrphans: flags.docker_kill_orphans,
     fetch: start.fetch,
+    resume: start.resume,
     clock,
     log,
   })
