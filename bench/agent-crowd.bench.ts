@@ -6,6 +6,8 @@ import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node
 import { join } from 'node:path'
 import { systemRuntime } from '../src/actors/system-runtime.ts'
 import { whyNoCgroups } from '../src/agent/containers/launchers/linux/cgroup-tree.ts'
+import { childrenOf, commandLine } from '../src/agent/machine/processes/process-table.ts'
+import { usageIn } from '../src/agent/machine/processes/session-usage.ts'
 import { silentLogger } from '../src/base/log.ts'
 import { pack, type TaskRequest } from '../src/framework/packing.ts'
 import { Scheduler } from '../src/framework/scheduler.ts'
@@ -27,10 +29,8 @@ const ISOLATION = 'cgroups/cpu,cgroups/mem,cgroups/pids,namespaces/pid'
 const TASKS = 500
 const CROWD = 1_000
 const LIMIT_MS = 240_000
-const IDLE_S = 8
 /** How often statistics are asked for, once a second. In this time each container is measured as often as in a long run. */
 const LOOKS = 60
-const TICKS_PER_SECOND = 100
 
 const limit = (what: string) => ({ what, unit: '' })
 
@@ -231,8 +231,7 @@ async function openCrowd(
     ours: async () => {
       await crowd.run(tasksOf(CROWD, '/bin/sleep 1000'), () => crowd.running === CROWD)
       const memory = memoryMb(cluster.agent.pid!)
-      const idle = await share(cluster.agent.pid!, IDLE_S, () => Promise.resolve())
-      const asked = await share(cluster.agent.pid!, LOOKS, async () => {
+      const cpuPercent = await share(cluster.agent.pid!, LOOKS, async () => {
         const statistics = (await (await fetch(`${url}/monitor/statistics`)).json()) as unknown[]
         if (statistics.length !== CROWD) throw new Error(`${statistics.length} have statistics`)
       })
@@ -247,7 +246,7 @@ async function openCrowd(
       )
       if (tasks !== CROWD || crowd.finished > 0) throw new Error(`${tasks} tasks are there again`)
       await crowd.leave(url)
-      return { [MEMORY]: memory, [STATISTICS]: asked - idle, [RESTART]: seconds }
+      return { [MEMORY]: memory, [STATISTICS]: cpuPercent, [RESTART]: seconds }
     },
     yardstick: () => ({ [MEMORY]: 150, [STATISTICS]: 5, [RESTART]: 2 }),
   }
@@ -273,14 +272,17 @@ function memoryMb(pid: number): number {
   )
 }
 
-/** The CPU use of a process, in per cent of one core, while `act` runs `times` times, once a second. */
+/**
+ * The CPU use of the agent and its cgroup shell, in per cent of one core, while `act` runs `times` times, once a second. The agent's own
+ * polling is included: subtracting a separate measurement of it is too noisy.
+ */
 async function share(pid: number, times: number, act: () => Promise<void>): Promise<number> {
-  const ticks = (): number => {
-    const stat = readFileSync(`/proc/${pid}/stat`, 'latin1')
-    const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ')
-    return Number(fields[11]) + Number(fields[12])
-  }
-  const before = ticks()
+  const shells = childrenOf(pid).filter(child => commandLine(child).includes('mesos-cgroups'))
+  const cpuSeconds = (): number =>
+    [pid, ...shells]
+      .map(each => usageIn(readFileSync(`/proc/${each}/stat`, 'latin1')))
+      .reduce((sum, { userSecs, systemSecs }) => sum + userSecs + systemSecs, 0)
+  const before = cpuSeconds()
   const from = performance.now()
   for (let i = 1; i <= times; i++) {
     await act()
@@ -289,5 +291,5 @@ async function share(pid: number, times: number, act: () => Promise<void>): Prom
     )
   }
   const seconds = (performance.now() - from) / 1000
-  return ((ticks() - before) / TICKS_PER_SECOND / seconds) * 100
+  return ((cpuSeconds() - before) / seconds) * 100
 }
