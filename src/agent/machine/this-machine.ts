@@ -1,22 +1,30 @@
 // Finds out what this machine has.
 
+import { execFile } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { statfs } from 'node:fs/promises'
-import { availableParallelism, tmpdir, totalmem, userInfo } from 'node:os'
+import { cpus, tmpdir, totalmem, userInfo } from 'node:os'
 import type { Machine } from './default-resources.ts'
 
 /** `workDir` must exist: the disk is the one that it is on. */
 export async function systemMachine(workDir: string): Promise<Machine> {
   const disk = await statfs(workDir).catch(() => undefined)
   return {
-    // Only the processors that this process may use, which may be fewer in a cpuset.
-    cpus: availableParallelism(),
+    cpus: await usableCpus(),
     memBytes: totalmem(),
     diskBytes: disk && disk.blocks * disk.bsize,
     user: systemUser(),
     path: process.env['PATH'],
   }
+}
+
+/** The CPUs in this process' affinity mask. Node's own count reads cgroup files since version 22. */
+function usableCpus(): Promise<number> {
+  return new Promise(resolve => {
+    const options = { env: { PATH: '/usr/bin:/bin' }, timeout: 10_000 }
+    execFile('nproc', options, (_, stdout) => resolve(Number(stdout) || cpus().length))
+  })
 }
 
 /** Name of the account that this process runs under, or its number if it has no name. */
