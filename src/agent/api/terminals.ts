@@ -31,9 +31,10 @@ const LAST_OF_MISSING = 127
  * so. Tasks have no HOME, but people's shell settings rely on HOME.
  */
 const SHELL = `[ -n "$LC_ALL$LC_CTYPE$LANG" ] || export LANG=C.UTF-8
-[ -n "$HOME" ] || export HOME="$(while IFS=: read -r _ _ user _ _ home _; do
+[ -n "$HOME" ] || HOME="$(while IFS=: read -r _ _ user _ _ home _; do
   [ "$user" != "$(id -u)" ] || { printf %s "$home"; break; }
 done </etc/passwd)"
+export HOME
 stty iutf8 2>/dev/null
 command -v bash >/dev/null 2>&1 && exec bash
 exec sh`

@@ -34,41 +34,44 @@ import { OUTLIVES } from '../../machine/processes/way-out.ts'
  */
 export const GUARD = `
 trap '' HUP INT TERM PIPE
-runtime=$1 token=$2 lease=$3 patience=$4 all= kept=
-# Reads the fields of /proc/<pid>/stat behind the command's name, which may contain anything: state ppid pgrp session …
-stat_fields() {
+runtime=$1 token=$2 lease=$3 timeout=$4 all='' surviving=''
+# Lists of paths have one entry per line, since paths may contain spaces.
+newline='
+'
+IFS=$newline
+# Sets parent, session and started from /proc/<pid>/stat. The command's name there may contain anything.
+read_stat() {
   { IFS= read -r line <"/proc/$1/stat"; } 2>/dev/null || return 1
-  fields=\${line##*) }
+  IFS=' '
+  # shellcheck disable=SC2086 # splits the fields
+  set -- \${line##*) }
+  IFS=$newline parent=$2 session=$4 started=\${20}
 }
 self=$runtime/guards/$token
-if [ -n "$patience" ]; then
-  stat_fields $$
-  set -- $fields
-  shift 19
+if [ -n "$timeout" ]; then
+  read_stat $$
   # If the lease is gone, another agent has taken over, and this guard has started too late.
-  [ -e "$lease" ] && echo "$$ $1" >"$self.$$" && mv "$self.$$" "$self" || exit 0
+  [ -e "$lease" ] && echo "$$ $started" >"$self.$$" && mv "$self.$$" "$self" || exit 0
   echo watching
   while IFS= read -r _; do :; done
 fi
 roots=
 {
   read -r _
-  while IFS= read -r root; do roots="$roots $root"; done
+  while IFS= read -r root; do roots="$roots$newline$root"; done
 } <"$lease"
 rm -f "$lease"
 # Kills the process that the agent started, by its pid file. It is killed before the container's other processes: it may be an
-# unshare(1) outside of the control groups, which would print on the container's standard error that its child was killed.
+# unshare(1) outside of the cgroups, which would print on the container's standard error that its child was killed.
 kill_first() {
-  { IFS= read -r pid; IFS=' ' read -r start _; } <"$1" && stat_fields "$pid" || return 0
-  set -- $fields
-  shift 19
-  [ "$1" = "$start" ] && kill -KILL "-$pid"
+  { IFS= read -r pid; IFS=' ' read -r start _; } <"$1" && read_stat "$pid" || return 0
+  [ "$started" = "$start" ] && kill -KILL "-$pid"
 } 2>/dev/null
 kill_group() {
   [ -e "$1" ] || return 0
   if ! { echo 1 >"$1/cgroup.kill"; } 2>/dev/null; then
     echo FROZEN >"$1/freezer.state"
-    for member in $(cat $(find "$1" -name cgroup.procs)); do kill -KILL "$member"; done
+    find "$1" -name cgroup.procs -exec cat {} + | while read -r member; do kill -KILL "$member"; done
     echo THAWED >"$1/freezer.state"
   fi 2>/dev/null
 }
@@ -76,14 +79,15 @@ read_groups() {
   all_groups=
   {
     read -r _
-    while IFS= read -r group; do all_groups="$all_groups $group"; done
+    while IFS= read -r group; do all_groups="$all_groups$newline$group"; done
   } <"$1"
 }
-# Removes the control groups that a record names, with the groups inside them. Fails while processes are in them: killed processes
+# Removes the cgroups that a record names, with the groups inside them. Fails while processes are in them: killed processes
 # take a moment to end, and a task may just be entering, which will find its lease gone.
 remove_groups() {
   left=0
   read_groups "$1"
+  # shellcheck disable=SC2086 # a list
   rmdir $all_groups 2>/dev/null
   for group in $all_groups; do
     [ -e "$group" ] || continue
@@ -94,7 +98,7 @@ remove_groups() {
 }
 # Whether the container with this directory of records survives for now.
 is_spared() { [ -z "$all" ] && [ -e "$1/survives" ] && spared=1; }
-# Lists the environment files of processes whose mark has this token, but for containers that survive.
+# Lists the environment files of processes whose mark has this token, except for containers that survive.
 marked() {
   if [ -z "$spared" ]; then
     grep -lsF "${CONTAINER_MARK}=$token/" /proc/[0-9]*/environ
@@ -105,45 +109,46 @@ marked() {
       [ -e "$runtime/containers/\${mark##*/}/survives" ] || echo "$file"
     done
 }
-# Ends the containers that Docker runs (docker/docker-records.ts), by one command for all. The names of the records are the agent's own;
+# Removes all Docker containers (docker/docker-records.ts) with one command. The names of the records are the agent's own;
 # nothing else from the files is read as shell.
 end_docker() {
   [ -e "$runtime/docker/$token/command" ] || return 0
   # These belong to commands of the agent that died.
   rm -f "$runtime/docker/$token/environments"/*
-  names= records=
+  names='' records=''
   for file in "$runtime/docker/$token/containers"/*; do
     [ -e "$file" ] || continue
     is_spared "$runtime/containers/\${file##*/}" && continue
-    names="$names mesos-\${file##*/}"
-    records="$records $file"
+    names="$names\${newline}mesos-\${file##*/}"
+    records="$records$newline$file"
   done
   [ -n "$names" ] || return 0
   set --
   while IFS= read -r word; do set -- "$@" "$word"; done <"$runtime/docker/$token/command"
-  # A Docker that does not answer must not keep the guard for ever.
+  # An unresponsive Docker must not block the guard forever.
   limit=$(command -v timeout) && set -- "$limit" -k 1 60 "$@"
   # The command also fails if one of the containers did not exist. The records then stay.
+  # shellcheck disable=SC2086 # lists
   "$@" rm --force --volumes -- $names >/dev/null 2>&1 </dev/null && rm -f $records
 }
 end_containers() {
   spared=
   if [ -n "$all" ]; then
-    # The leases of containers that are just being started: they find them gone, and end.
-    for file in $(grep -lsF "$token" "$runtime"/containers/*/survives); do rm -f "$file"; done
+    # A container that is still starting exits when it finds its lease missing.
+    grep -lsF "$token" "$runtime"/containers/*/survives | while read -r file; do rm -f "$file"; done
   fi
-  # Containers in control groups.
+  # Containers in cgroups.
   ours=
   for file in "$runtime"/containers/*/cgroups; do
-    owner= home= tries=0
+    owner='' home='' tries=0
     { IFS= read -r owner; IFS= read -r home; } <"$file" 2>/dev/null
     [ "$owner" = "$token" ] || continue
     if is_spared "\${file%/cgroups}"; then
       read_groups "$file"
-      kept="$kept $all_groups"
+      surviving="$surviving$newline$all_groups"
       continue
     fi
-    ours="$ours \${file%/cgroups}"
+    ours="$ours$newline\${file%/cgroups}"
     kill_first "\${file%/cgroups}/pid"
     kill_group "$home"
     until remove_groups "$file" || [ $tries -ge 50 ]; do
@@ -155,19 +160,17 @@ end_containers() {
   # Containers that are sessions. \`victims\` lists stopped processes; -PID stands for the session of a process that has ended.
   victims=' '
   for file in "$runtime"/containers/*/pid; do
-    pid= start= owner=
+    pid='' start='' owner=''
     { IFS= read -r pid; IFS=' ' read -r start owner; } <"$file" 2>/dev/null
     [ "$owner" = "$token" ] || continue
     is_spared "\${file%/pid}" && continue
     rm -rf "\${file%/pid}"
-    stat_fields "$pid" || { victims="$victims-$pid "; continue; }
-    set -- $fields
-    shift 19
-    [ "$1" = "$start" ] || continue
+    read_stat "$pid" || { victims="$victims-$pid "; continue; }
+    [ "$started" = "$start" ] || continue
     kill -STOP "-$pid"
     victims="$victims$pid "
   done
-  # Looks again until no process is new.
+  # Repeats until no process is new.
   found=1
   while [ -n "$found" ]; do
     found=
@@ -179,15 +182,14 @@ end_containers() {
       victims="$victims$pid "
       found=1
     done
-    # Without victims there are no children of victims. To look at each process takes a shell half a second for a thousand of them.
+    # Without victims there are no children of victims. Scanning takes a shell half a second per thousand processes.
     [ "$victims" = ' ' ] && break
     for entry in /proc/[0-9]*; do
       pid=\${entry#/proc/}
       case $victims in *" $pid "*) continue ;; esac
-      stat_fields "$pid" || continue
-      set -- $fields
+      read_stat "$pid" || continue
       case $victims in
-      *" $2 "* | *" $4 "* | *" -$4 "*)
+      *" $parent "* | *" $session "* | *" -$session "*)
         kill -STOP "$pid"
         victims="$victims$pid "
         found=1
@@ -195,22 +197,24 @@ end_containers() {
       esac
     done
   done 2>/dev/null
+  IFS=' '
   for pid in $victims; do
     case $pid in -*) continue ;; esac
     kill -KILL "$pid"
   done 2>/dev/null
+  IFS=$newline
   end_docker
   for record in $ours; do rm -rf "$record" || rm -rf "$record"; done 2>/dev/null
 }
 end_containers
-if [ -n "$patience" ]; then
+if [ -n "$timeout" ]; then
   if [ -n "$spared" ]; then
-    echo done
-    sleep "$patience"
+    echo 'done'
+    sleep "$timeout"
     all=1
     end_containers
-    # If somebody has removed the runtime directory meanwhile, only this list still names the control groups.
-    for group in $kept; do
+    # If somebody has removed the runtime directory meanwhile, only this list still names the cgroups.
+    for group in $surviving; do
       tries=0
       while [ -e "$group" ] && [ $tries -lt 50 ]; do
         kill_group "$group"
@@ -221,7 +225,7 @@ if [ -n "$patience" ]; then
     done
   fi
   for root in $roots; do
-    # The guard of a service is itself in such a group, and leaves it for one above. In v2 groups that hand down controllers refuse it.
+    # The guard itself is in this cgroup, and moves to an ancestor. In v2, one that enables controllers refuses it.
     case $root in
     */${OUTLIVES})
       above=\${root%/*/*}

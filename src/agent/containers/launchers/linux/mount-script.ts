@@ -45,7 +45,8 @@ enter() {
     new=
     [ "$3" != make ] || [ -e "./$part" ] || { ${mkdir} "./$part" && new=yes; }
     cd -P "./$part" && at=$at/$part && [ "$PWD" = "$at" ] || return 1
-${owner ? `    [ -z "$new" ] || ${chown} ${owner.uid}:${owner.gid} .\n` : ''}  done
+    [ -z "$new" ] || ${owner ? `${chown} ${owner.uid}:${owner.gid} .` : ':'}
+  done
 }
 over() {
   at=$PWD

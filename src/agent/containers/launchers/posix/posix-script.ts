@@ -15,11 +15,11 @@ export const PRELUDE_FAILED_STATUS = 125
  */
 const PRELUDE = `
 IFS=' ' read -r _ _ _ _ _ _ _ _ _ _ _ _ _ _ _ _ _ _ _ _ _ start _ </proc/self/stat
-{ echo $$; echo "$start $3"; } >"$1" && [ -e "$2" ] || {
+if ! { { echo $$; echo "$start $3"; } >"$1" && [ -e "$2" ]; }; then
   echo "mesos: not started: its agent is gone, or $1 could not be written" >&2
   rm -f "$1"
   exit ${PRELUDE_FAILED_STATUS}
-}
+fi
 shift 3
 `
 
