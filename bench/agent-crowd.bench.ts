@@ -146,7 +146,7 @@ const HELD = [
   '--cgroups_enable_cfs',
 ]
 
-/** Removes the control groups that an agent had not removed when it ended. The next agent would do that, but here is none. */
+/** Removes the cgroups that an agent had not removed when it ended. The next agent would do that, but here is none. */
 function removeGroups(): void {
   for (const name of readdirSync(HIERARCHY)) {
     const root = `${HIERARCHY}/${name}/${ROOT}`
@@ -205,7 +205,7 @@ async function openThrough(scope: Scope): Promise<Contest<typeof THROUGH>> {
   }
 }
 
-/** Tasks are plain processes of a framework that does not checkpoint, as in a Mesos without control groups. */
+/** Tasks are plain processes of a framework that does not checkpoint, as in a Mesos without cgroups. */
 async function openPlain(scope: Scope): Promise<Contest<typeof PLAIN>> {
   const { crowd } = await openCluster(scope, { isHeld: false })
   return {

@@ -84,7 +84,7 @@ async function open(
   scope: Scope,
 ): Promise<{ readonly containers: ContainerizerActor; readonly folder: string }> {
   const folder = scope.temporaryFolder()
-  // On most machines /var/run is in memory, so this folder is, too.
+  // On most hosts /var/run is in memory, so this directory is, too.
   const memory = mkdtempSync('/dev/shm/mesos-bench-')
   scope.defer(() => rmSync(memory, { recursive: true, force: true }))
   const runtimeDir = join(memory, 'run')
@@ -209,7 +209,7 @@ function besideKb(sessions: ReadonlySet<number>): number {
       const [, pss] = /^Pss:\s+(\d+)/m.exec(readFileSync(`/proc/${name}/smaps_rollup`, 'utf8'))!
       sum += Number(pss)
     } catch {
-      // The process has ended in the meantime.
+      // The process has exited in the meantime.
     }
   }
   return sum

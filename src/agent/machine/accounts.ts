@@ -1,4 +1,4 @@
-// Accounts of the machine, under which tasks run.
+// Accounts of the host, under which tasks run.
 
 import { execFile } from 'node:child_process'
 import { chmod, chown, open } from 'node:fs/promises'
@@ -18,7 +18,7 @@ const NAME = /^[A-Za-z0-9_][A-Za-z0-9_.@-]*\$?$/
 /** Others may pass through the directory, but not list it. */
 const PASSAGE_MODE = 0o711
 
-/** An account's numeric ids on this machine. */
+/** An account's numeric ids on this host. */
 export interface Account {
   readonly uid: number
   readonly gid: number
@@ -34,7 +34,7 @@ export const privilegesOf = ({ uid, gid, groups }: Account): readonly string[] =
 ]
 
 export interface Accounts {
-  /** Rejects with a `UserError` if the machine has no account of this name. */
+  /** Rejects with a `UserError` if the host has no account of this name. */
   find(name: string): Promise<Account>
   /**
    * Makes the account the owner of a sandbox and of its output files. If the sandbox lies in its parent's, the account may also pass
@@ -78,7 +78,7 @@ export class SystemAccounts implements Accounts {
       try {
         // In a sandbox that was used before, the file may be a hard link to somebody else's file, which must not change its owner.
         if ((await file.stat()).nlink > 1) {
-          throw new UserError('not_permitted', `${path} is a file that has other names, too`)
+          throw new UserError('not_permitted', `${path} has more than one hard link`)
         }
         await file.chown(uid, gid)
       } finally {
@@ -95,7 +95,7 @@ export class SystemAccounts implements Accounts {
 
 async function lookUp(name: string): Promise<Account> {
   const none = (why: string): UserError =>
-    new UserError('not_found', `there is no account '${name}' on this machine${why}`)
+    new UserError('not_found', `the user '${name}' does not exist on this host${why}`)
   if (!NAME.test(name)) throw none('')
   const ask = async (what: string): Promise<number[]> => {
     const { stdout } = await run('id', [what, name], { timeout: LOOKUP_MS })
@@ -104,7 +104,7 @@ async function lookUp(name: string): Promise<Account> {
   try {
     const [[uid], [gid], groups] = await Promise.all([ask('-u'), ask('-g'), ask('-G')])
     if (!Number.isSafeInteger(uid) || !Number.isSafeInteger(gid))
-      throw new Error('id(1) gives no number')
+      throw new Error('id(1) printed no number')
     return { uid: uid!, gid: gid!, groups: groups.filter(group => Number.isSafeInteger(group)) }
   } catch (error) {
     const { stderr = '' } = error as { stderr?: string }

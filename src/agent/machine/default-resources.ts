@@ -4,7 +4,7 @@ import type { Resource } from '../../messages/resource.ts'
 import { Resources } from '../../resources/resources.ts'
 import { DEFAULT_ROLE } from '../../resources/roles.ts'
 
-/** Resources of a machine. Undefined: the system does not say. */
+/** Resources of a host. Undefined: unknown. */
 export interface Machine {
   readonly cpus: number | undefined
   readonly memBytes: number | undefined
@@ -18,7 +18,7 @@ export interface Machine {
   readonly path: string | undefined
 }
 
-/** Environment variable of an agent: how many agents share its machine, itself included. */
+/** Environment variable of an agent: how many agents share its host, itself included. */
 export const AGENTS_ON_MACHINE = 'MESOS_AGENTS_ON_MACHINE'
 
 const MB = 2 ** 20
@@ -27,16 +27,16 @@ const MEM_KEPT_MB = GB_IN_MB
 const DISK_KEPT_MB = 5 * GB_IN_MB
 /** Amounts to use where the system reports none. */
 const FALLBACK = { cpus: 1, memMb: GB_IN_MB, diskMb: 10 * GB_IN_MB }
-/** Least memory of an agent that shares its machine with others. Half of this amount is offered. */
+/** Minimum memory of an agent that shares its host with others. Half of this amount is offered. */
 const MIN_MEM_MB = 512
 const DEFAULT_PORTS = { begin: 31_000, end: 32_000 }
 
-/** Offers all but `keptMb`, or half if the machine has less than twice as much. */
+/** Offers all but `keptMb`, or half if the host has less than twice as much. */
 function share(totalMb: number, keptMb: number): number {
   return Math.floor(totalMb >= 2 * keptMb ? totalMb - keptMb : totalMb / 2)
 }
 
-/** The share that each of several agents has of a machine: at least a CPU and some memory, or no usual task would fit anywhere. */
+/** The share that each of several agents has of a host: at least a CPU and some memory, or no usual task would fit anywhere. */
 export function partOf(machine: Machine, agents: number): Machine {
   if (!(agents > 1)) return machine
   const { cpus, memBytes, diskBytes } = machine
@@ -48,7 +48,7 @@ export function partOf(machine: Machine, agents: number): Machine {
   }
 }
 
-/** The unreserved cpus, mem, disk and ports that a machine offers by default. */
+/** The unreserved cpus, mem, disk and ports that a host offers by default. */
 export function machineResources({ cpus, memBytes, diskBytes, gpus }: Machine): Resource[] {
   const scalar = (name: string, value: number): Resource => ({
     name,
@@ -65,7 +65,7 @@ export function machineResources({ cpus, memBytes, diskBytes, gpus }: Machine): 
 }
 
 /**
- * The resources of an agent: those given by the operator, and the machine's own for all names that are not given, reserved for
+ * The resources of an agent: those given by the operator, and the host's own for all names that are not given, reserved for
  * `--default_role`. A given amount of zero means that the agent has none of that resource.
  */
 export function agentResources(

@@ -12,7 +12,7 @@ export function deviceName(path: string, flag?: string): string {
   if (!found || (!found.isCharacterDevice() && !found.isBlockDevice())) {
     throw new UserError(
       'invalid_value',
-      `'${path}'${flag === undefined ? '' : ` of ${flag}`} is no device.`,
+      `'${path}'${flag === undefined ? '' : ` of ${flag}`} is not a device.`,
     )
   }
   const device = BigInt(found.rdev)

@@ -1,4 +1,4 @@
-// Whether the machine lets this process run a file.
+// Whether the host lets this process run a file.
 
 import { accessSync, constants } from 'node:fs'
 

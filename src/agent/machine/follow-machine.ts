@@ -1,4 +1,4 @@
-// Resources that no flag gives are detected from the machine. Their amounts may change at a restart, or while the agent runs.
+// Resources that no flag gives are detected from the host. Their amounts may change at a restart, or while the agent runs.
 
 import type { Logger } from '../../base/log.ts'
 import type { Resource } from '../../messages/resource.ts'
@@ -6,14 +6,14 @@ import { Resources } from '../../resources/resources.ts'
 
 export interface Followed {
   readonly resources: readonly Resource[]
-  /** The differences from before, in words. */
+  /** Descriptions of the changes. */
   readonly changed: readonly string[]
-  /** Why amounts stay as they were although the machine has less, in words. */
+  /** Descriptions of the decreases that are deferred because tasks use more. */
   readonly kept: readonly string[]
 }
 
 /**
- * `now`: the resources of an agent that starts at this moment. `detected`: names of the resources that are detected from the machine. The
+ * `now`: the resources of an agent that starts at this moment. `detected`: names of the resources that are detected from the host. The
  * agent offers the new amounts, unless its tasks use more: the master could not tell which tasks to end.
  */
 export function followMachine(
@@ -44,16 +44,19 @@ export function followMachine(
 }
 
 /**
- * Logs what has changed. Returns why the agent offers more than the machine has, or an empty string. `said`: the previous reason, which is
+ * Logs what has changed. Returns why the agent offers more than the host has, or an empty string. `previous`: the last result, which is
  * not logged again.
  */
 export function reportFollowed(log: Logger, { changed, kept }: Followed, said = ''): string {
   if (changed.length > 0) {
-    log.info({ changes: changed.join('; ') }, 'the machine has other resources than before')
+    log.info({ changes: changed.join('; ') }, 'the resources of the host have changed')
   }
   const why = kept.join('; ')
   if (why !== '' && why !== said) {
-    log.warn({ why }, 'the machine has less than before; offered as before until these tasks end')
+    log.warn(
+      { why },
+      'the host has fewer resources than its tasks use; offering the previous amounts until they exit',
+    )
   }
   return why
 }

@@ -20,7 +20,7 @@ export interface Gpus {
   readonly control: readonly string[]
 }
 
-/** The GPUs with these numbers, or all. Throws a `UserError` if the machine lacks one. */
+/** The GPUs with these numbers, or all. Throws a `UserError` if the host lacks one. */
 export function findGpus(wanted: readonly number[] | undefined, files: GpuFiles = USUAL): Gpus {
   const all = minors(files).map(minor => `${files.devices}/nvidia${minor}`)
   const devices = (wanted ?? all.map((_, index) => index)).map(number => {
@@ -28,8 +28,10 @@ export function findGpus(wanted: readonly number[] | undefined, files: GpuFiles 
     if (path !== undefined && existsSync(path)) return path
     throw new UserError(
       'not_found',
-      `There is no GPU ${number}, which --nvidia_gpu_devices names: the driver shows ${all.length}.`,
-      { hint: 'nvidia-smi lists them with their numbers. Without the driver it finds none.' },
+      `GPU ${number} of --nvidia_gpu_devices does not exist: the driver reports ${all.length}.`,
+      {
+        hint: 'List the GPUs and their numbers with nvidia-smi, and check that the driver is loaded.',
+      },
     )
   })
   const control = CONTROL.map(name => `${files.devices}/${name}`).filter(path => existsSync(path))

@@ -1,4 +1,4 @@
-// Which files of the runtime directory stay as they are while an agent lives.
+// Which files of the runtime directory do not change while an agent runs.
 
 /**
  * `path`: below the runtime directory, which several agents may share. Files with the token of another agent are left to that agent. The

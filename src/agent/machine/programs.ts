@@ -1,4 +1,4 @@
-// Where the machine's programs are, and whether they can do what the agent needs. Busybox has many of them under the same names, with
+// Where the host's programs are, and whether they can do what the agent needs. Busybox has many of them under the same names, with
 // fewer options, and old packages lack some. So this is found out when the agent starts, and not at each launch.
 
 import { spawnSync } from 'node:child_process'
@@ -39,7 +39,7 @@ const packageOf = (name: string): string =>
       ? 'coreutils'
       : 'util-linux'
 
-/** Where a program is; undefined if the machine does not have it, or only one that lacks an option which the agent needs. */
+/** Where a program is; undefined if the host does not have it, or only one that lacks an option which the agent needs. */
 export const programAt = (name: string, directories = DIRECTORIES): string | undefined => {
   const path = pathOf(name, directories)
   return path !== undefined && missingOption(name, path) === undefined ? path : undefined
@@ -58,8 +58,8 @@ export function findProgram(name: string, neededBy: string, directories = DIRECT
   if (path !== undefined && option === undefined) return path
   const what =
     path === undefined
-      ? `There is no program '${name}', which '${neededBy}' needs.`
-      : `The program ${path}, which '${neededBy}' needs, has no option '${option}'.`
+      ? `The executable '${name}', which '${neededBy}' requires, was not found.`
+      : `The executable ${path}, which '${neededBy}' requires, has no option '${option}'.`
   throw new UserError('not_found', what, { hint: `Install ${packageOf(name)}.` })
 }
 
@@ -69,8 +69,8 @@ const missingOption = (name: string, path: string): string | undefined =>
 const helps = new Map<string, string>()
 
 /**
- * Whether a program names an option in its help text. Each program is asked once. One that does not answer in time, on a machine that is
- * busy, is taken to have the option: if it lacks the option, the launch reports that.
+ * Whether an executable's help text, which is cached, lists an option. One that times out on a busy
+ * host is assumed to have it: otherwise the launch reports the error.
  */
 export function hasOption(path: string, option: string, timeoutMs = HELP_MS): boolean {
   let help = helps.get(path)

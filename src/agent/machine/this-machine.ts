@@ -1,4 +1,4 @@
-// Finds out what this machine has.
+// Finds out what this host has.
 
 import { execFile } from 'node:child_process'
 import { createHash } from 'node:crypto'
@@ -36,7 +36,7 @@ function systemUser(): string {
   }
 }
 
-/** The machine's boot id; undefined if the system has none. */
+/** The host's boot id; undefined if the system has none. */
 export function bootId(): string | undefined {
   try {
     return readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim()
@@ -46,7 +46,7 @@ export function bootId(): string | undefined {
 }
 
 /**
- * Distinguishes this machine from others; undefined if the system has no machine id. machine-id(5) calls the id confidential, so this is a
+ * Distinguishes this host from others; undefined if the system has no machine id. machine-id(5) calls the id confidential, so this is a
  * hash of it.
  */
 export function machineMark(): string | undefined {

@@ -34,7 +34,7 @@ export function whyNotInDocker(
   const { docker, network_infos: networks = [] } = container
   if (!docker) return 'No docker info found in container info'
   if (docker.image === '' || docker.image.startsWith('-') || /[\s\0]/.test(docker.image)) {
-    return `'${docker.image}' is not the name of an image`
+    return `'${docker.image}' is not a valid image name`
   }
   const isShell = command?.shell !== false
   if (isShell && !command?.value) return 'Shell specified but no command value provided'
@@ -82,8 +82,8 @@ function whyNoPorts(
 }
 
 function whyNoParameter(key: string): string | undefined {
-  if (!/^[a-zA-Z][\w-]*$/.test(key)) return `'${key}' is no option of the docker command`
-  return OURS.has(key) ? `the parameter '${key}' is the agent's to set` : undefined
+  if (!/^[a-zA-Z][\w-]*$/.test(key)) return `'${key}' is not a valid Docker parameter name`
+  return OURS.has(key) ? `the Docker parameter '${key}' is reserved for the agent` : undefined
 }
 
 function whyNoVolume({ container_path, host_path, image, source }: Volume): string | undefined {
@@ -95,8 +95,9 @@ function whyNoVolume({ container_path, host_path, image, source }: Volume): stri
     host_path
   for (const path of [container_path, name ?? 'x']) {
     // A colon would start the next field of the option.
-    if (path === '' || /[:\0\n]/.test(path)) return `'${path}' cannot be part of a volume`
-    if (path.split('/').includes('..')) return `the path '${path}' of a volume has a '..'`
+    if (path === '' || /[:\0\n]/.test(path))
+      return `invalid volume path '${path}': it must not be empty, or contain a colon, NUL or newline`
+    if (path.split('/').includes('..')) return `the volume path '${path}' must not contain '..'`
   }
   switch (source?.type) {
     case undefined:
@@ -104,21 +105,23 @@ function whyNoVolume({ container_path, host_path, image, source }: Volume): stri
       return undefined
     case 'DOCKER_VOLUME':
       if (source.docker_volume?.name.includes('/'))
-        return `'${source.docker_volume.name}' is not the name of a volume`
+        return `'${source.docker_volume.name}' is not a valid volume name`
       return source.docker_volume?.driver_options?.parameter?.length
-        ? "options of a volume's driver are not supported"
+        ? 'volume driver options are not supported'
         : undefined
     case 'SANDBOX_PATH':
       if (source.sandbox_path?.type === 'PARENT') break
       return undefined
     default:
   }
-  return `volumes from a ${source?.type} are not supported by Docker here`
+  return `volumes of type ${source?.type} are not supported for Docker containers`
 }
 
 function unknownToDocker(container: ContainerInfo): string | undefined {
-  if (container.tty_info) return 'terminals (tty_info) are not supported by Docker here'
-  if (container.rlimit_info) return "limits (rlimit_info) are Docker's parameter 'ulimit'"
-  if (container.linux_info) return "linux_info is not Docker's: it has parameters for it"
+  if (container.tty_info) return 'terminals (tty_info) are not supported for Docker containers'
+  if (container.rlimit_info)
+    return "rlimit_info is not supported for Docker containers; use the Docker parameter 'ulimit'"
+  if (container.linux_info)
+    return 'linux_info is not supported for Docker containers; use Docker parameters'
   return undefined
 }

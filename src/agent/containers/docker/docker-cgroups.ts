@@ -1,5 +1,5 @@
-// Reads the control groups that Docker made for a container. They are listed in `/proc/<pid>/cgroup` of its first process. So statistics
-// need no docker command.
+// Accesses the cgroups that Docker created for a container, so that statistics need no docker
+// command. They are listed in `/proc/<pid>/cgroup` of its first process.
 
 import { cgroupShell } from '../../machine/cgroups/cgroup-shell.ts'
 import { describeHierarchy } from '../../machine/cgroups/hierarchy.ts'
@@ -11,7 +11,7 @@ import { signalTo } from '../../machine/processes/signal-to.ts'
 export class DockerCgroups implements Cgroups {
   readonly version: 1 | 2
   readonly #hierarchy: string
-  /** For each container the path of its group by controller. Under v2 the controller is ''. */
+  /** For each container the path of its cgroup by controller. Under v2 the controller is ''. */
   readonly #paths = new Map<string, ReadonlyMap<string, string>>()
 
   constructor(hierarchy: string) {
@@ -19,7 +19,7 @@ export class DockerCgroups implements Cgroups {
     this.version = describeHierarchy(hierarchy).version
   }
 
-  /** Finds the groups of a container. Without them the container has no statistics. */
+  /** Finds the cgroups of a container. Without them the container has no statistics. */
   add(containerId: string, pid: number): void {
     this.#paths.set(containerId, parseCgroups(readProcFile(`${pid}/cgroup`)))
   }
@@ -30,8 +30,9 @@ export class DockerCgroups implements Cgroups {
 
   of(containerId: string, controller: string): Cgroup {
     const path = this.#paths.get(containerId)?.get(this.version === 2 ? '' : controller)
-    // `/` is the machine's root group, not the container's.
-    if (path === undefined || path === '/') throw new Error(`no group for ${controller} is known`)
+    // `/` is the host's root cgroup, not the container's.
+    if (path === undefined || path === '/')
+      throw new Error(`the container has no ${controller} cgroup`)
     const directory = `${this.#hierarchy}${this.version === 2 ? '' : `/${controller}`}${path}`
     return {
       write: (file, value) => cgroupShell.write(`${directory}/${file}`, value),

@@ -59,7 +59,7 @@ export interface DockerContainerizerOptions {
   readonly records: DockerRecords
   readonly removals: Removals
   readonly cgroups: DockerCgroups
-  /** Isolators that read statistics from Docker's control groups, and write changed limits to them. */
+  /** Isolators that read statistics from Docker's cgroups, and write changed limits to them. */
   readonly isolators: readonly Isolator[]
   readonly settings: Omit<RunSettings, 'envPath'>
   readonly volumes: VolumeUse
@@ -130,8 +130,8 @@ export class DockerContainerizer implements Processes {
   }
 
   #check(signal: AbortSignal): void {
-    if (signal.aborted) throw new UserError('unavailable', 'It is not wanted any more.')
-    if (this.#isClosed) throw new UserError('unavailable', 'The agent ends.')
+    if (signal.aborted) throw new UserError('unavailable', 'The launch was cancelled.')
+    if (this.#isClosed) throw new UserError('unavailable', 'The agent is shutting down.')
   }
 
   async #seedVolumes(spec: LaunchSpec, image: string, signal: AbortSignal): Promise<void> {
@@ -156,7 +156,11 @@ export class DockerContainerizer implements Processes {
         docker.run(['create', ...words]),
         `container ${id}: creating the Docker container`,
       )
-      if (!ok) throw new UserError('internal', `Docker did not create it: ${messageIn(stderr)}`)
+      if (!ok)
+        throw new UserError(
+          'internal',
+          `Docker failed to create the container: ${messageIn(stderr)}`,
+        )
     } finally {
       records.removeEnvironment(id)
     }
@@ -191,12 +195,12 @@ export class DockerContainerizer implements Processes {
       if (state?.hasStarted) return this.#watched(spec, client, state)
       if (!isLast) continue
       inner.forget?.(id)
-      const why = client.whyNeverRan?.() ?? (state?.error || 'it was not started by Docker')
+      const why = client.whyNeverRan?.() ?? (state?.error || 'Docker did not start the container')
       throw new UserError('internal', messageIn(why))
     }
   }
 
-  /** Follows a started container until its end. */
+  /** Watches a started container until it exits. */
   #watched(
     { containerId: id, resources, limits, container: info, volumes }: RecoverableContainer,
     client: LaunchedProcess,
@@ -229,7 +233,10 @@ export class DockerContainerizer implements Processes {
     return { pid, presence, exited: exited(), limitation: () => container.limitation }
   }
 
-  /** Forgets a container. With `now` it is removed from Docker at once, because it may still run. */
+  /**
+   * Drops a container's state. With `now` it is removed from Docker immediately, because it may
+   * still run.
+   */
   #clear(id: string, when: 'now' | 'later'): void {
     const { cgroups, records, removals, volumes } = this.#o
     this.#containers.delete(id)
@@ -255,7 +262,7 @@ export class DockerContainerizer implements Processes {
       if (ok || (await this.#resume(questions.left([name]))).length === 0) return records.remove(id)
       log.warn(
         { container_id: name, error: messageIn(stderr) },
-        'not removed by Docker; tried again',
+        'failed to remove Docker container; retrying',
       )
       await new Promise<void>(resolve => clock.delay(waitMs, resolve))
     }
@@ -284,7 +291,7 @@ export class DockerContainerizer implements Processes {
       const state = states.get(name)
       if (state?.hasStarted || (state && client)) {
         // If the attached command is gone, later output is lost, but Docker still reports the exit status. The stand-in has the pid 0 if
-        // the container has ended, and then gets no signal.
+        // the container has exited, and then gets no signal.
         const stand: LaunchedProcess = { pid: state.pid, exited: Promise.resolve(0) }
         found.set(id, this.#watched(one, client ?? stand, state))
       } else if (state) this.#clear(id, 'now')
@@ -302,8 +309,8 @@ export class DockerContainerizer implements Processes {
       return removals.add(name)
     }
     if (!killsOrphans) return
-    log.info({ container_id: name }, "ending a container of Docker's that nobody asks for any more")
-    // With a record the guard ends the container if the agent dies before Docker has ended it.
+    log.info({ container_id: name }, 'killing orphaned Docker container')
+    // With a record the guard ends the container if the agent dies before Docker has exited it.
     records.add(id)
     void this.#removeNow(id, name)
   }
@@ -312,7 +319,8 @@ export class DockerContainerizer implements Processes {
     if (pid === 0) return
     for (const container of this.#containers.values()) {
       if (container.pid !== pid) continue
-      // While the agent closes, its executors end and ask for kills. Containers that survive the agent must not be killed.
+      // When the agent shuts down, its executors stop and request kills. Containers that survive
+      // the agent must not be killed by that.
       if (!this.#isClosed) this.#ends.kill(container, signal)
       return
     }
@@ -328,13 +336,17 @@ export class DockerContainerizer implements Processes {
     if (container) return this.#execs.run(container, spec, stop)
     const { inner } = this.#o
     if (inner.exec) return inner.exec(spec, stop)
-    throw new UserError('not_found', 'No program can be run in the container.')
+    throw new UserError('not_found', 'Cannot exec in this container.')
   }
 
   async join(spec: JoinSpec): Promise<JoinedProcess> {
     const container = this.#containers.get(spec.containerId)
     const { inner } = this.#o
-    if (!inner.join) throw new UserError('not_implemented', 'Nobody can talk to programs here.')
+    if (!inner.join)
+      throw new UserError(
+        'not_implemented',
+        'This agent does not support interactive exec sessions.',
+      )
     return container ? this.#execs.join(container, spec) : inner.join(spec)
   }
 
@@ -370,7 +382,10 @@ export class DockerContainerizer implements Processes {
     const refresh = async (container: DockerContainer): Promise<void> => {
       const { id, first } = container
       container.usage = await measure(isolators, id, first, boundsOf(container), error =>
-        log.debug({ container_id: id, error: messageOf(error) }, 'no statistics'),
+        log.debug(
+          { container_id: id, error: messageOf(error) },
+          'failed to read the statistics of a Docker container',
+        ),
       )
     }
     await Promise.all([

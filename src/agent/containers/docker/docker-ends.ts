@@ -1,5 +1,5 @@
-// Ends Docker containers, and finds out how they ended. Docker may be slow, stopped or restarted in the meantime, so requests are retried
-// until it answers.
+// Kills Docker containers, and determines their exit status. Docker may be slow, stopped or
+// restarted meanwhile, so requests are retried until it responds.
 
 import type { Clock } from '../../../actors/clock.ts'
 import { messageOf } from '../../../base/errors.ts'
@@ -72,14 +72,14 @@ export class DockerEnds {
       } catch (error) {
         log.warn(
           { container_id: container.name, error: messageOf(error) },
-          'Docker does not tell how a container ended',
+          'failed to get the exit status of a Docker container; retrying',
         )
         await this.#pause(waitMs)
         continue
       }
       if (isClosed()) return new Promise<number>(() => {})
       if (state?.isRunning) {
-        // Only the attached command has ended: it was killed, or lost its connection to Docker. The container still runs.
+        // Only the attached command has exited: it was killed, or lost its connection to Docker. The container still runs.
         await this.#pause(waitMs)
         continue
       }
@@ -123,8 +123,11 @@ export class DockerEnds {
     if (ok || this.#ended.has(container) || isClosed() || container.kill !== signal) return
     const hasGone = firstStart !== undefined && startOf(first) !== firstStart
     if (hasGone) return
-    log.warn({ container_id: name, error: messageIn(stderr) }, 'Docker could not kill a container')
-    // The kernel ends the whole container with its first process, even if Docker does not answer.
+    log.warn(
+      { container_id: name, error: messageIn(stderr) },
+      'failed to kill Docker container; retrying',
+    )
+    // The kernel ends the whole container with its first process, even if Docker does not respond.
     if (signal === 'SIGKILL') killDirectly(first, firstStart)
     await this.#pause(againMs)
     return this.#send(container, signal, Math.min(2 * againMs, MAX_RETRY_MS))

@@ -1,5 +1,5 @@
 // Runs programs in Docker containers: checks of tasks, and interactive sessions. When `docker exec` is killed, the program that it started
-// goes on. So the program gets a mark in its environment, by which it is found in the container's control group and killed.
+// goes on. So the program gets a mark in its environment, by which it is found in the container's cgroup and killed.
 //
 //   agent ═▶ docker exec ─▶ Docker ─▶ the program          with a terminal, script(1) is in front, and Docker makes a second terminal
 //
@@ -26,7 +26,7 @@ const MARK = 'MESOS_EXEC_MARK'
 /** People can type Docker's default keys for detaching by accident. Nobody types this sequence. */
 const NEVER_DETACHED = '--detach-keys=ctrl-@,ctrl-_,ctrl-@,ctrl-_,ctrl-@,ctrl-_'
 
-/** Docker may still start a program whose `docker exec` has ended. These are the times after which the search for it is repeated. */
+/** Docker may still start a program whose `docker exec` has exited. These are the times after which the search for it is repeated. */
 const LATE_MS = [500, 2_000, 10_000]
 
 export interface DockerExecsOptions {

@@ -1,4 +1,4 @@
-// Reads the addresses of a Docker container from the answer to `docker inspect`. Pure.
+// Reads the addresses of a Docker container from the output of `docker inspect`. Pure.
 
 import * as v from 'valibot'
 
@@ -6,7 +6,7 @@ const address = v.optional(v.nullable(v.string()))
 const Addresses = v.object({ IPAddress: address, GlobalIPv6Address: address })
 type Addresses = v.InferOutput<typeof Addresses>
 
-/** The fields about networks in the answer to `docker inspect`. */
+/** The fields about networks in the output of `docker inspect`. */
 export const InspectedNetworks = {
   NetworkSettings: v.optional(
     v.object({
@@ -18,7 +18,7 @@ export const InspectedNetworks = {
 }
 const Inspected = v.object(InspectedNetworks)
 
-/** Undefined if the container is on the machine's network. */
+/** Undefined if the container is on the host's network. */
 export function addressesIn({
   HostConfig,
   NetworkSettings,

@@ -3,7 +3,7 @@
 //   <runtime_dir>/docker/<token>/
 //   ├── command                 the docker command and its options, one word a line
 //   ├── config.json             --docker_config
-//   ├── containers/<id>         exists from before the container is created until it has ended
+//   ├── containers/<id>         exists from before the container is created until it has exited
 //   └── environments/<id>       the container's environment, until the container is created
 
 import { rmSync, writeFileSync } from 'node:fs'

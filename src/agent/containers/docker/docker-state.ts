@@ -1,4 +1,4 @@
-// Reads the docker command's answers about containers. They are checked, since other versions of Docker may answer otherwise.
+// Reads the docker command's output about containers. They are checked, since other versions of Docker may answer otherwise.
 
 import * as v from 'valibot'
 import { exitedWith } from '../../machine/processes/wait-status.ts'
@@ -31,20 +31,20 @@ export interface DockerState {
   /** The container runs or has run. */
   readonly hasStarted: boolean
   readonly isOutOfMemory: boolean
-  /** Pid of the container's first process, as the machine sees it. 0: none. */
+  /** Pid of the container's first process, as the host sees it. 0: none. */
   readonly pid: number
   readonly waitStatus: number
   /** Why the container did not start. */
   readonly error: string
   /** Signal by which the image asks to be stopped. */
   readonly stopSignal: string
-  /** Addresses in the container's network. Undefined: it uses the machine's. */
+  /** Addresses in the container's network. Undefined: it uses the host's. */
   readonly addresses: readonly string[] | undefined
-  /** The whole answer to `docker inspect` for this container. */
+  /** The whole output of `docker inspect` for this container. */
   readonly text: string
 }
 
-/** Reads the answer to `docker inspect`. Throws if it has another form. */
+/** Reads the output of `docker inspect`. Throws if it has another form. */
 export function parseInspect(text: string): DockerState[] {
   const json: unknown = JSON.parse(text)
   const parsed = v.parse(Inspected, json)
@@ -64,7 +64,7 @@ export function parseInspect(text: string): DockerState[] {
 }
 
 /**
- * Reads the names of this agent's containers from the answer to `docker ps --no-trunc`: a line for each container, with its own name and
+ * Reads the names of this agent's containers from the output of `docker ps --no-trunc`: a line for each container, with its own name and
  * those that other containers have for it by `--link`, such as `mesos-a,web/db`.
  */
 export function parseNames(text: string): string[] {

@@ -12,7 +12,7 @@ export const dockerFlags = defineFlags({
   containerizers: flag.string({
     group,
     default: 'mesos',
-    help: 'Containerizers, joined by commas. docker runs containers of type DOCKER by the docker command; mesos runs all others.',
+    help: 'Comma-separated list of containerizers. docker runs containers of type DOCKER with the docker command; mesos runs all others.',
     example: 'docker,mesos',
     validate: text => {
       const parsed = parseContainerizers(text)
@@ -22,35 +22,35 @@ export const dockerFlags = defineFlags({
   docker: flag.string({
     group,
     default: 'docker',
-    help: "The docker command: a path, or a name that is looked up in the agent's PATH.",
+    help: "Path of the docker command, or a name to look up in the agent's PATH.",
   }),
   docker_socket: flag.path({
     group,
     default: '/var/run/docker.sock',
-    help: "Docker's socket on this machine.",
+    help: "Path of the Docker daemon's socket.",
   }),
   docker_config: flag.json(readConfig, {
     group,
     secret: true,
-    help: "The docker command's config.json, with the credentials of registries: JSON, or the path of a file with it. The agent also uses these credentials for images that it fetches itself.",
+    help: 'Docker config.json with registry credentials, as JSON or as the path of a file. Also used for images that the agent pulls itself.',
     example: '/etc/mesos/docker.json',
   }),
   docker_remove_delay: flag.duration({
     group,
     default: hours(6),
     min: 0,
-    help: 'How long Docker keeps a container after its end, so that people can inspect it.',
+    help: 'How long to retain an exited Docker container for inspection before removing it.',
   }),
   docker_stop_timeout: flag.duration({
     group,
     default: 0,
     min: 0,
-    help: 'Grace period for killed Docker tasks, unless the task or the kill has its own. 0: the same as for other tasks.',
+    help: 'Grace period for killing Docker tasks, unless the task or the kill request sets one. 0 uses the same default as other tasks.',
   }),
   docker_kill_orphans: flag.boolean({
     group,
     default: true,
-    help: 'When the agent starts, end containers that earlier agents of this work directory left behind and no checkpoint names.',
+    help: 'Kill orphaned Docker containers at start-up: those that an earlier agent of this work directory left and no checkpoint lists.',
   }),
 })
 
@@ -62,14 +62,12 @@ export function dockerErrors(flags: DockerFlags, fetchesImages: boolean): string
   return (Object.keys(dockerFlags) as (keyof DockerFlags)[])
     .filter(name => name !== 'containerizers' && flags[name] !== dockerFlags[name].default)
     .filter(name => name !== 'docker_config' || !fetchesImages)
-    .map(
-      name => `Flag '--${name}' is for the containerizer 'docker', which --containerizers has not.`,
-    )
+    .map(name => `Flag '--${name}' requires 'docker' in --containerizers.`)
 }
 
 function readConfig(json: unknown): Readonly<Record<string, unknown>> {
   if (typeof json !== 'object' || json === null || Array.isArray(json)) {
-    throw new UserError('invalid_value', 'it is not a JSON object')
+    throw new UserError('invalid_value', 'expected a JSON object')
   }
   return json as Record<string, unknown>
 }

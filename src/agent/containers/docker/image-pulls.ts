@@ -26,7 +26,7 @@ export class ImagePulls {
     if (!isForced) {
       const found = await this.#docker.run(['image', 'inspect', '--format={{.Id}}', '--', image])
       if (found.ok) return
-      // The image is missing, or Docker does not answer. In the second case a pull would report that the registry has no such image.
+      // The image is missing, or Docker does not respond. In the second case a pull would report that the registry has no such image.
       const { ok, stderr } = await this.#docker.run(['version', '--format={{.Server.Version}}'])
       if (!ok) throw new UserError('unavailable', `Docker failed: ${messageIn(stderr)}`)
     }
@@ -39,7 +39,7 @@ export class ImagePulls {
     const pull = this.#pulls.get(image) ?? this.#begin(image)
     pull.waiting++
     const abandoned = new Promise<DockerAnswer>(resolve => {
-      const given = { ok: false, code: undefined, stdout: '', stderr: 'it is not wanted any more' }
+      const given = { ok: false, code: undefined, stdout: '', stderr: 'the launch was cancelled' }
       if (signal.aborted) resolve(given)
       signal.addEventListener('abort', () => resolve(given))
     })

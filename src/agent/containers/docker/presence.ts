@@ -1,4 +1,4 @@
-// The status of a running Docker container: its addresses, and the answer to `docker inspect`. Pure.
+// The status of a running Docker container: its addresses, and the output of `docker inspect`. Pure.
 
 import { textToBase64 } from '../../../base/base64.ts'
 import type { ContainerInfo, NetworkInfo } from '../../../messages/container.ts'

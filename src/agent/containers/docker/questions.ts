@@ -20,17 +20,17 @@ export class DockerQuestions {
     this.#token = token
   }
 
-  /** Names of all containers, running or not. Rejects if Docker does not answer. */
+  /** Names of all containers, running or not. Rejects if Docker does not respond. */
   async names(timeoutMs?: number): Promise<string[]> {
     const filter = `label=${LABEL}=${this.#token}`
     const args = ['ps', '--all', '--no-trunc', `--filter=${filter}`, '--format={{.Names}}']
     const { ok, stdout, stderr } = await this.#docker.run(args, timeoutMs ? { timeoutMs } : {})
     if (ok) return parseNames(stdout)
-    const why = `Docker does not tell which containers it has: ${messageIn(stderr)}`
+    const why = `Failed to list Docker containers: ${messageIn(stderr)}`
     throw new UserError('unavailable', why)
   }
 
-  /** Undefined if there is no such container. Rejects if Docker does not answer. */
+  /** Undefined if there is no such container. Rejects if Docker does not respond. */
   async inspect(name: string): Promise<DockerState | undefined> {
     const args = ['inspect', '--type=container', '--', name]
     const { ok, stdout, stderr } = await this.#docker.run(args, { timeoutMs: TIMEOUT_MS })
@@ -39,7 +39,7 @@ export class DockerQuestions {
     throw new UserError('unavailable', messageIn(stderr))
   }
 
-  /** States by name. A container that was removed meanwhile has none. Rejects if Docker does not answer. */
+  /** States by name. A container that was removed meanwhile has none. Rejects if Docker does not respond. */
   async inspectAll(names: readonly string[]): Promise<ReadonlyMap<string, DockerState>> {
     const states = new Map<string, DockerState>()
     for (let at = 0; at < names.length; at += AT_ONCE) {
@@ -52,13 +52,13 @@ export class DockerQuestions {
         for (const state of parseInspect(stdout)) states.set(state.name, state)
       }
       if (left.every(name => states.has(name))) continue
-      const why = `Docker does not tell of its containers: ${messageIn(stderr)}`
+      const why = `Failed to inspect Docker containers: ${messageIn(stderr)}`
       throw new UserError('unavailable', why)
     }
     return states
   }
 
-  /** Returns those of `names` whose containers still exist; all of them if Docker does not answer. */
+  /** Returns those of `names` whose containers still exist; all of them if Docker does not respond. */
   async left(names: readonly string[]): Promise<readonly string[]> {
     try {
       const there = new Set(await this.names(TIMEOUT_MS))

@@ -8,7 +8,6 @@ import type { DockerQuestions } from './questions.ts'
 
 /** How many containers one command removes. */
 const AT_ONCE = 50
-/** Pause before Docker is asked again to remove a container. */
 const RETRY_MS = 60_000
 
 export interface RemovalsOptions {
@@ -59,7 +58,7 @@ export class Removals {
       const left = ok ? [] : await questions.left(names)
       if (left.length > 0 && !this.#isClosed) {
         const fields = { names: left, error: messageIn(stderr) }
-        log.warn(fields, 'containers could not be removed from Docker; tried again')
+        log.warn(fields, 'failed to remove Docker containers; retrying')
         for (const name of left) this.add(name, RETRY_MS)
       }
     }

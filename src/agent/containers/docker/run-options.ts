@@ -107,7 +107,7 @@ function environmentOf(spec: LaunchSpec, sandbox: string): Record<string, string
   const agents = Object.entries(spec.env).filter(([name]) => /^(MESOS|LIBPROCESS)_/.test(name))
   const own = {
     ...Object.fromEntries(agents),
-    // In a network of its own the container cannot bind to the machine's address.
+    // In a network of its own the container cannot bind to the host's address.
     ...(network !== 'HOST' && { LIBPROCESS_IP: '0.0.0.0' }),
     MESOS_SANDBOX: sandbox,
     MESOS_DIRECTORY: sandbox,
@@ -184,7 +184,7 @@ function volumeWord(
   const path = source?.host_path?.path ?? source?.sandbox_path?.path ?? host_path
   const isInSandbox = path !== undefined && (source?.sandbox_path || !path.startsWith('/'))
   const found = isInSandbox ? inSandboxWith(persistent, sandbox, path) : undefined
-  // On the machine a persistent volume's place in the sandbox is an empty directory.
+  // On the host a persistent volume's place in the sandbox is an empty directory.
   if (found && found.source !== sandbox) {
     const data = found.below === '' ? found.source : `${found.source}/${found.below}`
     return mountWord(data, inside, mode === 'RO' || found.isReadOnly)

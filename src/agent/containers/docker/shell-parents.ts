@@ -21,7 +21,7 @@ const SHELLS = /^(a|ba|da|k|mk|z)?sh$/
 
 /**
  * Sends `stopSignal` to the programs behind the shell that is a container's process 1 (`first`).
- * Undefined if Docker has to send the signal: process 1 is no shell, or traps the signal, or the
+ * Undefined if Docker has to send the signal: process 1 is not a shell, or traps the signal, or the
  * agent may not signal it.
  */
 export function terminateBehindShell(

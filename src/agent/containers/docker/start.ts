@@ -46,14 +46,14 @@ export interface DockerStart {
   readonly inner: () => Promise<Closable>
 }
 
-/** Rejects with a `UserError` if `--containerizers` names docker and Docker does not answer. Nothing has been started then. */
+/** Rejects with a `UserError` if `--containerizers` names docker and Docker does not respond. Nothing has been started then. */
 export async function startDocker(start: DockerStart): Promise<Closable> {
   const { flags, runtimeDir, token, machineBytes, path, clock, log, inner } = start
   if (!containerizersOf(flags.containerizers).has('docker')) return inner()
   const program = findCommand(flags.docker, path)
   if (program === undefined) {
-    throw new UserError('not_found', `There is no command '${flags.docker}'.`, {
-      hint: "Say with '--docker' where it is, or leave docker out of '--containerizers'.",
+    throw new UserError('not_found', `The Docker command '${flags.docker}' was not found.`, {
+      hint: "Set '--docker' to its path, or remove docker from '--containerizers'.",
     })
   }
   const records = new DockerRecords(runtimeDir, token)
@@ -72,11 +72,11 @@ export async function startDocker(start: DockerStart): Promise<Closable> {
     timeoutMs: ANSWER_MS,
   })
   if (!ok || !/^\d+\./.test(stdout)) {
-    throw new UserError('unavailable', `Docker does not answer: ${messageIn(stderr)}`, {
-      hint: "Start it, say with '--docker_socket' where it listens, or leave docker out of '--containerizers'.",
+    throw new UserError('unavailable', `Cannot connect to Docker: ${messageIn(stderr)}`, {
+      hint: "Start the Docker daemon, set '--docker_socket' to its socket, or remove docker from '--containerizers'.",
     })
   }
-  log.info({ version: stdout.trim(), socket: flags.docker_socket }, 'Docker answers')
+  log.info({ version: stdout.trim(), socket: flags.docker_socket }, 'connected to Docker')
   // The guard reads this record, so it has to exist before `inner` starts the guard.
   records.command(docker.words)
   const questions = new DockerQuestions(docker, token)

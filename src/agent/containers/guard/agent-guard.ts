@@ -1,8 +1,8 @@
-// Starts and ends this agent's guard: the process that ends tasks when the agent dies, however it dies. Tasks that outlive their agent are
-// ended only if no new agent takes over in time. What the guard does is in guard-script.ts.
+// Starts and stops this agent's guard: the process that kills tasks when the agent dies, however it dies. Tasks that outlive their agent are
+// killed only if no new agent takes over in time. What the guard does is in guard-script.ts.
 //
 // Agents of one work directory have the same *token*, so that each recognizes the records and marks of the ones before it. Each agent
-// process also has its own id, its *life*, which names its lease file. An agent that takes over
+// process also has its own instance id, which names its lease file. An agent that takes over
 //
 // 1. removes the leases of dead agents of its token: containers that they were still starting then exit;
 // 2. kills their guard, which is recorded in `guards/<token>`: that guard must not kill what this agent launches;
@@ -10,7 +10,7 @@
 // 4. takes a lease and starts a guard. It launches nothing before that guard is recorded.
 //
 // If the agent dies between these steps, nobody watches the surviving containers until the next agent starts. That may also be an
-// agent of another work directory with the same runtime directory: it starts a guard for such tokens (`#endOrphans`).
+// agent of another work directory with the same runtime directory: it starts a guard for such tokens (`#guardOrphans`).
 
 import { type ChildProcess, spawn } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
@@ -30,7 +30,7 @@ import { signalTo } from '../../machine/processes/signal-to.ts'
 
 const SHELL = '/bin/sh'
 
-/** A guard that ends sooner than this is not started again: something is wrong with the machine. */
+/** A guard that exits sooner than this is not restarted: something is wrong with the host. */
 const GUARD_MIN_LIFE_MS = 1_000
 /** A killed guard takes a moment to exit: it is polled every `RETRY_MS`, for at most `MAX_DYING_MS`. */
 const RETRY_MS = 5
@@ -40,13 +40,13 @@ export interface AgentGuardOptions {
   /** The runtime directory; created if it is missing. Several agents may share it. */
   readonly runtimeDir: string
   readonly log: Logger
-  /** Names the containers of this agent and of the agents before it, as in runtime-token.ts. Default: a new token. */
+  /** Names the containers of this agent and of the previous agents, as in runtime-token.ts. Default: a new token. */
   readonly token?: string
   /** How long surviving containers may be without an agent. */
   readonly recoveryTimeoutMs?: number
   /** Directories that the guard removes in the end, if they are empty. */
   readonly removes?: readonly string[]
-  /** Files through which a process leaves the control groups of the agent's systemd service, as `wayOut` returns them. Default: none. */
+  /** Cgroup join files outside the agent's systemd service, from `createEscapeCgroups`. */
   readonly doors?: readonly string[]
 }
 
@@ -54,7 +54,7 @@ export class AgentGuard {
   readonly runtimeDir: string
   /** Names this agent's containers among those of other agents with the same runtime directory. */
   readonly token: string
-  /** Files through which a process leaves the control groups of the agent's service. Processes that outlive the agent use them first (`outside`). */
+  /** Processes that outlive the agent first join these cgroups (`outsideService`). */
   readonly doors: readonly string[]
   readonly #life = randomBytes(4).toString('hex')
   readonly #log: Logger
@@ -72,7 +72,7 @@ export class AgentGuard {
   }
 
   /**
-   * Makes the runtime directory, takes over from the agent before this one, ends the containers of agents that died together with their
+   * Creates the runtime directory, takes over from the previous agent, ends the containers of agents that died together with their
    * guards, and starts this agent's guard. Rejects with a `UserError` if the directory cannot be used.
    */
   static async start(options: AgentGuardOptions): Promise<AgentGuard> {
@@ -95,8 +95,8 @@ export class AgentGuard {
       if (error instanceof UserError) throw error
       throw new UserError(
         'not_permitted',
-        `The runtime directory '${runtimeDir}' cannot be used: ${messageOf(error)}.`,
-        { hint: 'Give a directory that the agent may write to with --runtime_dir.', cause: error },
+        `Cannot use the runtime directory '${runtimeDir}': ${messageOf(error)}.`,
+        { hint: 'Set --runtime_dir to a directory that the agent can write to.', cause: error },
       )
     }
     await guard.#start()
@@ -148,7 +148,7 @@ export class AgentGuard {
     return `${this.runtimeDir}/guards`
   }
 
-  /** Removes records from before the machine was restarted: their process ids and start times would now name other processes. */
+  /** Removes records from before the host was restarted: their process ids and start times would now name other processes. */
   #forgetOtherBoots(): void {
     const path = `${this.runtimeDir}/boot_id`
     const boot = textOf('/proc/sys/kernel/random/boot_id')
@@ -167,8 +167,8 @@ export class AgentGuard {
     const leases = readdirSync(this.#leasesDir).filter(name => name.startsWith(`${this.token}.`))
     for (const name of leases) {
       if (!isAlive(textOf(`${this.#leasesDir}/${name}`))) continue
-      throw new UserError('path_in_use', 'Another agent of this work directory runs.', {
-        hint: `Its process id is in ${this.#leasesDir}/${name}.`,
+      throw new UserError('path_in_use', 'Another agent is running with this work directory.', {
+        hint: `Stop it, or use another --work_dir. Its pid is in ${this.#leasesDir}/${name}.`,
       })
     }
     for (const name of leases) rmSync(`${this.#leasesDir}/${name}`, { force: true })
@@ -184,8 +184,8 @@ export class AgentGuard {
   }
 
   /**
-   * Whether there is anything left besides surviving containers. Checked first because the guard's shell takes some milliseconds for each
-   * container and process: an agent with a thousand of them would take seconds to restart.
+   * Whether anything but surviving containers is left. The guard's shell takes milliseconds per
+   * container and process, so running it needlessly would delay a restart by seconds.
    */
   #hasSomethingToEnd(): boolean {
     const { runtimeDir, token } = this
@@ -196,7 +196,7 @@ export class AgentGuard {
     return mayHaveMarked(runtimeDir, token) && isAnyLeftBehind(token, isSpared)
   }
 
-  /** Ends the guard of the agent before this one, with all processes that the guard has started. */
+  /** Kills the previous agent's guard, with its children. */
   async #endGuard(): Promise<void> {
     const path = `${this.#guardsDir}/${this.token}`
     const record = textOf(path)
@@ -223,7 +223,7 @@ export class AgentGuard {
     }
   }
 
-  /** Starts a guard, which acts at once, for each token whose agent and guard are both dead. */
+  /** Starts a guard, which acts immediately, for each token whose agent and guard are both dead. */
   #endOrphans(): void {
     const leases = new Map<string, string>()
     for (const name of readdirSync(this.#leasesDir)) leases.set(name.split('.')[0]!, name)
@@ -235,7 +235,7 @@ export class AgentGuard {
       if (isAlive(textOf(lease))) continue
       this.#log.warn(
         { token },
-        'ending what an agent left behind that died together with its guard',
+        'killing the containers of an agent that died together with its guard',
       )
       if (!existsSync(lease)) writeFileSync(lease, leaseText([]))
       const guard = spawnGuard(this.doors, [this.runtimeDir, token, lease, String(this.#patienceS)])
@@ -257,7 +257,10 @@ export class AgentGuard {
       const ended = (why: string): void => {
         resolve()
         if (this.#closed) return
-        this.#log.error({ why }, 'the guard that ends tasks when the agent dies has ended itself')
+        this.#log.error(
+          { why },
+          'the guard process, which kills tasks if the agent dies, exited unexpectedly',
+        )
         if (performance.now() - startedAtMs >= GUARD_MIN_LIFE_MS) void this.#start()
       }
       onLine(guard, 'watching', resolve)
@@ -271,7 +274,7 @@ export class AgentGuard {
   }
 }
 
-/** Whether an agent of this token lives, or a guard that ends the agent's containers. */
+/** Whether an agent of this token, or its guard, is alive. */
 export function isWatched(runtimeDir: string, token: string): boolean {
   if (isAlive(textOf(`${runtimeDir}/guards/${token}`))) return true
   const leases = `${runtimeDir}/leases`

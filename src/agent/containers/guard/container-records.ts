@@ -52,8 +52,8 @@ export function recordSurvival(runtimeDir: string, id: string, token: string): v
 }
 
 /**
- * Records a container's control groups. Must be called before the groups are made. The file is written elsewhere and moved, so that a
- * guard can always read from it which token the groups belong to.
+ * Records a container's cgroups. Must be called before the cgroups are made. The file is written elsewhere and moved, so that a
+ * guard can always read from it which token the cgroups belong to.
  */
 export function recordCgroups(
   runtimeDir: string,
@@ -66,7 +66,7 @@ export function recordCgroups(
   renameSync(written, cgroupsPath(runtimeDir, id))
 }
 
-/** Whether a container with control groups belongs to agents of this token. */
+/** Whether a container with cgroups belongs to agents of this token. */
 export function isRecordedFor(runtimeDir: string, id: string, token: string): boolean {
   if (survivalOf(runtimeDir, id) === token) return true
   return textOf(cgroupsPath(runtimeDir, id))?.startsWith(`${token}\n`) ?? false

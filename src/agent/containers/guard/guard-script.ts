@@ -1,19 +1,19 @@
-// The guard: a /bin/sh that ends an agent's tasks when the agent dies. /bin/sh is on every machine and needs a megabyte; a Node
+// The guard: a /bin/sh that kills an agent's tasks when the agent dies. /bin/sh is on every host and needs a megabyte; a Node
 // process needs forty.
 //
 // Agent, guard and tasks coordinate through files in the runtime directory:
 //
-// - The *lease*, `leases/<token>.<life>`, exists while the guard of an agent watches. The token is shared by the successive agents of a
-//   work directory; the life is the id of one agent process. The first line names the agent's process, each further line a
+// - The *lease*, `leases/<token>.<instance id>`, exists while the guard of an agent watches. The token is shared by the successive agents of a
+//   work directory; the instance id names one agent process. The first line names the agent's process, each further line a
 //   directory that the guard removes in the end.
 // - A container's *pid file*, `containers/<id>/pid`, has the process id in its first line, and the process' start time (clock ticks
 //   since boot) and the token in its second.
 // - A container that survives its agent has a lease of its own, the file `containers/<id>/survives`.
 // - Under the linux launcher a container is recorded before it exists: `containers/<id>/cgroups` has the token, then the directories of
-//   the container's control groups. All its processes are in the first of them.
+//   the container's cgroups. All its processes are in the first of them.
 //
-// A task that starts writes its pid file (or, under the linux launcher, enters its control groups) and then looks for the lease. When the
-// agent is gone, the guard removes the lease and then looks for pid files and groups. So, whichever comes first, either the guard finds the
+// A task that starts writes its pid file (or, under the linux launcher, enters its cgroups) and then looks for the lease. When the
+// agent is gone, the guard removes the lease and then looks for pid files and cgroups. So, whichever comes first, either the guard finds the
 // task, or the task finds that its agent is gone, and ends.
 
 import { CONTAINER_MARK } from '../../machine/processes/process-table.ts'
@@ -30,7 +30,7 @@ import { OUTLIVES } from '../../machine/processes/way-out.ts'
  * 2. If containers survive, prints `done`, waits for the given time, and kills them as well.
  *
  * An agent that takes over kills the guard at any of these points, and has step 1 done again (agent-guard.ts). Without the fourth
- * argument the script does step 1 at once, and nothing else.
+ * argument the script does step 1 immediately, and nothing else.
  */
 export const GUARD = `
 trap '' HUP INT TERM PIPE

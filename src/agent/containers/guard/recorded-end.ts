@@ -1,4 +1,4 @@
-// The form of a container's status file: how its program ended, as the shell that waited for the program wrote it. That shell is the
+// The format of a container's status file: how its program exited, as the shell that waited for the program wrote it. That shell is the
 // container's init under the linux launcher (init-script.ts), and the supervisor of posix-script.ts under the posix launcher.
 
 import { endedBySignal, exitedWith } from '../../machine/processes/wait-status.ts'
@@ -12,7 +12,7 @@ const MAX_SIGNAL = 64
 /** SIGINT and SIGPIPE, of which a shell prints no message. */
 const SILENT_SIGNALS: readonly number[] = [2, 13]
 
-/** The program's wait(2) status, or why it never ran. */
+/** The program's wait(2) status, or why it did not start. */
 export type RecordedEnd = { readonly waitStatus: number } | { readonly whyNeverRan: string }
 
 /**

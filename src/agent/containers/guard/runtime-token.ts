@@ -13,7 +13,7 @@ export const isToken = (text: string): boolean => /^[0-9a-f]{24}$/.test(text)
 
 /**
  * The token of a work directory, which is created if there is none. An agent whose work directory lost its token does not find the
- * containers of the agents before it; the guard ends these.
+ * containers of the previous agents; the guard ends these.
  *
  * A token belongs to one runtime directory. If the runtime directory has changed, a new token is made: this work directory may be a copy of
  * one whose agent still runs, and with that agent's token this guard would kill that agent's containers.

@@ -1,5 +1,5 @@
-// cgroups/cpu: gives a container its share of the processors when they are busy. CFS bandwidth control adds an upper limit, which applies
-// even when they are idle.
+// cgroups/cpu: gives a container its share of the CPUs under contention. CFS bandwidth control adds
+// a hard limit, which also applies when they are idle.
 
 import { type Cgroups, keyed } from '../spec/cgroups.ts'
 import { CFS_PERIOD_US, cfsQuotaUs, cpuShares, cpuWeight } from '../spec/cgroup-values.ts'

@@ -10,15 +10,15 @@ import type { Isolator } from './isolator.ts'
 const MB = 2 ** 20
 
 /**
- * Files of v2 that count the processes killed in a container itself, without those of containers inside of it. The count is in the
- * leaf's file as soon as there is a container inside.
+ * In v2, these files count the OOM kills of a container without those of its nested containers. The
+ * count moves to the leaf's file once there is a nested container.
  */
 const OWN_EVENTS = ['memory.events.local', 'leaf/memory.events.local']
 
 /** A container that uses this share of its memory limit may soon run out of memory. */
 const NEARLY = 0.8
 
-/** Names of the files by version of control groups, and the word for "no limit". */
+/** File names by cgroup version, and the value for "no limit". */
 const FILES = {
   1: {
     soft: 'memory.soft_limit_in_bytes',
@@ -58,7 +58,10 @@ export function memoryIsolator({
   largestOf,
 }: MemoryIsolatorOptions): Isolator {
   const files = FILES[cgroups.version]
-  /** The largest processes of each container when it last had nearly all of its memory. A killed process cannot be measured any more. */
+  /**
+   * Each container's largest processes when it was last near its limit. A killed process can no
+   * longer be measured.
+   */
   const largest = new Map<string, string>()
   const recordLargest = async (
     id: string,

@@ -1,4 +1,4 @@
-// cgroups/pids, cgroups/cpuset and cgroups/blkio: isolators that do little more than put a container into a group.
+// cgroups/pids, cgroups/cpuset and cgroups/blkio: isolators that do little more than put a container into a cgroup.
 
 import type { Cgroups } from '../spec/cgroups.ts'
 import type { Isolator } from './isolator.ts'
@@ -15,7 +15,7 @@ export function pidsIsolator(cgroups: Cgroups, max: number): Isolator {
   }
 }
 
-/** A container gets all processors and memory nodes of the group above its own. */
+/** A container gets all CPUs and memory nodes of the cgroup above its own. */
 export const cpusetIsolator: Isolator = {
   name: 'cgroups/cpuset',
   controllers: ['cpuset'],

@@ -1,7 +1,7 @@
 // disk/du: measures how much of the disk a container's sandbox takes, and compares that with the disk that the container requested.
 //
-// One du(1) measures many sandboxes, in rounds. A size is up to one interval old, as in Mesos. What a container writes outside of its
-// sandbox is not counted. The sandboxes of containers inside of another container count as that container's, too. Persistent volumes have
+// One du(1) measures many sandboxes, periodically. A size is up to one interval old, as in Mesos. What a container writes outside its
+// sandbox is not counted. The sandboxes of nested containers also count towards their parents. Persistent volumes have
 // their own quotas, unless they are whole disks.
 
 import { messageOf } from '../../../base/errors.ts'
@@ -56,7 +56,7 @@ export function diskIsolator(options: DiskIsolatorOptions): Isolator {
         for (const one of watched.values()) one.ownBytes = sizes.get(one.sandbox) ?? one.ownBytes
         for (const volume of volumes) volume.usedBytes = sizes.get(volume.path) ?? volume.usedBytes
       } catch (error) {
-        log.warn({ error: messageOf(error) }, 'sandboxes could not be measured')
+        log.warn({ error: messageOf(error) }, 'failed to measure the disk usage of sandboxes')
       }
     }
     for (const one of watched.values()) one.usedBytes = one.ownBytes
@@ -111,7 +111,7 @@ export function diskIsolator(options: DiskIsolatorOptions): Isolator {
   }
 }
 
-/** The ids of the containers that a container is inside of: its own id begins with each of them. */
+/** The ids of a nested container's ancestors, which are prefixes of its own id. */
 function* hostsOf(containerId: string): IterableIterator<string> {
   for (
     let at = containerId.lastIndexOf(JOINED);

@@ -1,5 +1,5 @@
 // gpu/nvidia: each GPU belongs to one container at a time. The container may open the device files of its GPUs, but not those of other
-// GPUs. The device list of its control group (cgroups/devices) enforces that.
+// GPUs. The device list of its cgroup (cgroups/devices) enforces that.
 
 import { UserError } from '../../../base/errors.ts'
 import type { DeviceLists } from '../spec/cgroups.ts'
@@ -28,7 +28,7 @@ export function gpuIsolator({ lists, gpus, control }: GpuIsolatorOptions): Isola
     if (has.length + more.length < wanted) {
       throw new UserError(
         'unavailable',
-        `it is to have ${wanted} GPUs, and only ${has.length + free.length} are free`,
+        `the container requests ${wanted} GPUs, but only ${has.length + free.length} are free`,
       )
     }
     const opened = has.length === 0 ? [...control, ...more] : more

@@ -8,13 +8,13 @@ import type { ContainerStatistics, Limitation } from '../spec/usage.ts'
 
 export interface Isolator {
   readonly name: IsolatorName
-  /** Controllers of control groups that the isolator needs. A container's groups exist when `prepare` is called. */
+  /** Controllers of cgroups that the isolator needs. A container's cgroups exist when `prepare` is called. */
   readonly controllers?: readonly string[]
-  /** Called once, before anything runs. Throws a `UserError` if the machine does not allow this isolation. */
+  /** Called once, before anything runs. Throws a `UserError` if the host does not allow this isolation. */
   recover?(): void | Promise<void>
   /**
    * Adds to the plan how a container is to be started, and sets its limits. If it throws, the launch fails. `stop` is aborted when the
-   * container is no longer wanted: work that takes long then ends early.
+   * launch is cancelled.
    */
   prepare(container: ContainerConfig, plan: LaunchPlan, stop?: AbortSignal): void | Promise<void>
   /**
@@ -32,7 +32,7 @@ export interface Isolator {
   update?(containerId: string, resources: Amounts, limits: Partial<Amounts>): void | Promise<void>
   /** Adds to `statistics` what a container uses. `pid` is its first process. */
   usage?(containerId: string, pid: number, statistics: ContainerStatistics): void | Promise<void>
-  /** The limit that a container has exceeded, if any. Polled while the container runs, and once more when it has ended. */
+  /** The limit that a container has exceeded, if any. Polled while the container runs, and once more when it has exited. */
   limitation?(containerId: string): Limitation | undefined | Promise<Limitation | undefined>
   /** Called when no process of a container runs any more. */
   cleanup?(containerId: string): void | Promise<void>

@@ -4,7 +4,7 @@ import { UserError } from '../../../base/errors.ts'
 import type { Isolator } from './isolator.ts'
 import { inRoot } from '../spec/mount.ts'
 
-/** The machine does not see what a container mounts. The container sees what the machine mounts later. */
+/** The host does not see what a container mounts. The container sees what the host mounts later. */
 export const mountIsolator: Isolator = {
   name: 'namespaces/mnt',
   prepare: (_container, plan) => {
@@ -21,7 +21,10 @@ export function pidIsolator(forbidsSharing: boolean): Isolator {
         // The container also gets a /proc of its own, for which it needs a mount namespace.
         plan.namespaces.add('mount').add('pid')
       } else if (forbidsSharing) {
-        throw new UserError('not_permitted', "it may not share the agent's pid namespace")
+        throw new UserError(
+          'not_permitted',
+          "this agent does not allow containers to share the agent's pid namespace (--disallow_sharing_agent_pid_namespace)",
+        )
       }
     },
   }
@@ -36,7 +39,7 @@ export interface IpcIsolatorOptions {
 
 /**
  * Gives a container its own System V IPC and POSIX message queues and, with `ipc_mode: PRIVATE`, its own /dev/shm. Without an `ipc_mode`
- * it uses the machine's /dev/shm, as in Mesos.
+ * it uses the host's /dev/shm, as in Mesos.
  */
 export function ipcIsolator({ forbidsSharing, shmBytes }: IpcIsolatorOptions): Isolator {
   return {
@@ -45,10 +48,13 @@ export function ipcIsolator({ forbidsSharing, shmBytes }: IpcIsolatorOptions): I
       const { ipc_mode: mode, shm_size: shmMb } = info?.linux_info ?? {}
       if (mode === 'SHARE_PARENT') {
         if (shmMb !== undefined) {
-          throw new UserError('invalid_value', "'shm_size' is only for the ipc_mode PRIVATE")
+          throw new UserError('invalid_value', "'shm_size' requires the ipc_mode PRIVATE")
         }
         if (!forbidsSharing) return
-        throw new UserError('not_permitted', "it may not share the agent's IPC namespace")
+        throw new UserError(
+          'not_permitted',
+          "this agent does not allow containers to share the agent's IPC namespace (--disallow_sharing_agent_ipc_namespace)",
+        )
       }
       plan.namespaces.add('ipc')
       if (mode !== 'PRIVATE') return

@@ -16,7 +16,7 @@ export interface PortsIsolatorOptions {
   readonly sockets: SocketTable
   /** Ids of a container's processes. */
   readonly members: (containerId: string) => readonly number[] | Promise<readonly number[]>
-  /** Ports to look at; undefined: all. */
+  /** Ports to check; undefined: all. */
   readonly checked: Ranges | undefined
   /** `--enforce_container_ports`. */
   readonly enforces: boolean
@@ -75,7 +75,7 @@ export function portsIsolator(options: PortsIsolatorOptions): Isolator {
       }
       for (const [containerId, ports] of unallocated) judge(containerId, ports)
     } catch (error) {
-      log.warn({ error: messageOf(error) }, 'the ports of containers could not be looked at')
+      log.warn({ error: messageOf(error) }, 'failed to check the ports of containers')
     }
   }
 

@@ -17,14 +17,17 @@ export function prlimitArguments(rlimits: readonly RLimit[]): string[] {
   const seen = new Set<string>()
   return rlimits.map(({ type, soft, hard }) => {
     if (type === undefined)
-      throw new UserError('invalid_value', 'an rlimit has no type that is known')
+      throw new UserError('invalid_value', 'an rlimit has a missing or unknown type')
     if (seen.has(type)) throw new UserError('invalid_value', `${type} is given more than once`)
     seen.add(type)
     if ((soft === undefined) !== (hard === undefined)) {
-      throw new UserError('invalid_value', `${type} has only one of the soft and the hard limit`)
+      throw new UserError(
+        'invalid_value',
+        `${type} must have both a soft and a hard limit, or neither`,
+      )
     }
     if (soft !== undefined && hard !== undefined && soft > hard) {
-      throw new UserError('invalid_value', `the soft limit of ${type} is above the hard one`)
+      throw new UserError('invalid_value', `the soft limit of ${type} exceeds its hard limit`)
     }
     const name = type.slice('RLMT_'.length).toLowerCase()
     return `--${name}=${soft ?? 'unlimited'}:${hard ?? 'unlimited'}`
@@ -62,11 +65,10 @@ export function capabilitiesIsolator(options: CapabilitiesOptions): Isolator {
       if (outside !== undefined) {
         throw new UserError(
           'invalid_value',
-          `--effective_capabilities has ${outside}, which --bounding_capabilities has not.`,
+          `--effective_capabilities contains ${outside}, which is not in --bounding_capabilities.`,
         )
       }
-      // An agent that lacks capabilities which it is told to give refuses to start.
-      requireWithin(effective ?? [], own(), 'the agent itself has not')
+      requireWithin(effective ?? [], own(), 'the agent itself does not have it')
     },
     prepare: ({ info }, plan) => {
       const linux = info?.linux_info
@@ -75,15 +77,19 @@ export function capabilitiesIsolator(options: CapabilitiesOptions): Isolator {
       const bound = linux?.bounding_capabilities?.capabilities ?? asked ?? bounding ?? effective
       if (!effectively && !bound) return
       const allowed = new Set(bounding ?? own())
-      requireWithin(effectively ?? [], allowed, 'the agent does not allow')
+      requireWithin(effectively ?? [], allowed, 'the agent does not allow it')
       requireWithin(
         linux?.bounding_capabilities?.capabilities ?? asked ?? [],
         allowed,
-        'the agent does not allow',
+        'the agent does not allow it',
       )
       const has = own()
       const within = (bound ?? [...allowed]).filter(name => has.has(name))
-      requireWithin(effectively ?? [], new Set(within), 'its own bounding capabilities have not')
+      requireWithin(
+        effectively ?? [],
+        new Set(within),
+        "it is not in the container's bounding capabilities",
+      )
       usePrivileges(plan, setpriv, [
         `--bounding-set=${listed(within)}`,
         `--inh-caps=${listed(effectively ?? within)}`,
@@ -122,9 +128,9 @@ function listed(names: readonly string[]): string {
 function requireWithin(names: readonly string[], allowed: ReadonlySet<string>, why: string): void {
   for (const name of names) {
     if (!CAPABILITIES.includes(name)) {
-      throw new UserError('invalid_value', `'${name}' is no capability that is known`)
+      throw new UserError('invalid_value', `unknown capability '${name}'`)
     }
     if (!allowed.has(name))
-      throw new UserError('not_permitted', `${name} is asked for, which ${why}`)
+      throw new UserError('not_permitted', `the capability ${name} is requested, but ${why}`)
   }
 }

@@ -13,7 +13,7 @@ import { kindOf, resolveMountPoint, refused } from '../spec/volumes.ts'
 const MAX_BYTES = 2 ** 20
 
 /**
- * `directory` is empty on the machine. In its own mount namespace, a container mounts its secrets there, and binds them to their places.
+ * `directory` is empty on the host. In its own mount namespace, a container mounts its secrets there, and binds them to their places.
  */
 export function secretIsolator(directory: string, machine: MachinePaths): Isolator {
   return {
@@ -26,7 +26,7 @@ export function secretIsolator(directory: string, machine: MachinePaths): Isolat
         const data = Buffer.from(volume.source!.secret!.value!.data, 'base64')
         sizeBytes += data.length
         if (sizeBytes > MAX_BYTES) {
-          throw refused('the secrets of a container are larger than 1MB together')
+          throw refused('the secrets of a container exceed 1MB in total')
         }
         const at = resolveMountPoint(volume, config, 'file', machine)
         const source = `${directory}/${plan.secrets.length}`

@@ -18,7 +18,7 @@ const [MAX_LOOKS, POLL_MS] = [40, 50]
 export interface Resizable {
   /** Path of stty(1). */
   readonly stty: string
-  /** The file that has the path of the terminal's device. */
+  /** The file that contains the path of the terminal's device. */
   readonly noted: string
 }
 
@@ -74,14 +74,14 @@ function resizer(terminal: Resizable | undefined): Input['resize'] {
       try {
         execFile(stty, args, { timeout: LIMIT_MS }, () => resolve())
       } catch {
-        // The machine has no memory for another process. The terminal keeps its size.
+        // The host has no memory for another process. The terminal keeps its size.
         resolve()
       }
     })
   }
 }
 
-/** Reads the path of a terminal's device. Waits a while if the terminal is still starting, because clients send its size at once, and only once. */
+/** Reads the path of a terminal's device. Waits a while if the terminal is still starting, because clients send its size immediately, and only once. */
 async function deviceIn(noted: string): Promise<string> {
   for (let looks = 0; looks < MAX_LOOKS; looks++) {
     try {

@@ -1,4 +1,4 @@
-// Chooses the launcher of an agent that was started without `--launcher`: linux where the machine allows it, and otherwise posix.
+// Chooses the launcher of an agent that was started without `--launcher`: linux where the host allows it, and otherwise posix.
 
 import { messageOf } from '../../../base/errors.ts'
 import type { Logger } from '../../../base/log.ts'
@@ -25,16 +25,16 @@ export interface LauncherChoice {
 export function chooseLauncher(choice: LauncherChoice): LauncherName {
   const { given, isolation, log } = choice
   if (given !== undefined) {
-    log.info({ launcher: given }, 'containers are started by the launcher that --launcher names')
+    log.info({ launcher: given }, 'using the launcher given by --launcher')
     return given
   }
   // If the isolators need the linux launcher, it is chosen in any case. Where it cannot work, it refuses to start and says why.
   const why = whyNotUnder('posix', isolation) === undefined ? whyPosix(choice) : undefined
   if (why === undefined) {
-    log.info({ launcher: 'linux' }, 'containers are held by control groups')
+    log.info({ launcher: 'linux' }, 'using the linux launcher: containers run in cgroups')
     return 'linux'
   }
-  log.info({ launcher: 'posix', why }, 'containers are sessions, without control groups')
+  log.info({ launcher: 'posix', why }, 'using the posix launcher: containers run without cgroups')
   return 'posix'
 }
 
@@ -47,15 +47,15 @@ function whyPosix({ hierarchy, runtimeDir, token }: LauncherChoice): string | un
     return messageOf(error)
   }
   if (!isAnyWithoutCgroups(runtimeDir, token)) return undefined
-  return 'tasks run that an agent without control groups started; when they have ended the next agent will use them'
+  return 'tasks that an agent without cgroups started are still running; restart the agent after they have exited to use cgroups'
 }
 
-/** Whether a container without control groups survived the previous agent. Only the posix launcher can kill and enter such a container. */
+/** Whether a container without cgroups survived the previous agent. Only the posix launcher can kill and enter such a container. */
 function isAnyWithoutCgroups(runtimeDir: string, token: string): boolean {
   if (kindOfPath(containersDir(runtimeDir)) !== 'directory') return false
   return recordedContainers(runtimeDir).some(id => {
     if (survivalOf(runtimeDir, id) !== token) return false
-    // The linux launcher records the groups before there is a process.
+    // The linux launcher records the cgroups before there is a process.
     const process = readPid(runtimeDir, id)
     if (!process || textOf(cgroupsPath(runtimeDir, id)) !== undefined) return false
     return lives(process.pid, process.start)

@@ -1,4 +1,4 @@
-// A launcher starts containers' processes and ends them. There are two: posix/posix-launcher.ts and linux/linux-launcher.ts.
+// A launcher starts and kills the processes of containers. There are two: posix/posix-launcher.ts and linux/linux-launcher.ts.
 
 import { exitedWith } from '../../machine/processes/wait-status.ts'
 import { NEVER_STARTED_STATUS, type RecordedEnd } from '../guard/recorded-end.ts'
@@ -8,7 +8,7 @@ import type { JoinedProcess, KillSignal, LaunchedProcess, LaunchSpec } from '../
 import type { Input } from '../spec/program-io.ts'
 
 export interface Launcher {
-  /** Makes the container's control groups, so that isolators can set limits before anything runs. */
+  /** Creates the container's cgroups, so that isolators can set limits before anything runs. */
   prepare?(spec: LaunchSpec): void | Promise<void>
   /** Starts the container as planned. `exited` resolves before the container is cleaned up. */
   launch(spec: LaunchSpec, plan?: LaunchPlan): Promise<StartedProcess>
@@ -22,7 +22,10 @@ export interface Launcher {
   pids?(containerId: string, pid: number): readonly number[] | Promise<readonly number[]>
   /** Input of a container's terminal; undefined if the container does not run, or has no terminal. */
   input(containerId: string): Input | undefined
-  /** How a program gets into a container; undefined if the container does not run, or is not complete yet. */
+  /**
+   * How a program enters a container; undefined if the container is not running, or still being set
+   * up.
+   */
   entrance(
     containerId: string,
     pid: number,
@@ -34,7 +37,7 @@ export interface Launcher {
     container: { readonly cwd: string; readonly plan: LaunchPlan },
   ): readonly string[]
   /**
-   * Removes what is left of a container whose program has ended, or never started. Resolves when none of its processes runs any more.
+   * Removes what is left of a container whose program has exited, or never started. Resolves when none of its processes runs any more.
    */
   release?(containerId: string): Promise<void>
   /** Kills all containers that do not survive the agent. From then on no `exited` resolves. */
@@ -52,7 +55,10 @@ export interface Entrance {
   readonly pid: number
 }
 
-/** A process whose end is known when `ending` resolves. If the program never ran, the exit status is 125. */
+/**
+ * A process whose exit is known when `ending` resolves. If the program never started, the exit
+ * status is 125.
+ */
 export function processWithEnd(pid: number, ending: Promise<RecordedEnd>): LaunchedProcess {
   let whyNeverRan: string | undefined
   const exited = ending.then(end => {

@@ -1,5 +1,5 @@
 // How secrets get from the agent into a container: through a socket that the container's init reads before it runs anything else. So
-// they are in no command line, in no environment and in no file of the machine.
+// they are in no command line, in no environment and in no file of the host.
 
 import type { ChildProcess } from 'node:child_process'
 import type { Writable } from 'node:stream'

@@ -31,7 +31,7 @@ export interface SpawnOptions {
 
 export interface Started {
   readonly pid: number
-  /** Start time of the process, as in `Stat`; empty if it ended at once. */
+  /** Start time of the process, as in `Stat`; empty if it ended immediately. */
   readonly start: string
   readonly exited: Promise<Exit>
   readonly child: ChildProcess
@@ -71,7 +71,7 @@ export class Spawner {
         ? ['pipe', 'pipe', 'pipe']
         : await this.#files(spec, plan, files)
       stdio.push(...secretsStdio(plan.secrets))
-      if (this.#guard.isClosed) throw new UserError('unavailable', 'The agent ends.')
+      if (this.#guard.isClosed) throw new UserError('unavailable', 'The agent is shutting down.')
       const first = plan.terminal
         ? inTerminal(command, {
             size: plan.terminal,
@@ -95,7 +95,7 @@ export class Spawner {
       })
       return { pid, start: readStat(pid)?.start ?? '', exited, child }
     } catch (error) {
-      const why = `The process could not be started: ${messageOf(error)}`
+      const why = `Failed to start the process: ${messageOf(error)}`
       throw new UserError('internal', why, { cause: error })
     } finally {
       for (const file of files) file.close()

@@ -1,4 +1,4 @@
-// Keeps a pool of FIFOs (the stock), which are created in batches. Node has no call for mkfifo(3), and starting mkfifo(1) for each
+// Keeps a pool of FIFOs, which are created in batches. Node has no call for mkfifo(3), and starting mkfifo(1) for each
 // container would cost more than everything else that the log writer does for it.
 
 import { execFile } from 'node:child_process'
@@ -21,7 +21,7 @@ export class Fifos {
   #made = 0
   #making: Promise<void> | undefined
 
-  /** `directory` belongs to this stock alone. */
+  /** `directory` belongs to this pool alone. */
   constructor(directory: string) {
     this.#directory = directory
     this.#makeDirectory()
@@ -59,7 +59,7 @@ export class Fifos {
   }
 }
 
-/** Removes the stocks of log writers that have ended. */
+/** Removes the FIFO pools of log writers that have exited. */
 export function removeStocks(directory: string, isStock: (name: string) => boolean): void {
   for (const name of readdirSync(directory)) {
     if (isStock(name)) rmSync(`${directory}/${name}`, { recursive: true, force: true })

@@ -9,7 +9,7 @@ export const SANDBOX_LOGGER = 'sandbox'
 /** The name of Mesos' module. */
 export const LOGROTATE_LOGGER = 'org_apache_mesos_LogrotateContainerLogger'
 
-const group = 'What tasks print'
+const group = 'Task logs'
 const DEFAULT_SIZE = megabytes(10)
 const DEFAULT_OPTIONS = 'rotate 1'
 
@@ -25,7 +25,7 @@ const options = (stream: string) =>
   flag.string({
     group,
     default: DEFAULT_OPTIONS,
-    help: `'rotate COUNT' keeps COUNT old ${stream} files; ${stream}.1 is the youngest.`,
+    help: `Rotation of ${stream}: 'rotate COUNT' retains COUNT old files, of which ${stream}.1 is the newest.`,
     example: 'rotate 9',
     validate: text => {
       const parsed = parseOptions(text)
@@ -37,7 +37,7 @@ export const loggerFlags = defineFlags({
   container_logger: flag.choice([SANDBOX_LOGGER, LOGROTATE_LOGGER], {
     group,
     default: SANDBOX_LOGGER,
-    help: 'Choose how the output of containers is stored. sandbox: in the files stdout and stderr of their sandboxes, which grow without a bound. org_apache_mesos_LogrotateContainerLogger: in the same files, which are rotated.',
+    help: 'How container logs are stored. sandbox: in the sandbox files stdout and stderr, without a size limit. org_apache_mesos_LogrotateContainerLogger: in the same files, with rotation.',
   }),
   container_logger_max_stdout_size: size('stdout'),
   container_logger_max_stderr_size: size('stderr'),
@@ -46,11 +46,11 @@ export const loggerFlags = defineFlags({
   container_logger_environment_variable_prefix: flag.string({
     group,
     default: 'CONTAINER_LOGGER_',
-    help: 'A command can set its own limits by environment variables with this prefix: …MAX_STDOUT_SIZE, …LOGROTATE_STDOUT_OPTIONS, and the same for STDERR.',
+    help: 'Prefix of the environment variables with which a task overrides the rotation settings: …MAX_STDOUT_SIZE, …LOGROTATE_STDOUT_OPTIONS, and the same for STDERR.',
     validate: text =>
       /^[A-Za-z_]\w*$/.test(text)
         ? undefined
-        : `'${text}' is not the beginning of a variable's name`,
+        : `'${text}' is not a valid prefix of an environment variable name`,
   }),
 })
 
@@ -62,7 +62,7 @@ export function loggerErrors(flags: LoggerFlags): string[] {
   return Object.keys(loggerFlags)
     .map(name => name as keyof LoggerFlags)
     .filter(name => name !== 'container_logger' && flags[name] !== loggerFlags[name].default)
-    .map(name => `Flag '--${name}' is for '--container_logger=${LOGROTATE_LOGGER}'.`)
+    .map(name => `Flag '--${name}' requires '--container_logger=${LOGROTATE_LOGGER}'.`)
 }
 
 export function rotationsOfFlags(flags: LoggerFlags): Rotations {

@@ -9,7 +9,7 @@
 //       ├── stdout, stderr              FIFOs
 //
 // A new log writer opens all FIFOs before it ends the old one, so that a FIFO is never without a reader and loses no content. It
-// starts to read after the old one has ended, so that output stays in order.
+// starts to read after the old one has exited, so that output stays in order.
 
 import { mkdirSync, readdirSync, readFileSync, rmdirSync, rmSync, writeFileSync } from 'node:fs'
 import { messageOf } from '../../../base/errors.ts'
@@ -26,7 +26,7 @@ const MAX_ENDING_MS = 5_000
 const OWNER_ONLY = 0o600
 const OWNERS_DIRECTORY = 0o700
 
-/** Runs until its standard input has ended and everything is written. */
+/** Runs until its standard input has exited and everything is written. */
 export async function runLogWriter(directory: string): Promise<void> {
   // These signals end all processes of a terminal or a service. Surviving containers still need their log writer.
   for (const signal of ['SIGHUP', 'SIGINT', 'SIGPIPE'] as const) process.on(signal, () => {})
@@ -146,7 +146,7 @@ class LogWriter {
       try {
         if (waitedMs === 0) process.kill(Number(pid), 'SIGTERM')
       } catch {
-        // The old log writer has ended.
+        // The old log writer has exited.
       }
       await new Promise(resolve => setTimeout(resolve, RETRY_MS))
     }

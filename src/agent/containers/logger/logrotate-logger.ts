@@ -16,7 +16,7 @@ import type { ContainerLogger, Outputs } from './container-logger.ts'
 import { Destination, logsDir, parseLine, pipeDir, Report, type Request } from './protocol.ts'
 import { type Rotations, rotationsOf } from './rotation.ts'
 
-/** Timeout for answers of the log writer. A log writer that takes longer has no place to write to, or hangs. */
+/** A log writer that takes longer to respond hangs, or has nowhere to write to. */
 const ANSWER_MS = 30_000
 /** The end of a container is reported after this time, even if its last lines are not written yet. */
 const ENDING_MS = 2_000
@@ -66,7 +66,7 @@ export class LogrotateLogger implements ContainerLogger {
     makeDirectories(logger.#directory)
     logger.#start()
     await logger.#ready.catch((error: unknown) => {
-      // Otherwise the log writer would be restarted for ever.
+      // Otherwise the log writer would be restarted forever.
       void logger.close()
       throw error
     })
@@ -125,7 +125,7 @@ export class LogrotateLogger implements ContainerLogger {
         readers.push(openSync(path, O_RDONLY | O_NONBLOCK | O_NOFOLLOW))
       }
     } catch {
-      // The container has ended, or descriptors are short. Its output is copied all the same.
+      // The container has exited, or descriptors are short. Its output is copied all the same.
     }
     this.#release(id)
     this.#readers.set(id, readers)
@@ -136,7 +136,7 @@ export class LogrotateLogger implements ContainerLogger {
     this.#readers.delete(id)
   }
 
-  /** A log writer with nothing left to write ends at once. Otherwise it goes on without the agent. */
+  /** A log writer with nothing left to write ends immediately. Otherwise it goes on without the agent. */
   async close(): Promise<void> {
     this.#isClosed = true
     for (const id of this.#readers.keys()) this.#release(id)
@@ -156,7 +156,7 @@ export class LogrotateLogger implements ContainerLogger {
     const { log } = this.#o
     const startedAtMs = performance.now()
     this.#ready = new Promise((resolve, reject) => {
-      const late = new UserError('unavailable', 'The log writer does not answer.')
+      const late = new UserError('unavailable', 'The log writer did not respond in time.')
       const timer = setTimeout(() => reject(late), ANSWER_MS)
       const ready = (): void => {
         clearTimeout(timer)
@@ -164,12 +164,12 @@ export class LogrotateLogger implements ContainerLogger {
       }
       const ended = (why: string): void => {
         clearTimeout(timer)
-        const error = new UserError('unavailable', `The log writer has ended: ${why}.`)
+        const error = new UserError('unavailable', `The log writer exited: ${why}.`)
         reject(error)
         for (const { reject: failed } of this.#opening.values()) failed(error)
         this.#opening.clear()
         if (this.#isClosed) return
-        log.error({ why }, 'the log writer has ended; starting another one')
+        log.error({ why }, 'the log writer exited; restarting it')
         const livedMs = performance.now() - startedAtMs
         setTimeout(() => this.#isClosed || this.#start(), livedMs < MIN_LIFE_MS ? MIN_LIFE_MS : 0)
       }
@@ -203,7 +203,7 @@ export class LogrotateLogger implements ContainerLogger {
       ready()
     } else if ('opened' in report) this.#opening.get(report.opened)?.resolve()
     else if ('failed' in report) {
-      const why = `the container's output could not be opened: ${report.why}`
+      const why = `failed to open the container's log files: ${report.why}`
       this.#opening.get(report.failed)?.reject(new UserError('internal', why))
     } else if ('ended' in report) {
       this.#containers.delete(report.ended)
@@ -214,7 +214,7 @@ export class LogrotateLogger implements ContainerLogger {
 
   async #ask(request: Extract<Request, { open: unknown }>): Promise<void> {
     const { id } = request.open
-    // The log writer does not answer a request that it cannot parse.
+    // The log writer does not respond a request that it cannot parse.
     if (!v.is(Destination, request.open)) {
       throw new UserError(
         'invalid_value',
@@ -225,7 +225,7 @@ export class LogrotateLogger implements ContainerLogger {
     const answered = new Promise<void>((resolve, reject) => {
       this.#opening.set(id, { resolve, reject })
       timer = setTimeout(
-        () => reject(new UserError('unavailable', 'The log writer does not answer.')),
+        () => reject(new UserError('unavailable', 'The log writer did not respond in time.')),
         ANSWER_MS,
       )
     })

@@ -28,7 +28,7 @@ export function openDestination(
   const { dev, ino } = fstatSync(directory)
   if (known && (known.dev !== dev || known.ino !== ino)) {
     closeSync(directory)
-    throw new Error(`'${path}' is another directory than before`)
+    throw new Error(`the directory '${path}' has been replaced`)
   }
   return { directory, known: { dev, ino } }
 }
@@ -55,7 +55,7 @@ export interface PipesOptions {
   readonly warn: (why: string) => void
 }
 
-/** Opens the FIFOs at once, so that their content is kept, and reads them after `start`. */
+/** Opens the FIFOs immediately, so that their content is kept, and reads them after `start`. */
 export class Pipes {
   readonly #o: PipesOptions
   readonly #readers: readonly number[]

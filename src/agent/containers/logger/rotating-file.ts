@@ -3,7 +3,7 @@
 // The directory belongs to a task, which can change its content at any moment, while the log writer may be root. This is safe because:
 //
 // - The directory is opened once, before the task runs. Names are looked up only in this descriptor (`/proc/self/fd/N/…`).
-// - A file is either new (O_EXCL follows no link) or a regular file with a single name, so it is no other file of the machine.
+// - A file is either new (O_EXCL follows no link) or a regular file with a single name, so it is not another file of the host.
 // - A rename moves whatever has the name, and follows no link.
 // - If the task blocks the rename, for example by a directory, the file is truncated. The maximum size holds, and only the task
 //   loses output.
@@ -91,9 +91,9 @@ export class RotatingFile {
     const { keep } = this.#o.rotation
     if (keep > 0 && this.#attempt('rotated', () => this.#shift(keep))) {
       this.close()
-      return this.#attempt('made', () => this.#make())
+      return this.#attempt('created', () => this.#make())
     }
-    return this.#attempt('cut', () => {
+    return this.#attempt('truncated', () => {
       ftruncateSync(this.#file!, 0)
       this.#sizeBytes = 0
     })

@@ -29,14 +29,14 @@ export function parseOptions(text: string): number | string {
     if (words[0] === '') continue
     const [name, count = ''] = words
     if (name !== 'rotate' || words.length !== 2) {
-      return `'${line.trim()}' is not understood; 'rotate COUNT' is`
+      return `unsupported option '${line.trim()}'; only 'rotate COUNT' is supported`
     }
     if (!/^\d{1,4}$/.test(count) || Number(count) > MAX_KEEP) {
-      return `'${count}' is not a number of files to keep, from 0 to ${MAX_KEEP}`
+      return `invalid count '${count}': expected a number from 0 to ${MAX_KEEP}`
     }
     keep = Number(count)
   }
-  return keep ?? "it says nothing; write for example 'rotate 9'"
+  return keep ?? "no option is given; use for example 'rotate 9'"
 }
 
 const STREAMS = ['stdout', 'stderr'] as const
@@ -86,4 +86,4 @@ function readOptions(name: string, text: string): number {
 }
 
 const refused = (name: string, why: string): UserError =>
-  new UserError('invalid_value', `the environment variable '${name}' is wrong: ${why}`)
+  new UserError('invalid_value', `invalid environment variable '${name}': ${why}`)

@@ -14,11 +14,11 @@ export interface CheckpointDisk {
   writeAt(path: string, at: number, text: string, cut: boolean): Promise<void>
   /** The text of a file; undefined if there is none. */
   read(path: string): Promise<string | undefined>
-  /** The names in a directory; empty if there is no directory. */
+  /** The names in a directory; empty if there is not a directory. */
   list(path: string): Promise<readonly string[]>
   /** Removes a file, or a directory with its contents, in one step: a reader never finds half of it. Does nothing if it is missing. */
   remove(path: string): Promise<void>
-  /** Makes the symbolic link `path`, or repoints it to `target`, atomically. */
+  /** Creates the symbolic link `path`, or repoints it to `target`, atomically. */
   link(path: string, target: string): Promise<void>
   /** The target of a symbolic link; undefined if there is none. */
   readLink(path: string): Promise<string | undefined>

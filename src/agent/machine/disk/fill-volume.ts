@@ -71,7 +71,10 @@ async function stage(path: string, staged: string, write: WriteFiles): Promise<v
 
 async function requireEmpty(volume: VolumeLocation): Promise<void> {
   if (await isEmptyVolume(volume)) return
-  throw new UserError('conflict', `The volume '${volume.id}' has data, which is never overwritten.`)
+  throw new UserError(
+    'conflict',
+    `The volume '${volume.id}' has data, which is never overwritten. Use an empty volume.`,
+  )
 }
 
 async function fillDisk(workDir: string, disk: string, write: WriteFiles): Promise<void> {
@@ -113,7 +116,7 @@ async function moveUp(staged: string, disk: string): Promise<void> {
   if (await fs.lstat(`${staged}/${LOST_AND_FOUND}`).catch(() => undefined)) {
     await fs.rmdir(`${disk}/${LOST_AND_FOUND}`).catch(() => {})
   }
-  // find(1) follows no link, so nothing outside of the disk is moved.
+  // find(1) follows no link, so nothing outside the disk is moved.
   const entries = [staged, '-mindepth', '1', '-maxdepth', '1']
   await run('find', ...entries, '-execdir', 'mv', '-n', '-t', disk, '{}', '+')
   await fs.rmdir(staged)

@@ -1,4 +1,4 @@
-// Looks up the machine's paths that containers are to see.
+// Looks up the host's paths that containers are to see.
 
 import { existsSync, realpathSync, statSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
@@ -9,11 +9,11 @@ export interface MachinePaths {
   readonly kindOf: (path: string) => 'file' | 'directory' | undefined
   /** The path with all symbolic links followed; undefined if nothing is there. */
   readonly resolve: (path: string) => string | undefined
-  /** Makes a directory that is missing, if the operator allows that for this path. */
+  /** Creates a directory that is missing, if the operator allows that for this path. */
   readonly make?: (path: string) => void
 }
 
-/** The kind of thing at a path; undefined if nothing is there. Whatever is no directory (a device, a socket) counts as a file. */
+/** The kind of thing at a path; undefined if nothing is there. Whatever is not a directory (a device, a socket) counts as a file. */
 export function kindOfPath(path: string): 'file' | 'directory' | undefined {
   const found = statSync(path, { throwIfNoEntry: false })
   if (found?.isDirectory()) return 'directory'
@@ -32,7 +32,7 @@ export const machinePaths: MachinePaths = {
 }
 
 /**
- * The machine's paths, where missing directories are made if they lie below one of `directories`. Links are followed first: whoever
+ * The host's paths, where missing directories are made if they lie below one of `directories`. Links are followed first: whoever
  * may write below `directories` could otherwise have root make directories elsewhere.
  */
 export function machinePathsWith(directories: readonly string[]): MachinePaths {

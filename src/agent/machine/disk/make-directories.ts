@@ -1,4 +1,4 @@
-// Makes directories as `mkdir -p` does.
+// Creates directories as `mkdir -p` does.
 
 import { mkdirSync, statSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
@@ -6,7 +6,7 @@ import { dirname, resolve } from 'node:path'
 const MODE = 0o755
 
 /**
- * Makes a directory and all missing ones above it. Throws the system's error. Node's own recursive mkdir is not used: it never returns if
+ * Creates a directory and all missing ones above it. Throws the system's error. Node's own recursive mkdir is not used: it never returns if
  * a directory cannot be made although the one above exists, as in /proc.
  */
 export function makeDirectories(path: string): void {

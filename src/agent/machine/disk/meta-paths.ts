@@ -1,7 +1,7 @@
 // Paths of checkpoints: a tree below `<work_dir>/meta` with the same form as that of the sandboxes, as in Mesos.
 //
 //   <work_dir>/meta/
-//   ├── boot_id                                     of the machine, when the agent last registered or started
+//   ├── boot_id                                     of the host, when the agent last registered or started
 //   ├── runtime_token, runtime_dir                   where the agent keeps its containers, and under which name
 //   ├── resources/resources.info                     reservations and volumes; not tied to an agent id
 //   ├── trash/                                       files that are being removed
@@ -10,7 +10,7 @@
 //       └── <agent id>/
 //           ├── slave.info
 //           ├── drain.config                         while the agent is being drained
-//           ├── past/<number>                       tasks that have ended
+//           ├── past/<number>                       tasks that have exited
 //           ├── containers/<container id>/           containers that belong to no framework
 //           │   └── container.info
 //           └── frameworks/<framework id>/

@@ -1,8 +1,8 @@
-// Where file systems are mounted on this machine.
+// Where file systems are mounted on this host.
 
 import { readFileSync } from 'node:fs'
 
-/** Paths of all mount points, in the order in which they were mounted. Empty if the system does not say. */
+/** Paths of all mount points, in the order in which they were mounted. Empty if they are unknown. */
 export function mountPoints(): readonly string[] {
   try {
     return mountPointsIn(readFileSync('/proc/self/mountinfo', 'utf8'))
@@ -11,7 +11,7 @@ export function mountPoints(): readonly string[] {
   }
 }
 
-/** The mount points in the text of `/proc/<pid>/mountinfo`: the fifth word of each line, where blanks are octal escapes. */
+/** The mount points in the text of `/proc/<pid>/mountinfo`: the fifth word of each line, where spaces are octal escapes. */
 export function mountPointsIn(text: string): string[] {
   return text
     .split('\n')

@@ -6,7 +6,7 @@ const { O_APPEND, O_CREAT, O_NOFOLLOW, O_NONBLOCK, O_WRONLY } = constants
 
 /**
  * Whoever fills a sandbox may have put something else in the file's place. O_NOFOLLOW: through a symbolic link the agent would write
- * elsewhere, as root. O_NONBLOCK: to open a pipe that nobody reads would block for ever one of the few threads that open files. For a
+ * elsewhere, as root. O_NONBLOCK: to open a pipe that nobody reads would block forever one of the few threads that open files. For a
  * file O_NONBLOCK changes nothing.
  */
 export const OUTPUT_FLAGS = O_APPEND | O_CREAT | O_NOFOLLOW | O_NONBLOCK | O_WRONLY

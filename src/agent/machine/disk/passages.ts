@@ -1,4 +1,4 @@
-// Permissions of the directories above the sandboxes. Tasks of other accounts must be able to pass through them, though not to list them.
+// Permissions of the directories above the sandboxes. Tasks of other users must be able to traverse them, though not to list them.
 
 import { chmodSync, readdirSync, statSync } from 'node:fs'
 import { dirname } from 'node:path'
@@ -12,7 +12,7 @@ const EXECUTORS = 2
 
 /**
  * Gives everybody search permission on the agent's own directories above the sandboxes, which an earlier agent may have made under the
- * umask of a hardened machine. Returns the work directory and those above it that lack this permission: they are the operator's, and stay
+ * umask of a hardened host. Returns the work directory and those above it that lack this permission: they are the operator's, and stay
  * as they are.
  */
 export function openPassages(workDir: string): string[] {

@@ -15,15 +15,15 @@
 //   <runtime_dir>/
 //   └── containers/<container id>/
 //       ├── pid                                      the container's first process
-//       ├── cgroups                                  its control groups, under the linux launcher
-//       ├── devices                                  which devices it may use, with control groups v2
+//       ├── cgroups                                  its cgroups, under the linux launcher
+//       ├── devices                                  which devices it may use, with cgroups v2
 //       ├── survives                                 if the container outlives its agent
 //       ├── terminal, input                          if it has a terminal: the device, and a fifo for what is typed
 //       └── status                                   how its program ended
 //
 // Checkpoints are in a tree of the same form below `<work_dir>/meta` (meta-paths.ts).
 //
-// Frameworks choose some of these names. The master refuses ids that are no file names. `segment` checks them again, since such an id could
+// Frameworks choose some of these names. The master refuses ids that are not file names. `segment` checks them again, since such an id could
 // lead the agent to files that are not its own.
 
 import { assert } from '../../../base/assert.ts'
@@ -110,7 +110,7 @@ export function containersDir(runtimeDir: string): string {
   return `${parent(runtimeDir)}/containers`
 }
 
-/** Mount point for secrets, which containers use in their own mount namespaces while they start. On the machine it stays empty. */
+/** Mount point for secrets, which containers use in their own mount namespaces while they start. On the host it stays empty. */
 export function secretsDir(runtimeDir: string): string {
   return `${parent(runtimeDir)}/secrets`
 }
@@ -132,7 +132,7 @@ export function cgroupsPath(runtimeDir: string, containerId: string): string {
   return `${containerRuntimeDir(runtimeDir, containerId)}/cgroups`
 }
 
-/** This file has the list of devices that the container may use, where the kernel does not tell it. */
+/** This file has the list of devices that the container may use, which cgroups v2 does not report. */
 export function devicesPath(runtimeDir: string, containerId: string): string {
   return `${containerRuntimeDir(runtimeDir, containerId)}/devices`
 }

@@ -11,16 +11,16 @@ export interface FileStatus {
   readonly mode: number
   readonly nlink: number
   readonly mtimeMs: number
-  /** Names, or numbers as text if the machine has no name for them. */
+  /** Names, or numbers as text if the host has no name for them. */
   readonly user: string
   readonly group: string
 }
 
 /** Unless its comment says otherwise, a method rejects with the system's error (`code` is `EACCES`, `ENOSPC` …). */
 export interface SandboxFiles {
-  /** Makes a directory and all missing ones above it. The last one gets exactly `mode`, unless it exists already. */
+  /** Creates a directory and all missing ones above it. The last one gets exactly `mode`, unless it exists already. */
   makeDirectory(path: string, mode: number): Promise<void>
-  /** Makes the symbolic link `path`, or repoints it to `target`, atomically. */
+  /** Creates the symbolic link `path`, or repoints it to `target`, atomically. */
   linkLatest(path: string, target: string): Promise<void>
   /** The path with all symbolic links followed; undefined if nothing is there. */
   resolve(path: string): Promise<string | undefined>

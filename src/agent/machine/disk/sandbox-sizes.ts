@@ -10,7 +10,7 @@ const MAX_LINE_BYTES = 5_000
 
 /**
  * Runs du at the lowest priority. A file with several hard links counts once for each link, as in Mesos; other mounts are not entered. A
- * complaint of du (a file that vanished while it looked) is no failure.
+ * warning of du (a file vanished meanwhile) is not a failure.
  */
 export function measureDisk(du: string, nice: string): MeasureDisk {
   return directories =>

@@ -1,4 +1,4 @@
-// Checkpoints on this machine's disk.
+// Checkpoints on this host's disk.
 //
 // Checkpoints have to outlive the agent's process, and anything that the kernel has accepted does. Only the agent's identity is also
 // synced, to outlive a loss of power: tasks do not survive a loss of power anyway, and the master learns from the agent which ones are

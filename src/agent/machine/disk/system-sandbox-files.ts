@@ -1,4 +1,4 @@
-// The sandboxes' files on this machine's disk.
+// The sandboxes' files on this host's disk.
 
 import { execFile } from 'node:child_process'
 import { constants } from 'node:fs'
@@ -148,7 +148,7 @@ class Names {
   }
 }
 
-/** Makes a directory and those above it. Retries if somebody removes one of the still empty directories meanwhile. */
+/** Creates a directory and those above it. Retries if somebody removes one of the still empty directories meanwhile. */
 async function makeAll(path: string): Promise<string | undefined> {
   for (let tries = 1; ; tries++) {
     try {

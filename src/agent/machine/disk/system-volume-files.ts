@@ -1,4 +1,4 @@
-// Persistent volumes on this machine's disks.
+// Persistent volumes on this host's disks.
 
 import {
   chmodSync,
@@ -39,7 +39,7 @@ const PASSAGE_MODE = 0o711
 export class SystemVolumes implements VolumeFiles {
   readonly #workDir: string
   readonly #log: Logger
-  /** The folders of deleted volumes that wait for their removal, by the root of the disk they are on. */
+  /** The directories of deleted volumes that wait for their removal, by the root of the disk they are on. */
   readonly #trash = new Map<string, Trash>()
 
   constructor(workDir: string, log: Logger) {
@@ -68,7 +68,7 @@ export class SystemVolumes implements VolumeFiles {
       await finishDiskFill(this.#workDir, path)
       return rmSync(ownerPath(this.#workDir, path), { force: true })
     }
-    // Moving the data to the trash frees the path at once, however much data there is.
+    // Moving the data to the trash frees the path immediately, however much data there is.
     await this.#trashOf(diskRoot(this.#workDir, volume) ?? this.#workDir).take(path)
   }
 
@@ -79,7 +79,7 @@ export class SystemVolumes implements VolumeFiles {
     if (before !== role && readdirSync(root).length > 0) {
       throw new UserError(
         'conflict',
-        `the disk '${root}' has data of the role '${before}', whose volume this agent does not know any more. Empty the disk, or remove ${record} to give its data to '${role}'`,
+        `the disk '${root}' has data of the role '${before}', whose volume this agent no longer has a record of. Empty the disk, or remove ${record} to give its data to '${role}'`,
       )
     }
     makeDirectories(dirname(record))
@@ -105,7 +105,8 @@ export class SystemVolumes implements VolumeFiles {
       trash = new Trash({
         directory: `${volumesDir(root)}/trash`,
         rm: 'rm',
-        failed: error => this.#log.warn({ error }, 'data of a destroyed volume is not deleted yet'),
+        failed: error =>
+          this.#log.warn({ error }, 'failed to delete the data of a destroyed volume'),
       })
       this.#trash.set(root, trash)
     }
@@ -140,7 +141,10 @@ export class SystemVolumes implements VolumeFiles {
         if (disks.has(root)) await finishDiskFill(this.#workDir, root)
         else if (existsSync(staging)) await this.#trashOf(root).take(staging)
       } catch (error) {
-        this.#log.error({ root, error: messageOf(error) }, 'an incomplete copy was not cleaned up')
+        this.#log.error(
+          { root, error: messageOf(error) },
+          'failed to clean up an incomplete copy of a volume',
+        )
       }
     }
   }
@@ -149,7 +153,7 @@ export class SystemVolumes implements VolumeFiles {
 function makeRoot(root: string): void {
   try {
     makeDirectories(root)
-    if (!statSync(root).isDirectory()) throw new Error('it is no directory')
+    if (!statSync(root).isDirectory()) throw new Error('it is not a directory')
   } catch (error) {
     throw new UserError(
       'not_found',
@@ -173,14 +177,14 @@ export function requireData(workDir: string, volume: VolumeLocation): void {
   if (statSync(path, { throwIfNoEntry: false })?.isDirectory()) return
   throw new UserError(
     'not_found',
-    `the data of the persistent volume '${id}' is gone: there is no directory ${path}. Restore it, or mount its disk; or destroy the volume`,
+    `the data of the persistent volume '${id}' is missing: the directory ${path} does not exist. Restore it, mount its disk, or destroy the volume`,
   )
 }
 
-/** After a restart of the machine a disk may be missing. Its mount point is then a directory of another disk. */
+/** After a restart of the host a disk may be missing. Its mount point is then a directory of another disk. */
 export function requireMounted(root: string): void {
   if (existsSync(root) && mountPoints().includes(realpathSync(root))) return
   throw new UserError('not_found', `The disk '${root}' of kind MOUNT is not mounted.`, {
-    hint: 'Mount it (findmnt shows what is mounted), or name its directory as a disk of kind PATH.',
+    hint: 'Mount it (findmnt lists the mounts), or declare its directory as a disk of kind PATH.',
   })
 }

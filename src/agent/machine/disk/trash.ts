@@ -1,4 +1,4 @@
-// A trash directory: a path is moved there at once, and deleted later.
+// A trash directory: a path is moved there immediately, and deleted later.
 
 import { readdirSync } from 'node:fs'
 import { mkdir, rename } from 'node:fs/promises'

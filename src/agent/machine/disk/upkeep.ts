@@ -45,7 +45,7 @@ export class Upkeep {
   #timer: Timer | undefined
   #ended = false
 
-  /** Remembers what is there now. */
+  /** Takes a snapshot of the directory. */
   constructor(options: UpkeepOptions) {
     this.#o = options
     this.#kept = remember(options)
@@ -70,7 +70,7 @@ export class Upkeep {
     const { directory, log } = this.#o
     log.warn(
       { directory, files: made.length, first: made[0] },
-      'somebody has removed files of this agent, which are made again: keep cleaners out of this directory',
+      "recreated files that were deleted from the agent's directory; exclude it from cleanup tools such as systemd-tmpfiles",
     )
   }
 

@@ -117,13 +117,16 @@ export async function extractArchive(
   } catch (error) {
     child.kill('SIGKILL')
     await ended
-    throw new UserError('connection_lost', `The archive broke off: ${messageOf(error)}`)
+    throw new UserError(
+      'connection_lost',
+      `The transfer of the archive was interrupted: ${messageOf(error)}`,
+    )
   }
   const { code, errors } = await ended
   if (code !== 0) throw new UserError('invalid_value', `The archive was not extracted: ${errors}`)
   const fault = whyBadEnd(report, totalBytes, dataBytes)
   if (fault !== undefined) throw new UserError('invalid_value', `The archive ${fault}.`)
-  // Accounts of the machine may reach a volume, and must gain no privileges by it.
+  // Accounts of the host may reach a volume, and must gain no privileges by it.
   await run('find', directory, '(', '-type', 'b', '-o', '-type', 'c', ')', '-delete')
   await run('find', directory, '-type', 'f', '-perm', '/6000', '-exec', 'chmod', 'ug-s', '{}', '+')
 }
@@ -144,7 +147,8 @@ function whyBadEnd(report: string, totalBytes: number, dataBytes: number): strin
 
 function within<T>(timeoutMs: number, next: Promise<T>): Promise<T> {
   return new Promise((resolve, reject) => {
-    const fail = (): void => reject(new Error(`no data came for ${formatDuration(timeoutMs)}`))
+    const fail = (): void =>
+      reject(new Error(`no data was received for ${formatDuration(timeoutMs)}`))
     const timer = setTimeout(fail, timeoutMs)
     void next.then(resolve, reject).finally(() => clearTimeout(timer))
   })

@@ -11,7 +11,7 @@ export interface VolumeLocation {
 
 /** `make` and `remove` reject if the disk cannot do it; the message says why. */
 export interface VolumeFiles {
-  /** Makes the directory of a new volume. What is in it already stays. */
+  /** Creates the directory of a new volume. What is in it already stays. */
   make(volume: Resource): Promise<void>
   /** Deletes a volume's data. Of a disk of kind MOUNT only the root stays. Does nothing if there is no data. */
   remove(volume: Resource): Promise<void>

@@ -29,7 +29,7 @@ export const isWholeDisk = ({ disk }: Resource): boolean => disk?.source?.type =
 export function volumePath(workDir: string, volume: Resource): string {
   const root = diskRoot(workDir, volume) ?? workDir
   if (isWholeDisk(volume)) return root
-  // No role has a blank in its name, so two roles never have the same directory.
+  // No role has a space in its name, so two roles never have the same directory.
   const role = roleOf(volume)!.replaceAll('/', ' ')
   return `${volumesDir(root)}/roles/${role}/${volume.disk!.persistence!.id}`
 }

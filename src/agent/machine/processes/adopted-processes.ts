@@ -1,7 +1,7 @@
 // Waits for processes that are not this agent's children, because an earlier agent started them.
 //
 // The kernel reports a process' end only to its parent, so this file polls the processes several times a second. The cheapest system call
-// tells whether a pid exists. But the pid may have been given to another process, or may belong to a process that has ended and that its
+// tells whether a pid exists. But the pid may have been given to another process, or may belong to a process that has exited and that its
 // parent has not waited for. So each poll checks every fifth process in /proc, in rotation. With thousands of processes, polls are less
 // frequent.
 
@@ -26,7 +26,7 @@ export class AdoptedProcesses {
   #timer: NodeJS.Timeout | undefined
   #looks = 0
 
-  /** Resolves when the process has ended, or at once if it already has. */
+  /** Resolves when the process has exited, or immediately if it already has. */
   ended(pid: number, start: string): Promise<void> {
     return new Promise(resolve => {
       if (!lives(pid, start)) return resolve()
@@ -56,7 +56,7 @@ export class AdoptedProcesses {
   }
 }
 
-/** Whether a process runs. A zombie does not, unless only its first thread has ended. */
+/** Whether a process runs. A zombie does not, unless only its first thread has exited. */
 export function lives(pid: number, start: string): boolean {
   const stat = readStat(pid)
   if (stat?.start !== start) return false

@@ -6,7 +6,7 @@ import { killGroup } from './signal-to.ts'
 import { spawnPiped } from './spawn-piped.ts'
 
 const MAX_STDERR = 16 * 2 ** 10
-/** How long output is awaited after a program has ended: processes that it left running may keep its output open for ever. */
+/** How long output is awaited after a program has exited: processes that it left running may keep its output open forever. */
 const OUTPUT_MS = 1_000
 
 /** A program to run. */
@@ -37,7 +37,7 @@ export class BoundedPrograms {
   readonly #waiting: (() => void)[] = []
   #running = 0
 
-  /** `most`: how many programs run at once; others wait. */
+  /** `maxConcurrent`: how many commands run concurrently; others wait. */
   constructor(most: number, maxStdout: number) {
     this.#most = most
     this.#maxStdout = maxStdout
@@ -56,7 +56,7 @@ export class BoundedPrograms {
     }
   }
 
-  /** As `run`, but does not count among the programs that run at once. */
+  /** As `run`, but exempt from the concurrency limit. */
   runBeside({ argv, env, input, stop, timeoutMs }: Asked): Promise<Answered> {
     return new Promise(resolve => {
       const [program, ...args] = argv
@@ -79,7 +79,7 @@ export class BoundedPrograms {
       child.stdin.end(input ?? '')
       child.stdout.on('data', (bytes: Buffer) => {
         outBytes += bytes.length
-        if (outBytes > this.#maxStdout) kill('it said too much')
+        if (outBytes > this.#maxStdout) kill('the command printed too much output')
         else stdout.push(bytes)
       })
       child.stderr.on('data', (bytes: Buffer) => {
@@ -89,8 +89,8 @@ export class BoundedPrograms {
       const timer =
         timeoutMs === undefined
           ? undefined
-          : setTimeout(() => kill(`it did not end within ${timeoutMs / 1_000} s`), timeoutMs)
-      const stopped = (): void => kill('it is not wanted any more')
+          : setTimeout(() => kill(`the command timed out after ${timeoutMs / 1_000} s`), timeoutMs)
+      const stopped = (): void => kill('the command was cancelled')
       stop?.addEventListener('abort', stopped)
       if (stop?.aborted) stopped()
       const done = (code: number | null): void => {

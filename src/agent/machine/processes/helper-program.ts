@@ -15,7 +15,7 @@ export type Helper = ChildProcessByStdio<Writable, Readable, null>
 /**
  * Starts `src/cli/bin/<name>.ts`, as it was built, in a session of its own: a signal to the agent's session does not end the helper. The
  * helper's standard input ends when the agent does. The helper does not keep the agent alive. Throws a `UserError` if the agent has no
- * file descriptors left. `doors`: as in `outside`.
+ * file descriptors left. `joinFiles`: as in `outsideService`.
  */
 export function startHelper(
   name: string,

@@ -2,9 +2,9 @@
 
 import { StringDecoder } from 'node:string_decoder'
 
-/** Returns a function that takes a stream's pieces, and calls `act` with each complete line, without the line's end. */
+/** Returns a function that takes a stream's chunks, and calls `act` with each complete line, without the line's end. */
 export function lineReader(act: (line: string) => void): (bytes: Buffer) => void {
-  // A character's bytes may be split between two pieces.
+  // A character's bytes may be split between two chunks.
   const decoder = new StringDecoder('utf8')
   let rest = ''
   return bytes => {

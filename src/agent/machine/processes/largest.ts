@@ -17,7 +17,7 @@ export function largestOf(pids: readonly string[]): string {
         const name = readFileSync(`/proc/${pid}/comm`, 'utf8').trim()
         return { name, sizeMb: Math.round((pages * PAGE_BYTES) / MB) }
       } catch {
-        // The process has ended.
+        // The process has exited.
         return []
       }
     })

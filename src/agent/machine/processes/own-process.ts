@@ -1,5 +1,5 @@
 // Programs inherit some things from the agent's own process that nobody chose for them: the umask, limits, priority and open files of
-// whoever started the agent. Tasks are to have what a service of the machine has, whether the agent was started at boot, by cron or in a
+// whoever started the agent. Tasks are to have what a service of the host has, whether the agent was started at boot, by cron or in a
 // shell.
 
 import { execFileSync, spawn } from 'node:child_process'
@@ -11,7 +11,7 @@ import { programAt } from '../programs.ts'
 const UMASK = 0o022
 
 /**
- * The soft limit of open files that machines give to programs: select(2) cannot handle more, and old programs close every descriptor up to
+ * The soft limit of open files that hosts give to programs: select(2) cannot handle more, and old programs close every descriptor up to
  * the limit.
  */
 const OPEN_FILES = 1024
@@ -48,7 +48,7 @@ export function limitsIn(text: string): Map<string, Limit> {
 }
 
 /**
- * Arguments of prlimit(1) that raise those limits which are lower than the machine's. `isFree`: whether the process may raise its hard
+ * Arguments of prlimit(1) that raise those limits which are lower than the host's. `isFree`: whether the process may raise its hard
  * limits, too.
  */
 export function raising(
@@ -128,7 +128,7 @@ function inheritedFiles(): number[] {
 
 /**
  * Closes descriptors here, and keeps them open in a process that ends with this one. Such a descriptor may be a lock: scripts use `flock`
- * to start a second agent only after the first has ended. If tasks inherited the lock, it would outlive the agent.
+ * to start a second agent only after the first has exited. If tasks inherited the lock, it would outlive the agent.
  */
 function holdElsewhere(files: readonly number[]): void {
   const holder = spawn('/bin/cat', [], {

@@ -1,9 +1,9 @@
-// The processes of this machine, read from /proc, and which of them belong to a container.
+// The processes of this host, read from /proc, and which of them belong to a container.
 //
 // A process belongs to a container if it is a descendant of the container's first process, or is in that process' group or session, or
 // carries the container's *mark*: a variable in the environment of the first process, which all its descendants inherit. The mark finds
-// processes that have left the session and whose parents have ended. A process that has also cleared its environment is not found; only
-// control groups hold such a process.
+// processes that have left the session and whose parents have exited. A process that has also cleared its environment is not found; only
+// cgroups hold such a process.
 
 import { readdirSync, readFileSync } from 'node:fs'
 import { basename } from 'node:path'
@@ -14,12 +14,12 @@ export const CONTAINER_MARK = 'MESOS_CONTAINER_MARK'
 /** Fields of `/proc/<pid>/stat`. */
 export interface Stat {
   readonly pid: number
-  /** One letter. `Z`, a zombie: the process has ended, but its parent has not waited for it. */
+  /** One letter. `Z`, a zombie: the process has exited, but its parent has not waited for it. */
   readonly state: string
   readonly parent: number
   readonly group: number
   readonly session: number
-  /** Clock ticks since the machine's boot. Together with the pid this identifies a process, since pids are used again. */
+  /** Clock ticks since the host's boot. Together with the pid this identifies a process, since pids are used again. */
   readonly start: string
 }
 
@@ -41,7 +41,7 @@ export function readProcFile(name: string): string {
 export function readStat(pid: number): Stat | undefined {
   const text = readProcFile(`${pid}/stat`)
   if (text === '') return undefined
-  // The second field is the program's name in parentheses. It may itself contain blanks and parentheses.
+  // The second field is the program's name in parentheses. It may itself contain spaces and parentheses.
   const [state, parent, group, session, ...rest] = text.slice(text.lastIndexOf(')') + 2).split(' ')
   const start = rest[15]!
   return {
@@ -127,7 +127,7 @@ export class ProcessTable {
     return byRoot
   }
 
-  /** Processes with a mark of this token whose containers have ended. */
+  /** Processes with a mark of this token whose containers have exited. */
   leftBehind(token: string, lives: (containerId: string) => boolean): Stat[] {
     const ours = markOf(token, '')
     return [...this.#marked(allStats())]
@@ -147,7 +147,7 @@ export class ProcessTable {
   }
 }
 
-/** Whether a process has a mark of this token and its container has ended. */
+/** Whether a process has a mark of this token and its container has exited. */
 export function isAnyLeftBehind(token: string, lives: (containerId: string) => boolean): boolean {
   const ours = markOf(token, '')
   return readdirSync('/proc').some(name => {

@@ -5,7 +5,7 @@ import { existsSync } from 'node:fs'
 export const BASH = '/bin/bash'
 
 /**
- * A command line that starts the program with `argv0` as its name. That requires bash; on a machine without one the program sees its path
+ * A command line that starts the program with `argv0` as its name. That requires bash; on a host without one the program sees its path
  * as its name, which nearly all programs are content with. `bash`: how bash is called in a container with a root file system of its own.
  */
 export function named(

@@ -29,14 +29,16 @@ export function runProgram({ argv, env, cwd }: Program, stop: AbortSignal): Prom
   return new Promise((resolve, reject) => {
     const [program, ...args] = argv
     // `detached` gives the program a process group, by which it is killed. That also works for a program in a pid namespace, whose group
-    // also has an id outside of the namespace.
+    // also has an id outside the namespace.
     const child = atUsualPriority(() =>
       spawn(program, args, { cwd, env, stdio: 'ignore', detached: true }),
     )
     const kill = (): void => killGroup(child)
     child.once('error', error => {
       reject(
-        new UserError('internal', `It could not be started: ${messageOf(error)}`, { cause: error }),
+        new UserError('internal', `Failed to start the command: ${messageOf(error)}`, {
+          cause: error,
+        }),
       )
     })
     child.once('exit', (code, signal) => {

@@ -1,4 +1,4 @@
-// Processor time and memory that the processes of a session use, read from /proc.
+// CPU time and memory that the processes of a session use, read from /proc.
 
 import { readdirSync, readFileSync } from 'node:fs'
 
@@ -50,7 +50,7 @@ export class SessionUsage {
   }
 }
 
-/** Reads the text of /proc/<pid>/stat. Times are those of the process itself and of its children that have ended and were waited for. */
+/** Reads the text of /proc/<pid>/stat. Times are those of the process itself and of its children that have exited and were waited for. */
 export function usageIn(text: string): Usage & { readonly session: number } {
   // The second field, the program's name in parentheses, may contain anything. What follows starts with proc(5)'s third field.
   const fields = text

@@ -1,7 +1,7 @@
-// Sends signals to processes that may have ended.
+// Sends signals to processes that may have exited.
 
 /**
- * A negative `pid` means a process group. Does nothing if the process has ended, or belongs to another user: among the agent's own
+ * A negative `pid` means a process group. Does nothing if the process has exited, or belongs to another user: among the agent's own
  * processes that can only be a setuid program.
  */
 export function signalTo(pid: number, name: NodeJS.Signals): void {

@@ -56,7 +56,7 @@ export async function boundSockets(
 
 const familyOf = (address: string): 'ipv4' | 'ipv6' => (address.includes(':') ? 'ipv6' : 'ipv4')
 
-/** /proc/net prints an address as 32-bit words in the machine's byte order. */
+/** /proc/net prints an address as 32-bit words in the host's byte order. */
 function addressOf(hex: string): string {
   const bytes = Buffer.from(hex, 'hex')
   if (endianness() === 'LE') bytes.swap32()

@@ -22,7 +22,7 @@ export const spawnPiped = ((...words: Parameters<typeof spawn>) => {
   throw noRoom(program, OWN_LIMIT)
 }) as typeof spawn
 
-const OWN_LIMIT = 'the agent has as many files open as it may (ulimit -n)'
+const OWN_LIMIT = 'the agent has reached its limit of open files (ulimit -n)'
 
 const noRoom = (program: string, why: string): UserError =>
   new UserError('unavailable', `${program} could not be started: ${why}`)

@@ -1,5 +1,5 @@
 // Graceful termination of a container's processes. The grace period applies to all of them, not
-// only to the first: a shell dies of SIGTERM at once, while the server behind it is still
+// only to the first: a shell dies of SIGTERM immediately, while the server behind it is still
 // shutting down.
 
 import { readlinkSync } from 'node:fs'

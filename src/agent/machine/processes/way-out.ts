@@ -1,22 +1,22 @@
-// Moves processes out of the agent's systemd service. systemd keeps the processes of a service in a control group, and when the service
+// Moves processes out of the agent's systemd service. systemd keeps the processes of a service in a cgroup, and when the service
 // stops or is restarted, it kills whatever is there. Tasks that outlive their agent, and the guard, must not be there: each such process
-// leaves the group by itself before it does anything else, for a group that no service has.
+// leaves the cgroup by itself before it does anything else, for a cgroup that no service has.
 //
 //   /system.slice/mesos-agent.service      the agent, and programs that it waits for
 //   /<--cgroups_root>/outlives.agent       the first processes of containers, the guard, the log writer
 //
-// systemd tracks processes in the hierarchy `name=systemd` of control groups v1, in that of v2, or in both (a hybrid machine). The kernel
-// lets root move processes there, and systemd leaves groups alone that it did not make.
+// systemd tracks processes in the hierarchy `name=systemd` of cgroups v1, in that of v2, or in both (a hybrid host). The kernel
+// lets root move processes there, and systemd leaves cgroups alone that it did not make.
 
 import { dirname } from 'node:path'
 import type { Logger } from '../../../base/log.ts'
 import { runScript } from '../cgroups/hierarchy.ts'
 import { readProcFile } from './process-table.ts'
 
-/** No container's group has this name: ids of containers have no dots. */
+/** No container's cgroup has this name: ids of containers have no dots. */
 export const OUTLIVES = 'outlives.agent'
 
-/** A group by which a service manager tracks processes, and the directory at which its hierarchy is mounted. */
+/** A cgroup by which a service manager tracks processes, and the directory at which its hierarchy is mounted. */
 export interface Followed {
   readonly version: 1 | 2
   readonly group: string
@@ -24,8 +24,8 @@ export interface Followed {
 }
 
 /**
- * The control groups that a process shares with its service, but not with the machine's first process. `own` and `first` are the files
- * `/proc/<pid>/cgroup` of these processes, `mounts` is `/proc/self/mountinfo`. Where both are in the same group, there is no service
+ * The cgroups that a process shares with its service, but not with the host's first process. `own` and `first` are the files
+ * `/proc/<pid>/cgroup` of these processes, `mounts` is `/proc/self/mountinfo`. Where both are in the same cgroup, there is no service
  * manager between them; an example is an agent in its own container, where nothing outlives the agent.
  */
 export function followedGroups(own: string, first: string, mounts: string): Followed[] {
@@ -70,8 +70,9 @@ export interface WayOutOptions {
 }
 
 /**
- * Makes the control groups outside of the service, and returns their "doors": the files to which a process writes `0` to enter them. There
- * are none if the agent is in no service. If the groups cannot be made, the log says how the operator can spare the tasks.
+ * Creates the cgroups outside the service, and returns their join files, to which a process writes
+ * `0` to join them. There are none if the agent is not in a service. A failure is logged with
+ * advice.
  */
 export function wayOut({ isWanted, root, log }: WayOutOptions): readonly string[] {
   if (!isWanted) return []
@@ -79,17 +80,20 @@ export function wayOut({ isWanted, root, log }: WayOutOptions): readonly string[
   const followed = followedGroups(own!, first!, mounts!)
   if (followed.length === 0) return []
   const doors = followed.map(({ version, mount }) => {
-    // In v1, `tasks` moves one thread without a lock that waits for every fork on the host.
+    // In v1, `tasks` moves one thread without a lock that waits forevery fork on the host.
     const file = version === 1 ? 'tasks' : 'cgroup.procs'
     return `${mount}/${root}/${OUTLIVES}/${file}`
   })
   const { error } = runScript('exec mkdir -p "$@"', ...doors.map(door => dirname(door)))
   if (error === undefined) {
-    log.info({ doors }, 'tasks run outside of the control group of this service')
+    log.info({ doors }, "tasks run outside the cgroup of the agent's systemd service")
     return doors
   }
   const fields = { group: followed[0]?.group, error }
-  log.info(fields, 'tasks end when this service stops, unless its unit has KillMode=process')
+  log.info(
+    fields,
+    "failed to create a cgroup outside the agent's systemd service; tasks are killed when the service stops, unless its unit has KillMode=process",
+  )
   return []
 }
 
@@ -109,8 +113,8 @@ done 2>/dev/null
 exec "$@"`
 
 /**
- * The command line that runs a program outside of the service. If a write to a door fails, the program runs all the same, and ends with the
- * service.
+ * The command line that runs a command outside the service. If joining fails, the command still
+ * runs, and is killed with the service.
  */
 export function outside(
   doors: readonly string[],
@@ -120,11 +124,14 @@ export function outside(
   return ['/bin/sh', '-c', LEAVE, 'sh', String(doors.length), ...doors, ...command]
 }
 
-/** The groups outside, each one before the group that it is in. */
+/** The cgroups outside the service, children first. */
 export const groupsOf = (doors: readonly string[]): string[] =>
   doors.map(door => dirname(door)).flatMap(group => [group, dirname(group)])
 
-/** Removes the groups outside, as far as nothing is in them: tasks may outlive this agent, and other agents may use the groups. */
+/**
+ * Removes the cgroups outside the service if they are empty: tasks may outlive this agent, and
+ * other agents may use them.
+ */
 export function closeDoors(doors: readonly string[]): void {
   // The guard retries a failed removal when it exits.
   if (doors.length > 0) runScript('exec rmdir "$@"', ...groupsOf(doors))

@@ -51,7 +51,7 @@ export class CgroupTree implements Cgroups {
     const description = describeHierarchy(options.hierarchy)
     const reason = whyNoCgroups(options.hierarchy, description)
     if (reason === undefined) return new CgroupTree(options, description)
-    throw new UserError('not_permitted', `Control groups cannot be used: ${reason}.`, {
+    throw new UserError('not_permitted', `Cgroups cannot be used: ${reason}.`, {
       hint: "Run the agent as root on a host with cgroups, set '--cgroups_hierarchy' to where they are mounted, or use '--launcher=posix'.",
     })
   }
@@ -76,7 +76,7 @@ export class CgroupTree implements Cgroups {
   /** The files to which a process writes `0` to join the container's cgroups. */
   doors(containerId: string, controllers: readonly string[]): string[] {
     // In v1, not `cgroup.procs`: to move all threads of a process, the kernel takes a lock that
-    // waits milliseconds for every fork on the host. A shell has one thread, so `tasks` suffices.
+    // waits milliseconds forevery fork on the host. A shell has one thread, so `tasks` suffices.
     const file = this.version === 2 ? 'leaf/cgroup.procs' : 'tasks'
     return this.directories(containerId, controllers).map(directory => `${directory}/${file}`)
   }

@@ -1,6 +1,6 @@
-// Changes copies of the machine's programs so that they read nothing of the root file system that they run in.
+// Patches copies of the host's executables so that they read nothing from the root file system that they run in.
 //
-// These programs run as root inside of images. An image could contain an /etc/ld.so.preload for their loader, modules for the C
+// These programs run as root inside images. An image could contain an /etc/ld.so.preload for their loader, modules for the C
 // library named in its /etc/nsswitch.conf, and an /etc/passwd in which the account '65534' is root.
 //
 // So the paths of such files are replaced by that of /dev/null, in the copies (toolbox.ts) of the programs, of their loader and of their

@@ -1,4 +1,4 @@
-// Which devices containers may use: lists in the files of control groups v1, and programs (device-program.ts) where there is only v2.
+// Which devices containers may use: lists in the files of cgroups v1, and programs (device-program.ts) where there is only v2.
 
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { execFileSync } from 'node:child_process'
@@ -7,7 +7,7 @@ import { dirname } from 'node:path'
 import type { Cgroups, DeviceLists } from '../../spec/cgroups.ts'
 import { deviceProgram } from './device-program.ts'
 
-/** Device lists through the devices controller of v1. A new group inherits its parent's list. */
+/** Device lists through the devices controller of v1. A new cgroup inherits its parent's list. */
 export class DeviceFiles implements DeviceLists {
   readonly controllers = ['devices']
   readonly #cgroups: Cgroups
@@ -39,16 +39,16 @@ export class DeviceFiles implements DeviceLists {
 export interface DeviceProgramsOptions {
   /** Path of bpftool(8). */
   readonly bpftool: string
-  /** The directory of a container's group. */
+  /** The directory of a container's cgroup. */
   readonly groupOf: (containerId: string) => string
   /** The file that remembers a container's list: the kernel has only the program that was made of it. */
   readonly recordOf: (containerId: string) => string
 }
 
-/** Where bpftool pins a loaded program until the program is attached to a group. */
+/** Where bpftool pins a loaded program until the program is attached to a cgroup. */
 const PINS = '/sys/fs/bpf'
 
-/** Device lists for v2. All programs of a group and of its ancestors must allow an access, so an inner container never gets more than its host. */
+/** Device lists for v2. All programs of a cgroup and of its ancestors must allow an access, so a nested container never gets more than its parent. */
 export class DevicePrograms implements DeviceLists {
   readonly controllers: readonly string[] = []
   readonly #o: DeviceProgramsOptions
@@ -81,7 +81,7 @@ export class DevicePrograms implements DeviceLists {
 
   #attach(containerId: string, entries: readonly string[]): void {
     const record = this.#o.recordOf(containerId)
-    // The trial container of the agent's start (rehearsal.ts) has no directory for records.
+    // The trial container of the agent's start (preflight.ts) has no directory for records.
     if (existsSync(dirname(record))) writeFileSync(record, entries.join('\n'))
     const directory = mkdtempSync(`${tmpdir()}/mesos-devices-`)
     const pin = `${PINS}/${directory.slice(directory.lastIndexOf('/') + 1)}`

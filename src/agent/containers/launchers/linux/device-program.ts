@@ -1,8 +1,8 @@
-// A list of devices as a program for the kernel. Control groups v1 have files for such lists; v2 ask a BPF program (cgroup/dev) whether a
+// A list of devices as a program for the kernel. Cgroups v1 have files for such lists; v2 ask a BPF program (cgroup/dev) whether a
 // process may open a device or make its file. bpftool(8) loads programs from object files, which a compiler would make; this program is so
 // short that it is put together here.
 //
-// The kernel gives the program the kind of device, the access that is wanted, and the numbers of the device. The program compares them with
+// The kernel gives the program the kind of device, the requested access, and the numbers of the device. The program compares them with
 // one entry after the other.
 
 /** `c 1:3 rwm`, as the devices controller of v1 reads it; `a` and `*` stand for all. */
@@ -87,7 +87,7 @@ const nameAt = (name: string): number =>
 const HEADER_BYTES = 64
 const SYMBOL_BYTES = 24
 
-/** An object file (ELF, for machines of type BPF) with a program that allows these entries only. */
+/** An object file (ELF, for hosts of type BPF) with a program that allows these entries only. */
 export function deviceProgram(entries: readonly string[]): Buffer {
   const program = Buffer.concat(instructions(entries).map(encoded))
   const symbols = Buffer.alloc(2 * SYMBOL_BYTES)

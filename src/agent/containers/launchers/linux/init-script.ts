@@ -1,12 +1,12 @@
 // The process between the agent and a task under the linux launcher: one /bin/sh for each container, its *init*. It enters the container's
-// control groups, mounts, runs the program, waits for it, and records how it ended.
+// cgroups, mounts, runs the program, waits for it, and records how it ended.
 //
 //   agent ─▶ unshare ─▶ sh (init) ─▶ the program          with a pid namespace: the init is its process 1
 //   agent ─▶ sh (init) ─▶ the program                     without a pid namespace
 //   agent ─▶ sh, which becomes the program                without any namespace, if nothing outlives the agent
 //   agent ─▶ nsenter ─▶ …                                 with a network of its own, which exists before the container
 //
-// The init enters the groups before anything else runs in the container: a process that is born in a group has never been outside. The init
+// The init enters the cgroups before anything else runs in the container: a process that is born in a cgroup has never been outside. The init
 // also reports the exit status, since it outlives an agent that dies: the next agent finds the file. As process 1 the init reaps orphaned
 // processes, and when the init ends, the kernel kills the rest of the namespace.
 //
@@ -30,10 +30,10 @@ const SHELL = '/bin/sh'
 export const UNFINISHED_FD = 4
 
 /**
- * Arguments: status file, lease, value for oom_score_adj (may be empty), number of control groups, for each of them a file to write to,
+ * Arguments: status file, lease, value for oom_score_adj (may be empty), number of cgroups, for each of them a file to write to,
  * the arguments of `mounting`, then the program and its arguments.
  *
- * The init looks for the lease after it has entered the groups, and a guard removes the lease before it looks into the groups. So,
+ * The init looks for the lease after it has entered the cgroups, and a guard removes the lease before it looks into the cgroups. So,
  * whichever comes first, either the guard finds the init, or the init finds that its agent is gone, and ends.
  */
 function initScript(mounting: string, running: string): string {
@@ -47,12 +47,12 @@ never() {
   exit ${NEVER_STARTED_STATUS}
 }
 while [ "$groups" -gt 0 ]; do
-  echo 0 >"$1" || never "it could not enter its control group, $1"
+  echo 0 >"$1" || never "failed to join the cgroup $1"
   shift
   groups=$((groups - 1))
 done
-[ -e "$lease" ] || never 'its agent is gone'
-${settlingLines()}[ -z "$adj" ] || echo "$adj" >/proc/self/oom_score_adj || never 'its oom_score_adj could not be set'
+[ -e "$lease" ] || never 'the agent exited during the launch'
+${settlingLines()}[ -z "$adj" ] || echo "$adj" >/proc/self/oom_score_adj || never 'failed to set oom_score_adj'
 ${mounting}exec ${UNFINISHED_FD}<&- ${SECRETS_FD}<&-
 ${running}`
 }
@@ -96,7 +96,7 @@ export interface InitOptions {
   readonly sandbox: string
   readonly statusPath: string
   readonly leasePath: string
-  /** The files through which a process enters the container's control groups. */
+  /** The join files of the container's cgroups. */
   readonly doors: readonly string[]
   /** Gives the program the rest of its environment; may be empty. See `splitEnvironment`. */
   readonly front: readonly string[]
@@ -120,7 +120,7 @@ export function initCommand(options: InitOptions): [string, ...string[]] {
     String(doors.length),
     ...doors,
     ...mountArguments(mounts, root, sandbox),
-    // The init of a program that joins a container stays outside of the namespaces, except for the network's, because it has to write the
+    // The init of a program that joins a container stays outside the namespaces, except for the network's, because it has to write the
     // status file.
     ...(joins ? through(nsenter, namespaceFlags(joins, root)) : []),
     ...(plan.terminal ? inTerminal(plan, setsid, front, argv) : [...inFront(plan, front), ...argv]),
@@ -130,7 +130,7 @@ export function initCommand(options: InitOptions): [string, ...string[]] {
   if (namespaces.size === 0) return entered(SHELL, ...init)
   const flags: string[] = []
   if (namespaces.has('ipc')) flags.push('--ipc')
-  // The container sees what the machine mounts later; the machine does not see what the container mounts.
+  // The container sees what the host mounts later; the host does not see what the container mounts.
   if (namespaces.has('mount')) flags.push('--mount', '--propagation', 'slave')
   // unshare stays outside and waits.
   if (namespaces.has('pid')) flags.push(...programs.pidFlags)
@@ -160,7 +160,7 @@ export function inFront({ prefix, root }: LaunchPlan, front: readonly string[]):
   return [...prefix, front].flatMap(inside)
 }
 
-/** Arguments: number of control groups, for each of them a file to write to, then the command line that enters the namespaces. */
+/** Arguments: number of cgroups, for each of them a file to write to, then the command line that enters the namespaces. */
 const ENTER = `
 groups=$1
 shift
@@ -181,7 +181,7 @@ export interface EnterOptions {
 }
 
 /**
- * Command prefix that runs a program in a container. The process enters the control groups first, so that the container's limits apply to
+ * Command prefix that runs a program in a container. The process enters the cgroups first, so that the container's limits apply to
  * all that it does there. Then it enters the namespaces and the root file system. nsenter(1) has all privileges of the agent while it is
  * inside; the kernel does not let processes with fewer privileges inspect it.
  */

@@ -1,10 +1,10 @@
-// The linux launcher: each container in control groups and, if isolators want it, in namespaces of its own.
+// The linux launcher: each container in cgroups and, if isolators request it, in namespaces of its own.
 //
-// The agent makes the groups and sets their limits; the container's init (init-script.ts) enters them by itself. A launch is two or three
+// The cgroup shell creates the cgroups and sets their limits; the container's init (init-script.ts) joins them by itself. A launch is two or three
 // programs that exec one another, and takes no messages back and forth. While a container lives, <runtime_dir>/containers/<id> has these
 // records:
 //
-//   cgroups    the agent's token and the container's groups; written before the groups are made
+//   cgroups    the agent's token and the container's cgroups; written before the cgroups are made
 //   pid        the process that the agent started, its start time, the token
 //   status     how the program ended; the init makes it empty at its start
 //   survives   the token, if the container outlives its agent
@@ -83,22 +83,25 @@ const MAX_RETRY_MS = 500
 export interface LinuxLauncherOptions {
   readonly guard: AgentGuard
   readonly tree: CgroupTree
-  /** Every container gets groups of these controllers. */
+  /** Every container gets cgroups of these controllers. */
   readonly controllers: readonly string[]
   readonly programs: LinuxPrograms
   readonly logger: ContainerLogger
-  /** How long the removal of a container's groups may take before an error is logged. */
+  /** How long the removal of a container's cgroups may take before an error is logged. */
   readonly destroyTimeoutMs: number
   readonly log: Logger
 }
 
 interface Container {
   readonly id: string
-  /** The process that an agent started. It may be outside of the groups. */
+  /** The process that an agent started. It may be outside the cgroups. */
   readonly pid: number
-  /** Start time of that process: its pid may be given to another process before this agent sees that it has ended. */
+  /** Start time of that process: its pid may be given to another process before this agent sees that it has exited. */
   readonly start?: string | undefined
-  /** For a program that joined another container: between init and program is an nsenter(1), which waits for the program. */
+  /**
+   * For an exec session in a pid namespace: an nsenter(1) between init and program waits for the
+   * program.
+   */
   readonly isBehindDoor?: boolean
   /** The first process becomes the program: there is no init. */
   readonly isDirect?: boolean
@@ -124,8 +127,8 @@ export class LinuxLauncher implements Launcher {
 
   async prepare({ containerId, survives }: LaunchSpec): Promise<void> {
     const { guard, tree, controllers } = this.#o
-    // A guard that was told to end may no longer look for new containers.
-    if (guard.isClosed) throw new UserError('unavailable', 'The agent ends.')
+    // A guard that is shutting down may miss new containers.
+    if (guard.isClosed) throw new UserError('unavailable', 'The agent is shutting down.')
     makeDirectories(containerRuntimeDir(guard.runtimeDir, containerId))
     if (survives) recordSurvival(guard.runtimeDir, containerId, guard.token)
     const groups = tree.directories(containerId, controllers)
@@ -154,11 +157,14 @@ export class LinuxLauncher implements Launcher {
       // When the agent shuts down, it kills its containers. The task did not end by itself, so the exit is not reported.
       return guard.isClosed ? NEVER : this.#end(container, exit)
     })
-    // The next agent waits for this process. The container can be found and ended without this record, by its groups.
+    // The next agent waits for this process. The container can be found and ended without this record, by its cgroups.
     try {
       writeFileSync(pidPath(guard.runtimeDir, id), `${pid}\n${start} ${guard.token}\n`)
     } catch (error) {
-      this.#o.log.warn({ container_id: id, error: messageOf(error) }, 'a pid could not be recorded')
+      this.#o.log.warn(
+        { container_id: id, error: messageOf(error) },
+        'failed to record the pid of a container',
+      )
     }
     return { ...processWithEnd(pid, ending), ...this.#spawner.attached(started, { spec, plan }) }
   }
@@ -190,7 +196,7 @@ export class LinuxLauncher implements Launcher {
       }
       // A container that is just being started finds its `survives` record gone, and exits.
       forgetSurvival(guard.runtimeDir, id)
-      if (isLeft) log.info({ container_id: id }, 'ending a container that nobody asks for any more')
+      if (isLeft) log.info({ container_id: id }, 'killing orphaned container')
       if (record) killFirst(record)
       await this.release(id)
     }
@@ -280,7 +286,7 @@ export class LinuxLauncher implements Launcher {
       if (waitedMs < destroyTimeoutMs) continue
       return log.error(
         { container_id: containerId, processes: await tree.members(containerId).catch(() => []) },
-        'the control groups of a container could not be removed',
+        'failed to remove the cgroups of a container',
       )
     }
     if (survivalOf(guard.runtimeDir, containerId) === undefined) this.#forget(containerId)
@@ -288,25 +294,26 @@ export class LinuxLauncher implements Launcher {
 
   forget(containerId: string): void {
     forgetSurvival(this.#o.guard.runtimeDir, containerId)
-    // The records of a container that runs are removed when it has ended.
+    // The records of a container that runs are removed when it has exited.
     for (const { id } of this.#containers.values()) if (id === containerId) return
     this.#forget(containerId)
   }
 
   /**
-   * Removes a container's records. `cgroups` is removed last, since the guard finds the groups by it. The files are removed by name, which
+   * Removes a container's records. `cgroups` is removed last, since the guard finds the cgroups by it. The files are removed by name, which
    * saves listing the directory; nobody waits until the directory is gone, which takes a millisecond on some disks. `rmSync` is not used,
    * because it looks at each file twice.
    */
   #forget(containerId: string): void {
     const { guard, log } = this.#o
     const directory = containerRuntimeDir(guard.runtimeDir, containerId)
-    // This is called when the container is gone, and again when its end has been written down.
+    // This is called when the container is destroyed, and again when its exit has been
+    // checkpointed.
     if (!existsSync(directory)) return
     const failed = (error: unknown): void => {
       // An earlier call, which nobody waited for, has removed the directory.
       if ((error as NodeJS.ErrnoException).code === 'ENOENT') return
-      log.warn({ directory, error }, 'a runtime directory could not be removed')
+      log.warn({ directory, error }, 'failed to remove the runtime directory of a container')
     }
     try {
       for (const path of CONTAINER_RECORDS) {
@@ -347,7 +354,7 @@ export class LinuxLauncher implements Launcher {
   }
 
   /**
-   * How a container ended. The init wrote that down, unless it was killed itself or never started. The exit status of an unshare(1) in
+   * How a container ended. The init recorded that, unless it was killed itself or never started. The exit status of an unshare(1) in
    * front of the init is unreliable: whether unshare reports that its child was killed depends on its version.
    */
   #end({ id, kill, isDirect }: Container, { code, signal }: Exit): RecordedEnd {
@@ -358,7 +365,9 @@ export class LinuxLauncher implements Launcher {
     if (signal) return { waitStatus: endedBySignal(constants.signals[signal]) }
     if (isDirect && text !== undefined && code !== null) return { waitStatus: exitedWith(code) }
     if (text !== undefined || kill === 'SIGKILL') return KILLED
-    return { whyNeverRan: `its namespaces could not be made, or its status not written (${code})` }
+    return {
+      whyNeverRan: `failed to create the container's namespaces or its status file (exit status ${code})`,
+    }
   }
 
   #terminate(container: Container): void {
@@ -408,7 +417,7 @@ export class LinuxLauncher implements Launcher {
    *
    * - the init, which has to record how the program ends. (In a pid namespace the init is process 1, and the kernel would not deliver
    *   the signal anyway.)
-   * - an nsenter(1) that waits for a program which joined another container: it would end at once, and that program would be killed
+   * - an nsenter(1) that waits for a program which joined another container: it would end immediately, and that program would be killed
    *   before it could end by itself.
    * - programs that joined this container: somebody may be using them to find out why the container does not end.
    *
@@ -429,8 +438,8 @@ export class LinuxLauncher implements Launcher {
   }
 
   /**
-   * Kills all processes in the groups again and again until the process that the agent started has ended, since some may still be on their
-   * way into the groups. The processes that the agent started are killed first, including those of programs that joined: such a process may
+   * Kills all processes in the cgroups repeatedly until the process that the agent started has exited, since some may still be on their
+   * way into the cgroups. The processes that the agent started are killed first, including those of programs that joined: such a process may
    * be an unshare(1), which would print on the container's standard error that its child was killed.
    */
   async #destroy(container: Container, retryMs: number): Promise<void> {

@@ -47,16 +47,16 @@ export function mountWords(
 
 const depth = ({ path }: MountPoint): number => path.split('/').length
 
-/** `rootfs`: undefined if the container shares the machine's. */
+/** `rootfs`: undefined if the container shares the host's. */
 export function wordsOf(mount: Mount, sandbox: string, rootfs: string | undefined): MountWords {
   const { at } = mount
-  // Mount points are made in sandboxes and in root file systems of containers, but never on the machine.
+  // Mount points are made in sandboxes and in root file systems of containers, but never on the host.
   const isMachines = at.in === 'root' && rootfs === undefined
   const base = at.in === 'sandbox' ? sandbox : (rootfs ?? '/')
   const path = posix.join('/', at.path)
   const makes = isMachines ? '' : 'make'
   if (mount.kind === 'fs') {
-    // On the machine the path comes from an isolator, not from a framework, so links in the path may be followed.
+    // On the host the path comes from an isolator, not from a framework, so links in the path may be followed.
     const [below, rest] = isMachines ? [at.path, ''] : [base, path]
     return ['fs', mount.type, '', below, rest, makes, mount.options]
   }
@@ -115,7 +115,7 @@ function rootWords(root: Root, plan: LaunchPlan, sandbox: string): MountWords[] 
       ? at('fs', 'proc', '/proc', 'nosuid,nodev,noexec')
       : at('bind', '/proc', '/proc', AS_IS),
     at('mask', '', '/proc', AS_IS),
-    // A new sysfs shows the network interfaces of the container. A bound one would show the machine's.
+    // A new sysfs shows the network interfaces of the container. A bound one would show the host's.
     plan.network
       ? at('fs', 'sysfs', '/sys', 'ro,nosuid,nodev,noexec')
       : at('bind', '/sys', '/sys', READ_ONLY),

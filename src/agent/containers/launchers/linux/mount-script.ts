@@ -1,11 +1,11 @@
 // How a container's init mounts: the part of its script (init-script.ts) that carries out the mounts of mount-order.ts.
 //
 // The script runs as root, while a sandbox and an image may hold whatever a framework put there, and somebody may be changing a shared
-// sandbox at the same time. So no path inside of them is ever given to mount(8). The script goes to its target part by part, asks the
+// sandbox at the same time. So no path inside them is ever given to mount(8). The script goes to its target part by part, asks the
 // kernel after each step where it is (`cd -P` sets PWD to what getcwd(2) says), and mounts on `.`. Somebody can then move the script's
 // current directory, but cannot swap it for another.
 //
-// A root file system is entered by pivot_root(8). After that the machine's root is gone, even for root. The machine's programs that run
+// A root file system is entered by pivot_root(8). After that the host's root is gone, even for root. The host's programs that run
 // later (umount, setpriv …) are in the container's /dev, with all that they need (toolbox.ts).
 
 import type { Account } from '../../../machine/accounts.ts'
@@ -16,12 +16,12 @@ import { SECRETS_FD } from '../secrets-socket.ts'
 
 const WORDS_PER_MOUNT = 7
 
-/** Mount point of the machine's root, below the container's /dev, until that root is unmounted. */
+/** Mount point of the host's root, below the container's /dev, until that root is unmounted. */
 export const OLD_ROOT = '.mesos/old'
 
-/** Files of /proc that tell about the machine: they are covered by /dev/null. */
+/** Files of /proc that reveal host information: they are covered by /dev/null. */
 const HIDDEN = 'kcore keys key-users latency_stats timer_list timer_stats sched_debug'
-/** Files and directories of /proc that change the machine: they become read-only. */
+/** Files and directories of /proc that change the host: they become read-only. */
 const READ_ONLY = 'bus fs irq sys sysrq-trigger'
 
 /**
@@ -98,7 +98,7 @@ one() {
 const LOOP = `
 mounts=$1; shift
 while [ "$mounts" -gt 0 ]; do
-  one "$@" 2>&3 || never "'$5' could not be mounted; its standard error may tell why"
+  one "$@" 2>&3 || never "'$5' could not be mounted; see the container's stderr"
   shift ${WORDS_PER_MOUNT}
   mounts=$((mounts - 1))
 done
@@ -144,14 +144,14 @@ one "$@"`,
 
 /** Goes back to the sandbox. If a volume covers it, the path no longer leads there, and the container is not started. */
 const IN_SANDBOX = `
-cd -P "$1" 2>&3 || never "its sandbox, $1, is not to be seen: a volume covers it"
+cd -P "$1" 2>&3 || never "a volume covers the sandbox $1"
 shift
 `
 
 /**
  * Enters the root file system, and then the working directory.
  *
- * If the container sees other processes of the machine in /proc, an image could name a working directory such as /proc/<pid>/root, which
+ * If the container sees other processes of the host in /proc, an image could name a working directory such as /proc/<pid>/root, which
  * leads out of the root file system. The kernel gives no path for such a directory, which `pwd -P` shows.
  *
  * umount(8) gets `-i` because it would otherwise call a program of the image, /sbin/umount.<type>.
@@ -159,9 +159,9 @@ shift
 function entering({ toolbox }: Root, { umount, pivotRoot }: LinuxPrograms): string {
   return `
 { cd -P "$1" && ${pivotRoot} . dev/${OLD_ROOT} && cd / && ${toolbox.command(umount).join(' ')} -i -c -l /dev/${OLD_ROOT}; } 2>&3 ||
-  never 'its root file system could not be entered'
-cd -P "$2" 2>&3 || never "its working directory, $2, is not there"
-case $(pwd -P 2>&3) in /*) ;; *) never "its working directory, $2, is outside of its root file system" ;; esac
+  never 'failed to enter the root file system'
+cd -P "$2" 2>&3 || never "the working directory $2 does not exist"
+case $(pwd -P 2>&3) in /*) ;; *) never "the working directory $2 is outside of the root file system" ;; esac
 shift 2
 `
 }

@@ -1,4 +1,4 @@
-// The machine's programs that the linux launcher calls.
+// The host's programs that the linux launcher calls.
 
 import { findProgram, hasOption } from '../../../machine/programs.ts'
 

@@ -1,6 +1,6 @@
-// Tests at the agent's start that control groups can do what each launch needs. Machines differ: a container may see its groups read-only,
-// a controller may not be delegated, or the kernel may not count swap. A problem that would fail every task stops the agent from starting
-// instead.
+// Checks at the agent's start that cgroups support everything a launch needs: they may be read-only
+// in a container, a controller may not be delegated, or the kernel may not account for swap. A
+// problem that would fail every task stops the agent from starting instead.
 
 import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
@@ -17,10 +17,10 @@ const MAX_TRIES = 100
 const RETRY_MS = 5
 const SIZE = { cpus: 0.1, memMb: 32 }
 
-/** Enters each group that is named. */
-const ENTER = 'for door; do echo 0 >"$door" || exit 1; done'
+/** Joins the cgroups whose join files are the arguments. */
+const ENTER = 'for file; do echo 0 >"$file" || exit 1; done'
 
-/** Puts a trial container into control groups. If that fails, rejects with a `UserError` that says what to do. */
+/** Puts a trial container into cgroups. If that fails, rejects with a `UserError` that says what to do. */
 export async function rehearse(
   tree: CgroupTree,
   controllers: readonly string[],
@@ -36,12 +36,12 @@ export async function rehearse(
     await run('/bin/sh', ['-c', ENTER, 'sh', ...tree.doors(containerId, controllers)])
   } catch (error) {
     const why = messageOf(error)
-    throw new UserError('not_permitted', `No container can be put into control groups: ${why}.`, {
+    throw new UserError('not_permitted', `Failed to put a test container into cgroups: ${why}.`, {
       hint: adviceFor(why),
       cause: error,
     })
   } finally {
-    // The kernel needs a moment until a process that has ended is out of its group.
+    // The kernel needs a moment until a process that has exited is out of its cgroup.
     for (
       let tries = 0;
       tries < MAX_TRIES && !(await tree.remove(containerId, controllers));
@@ -54,10 +54,10 @@ export async function rehearse(
 
 function adviceFor(why: string): string {
   if (/memsw|swap/.test(why)) {
-    return "Boot the kernel with 'swapaccount=1', or leave out '--cgroups_limit_swap'."
+    return "Boot the kernel with 'swapaccount=1', or remove '--cgroups_limit_swap'."
   }
   if (why.includes('subtree_control')) {
-    return "Processes are in a group that must have none: give a '--cgroups_root' outside of it. In a container, mount /sys/fs/cgroup writable and with a namespace of its own (docker run --privileged --cgroupns=private)."
+    return "A cgroup that must be empty has processes: set '--cgroups_root' to a path outside of it. In a container, mount /sys/fs/cgroup writable, in a private cgroup namespace (docker run --privileged --cgroupns=private)."
   }
-  return "Leave the isolator out of '--isolation', name another '--cgroups_hierarchy', or use '--launcher=posix' without isolators of control groups."
+  return "Remove the isolator from '--isolation', set another '--cgroups_hierarchy', or use '--launcher=posix' without cgroups isolators."
 }

@@ -1,5 +1,5 @@
 // The directory that containers with a root file system of their own have as /dev. It holds device files, and programs of the
-// machine with their loader and libraries, so that these programs run where nothing else of the machine is left.
+// host with their loader and libraries, so that these programs run where nothing else of the host is left.
 //
 // The toolbox is made once and kept: containers that outlive an agent go on using it. If somebody has removed it, the next launch makes it
 // again.
@@ -10,7 +10,7 @@
 //   ├── pts shm mqueue                       mount points
 //   └── .mesos/
 //       ├── bin lib                          programs, their loader and libraries
-//       └── old                              mount point of the machine's root, until that is unmounted
+//       └── old                              mount point of the host's root, until that is unmounted
 
 import { execFile } from 'node:child_process'
 import { createHash } from 'node:crypto'
@@ -88,8 +88,8 @@ export function linkingOf(ldd: string): Linking {
 }
 
 /**
- * Makes the directory, and returns a function that gives each launch the toolbox. `devices`: paths of more device files that containers
- * find there; control groups decide which containers may open them. Rejects with a `UserError` if the directory cannot be made.
+ * Creates the directory, and returns a function that gives each launch the toolbox. `devices`: paths of more device files that containers
+ * find there; cgroups decide which containers may open them. Rejects with a `UserError` if the directory cannot be made.
  */
 export async function keepToolbox(
   runtimeDir: string,
@@ -107,7 +107,7 @@ export async function keepToolbox(
   }
 }
 
-/** Makes the directory, unless it exists. Rejects with a `UserError` if that fails. */
+/** Creates the directory, unless it exists. Rejects with a `UserError` if that fails. */
 async function makeToolbox(runtimeDir: string, devices: readonly string[]): Promise<Toolbox> {
   const programs = [
     ...REQUIRED.map(name => findProgram(name, 'filesystem/linux')),
@@ -152,7 +152,7 @@ async function makeToolbox(runtimeDir: string, devices: readonly string[]): Prom
   } catch (error) {
     throw new UserError(
       'internal',
-      `The programs that 'filesystem/linux' needs in containers could not be put together: ${messageOf(error)}`,
+      `Failed to copy the executables that 'filesystem/linux' needs inside containers: ${messageOf(error)}`,
       { cause: error },
     )
   }
@@ -177,13 +177,13 @@ function commandOf(program: string, { loader }: Linking): readonly string[] {
       ? [path]
       : [`${INSIDE}/lib/${basename(loader)}`, '--library-path', `${INSIDE}/lib`, path]
   const odd = words.find(word => !PLAIN_PATH.test(word))
-  if (odd !== undefined) throw new Error(`'${odd}' is no plain path`)
+  if (odd !== undefined) throw new Error(`the path '${odd}' contains unsupported characters`)
   return words
 }
 
 /**
  * script(1) starts its program by the shell in $SHELL, as `$SHELL -c COMMAND`, but an image may have no shell. So $SHELL names this
- * script, which the machine's shell runs. A `#!` line cannot tell the loader where the libraries are, so the environment does; both
+ * script, which the host's shell runs. A `#!` line cannot tell the loader where the libraries are, so the environment does; both
  * variables are removed before the program starts.
  */
 function shellOfScript(linking: Linking): string {
@@ -194,7 +194,7 @@ eval "$2"
 `
 }
 
-/** Builds the directory under another name and renames it when it is complete: an agent may die meanwhile, and two may build at once. */
+/** Builds the directory under another name and renames it when it is complete: an agent may die meanwhile, and two may build concurrently. */
 async function make(
   directory: string,
   linkings: ReadonlyMap<string, Linking>,

@@ -1,4 +1,4 @@
-// The posix launcher: each container in a session of its own. It needs no privileges, and is for machines without control groups.
+// The posix launcher: each container in a session of its own. It needs no privileges, and is for hosts without cgroups.
 
 import { existsSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
@@ -59,13 +59,13 @@ const SHELL = '/bin/sh'
 
 /** Delay between a container's exit and the sweep for processes that it left behind. One sweep serves all containers that exited meanwhile. */
 const SWEEP_MS = 250
-/** Sweeps take at most this share of the agent's time, however many processes the machine has. */
+/** Sweeps take at most this share of the agent's time, however many processes the host has. */
 const SWEEP_SHARE = 0.05
 
 interface Container {
   readonly id: string
   readonly pid: number
-  /** Start time of the process: its pid may be given to another process before this agent sees that it has ended. */
+  /** Start time of the process: its pid may be given to another process before this agent sees that it has exited. */
   readonly start?: string
   /** Processes that `killTree` has signalled. They are killed when the container ends. */
   readonly signalled: Map<number, Stat>
@@ -135,7 +135,7 @@ export class PosixLauncher implements Launcher {
     const recorded = survives ? readEnd(this.#runtimeDir, id) : undefined
     this.#clear(id)
     if (hasGivenUp) {
-      return { whyNeverRan: `it could not be put on record: ${path} could not be written` }
+      return { whyNeverRan: `failed to write the pid file ${path}` }
     }
     if (recorded) return recorded
     if (code !== null) return { waitStatus: exitedWith(code) }
@@ -198,7 +198,7 @@ export class PosixLauncher implements Launcher {
     if (!this.#alive.has(containerId)) this.#clear(containerId)
   }
 
-  /** Removes the records of a container that has ended. The records of a container that outlives agents stay until `forget`. */
+  /** Removes the records of a container that has exited. The records of a container that outlives agents stay until `forget`. */
   #clear(id: string): void {
     if (survivalOf(this.#runtimeDir, id) === undefined) void this.#forget(id)
   }
@@ -228,7 +228,6 @@ export class PosixLauncher implements Launcher {
     }
   }
 
-  /** Called when a container has ended. */
   #ended(container: Container): void {
     this.#containers.delete(container.pid)
     this.#alive.delete(container.id)
@@ -334,7 +333,7 @@ export class PosixLauncher implements Launcher {
   async #forget(containerId: string): Promise<void> {
     const directory = containerRuntimeDir(this.#runtimeDir, containerId)
     await rm(directory, { recursive: true, force: true }).catch((error: unknown) => {
-      this.#log.warn({ directory, error }, 'a runtime directory could not be removed')
+      this.#log.warn({ directory, error }, 'failed to remove the runtime directory of a container')
     })
   }
 

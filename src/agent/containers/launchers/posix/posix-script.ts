@@ -1,4 +1,4 @@
-// Script of a container's first process under the posix launcher, run before its program: a few lines for /bin/sh, which is on every machine.
+// Script of a container's first process under the posix launcher, run before its program: a few lines for /bin/sh, which is on every host.
 //
 // The shell writes its own process id into the container's pid file, and then looks for its lease. When the agent is gone, the guard
 // removes the lease and then looks for pid files (guard/guard-script.ts). So, whichever comes first, either the guard finds the process, or
@@ -16,7 +16,7 @@ export const PRELUDE_FAILED_STATUS = 125
 const PRELUDE = `
 IFS=' ' read -r _ _ _ _ _ _ _ _ _ _ _ _ _ _ _ _ _ _ _ _ _ start _ </proc/self/stat
 if ! { { echo $$; echo "$start $3"; } >"$1" && [ -e "$2" ]; }; then
-  echo "mesos: not started: its agent is gone, or $1 could not be written" >&2
+  echo "mesos: not started: the agent has exited, or $1 could not be written" >&2
   rm -f "$1"
   exit ${PRELUDE_FAILED_STATUS}
 fi
@@ -36,7 +36,7 @@ export interface PosixScripts {
   readonly supervise: string
 }
 
-/** `settling`: what `settlingLines` returns. */
+/** `settling`: the result of `resetInheritedScript`. */
 export const posixScripts = (settling: string): PosixScripts => ({
   exec: `${PRELUDE}${settling}${BECOME}`,
   execWithName: `${PRELUDE}${settling}name=$1
