@@ -154,7 +154,7 @@ const howEnded = async (process: LaunchedProcess | undefined): Promise<string> =
 /** How each container ended, whether or not there was an agent. */
 export function provesEnds({ name, flags, skip: why }: LauncherCase): void {
   const skip = { skip: why }
-  t.test(`${name}: the true end of a surviving container is reported`, skip, async t => {
+  t.test(`${name}: the real exit status of a surviving container is reported`, skip, async t => {
     const p = place(t, flags)
     const scripts = {
       s0: when('back', 'exit 0'),
@@ -199,7 +199,7 @@ export function provesEnds({ name, flags, skip: why }: LauncherCase): void {
 /** Kills, guards and agents that die in all orders. `rounds`: kills of an agent at random moments. */
 export function provesRest({ name, flags, skip: why }: LauncherCase, rounds: number): void {
   const skip = { skip: why }
-  t.test(`${name}: adopted containers can be killed, and unknown ones are`, skip, async t => {
+  t.test(`${name}: adopted containers can be killed, and orphans are killed`, skip, async t => {
     const p = place(t, flags)
     const endless = 'trap "exit 5" TERM; (setsid sleep 1000 &); while :; do sleep 0.05; done'
     await killed(await p.host({ s1: endless, s2: 'trap "" TERM; sleep 1000', s3: 'sleep 1000' }))
@@ -213,29 +213,25 @@ export function provesRest({ name, flags, skip: why }: LauncherCase, rounds: num
     await processes.close()
   })
 
-  t.test(
-    `${name}: containers also survive agents that end in order, one after the other`,
-    skip,
-    async t => {
-      const p = place(t, flags)
-      const scripts = { s1: when('third', 'exit 3'), other: 'sleep 1000' }
-      const host = await p.host(scripts)
-      // A container that is just being started ends itself, and its empty directory stays for the next agent.
-      await until(() => p.files().includes('other/pid'), 'it is on record')
-      await killed(host, 'SIGTERM')
-      t.same(p.recorded(), ['s1'])
-      const second = await p.next('s1')
-      t.equal(second.found.size, 1)
-      await second.processes.close()
-      const third = await p.next('s1')
-      p.say('third')
-      t.equal(await howEnded(third.found.get('s1')), 'exited with status 3')
-      await third.processes.close()
-    },
-  )
+  t.test(`${name}: containers survive several clean agent shutdowns`, skip, async t => {
+    const p = place(t, flags)
+    const scripts = { s1: when('third', 'exit 3'), other: 'sleep 1000' }
+    const host = await p.host(scripts)
+    // A container that is just being started ends itself, and its empty directory stays for the next agent.
+    await until(() => p.files().includes('other/pid'), 'it is on record')
+    await killed(host, 'SIGTERM')
+    t.same(p.recorded(), ['s1'])
+    const second = await p.next('s1')
+    t.equal(second.found.size, 1)
+    await second.processes.close()
+    const third = await p.next('s1')
+    p.say('third')
+    t.equal(await howEnded(third.found.get('s1')), 'exited with status 3')
+    await third.processes.close()
+  })
 
   t.test(
-    `${name}: without a new agent surviving containers are ended after the timeout`,
+    `${name}: without a new agent, surviving containers are killed after the recovery timeout`,
     skip,
     async t => {
       const p = place(t, flags)
@@ -299,7 +295,7 @@ export function provesRest({ name, flags, skip: why }: LauncherCase, rounds: num
 
 export function provesLostRecords(): void {
   t.test(
-    'without a new agent surviving containers are ended even if their records are lost',
+    'without a new agent, surviving containers are killed even if their records are lost',
     needsGroups,
     async t => {
       const p = place(t, '--launcher=linux --isolation=cgroups/cpu')

@@ -1,4 +1,4 @@
-// Files of control groups that isolators write and read, in both versions. A map takes the place of the kernel's files.
+// The cgroup files that isolators write and read, in v1 and v2. A map replaces the kernel's files.
 
 import t from 'tap'
 import { cpuIsolator } from '../../src/agent/containers/isolators/cgroups-cpu.ts'
@@ -59,7 +59,7 @@ const usageOf = async (isolator: Isolator) => {
   return statistics
 }
 
-t.test('amounts of resources become values for the kernel', async t => {
+t.test('resource amounts are converted to cgroup values', async t => {
   t.strictSame([0, 0.001, 0.5, 4].map(values.cpuShares), [2, 2, 512, 4096])
   t.strictSame([0, 0.5, 4, 1000].map(values.cpuWeight), [1, 50, 400, 10_000])
   t.strictSame([0, 0.5, 2, Infinity].map(values.cfsQuotaUs), [1000, 50_000, 200_000, undefined])
@@ -68,13 +68,13 @@ t.test('amounts of resources become values for the kernel', async t => {
   t.strictSame([0, 2 ** 30, 2 ** 33].map(of), [999, 750, 3])
 })
 
-t.test('a key in a file of the kernel is a whole word at the beginning of a line', async t => {
+t.test('a key in a cgroup file matches only a whole first word', async t => {
   const text = 'some_total 1\ntotal_rss 2\ntotal 3\n'
   t.strictSame([keyed(text, 'total'), keyed(text, 'total_rss')], [3, 2])
   t.strictSame([keyed(text, 'rss'), keyed('', 'total')], [undefined, undefined])
 })
 
-t.test('the controllers of control groups that each isolator needs', async t => {
+t.test('each isolator declares the controllers that it needs', async t => {
   const [v1, v2] = [groups(1).cgroups, groups(2).cgroups]
   const lists = { controllers: ['devices'] } as never
   const all = (cgroups: Cgroups) =>
@@ -92,7 +92,7 @@ t.test('the controllers of control groups that each isolator needs', async t => 
   t.strictSame(all(v2), ['cgroups/cpu: cpu', ...others, 'cgroups/blkio: io', ...last])
 })
 
-t.test('containers share processors, and have a bound if a flag or a limit says so', async t => {
+t.test('containers get CPU shares, and a quota if a flag or a limit requires one', async t => {
   const two = groups(2)
   const bounded = cpuIsolator(two.cgroups, true)
   await prepared(bounded)
@@ -126,7 +126,7 @@ t.test('the number of processes is limited, and devices are listed', async t => 
   t.strictSame([entries[0], entries.at(-1)], ['c *:* m', 'c 9:9 r'])
 })
 
-t.test('limits of memory are raised while a container runs, never lowered', async t => {
+t.test('memory limits are raised while a container runs, never lowered', async t => {
   for (const [version, hard, soft, swap] of [
     [1, 'memory.limit_in_bytes', 'memory.soft_limit_in_bytes', 'memory.memsw.limit_in_bytes'],
     [2, 'memory.max', 'memory.low', 'memory.swap.max'],
@@ -202,7 +202,7 @@ t.test('a container that ran out of memory is reported with its largest processe
   t.equal(await message(), 'nobody MB')
 })
 
-t.test('only a container that ran out of memory itself has failed for that', async t => {
+t.test('an OOM kill in a nested container is not a limitation of its parent', async t => {
   const { files, cgroups } = groups(2, {
     'memory.max': String(64 * MB),
     'memory.current': String(60 * MB),
@@ -235,7 +235,7 @@ t.test('only a container that ran out of memory itself has failed for that', asy
   t.strictSame(await first.limitation!('c'), limitation('64MB', 62))
 })
 
-t.test('statistics are in seconds and bytes, from control groups of both versions', async t => {
+t.test('statistics are in seconds and bytes, in v1 and v2', async t => {
   const v1 = {
     'cpu.stat': 'nr_periods 10\nnr_throttled 2\nthrottled_time 3000000000\n',
     'cpuacct.usage': '4000000000',

@@ -28,7 +28,7 @@ async function member(t: Test, file: string): Promise<Promise<unknown>> {
   return once(child, 'exit').then(([, signal]) => signal)
 }
 
-t.test('v2: a container has one group, whose processes are in its leaf', async t => {
+t.test('v2: a container has one cgroup, whose processes are in its leaf', async t => {
   const hierarchy = t.testdir({
     'cgroup.controllers': 'cpu memory pids\n',
     [HANDED]: 'cpu memory\n',
@@ -74,7 +74,7 @@ t.test('v2: a container has one group, whose processes are in its leaf', async t
   t.notOk(existsSync(`${root}/c2`))
 })
 
-t.test('v1: a container has a group for each controller, and one to freeze it', async t => {
+t.test('v1: a container has a cgroup per controller, including freezer', async t => {
   const hierarchy = t.testdir({ freezer: { tasks: '' }, cpu: { tasks: '' }, pids: { tasks: '' } })
   symlinkSync('cpu', `${hierarchy}/cpuacct`)
   const tree = CgroupTree.open({ hierarchy, root: 'mesos' })
@@ -108,7 +108,7 @@ t.test('v1: a container has a group for each controller, and one to freeze it', 
   for (const path of paths) t.notOk(existsSync(`${path}/c2`))
 })
 
-t.test('where there are no control groups, the reason is said', t => {
+t.test('a path without cgroups is refused with the reason', t => {
   const hierarchy = t.testdir({ freezer: {} })
   t.throws(() => CgroupTree.open({ hierarchy, root: 'mesos' }), {
     name: 'UserError',

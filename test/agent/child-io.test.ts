@@ -1,4 +1,4 @@
-// The agent's ends of containers' input and output. Streams take the place of programs.
+// The agent's side of containers' input and output. Streams replace the processes.
 
 import type { ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
@@ -30,7 +30,7 @@ function child() {
   }
 }
 
-t.test('output is read in its order, until both streams have ended', async t => {
+t.test('output is read in order until both streams have ended', async t => {
   const { stdout, stderr, outputs } = child()
   const said: string[] = []
   const reading = (async () => {
@@ -48,7 +48,7 @@ t.test('output is read in its order, until both streams have ended', async t => 
   t.equal(said.at(-1), 'STDOUT four')
 })
 
-t.test('a program waits while nobody reads, and ends with its reader', async t => {
+t.test('output applies backpressure, and is closed when the reader leaves', async t => {
   const { stdout, stderr, outputs } = child()
   stdout.write(Buffer.alloc(64 * 1024 - 1))
   await soon()
@@ -67,7 +67,7 @@ t.test('a program waits while nobody reads, and ends with its reader', async t =
   t.ok(stdout.destroyed && stderr.destroyed)
 })
 
-t.test('a writer waits for room in a pipe, but not for a reader that has left', async t => {
+t.test('input applies backpressure, unless the reader has exited', async t => {
   const written: string[] = []
   let take = () => {}
   const stdin = new Writable({
@@ -112,7 +112,7 @@ t.test('a writer waits for room in a pipe, but not for a reader that has left', 
   t.equal(inputThrough(`${t.testdirName}/none`, none), undefined, 'nobody reads there')
 })
 
-t.test('a terminal gets another size when its device is known', async t => {
+t.test('a terminal is resized once its device is known', async t => {
   const top = t.testdir({ tty: '/dev/pts/999999\n', odd: '/etc/passwd\n' })
   const recording = `${top}/stty`
   writeFileSync(recording, `#!/bin/sh\necho "$*" >>${top}/calls\n`, { mode: 0o755 })
@@ -148,7 +148,7 @@ t.test('secrets go through a socket of their own', async t => {
   t.ok(socket.destroyed)
 })
 
-t.test('why a program never ran is known at its end', async t => {
+t.test('the reason for a failed start is known at exit', async t => {
   const ran = processWithEnd(7, Promise.resolve({ waitStatus: 9 }))
   t.strictSame([ran.pid, await ran.exited, ran.whyNeverRan?.()], [7, 9, undefined])
   const never = processWithEnd(7, Promise.resolve({ whyNeverRan: 'no room' }))

@@ -35,14 +35,14 @@ function choice(more: Partial<LauncherChoice> = {}) {
   return { ...all, said, choose: () => chooseLauncher(all) }
 }
 
-t.test('root gets control groups if the machine has them', skip, async t => {
+t.test('root gets the linux launcher if the host has cgroups', skip, async t => {
   const { choose, said } = choice()
   t.equal(choose(), 'linux')
   t.match(said, [{ launcher: 'linux' }])
   t.equal(choice({ given: 'posix' }).choose(), 'posix', 'but for who does not want them')
 })
 
-t.test('without control groups the agent takes the posix launcher and logs the reason', async t => {
+t.test('without cgroups the agent uses the posix launcher and logs the reason', async t => {
   const { choose, said } = choice({ hierarchy: t.testdir() })
   t.equal(choose(), 'posix')
   t.match(said, [{ launcher: 'posix', why: /neither cgroup v2 nor a freezer of cgroup v1/ }])
@@ -50,29 +50,25 @@ t.test('without control groups the agent takes the posix launcher and logs the r
   t.equal(asked.choose(), 'linux', 'unless an isolator was asked for that needs them: it fails')
 })
 
-t.test(
-  'while tasks without control groups run, the agent stays with the posix launcher',
-  skip,
-  async t => {
-    const runtimeDir = `${t.testdir()}/run`
-    const { choose, said, token } = choice({ runtimeDir })
-    mkdirSync(containerRuntimeDir(runtimeDir, 'one'), { recursive: true })
-    recordToken(runtimeDir, token)
-    recordSurvival(runtimeDir, 'one', token)
-    t.equal(choose(), 'linux', 'nothing had been started')
-    const record = (start = readStat(process.pid)!.start): void =>
-      writeFileSync(pidPath(runtimeDir, 'one'), `${process.pid}\n${start} ${token}\n`)
-    record()
-    t.equal(choose(), 'posix')
-    t.match(said.at(-1), { why: /an agent without control groups started/ })
-    t.equal(choice({ runtimeDir }).choose(), 'linux', "those of another agent's are not its own")
-    record('1')
-    t.equal(choose(), 'linux', 'it has ended')
-    record()
-    recordCgroups(runtimeDir, 'one', token, ['/x'])
-    t.equal(choose(), 'linux', 'it has groups')
-  },
-)
+t.test('the agent keeps the posix launcher while tasks without cgroups run', skip, async t => {
+  const runtimeDir = `${t.testdir()}/run`
+  const { choose, said, token } = choice({ runtimeDir })
+  mkdirSync(containerRuntimeDir(runtimeDir, 'one'), { recursive: true })
+  recordToken(runtimeDir, token)
+  recordSurvival(runtimeDir, 'one', token)
+  t.equal(choose(), 'linux', 'nothing had been started')
+  const record = (start = readStat(process.pid)!.start): void =>
+    writeFileSync(pidPath(runtimeDir, 'one'), `${process.pid}\n${start} ${token}\n`)
+  record()
+  t.equal(choose(), 'posix')
+  t.match(said.at(-1), { why: /an agent without cgroups started/ })
+  t.equal(choice({ runtimeDir }).choose(), 'linux', "those of another agent's are not its own")
+  record('1')
+  t.equal(choose(), 'linux', 'it has ended')
+  record()
+  recordCgroups(runtimeDir, 'one', token, ['/x'])
+  t.equal(choose(), 'linux', 'it has groups')
+})
 
 t.test('v2: agents that share a root each get their controllers', skipV2, async t => {
   const root = `mesos_test_${process.pid}_shared`

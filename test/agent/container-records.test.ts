@@ -32,7 +32,7 @@ function place(t: Test) {
   return { runtime, put }
 }
 
-t.test('a token is 24 hexadecimal digits, each time others', async t => {
+t.test('a token is 24 random hexadecimal digits', async t => {
   const [one, two] = [newToken(), newToken()]
   t.ok(isToken(one) && isToken(two) && one !== two)
   for (const text of ['', 'a'.repeat(23), 'a'.repeat(25), 'A'.repeat(24), `${'a'.repeat(24)}\n`]) {
@@ -40,7 +40,7 @@ t.test('a token is 24 hexadecimal digits, each time others', async t => {
   }
 })
 
-t.test('to which agent a container belongs, and whether it outlives that agent', async t => {
+t.test("records name a container's agent, and whether it survives that agent", async t => {
   const { runtime } = place(t)
   t.strictSame(recordedContainers(runtime).toSorted(), ['one', 'two'])
   t.strictSame(readdirSync(`${runtime}/tokens`).toSorted(), [MINE, OTHER])
@@ -59,7 +59,7 @@ t.test('to which agent a container belongs, and whether it outlives that agent',
   t.strictSame([mayHaveMarked(runtime, MINE), mayHaveMarked(runtime, OTHER)], [true, false])
 })
 
-t.test('a process is known by its id, its start and its token', async t => {
+t.test('the pid record has the pid, start time and token', async t => {
   const { runtime, put } = place(t)
   t.equal(readPid(runtime, 'one'), undefined)
   put('pid', `12\n345 ${MINE}\n`)
@@ -76,7 +76,7 @@ t.test('a process is known by its id, its start and its token', async t => {
   }
 })
 
-t.test('how a program ended', async t => {
+t.test('the status record gives the exit status', async t => {
   const exited = (code: number) => ({ waitStatus: exitedWith(code) })
   const killed = (signal: number) => ({ waitStatus: endedBySignal(signal) })
   const cases: [string, object | undefined][] = [
@@ -110,7 +110,7 @@ t.test('how a program ended', async t => {
   t.equal(textOf(`${runtime}/containers/one`), undefined, 'a directory has no text')
 })
 
-t.test('whether an agent or its guard is at work', async t => {
+t.test('a live agent or guard is detected', async t => {
   const runtime = t.testdir({})
   t.notOk(isWatched(runtime, MINE))
   for (const name of ['guards', 'leases']) mkdirSync(`${runtime}/${name}`)

@@ -25,7 +25,7 @@ t.test('only the beginning of a very long record is read', async t => {
   t.equal(textOf(`${top}/none`), undefined)
 })
 
-t.test('a program is in its control groups from its first instruction on', skip, async t => {
+t.test('a program is in its cgroups from its first instruction', skip, async t => {
   const { top, root, run, text, processes, spec } = await place(
     t,
     'cgroups/cpu,cgroups/mem,cgroups/pids',
@@ -48,7 +48,7 @@ t.test('a program is in its control groups from its first instruction on', skip,
 })
 
 for (const isolation of ['cgroups/pids', 'cgroups/pids,namespaces/pid']) {
-  t.test(`the exact end of a program is reported, with ${isolation}`, skip, async t => {
+  t.test(`the exact exit status is reported, with ${isolation}`, skip, async t => {
     const { run, processes, spec, top } = await place(t, isolation)
     const ends: [string, string][] = [
       ['exit 0', 'exited with status 0'],
@@ -71,7 +71,10 @@ for (const isolation of ['cgroups/pids', 'cgroups/pids,namespaces/pid']) {
     for (const [script, how] of ends) t.equal((await run(script)).how, how, script)
     const none = await run('', { argv: ['/no/such'] })
     t.strictSame([none.how, none.whyNeverRan], ['exited with status 127', undefined])
-    await t.rejects(processes.launch(spec('true', { cwd: `${top}/none` })), /could not be started/)
+    await t.rejects(
+      processes.launch(spec('true', { cwd: `${top}/none` })),
+      /Failed to start the process/,
+    )
   })
 
   t.test(`a kill reaches every process, with ${isolation}`, skip, async t => {
@@ -93,29 +96,29 @@ for (const isolation of ['cgroups/pids', 'cgroups/pids,namespaces/pid']) {
     for (const pid of pids) await until(() => isDead(pid), `${pid} is dead`)
   })
 
+  t.test(`a kill reaches a program that is still starting, with ${isolation}`, skip, async t => {
+    const { processes, spec } = await place(t, isolation)
+    for (const signal of ['SIGTERM', 'SIGKILL'] as const) {
+      const process = await processes.launch(spec('exec sleep 1000'))
+      processes.killTree(process.pid, signal)
+      const word = signal === 'SIGTERM' ? 'Terminated' : 'Killed'
+      t.equal(describeWaitStatus(await process.exited), `terminated with signal ${word}`)
+    }
+  })
+
   t.test(
-    `a kill comes in time for a program that only starts, with ${isolation}`,
+    `leftover processes are killed when the program exits, with ${isolation}`,
     skip,
     async t => {
-      const { processes, spec } = await place(t, isolation)
-      for (const signal of ['SIGTERM', 'SIGKILL'] as const) {
-        const process = await processes.launch(spec('exec sleep 1000'))
-        processes.killTree(process.pid, signal)
-        const word = signal === 'SIGTERM' ? 'Terminated' : 'Killed'
-        t.equal(describeWaitStatus(await process.exited), `terminated with signal ${word}`)
-      }
+      const { run, text } = await place(t, isolation)
+      const { how } = await run(`(setsid env -i sleep 1000 &); sleep 0.1; exit 7`)
+      t.equal(how, 'exited with status 7')
+      t.equal(text('stderr'), '')
     },
   )
-
-  t.test(`processes that a program leaves behind end with it, with ${isolation}`, skip, async t => {
-    const { run, text } = await place(t, isolation)
-    const { how } = await run(`(setsid env -i sleep 1000 &); sleep 0.1; exit 7`)
-    t.equal(how, 'exited with status 7')
-    t.equal(text('stderr'), '')
-  })
 }
 
-t.test('a killed container has only its own words on standard error', skip, async t => {
+t.test('killing a container adds nothing to its stderr', skip, async t => {
   const { processes, spec, text, top } = await place(t, 'namespaces/pid')
   const names = Array.from({ length: 10 }, (_, i) => String(i))
   for (const name of names) {
@@ -128,7 +131,7 @@ t.test('a killed container has only its own words on standard error', skip, asyn
   t.strictSame(new Set(names.map(text)), new Set(['up\n']))
 })
 
-t.test('a container with half a processor gets no more', skip, async t => {
+t.test('a container limited to half a CPU gets no more', skip, async t => {
   const flags = ['cgroups/cpu,cgroups/mem', '--cgroups_enable_cfs']
   const { processes, spec } = await place(t, ...(flags as [string, string]))
   const process = await processes.launch(spec('while :; do :; done'))
@@ -161,34 +164,38 @@ t.test('a container with half a processor gets no more', skip, async t => {
 const hog = (megabytes: number): string =>
   `dd if=/dev/zero of=/dev/null bs=${megabytes}M count=1 2>/dev/null && echo ${megabytes}`
 
-t.test('only the container that takes too much memory is ended, with the reason', skip, async t => {
-  const { processes, spec, run, text } = await place(
-    t,
-    'cgroups/mem,namespaces/pid',
-    '--cgroups_limit_swap',
-  )
-  const neighbour = await processes.launch(spec('exec sleep 1000'))
-  const { limitation, how } = await run(hog(256))
-  t.match(how, /Killed|status/)
-  t.equal(limitation?.reason, 'REASON_CONTAINER_LIMITATION_MEMORY')
-  t.match(
-    limitation?.message,
-    /^Memory limit exceeded: Requested: 64MB Maximum Used: 6\dMB\n\nMEMORY STATISTICS: \n(cache|anon) \d+\n/,
-  )
-  t.match(limitation?.resources, [{ name: 'mem', scalar: { value: 64 } }])
-  t.notOk(isDead(neighbour.pid), 'its neighbour lives')
-  // The kernel kills only a child, but the whole container is ended.
-  const parent = await run(`(${hog(256)}); while :; do sleep 0.1; done`)
-  t.equal(parent.limitation?.reason, 'REASON_CONTAINER_LIMITATION_MEMORY')
-  t.equal(text('stdout'), '')
-  const small = await run(hog(4))
-  t.equal(small.limitation, undefined)
-  t.equal(text('stdout'), '4\n')
-  const limited = await run(hog(70), { limits: { memMb: 512 } })
-  t.equal(limited.limitation, undefined, 'a limit above the request is the limit')
-  processes.killTree(neighbour.pid, 'SIGKILL')
-  await neighbour.exited
-})
+t.test(
+  'only the container that exceeds its memory limit is killed, with the reason',
+  skip,
+  async t => {
+    const { processes, spec, run, text } = await place(
+      t,
+      'cgroups/mem,namespaces/pid',
+      '--cgroups_limit_swap',
+    )
+    const neighbour = await processes.launch(spec('exec sleep 1000'))
+    const { limitation, how } = await run(hog(256))
+    t.match(how, /Killed|status/)
+    t.equal(limitation?.reason, 'REASON_CONTAINER_LIMITATION_MEMORY')
+    t.match(
+      limitation?.message,
+      /^Memory limit exceeded: Requested: 64MB Maximum Used: 6\dMB\n\nMEMORY STATISTICS: \n(cache|anon) \d+\n/,
+    )
+    t.match(limitation?.resources, [{ name: 'mem', scalar: { value: 64 } }])
+    t.notOk(isDead(neighbour.pid), 'its neighbour lives')
+    // The kernel kills only a child, but the whole container is ended.
+    const parent = await run(`(${hog(256)}); while :; do sleep 0.1; done`)
+    t.equal(parent.limitation?.reason, 'REASON_CONTAINER_LIMITATION_MEMORY')
+    t.equal(text('stdout'), '')
+    const small = await run(hog(4))
+    t.equal(small.limitation, undefined)
+    t.equal(text('stdout'), '4\n')
+    const limited = await run(hog(70), { limits: { memMb: 512 } })
+    t.equal(limited.limitation, undefined, 'a limit above the request is the limit')
+    processes.killTree(neighbour.pid, 'SIGKILL')
+    await neighbour.exited
+  },
+)
 
 t.test('a fork bomb stays in its container', skip, async t => {
   const { processes, spec, root } = await place(t, 'cgroups/pids', '--cgroups_pids_max=60')

@@ -1,4 +1,4 @@
-// How the agent reads the docker command's answers: exit statuses and structured answers, never the words of an error.
+// The agent relies on the docker command's exit status and structured output, never on error texts.
 
 import { chmodSync, existsSync, readFileSync } from 'node:fs'
 import t from 'tap'
@@ -42,26 +42,29 @@ function docker(answers: Readonly<Record<string, DockerAnswer | (() => DockerAns
   return { asked, run, questions: new DockerQuestions({ run }, 'token') }
 }
 
-t.test('whether there is a container says the list, in whatever words an error comes', async t => {
-  const said = bad('Fehler: den Container gibt es nicht')
-  const missing = docker({ inspect: said, ps: good('mesos-b\n') })
-  t.equal(await missing.questions.inspect('mesos-a'), undefined)
-  const there = docker({ inspect: said, ps: good('mesos-a\n') })
-  await t.rejects(there.questions.inspect('mesos-a'), /gibt es nicht/, 'Docker could not tell')
-  const silent = docker({ inspect: bad('Error: No such container: mesos-a') })
-  await t.rejects(silent.questions.inspect('mesos-a'), /Cannot connect/)
-})
+t.test(
+  'the container list decides whether a container exists, whatever the error text',
+  async t => {
+    const said = bad('Fehler: den Container gibt es nicht')
+    const missing = docker({ inspect: said, ps: good('mesos-b\n') })
+    t.equal(await missing.questions.inspect('mesos-a'), undefined)
+    const there = docker({ inspect: said, ps: good('mesos-a\n') })
+    await t.rejects(there.questions.inspect('mesos-a'), /gibt es nicht/, 'Docker could not tell')
+    const silent = docker({ inspect: bad('Error: No such container: mesos-a') })
+    await t.rejects(silent.questions.inspect('mesos-a'), /Cannot connect/)
+  },
+)
 
-t.test('of many containers one may have been removed meanwhile', async t => {
+t.test('a batch inspect tolerates a container that was just removed', async t => {
   const inspect = { ...bad('no'), stdout: JSON.stringify([stateOf('mesos-a')]) }
   const names = ['mesos-a', 'mesos-b']
   const { questions } = docker({ inspect, ps: good('mesos-a\n') })
   t.strictSame([...(await questions.inspectAll(names)).keys()], ['mesos-a'])
   const other = docker({ inspect, ps: good('mesos-a\nmesos-b\n') })
-  await t.rejects(other.questions.inspectAll(names), /does not tell of its containers/)
+  await t.rejects(other.questions.inspectAll(names), /Failed to inspect Docker containers/)
 })
 
-t.test('a program in a container may print what it likes', async t => {
+t.test('the output of an exec is not mistaken for a Docker error', async t => {
   const exec = (answer: DockerAnswer, firstStart = startOf(process.pid)) => {
     const execs = new DockerExecs({
       docker: docker({ exec: answer }),
@@ -78,7 +81,7 @@ t.test('a program in a container may print what it likes', async t => {
   await t.rejects(exec(bad('???'), 'another process'), /\?\?\?/, 'the container has ended')
 })
 
-t.test('a task that succeeds although a child of it ran out of memory', async t => {
+t.test('a task succeeds although one of its children was OOM-killed', async t => {
   const ended = async (ExitCode: number) => {
     const State = { Running: false, OOMKilled: true, Pid: 0, ExitCode }
     const { run, questions } = docker({
@@ -100,7 +103,7 @@ t.test('a task that succeeds although a child of it ran out of memory', async t 
   t.strictSame(await ended(137), [137 << 8, 'REASON_CONTAINER_LIMITATION_MEMORY'])
 })
 
-t.test('an image is pulled if Docker has none, and not if Docker does not answer', async t => {
+t.test('an image is pulled if it is missing, but not if Docker is unreachable', async t => {
   const signal = AbortSignal.any([])
   const podman = docker({ image: bad('image not known'), version: good('5.0'), pull: good() })
   await new ImagePulls(podman).have('busybox', false, signal)
@@ -112,7 +115,7 @@ t.test('an image is pulled if Docker has none, and not if Docker does not answer
   t.notOk(silent.asked.some(words => words.startsWith('pull')))
 })
 
-t.test('tasks that wait for one image share its pull, and the last to give up ends it', async t => {
+t.test('tasks share the pull of an image, and the last one to leave cancels it', async t => {
   const pulls: { words: string; signal: AbortSignal; end: (answer: DockerAnswer) => void }[] = []
   const run = (args: readonly string[], { signal }: { signal?: AbortSignal } = {}) =>
     new Promise<DockerAnswer>(end => pulls.push({ words: args.join(' '), signal: signal!, end }))
@@ -145,7 +148,7 @@ t.test('tasks that wait for one image share its pull, and the last to give up en
   await t.rejects(late, /not wanted/)
 })
 
-t.test('many containers are asked for in portions, and only those of this agent', async t => {
+t.test('containers are inspected in batches, and only those of this agent', async t => {
   const names = Array.from({ length: 401 }, (_, i) => `mesos-${i}`)
   const sizes: number[] = []
   const asked: string[] = []
@@ -169,7 +172,7 @@ t.test('many containers are asked for in portions, and only those of this agent'
   await t.rejects(silent.names(), { code: 'unavailable', message: /Cannot connect/ })
 })
 
-t.test('what Docker cannot remove now it is asked to remove again', async t => {
+t.test('a failed removal is retried', async t => {
   const clock = new VirtualClock()
   const says = [bad('mesos-b: nichts da; busy'), GONE, good('mesos-c\n')]
   const lists = [good('mesos-c\n'), GONE]
@@ -191,7 +194,7 @@ t.test('what Docker cannot remove now it is asked to remove again', async t => {
   t.equal(clock.pending, 0)
 })
 
-t.test('an agent for Docker needs the command, and an answer', async t => {
+t.test('start-up requires the docker command and a responding daemon', async t => {
   const top = t.testdir({
     good: '#!/bin/sh\necho "24.0.7 $*"',
     odd: '#!/bin/sh\necho client only',
@@ -217,9 +220,9 @@ t.test('an agent for Docker needs the command, and an answer', async t => {
         return { close: async () => {} } as never
       },
     })
-  await t.rejects(start('--docker=none'), { message: "There is no command 'none'." })
-  await t.rejects(start('--docker=bad'), { message: 'Docker does not answer: Cannot connect' })
-  await t.rejects(start(`--docker=${top}/odd`), { message: /^Docker does not answer/ })
+  await t.rejects(start('--docker=none'), { message: "The Docker command 'none' was not found." })
+  await t.rejects(start('--docker=bad'), { message: 'Cannot connect to Docker: Cannot connect' })
+  await t.rejects(start(`--docker=${top}/odd`), { message: /^Cannot connect to Docker/ })
   t.equal(count, 0, 'nothing is started then')
   t.notOk(existsSync(`${top}/run/docker/token/command`))
   const words = () => readFileSync(`${top}/run/docker/token/command`, 'utf8').trim().split('\n')
@@ -232,7 +235,7 @@ t.test('an agent for Docker needs the command, and an answer', async t => {
   t.notMatch(await startWith('mesos'), DockerContainerizer)
 })
 
-t.test('what a docker command says, and its exit status', async t => {
+t.test('the output and exit status of a docker command are returned', async t => {
   const script = 'echo "$0 $1 $HOME"; echo why >&2; exit 3'
   const command = new DockerCommand(['/bin/sh', '-c', script, 'docker'], { HOME: '/h' })
   const answer = { ok: false, code: 3, stdout: 'docker ps /h\n', stderr: 'why\n' }
@@ -242,13 +245,13 @@ t.test('what a docker command says, and its exit status', async t => {
   for (const isLong of [true, false]) {
     t.match(await hangs.run([], { isLong, timeoutMs: 50 }), {
       code: undefined,
-      stderr: '\nit did not end within 0.05 s',
+      stderr: '\nthe command timed out after 0.05 s',
     })
     t.match(await hangs.run([], { isLong, signal: AbortSignal.abort() }), { stderr: /not wanted/ })
   }
 })
 
-t.test('addresses that look like some', t => {
+t.test('only valid addresses are reported', t => {
   const of = (IPAddress: string) =>
     addressesIn({ HostConfig: { NetworkMode: 'bridge' }, NetworkSettings: { IPAddress } })
   for (const good of ['10.20.30.140', '1.2.3.4', 'fd00::12', '::ffff:1.2.3.4', 'FE80::1']) {

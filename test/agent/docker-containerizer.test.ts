@@ -1,4 +1,5 @@
-// Docker containers from their launch to their removal, with a docker command that a test makes slow, wrong or silent.
+// Docker containers from launch to removal, with a fake docker command that can be slow, wrong or
+// unresponsive.
 
 import { spawn } from 'node:child_process'
 import { readdirSync, readFileSync } from 'node:fs'
@@ -183,7 +184,7 @@ function statusOf(exited: Promise<number>): { status: number | undefined } {
   return found
 }
 
-t.test('a container is created, started, asked how it ended, and removed later', async t => {
+t.test('a container is created, started, inspected at exit, and removed later', async t => {
   const p = place(t)
   const launched = await p.runs('a', { survives: true })
   const { client, exited, pid } = launched
@@ -217,7 +218,7 @@ t.test('a container is created, started, asked how it ended, and removed later',
   t.equal(await usageOf(p.processes, 'a'), undefined)
 })
 
-t.test('containers that are not for Docker are those of the other containerizer', async t => {
+t.test('other containers are delegated to the Mesos containerizer', async t => {
   const p = place(t)
   await p.processes.launch(p.spec('m', { container: { type: 'MESOS' } }))
   await p.processes.launch(p.spec('n', { container: undefined }))
@@ -232,7 +233,7 @@ t.test('containers that are not for Docker are those of the other containerizer'
   t.equal(p.processes.input('m'), 'input of m')
 })
 
-t.test('Docker may take long for a start, and not answer meanwhile', async t => {
+t.test('a slow start, with Docker unresponsive meanwhile, still succeeds', async t => {
   const p = place(t)
   const launching = p.processes.launch(p.spec('a'))
   let isThere = false
@@ -249,7 +250,7 @@ t.test('Docker may take long for a start, and not answer meanwhile', async t => 
   t.ok(isThere)
 })
 
-t.test('why a container could not be started, and that nothing is left of it', async t => {
+t.test('a failed start reports its cause and leaves nothing behind', async t => {
   const p = place(t)
   const failsToStart = async (id: string, Error: string): Promise<void> => {
     const launching = p.processes.launch(p.spec(id))
@@ -258,12 +259,14 @@ t.test('why a container could not be started, and that nothing is left of it', a
     p.docker.set(id, { Error })
     p.inner.launched.at(-1)!.end(exitedWith(127))
     await p.clock.advance(1_000)
-    await t.rejects(launching, { message: Error || 'it was not started by Docker' })
+    await t.rejects(launching, { message: Error || 'Docker did not start the container' })
   }
   await failsToStart('a', 'exec: "x": not found')
   await failsToStart('b', '')
   p.docker.wrong.set('create', () => bad('no space left'))
-  await t.rejects(p.processes.launch(p.spec('c')), { message: /did not create it: no space left$/ })
+  await t.rejects(p.processes.launch(p.spec('c')), {
+    message: /failed to create the container: no space left$/,
+  })
   p.docker.wrong.set('image', () => bad('No such image'))
   p.docker.wrong.set('pull', () => bad('denied'))
   await t.rejects(p.processes.launch(p.spec('d')), { message: /^Failed to pull .* 'i:1': denied$/ })
@@ -286,7 +289,7 @@ t.test('a container that Docker does not remove keeps its record until it does',
   t.same(p.records(), [], 'Docker says that there is no such container')
 })
 
-t.test('a launch that is not wanted any more, before and after the container is made', async t => {
+t.test('a launch can be cancelled before and after the container is created', async t => {
   const p = place(t)
   p.docker.wrong.set('image', () => bad('No such image'))
   p.docker.wrong.set('pull', () => new Promise(() => {}))
@@ -294,20 +297,20 @@ t.test('a launch that is not wanted any more, before and after the container is 
   pulling.catch(() => {})
   await p.clock.advance(10)
   p.processes.abandon('a')
-  await t.rejects(pulling, /not wanted any more/)
+  await t.rejects(pulling, /launch was cancelled/)
   t.equal(p.docker.said('create').length, 0)
   p.docker.wrong.clear()
   p.docker.wrong.set('create', () => {
     p.processes.abandon('b')
     return good()
   })
-  await t.rejects(p.processes.launch(p.spec('b')), /not wanted any more/)
+  await t.rejects(p.processes.launch(p.spec('b')), /launch was cancelled/)
   t.equal(p.inner.launched.length, 0)
   await p.clock.advance(10)
   t.same(p.records(), [])
 })
 
-t.test('an agent that ends launches nothing more, and kills nobody', async t => {
+t.test('an agent that shuts down neither launches nor kills', async t => {
   const p = place(t)
   const { client, pid } = await p.runs('on')
   const waits = p.processes.launch(p.spec('waits'))
@@ -318,7 +321,7 @@ t.test('an agent that ends launches nothing more, and kills nobody', async t => 
   )
   await p.clock.advance(10)
   await p.processes.close()
-  await t.rejects(p.processes.launch(p.spec('late')), /The agent ends/)
+  await t.rejects(p.processes.launch(p.spec('late')), /The agent is shutting down/)
   p.processes.killTree(pid, 'SIGKILL')
   await p.clock.advance(60_000)
   t.notOk(isKnown, 'the next agent asks what became of it')
@@ -326,7 +329,7 @@ t.test('an agent that ends launches nothing more, and kills nobody', async t => 
   t.ok(client.isAlive)
 })
 
-t.test('signals go to the container, again and again until Docker has sent them', async t => {
+t.test('signals are retried until Docker accepts them', async t => {
   const p = place(t)
   const { client, exited, pid } = await p.runs('a')
   p.docker.wrong.set('kill', SILENT)
@@ -355,7 +358,7 @@ t.test('signals go to the container, again and again until Docker has sent them'
   t.equal(p.docker.said('kill').length, kills)
 })
 
-t.test('while Docker is silent the kernel ends a container by its first process', async t => {
+t.test('while Docker is unresponsive, a container is killed through its first process', async t => {
   const p = place(t)
   const first = spawn('/bin/sleep', ['1000'])
   t.teardown(() => first.kill('SIGKILL'))
@@ -379,7 +382,7 @@ t.test('while Docker is silent the kernel ends a container by its first process'
   t.ok(p.docker.said('kill').length <= kills + 2, 'nobody is left to kill')
 })
 
-t.test('how a container ended is asked until Docker knows', async t => {
+t.test('the exit status is polled until Docker reports it', async t => {
   const p = place(t)
   const { client, exited } = await p.runs('a')
   const end = statusOf(exited)
@@ -390,14 +393,16 @@ t.test('how a container ended is asked until Docker knows', async t => {
   p.docker.set('a', { Running: false, ExitCode: 4 })
   await p.clock.advance(30_000)
   t.equal(end.status, undefined)
-  const warnings = p.log.messages('warn').filter(text => text.startsWith('Docker does not tell'))
+  const warnings = p.log
+    .messages('warn')
+    .filter(text => text.startsWith('failed to get the exit status'))
   t.ok(warnings.length >= 5 && warnings.length <= 7, `${warnings.length} questions in 30 s`)
   p.docker.wrong.clear()
   await p.clock.advance(5_000)
   t.equal(end.status, exitedWith(4))
 })
 
-t.test('of a container that somebody removed only the attached command tells', async t => {
+t.test('a removed container gets the exit status of the attached command', async t => {
   const p = place(t)
   const { client, exited } = await p.runs('a')
   const end = statusOf(exited)
@@ -407,7 +412,7 @@ t.test('of a container that somebody removed only the attached command tells', a
   t.equal(end.status, exitedWith(5))
 })
 
-t.test('Docker may learn late that a container had no memory left', async t => {
+t.test('an OOM kill that Docker reports late is detected', async t => {
   const p = place(t)
   const ended = async (id: string, late: Partial<Known>, limits?: { memMb: number }) => {
     const launched = await p.runs(id, limits && { limits })
@@ -438,7 +443,7 @@ t.test('Docker may learn late that a container had no memory left', async t => {
   })
 })
 
-t.test('the next agent finds the containers of the one before', async t => {
+t.test("the next agent recovers the previous agent's containers", async t => {
   const p = place(t)
   const launched = new Map<string, VirtualProcess>()
   for (const id of ['runs', 'alone', 'gone']) {
@@ -499,7 +504,7 @@ t.test('a container that ended while there was no agent gets no signal', async t
   t.equal(p.docker.said('kill').length, 0)
 })
 
-t.test('containers that nobody asks for are left alone if the flag says so', async t => {
+t.test('orphans keep running with --no-docker_kill_orphans', async t => {
   const p = place(t, { killsOrphans: false })
   await p.runs('orphan', { survives: true })
   await p.next().recover([])
@@ -507,7 +512,7 @@ t.test('containers that nobody asks for are left alone if the flag says so', asy
   t.equal(p.docker.containers.size, 1)
 })
 
-t.test('programs in a container, and what is left of them', async t => {
+t.test('exec runs in a container, and its leftovers are killed', async t => {
   const p = place(t)
   await p.runs('a')
   const environment = { variables: [{ name: 'A', value: 'b' }] }
@@ -528,7 +533,7 @@ t.test('programs in a container, and what is left of them', async t => {
   t.match(words, /^exec --env-file=\S+\/environments\/a\.1 -- mesos-a look -x$/)
   t.same(p.environments(), [])
   await t.rejects(p.processes.exec({ ...spec, containerId: 'b' }, AbortSignal.any([])), {
-    message: 'No program can be run in the container.',
+    message: 'Cannot exec in this container.',
   })
   // The program goes on when its `docker exec` is killed. It is found by its mark.
   const left = spawn('/bin/sleep', ['1000'], { env: { MESOS_EXEC_MARK: 'a.2' } })
@@ -548,7 +553,7 @@ t.test('programs in a container, and what is left of them', async t => {
   t.equal(other.exitCode ?? other.signalCode, null)
 })
 
-t.test('people talk to a program in a container', async t => {
+t.test('interactive exec sessions are started and signalled', async t => {
   const p = place(t)
   await t.rejects(p.processes.join({ containerId: 'a', name: 'n', argv: ['sh'], env: {} }), {
     code: 'not_implemented',
@@ -601,7 +606,7 @@ t.test('people talk to a program in a container', async t => {
   t.strictSame(joined.at(-1)?.argv, ['sh', '-i'], 'that of another containerizer')
 })
 
-t.test('limits may change, and what a container uses is measured by isolators', async t => {
+t.test('isolators update limits and measure usage', async t => {
   const seen: unknown[] = []
   const p = place(t, {
     isolators: [
@@ -633,7 +638,7 @@ t.test('limits may change, and what a container uses is measured by isolators', 
   t.equal(seen.length, 1)
 })
 
-t.test('two tasks share a pull, and one that is not wanted any more does not end it', async t => {
+t.test('cancelling one of two launches does not cancel their shared pull', async t => {
   const docker = new FakeDocker()
   const signals: AbortSignal[] = []
   let answer: ((given: DockerAnswer) => void) | undefined
@@ -650,12 +655,12 @@ t.test('two tasks share a pull, and one that is not wanted any more does not end
   await new Promise(resolve => setImmediate(resolve))
   t.equal(signals.length, 1)
   first.abort()
-  await t.rejects(waiting[0]!, /not wanted any more/)
+  await t.rejects(waiting[0]!, /launch was cancelled/)
   t.notOk(signals[0]!.aborted)
   answer!(good())
   await waiting[1]
   const third = pulls.have('i', true, first.signal)
-  await t.rejects(third, /not wanted any more/)
+  await t.rejects(third, /launch was cancelled/)
   t.equal(signals.length, 2, 'a new pull')
   t.ok(signals[1]!.aborted, 'nobody waits for it')
 })

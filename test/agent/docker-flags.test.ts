@@ -1,4 +1,5 @@
-// Docker containers, as the agent's flags want them. A script that notes its arguments takes the place of the docker command.
+// How the agent's flags affect Docker containers. A script that records its arguments replaces the
+// docker command.
 
 import { chmodSync, existsSync, readFileSync } from 'node:fs'
 import t, { type Test } from 'tap'
@@ -72,7 +73,7 @@ async function place(t: Test, ...argv: string[]) {
   return { top, processes, said, timings, fetched, spec }
 }
 
-t.test('a container is made as the flags say', async t => {
+t.test('a container is created according to the flags', async t => {
   const dns = '{"docker":[{"network_mode":"BRIDGE","dns":{"nameservers":["10.0.0.53"]}}]}'
   const flags = ['--sandbox_directory=/srv/box', `--default_container_dns=${dns}`]
   const { top, processes, said, timings, fetched, spec } = await place(t, ...flags)
@@ -111,7 +112,7 @@ t.test('a container is made as the flags say', async t => {
   ])
 })
 
-t.test('processors are bounded, and orphans ended, if flags say so', async t => {
+t.test('flags enable CPU quotas and the killing of orphans', async t => {
   const bounded = await place(t, '--cgroups_enable_cfs')
   await bounded.processes.launch(bounded.spec)
   t.ok(bounded.said().some(words => words.includes('--cpu-period=100000 --cpu-quota=50000')))
@@ -120,7 +121,7 @@ t.test('processors are bounded, and orphans ended, if flags say so', async t => 
   await until(() => bounded.said().includes(removed), 'nobody asks for it')
   await bounded.processes.close()
 
-  await t.test('orphans are left alone if a flag says so', async t => {
+  await t.test('a flag disables the killing of orphans', async t => {
     const lenient = await place(t, '--no-docker_kill_orphans')
     await lenient.processes.recover!([])
     await lenient.processes.launch(lenient.spec)

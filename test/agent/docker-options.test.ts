@@ -1,4 +1,4 @@
-// What the docker command is told, what it says, and what is refused: all of it without Docker.
+// The arguments and output of the docker command, and validation, without Docker.
 
 import t from 'tap'
 import { parseCgroups } from '../../src/agent/containers/docker/docker-cgroups.ts'
@@ -64,7 +64,7 @@ function options(
 
 const words = (...given: Parameters<typeof options>): readonly string[] => options(...given).words
 
-t.test('name servers of a network, if the parameters say nothing of DNS', async t => {
+t.test("a network's default DNS applies unless the parameters set DNS", async t => {
   const dns = { nameservers: ['10.0.0.53'], search: ['x.org'], options: ['ndots:2'] }
   const entries = { dns: [{ network_mode: 'BRIDGE' as const, dns }] }
   const given = (docker: Parameters<typeof options>[0]) =>
@@ -79,7 +79,7 @@ t.test('name servers of a network, if the parameters say nothing of DNS', async 
   t.strictSame(given({ network: 'BRIDGE', parameters }), ['--dns=1.1.1.1'])
 })
 
-t.test('a command in a shell, on the network of the machine', async t => {
+t.test('a shell command runs on the host network by default', async t => {
   t.strictSame(words({}, {}, { taskId: 't 1' }), [
     '--name=mesos-c1',
     '--label=mesos.agent=abc',
@@ -97,7 +97,7 @@ t.test('a command in a shell, on the network of the machine', async t => {
   ])
 })
 
-t.test('arguments are given to what the image begins with', async t => {
+t.test("arguments go to the image's entrypoint", async t => {
   const end = (command: CommandInfo) => words({}, {}, { command }).slice(-4)
   t.strictSame(end({ shell: false, value: 'a', arguments: ['--b', 'c d'] }), [
     'i:1',
@@ -155,7 +155,7 @@ t.test('networks, ports, parameters', async t => {
   t.match(options({ network: 'NONE' }).environment, /^LIBPROCESS_IP=0\.0\.0\.0$/m)
 })
 
-t.test('volumes, and a sandbox whose path has ids of tasks in it', async t => {
+t.test('volumes are mounted, also with task ids in the sandbox path', async t => {
   const made = words(
     {},
     {
@@ -205,7 +205,7 @@ t.test('volumes, and a sandbox whose path has ids of tasks in it', async t => {
   )
 })
 
-t.test("the environment is in a file, and not the machine's", async t => {
+t.test("the environment is passed in a file, without the host's variables", async t => {
   const { environment, words: all } = options(
     {},
     {},
@@ -244,7 +244,7 @@ t.test("the environment is in a file, and not the machine's", async t => {
   t.notMatch(all.join(' '), /s3cret/)
 })
 
-t.test('what cannot be is refused, with the reason', async t => {
+t.test('unsupported settings are refused with the reason', async t => {
   const ports = parseResources('cpus:1;ports:[31000-31001]').list()
   const why = (
     docker: Partial<NonNullable<ContainerInfo['docker']>>,
@@ -267,8 +267,8 @@ t.test('what cannot be is refused, with the reason', async t => {
     whyNotInDocker({ type: 'DOCKER' }, { value: 'x' }, []),
     'No docker info found in container info',
   )
-  t.match(why({ image: '--privileged' }), /not the name of an image/)
-  t.match(why({ image: '' }), /not the name of an image/)
+  t.match(why({ image: '--privileged' }), /not a valid image name/)
+  t.match(why({ image: '' }), /not a valid image name/)
   t.match(why({}, {}, {}), /Shell specified but no command value/)
   t.equal(why({}, {}, { shell: false }), 'fine')
   t.match(why({}, { hostname: 'h' }), /hostname with host network/)
@@ -280,23 +280,23 @@ t.test('what cannot be is refused, with the reason', async t => {
   t.match(why({ network: 'BRIDGE', ...map(32000) }), /Port \[32000\] not included/)
   t.match(why({ network: 'BRIDGE', ...map(31000, 'tcp --privileged') }), /Protocol/)
   for (const key of ['name', 'rm', 'restart', 'env-file', 'd']) {
-    t.match(why({ parameters: [{ key, value: 'x' }] }), /agent's to set/)
+    t.match(why({ parameters: [{ key, value: 'x' }] }), /reserved for the agent/)
   }
   t.match(why({ parameters: [{ key: '-x y', value: '' }] }), /no option/)
-  t.match(why({}, volume({ host_path: '/a:/etc' })), /cannot be part of a volume/)
+  t.match(why({}, volume({ host_path: '/a:/etc' })), /invalid volume path/)
   t.match(why({}, volume({ host_path: '../../etc' })), /has a '\.\.'/)
-  t.match(why({}, volume({ container_path: '/a:ro' })), /cannot be part/)
+  t.match(why({}, volume({ container_path: '/a:ro' })), /invalid volume path/)
   t.match(why({}, volume({ source: { type: 'SECRET' } })), /from a SECRET/)
   t.match(
     why({}, volume({ source: { type: 'DOCKER_VOLUME', docker_volume: { name: '/etc' } } })),
-    /name of a volume/,
+    /not a valid volume name/,
   )
   t.match(why({}, { tty_info: {} }), /terminals/)
   t.match(why({}, { rlimit_info: {} }), /parameter 'ulimit'/)
-  t.match(why({}, { linux_info: {} }), /linux_info is not Docker's/)
+  t.match(why({}, { linux_info: {} }), /linux_info is not supported/)
 })
 
-t.test('the second of several things may be the wrong one, and the last port is one of them', t => {
+t.test('validation covers every list entry, and port ranges are inclusive', t => {
   const ports = parseResources('cpus:31005;ports:[31000-31001, 32000-32000]').list()
   const why = (
     docker: Partial<NonNullable<ContainerInfo['docker']>>,
@@ -318,9 +318,9 @@ t.test('the second of several things may be the wrong one, and the last port is 
   t.equal(why({ network: 'BRIDGE' }, { hostname: 'h' }), 'fine')
   t.equal(why({ network: 'USER' }, { network_infos: [{ name: 'n' }] }), 'fine')
   t.match(why({ network: 'USER' }, { network_infos: [{ name: 'n' }, {}] }), /Multiple network/)
-  t.match(why({ image: 'a b' }), /not the name of an image/)
+  t.match(why({ image: 'a b' }), /not a valid image name/)
   const parameters = ['label', 'pull'].map(key => ({ key, value: 'x' }))
-  t.match(why({ parameters }), /the parameter 'pull' is the agent's to set/)
+  t.match(why({ parameters }), /parameter 'pull' is reserved for the agent/)
   t.equal(why({ parameters: parameters.slice(0, 1) }), 'fine')
   const volumes = (...sources: object[]) => ({
     volumes: sources.map(each => ({ mode: 'RW' as const, container_path: '/x', ...each })),
@@ -334,14 +334,17 @@ t.test('the second of several things may be the wrong one, and the last port is 
   const cases: [object, string | RegExp][] = [
     [{ host_path: '/a..b' }, 'fine'],
     [{ source: { type: 'HOST_PATH', host_path: { path: '/a' } } }, 'fine'],
-    [{ source: { type: 'HOST_PATH', host_path: { path: '/a:b' } } }, /cannot be part of a volume/],
-    [{ container_path: '' }, /'' cannot be part of a volume/],
+    [{ source: { type: 'HOST_PATH', host_path: { path: '/a:b' } } }, /invalid volume path/],
+    [{ container_path: '' }, /invalid volume path ''/],
     [{ image: { type: 'DOCKER' } }, /volumes from images/],
     [named({}), 'fine'],
     [named({ driver_options: { parameter: [] } }), 'fine'],
-    [named({ driver_options: { parameter: [{ key: 'a', value: 'b' }] } }), /driver are not/],
+    [
+      named({ driver_options: { parameter: [{ key: 'a', value: 'b' }] } }),
+      /driver options are not/,
+    ],
     [own('SELF'), 'fine'],
-    [own('PARENT'), /volumes from a SANDBOX_PATH are not supported/],
+    [own('PARENT'), /volumes of type SANDBOX_PATH are not supported/],
   ]
   for (const [volume, expected] of cases) {
     const found = why({}, volumes({ host_path: '/fine' }, volume))
@@ -351,7 +354,7 @@ t.test('the second of several things may be the wrong one, and the last port is 
   t.end()
 })
 
-t.test('how mounts spread, and who makes volumes', t => {
+t.test('mount propagation and volume drivers are passed on', t => {
   const spread = (mode: 'HOST_TO_CONTAINER' | 'BIDIRECTIONAL', path = '/srv') => ({
     mode: 'RO' as const,
     container_path: '/a',
@@ -376,7 +379,7 @@ t.test('how mounts spread, and who makes volumes', t => {
   t.end()
 })
 
-t.test('variables that no line of a file can hold', t => {
+t.test('variables that do not fit an env file become options', t => {
   const split = (env: Readonly<Record<string, string>>) => {
     const { lines, words: others } = splitEnvironment(env)
     return [lines.length, others.length]
@@ -392,7 +395,7 @@ t.test('variables that no line of a file can hold', t => {
   t.end()
 })
 
-t.test("Docker's output is read, and not believed to be anything else", async t => {
+t.test("Docker's output is validated", async t => {
   const State = {
     Running: false,
     OOMKilled: true,
@@ -429,7 +432,7 @@ t.test("Docker's output is read, and not believed to be anything else", async t 
   t.equal(messageIn('x'.repeat(5_000)).length, 1_000)
 })
 
-t.test('where a container is reached', async t => {
+t.test("a container's addresses are reported", async t => {
   const presence = (mode: string, networks: object, info: Partial<ContainerInfo> = {}) => {
     const State = { Running: true, Pid: 7, ExitCode: 0, StartedAt: '2026-01-01T00:00:00Z' }
     const text = JSON.stringify([
@@ -461,51 +464,48 @@ t.test('where a container is reached', async t => {
   t.strictSame(presence('default', { IPAddress: 'x\ny', Networks: null }).networks, [])
 })
 
-t.test(
-  'what a task says of its output goes to the logger, and not into the environment of docker',
-  async t => {
-    const launched: LaunchSpec[] = []
-    const options = {
-      inner: {
-        launch: async (spec: LaunchSpec) => {
-          launched.push(spec)
-          throw new Error('enough')
-        },
+t.test("a task's log settings reach the logger, not the environment of docker", async t => {
+  const launched: LaunchSpec[] = []
+  const options = {
+    inner: {
+      launch: async (spec: LaunchSpec) => {
+        launched.push(spec)
+        throw new Error('enough')
       },
-      docker: { words: ['docker'], env: { PATH: '/bin' }, run: async () => ({ ok: true }) },
-      pulls: { have: async () => {} },
-      records: {
-        add: () => {},
-        remove: () => {},
-        envPath: () => '/run/env',
-        writeEnvironment: () => {},
-        removeEnvironment: () => {},
-      },
-      cgroups: { remove: () => {} },
-      volumes: new VolumeUse(volumeAccess('/work-dir')),
-      settings: SETTINGS,
-    } as unknown as DockerContainerizerOptions
-    const command: CommandInfo = {
-      value: 'true',
-      environment: { variables: [{ name: 'CONTAINER_LOGGER_MAX_STDOUT_SIZE', value: '4KB' }] },
-    }
-    const spec: LaunchSpec = {
-      containerId: 'c1',
-      argv: ['/bin/sh'],
-      env: {},
-      cwd: '/work/box',
-      stdoutPath: '/work/box/stdout',
-      stderrPath: '/work/box/stderr',
-      command,
-      container: { type: 'DOCKER', docker: { image: 'i:1' } },
-    }
-    await t.rejects(new DockerContainerizer(options).launch(spec), /enough/)
-    t.strictSame(launched[0]?.loggedAs, command)
-    t.strictSame([launched[0]?.command, launched[0]?.env], [undefined, { PATH: '/bin' }])
-  },
-)
+    },
+    docker: { words: ['docker'], env: { PATH: '/bin' }, run: async () => ({ ok: true }) },
+    pulls: { have: async () => {} },
+    records: {
+      add: () => {},
+      remove: () => {},
+      envPath: () => '/run/env',
+      writeEnvironment: () => {},
+      removeEnvironment: () => {},
+    },
+    cgroups: { remove: () => {} },
+    volumes: new VolumeUse(volumeAccess('/work-dir')),
+    settings: SETTINGS,
+  } as unknown as DockerContainerizerOptions
+  const command: CommandInfo = {
+    value: 'true',
+    environment: { variables: [{ name: 'CONTAINER_LOGGER_MAX_STDOUT_SIZE', value: '4KB' }] },
+  }
+  const spec: LaunchSpec = {
+    containerId: 'c1',
+    argv: ['/bin/sh'],
+    env: {},
+    cwd: '/work/box',
+    stdoutPath: '/work/box/stdout',
+    stderrPath: '/work/box/stderr',
+    command,
+    container: { type: 'DOCKER', docker: { image: 'i:1' } },
+  }
+  await t.rejects(new DockerContainerizer(options).launch(spec), /enough/)
+  t.strictSame(launched[0]?.loggedAs, command)
+  t.strictSame([launched[0]?.command, launched[0]?.env], [undefined, { PATH: '/bin' }])
+})
 
-t.test('where the groups of a container are', async t => {
+t.test("a container's cgroups are parsed from /proc", async t => {
   const paths = parseCgroups('4:memory:/docker/x\n2:cpu,cpuacct:/docker/y\n0::/z\n1:a:/../etc\n')
   t.strictSame(Object.fromEntries(paths), {
     memory: '/docker/x',
@@ -523,10 +523,10 @@ t.test('flags', async t => {
     if (!parsed.ok) return parsed.errors
     return dockerErrors(parsed.values, false)
   }
-  t.match(errors('--docker_socket=/x'), [/is for the containerizer 'docker'/])
+  t.match(errors('--docker_socket=/x'), [/requires 'docker'/])
   t.strictSame(errors('--docker_socket=/x', '--containerizers=docker'), [])
   const config = '--docker_config={"auths":{}}'
-  t.match(errors(config), [/'--docker_config' is for the containerizer 'docker'/])
+  t.match(errors(config), [/'--docker_config' requires 'docker'/])
   const parsed = parseFlags(dockerFlags, { argv: [config], env: {}, readFile: () => '' })
   t.strictSame(parsed.ok && dockerErrors(parsed.values, true), [], 'images need it, too')
   for (const json of ['null', '"x"', '[]', '7']) {

@@ -63,7 +63,7 @@ function noting() {
   return { clock, docker, moments, questions: new DockerQuestions(docker, 'token') }
 }
 
-t.test("a container's groups are those that its first process is in", async t => {
+t.test("a container's cgroups are those of its first process", async t => {
   const top = t.testdir({
     v1: { memory: { docker: { a: { limit: 'old' } } } },
     v2: { 'cgroup.controllers': '', scope: { limit: 'of v2' } },
@@ -79,9 +79,9 @@ t.test("a container's groups are those that its first process is in", async t =>
   await group.write('limit', 'new')
   t.equal(await group.read('limit'), 'new')
   await t.rejects(group.write('other', '1'), { code: 'ENOENT' })
-  for (const name of ['cpu', 'blkio']) t.throws(() => v1.of('a', name), /no group for \w+ is known/)
+  for (const name of ['cpu', 'blkio']) t.throws(() => v1.of('a', name), /has no \w+ cgroup/)
   v1.remove('a')
-  for (const id of ['a', 'ended']) t.throws(() => v1.of(id, 'memory'), /no group for memory/)
+  for (const id of ['a', 'ended']) t.throws(() => v1.of(id, 'memory'), /has no memory cgroup/)
   t.equal(parseCgroups('x1:cpu:/a\n:cpu:/a\n1:cpu:a\n').size, 0)
 })
 
@@ -106,7 +106,7 @@ function container(t: Test) {
   return { ...noting(), machine, members, cgroups, first, known }
 }
 
-t.test('marked processes are asked once to end, and killed until none is left', async t => {
+t.test('marked processes get SIGTERM once, and SIGKILL until none is left', async t => {
   const { machine, members, cgroups, first } = container(t)
   const [one, two] = ['one', 'two'].map(name => machine.add(name, { env: { MARK: 'a' } }))
   members.push(first, one!, 4_999_999, '', `${two}/`)
@@ -137,7 +137,7 @@ function ending(t: Test) {
   return { ...all, agent, ends: new DockerEnds(options) }
 }
 
-t.test('a signal is sent less and less often while Docker refuses it', async t => {
+t.test('a signal is retried with backoff while Docker refuses it', async t => {
   const { ends, known, docker, clock, moments, machine } = ending(t)
   docker.answer = () => BAD
   ends.kill(known, 'SIGTERM')
@@ -166,7 +166,7 @@ for (const why of ['has ended', 'is gone', 'has no agent', 'is unknown'] as cons
   })
 }
 
-t.test('Docker is asked for an end until it knows, but not by an agent that ends', async t => {
+t.test('the exit status is polled until it is known or the agent shuts down', async t => {
   const { ends, known, docker, clock, moments, agent } = ending(t)
   docker.answer = () => ({ ...GOOD, stdout: inspected() })
   const running = ends.of(known, 0)
@@ -207,7 +207,7 @@ function executing(t: Test) {
   return { ...all, records, joined, killed, session, execs }
 }
 
-t.test('a check that was stopped is looked for at once, and three times more', async t => {
+t.test('a cancelled check is killed immediately, and three more times', async t => {
   const { execs, known, docker, clock, machine, members, first } = executing(t)
   const variables = [{ name: 'a.b', value: 'c' }]
   const spec = { containerId: 'a', argv: ['look'] as const, env: {} }
@@ -232,7 +232,7 @@ t.test('a check that was stopped is looked for at once, and three times more', a
   t.equal(await execs.run(known, spec, never), 0, 'the container has ended after the check')
 })
 
-t.test('what a session leaves in a container is killed', async t => {
+t.test('the leftover processes of an exec session are killed', async t => {
   const { execs, known, clock, machine, members, joined, killed, session } = executing(t)
   const process = await execs.join(known, { containerId: 'a', name: 'n', argv: ['sh'], env: {} })
   t.strictSame(Object.keys(joined[0]!), ['containerId', 'name', 'argv', 'env'])
@@ -250,7 +250,7 @@ t.test('what a session leaves in a container is killed', async t => {
   t.strictSame([machine.signals(), killed], [[], [[77, 'SIGTERM']]], 'the session is forgotten')
 })
 
-t.test('containers are removed when they are due, fifty by one command', async t => {
+t.test('containers are removed when due, fifty per command', async t => {
   const { docker, clock, questions, moments } = noting()
   const log = collectingLogger()
   const removals = new Removals({ docker, questions, delayMs: 1_000, clock, log })
@@ -282,7 +282,7 @@ t.test('containers are removed when they are due, fifty by one command', async t
   t.strictSame(moments(), [])
 })
 
-t.test('questions about one container are short, and others have the usual time', async t => {
+t.test('queries about one container have a shorter timeout', async t => {
   const { docker, questions } = noting()
   const limits = () =>
     docker.asked.splice(0).map(({ words, options }) => [words.split(' ')[0], options?.timeoutMs])
@@ -303,7 +303,7 @@ t.test('questions about one container are short, and others have the usual time'
   t.equal(limits().length, 1)
 })
 
-t.test('eight short commands run at a time for a minute each, and long ones beside', async t => {
+t.test('eight short commands run concurrently with a timeout; long ones are exempt', async t => {
   const { children, time } = new PretendedMachine(t)
   const docker = new DockerCommand(['docker'], commandEnvironment('/bin'))
   const first = docker.run(['ps'])
@@ -324,7 +324,7 @@ t.test('eight short commands run at a time for a minute each, and long ones besi
   t.equal(children.length, 10)
 })
 
-t.test('Docker has half a minute at the start to name its version', async t => {
+t.test('the version check at start-up times out after 30 seconds', async t => {
   const { children, time, top } = new PretendedMachine(t)
   const start = async (stdout: string, code: number) => {
     const starting = startDocker({
@@ -355,7 +355,7 @@ t.test('Docker has half a minute at the start to name its version', async t => {
   )
 })
 
-t.test('credentials and environments are for the agent alone', async t => {
+t.test('only the agent can read credentials and environments', async t => {
   const records = new DockerRecords(t.testdir(), 'token')
   for (const auths of [1, 2]) records.config({ auths })
   records.writeEnvironment('a', 'A=b')
@@ -369,7 +369,7 @@ t.test('credentials and environments are for the agent alone', async t => {
   t.notOk(existsSync(paths[1]!))
 })
 
-t.test('odd answers of Docker', async t => {
+t.test('unusual output of Docker is tolerated', async t => {
   t.match(parseInspect(inspected({}, { Name: 'a/b' })), [{ name: 'a/b', isOutOfMemory: false }])
   const signalOf = (StopSignal: string) =>
     parseInspect(inspected({}, { Config: { StopSignal } }))[0]!.stopSignal
@@ -432,7 +432,7 @@ t.test('volumes in the sandbox may lie in a persistent volume', async t => {
   )
 })
 
-t.test('names of options and protocols are taken whole', async t => {
+t.test('parameter and protocol names must match as a whole', async t => {
   const ports = [
     { name: 'other', type: 'RANGES' as const, ranges: { range: [{ begin: 2, end: 2 }] } },
     { name: 'ports', type: 'RANGES' as const, ranges: { range: [{ begin: 1, end: 1 }] } },
@@ -445,7 +445,8 @@ t.test('names of options and protocols are taken whole', async t => {
   t.match(published(2), /not included in resources/)
   t.match(published(1, 'sctp/udp'), /^Protocol/)
   const keyed = (key: string) => why({ parameters: [{ key, value: '' }] })
-  for (const key of ['-label', 'label=x', '1']) t.match(keyed(key), /is no option/, key)
+  for (const key of ['-label', 'label=x', '1'])
+    t.match(keyed(key), /not a valid Docker parameter/, key)
   t.equal(keyed('log-opt'), undefined)
 })
 
@@ -506,7 +507,7 @@ function containerizer() {
 
 const CREATED = { Running: false, StartedAt: '0001-01-01' }
 
-t.test('all that is asked of other containers is handed on', async t => {
+t.test('all calls for other containers are delegated', async t => {
   const { processes, news } = containerizer()
   const exec = { containerId: 'm', argv: ['x'] as const, env: {} }
   const answers = [processes.networkEntrance('m'), processes.hold('m'), processes.usage('m')]
@@ -525,7 +526,7 @@ t.test('all that is asked of other containers is handed on', async t => {
   ])
 })
 
-t.test('a start is asked for less and less often, and the container then followed', async t => {
+t.test('a start is polled with backoff, and the container is then watched', async t => {
   const { processes, clock, moments, news, launched, fetching, answers } = containerizer()
   answers(CREATED)
   const launching = processes.launch(SPEC)
@@ -546,7 +547,7 @@ t.test('a start is asked for less and less often, and the container then followe
   t.notOk(fetching.signal!.aborted, 'a launch that is over cannot be given up')
 })
 
-t.test('an attached command that ends early is not asked about without a pause', async t => {
+t.test('polling keeps its delay after the attached command has exited', async t => {
   const { processes, docker, clock, moments, news, client, answers } = containerizer()
   client.exited = Promise.resolve(1)
   docker.answer = words => (words.startsWith('create') ? GOOD : BAD)
@@ -560,17 +561,17 @@ t.test('an attached command that ends early is not asked about without a pause',
   t.strictSame(news(), ['inner.forget a', 'volumes.end a', 'cgroups.remove a', 'records.remove a'])
 })
 
-t.test('an agent that ends gives up its launches and removals', async t => {
+t.test('shutdown cancels launches and removals', async t => {
   const { processes, docker, clock, moments, news, fetching } = containerizer()
   docker.answer = () => BAD
-  await t.rejects(processes.launch(SPEC), /did not create it/)
+  await t.rejects(processes.launch(SPEC), /failed to create the container/)
   await clock.advance(130_000)
   t.strictSame(moments('rm'), [0, 1_000, 3_000, 7_000, 15_000, 31_000, 63_000, 123_000])
   news()
   const launching = processes.launch({ ...SPEC, containerId: 'b' })
   await processes.close()
   t.ok(fetching.signal!.aborted)
-  await t.rejects(launching, /not wanted any more/)
+  await t.rejects(launching, /launch was cancelled/)
   t.strictSame(
     news().filter(line => /close|records/.test(line)),
     ['removals.close', 'inner.close'],
@@ -579,7 +580,7 @@ t.test('an agent that ends gives up its launches and removals', async t => {
   t.strictSame(moments(), [])
 })
 
-t.test('the next agent follows a container that is just being started', async t => {
+t.test('the next agent recovers a container that is still starting', async t => {
   const { processes, news, recovered, answers } = containerizer()
   answers(CREATED)
   const other = { containerId: 'm', cwd: '/m', container: { type: 'MESOS' } } as const

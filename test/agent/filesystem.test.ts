@@ -167,7 +167,7 @@ t.test('a container whose sandbox a volume covers does not start', skip, async t
   mkdirSync(`${top}/shared`)
   const covered = withVolumes(host(`${top}/shared`, `${top}/work`))
   const { whyNeverRan } = await run('touch left', { ...covered, cwd })
-  t.match(whyNeverRan, /its sandbox, .*\/work\/box, .*: a volume covers it/, text('stderr'))
+  t.match(whyNeverRan, /a volume covers the sandbox .*\/work\/box/, text('stderr'))
   t.strictSame(readdirSync(`${top}/work`), ['box'])
 })
 

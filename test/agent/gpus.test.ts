@@ -1,4 +1,5 @@
-// GPUs, with files that stand for devices: the kernel knows no driver behind their numbers, and says whether it would have let them be used.
+// GPU isolation with dummy device files: they have no driver, but the kernel still reports whether
+// access is permitted.
 
 import { execFileSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
@@ -33,7 +34,7 @@ t.test('GPUs are counted as nvidia-smi counts them', skip, async t => {
     writeFileSync(`${driver}/${place}/information`, `Model: \t H200\nDevice Minor: \t ${minor}\n`)
   }
   t.strictSame(paths([1, 0]), ['nvidia0', 'nvidia2'])
-  t.throws(() => paths([2]), /There is no GPU 2, which --nvidia_gpu_devices names: .* shows 2/)
+  t.throws(() => paths([2]), /GPU 2 of --nvidia_gpu_devices does not exist: .* reports 2/)
 })
 
 for (const [version, options, ...flags] of DEVICE_LISTS) {
@@ -59,14 +60,14 @@ async function gpusAreHeld(t: Test, flags: readonly string[]): Promise<void> {
   const first = await processes.launch(spec('sleep 1000', has(1)))
   await run(script, has(1))
   t.strictSame(seen(), ['closed', 'closed', 'open', 'open'], 'the first one has nvidia0')
-  await t.rejects(run(script, has(2)), /to have 2 GPUs, and only 1 are free/)
+  await t.rejects(run(script, has(2)), /requests 2 GPUs, but only 1 are free/)
   processes.killTree(first.pid, 'SIGKILL')
   await first.exited
   await run(script, has(2))
   t.strictSame(seen(), ['open', 'closed', 'open', 'open'])
 }
 
-t.test('what the flags say of GPUs', async t => {
+t.test('the GPU flags are validated', async t => {
   const errors = (...argv: string[]): string[] => {
     const parsed = parseFlags(agentFlags, { argv, env: {}, readFile: () => '' })
     return parsed.ok ? [...agentFlagErrors(parsed.values)] : [...parsed.errors]

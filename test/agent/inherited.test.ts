@@ -106,7 +106,7 @@ Max open files            1024                 4096                 files
   t.strictSame(raising(soft, machine, false), ['--cpu=90:90'], 'without privileges')
 })
 
-t.test('a task does not have what the agent was started with', async t => {
+t.test("a task does not inherit the agent's start-up settings", async t => {
   const top = t.testdir({ box: {}, run: {} })
   mkdirSync(`${top}/gone`)
   const script = [
@@ -135,7 +135,7 @@ t.test('a task does not have what the agent was started with', async t => {
 })
 
 t.test(
-  'directories that an agent had closed are opened, and those of the operator named',
+  "the agent's own directories are made traversable, and the operator's are reported",
   async t => {
     const runs = 'slaves/S0/frameworks/F/executors/E/runs'
     const top = t.testdir({ closed: {} })

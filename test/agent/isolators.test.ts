@@ -1,5 +1,5 @@
-// Isolators for privileges and devices, the death of an agent with containers, and control groups v2. Tests at the end need no root: what
-// isolators write, and which flags are refused.
+// Isolators for privileges and devices, the death of an agent with containers, and cgroups v2. The
+// last tests need no root.
 
 import { spawn } from 'node:child_process'
 import { existsSync, readdirSync, readFileSync, rmdirSync } from 'node:fs'
@@ -25,7 +25,7 @@ import {
   usageOf,
 } from './containers.ts'
 
-t.test('privileges can be taken away, and limits set', skip, async t => {
+t.test('privileges can be dropped, and rlimits set', skip, async t => {
   const { run, text } = await place(t, 'posix/rlimits,linux/capabilities,linux/nnp')
   const container = {
     type: 'MESOS' as const,
@@ -53,11 +53,11 @@ t.test('privileges can be taken away, and limits set', skip, async t => {
     run('true', {
       container: { ...container, linux_info: { effective_capabilities: { capabilities: ['X'] } } },
     }),
-    /'X' is no capability/,
+    /unknown capability 'X'/,
   )
 })
 
-t.test('nothing that a framework chose runs before privileges are taken away', skip, async t => {
+t.test('nothing that a framework chose runs before privileges are dropped', skip, async t => {
   const { run, text } = await place(t, 'namespaces/pid,linux/nnp')
   const env = { PATH: '/usr/bin:/bin', LD_PRELOAD: '/no/such.so', ENV: '/no/such', A: 'b c' }
   const script = `echo "$LD_PRELOAD $ENV $A"; tr '\\0' '\\n' </proc/1/environ | grep -cE '^(LD_|ENV)'`
@@ -75,7 +75,7 @@ t.test('no container gets more capabilities than the operator allows', skip, asy
   t.equal(text('stdout'), 'CapBnd:\t0000000000000021\n')
   const linux_info = { effective_capabilities: { capabilities: ['SYS_ADMIN'] } }
   const asked = run('true', { container: { type: 'MESOS', linux_info } })
-  await t.rejects(asked, /SYS_ADMIN is asked for, which the agent does not allow/)
+  await t.rejects(asked, /SYS_ADMIN is requested, but the agent does not allow/)
 })
 
 for (const [version, options, ...flags] of DEVICE_LISTS) {
@@ -99,7 +99,7 @@ async function devicesAreHeld(t: Test, flags: readonly string[]): Promise<void> 
   t.equal(more.text('stdout'), 'read\nrefused\n')
 }
 
-t.test('nothing outlives an agent that is killed, and no group is left', skip, async t => {
+t.test('no process or cgroup outlives a killed agent', skip, async t => {
   const top = t.testdir({ box: {}, run: {} })
   const root = `mesos_test_${process.pid}_killed`
   const isolation = 'cgroups/cpu,cgroups/mem,cgroups/pids,cgroups/cpuset,namespaces/pid'
@@ -205,7 +205,7 @@ t.test('a container with several tasks has their resources together', async t =>
   )
 })
 
-t.test('how a container ended is read', async t => {
+t.test('the status file is parsed', async t => {
   const end = (text: string): string | undefined => {
     const parsed = parseEnd(text)
     return (

@@ -1,4 +1,4 @@
-// Command lines of the linux launcher, which are made without running anything: what is mounted in which order, and which programs stand
+// The linux launcher's command lines, without running them: the order of mounts, and the wrappers
 // between the agent and a task.
 
 import t from 'tap'
@@ -52,7 +52,7 @@ const bind = (source: string, path: string, more: Partial<Mount> = {}): Mount =>
     ...more,
   }) as Mount
 
-t.test('where a mount begins, and whether its place is made', async t => {
+t.test('a mount has a base directory, and its mount point is created where allowed', async t => {
   const words = (mount: Mount, rootfs?: string) => wordsOf(mount, '/box', rootfs)
   t.strictSame(words(bind('/a', 'in')), ['bind', '/a', '', '/box', '/in', 'make', ''])
   t.strictSame(words(bind('/a', '/at')), ['bind', '/a', '', '/', '/at', '', ''])
@@ -158,7 +158,7 @@ t.test(
   },
 )
 
-t.test('when a shell stays between the agent and the program', async t => {
+t.test('an init stays between agent and program only where it is needed', async t => {
   t.ok(isDirect({}, plan()))
   t.ok(isDirect({ survives: false }, plan()))
   const staying: Partial<LaunchPlan>[] = [
@@ -190,7 +190,7 @@ const line = (of: Partial<LaunchPlan>, more: Partial<InitOptions> = {}) =>
     .map(word => (word.includes('\n') ? 'SCRIPT' : word))
     .join(' ')
 
-t.test('the first process of a container', async t => {
+t.test('the first process enters the network and creates the namespaces', async t => {
   const start = (adj = '') => `/bin/sh -c SCRIPT sh /status /lease ${adj} 2 /g1 /g2`
   const prefix = [
     ['prlimit', '--'],
@@ -228,7 +228,7 @@ t.test('the first process of a container', async t => {
   t.match(scripts[1], /\necho \$\? >&2\n$/, 'the init writes down how the program ended')
 })
 
-t.test('how other programs get into a container', async t => {
+t.test("exec enters a container's cgroups and namespaces", async t => {
   const enter = (of: Partial<LaunchPlan>, doors = ['/g']) =>
     enterCommand({ nsenter: 'nsenter', pid: 5, plan: plan(of), doors })
       .slice(3)
@@ -246,7 +246,7 @@ t.test('how other programs get into a container', async t => {
   t.strictSame(inFront(plan({ prefix: [['a', 'b']], root: ROOT }), []), ['ld', 'in a', 'b'])
 })
 
-t.test('variables that must not steer the programs before a task', async t => {
+t.test('variables that could affect the wrappers are withheld from them', async t => {
   const late = (names: string[]) => {
     const { initially } = splitEnvironment(
       Object.fromEntries(names.map(name => [name, 'x'])),
@@ -276,7 +276,7 @@ t.test('variables that must not steer the programs before a task', async t => {
   })
 })
 
-t.test('words for a shell and for a terminal', async t => {
+t.test('shell words are quoted, and terminal sizes formatted', async t => {
   t.equal(shellQuote(`it's "so"`), `'it'\\''s "so"'`)
   t.strictSame(sizeWords({ rows: 3, columns: 4 }), ['rows', '3', 'cols', '4'])
 })

@@ -1,4 +1,4 @@
-// The linux launcher without control groups: a test says which processes are in them, and when they are gone. The processes are real.
+// The linux launcher with real processes and fake cgroups.
 
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import t, { type Test } from 'tap'
@@ -95,7 +95,7 @@ function place(t: Test, destroyTimeoutMs = 60_000) {
   }
 }
 
-t.test('a container is on record before it has groups', async t => {
+t.test('a container is recorded before its cgroups are created', async t => {
   const { launcher, spec, records, news, runtimeDir, token, guard } = place(t)
   await launcher.prepare(spec('a', ''))
   t.strictSame(records('a'), ['cgroups'])
@@ -109,7 +109,7 @@ t.test('a container is on record before it has groups', async t => {
   t.strictSame(records().toSorted(), ['a', 'b'])
 })
 
-t.test('how a program ended, and why it never ran', async t => {
+t.test('the exit status, or the reason for a failed start, is reported', async t => {
   const { launch, top, records, runtimeDir, token } = place(t)
   const ended = async (...given: Parameters<typeof launch>) => {
     const process = await launch(...given)
@@ -126,34 +126,31 @@ t.test('how a program ended, and why it never ran', async t => {
   t.match(pid, new RegExp(`^\\d+\\n\\d+ ${token}\\n$`))
   t.strictSame(records('a').toSorted(), ['cgroups', 'pid', 'status'])
   rmSync(`${top}/lease`)
-  t.equal(await ended('e', 'exit 3'), 'its agent is gone')
+  t.equal(await ended('e', 'exit 3'), 'the agent exited during the launch')
   t.equal(await ended('f', 'exit 3', { survives: true }), 'exited with status 3', 'it has its own')
 })
 
-t.test(
-  'a launcher that is to end a container looks for its processes until there are some',
-  async t => {
-    const { launch, launcher, members, news, guard } = place(t)
-    const process = await launch('a', 'exec sleep 1000')
-    launcher.killTree(process.pid, 'SIGTERM')
-    members.set('a', [process.pid])
-    t.equal(describeWaitStatus(await process.exited), 'terminated with signal Terminated')
-    launcher.killTree(process.pid, 'SIGKILL')
-    t.strictSame(news(), ['create a'], 'a container that has ended is not killed')
-    t.equal(await launcher.entrance('a', process.pid, emptyPlan()), undefined, 'nor entered')
+t.test('termination polls until the container has processes', async t => {
+  const { launch, launcher, members, news, guard } = place(t)
+  const process = await launch('a', 'exec sleep 1000')
+  launcher.killTree(process.pid, 'SIGTERM')
+  members.set('a', [process.pid])
+  t.equal(describeWaitStatus(await process.exited), 'terminated with signal Terminated')
+  launcher.killTree(process.pid, 'SIGKILL')
+  t.strictSame(news(), ['create a'], 'a container that has ended is not killed')
+  t.equal(await launcher.entrance('a', process.pid, emptyPlan()), undefined, 'nor entered')
 
-    const other = await launch('b', 'exec sleep 1000')
-    guard.isClosed = true
-    launcher.killTree(other.pid, 'SIGKILL')
-    t.strictSame(news(), ['create b'], 'containers may survive an agent that ends')
-    guard.isClosed = false
-    launcher.killTree(other.pid, 'SIGKILL')
-    t.equal(describeWaitStatus(await other.exited), 'terminated with signal Killed')
-    t.match(news(), ['kill b'])
-  },
-)
+  const other = await launch('b', 'exec sleep 1000')
+  guard.isClosed = true
+  launcher.killTree(other.pid, 'SIGKILL')
+  t.strictSame(news(), ['create b'], 'containers may survive an agent that ends')
+  guard.isClosed = false
+  launcher.killTree(other.pid, 'SIGKILL')
+  t.equal(describeWaitStatus(await other.exited), 'terminated with signal Killed')
+  t.match(news(), ['kill b'])
+})
 
-t.test('programs that joined a container are killed with it, but not asked to end', async t => {
+t.test("exec sessions get their container's SIGKILL, but not its SIGTERM", async t => {
   const { launch, launcher, members, top } = place(t)
   const waits = (name: string) =>
     `trap 'echo asked >>${name}' TERM; : >${name}; while :; do sleep 0.01; done`
@@ -179,7 +176,7 @@ t.test('programs that joined a container are killed with it, but not asked to en
   await beside.exited
 })
 
-t.test('control groups are removed when no process is in them any more', async t => {
+t.test('cgroups are removed once they are empty', async t => {
   const { launcher, spec, records, busy, news, guard, log } = place(t, 5)
   const prepare = async (id: string, survives = false) => {
     await launcher.prepare(spec(id, '', { survives }))
@@ -208,7 +205,7 @@ t.test('control groups are removed when no process is in them any more', async t
   t.strictSame(news(), [], 'the guard does it')
 })
 
-t.test('a container that runs keeps its records when its survival is forgotten', async t => {
+t.test('a running container keeps its records after forget', async t => {
   const { launch, launcher, records } = place(t)
   const { pid, exited } = await launch('a', 'exec sleep 1000', { survives: true })
   await until(() => records('a').includes('status'), 'it runs')
@@ -218,7 +215,7 @@ t.test('a container that runs keeps its records when its survival is forgotten',
   await exited
 })
 
-t.test('the next agent finds what runs or has ended, and removes the rest', async t => {
+t.test('the next agent recovers running and exited containers, and removes the rest', async t => {
   const { launch, launcher, runtimeDir, token, records, log, news } = place(t)
   const running = await launch('runs', 'exec sleep 1000', { survives: true })
   const unknown = await launch('unknown', 'exec sleep 1000', { survives: true })
@@ -242,7 +239,7 @@ t.test('the next agent finds what runs or has ended, and removes the rest', asyn
   t.equal(await how('ended'), 'exited with status 5')
   t.equal(await how('killed'), 'terminated with signal Killed')
   t.equal(describeWaitStatus(await unknown.exited), 'terminated with signal Killed')
-  t.strictSame(log.messages('info'), ['ending a container that nobody asks for any more'])
+  t.strictSame(log.messages('info'), ['killing orphaned container'])
   await until(() => records().length === 4, 'others are removed')
   t.strictSame(records().toSorted(), ['ended', 'killed', 'others', 'runs'])
   t.equal(found.get('runs')!.pid, running.pid)

@@ -64,30 +64,27 @@ function allows(file: Buffer, question: string): boolean {
   }
 }
 
-t.test(
-  'the program for a list of devices allows what the list names, and nothing else',
-  async t => {
-    const cases: [entries: string[], allowed: string[], refused: string[]][] = [
-      [[], [], ['c 1:3 r']],
-      [['c 1:3 rwm'], ['c 1:3 r', 'c 1:3 rwm'], ['b 1:3 r', 'c 2:3 r', 'c 1:4 r', 'c 3:1 r']],
-      [['b 259:10 r'], ['b 259:10 r'], ['b 259:10 w', 'b 259:10 rw', 'b 259:10 m', 'c 259:10 r']],
-      [['c 136:* rw'], ['c 136:0 w', 'c 136:77 rw'], ['c 137:0 r', 'c 136:0 m']],
-      [['c *:5 w'], ['c 1:5 w', 'c 9:5 w'], ['c 1:6 w', 'c 1:5 r']],
-      [['a *:* m'], ['b 8:0 m', 'c 1:3 m'], ['b 8:0 r', 'c 1:3 w']],
-      [
-        ['c *:* m', 'c 1:3 r', 'b 8:* w'],
-        ['c 5:5 m', 'c 1:3 r', 'b 8:1 w'],
-        ['c 1:3 w', 'b 8:1 m'],
-      ],
-      [['xc 1:3 r', 'c 1:3 rx', 'c 1 r'], [], ['c 1:3 r']],
-    ]
-    for (const [entries, allowed, refused] of cases) {
-      const file = deviceProgram(entries)
-      const answers = [...allowed, ...refused].filter(question => allows(file, question))
-      t.strictSame(answers, allowed, entries.join())
-    }
-  },
-)
+t.test('the BPF program allows exactly the listed devices', async t => {
+  const cases: [entries: string[], allowed: string[], refused: string[]][] = [
+    [[], [], ['c 1:3 r']],
+    [['c 1:3 rwm'], ['c 1:3 r', 'c 1:3 rwm'], ['b 1:3 r', 'c 2:3 r', 'c 1:4 r', 'c 3:1 r']],
+    [['b 259:10 r'], ['b 259:10 r'], ['b 259:10 w', 'b 259:10 rw', 'b 259:10 m', 'c 259:10 r']],
+    [['c 136:* rw'], ['c 136:0 w', 'c 136:77 rw'], ['c 137:0 r', 'c 136:0 m']],
+    [['c *:5 w'], ['c 1:5 w', 'c 9:5 w'], ['c 1:6 w', 'c 1:5 r']],
+    [['a *:* m'], ['b 8:0 m', 'c 1:3 m'], ['b 8:0 r', 'c 1:3 w']],
+    [
+      ['c *:* m', 'c 1:3 r', 'b 8:* w'],
+      ['c 5:5 m', 'c 1:3 r', 'b 8:1 w'],
+      ['c 1:3 w', 'b 8:1 m'],
+    ],
+    [['xc 1:3 r', 'c 1:3 rx', 'c 1 r'], [], ['c 1:3 r']],
+  ]
+  for (const [entries, allowed, refused] of cases) {
+    const file = deviceProgram(entries)
+    const answers = [...allowed, ...refused].filter(question => allows(file, question))
+    t.strictSame(answers, allowed, entries.join())
+  }
+})
 
 t.test('the program is in an object file that bpftool can load', async t => {
   const file = deviceProgram(['c 1:3 rwm'])
@@ -116,7 +113,7 @@ t.test('the program is in an object file that bpftool can load', async t => {
   t.equal(Number(symbol.readBigUInt64LE(16)), sections.get('cgroup/dev')!.content.length)
 })
 
-t.test('v2: a new list of devices is attached before the old one goes', async t => {
+t.test('v2: the new device program is attached before the old one is detached', async t => {
   const top = t.testdir({ a: {} })
   const calls: string[] = []
   const loaded: { readonly path: string; readonly file: Buffer }[] = []
@@ -177,7 +174,7 @@ t.test('v1: all devices are denied first, and then some are allowed', async t =>
   )
 })
 
-t.test('copies of programs name no file and no library of an image', async t => {
+t.test('patched executables refer to no file or library of an image', async t => {
   const copy = (text: string): string => closed(Buffer.from(text, 'latin1')).toString('latin1')
   t.equal(copy('\xff/etc/passwd\0/etc/passwd\0'), '\xff/dev/null\0\0\0/dev/null\0\0\0')
   t.equal(copy('/etc/ld.so.preload\0'), `${'/dev/null'.padEnd(16, '\0')}ad\0`)
@@ -198,7 +195,7 @@ t.test('copies of programs name no file and no library of an image', async t => 
   }
 })
 
-t.test('lines of ldd that name no file are passed over', async t => {
+t.test('lines of ldd without a path are skipped', async t => {
   const of = (...lines: string[]) => linkingOf(lines.join('\n'))
   t.strictSame(of('libz.so => not found', 'see /etc/x (0x1)'), { loader: undefined, libraries: [] })
   t.strictSame(of('a.so => /lib/a.so (0x1)', '    c.so => /lib/ld-musl.so.1 (0x2)'), {
@@ -213,12 +210,12 @@ t.test('lines of ldd that name no file are passed over', async t => {
   for (const path of ['', 'a b', '$a', 'a;']) t.notOk(PLAIN_PATH.test(path), path)
 })
 
-t.test('a pid namespace ends with the process that waits for it', async t => {
+t.test('a pid namespace is killed with its unshare', async t => {
   const { pidFlags } = linuxPrograms()
   t.strictSame(pidFlags, ['--pid', '--fork', '--kill-child', '--mount-proc'])
 })
 
-t.test('a terminal is given to the account of its container', async t => {
+t.test("a terminal is owned by the container's user", async t => {
   const lines = (more: { uid?: number }): string[] => {
     const options = { size: { rows: 3, columns: 4 }, noted: '/noted', ...more }
     const command = inTerminal(['run', "it's"], options)
@@ -229,7 +226,7 @@ t.test('a terminal is given to the account of its container', async t => {
   t.strictSame(lines({ uid: 0 }).slice(2), ['chown 0 "$name"', ...last])
 })
 
-t.test('only whole names of variables are held back from the programs before a task', async t => {
+t.test('only exact variable names are withheld from the wrappers', async t => {
   const early = (names: string[]): string[] =>
     Object.keys(splitEnvironment(Object.fromEntries(names.map(it => [it, ''])), false).initially)
   const late = ['BLKID_FILE', 'LIBBLKID_DEBUG', 'BASH', 'BASH_ENV', 'RANDOM', 'PS3', 'EPOCHSECONDS']
@@ -240,7 +237,7 @@ t.test('only whole names of variables are held back from the programs before a t
 
 const HANDED = 'cgroup.subtree_control'
 
-t.test('the trial at the start asks isolators of control groups, and gives advice', async t => {
+t.test('the preflight check runs the cgroups isolators, and gives advice on failure', async t => {
   const { time, top } = new PretendedMachine(t, { door: '' })
   const asked: unknown[] = []
   let [busy, door] = [0, `${top}/door`]
@@ -261,10 +258,10 @@ t.test('the trial at the start asks isolators of control groups, and gives advic
   await t.rejects(failing('memory.swap.max'), { code: 'not_permitted', hint: /swapaccount=1/ })
   await t.rejects(failing(`EBUSY ${HANDED}`), {
     code: 'not_permitted',
-    hint: /^Processes are in a group/,
+    hint: /^A cgroup that must be empty/,
   })
   mkdirSync((door = `${top}/closed`))
-  await t.rejects(trial(), { code: 'not_permitted', hint: /^Leave the isolator out/ })
+  await t.rejects(trial(), { code: 'not_permitted', hint: /^Remove the isolator/ })
 
   for (const [tries, waitedMs] of [
     [2, 10],

@@ -1,4 +1,4 @@
-// Whom the linux launcher signals and when, what it makes of an end, and how it finds its way into a container. The machine is pretended.
+// The linux launcher on a fake host: signals, exit statuses, exec and recovery.
 
 import fs, { existsSync, mkdirSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import t, { type Test } from 'tap'
@@ -125,10 +125,10 @@ t.test('a process that cannot be started leaves no output open', async t => {
   machine.onSpawn = child => child.fail('EACCES')
   await t.rejects(launch('a'), {
     code: 'internal',
-    message: 'The process could not be started: EACCES',
+    message: 'Failed to start the process: EACCES',
   })
   guard.isClosed = true
-  await t.rejects(launcher.launch(specOf('b'), emptyPlan()), /The agent ends/)
+  await t.rejects(launcher.launch(specOf('b'), emptyPlan()), /The agent is shutting down/)
   t.equal(machine.children.length, 1)
   t.strictSame(logger.noted, ['open a', 'close a', 'open b', 'close b'])
 })
@@ -137,13 +137,13 @@ t.test('a container runs although its process could not be recorded', async t =>
   const { launcher, specOf, log } = place(t)
   const { exited } = await launcher.launch(specOf('unprepared'), emptyPlan())
   t.equal(await stateOf(exited), 'pending')
-  t.strictSame(log.messages('warn'), ['a pid could not be recorded'])
+  t.strictSame(log.messages('warn'), ['failed to record the pid of a container'])
 })
 
-t.test('the end of a container is read from its status file and its first process', async t => {
+t.test('the exit status comes from the status file or the first process', async t => {
   const { launch, launcher, path, guard } = place(t)
   const killed = 'terminated with signal Killed'
-  const never = 'its namespaces could not be made, or its status not written (1)'
+  const never = "failed to create the container's namespaces or its status file (exit status 1)"
   type Kill = 'SIGKILL' | 'SIGTERM'
   const cases: [hasInit: boolean, string | undefined, number | Kill, Kill | undefined, string][] = [
     [false, '', 3, undefined, 'exited with status 3'],
@@ -172,7 +172,7 @@ t.test('the end of a container is read from its status file and its first proces
 
 const isNotForInit = (signal: string): boolean => !signal.startsWith(LINGER_SIGNAL)
 
-t.test('a request to end spares the processes that have to report the end', async t => {
+t.test('SIGTERM spares the processes that report the exit status', async t => {
   const { launch, launcher, machine, members } = place(t)
   const told = async (pid: number): Promise<string[]> => {
     launcher.killTree(pid, 'SIGTERM')
@@ -206,7 +206,7 @@ t.test('a request to end spares the processes that have to report the end', asyn
   t.strictSame(await told(behindDoor), ['SIGTERM third'], 'nsenter waits for the program')
 })
 
-t.test('a program that has not begun yet is looked for until the container ends', async t => {
+t.test('termination polls for a program that has not started yet', async t => {
   const { launch, launcher, machine, members, looks, time, guard } = place(t)
   const asked = async (id: string) => {
     const started = await launch(id, SURVIVES)
@@ -239,7 +239,7 @@ t.test('a program that has not begun yet is looked for until the container ends'
   t.strictSame([looks.length, time.due], [0, []])
 })
 
-t.test('a container is killed again and again until its first process has ended', async t => {
+t.test('SIGKILL is repeated until the first process has exited', async t => {
   const { launch, launcher, machine, members, kills, time } = place(t)
   const { pid, child } = await launch('a')
   await launch('a..guest')
@@ -262,7 +262,7 @@ t.test('a container is killed again and again until its first process has ended'
   t.strictSame([kills, time.due], [[2_130], []])
 })
 
-t.test('programs enter a container by its init, once that has finished its work', async t => {
+t.test('exec enters a container through its init, once set-up is complete', async t => {
   const { launch, launcher, machine, members } = place(t)
   const { pid } = await launch('a', SURVIVES)
   const below = [pid]
@@ -313,7 +313,7 @@ t.test(
   },
 )
 
-t.test('groups that stay busy are tried less and less often, until the time is up', async t => {
+t.test('the removal of busy cgroups is retried with backoff until the timeout', async t => {
   const { launcher, specOf, tree, kills, time, log } = place(t, 1_511)
   await launcher.prepare(specOf('a'))
   tree.isBusy = true
@@ -344,42 +344,45 @@ t.test('records that cannot be removed are reported, and those that are gone are
   await soon(() => log.messages('warn').length === 2, 'the directory is reported')
 })
 
-t.test('the next agent waits for the recorded process, or for all in the groups', async t => {
-  const { launcher, machine, members, left, path, time } = place(t)
-  const [first, one, two] = ['first', 'one', 'two'].map(name => machine.add(name))
-  left('recorded', first)
-  left('unrecorded')
-  members.set('unrecorded', [one!, two!])
-  left('gone', 4_999_999)
-  const found = await launcher.recover(new Set(['recorded', 'unrecorded', 'gone']))
-  t.strictSame(
-    [...found].map(([id, { pid }]) => [id, pid]),
-    [
-      ['recorded', first],
-      ['unrecorded', one],
-    ],
-  )
-  t.strictSame(machine.signals(), [])
-  const state = (id: string) => stateOf(found.get(id)!.exited.then(describeWaitStatus))
-  await time.pass(1_000)
-  t.strictSame([await state('recorded'), await state('unrecorded')], ['pending', 'pending'])
+t.test(
+  'the next agent waits for the recorded process, or for all processes in the cgroups',
+  async t => {
+    const { launcher, machine, members, left, path, time } = place(t)
+    const [first, one, two] = ['first', 'one', 'two'].map(name => machine.add(name))
+    left('recorded', first)
+    left('unrecorded')
+    members.set('unrecorded', [one!, two!])
+    left('gone', 4_999_999)
+    const found = await launcher.recover(new Set(['recorded', 'unrecorded', 'gone']))
+    t.strictSame(
+      [...found].map(([id, { pid }]) => [id, pid]),
+      [
+        ['recorded', first],
+        ['unrecorded', one],
+      ],
+    )
+    t.strictSame(machine.signals(), [])
+    const state = (id: string) => stateOf(found.get(id)!.exited.then(describeWaitStatus))
+    await time.pass(1_000)
+    t.strictSame([await state('recorded'), await state('unrecorded')], ['pending', 'pending'])
 
-  launcher.killTree(first!, 'SIGKILL')
-  t.strictSame(machine.signals(), ['SIGKILL group of first'])
-  writeFileSync(path('recorded', 'status'), '4\n')
-  for (const pid of [first!, one!]) machine.remove(pid)
-  members.set('unrecorded', [two!])
-  await time.pass(1_000)
-  t.equal(await state('recorded'), 'exited with status 4')
-  t.equal(await state('unrecorded'), 'pending')
-  machine.remove(two!)
-  members.delete('unrecorded')
-  await time.pass(1_000)
-  t.equal(await state('unrecorded'), 'terminated with signal Killed')
-  t.strictSame(time.due, [], 'nothing is killed or watched any more')
-})
+    launcher.killTree(first!, 'SIGKILL')
+    t.strictSame(machine.signals(), ['SIGKILL group of first'])
+    writeFileSync(path('recorded', 'status'), '4\n')
+    for (const pid of [first!, one!]) machine.remove(pid)
+    members.set('unrecorded', [two!])
+    await time.pass(1_000)
+    t.equal(await state('recorded'), 'exited with status 4')
+    t.equal(await state('unrecorded'), 'pending')
+    machine.remove(two!)
+    members.delete('unrecorded')
+    await time.pass(1_000)
+    t.equal(await state('unrecorded'), 'terminated with signal Killed')
+    t.strictSame(time.due, [], 'nothing is killed or watched any more')
+  },
+)
 
-t.test('a container that nobody asks for is killed, and loses its records', async t => {
+t.test('an orphan is killed, and its records are removed', async t => {
   const { launcher, machine, left, path } = place(t)
   left('unknown', machine.add('first'))
   left('reused', machine.add('other', { start: '888' }))
@@ -388,17 +391,20 @@ t.test('a container that nobody asks for is killed, and loses its records', asyn
   await soon(() => !existsSync(path('unknown')) && !existsSync(path('reused')), 'records are gone')
 })
 
-t.test('an agent that ends leaves the ends of adopted containers to the next one', async t => {
-  const { launcher, machine, left, guard, time } = place(t)
-  const [one, two] = [machine.add('one'), machine.add('two')]
-  left('one', one)
-  left('two', two)
-  const found = await launcher.recover(new Set(['one', 'two']))
-  guard.isClosed = true
-  machine.remove(one)
-  await time.pass(1_000)
-  t.equal(await stateOf(found.get('one')!.exited), 'pending')
-  guard.isClosed = false
-  await launcher.close()
-  t.strictSame([guard.isClosed, time.due], [true, []])
-})
+t.test(
+  'an agent that shuts down leaves the exits of adopted containers to the next one',
+  async t => {
+    const { launcher, machine, left, guard, time } = place(t)
+    const [one, two] = [machine.add('one'), machine.add('two')]
+    left('one', one)
+    left('two', two)
+    const found = await launcher.recover(new Set(['one', 'two']))
+    guard.isClosed = true
+    machine.remove(one)
+    await time.pass(1_000)
+    t.equal(await stateOf(found.get('one')!.exited), 'pending')
+    guard.isClosed = false
+    await launcher.close()
+    t.strictSame([guard.isClosed, time.due], [true, []])
+  },
+)

@@ -1,4 +1,4 @@
-// The agent and its log writer, each with a test in the place of the other. The FIFOs and files are real, the processes are pretended.
+// The agent and its log writer, each against a fake of the other. FIFOs and files are real.
 
 import { execFileSync } from 'node:child_process'
 import {
@@ -46,7 +46,7 @@ const ownerOf = (path: string) => ({ uid: statSync(path).uid, gid: statSync(path
 const specOf = (containerId: string, box = '/box') =>
   ({ containerId, stdoutPath: `${box}/stdout`, stderrPath: `${box}/stderr` }) as LaunchSpec
 
-t.test('lines that are no requests or reports are not understood', async t => {
+t.test('invalid protocol lines are ignored', async t => {
   const open = { id: 'a', directory: '/box', ...ROTATIONS }
   const isRequest = (request: object) => parseLine(Request, JSON.stringify(request)) !== undefined
   for (const id of ['a', '-', 'a..b-c_d', 'a'.repeat(255)]) t.ok(isRequest({ start: id }), id)
@@ -124,10 +124,10 @@ t.test('the agent starts a log writer that does not keep it alive, and waits for
 
   const failure = begin().catch((error: Error) => error.message)
   await time.pass(30_000)
-  t.equal(await failure, 'The log writer does not answer.')
+  t.equal(await failure, 'The log writer did not respond in time.')
 })
 
-t.test('the agent asks for FIFOs, opens them, and says when the container has them', async t => {
+t.test('the agent requests FIFOs, opens them, and reports when the container has them', async t => {
   const { start, say, requests, pipes, directory, time } = agentSide(t)
   const logger = await start()
   const opening = logger.open(specOf('a'), { uid: 0, gid: 2, groups: [] })
@@ -156,25 +156,25 @@ t.test('the agent asks for FIFOs, opens them, and says when the container has th
   t.strictSame([await requests(), opened(directory)], [[{ start: 'b' }], []])
 })
 
-t.test('a launch fails if the log writer refuses, is silent, or ends', async t => {
+t.test('a launch fails if the log writer refuses, times out or exits', async t => {
   const { start, say, writer, time, log } = agentSide(t)
   const logger = await start()
   const failure = (id: string) => logger.open(specOf(id), undefined).catch(({ message }) => message)
   const refused = failure('a')
   await turns()
   say({ failed: 'a', why: 'no room' })
-  t.equal(await refused, "the container's output could not be opened: no room")
+  t.equal(await refused, "failed to open the container's log files: no room")
   const silent = failure('b')
   await time.pass(29_999)
   t.equal(await stateOf(silent), 'pending')
   await time.pass(1)
-  t.equal(await silent, 'The log writer does not answer.')
+  t.equal(await silent, 'The log writer did not respond in time.')
   say({ warning: 'the disk is full', of: 'c' })
   const ended = failure('c')
   await turns()
   t.match(log.records, [{ message: 'the disk is full', fields: { container_id: 'c' } }])
   writer().exit(3)
-  t.equal(await ended, 'The log writer has ended: exit status 3.')
+  t.equal(await ended, 'The log writer exited: exit status 3.')
 })
 
 t.test('the end of a container waits for its last lines, for two seconds at most', async t => {
@@ -196,7 +196,7 @@ t.test('the end of a container waits for its last lines, for two seconds at most
   t.equal(await stateOf(logger.ended('stuck')), undefined, 'it is not waited for twice')
 })
 
-t.test('a log writer that ends is replaced, after a pause if it has hardly lived', async t => {
+t.test('a log writer that exits is restarted, with a delay after an early exit', async t => {
   const { machine, start, say, writer, time, log } = agentSide(t)
   const logger = await start(['before'])
   await time.pass(1_000)
@@ -213,7 +213,7 @@ t.test('a log writer that ends is replaced, after a pause if it has hardly lived
     throw systemError('EMFILE')
   }
   await time.pass(1_000)
-  await t.rejects(logger.open(specOf('a'), undefined), /^The log writer has ended: EMFILE\.$/)
+  await t.rejects(logger.open(specOf('a'), undefined), /^The log writer exited: EMFILE\.$/)
   t.strictSame(time.due, [1_000])
   const reasons = log.records.map(({ fields }) => fields['why'])
   t.strictSame(reasons, ['SIGKILL', 'no memory', 'EMFILE'])
@@ -223,7 +223,7 @@ t.test('a log writer that ends is replaced, after a pause if it has hardly lived
   t.equal(machine.children.length, 3, 'an agent that ends starts none')
 })
 
-t.test('an agent that ends waits half a second for its log writer', async t => {
+t.test('shutdown waits half a second for the log writer', async t => {
   const { machine, start, writer, time, log } = agentSide(t)
   const doors = [`${machine.top}/groups/outlives.agent/tasks`]
   const idle = await start([], { doors })
@@ -350,7 +350,7 @@ t.test("the files of an account's container belong to that account", asRoot, asy
   t.match(await report(), { of: 'a', warning: /^'stderr' could not be opened: E/ })
 })
 
-t.test('a new log writer ends the old one, and goes on with its containers', async t => {
+t.test('a new log writer stops the old one, and takes over its containers', async t => {
   const { machine, directory, destination, left, report, pipe, text, leave } = writerSide(t)
   left('runs')
   left('renamed', destination('runs'))
@@ -389,7 +389,7 @@ t.test('an old log writer that does not end is killed after five seconds', async
   await leave()
 })
 
-t.test('FIFOs come from a stock that is filled before it is empty', async t => {
+t.test('FIFOs come from a pool that is refilled before it is empty', async t => {
   const top = t.testdir({ out: {} })
   const fifos = new Fifos(`${top}/deep/stock`)
   t.equal(statSync(`${top}/deep/stock`).mode & 0o777, 0o700)
@@ -407,7 +407,7 @@ t.test('FIFOs come from a stock that is filled before it is empty', async t => {
   t.strictSame(readdirSync(`${top}/deep`), [])
 })
 
-t.test('output goes only to the directory that was meant', async t => {
+t.test('logs are not written to a directory that was replaced', async t => {
   const top = t.testdir({ box: {} })
   symlinkSync('box', `${top}/link`)
   const { directory, known } = openDestination(`${top}/box`)
@@ -420,7 +420,7 @@ t.test('output goes only to the directory that was meant', async t => {
   t.strictSame(opened(top), [])
 })
 
-t.test('a rotated file goes on where it was, and comes back when there is room again', async t => {
+t.test('a rotated file is appended to, and recovers after a full disk', async t => {
   const box = t.testdir({})
   const directory = openSync(box, 'r')
   const warnings: string[] = []

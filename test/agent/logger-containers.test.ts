@@ -88,7 +88,7 @@ const numbers = (last: number): string =>
   Array.from({ length: last }, (_, i) => `${i + 1}\n`).join('')
 
 for (const { name, flags, ...more } of launchers) {
-  t.test(`${name}: all that is printed is in files that are small`, more, async t => {
+  t.test(`${name}: all output is stored, in files within the size limit`, more, async t => {
     const { box, next, printed, pipes } = place(t, flags)
     const processes = await next()
     const run = async (script: string, given: Partial<LaunchSpec> = {}): Promise<string> => {
@@ -135,12 +135,12 @@ for (const { name, flags, ...more } of launchers) {
           environment: { variables: [{ name: 'CONTAINER_LOGGER_MAX_STDERR_SIZE', value: 'much' }] },
         },
       }),
-      /CONTAINER_LOGGER_MAX_STDERR_SIZE' is wrong/,
+      /invalid .* 'CONTAINER_LOGGER_MAX_STDERR_SIZE'/,
     )
     const loggedAs = {
       environment: { variables: [{ name: 'CONTAINER_LOGGER_MAX_STDOUT_SIZE', value: 'much' }] },
     }
-    await t.rejects(run('true', { loggedAs }), /CONTAINER_LOGGER_MAX_STDOUT_SIZE' is wrong/)
+    await t.rejects(run('true', { loggedAs }), /invalid .* 'CONTAINER_LOGGER_MAX_STDOUT_SIZE'/)
     await t.rejects(run('true', { stdoutPath: `${box}/none/stdout`, stderrPath: `${box}/none/x` }))
     t.strictSame(pipes(), [])
     await processes.close()

@@ -1,4 +1,4 @@
-// Files of output that are rotated: what may be said about it, hostile directories, and real containers with a log writer.
+// Log rotation: its settings, hostile directories, and the log writer's clean-up.
 
 import { execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -29,21 +29,21 @@ import { parseFlags } from '../../src/base/flags.ts'
 
 const LINE = 'a line of sixteen\n'
 
-t.test('options say how many files are kept', async t => {
+t.test('the options set how many files are retained', async t => {
   t.equal(parseOptions('rotate 9'), 9)
   t.equal(parseOptions('rotate 1000'), 1000)
-  t.match(parseOptions('rotate'), /'rotate' is not understood/)
-  t.match(parseOptions('rotate 1 2'), /'rotate 1 2' is not understood/)
+  t.match(parseOptions('rotate'), /unsupported option 'rotate'/)
+  t.match(parseOptions('rotate 1 2'), /unsupported option 'rotate 1 2'/)
   t.match(parseOptions('rotate x9'), /'x9' is not a number/)
-  t.match(parseOptions('rotate x'), /'x' is not a number of files to keep, from 0 to 1000/)
+  t.match(parseOptions('rotate x'), /invalid count 'x': expected a number from 0 to 1000/)
   t.equal(parseOptions(' rotate 3 \n\n rotate 0;'), 0)
-  t.match(parseOptions('compress'), /'compress' is not understood/)
-  t.match(parseOptions('rotate 9\npostrotate rm -rf /'), /is not understood/)
-  t.match(parseOptions('rotate 1001'), /is not a number of files/)
-  t.match(parseOptions(''), /says nothing/)
+  t.match(parseOptions('compress'), /unsupported option 'compress'/)
+  t.match(parseOptions('rotate 9\npostrotate rm -rf /'), /unsupported option/)
+  t.match(parseOptions('rotate 1001'), /invalid count/)
+  t.match(parseOptions(''), /no option is given/)
 })
 
-t.test("a task's environment goes before the flags", async t => {
+t.test("a task's environment overrides the flags", async t => {
   const defaults = { stdout: { maxBytes: 10_000, keep: 1 }, stderr: { maxBytes: 20_000, keep: 2 } }
   const of = (variables: Record<string, string>) =>
     rotationsOf(defaults, 'LOGS_', {
@@ -65,9 +65,9 @@ t.test("a task's environment goes before the flags", async t => {
     stdout: { maxBytes: 8192, keep: 1 },
     stderr: { maxBytes: 20_000, keep: 7 },
   })
-  t.throws(() => of({ LOGS_MAX_STDOUT_SIZE: '1KB' }), /LOGS_MAX_STDOUT_SIZE' is wrong: .* less/)
-  t.throws(() => of({ LOGS_MAX_STDERR_SIZE: 'x' }), /LOGS_MAX_STDERR_SIZE' is wrong/)
-  t.throws(() => of({ LOGS_LOGROTATE_STDOUT_OPTIONS: 'su root' }), /'su root' is not understood/)
+  t.throws(() => of({ LOGS_MAX_STDOUT_SIZE: '1KB' }), /invalid .* 'LOGS_MAX_STDOUT_SIZE': .* less/)
+  t.throws(() => of({ LOGS_MAX_STDERR_SIZE: 'x' }), /invalid .* 'LOGS_MAX_STDERR_SIZE'/)
+  t.throws(() => of({ LOGS_LOGROTATE_STDOUT_OPTIONS: 'su root' }), /unsupported option 'su root'/)
 })
 
 t.test('flags of the other logger are refused', async t => {
@@ -76,7 +76,7 @@ t.test('flags of the other logger are refused', async t => {
     return parsed.ok ? loggerErrors(parsed.values) : [...parsed.errors]
   }
   t.strictSame(errors(), [])
-  t.match(errors('--container_logger_max_stdout_size=1MB'), [/is for '--container_logger=org_/])
+  t.match(errors('--container_logger_max_stdout_size=1MB'), [/requires '--container_logger=org_/])
   const logrotate = `--container_logger=${LOGROTATE_LOGGER}`
   t.strictSame(errors(logrotate, '--container_logger_max_stdout_size=1MB'), [])
   t.match(errors(logrotate, '--container_logger_max_stdout_size=1KB'), [/1KB/])
@@ -99,7 +99,7 @@ function rotating(t: Test, rotation: { maxBytes: number; keep: number }) {
   return { box, open, warnings, read: (name: string) => readFileSync(`${box}/${name}`, 'utf8') }
 }
 
-t.test('no file is larger than it may be, and lines stay whole', async t => {
+t.test('no file exceeds the limit, and lines are not split', async t => {
   const { box, open, read } = rotating(t, { maxBytes: 40, keep: 3 })
   const file = open()
   for (let i = 0; i < 8; i++) file.write(Buffer.from(LINE))
@@ -119,7 +119,7 @@ t.test('no file is larger than it may be, and lines stay whole', async t => {
   t.equal(readdirSync(box).length, 4, 'no more old files are kept than may be')
 })
 
-t.test('how lines are divided among files', async t => {
+t.test('lines are distributed among files', async t => {
   const cases: [string[], string[]][] = [
     [['abcdefghi\n'], ['abcdefghi\n']],
     [
@@ -160,7 +160,7 @@ t.test('how lines are divided among files', async t => {
   }
 })
 
-t.test('without old files the file is cut', async t => {
+t.test("with 'rotate 0' the file is truncated", async t => {
   const { box, open, read } = rotating(t, { maxBytes: 40, keep: 0 })
   const file = open()
   for (let i = 0; i < 5; i++) file.write(Buffer.from(LINE))
@@ -169,7 +169,7 @@ t.test('without old files the file is cut', async t => {
   file.close()
 })
 
-t.test('what a task puts in the way leads nowhere', async t => {
+t.test('links and directories that a task plants are not followed', async t => {
   const { box, open, read, warnings } = rotating(t, { maxBytes: 40, keep: 1 })
   writeFileSync(`${box}/victim`, 'whole\n')
   const whole = (): boolean => t.equal(read('victim'), 'whole\n')
@@ -214,7 +214,7 @@ t.test('what a task puts in the way leads nowhere', async t => {
   t.ok(existsSync(`${box}/stdout/full`))
 })
 
-t.test('a log writer forgets what nobody can write for any more, and ends', async t => {
+t.test('a log writer drops containers without writers, and exits', async t => {
   const box = t.testdir({ logs: { containers: { damaged: { destination: '{' } } }, out: {} })
   const directory = `${box}/logs`
   const pipes = (): string[] => readdirSync(`${directory}/containers`)

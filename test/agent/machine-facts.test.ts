@@ -1,4 +1,4 @@
-// The machine as an agent finds it in texts of the kernel and of programs, and files that the agent moves, links and gives away there.
+// Parsing of kernel and tool output, and the files that the agent moves, links and chowns.
 
 import {
   chmodSync,
@@ -44,7 +44,7 @@ import { volumeAccess } from '../../src/agent/machine/volume-access.ts'
 
 const GB = 2 ** 30
 
-t.test('how much of a machine is kept for itself, and is offered by one of several agents', t => {
+t.test('default resources reserve a share for the host, and are split among its agents', t => {
   const machine: Machine = { cpus: 8, memBytes: 16 * GB, diskBytes: 100 * GB, user: '', path: '' }
   const amounts = (more: Partial<Machine>) =>
     machineResources({ ...machine, ...more }).flatMap(({ scalar }) => scalar?.value ?? [])
@@ -64,7 +64,7 @@ t.test('how much of a machine is kept for itself, and is offered by one of sever
   t.end()
 })
 
-t.test('tables of mounts, sockets and sizes', t => {
+t.test('mount, socket and size tables are parsed', t => {
   const mounts = `24 30 0:22 / /proc rw - proc proc rw
 31 24 8:1 / /mnt/a\\040b\\011c rw - ext4 /dev/sda1 rw
 `
@@ -93,7 +93,7 @@ t.test('tables of mounts, sockets and sizes', t => {
   t.end()
 })
 
-t.test('the resource use of a process, by its line in /proc', t => {
+t.test("a process' resource use is parsed from /proc", t => {
   const behind = Array.from({ length: 50 }, (_, i) => (i + 1) * 100)
   t.strictSame(usageIn(`7 (a) b (c) S ${behind.join(' ')}`), {
     session: 300,
@@ -106,7 +106,7 @@ t.test('the resource use of a process, by its line in /proc', t => {
   t.end()
 })
 
-t.test('every wait status has a text, and is found in that text', t => {
+t.test('every wait status round-trips through its description', t => {
   for (const code of [0, 1, 127, 255]) {
     t.equal(waitStatusIn(`Command ${describeWaitStatus(exitedWith(code))}`), exitedWith(code))
     t.equal(exitCodeOf(exitedWith(code)), code)
@@ -122,7 +122,7 @@ t.test('every wait status has a text, and is found in that text', t => {
   t.end()
 })
 
-t.test('files that stay as long as the agent', t => {
+t.test("the agent's permanent runtime files are recognised", t => {
   const token = 'a'.repeat(24)
   const cases: [string, boolean][] = [
     ['boot_id', true],
@@ -159,7 +159,7 @@ t.test('limits are raised as far as a process may', t => {
   t.end()
 })
 
-t.test('facts of this machine', async t => {
+t.test("the host's resources and ids are detected", async t => {
   const top = t.testdir({ file: 'x' })
   const { cpus, memBytes, diskBytes } = await systemMachine(top)
   t.ok(cpus! >= 1 && memBytes! > GB / 4 && diskBytes! > 2 ** 20)
@@ -179,7 +179,7 @@ t.test('facts of this machine', async t => {
   ])
 })
 
-t.test('a file in the trash has left its place at once, and is removed later', async t => {
+t.test('a trashed file is moved immediately, and deleted later', async t => {
   const top = t.testdir({ trash: { 7: { old: '' }, other: '' }, a: { file: '' }, b: '' })
   const failures: string[] = []
   const directory = `${top}/trash`
@@ -209,7 +209,7 @@ t.test('a file in the trash has left its place at once, and is removed later', a
   t.strictSame([existsSync(`${top}/c`), readdirSync(directory)], [false, []])
 })
 
-t.test('files that come to the trash within a short time are removed by one program', async t => {
+t.test('files trashed within a short time are deleted by one rm', async t => {
   const top = t.testdir({ trash: {}, a: '', b: '', c: '' })
   const rm = `${top}/rm`
   writeFileSync(rm, `#!/bin/sh\necho $# >>${top}/calls\n`, { mode: 0o755 })
@@ -248,7 +248,7 @@ t.test('a volume is found in a sandbox by a link', t => {
   t.end()
 })
 
-t.test('an account is given its sandbox, and a way through those around it', async t => {
+t.test("a user owns its sandbox, and can traverse the parent's", async t => {
   const top = t.testdir({ pod: { containers: { c: {} } }, alone: {} })
   const accounts = new SystemAccounts(() => 0)
   const own = { uid: process.getuid!(), gid: process.getgid!(), groups: [] }
@@ -269,5 +269,5 @@ t.test('an account is given its sandbox, and a way through those around it', asy
   await give('pod/containers/c', 'pod')
   t.strictSame(['pod', 'pod/containers', 'pod/containers/c'].map(mode), ['711', '711', '700'])
   linkSync(`${top}/alone/stdout`, `${top}/other`)
-  await t.rejects(give('alone'), /stdout is a file that has other names, too$/)
+  await t.rejects(give('alone'), /stdout has more than one hard link$/)
 })

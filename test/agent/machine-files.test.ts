@@ -1,4 +1,5 @@
-// The agent's files where the disk or the machine is unusual: errors, short writes, missing files of the system, and other accounts.
+// The agent's files on an unusual disk or host: errors, short writes, missing system files, and
+// other users.
 
 import childProcess from 'node:child_process'
 import fs, {
@@ -61,7 +62,7 @@ function standIn(t: Test, top: string, name: string, script: string): () => stri
   }
 }
 
-t.test('a machine is named by its files, where it has them', async t => {
+t.test('boot id and machine id are optional', async t => {
   const machine = new PretendedMachine(t)
   const markOf = (id?: string) => {
     machine.show('/etc/machine-id', id)
@@ -77,22 +78,25 @@ t.test('a machine is named by its files, where it has them', async t => {
   t.strictSame([bootId(), mountPoints()], [undefined, []])
 })
 
-t.test('an account without a name is called by its number, and has no place in /var', async t => {
-  replace(t, process, 'geteuid', () => 0)
-  replace(t, os, 'userInfo', () => ({ username: 'somebody' }))
-  t.strictSame(
-    [defaultRuntimeDir(), (await systemMachine('/')).user],
-    ['/var/run/mesos', 'somebody'],
-  )
-  replace(t, process, 'geteuid', () => 4_321)
-  replace(t, os, 'userInfo', () => {
-    throw systemError('ENOENT')
-  })
-  t.equal((await systemMachine('/')).user, '4321')
-  t.equal(defaultRuntimeDir(), `${os.tmpdir()}/mesos/runtime`)
-})
+t.test(
+  'a user without a name is shown by uid, and gets a runtime directory outside /var',
+  async t => {
+    replace(t, process, 'geteuid', () => 0)
+    replace(t, os, 'userInfo', () => ({ username: 'somebody' }))
+    t.strictSame(
+      [defaultRuntimeDir(), (await systemMachine('/')).user],
+      ['/var/run/mesos', 'somebody'],
+    )
+    replace(t, process, 'geteuid', () => 4_321)
+    replace(t, os, 'userInfo', () => {
+      throw systemError('ENOENT')
+    })
+    t.equal((await systemMachine('/')).user, '4321')
+    t.equal(defaultRuntimeDir(), `${os.tmpdir()}/mesos/runtime`)
+  },
+)
 
-t.test('devices with large numbers, and block devices', async t => {
+t.test('large device numbers and block devices are named correctly', async t => {
   const rdev = 0x1234 * 2 ** 20 + 0x103 * 2 ** 8 + 0x56
   const disk = { rdev, isBlockDevice: () => true, isCharacterDevice: () => false }
   const stat = replace(t, fs, 'statSync', (path: string, ...rest: []) =>
@@ -102,7 +106,7 @@ t.test('devices with large numbers, and block devices', async t => {
 })
 
 t.test(
-  'each missing program is named with its package, and a present one is asked once',
+  'a missing executable is reported with its package, and a present one is probed once',
   async t => {
     const top = t.testdir({ du: '', mount: '', bpftool: '' })
     const hintOf = (name: string, directory = `${top}/none`): unknown => {
@@ -170,13 +174,13 @@ t.test('an account is looked up once a minute, and a missing one each time', asy
   t.strictSame([await lookUps('a.b@c-$'), await lookUps('b')], [1, 0])
   const message = (name: string) => accounts.find(name).catch((error: Error) => error.message)
   for (const name of ['-a', 'a b', 'a$b', '']) {
-    t.equal(await message(name), `there is no account '${name}' on this machine`)
+    t.equal(await message(name), `the user '${name}' does not exist on this host`)
   }
   t.strictSame(calls(), [])
-  t.equal(await message('odd'), "there is no account 'odd' on this machine")
+  t.equal(await message('odd'), "the user 'odd' does not exist on this host")
   const failure = accounts.find('none')
   await t.rejects(failure, {
-    message: /^there is no account 'none' on this machine: no such user$/,
+    message: /^the user 'none' does not exist on this host: no such user$/,
   })
   const again = accounts.find('none')
   t.not(again, failure)
@@ -206,7 +210,7 @@ t.test(
   },
 )
 
-t.test('files of sandboxes that are missing, odd or out of reach', async t => {
+t.test('missing, special and inaccessible sandbox files are handled', async t => {
   const top = t.testdir({ file: 'abcdef', b: {}, a: {} })
   const files = new SystemFiles()
   symlinkSync('loop', `${top}/loop`)
@@ -268,14 +272,14 @@ t.test('a disk that reads and writes two bytes at a time loses nothing', async t
   t.strictSame(opened(top), [])
 })
 
-t.test('a directory that another process makes at the same moment is no error', async t => {
+t.test('a directory that is created concurrently is not an error', async t => {
   const top = t.testdir({})
   const make = replace(t, fs, 'mkdirSync', (path: string) => [make(path), make(path)])
   makeDirectories(`${top}/a/b`)
   t.ok(existsSync(`${top}/a/b`))
 })
 
-t.test('ids that can be names of files, and work directories with slashes', async t => {
+t.test('ids are validated as file names, and trailing slashes ignored', async t => {
   for (const id of ['a b', '~', '...', 'ä'.repeat(127) + 'a'])
     t.equal(whyNoPathSegment(id), undefined)
   const refused = ['', '.', '..', 'ä'.repeat(128), 'a/', 'a\\', 'a\x1f', 'a\x7f']
@@ -286,7 +290,7 @@ t.test('ids that can be names of files, and work directories with slashes', asyn
   t.equal(agentsDir('/a//b//'), '/a//b/slaves')
 })
 
-t.test('only directories on the way to sandboxes are opened', async t => {
+t.test('only the ancestors of sandboxes are made traversable', async t => {
   const top = t.testdir({ slaves: { S0: {}, S1: {}, file: '' }, outside: {} })
   symlinkSync('../outside', `${top}/slaves/latest`)
   const modes = { 'slaves/S0': 0o2710, 'slaves/S1': 0o701, 'slaves/file': 0o600, outside: 0o700 }
@@ -305,7 +309,7 @@ t.test('what cannot be moved to the trash is an error', async t => {
   await t.rejects(trash.take(`${top}/file/below`), { code: 'ENOTDIR' })
 })
 
-t.test('files come back with their modes, also those that were made later', async t => {
+t.test('deleted files are restored with their modes, including later ones', async t => {
   const directory = t.testdir({ secret: 'x', closed: {} })
   chmodSync(`${directory}/secret`, 0o600)
   chmodSync(`${directory}/closed`, 0o1700)
@@ -337,7 +341,7 @@ const volumeOf = (role: string, source?: object, more: object = {}) =>
     ...more,
   }) as Resource
 
-t.test('a volume is closed to others unless it is shared, on whichever disk it is', async t => {
+t.test('a volume is private unless it is shared, on every kind of disk', async t => {
   const top = t.testdir({ work: {}, disk: {}, file: '' })
   for (const name of ['work', 'disk']) chmodSync(`${top}/${name}`, 0o755)
   const chmod = replace(t, fs, 'chmodSync', (path: string, mode: number) => {
@@ -370,7 +374,7 @@ t.test('a volume is closed to others unless it is shared, on whichever disk it i
     readdirSync(`${top}/${it}`),
   )
   t.strictSame(left, [[], [], []])
-  t.throws(() => next.prepare([onDisk(`${top}/file`)]), /cannot be used: it is no directory\.$/)
+  t.throws(() => next.prepare([onDisk(`${top}/file`)]), /cannot be used: it is not a directory\.$/)
 })
 
 t.test('a whole disk goes to another role only when it is empty', async t => {

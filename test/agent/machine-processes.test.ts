@@ -1,4 +1,4 @@
-// What the agent reads of processes, what it does to its own, and how it runs programs. The machine is pretended.
+// Process inspection, the agent's own process settings, and running commands, on a fake host.
 
 import childProcess from 'node:child_process'
 import { getEventListeners } from 'node:events'
@@ -97,7 +97,7 @@ t.test('the program that serves a terminal is known by its command line', async 
   t.equal(commandLine(4_999_999), '')
 })
 
-t.test('an adopted process is seen to end, also if its number lives on', async t => {
+t.test('the exit of an adopted process is detected even if its pid is reused', async t => {
   const machine = new PretendedMachine(t)
   const { time } = machine
   const adopted = new AdoptedProcesses()
@@ -119,7 +119,7 @@ t.test('an adopted process is seen to end, also if its number lives on', async t
   t.strictSame(ended, ['400 gone', '1000 reused', '1200 zombie'])
 })
 
-t.test('looks at adopted processes take a twenty-fifth of the time at most', async t => {
+t.test('polling adopted processes takes at most 4% of the time', async t => {
   const machine = new PretendedMachine(t)
   const { time } = machine
   const adopted = new AdoptedProcesses()
@@ -144,24 +144,21 @@ t.test('a zombie lives as long as it has another thread', async t => {
   t.strictSame(answers, [false, false, true])
 })
 
-t.test(
-  'the use of a session is the sum over its processes, a tenth of a second old at most',
-  async t => {
-    const machine = new PretendedMachine(t)
-    const leader = machine.add('leader', { uses: [100, 300, 5] })
-    const member = machine.add('member', { session: leader, uses: [50, 100, 2] })
-    machine.add('left', { parent: leader, uses: [1, 1, 1] })
-    mkdirSync(`${machine.top}/proc/4999999`)
-    const usage = new SessionUsage()
-    const both = { userSecs: 1.5, systemSecs: 4, rssBytes: 7 * 4_096 }
-    t.strictSame(usage.of(leader), both)
-    machine.remove(member)
-    machine.time.nowMs += 100
-    t.strictSame(usage.of(leader), both)
-    machine.time.nowMs += 1
-    t.strictSame(usage.of(leader), { userSecs: 1, systemSecs: 3, rssBytes: 5 * 4_096 })
-  },
-)
+t.test("a session's usage is the sum over its processes, cached for 100 ms", async t => {
+  const machine = new PretendedMachine(t)
+  const leader = machine.add('leader', { uses: [100, 300, 5] })
+  const member = machine.add('member', { session: leader, uses: [50, 100, 2] })
+  machine.add('left', { parent: leader, uses: [1, 1, 1] })
+  mkdirSync(`${machine.top}/proc/4999999`)
+  const usage = new SessionUsage()
+  const both = { userSecs: 1.5, systemSecs: 4, rssBytes: 7 * 4_096 }
+  t.strictSame(usage.of(leader), both)
+  machine.remove(member)
+  machine.time.nowMs += 100
+  t.strictSame(usage.of(leader), both)
+  machine.time.nowMs += 1
+  t.strictSame(usage.of(leader), { userSecs: 1, systemSecs: 3, rssBytes: 5 * 4_096 })
+})
 
 t.test('the three largest of the first two hundred processes are named', async t => {
   const machine = new PretendedMachine(t)
@@ -189,7 +186,7 @@ t.test('sockets of a process, and ports of a machine without IPv6', async t => {
   t.equal(listeningIn(`${line}0: 0:50 0:0 0A\n`).size, 0, 'a heading, and a line that is cut')
 })
 
-t.test('a signal to a process that has ended, or is not ours, is no error', async t => {
+t.test('signalling an exited or foreign process is not an error', async t => {
   const machine = new PretendedMachine(t)
   const pid = machine.add('child')
   const refusing = (code: string) => () => {
@@ -267,7 +264,7 @@ function ownProcess(t: Test, uid: number) {
   return { machine, own, prlimit, closed, limits, hasPrlimit }
 }
 
-t.test('an agent gives up the umask and the open files of whoever started it', async t => {
+t.test('an agent resets its inherited umask and open files', async t => {
   const { machine, own, closed, prlimit } = ownProcess(t, 1_000)
   const flags = (fd: number, text: string) => own.files.set(String(fd), `pos:\t0\n${text}\n`)
   flags(2, 'flags:\t0100002')
@@ -324,7 +321,7 @@ t.test('only root starts programs at the usual priority, and keeps its own', asy
   for (const all of [noted(0, 0), noted(1_000, 5), noted(0, 5, false)]) t.strictSame(all, ['start'])
 })
 
-t.test('the way out of a service leads through each hierarchy that follows it', async t => {
+t.test("processes leave the service's cgroup in every hierarchy that systemd tracks", async t => {
   const machine = new PretendedMachine(t, { closed: '' })
   const log = collectingLogger()
   const doors = (v1: string, own = '10:name=systemd:/a.service\n0::/a.service\n') => {
@@ -359,7 +356,7 @@ t.test('a helper keeps the agent alive only while it is needed', async t => {
   t.strictSame([child!.holds, child!.stdout.holds], [true, true])
 })
 
-t.test('a child without streams, or a system without files, is an error of the start', async t => {
+t.test('running out of file descriptors fails the spawn with an error', async t => {
   const machine = new PretendedMachine(t)
   machine.onSpawn = child => {
     Object.assign(child, { stdin: undefined })
@@ -373,7 +370,7 @@ t.test('a child without streams, or a system without files, is an error of the s
   t.match(answer, { code: undefined, stdout: /^$/, why: /^a could not be started: ENOENT/ })
 })
 
-t.test('a program that has answered leaves no timer and no listener', async t => {
+t.test('a finished command leaves no timer and no listener', async t => {
   const machine = new PretendedMachine(t)
   const { time, children } = machine
   const programs = new BoundedPrograms(1, 4)
@@ -398,7 +395,7 @@ t.test('a program that has answered leaves no timer and no listener', async t =>
     code: undefined,
     stdout: 'abc',
     stderr: '',
-    why: 'it said too much',
+    why: 'the command printed too much output',
   })
   await turns()
   t.strictSame(time.due, [], 'a program without a limit has all the time')
@@ -418,7 +415,7 @@ t.test('a program that has answered leaves no timer and no listener', async t =>
   t.strictSame([await running, getEventListeners(stop, 'abort')], [0, []])
 })
 
-t.test('sizes are measured by a du that runs last, and may say only so much', async t => {
+t.test('du runs at the lowest priority, with bounded output', async t => {
   const { children } = new PretendedMachine(t)
   const measuring = measureDisk('du', 'nice')(['/a', '/b'])
   const [du] = children

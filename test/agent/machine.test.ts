@@ -1,4 +1,4 @@
-// What the agent finds out about its machine, and how it runs programs there.
+// How the agent inspects its host and runs commands there.
 
 import { type ChildProcess, spawn } from 'node:child_process'
 import {
@@ -61,7 +61,7 @@ function session(
   return child
 }
 
-t.test('how a process ended, in words', t => {
+t.test('wait statuses are described', t => {
   const of = (signal: number) => describeWaitStatus(endedBySignal(signal))
   t.equal(of(31), 'terminated with signal Bad system call')
   t.equal(of(33), 'terminated with signal Unknown signal 33')
@@ -72,7 +72,7 @@ t.test('how a process ended, in words', t => {
   t.end()
 })
 
-t.test('a machine that has more or less than before', t => {
+t.test('changed host resources are followed unless tasks use more', t => {
   const of = (text: string) => parseResources(text).list()
   const follow = (now: string, used: string) =>
     followMachine(of('cpus:4;mem:100'), of(now), ['cpus', 'mem'], Resources.of(of(used)))
@@ -100,7 +100,7 @@ t.test('a machine that has more or less than before', t => {
   t.end()
 })
 
-t.test('programs that are asked for an answer', async t => {
+t.test("a command's output is collected, within limits", async t => {
   const programs = new BoundedPrograms(2, 100)
   const ask = (script: string, more: object = {}) =>
     programs.run({ argv: ['/bin/sh', '-c', script], env, ...more })
@@ -112,23 +112,26 @@ t.test('programs that are asked for an answer', async t => {
     why: '',
   })
   t.equal((await ask('head -c 100 /dev/zero')).stdout.length, 100)
-  t.match(await ask('head -c 101 /dev/zero; sleep 1000'), { ...killed, why: 'it said too much' })
+  t.match(await ask('head -c 101 /dev/zero; sleep 1000'), {
+    ...killed,
+    why: 'the command printed too much output',
+  })
   t.equal((await ask('head -c 40000 /dev/zero >&2')).stderr.length, 2 ** 14)
   t.match(await ask('sleep 1000 & sleep 1000', { timeoutMs: 50 }), {
     ...killed,
-    why: 'it did not end within 0.05 s',
+    why: 'the command timed out after 0.05 s',
   })
   const stop = new AbortController()
   const stopped = ask('sleep 1000', { stop: stop.signal })
   setImmediate(() => stop.abort())
-  t.match(await stopped, { ...killed, why: 'it is not wanted any more' })
-  t.match(await ask('sleep 1000', { stop: stop.signal }), { why: 'it is not wanted any more' })
+  t.match(await stopped, { ...killed, why: 'the command was cancelled' })
+  t.match(await ask('sleep 1000', { stop: stop.signal }), { why: 'the command was cancelled' })
   t.match(await programs.run({ argv: ['/proc/none'], env }), { code: undefined, why: /ENOENT/ })
   t.match(await ask('echo done; sleep 1000 &'), { code: 0, stdout: 'done\n' }, 'what it left runs')
   await t.rejects(programs.run({ argv: ['/bin/echo', 'a\0b'], env }))
 })
 
-t.test('no more programs run at once than may, and the others have their turn', async t => {
+t.test('commands beyond the concurrency limit are queued', async t => {
   const top = t.testdir({ go: {} })
   const programs = new BoundedPrograms(2, 100)
   const script = `echo >${top}/$0; until [ -e ${top}/go/$0 ]; do sleep 0.01; done`
@@ -149,7 +152,7 @@ t.test('no more programs run at once than may, and the others have their turn', 
   )
 })
 
-t.test('programs that run to their end', async t => {
+t.test('runProgram returns the wait status', async t => {
   const status = (script: string, stop = never) =>
     runProgram({ argv: ['/bin/sh', '-c', script], env: { A: 'b' }, cwd: '/' }, stop)
   t.equal(await status('[ $A = b ] && [ "$PWD" = / ] && exit 7'), exitedWith(7))
@@ -161,7 +164,7 @@ t.test('programs that run to their end', async t => {
   t.equal(await slow, endedBySignal(9))
   await t.rejects(runProgram({ argv: ['/proc/none'], env, cwd: '/' }, never), {
     name: 'UserError',
-    message: /^It could not be started: .*ENOENT/,
+    message: /^Failed to start the command: .*ENOENT/,
   })
   await t.resolves(run('/bin/true'))
   process.env['MESOS_TEST_OF_THE_AGENT'] = 'secret'
@@ -171,7 +174,7 @@ t.test('programs that run to their end', async t => {
   await t.rejects(run('/bin/ls', '/proc/none'), /No such file/)
 })
 
-t.test('the processes of a container, also those that left it', async t => {
+t.test("a container's processes are found, also outside its session", async t => {
   const token = `test-${process.pid}`
   const marks = { MESOS_CONTAINER_MARK: markOf(token, 'c1') }
   // One stays in the session, one leaves it, and one leaves it and has no parent in it any more.
@@ -214,7 +217,7 @@ t.test('the processes of a container, also those that left it', async t => {
   await until(() => !isAnyLeftBehind(token, () => false), 'all have ended')
 })
 
-t.test('ends of processes that are no children', async t => {
+t.test('the exits of adopted processes are detected', async t => {
   const adopted = new AdoptedProcesses()
   t.teardown(() => adopted.close())
   const [one, two] = [session(t, 'exec sleep 1000'), session(t, 'exec sleep 1000')]
@@ -230,7 +233,7 @@ t.test('ends of processes that are no children', async t => {
   await until(() => ended.length > 1, 'two has ended')
 })
 
-t.test('what a session uses, and where a process listens', async t => {
+t.test("a session's usage and a process' listening ports are read", async t => {
   const busy = session(t, 'while :; do :; done & while :; do :; done')
   const usage = new SessionUsage()
   await until(() => usage.of(busy.pid!).userSecs + usage.of(busy.pid!).systemSecs >= 0.02, 'it ran')
@@ -243,7 +246,7 @@ t.test('what a session uses, and where a process listens', async t => {
   t.strictSame(await systemSockets.of(2 ** 30), [])
 })
 
-t.test('directories that are missing are made, and those that cannot be are an error', t => {
+t.test('missing directories are created, and failures reported', t => {
   const top = t.testdir({ file: '', allowed: {}, other: {} })
   makeDirectories(`${top}/a/b/../c`)
   makeDirectories(`${top}/a/c`)
@@ -268,7 +271,7 @@ t.test('directories that are missing are made, and those that cannot be are an e
   t.end()
 })
 
-t.test('checkpoints on the disk', async t => {
+t.test('checkpoints are written, read and removed', async t => {
   const top = t.testdir({})
   const taken: string[] = []
   const disk = new SystemDisk({ take: async path => void taken.push(path) })
@@ -299,11 +302,11 @@ t.test('checkpoints on the disk', async t => {
   t.strictSame(taken, [path])
 })
 
-t.test('devices and accounts by their numbers', t => {
+t.test('devices and users are resolved to numbers', t => {
   t.equal(deviceName('/dev/null'), 'c 1:3')
   for (const path of ['/dev/none', '/etc/passwd']) {
-    t.throws(() => deviceName(path), { message: `'${path}' is no device.` })
-    const message = `'${path}' of --allowed_devices is no device.`
+    t.throws(() => deviceName(path), { message: `'${path}' is not a device.` })
+    const message = `'${path}' of --allowed_devices is not a device.`
     t.throws(() => deviceName(path, '--allowed_devices'), { message })
   }
   const groups = (...all: number[]) => privilegesOf({ uid: 1, gid: 2, groups: all })

@@ -1,4 +1,4 @@
-// Isolators that only say how a container is started: what each adds to the plan, and what it refuses.
+// Isolators that only extend the launch plan: what each adds, and what it refuses.
 
 import t from 'tap'
 import {
@@ -46,7 +46,7 @@ async function planOf(isolator: Isolator, more: Partial<ContainerConfig> = {}) {
 const planned = (more: Partial<LaunchPlan>): LaunchPlan => ({ ...emptyPlan(), ...more })
 const withLinux = (linux_info: Linux) => ({ info: { type: 'MESOS', linux_info } as const })
 
-t.test('which namespaces a container gets, and which it may share', async t => {
+t.test('a container gets its own namespaces unless sharing is requested and allowed', async t => {
   const pid = planned({ namespaces: new Set(['mount', 'pid']) })
   t.strictSame(await planOf(mountIsolator), planned({ namespaces: new Set(['mount']) }))
   const shared = withLinux({ share_pid_namespace: true })
@@ -131,7 +131,7 @@ t.test('each kind of volume has an isolator', async t => {
   )
 })
 
-t.test('secrets become files of their own, of a megabyte in all', async t => {
+t.test('secrets become files, of at most 1MB in total', async t => {
   const isolator = secretIsolator('/run/secrets', MACHINE)
   const secret = (container_path: string, data: Buffer) => ({
     mode: 'RW' as const,
@@ -167,12 +167,12 @@ t.test('secrets become files of their own, of a megabyte in all', async t => {
     }),
   )
   const more = of(secret('a', one), secret('b', two), secret('c', Buffer.of(1)))
-  await t.rejects(planOf(isolator, more), { message: /larger than 1MB together/ })
+  await t.rejects(planOf(isolator, more), { message: /exceed 1MB in total/ })
 })
 
 const ANN = { uid: 7, gid: 8, groups: [8, 9] }
 
-t.test('limits and privileges are set by programs in front, setpriv being the last', async t => {
+t.test('wrappers set rlimits and privileges, with setpriv last', async t => {
   const rlimits = [{ type: 'RLMT_NOFILE' as const, soft: 1, hard: 2 }]
   const info = { type: 'MESOS' as const, rlimit_info: { rlimits } }
   const limits = rlimitsIsolator('/bin/prlimit')
@@ -201,11 +201,11 @@ t.test('rlimits are checked before anything runs', async t => {
     (...limits: Parameters<typeof prlimitArguments>[0]) =>
     () =>
       prlimitArguments(limits)
-  t.throws(why({ type: 'RLMT_CPU', soft: 3, hard: 2 }), /above the hard one/)
+  t.throws(why({ type: 'RLMT_CPU', soft: 3, hard: 2 }), /exceeds its hard limit/)
   t.throws(why({ type: 'RLMT_CPU', soft: 3 }), /only one of/)
   t.throws(why({ type: 'RLMT_CPU', hard: 3 }), /only one of/)
   t.throws(why({ type: 'RLMT_CPU' }, { type: 'RLMT_CPU' }), /RLMT_CPU is given more than once/)
-  t.throws(why({}), /no type that is known/)
+  t.throws(why({}), /missing or unknown type/)
 })
 
 t.test('a container has no more capabilities than were allowed', async t => {
@@ -243,14 +243,14 @@ t.test('a container has no more capabilities than were allowed', async t => {
   t.equal(await prefixOf(both), line(',+kill,+chown', ',+kill'))
   await t.rejects(prefixOf(both, { bounding: ['KILL'] }), {
     code: 'not_permitted',
-    message: 'CHOWN is asked for, which the agent does not allow',
+    message: 'the capability CHOWN is requested, but the agent does not allow it',
   })
   const less = { ...both, bounding_capabilities: caps('CHOWN') }
   await t.rejects(prefixOf(less), /^.*KILL .*its own bounding capabilities/)
-  await t.rejects(prefixOf({ capability_info: caps('SYS_ADMIN') }), /SYS_ADMIN is asked for/)
+  await t.rejects(prefixOf({ capability_info: caps('SYS_ADMIN') }), /SYS_ADMIN is requested/)
   await t.rejects(prefixOf({ capability_info: caps('FLY') }), {
     code: 'invalid_value',
-    message: "'FLY' is no capability that is known",
+    message: "unknown capability 'FLY'",
   })
 
   const recover = (effective?: string[], bounding?: string[]) => () =>
@@ -260,8 +260,8 @@ t.test('a container has no more capabilities than were allowed', async t => {
       bounding,
       own: () => new Set(['KILL']),
     }).recover!()
-  t.throws(recover(['KILL'], ['CHOWN']), /has KILL, which --bounding_capabilities has not/)
-  t.throws(recover(['KILL', 'CHOWN']), /CHOWN is asked for, which the agent itself has not/)
+  t.throws(recover(['KILL'], ['CHOWN']), /contains KILL, which is not in --bounding_capabilities/)
+  t.throws(recover(['KILL', 'CHOWN']), /CHOWN is requested, but the agent itself does not have it/)
   t.doesNotThrow(recover(['KILL'], ['KILL']))
   t.doesNotThrow(recover(undefined, ['CHOWN']))
 })
@@ -298,7 +298,7 @@ t.test('a GPU belongs to one container at a time', async t => {
   t.strictSame(await update('a', 2), [['a', ['c 195:2 rw'], []]])
   await t.rejects(async () => update('b', 2), {
     code: 'unavailable',
-    message: 'it is to have 2 GPUs, and only 1 are free',
+    message: 'the container requests 2 GPUs, but only 1 are free',
   })
   t.strictSame(await update('a', 1), [['a', [], ['c 195:2 rw']]])
   t.strictSame(await update('b', 2), [['b', ['c 195:2 rw'], []]])
@@ -314,7 +314,7 @@ t.test('a GPU belongs to one container at a time', async t => {
   t.match(changes, [['x', ['c 195:255 rw', 'c 195:0 rw', 'c 195:2 rw'], []]])
 })
 
-t.test('the posix isolators only tell what the processes of a session use', async t => {
+t.test("the posix isolators only report a session's usage", async t => {
   const of = (pid: number) => ({ userSecs: pid, systemSecs: 2, rssBytes: 3 }) as never
   const statistics = {}
   for (const isolator of [posixCpuIsolator({ of }), posixMemoryIsolator({ of })]) {

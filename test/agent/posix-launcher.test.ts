@@ -61,7 +61,7 @@ async function place(t: Test) {
 }
 
 t.test(
-  'a process runs in its sandbox with its own environment, and is on record while it lives',
+  'a process runs in its sandbox with its own environment, and is recorded while it runs',
   async t => {
     const { top, processes, spec, text } = await place(t)
     const script = 'pwd; env | sort; echo oops >&2; cat ../run/containers/c1/pid; exit 3'
@@ -103,7 +103,10 @@ t.test('a program can have another name as argv[0]', async t => {
 
 t.test('a program that cannot be started is an error', async t => {
   const { top, processes, spec } = await place(t)
-  await t.rejects(processes.launch(spec('true', { cwd: `${top}/none` })), /could not be started/)
+  await t.rejects(
+    processes.launch(spec('true', { cwd: `${top}/none` })),
+    /Failed to start the process/,
+  )
   await t.rejects(processes.launch(spec('true', { stdoutPath: `${top}/none/x` })), /ENOENT/)
   const process = await processes.launch(spec('true'))
   t.equal(await process.exited, 0)
@@ -202,7 +205,7 @@ t.test('processes that a program leaves in its group end with it', async t => {
   await until(() => isDead(left), 'it is dead')
 })
 
-t.test('closing the launcher ends all containers', async t => {
+t.test('closing the launcher kills all containers', async t => {
   const { top, processes, spec } = await place(t)
   const process = await processes.launch(spec('sleep 1000'))
   let isReported = false
@@ -252,7 +255,7 @@ t.test('nothing outlives an agent that is killed', async t => {
   t.notOk(existsSync(`${top}/run/leases/${lease}`))
 })
 
-t.test('if the guard is killed with its agent, the next agent ends what they left', async t => {
+t.test('if the guard dies with its agent, the next agent kills their containers', async t => {
   const { top, pidIn } = await place(t)
   const agent = await host(t, `${top}/run2`, `${top}/box`, 'echo $$ >main; sleep 1000')
   const pid = await pidIn('main')
@@ -276,7 +279,7 @@ t.test('if the guard is killed with its agent, the next agent ends what they lef
   await until(() => isDead(pid), 'the task is dead')
 })
 
-t.test('records from before the machine was restarted name nobody', async t => {
+t.test('records from before a reboot are ignored', async t => {
   const { top } = await place(t)
   // By chance this process has the id and the start time that a container had before.
   const bystander = spawn('sleep', ['1000'], { detached: true, stdio: 'ignore' })

@@ -1,4 +1,4 @@
-// Whom the posix launcher signals and when, and how agents and their guards take over from each other. The machine is pretended.
+// The posix launcher's signals, and the hand-over between agents and guards, on a fake host.
 
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import t, { type Test } from 'tap'
@@ -87,7 +87,7 @@ t.test('an agent has a lease, and launches nothing before its guard watches', as
   await t.resolves(guard.close())
 })
 
-t.test('a guard that has ended is started again, unless it ends at once', async t => {
+t.test('a guard that exits is restarted, unless it exits immediately', async t => {
   const { machine, time, start, guards, log } = guarded(t)
   const guard = await start()
   t.equal(readFileSync(guard.leasePath, 'utf8'), `${process.pid} ${START}\n`)
@@ -106,7 +106,7 @@ t.test('a guard that has ended is started again, unless it ends at once', async 
   t.equal(await stateOf(guard.close()), undefined, 'nobody waits for a guard that has ended')
 })
 
-t.test('a guard that ends with its agent is not started again', async t => {
+t.test('a guard is not restarted at shutdown', async t => {
   const { machine, time, start, guards, log } = guarded(t)
   const doors = [`${machine.top}/groups/outlives.agent/tasks`]
   const guard = await start({ doors })
@@ -118,43 +118,40 @@ t.test('a guard that ends with its agent is not started again', async t => {
   t.notOk(existsSync(`${machine.top}/groups`), 'the way out of the service is removed')
 })
 
-t.test('an agent does not start beside a living one, nor without its directory', async t => {
+t.test('an agent refuses to start beside a live one, or without its runtime directory', async t => {
   const { machine, start, put, list, runtimeDir } = guarded(t, { leases: {}, file: '' })
   const other = machine.add('agent')
   put(`leases/${TOKEN}.1`, `${other} ${START}\n`)
   await t.rejects(start(), { code: 'path_in_use', hint: `${runtimeDir}/leases/${TOKEN}.1` })
   await t.rejects(start({ runtimeDir: `${runtimeDir}/file/below` }), {
     code: 'not_permitted',
-    message: /^The runtime directory '.*below' cannot be used: ENOTDIR/,
+    message: /^Cannot use the runtime directory '.*below': ENOTDIR/,
   })
   machine.remove(other)
   const { leasePath } = await start()
   t.strictSame(list('leases'), [leasePath.split('/').at(-1)], 'the lease of a dead agent is gone')
 })
 
-t.test(
-  'the guard of the agent before is killed, and not waited for beyond five seconds',
-  async t => {
-    const { machine, time, start, put, list } = guarded(t, { guards: {} })
-    const old = machine.add('old guard')
-    put(`guards/${TOKEN}`, `${old} ${START}\n`)
-    const stuck = start()
-    await time.pass(4_999)
-    t.equal(await stateOf(stuck), 'pending')
-    await time.pass(1)
-    t.strictSame([...new Set(machine.signals())], ['SIGKILL group of old guard'])
-    t.not(await stateOf(stuck), 'pending')
-    t.strictSame(list('guards'), [])
-    await (await stuck).close()
+t.test('the previous guard is killed, and awaited for at most five seconds', async t => {
+  const { machine, time, start, put, list } = guarded(t, { guards: {} })
+  const old = machine.add('old guard')
+  put(`guards/${TOKEN}`, `${old} ${START}\n`)
+  const stuck = start()
+  await time.pass(4_999)
+  t.equal(await stateOf(stuck), 'pending')
+  await time.pass(1)
+  t.strictSame([...new Set(machine.signals())], ['SIGKILL group of old guard'])
+  t.not(await stateOf(stuck), 'pending')
+  t.strictSame(list('guards'), [])
+  await (await stuck).close()
 
-    put(`guards/${TOKEN}`, `${old} ${START}\n`)
-    machine.onSignal = () => machine.remove(old)
-    const quick = start()
-    await time.pass(5)
-    t.not(await stateOf(quick), 'pending')
-    t.strictSame(machine.signals(), ['SIGKILL group of old guard'])
-  },
-)
+  put(`guards/${TOKEN}`, `${old} ${START}\n`)
+  machine.onSignal = () => machine.remove(old)
+  const quick = start()
+  await time.pass(5)
+  t.not(await stateOf(quick), 'pending')
+  t.strictSame(machine.signals(), ['SIGKILL group of old guard'])
+})
 
 const SURVIVOR = { kept: { survives: `${TOKEN}\n` } }
 const MARKS = { containers: SURVIVOR, tokens: { [`${TOKEN}.marks`]: '' } }
@@ -270,7 +267,7 @@ async function launching(t: Test) {
   return { ...all, launcher, launch, path, left, gone, signals }
 }
 
-t.test('a program gets another name by bash, where there is one', async t => {
+t.test('argv[0] is set through bash, if there is one', async t => {
   const { machine, launch } = await launching(t)
   let count = 0
   const line = async (argv0: string | undefined, prefix = ''): Promise<string> => {
@@ -289,7 +286,7 @@ t.test('a program gets another name by bash, where there is one', async t => {
   t.equal(await line('name', 'front'), '/bin/sh front /run it')
 })
 
-t.test('a request to end goes to each process once, and a kill stops them all first', async t => {
+t.test('SIGTERM reaches each process once, and SIGKILL is preceded by SIGSTOP', async t => {
   const { machine, launcher, launch, signals } = await launching(t)
   const [one, two] = [await launch('one'), await launch('two')]
   const below = machine.add('below', { parent: one.pid })
@@ -317,29 +314,24 @@ t.test('a request to end goes to each process once, and a kill stops them all fi
   t.strictSame(await signals(), [], 'containers may survive an agent that ends')
 })
 
-t.test(
-  'processes that were asked to end keep their grace period when the first one has ended',
-  async t => {
-    const { machine, launcher, launch, signals } = await launching(t)
-    const { pid, child } = await launch('a')
-    const [, reused, ended] = ['stays', 'reused', 'ended'].map(it =>
-      machine.add(it, { parent: pid }),
-    )
-    launcher.killTree(pid, 'SIGTERM')
-    await signals()
-    machine.set(reused!, { start: '888' })
-    machine.remove(ended!)
-    child.exit(0)
-    t.strictSame(await signals(), [])
-    t.ok(launcher.entrance('a', pid), 'the container still runs')
-    launcher.killTree(pid, 'SIGKILL')
-    await machine.time.pass(10)
-    t.ok((await signals()).includes('SIGKILL stays'))
-    t.equal(launcher.entrance('a', pid), undefined)
-  },
-)
+t.test('signalled processes keep their grace period after the first one has exited', async t => {
+  const { machine, launcher, launch, signals } = await launching(t)
+  const { pid, child } = await launch('a')
+  const [, reused, ended] = ['stays', 'reused', 'ended'].map(it => machine.add(it, { parent: pid }))
+  launcher.killTree(pid, 'SIGTERM')
+  await signals()
+  machine.set(reused!, { start: '888' })
+  machine.remove(ended!)
+  child.exit(0)
+  t.strictSame(await signals(), [])
+  t.ok(launcher.entrance('a', pid), 'the container still runs')
+  launcher.killTree(pid, 'SIGKILL')
+  await machine.time.pass(10)
+  t.ok((await signals()).includes('SIGKILL stays'))
+  t.equal(launcher.entrance('a', pid), undefined)
+})
 
-t.test('a process that has got the number of a container is left alone', async t => {
+t.test("a process that reuses a container's pid is not signalled", async t => {
   const { machine, launcher, launch, signals } = await launching(t)
   const { pid, child } = await launch('a')
   t.match(launcher.entrance('a', pid), { pid, env: marked('a') })
@@ -351,7 +343,7 @@ t.test('a process that has got the number of a container is left alone', async t
   t.strictSame(await signals(), [])
 })
 
-t.test('one search finds what all containers left that ended within a short time', async t => {
+t.test('one sweep finds the leftovers of all containers that exited recently', async t => {
   const { machine, time, launcher, launch, signals } = await launching(t)
   const [one, two, three] = [await launch('one'), await launch('two'), await launch('three')]
   const left = ['one', 'two', 'three'].map(id => machine.add(`of ${id}`, { env: marked(id) }))
@@ -380,7 +372,7 @@ t.test('a launch that fails leaves no records, and its processes belong to nobod
   const { machine, time, launch, gone, signals } = await launching(t)
   const other = await launch('other')
   machine.onSpawn = child => child.fail('EACCES')
-  await t.rejects(launch('a', { survives: true }), /could not be started: EACCES/)
+  await t.rejects(launch('a', { survives: true }), /Failed to start the process: EACCES/)
   await gone('a')
   machine.add('stray', { env: marked('a') })
   other.child.exit(0)
@@ -389,7 +381,7 @@ t.test('a launch that fails leaves no records, and its processes belong to nobod
   t.strictSame(await signals(), ['SIGSTOP stray', 'SIGKILL stray'])
 })
 
-t.test('only the status file of a surviving container tells its end', async t => {
+t.test("only a surviving container's exit status is read from its status file", async t => {
   const { launcher, launch, path, gone } = await launching(t)
   const ended = async (id: string, survives: boolean, how: number | 'SIGTERM', status?: string) => {
     const { child, exited } = await launch(id, survives ? { survives } : {})
@@ -413,7 +405,7 @@ t.test('only the status file of a surviving container tells its end', async t =>
   t.equal(describeWaitStatus(await runs.exited), 'exited with status 3')
 })
 
-t.test('the next agent adopts the containers that it knows, and ends its others', async t => {
+t.test('the next agent adopts known containers, and kills its orphans', async t => {
   const { machine, time, launcher, left, path, list, runtimeDir, gone, signals } =
     await launching(t)
   const [known, silent, unknown] = ['known', 'silent', 'unknown'].map(name => machine.add(name))
@@ -449,7 +441,7 @@ t.test('the next agent adopts the containers that it knows, and ends its others'
   t.equal(await state('known'), 'exited with status 4')
 })
 
-t.test('an agent that ends does not watch adopted containers any more', async t => {
+t.test('shutdown stops watching adopted containers', async t => {
   const { machine, time, launcher, left } = await launching(t)
   left('runs', machine.add('runs'))
   await launcher.recover(new Set(['runs']))

@@ -1,4 +1,4 @@
-// The machine's programs: where they are, and what they can do.
+// Finding the host's executables, and checking their options.
 
 import { chmodSync, writeFileSync } from 'node:fs'
 import t from 'tap'
@@ -17,20 +17,20 @@ t.test('a program that lacks an option is refused, with the package to install',
   writeFileSync(unshare, `#!/bin/sh\ncat <<END\n${BUSYBOX}\nEND\n`)
   chmodSync(unshare, 0o755)
   t.throws(() => findProgram('unshare', '--launcher=linux', [top]), {
-    message: `The program ${unshare}, which '--launcher=linux' needs, has no option '--fork'.`,
+    message: `The executable ${unshare}, which '--launcher=linux' requires, has no option '--fork'.`,
     hint: 'Install util-linux 2.27 or newer.',
   })
   t.equal(programAt('unshare', [top]), undefined)
   t.ok(hasOption(unshare, '--mount-proc'))
   t.notOk(hasOption(unshare, '--mount'), 'a beginning is no option')
   t.throws(() => findProgram('wc', 'x', [top]), {
-    message: "There is no program 'wc', which 'x' needs.",
+    message: "The executable 'wc', which 'x' requires, was not found.",
     hint: 'Install coreutils.',
   })
   t.equal(findProgram('cat', 'x'), programAt('cat'))
 })
 
-t.test('a program that is slow to answer is not refused', async t => {
+t.test('an executable whose --help times out is accepted', async t => {
   const slow = `${t.testdir({})}/unshare`
   writeFileSync(slow, '#!/bin/sh\nexec sleep 60\n')
   chmodSync(slow, 0o755)

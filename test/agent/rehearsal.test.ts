@@ -1,4 +1,4 @@
-// Control groups as machines have them: what no launch could do is refused at the agent's start, and old groups are in nobody's way.
+// The cgroup check at the agent's start, and stale cgroups, on the real kernel.
 
 import { spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs'
@@ -11,7 +11,7 @@ import { groupAt, HIERARCHY, place, skip, skipV2, V2 } from './containers.ts'
 
 const root = `mesos_test_rehearsal_${process.pid}`
 
-t.test('what each launch would fail of is an error of the start', skip, async t => {
+t.test('a problem that would fail every launch fails the start', skip, async t => {
   const tree = CgroupTree.open({ hierarchy: HIERARCHY, root })
   const isolator = (missing: string): Isolator => ({
     name: 'cgroups/mem',
@@ -20,7 +20,7 @@ t.test('what each launch would fail of is an error of the start', skip, async t 
   })
   const start = (missing: string) => rehearse(tree, ['memory'], [isolator(missing)])
   await t.rejects(start('memory.memsw.no_such_file'), {
-    message: /No container can be put into control groups: ENOENT.*memsw/,
+    message: /Failed to put a test container into cgroups: ENOENT.*memsw/,
     hint: /swapaccount=1/,
   })
   await t.rejects(start('memory.no_such_file'), { message: /ENOENT/, hint: /--isolation/ })
@@ -32,7 +32,7 @@ t.test('what each launch would fail of is an error of the start', skip, async t 
   for (const group of tree.roots(['memory'])) rmdirSync(group)
 })
 
-t.test('a group that an earlier container has left is made anew', skip, async t => {
+t.test('a stale cgroup is recreated', skip, async t => {
   const { root, run } = await place(t, 'cgroups/mem')
   const old = `${groupAt('memory', root)}/c1/old`
   mkdirSync(old, { recursive: true })
@@ -44,7 +44,7 @@ t.test('a group that an earlier container has left is made anew', skip, async t 
 const INSIDE = `echo 0 >"$1/cgroup.procs" && shift && exec unshare --cgroup --mount sh -c '
   mount -t cgroup2 none "$1" && shift && "$@"' sh "$@"`
 
-t.test('an agent in a container with control groups v2 clears its own group', skipV2, async t => {
+t.test('an agent in a container with cgroups v2 vacates its own cgroup', skipV2, async t => {
   const [controller] = readFileSync(`${V2}/cgroup.controllers`, 'utf8').trim().split(' ')
   if (!controller) {
     t.pass('no controller is in v2 here', { skip: true })

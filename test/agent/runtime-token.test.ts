@@ -1,4 +1,4 @@
-// The name under which the agents of one work directory keep their containers.
+// The token by which the agents of one work directory identify their containers.
 
 import { cpSync } from 'node:fs'
 import t from 'tap'

@@ -16,7 +16,7 @@ import { collectingLogger } from '../../src/base/log.ts'
 import { flagsOf } from './flags.ts'
 import { PretendedMachine, replace, START, stateOf } from './pretended-machine.ts'
 
-t.test('GPUs are in the order of their places on the bus, or else of their numbers', t => {
+t.test('GPUs are ordered by bus address, or else by minor number', t => {
   const card = (minor: number) => ({ information: `Model: x\nDevice Minor: \t ${minor}\n` })
   const top = t.testdir({
     dev: { nvidia10: '', nvidia2: '', nvidia9: '', nvidiactl: '', nvidia3x: '', xnvidia4: '' },
@@ -98,7 +98,7 @@ t.test('a launch is complete when its standard error is no longer the file of it
   t.end()
 })
 
-t.test("an earlier agent's process is looked at only while it lives", async t => {
+t.test('an adopted process is polled only while it runs', async t => {
   const machine = new PretendedMachine(t)
   const adopted = new AdoptedProcesses()
   const pid = machine.add('task')
@@ -114,13 +114,13 @@ t.test("an earlier agent's process is looked at only while it lives", async t =>
   t.strictSame(machine.time.due, [])
 })
 
-t.test('control groups are not enough for the linux launcher: it needs its programs', t => {
+t.test('the linux launcher is not chosen without its executables', t => {
   const hierarchy = t.testdir({ 'cgroup.controllers': '' })
   const log = collectingLogger()
   const rest = { isolation: isolationOf('process'), runtimeDir: hierarchy, token: 'me', log }
   replace(t, process, 'geteuid', () => 0)
   replace(t, fs, 'existsSync', (path: string) => path.startsWith(hierarchy))
   t.equal(chooseLauncher({ given: undefined, hierarchy, ...rest }), 'posix')
-  t.match(log.records, [{ fields: { why: /^There is no program/ } }])
+  t.match(log.records, [{ fields: { why: /^The executable .* was not found/ } }])
   t.end()
 })

@@ -53,7 +53,7 @@ t.test('a program that cannot be started leaves no files open', async t => {
   t.same(await once(spawnPiped('true', [], { stdio: 'pipe' }), 'close'), [0, null])
 })
 
-t.test('nor does the archive that the program was to unpack', async t => {
+t.test('a failed extraction leaves no files open', async t => {
   const folder = t.testdir({ archive: 'x'.repeat(100_000), to: {} })
   const leave = scarcity(t)
   leave(2)

@@ -1,5 +1,5 @@
-// Limits and statistics of control groups v2, on a machine whose controllers are all there. Machines that also have v1 usually have the
-// controllers in v1; `npm run machine -- agent/unified` runs these tests in a virtual machine with v2 only.
+// Limits and statistics with all controllers in cgroups v2. On a host with v1, `npm run machine --
+// cgroups-v2` runs these tests in a virtual machine.
 
 import { readFileSync } from 'node:fs'
 import t from 'tap'
@@ -20,7 +20,7 @@ const MB = 2 ** 20
 const skipV1 = isUnified
   ? skip
   : {
-      skip: 'the controllers are not in control groups of v2 here: npm run machine -- agent/unified',
+      skip: 'the controllers are not in cgroups v2 here: npm run machine -- cgroups-v2',
     }
 
 async function cpuSeconds(processes: Place['processes'], id: string): Promise<number> {
@@ -31,34 +31,30 @@ async function cpuSeconds(processes: Place['processes'], id: string): Promise<nu
   return user! + system!
 }
 
-t.test(
-  'a container that requests three times as much processor gets three times as much',
-  skipV1,
-  async t => {
-    const { processes, spec } = await place(t, 'cgroups/cpu')
-    const spin = (cpus: number) =>
-      processes.launch(
-        spec('exec taskset -c 0 sh -c "while :; do :; done"', { resources: { cpus, memMb: 64 } }),
-      )
-    const [small, large] = [await spin(0.5), await spin(1.5)]
-    const used = () => Promise.all(['c1', 'c2'].map(id => cpuSeconds(processes, id)))
-    await until(async () => (await used()).every(seconds => seconds > 0.1), 'both spin')
-    const before = await used()
-    await new Promise(resolve => setTimeout(resolve, 3_000))
-    const [a, b] = (await used()).map((seconds, index) => seconds - before[index]!) as [
-      number,
-      number,
-    ]
-    t.comment(`${a.toFixed(2)} s and ${b.toFixed(2)} s`)
-    t.ok(b / a > 2.4 && b / a < 3.6)
-    for (const { pid, exited } of [small, large]) {
-      processes.killTree(pid, 'SIGKILL')
-      await exited
-    }
-  },
-)
+t.test('CPU time is shared in proportion to the requests', skipV1, async t => {
+  const { processes, spec } = await place(t, 'cgroups/cpu')
+  const spin = (cpus: number) =>
+    processes.launch(
+      spec('exec taskset -c 0 sh -c "while :; do :; done"', { resources: { cpus, memMb: 64 } }),
+    )
+  const [small, large] = [await spin(0.5), await spin(1.5)]
+  const used = () => Promise.all(['c1', 'c2'].map(id => cpuSeconds(processes, id)))
+  await until(async () => (await used()).every(seconds => seconds > 0.1), 'both spin')
+  const before = await used()
+  await new Promise(resolve => setTimeout(resolve, 3_000))
+  const [a, b] = (await used()).map((seconds, index) => seconds - before[index]!) as [
+    number,
+    number,
+  ]
+  t.comment(`${a.toFixed(2)} s and ${b.toFixed(2)} s`)
+  t.ok(b / a > 2.4 && b / a < 3.6)
+  for (const { pid, exited } of [small, large]) {
+    processes.killTree(pid, 'SIGKILL')
+    await exited
+  }
+})
 
-t.test('what a container uses is reported', skipV1, async t => {
+t.test("a container's usage is reported", skipV1, async t => {
   const isolation = 'cgroups/blkio,cgroups/cpu,cgroups/cpuset,cgroups/mem,cgroups/pids'
   const { processes, spec, root, text } = await place(t, isolation, '--cgroups_enable_cfs')
   const script = `dd if=/dev/zero of=file bs=1M count=8 oflag=direct

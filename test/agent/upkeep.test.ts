@@ -1,4 +1,4 @@
-// An agent's own files that cleaners removed are there again before the next launch.
+// The agent restores its own files if a cleanup tool has deleted them.
 
 import {
   existsSync,
@@ -20,7 +20,7 @@ import { VirtualClock } from '../../src/sim/virtual-clock.ts'
 
 const [OURS, THEIRS] = ['a'.repeat(24), 'b'.repeat(24)]
 
-t.test('what belongs to the agent is made again, and nothing else', async t => {
+t.test("only the agent's own files are restored", async t => {
   const directory = t.testdir({
     boot_id: 'boot',
     containers: { c1: { pid: '1' } },
@@ -80,7 +80,7 @@ t.test('files are touched, so that they never look old', async t => {
   t.equal(mtimeMs, 1_000, 'old checkpoints are found by the times of directories')
 })
 
-t.test('what cannot be made again at once is made later', async t => {
+t.test('a failed restore is retried later', async t => {
   const directory = t.testdir({ leases: { [`${OURS}.1`]: 'lease' } })
   const clock = new VirtualClock()
   const isOurs = (path: string): boolean => isLasting(path, OURS)
@@ -96,7 +96,7 @@ t.test('what cannot be made again at once is made later', async t => {
   t.equal(readFileSync(`${directory}/leases/${OURS}.1`, 'utf8'), 'lease')
 })
 
-t.test('links are made again, and large files of others are not', t => {
+t.test('links are restored, large foreign files are not', t => {
   const directory = t.testdir({ large: 'x'.repeat(64 * 1024 + 1), most: 'x'.repeat(64 * 1024) })
   symlinkSync('most', `${directory}/link`)
   symlinkSync('/no/such', `${directory}/nowhere`)

@@ -42,16 +42,16 @@ t.test('under the linux launcher a task runs under its account', skip, async t =
   for (const name of ['', 'file', 'stdout', 'stderr', 'made', 'made/deep', 'seen']) {
     t.equal(statSync(`${top}/box/${name}`).uid, NOBODY, name)
   }
-  await t.rejects(run('true', { user: 'no-such-user' }), /there is no account 'no-such-user'/)
-  await t.rejects(run('true', { user: '-u' }), /there is no account '-u'/)
+  await t.rejects(run('true', { user: 'no-such-user' }), /the user 'no-such-user' does not exist/)
+  await t.rejects(run('true', { user: '-u' }), /the user '-u' does not exist/)
   writeFileSync(`${top}/another's`, '')
   rmSync(`${top}/box/stdout`)
   linkSync(`${top}/another's`, `${top}/box/stdout`)
-  await t.rejects(run('true', { user: 'nobody' }), /has other names/)
+  await t.rejects(run('true', { user: 'nobody' }), /more than one hard link/)
   t.equal(statSync(`${top}/another's`).uid, process.getuid!())
 })
 
-t.test('under the posix launcher as well', skip, async t => {
+t.test('under the posix launcher a task runs under its account', skip, async t => {
   const top = t.testdir({ box: {} })
   const processes = await containerizer(`${top}/run`)
   t.teardown(() => processes.close())
@@ -88,10 +88,10 @@ t.test('an account is looked up again after a while', async t => {
   t.equal(accounts.find('root'), root)
   nowMs += 61_000
   t.not(accounts.find('root'), root)
-  await t.rejects(accounts.find('no such'), /there is no account 'no such' on this machine$/)
+  await t.rejects(accounts.find('no such'), /the user 'no such' does not exist on this host$/)
 })
 
-t.test('which account a command runs under', async t => {
+t.test("a command's user is chosen by precedence", async t => {
   const framework = { ...AWARE, user: 'ops' }
   const root = { user: 'root', switchUser: true }
   t.equal(otherUser(undefined, framework, root), 'ops')

@@ -145,56 +145,60 @@ t.test('one du measures many sandboxes', async t => {
   t.ok(sizes.get(`${top}/one`)! >= 20_000)
 })
 
-t.test('a real container that listens elsewhere or writes too much is ended', skip, async t => {
-  const [port = 0, other = 0] = await freePorts(2)
-  const { run, top, processes, spec } = await place(
-    t,
-    'network/ports,disk/du',
-    '--enforce_container_ports',
-    '--container_ports_watch_interval=200ms',
-    '--enforce_container_disk_quota',
-    '--container_disk_watch_interval=200ms',
-  )
-  writeFileSync(
-    `${top}/listen.cjs`,
-    "require('node:net').createServer().listen(Number(process.argv[2]), '127.0.0.1')",
-  )
-  mkdirSync(`${top}/other`)
-  const resources = { cpus: 0.5, memMb: 64, diskMb: 2, ports: [{ begin: port, end: port }] }
-  const listen = (at: number) => `exec ${process.execPath} ${top}/listen.cjs ${at}`
-  const good = await processes.launch({
-    ...spec(listen(port), { resources, cwd: `${top}/other` }),
-    containerId: 'good',
-  })
-  const ended = await run(listen(other), { resources })
-  const offeredPort = 31_000 + (process.pid % 1_000)
-  const offered = await place(
-    t,
-    'network/ports',
-    '--enforce_container_ports',
-    '--container_ports_watch_interval=200ms',
-    '--check_agent_port_range_only',
-  )
-  const elsewhere = await offered.processes.launch(offered.spec(listen(other)))
-  const inside = await offered.run(listen(offeredPort))
-  t.match(inside.limitation, {
-    message: `Container is listening on unallocated port(s): ${offeredPort}`,
-  })
-  t.equal(elsewhere.limitation?.(), undefined, "what the agent does not offer is nobody's")
-  offered.processes.killTree(elsewhere.pid, 'SIGKILL')
-  await elsewhere.exited
-  t.equal(ended.how, 'terminated with signal Killed')
-  t.match(ended.limitation, {
-    reason: 'REASON_CONTAINER_LIMITATION',
-    message: `Container is listening on unallocated port(s): ${other}`,
-  })
-  const big = await run('head -c 4000000 /dev/zero >big; sleep 1000', { resources })
-  t.match(big.limitation, {
-    reason: 'REASON_CONTAINER_LIMITATION_DISK',
-    message: /^Disk usage \(4MB\) exceeds quota \(2MB\)$/,
-  })
-  t.ok((await usageOf(processes, 'good'))?.disk_used_bytes)
-  t.equal((await usageOf(processes, 'good'))?.disk_limit_bytes, 2 * 2 ** 20)
-  processes.killTree(good.pid, 'SIGKILL')
-  await good.exited
-})
+t.test(
+  'a real container that listens on a foreign port or exceeds its disk quota is killed',
+  skip,
+  async t => {
+    const [port = 0, other = 0] = await freePorts(2)
+    const { run, top, processes, spec } = await place(
+      t,
+      'network/ports,disk/du',
+      '--enforce_container_ports',
+      '--container_ports_watch_interval=200ms',
+      '--enforce_container_disk_quota',
+      '--container_disk_watch_interval=200ms',
+    )
+    writeFileSync(
+      `${top}/listen.cjs`,
+      "require('node:net').createServer().listen(Number(process.argv[2]), '127.0.0.1')",
+    )
+    mkdirSync(`${top}/other`)
+    const resources = { cpus: 0.5, memMb: 64, diskMb: 2, ports: [{ begin: port, end: port }] }
+    const listen = (at: number) => `exec ${process.execPath} ${top}/listen.cjs ${at}`
+    const good = await processes.launch({
+      ...spec(listen(port), { resources, cwd: `${top}/other` }),
+      containerId: 'good',
+    })
+    const ended = await run(listen(other), { resources })
+    const offeredPort = 31_000 + (process.pid % 1_000)
+    const offered = await place(
+      t,
+      'network/ports',
+      '--enforce_container_ports',
+      '--container_ports_watch_interval=200ms',
+      '--check_agent_port_range_only',
+    )
+    const elsewhere = await offered.processes.launch(offered.spec(listen(other)))
+    const inside = await offered.run(listen(offeredPort))
+    t.match(inside.limitation, {
+      message: `Container is listening on unallocated port(s): ${offeredPort}`,
+    })
+    t.equal(elsewhere.limitation?.(), undefined, "what the agent does not offer is nobody's")
+    offered.processes.killTree(elsewhere.pid, 'SIGKILL')
+    await elsewhere.exited
+    t.equal(ended.how, 'terminated with signal Killed')
+    t.match(ended.limitation, {
+      reason: 'REASON_CONTAINER_LIMITATION',
+      message: `Container is listening on unallocated port(s): ${other}`,
+    })
+    const big = await run('head -c 4000000 /dev/zero >big; sleep 1000', { resources })
+    t.match(big.limitation, {
+      reason: 'REASON_CONTAINER_LIMITATION_DISK',
+      message: /^Disk usage \(4MB\) exceeds quota \(2MB\)$/,
+    })
+    t.ok((await usageOf(processes, 'good'))?.disk_used_bytes)
+    t.equal((await usageOf(processes, 'good'))?.disk_limit_bytes, 2 * 2 ** 20)
+    processes.killTree(good.pid, 'SIGKILL')
+    await good.exited
+  },
+)

@@ -1,4 +1,4 @@
-// Isolators that look at all containers again and again: how much of the disk they take, and on which ports they listen.
+// Isolators that poll all containers: disk usage and listening ports.
 
 import t from 'tap'
 import { diskIsolator } from '../../src/agent/containers/isolators/disk-du.ts'
@@ -56,7 +56,7 @@ const tooLarge = (used: number, quota: number) => ({
   resources: [{ name: 'disk', type: 'SCALAR', scalar: { value: used } }],
 })
 
-t.test('a sandbox is held to the disk that was requested, and no further', async t => {
+t.test('a sandbox is limited to the requested disk', async t => {
   const { world, sizes, isolator, usage, log, asked } = disk()
   begin(isolator, 'c', { resources: { ...AMOUNTS, diskMb: 10 } })
   begin(isolator, 'free', { sandbox: '/free' })
@@ -85,7 +85,7 @@ t.test('a sandbox is held to the disk that was requested, and no further', async
 
   sizes.set('broken', 1)
   await world.advance(1_000)
-  t.strictSame(log.messages('warn'), ['sandboxes could not be measured'])
+  t.strictSame(log.messages('warn'), ['failed to measure the disk usage of sandboxes'])
   t.match(usage('c'), { disk_used_bytes: 11 * MB }, 'the last size that is known')
   sizes.clear()
   await world.advance(1_000)
@@ -99,7 +99,7 @@ t.test('a sandbox is held to the disk that was requested, and no further', async
   t.equal(asked.length, 1)
 })
 
-t.test('a volume has its own bound, unless it is a whole disk', async t => {
+t.test('a volume has its own quota, unless it is a whole disk', async t => {
   const { world, sizes, isolator, asked } = disk()
   const whole = { ...VOLUME, path: '/disk', isWholeDisk: true }
   const other = { ...VOLUME, path: '/volumes/w' }
@@ -118,7 +118,7 @@ t.test('a volume has its own bound, unless it is a whole disk', async t => {
   t.strictSame(isolator.limitation!('c'), tooLarge(12, 10))
 })
 
-t.test('sandboxes of containers inside of another one count as its own, too', async t => {
+t.test('the sandboxes of nested containers count towards their parent', async t => {
   const { world, sizes, isolator, usage } = disk(false)
   for (const [id, mb] of [
     ['a..b..c', 4],
@@ -142,7 +142,7 @@ t.test('sandboxes of containers inside of another one count as its own, too', as
   t.equal(isolator.limitation!('a'), undefined, 'the agent only measures')
 })
 
-t.test('many sandboxes are measured in portions', async t => {
+t.test('many sandboxes are measured in batches', async t => {
   const { world, isolator, asked } = disk()
   for (let i = 0; i < 1_001; i++) begin(isolator, `c${i}`, { sandbox: `/${i}` })
   await world.advance(1_000)
@@ -213,7 +213,7 @@ t.test('a container may listen on its own ports only', async t => {
   t.equal(await found(), undefined, 'nobody looks at a container that has ended')
   state.isBroken = true
   await world.advance(1_000)
-  t.strictSame(log.messages('warn'), ['the ports of containers could not be looked at'])
+  t.strictSame(log.messages('warn'), ['failed to check the ports of containers'])
   state.isBroken = false
   void isolator.cleanup!('d')
   begin(isolator, 'd', { resources: { ...AMOUNTS, ports: [range(80)] } })
@@ -228,7 +228,7 @@ t.test('a container may listen on its own ports only', async t => {
   t.strictSame(asked, [])
 })
 
-t.test('only some ports may be looked at, or none enforced', async t => {
+t.test('port checks can be restricted to a range, or only logged', async t => {
   const some = ports({ checked: [range(80, 89)] })
   const lenient = ports({ enforces: false })
   for (const { isolator, sockets } of [some, lenient]) {

@@ -1,5 +1,5 @@
-// Processes that outlive an agent must not be in the control group of the agent's service. These tests need no systemd: the group that they
-// make is as good as a service's.
+// Processes that outlive an agent must leave the cgroup of its systemd service. A plain cgroup
+// stands in for the service.
 
 import { execFileSync } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
@@ -17,7 +17,7 @@ const V1_MOUNTS = `30 24 0:26 / /sys/fs/cgroup ro,nosuid - tmpfs tmpfs ro
 const V2_MOUNT = '33 30 0:29 / /sys/fs/cgroup/unified rw,nosuid shared:13 - cgroup2 cgroup2 rw\n'
 const SERVICE = '/system.slice/mesos-agent.service'
 
-t.test('the groups by which systemd follows a service', async t => {
+t.test('the cgroups in which systemd tracks a service are found', async t => {
   const v1 = { version: 1, group: SERVICE, mount: '/sys/fs/cgroup/systemd' }
   const v2 = { version: 2, group: SERVICE, mount: '/sys/fs/cgroup/unified' }
   const own = `4:memory:${SERVICE}\n1:name=systemd:${SERVICE}\n`
@@ -84,13 +84,13 @@ t.test("only the agent and its cgroup shell are in its service's cgroup", skipHe
   await exited
 })
 
-t.test('an agent that is not to look for systemd stays in the group', skipHere, async t => {
+t.test('with --no-systemd_enable_support nothing leaves the cgroup', skipHere, async t => {
   becomeService(t)
   const wanted = { isWanted: false, root: `mesos_test_${process.pid}`, log: silentLogger }
   t.strictSame(wayOut(wanted), [])
 })
 
-t.test('the guard leaves its group for the next one above that takes it', async t => {
+t.test('the guard moves to the nearest ancestor cgroup that accepts it', async t => {
   // Writing to a directory fails, as writing to a group does that hands down controllers.
   const top = t.testdir({
     'cgroup.procs': '',

@@ -1,7 +1,7 @@
 // A system-call trace shows that the agent's own threads never access the cgroup file system.
 
 import { spawn, spawnSync } from 'node:child_process'
-import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readdirSync, readFileSync } from 'node:fs'
 import { resolve } from 'node:path'
 import t from 'tap'
 import { freePorts } from '../../bench/ports.ts'
@@ -52,6 +52,7 @@ const IN_EXECUTOR = {
 t.test('the agent leaves all cgroup access to child processes', { skip }, async t => {
   const cluster = realCluster(t)
   await cluster.startMaster()
+  mkdirSync(`${cluster.dir}/agent`)
   const [port = 0] = await freePorts(1)
   const startAgent = (name: string) => {
     const file = `${cluster.dir}/${name}.trace`

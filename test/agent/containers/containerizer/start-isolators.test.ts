@@ -109,7 +109,10 @@ t.test('startup fails if the host cannot support an isolator', async t => {
     '--effective_capabilities={"capabilities":["KILL"]}',
     '--bounding_capabilities={"capabilities":["CHOWN"]}',
   ]
-  await t.rejects(start(tree, 'linux/capabilities', ...wrong), /has KILL, which --bounding/)
+  await t.rejects(
+    start(tree, 'linux/capabilities', ...wrong),
+    /contains KILL, which is not in --bounding/,
+  )
 })
 
 t.test('applies the cgroup flags', async t => {

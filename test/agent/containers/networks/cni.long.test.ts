@@ -294,7 +294,7 @@ t.test('a launch fails with the reason if a network cannot be set up', skip, asy
   await t.rejects(launch('silent'), { message: /'silent' returned no valid result/ })
   p.networks.bridge('endless', { type: 'endless' })
   p.networks.plugin('endless', '[ $CNI_COMMAND = DEL ] || exec yes')
-  await t.rejects(launch('endless'), { message: /it said too much/ })
+  await t.rejects(launch('endless'), { message: /printed too much output/ })
   p.networks.bridge('nowhere', { type: 'nowhere' })
   await t.rejects(launch('nowhere'), { message: /CNI plugin 'nowhere' not found/ })
   rmSync(`${p.top}/networks/nowhere.conflist`)

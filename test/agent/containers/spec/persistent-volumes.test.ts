@@ -65,7 +65,10 @@ t.test('data is stored by disk, role and id, and is deleted with its volume', as
   t.ok(existsSync(`${top}/more/disk`))
   writeFileSync(`${top}/file`, '')
   const file = resource('x', 'a', { type: 'PATH', path: { root: 'file' } })
-  t.throws(() => volumes.prepare([file]), /'.*file' of kind PATH .* cannot be used: it is no dir/)
+  t.throws(
+    () => volumes.prepare([file]),
+    /'.*file' of kind PATH .* cannot be used: it is not a dir/,
+  )
   const all = [resource('v1'), resource('v1', 'eng'), resource('v1', 'eng', path)]
   const paths = all.map(each => volumePath(top, each))
   t.strictSame(paths, [
@@ -130,10 +133,7 @@ for (const launcher of ['linux', 'posix'] as const) {
     t.notOk(existsSync(`${top}/first`))
     t.equal(readFileSync(`${data}/file`, 'utf8'), 'xx\n', 'and stays when the sandbox goes')
     rmSync(data, { recursive: true })
-    await t.rejects(
-      start('third', ':', { volumes: [seen(data)] }),
-      /is gone: there is no directory/,
-    )
+    await t.rejects(start('third', ':', { volumes: [seen(data)] }), /is missing: the directory/)
   })
 }
 

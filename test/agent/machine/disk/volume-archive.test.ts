@@ -49,7 +49,7 @@ t.test('an incomplete archive leaves the volume empty', async t => {
     yield archive
     throw new Error('reset')
   }
-  await t.rejects(restore(broken()), /broke off: reset/)
+  await t.rejects(restore(broken()), /was interrupted: reset/)
   t.same([readdirSync(path), readdirSync(`${top}/volumes/staging`)], [[], []])
 })
 
@@ -98,7 +98,7 @@ t.test('a restore that stalls fails', async t => {
   const { source, path } = setUp(t)
   const stalled = new PassThrough()
   stalled.write(sh(source, 'tar -c .').subarray(0, 512))
-  await t.rejects(extractArchive(path, stalled, 20), /no data came for 20ms/)
+  await t.rejects(extractArchive(path, stalled, 20), /no data was received for 20ms/)
 })
 
 t.test('a restore creates no setuid programs and no devices', async t => {
