@@ -14,12 +14,12 @@ export async function addVolumes(
   containerId: string,
   volumes: readonly PersistentVolume[],
   container: RunningContainer | undefined,
-  { entering, uses }: { readonly entering: ContainerExec; readonly uses: VolumeUse },
+  { exec, uses }: { readonly exec: ContainerExec; readonly uses: VolumeUse },
 ): Promise<void> {
   const plan = container?.plan
   if (!plan || plan.root || !plan.namespaces.has('mount')) {
     return uses.add(containerId, volumes, plan?.root ? undefined : container?.cwd, plan?.owner)
   }
   uses.use(containerId, volumes, plan.owner)
-  await entering.mount(containerId, persistentMounts({ volumes }, machinePaths))
+  await exec.mount(containerId, persistentMounts({ volumes }, machinePaths))
 }

@@ -140,7 +140,7 @@ function untar(destination: Destination, archive: Readable): Promise<void> {
     tar: TAR,
     entries,
     limits,
-    what: 'the archive',
+    subject: 'the archive',
   })
 }
 

@@ -38,7 +38,7 @@ export async function download(
 ): Promise<number> {
   const { source, checksum } = item
   const hash = checksum && createHash(checksum.algorithm)
-  const pace = new StallTimer({ stallMs, minBytes: 1 }, stop)
+  const stallTimer = new StallTimer({ stallMs, minBytes: 1 }, stop)
   let bytes = 0
   const counted = async function* (chunks: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
     for await (const chunk of chunks) {
@@ -52,8 +52,8 @@ export async function download(
   try {
     const chunks =
       'path' in source
-        ? pace.read(readLocalFile(source.path, account, pace.signal))
-        : readUrl(source.url, { web, pace, isChecked: checksum !== undefined })
+        ? stallTimer.read(readLocalFile(source.path, account, stallTimer.signal))
+        : readUrl(source.url, { web, stallTimer, hasChecksum: checksum !== undefined })
     await pipeline(chunks, counted, createWriteStream(path, { flags: 'wx', mode: 0o600 }))
   } catch (error) {
     if (stop.aborted) throw new UserError('unavailable', 'The fetch was cancelled.')
@@ -62,7 +62,7 @@ export async function download(
       cause: error,
     })
   } finally {
-    pace.end()
+    stallTimer.end()
   }
   // Other users may not be allowed to read the source, so only the task's user may read the copy.
   if (account) await chown(path, account.uid, account.gid)

@@ -163,15 +163,15 @@ export class LayerEntries {
 
   #other(path: string, header: TarHeader): TarHeader | undefined {
     const type = header.type as Exclude<EntryType, 'directory'>
-    const kept = { ...header, name: path, xattrs: allowed(header.xattrs) }
-    if (type === 'link') return this.#hardLink(path, kept)
+    const accepted = { ...header, name: path, xattrs: allowed(header.xattrs) }
+    if (type === 'link') return this.#hardLink(path, accepted)
     if (type === 'device') this.devices++
     this.#replace(path, type)
     if (type === 'symlink') {
       if (header.linkName === '') throw unsafe(header.name, 'is a symlink with an empty target')
       this.#links.set(path, header.linkName)
     }
-    return type === 'device' ? undefined : kept
+    return type === 'device' ? undefined : accepted
   }
 
   #hardLink(path: string, header: TarHeader): TarHeader | undefined {

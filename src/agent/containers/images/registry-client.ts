@@ -40,30 +40,35 @@ export class RegistryClient {
   /** Reads a path below the image's repository into memory. */
   async read(path: string, accept: string, maxBytes: number): Promise<Buffer> {
     const subject = this.#describe(path)
-    const pace = new StallTimer(this.#o.limits, this.#o.stop)
+    const stallTimer = new StallTimer(this.#o.limits, this.#o.stop)
     try {
-      return await readAll(await this.#get(path, pace, { accept }), pace, maxBytes, subject)
+      return await readAll(
+        await this.#get(path, stallTimer, { accept }),
+        stallTimer,
+        maxBytes,
+        subject,
+      )
     } catch (error) {
       throw this.#toUserError(subject, error)
     } finally {
-      pace.end()
+      stallTimer.end()
     }
   }
 
   /** Streams a path below the image's repository. The stream fails at its end if the content does not have the digest. */
   async stream(path: string, digest: string, maxBytes: number): Promise<Readable> {
     const subject = this.#describe(path)
-    const pace = new StallTimer(this.#o.limits, this.#o.stop)
+    const stallTimer = new StallTimer(this.#o.limits, this.#o.stop)
     const retry = (headers: OutgoingHttpHeaders): Promise<HttpResponse> =>
-      this.#get(path, pace, headers)
+      this.#get(path, stallTimer, headers)
     const reason = (error: unknown): UserError => this.#toUserError(subject, error)
     const first = await retry({}).catch((error: unknown) => {
-      pace.end()
+      stallTimer.end()
       throw reason(error)
     })
     const checked = async function* (): AsyncGenerator<Buffer> {
       const hash = createHash('sha256')
-      const body = resumableBody({ first, pace, again: retry, isChecked: true })
+      const body = resumableBody({ first, stallTimer, retry, hasChecksum: true })
       try {
         for await (const chunk of bounded(body, maxBytes, subject)) {
           hash.update(chunk)
@@ -76,7 +81,7 @@ export class RegistryClient {
       throw new UserError('data_damaged', `${subject} does not match its digest`)
     }
     // If the reader stops early, the request ends too.
-    return Readable.from(checked(), { objectMode: false }).once('close', () => pace.end())
+    return Readable.from(checked(), { objectMode: false }).once('close', () => stallTimer.end())
   }
 
   #describe(path: string): string {
@@ -92,15 +97,19 @@ export class RegistryClient {
     return new UserError('unavailable', `failed to download ${subject}: ${why}`, { cause: error })
   }
 
-  async #get(path: string, pace: StallTimer, headers: OutgoingHttpHeaders): Promise<HttpResponse> {
+  async #get(
+    path: string,
+    stallTimer: StallTimer,
+    headers: OutgoingHttpHeaders,
+  ): Promise<HttpResponse> {
     const { base, repository } = this.#o.remote
     const url = new URL(`${base}/v2/${repository}/${path}`)
-    let response = await this.#request(url, pace, headers, this.#authorization)
+    let response = await this.#request(url, stallTimer, headers, this.#authorization)
     if (response.status === 401) {
       response.body.destroy()
       const challenges = parseChallenges(response.headers['www-authenticate'] ?? '')
-      this.#authorization = await this.#authorize(challenges, pace)
-      response = await this.#request(url, pace, headers, this.#authorization)
+      this.#authorization = await this.#authorize(challenges, stallTimer)
+      response = await this.#request(url, stallTimer, headers, this.#authorization)
     }
     const { status, text } = response
     // 206 and 416 are responses to a range request, which resumes a download.
@@ -118,13 +127,13 @@ export class RegistryClient {
 
   #request(
     url: URL,
-    pace: StallTimer,
+    stallTimer: StallTimer,
     headers: OutgoingHttpHeaders,
     authorization: string | undefined,
   ): Promise<HttpResponse> {
     const { web, remote } = this.#o
     const check = (next: URL): void => this.#checkSafe(next)
-    return web.get(url, { pace, headers, authorization, registry: remote.host, check })
+    return web.get(url, { stallTimer, headers, authorization, registry: remote.host, check })
   }
 
   #checkSafe(url: URL): void {
@@ -137,7 +146,7 @@ export class RegistryClient {
   }
 
   /** The `Authorization` header that answers the registry's challenges. */
-  async #authorize(challenges: readonly Challenge[], pace: StallTimer): Promise<string> {
+  async #authorize(challenges: readonly Challenge[], stallTimer: StallTimer): Promise<string> {
     const { remote, credentials } = this.#o
     const bearer = challenges.find(({ scheme }) => scheme === 'bearer')
     if (!bearer) {
@@ -163,7 +172,7 @@ export class RegistryClient {
     if (service !== undefined) url.searchParams.set('service', service)
     url.searchParams.set('scope', scope)
     const basic = credentials === undefined ? undefined : `Basic ${credentials}`
-    const response = await this.#request(url, pace, { accept: 'application/json' }, basic)
+    const response = await this.#request(url, stallTimer, { accept: 'application/json' }, basic)
     if (response.status !== 200) {
       response.body.destroy()
       const { text } = response
@@ -172,7 +181,7 @@ export class RegistryClient {
         `failed to get a token from '${url.host}': HTTP ${text}`,
       )
     }
-    const bytes = await readAll(response, pace, MAX_TOKEN, `the token of '${url.host}'`)
+    const bytes = await readAll(response, stallTimer, MAX_TOKEN, `the token of '${url.host}'`)
     return `Bearer ${tokenIn(jsonOf(bytes, `the token of '${url.host}'`))}`
   }
 }
@@ -187,12 +196,12 @@ function jsonOf(bytes: Buffer, subject: string): unknown {
 
 async function readAll(
   { body }: HttpResponse,
-  pace: StallTimer,
+  stallTimer: StallTimer,
   maxBytes: number,
   subject: string,
 ): Promise<Buffer> {
   const parts: Buffer[] = []
-  for await (const chunk of bounded(pace.read(body), maxBytes, subject)) parts.push(chunk)
+  for await (const chunk of bounded(stallTimer.read(body), maxBytes, subject)) parts.push(chunk)
   return Buffer.concat(parts)
 }
 

@@ -46,7 +46,7 @@ export async function unpackLayer(
     entries,
     limits,
     seen: bytes => void hash.update(bytes),
-    what: 'a layer',
+    subject: 'a layer',
   })
   const { marks, devices } = entries
   return { digest: `sha256:${hash.digest('hex')}`, marks, devices }
@@ -67,12 +67,12 @@ export interface UnpackOptions {
   readonly entries: Entries
   readonly limits: LayerLimits
   readonly seen?: (bytes: Buffer) => void
-  readonly what: string
+  readonly subject: string
 }
 
 /** Unpacks the safe entries of an archive, which may be compressed. Rejects with a `UserError`. tar(1) has ended in both cases. */
 export async function unpack(archive: Readable, unpacking: UnpackOptions): Promise<void> {
-  const { start, entries, limits, seen = () => {}, what } = unpacking
+  const { start, entries, limits, seen = () => {}, subject } = unpacking
   const [program, ...args] = unpacking.tar
   const child = startFor(archive, () => start(program, args))
   const stderr = collectStderr(child)
@@ -80,7 +80,7 @@ export async function unpack(archive: Readable, unpacking: UnpackOptions): Promi
   ended.catch(() => {})
   let reader: ByteReader | undefined
   try {
-    reader = new ByteReader(await decompressed(archive, start, what), seen)
+    reader = new ByteReader(await decompressed(archive, start, subject), seen)
     await pump(reader, entries, child.stdin!)
     child.stdin!.end(END_OF_ARCHIVE)
     const [code] = await ended
@@ -91,7 +91,7 @@ export async function unpack(archive: Readable, unpacking: UnpackOptions): Promi
     // Wait until tar(1) writes no more.
     await ended.catch(() => {})
     if (error instanceof UserError) throw error
-    const why = `${what} could not be unpacked: ${messageOf(error)}`
+    const why = `${subject} could not be unpacked: ${messageOf(error)}`
     throw new UserError('invalid_value', stderr() === '' ? why : `${why} (${stderr()})`, {
       cause: error,
     })

@@ -20,7 +20,7 @@ const RETRY_STATUSES: ReadonlySet<number> = new Set([408, 429, 500, 502, 503, 50
 const RETRY_ERRORS: ReadonlySet<string> = new Set(['ECONNRESET', 'EPIPE', 'ETIMEDOUT', 'EAI_AGAIN'])
 
 export interface GetOptions {
-  readonly pace: StallTimer
+  readonly stallTimer: StallTimer
   readonly headers?: OutgoingHttpHeaders
   /**
    * The `Authorization` header. It is sent only to the URL's own host, not to other hosts after a redirect. A user and password in the URL
@@ -72,7 +72,7 @@ export class WebClient {
 
   /** Sends a GET request. Resolves with the final response after redirects and retries, whatever its status. Rejects if there is no response. */
   async get(url: URL, options: GetOptions): Promise<HttpResponse> {
-    const { pace } = options
+    const { stallTimer } = options
     for (let retries = 0; ; retries++) {
       let response: HttpResponse | undefined
       let failure: unknown
@@ -85,12 +85,12 @@ export class WebClient {
       }
       const retryAfterMs = response && retryAfter(response.headers['retry-after'])
       const pauseMs = retryAfterMs ?? FIRST_RETRY_MS * 2 ** retries
-      if (retries === MAX_RETRIES || pauseMs >= pace.leftMs) {
+      if (retries === MAX_RETRIES || pauseMs >= stallTimer.leftMs) {
         if (response) return response
         throw failure
       }
       response?.body.destroy()
-      await pace.during(after(pauseMs, undefined, { signal: pace.signal }))
+      await stallTimer.during(after(pauseMs, undefined, { signal: stallTimer.signal }))
     }
   }
 
@@ -112,10 +112,10 @@ export class WebClient {
 
   async #request(
     url: URL,
-    { pace, headers, registry }: GetOptions,
+    { stallTimer, headers, registry }: GetOptions,
     authorization: string | undefined,
   ): Promise<HttpResponse> {
-    const body = await pace.during(
+    const body = await stallTimer.during(
       sendRequest({
         url,
         headers: {
@@ -128,7 +128,7 @@ export class WebClient {
         },
         proxy: this.proxyFor(url),
         trust: () => this.trust(registry),
-        signal: pace.signal,
+        signal: stallTimer.signal,
       }),
     )
     const { statusCode: status = 0, statusMessage: reason = '', headers: heads } = body

@@ -10,7 +10,7 @@ import { bytesOf, hostOf, portOf } from './url-parts.ts'
 /** The path is relative to the directory in which the login begins, as curl has it; `ftp://host//path` begins at the root. */
 export async function* readFtp(
   url: URL,
-  { web, pace }: { readonly web: WebClient; readonly pace: StallTimer },
+  { web, stallTimer }: { readonly web: WebClient; readonly stallTimer: StallTimer },
 ): AsyncGenerator<Buffer> {
   const proxy = web.proxyFor(url)
   if (proxy) {
@@ -28,10 +28,10 @@ export async function* readFtp(
   const isSecure = url.protocol === 'ftps:'
   const client = new Client(0)
   const close = (): void => client.close()
-  pace.signal.addEventListener('abort', close)
+  stallTimer.signal.addEventListener('abort', close)
   try {
     const host = hostOf(url)
-    await pace.during(
+    await stallTimer.during(
       client.access({
         host,
         port: portOf(url),
@@ -45,11 +45,11 @@ export async function* readFtp(
     const file = new PassThrough()
     const arrived = client.downloadTo(file, path)
     arrived.catch(() => {})
-    yield* pace.read(file)
+    yield* stallTimer.read(file)
     // The stream also ends when the connection breaks.
-    await pace.during(arrived)
+    await stallTimer.during(arrived)
   } finally {
-    pace.signal.removeEventListener('abort', close)
+    stallTimer.signal.removeEventListener('abort', close)
     client.close()
   }
 }

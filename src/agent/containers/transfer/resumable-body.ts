@@ -11,19 +11,19 @@ const RETRY_MS = [200, 1_000, 2_000, 4_000]
 
 export interface Body {
   readonly first: HttpResponse
-  readonly pace: StallTimer
+  readonly stallTimer: StallTimer
   /** Repeats the request, with these additional headers. */
-  readonly again: (headers: OutgoingHttpHeaders) => Promise<HttpResponse>
+  readonly retry: (headers: OutgoingHttpHeaders) => Promise<HttpResponse>
   /** The reader compares the content with a checksum. Otherwise the server has to say that the content is still the same. */
-  readonly isChecked: boolean
+  readonly hasChecksum: boolean
 }
 
 /** Yields each byte once. Rejects if the connection breaks too often, or the content has changed meanwhile. */
 export async function* resumableBody({
   first,
-  pace,
-  again,
-  isChecked,
+  stallTimer,
+  retry,
+  hasChecksum,
 }: Body): AsyncGenerator<Buffer> {
   let validator = validatorOf(first.headers)
   const length = first.headers['content-length']
@@ -31,11 +31,11 @@ export async function* resumableBody({
   let bytes = 0
   for (let failures = 0; ; failures++) {
     try {
-      response ??= await again(rangeHeaders(bytes, validator)).catch(asBroken)
-      let toSkip = bytesBefore(response, bytes, isChecked ? undefined : validator)
+      response ??= await retry(rangeHeaders(bytes, validator)).catch(asBroken)
+      let toSkip = bytesBefore(response, bytes, hasChecksum ? undefined : validator)
       if (toSkip === 'all') return
       if (bytes === 0) validator = validatorOf(response.headers)
-      for await (const chunk of pace.read(response.body)) {
+      for await (const chunk of stallTimer.read(response.body)) {
         const fresh = chunk.subarray(toSkip)
         toSkip -= chunk.length - fresh.length
         if (fresh.length === 0) continue
@@ -47,7 +47,7 @@ export async function* resumableBody({
       return
     } catch (error) {
       if (!(error instanceof BrokenStreamError)) throw error
-      const maySplice = bytes === 0 || validator !== undefined || isChecked
+      const maySplice = bytes === 0 || validator !== undefined || hasChecksum
       if (failures === RETRY_MS.length || !maySplice) {
         const all = length === undefined ? '' : ` of ${length}`
         const why = `the connection broke after ${bytes}${all} bytes: ${error.message}`
@@ -55,7 +55,7 @@ export async function* resumableBody({
       }
     }
     response = undefined
-    await pace.during(after(RETRY_MS[failures], undefined, { signal: pace.signal }))
+    await stallTimer.during(after(RETRY_MS[failures], undefined, { signal: stallTimer.signal }))
   }
 }
 

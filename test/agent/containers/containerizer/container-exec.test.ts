@@ -211,8 +211,8 @@ t.test(
       use: (id: string) => used.push(`${id} mounts`),
     } as never
     const namespaces = new Set(['mount'] as const)
-    const add = async ({ entering, container }: ReturnType<typeof scene>) => {
-      await addVolumes('c', [VOLUME], container, { entering, uses })
+    const add = async ({ entering: exec, container }: ReturnType<typeof scene>) => {
+      await addVolumes('c', [VOLUME], container, { exec, uses })
       return used.splice(0)
     }
     const mounting = scene({ namespaces })
@@ -220,7 +220,7 @@ t.test(
     t.strictSame(mounting.runs, [{ argv: ['enter', 'mount', 'data'], env: {}, cwd: '/' }])
     t.strictSame(await add(scene()), ['c links in /box'])
     t.strictSame(await add(scene({ namespaces, root: {} as never })), ['c links in nowhere'])
-    await addVolumes('c', [VOLUME], undefined, { entering: mounting.entering, uses })
+    await addVolumes('c', [VOLUME], undefined, { exec: mounting.entering, uses })
     t.strictSame(used.splice(0), ['c links in nowhere'])
 
     mounting.status.is = 1

@@ -86,7 +86,7 @@ t.test('reports the error output of tar(1), and closes the archive', async t => 
       tar: ['tar'],
       entries: { take: header => header },
       limits,
-      what: 'it',
+      subject: 'it',
     }).catch(({ message }) => message)
     await turns()
     await child.end(2, said)

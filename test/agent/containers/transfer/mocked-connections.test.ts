@@ -79,8 +79,8 @@ function asking(t: Test, env: Environment = {}) {
   const trusted: unknown[] = []
   const certificates = { for: async (registry?: string) => trusted.push(registry) && 'trust' }
   const web = new WebClient(env, certificates as never)
-  const get = (url = 'http://h.test/', pace = paceOf(), more: object = {}) =>
-    web.get(new URL(url), { pace, ...more })
+  const get = (url = 'http://h.test/', stallTimer = paceOf(), more: object = {}) =>
+    web.get(new URL(url), { stallTimer, ...more })
   return { time, pauses, answers, requests, bodies, connections, sockets, trusted, web, get }
 }
 
@@ -190,7 +190,11 @@ t.test('follows up to thirty redirects, and only valid ones', async t => {
 t.test('closes an error response', async t => {
   const { web, answers, bodies } = asking(t)
   answers.push({ status: 404 })
-  const reading = readUrl(new URL('http://h.test/'), { web, pace: paceOf(), isChecked: false })
+  const reading = readUrl(new URL('http://h.test/'), {
+    web,
+    stallTimer: paceOf(),
+    hasChecksum: false,
+  })
   await t.rejects(reading.next(), /^the server returned HTTP 404$/)
   t.ok(bodies[0]!.destroyed)
 })
@@ -246,10 +250,15 @@ t.test('reconnects with backoff until data arrives', async t => {
     return { status, headers, text: String(status), body: Readable.from(body()) } as HttpResponse
   }
   const read = async (first: HttpResponse, ...later: HttpResponse[]): Promise<unknown[]> => {
-    const again = async () => later.shift() ?? Promise.reject(new Error('refused'))
+    const retry = async () => later.shift() ?? Promise.reject(new Error('refused'))
     const all: unknown[] = []
     try {
-      for await (const chunk of resumableBody({ first, pace: paceOf(), again, isChecked: false }))
+      for await (const chunk of resumableBody({
+        first,
+        stallTimer: paceOf(),
+        retry,
+        hasChecksum: false,
+      }))
         all.push(String(chunk))
     } catch (error) {
       all.push((error as Error).message, (error as Error).cause instanceof BrokenStreamError)
@@ -369,9 +378,9 @@ t.test("FTP uses the URL's credentials, and closes its connection", async t => {
   )
   replace(t, client, 'close', () => said.push('close'))
   const web = new WebClient({}, { for: async () => 'trust' } as never)
-  const read = async (url: string, pace = paceOf()): Promise<unknown[]> => {
-    await Readable.from(readUrl(new URL(url), { web, pace, isChecked: false })).toArray()
-    pace.end()
+  const read = async (url: string, stallTimer = paceOf()): Promise<unknown[]> => {
+    await Readable.from(readUrl(new URL(url), { web, stallTimer, hasChecksum: false })).toArray()
+    stallTimer.end()
     return said.splice(0)
   }
   t.strictSame(await read('ftp://h.test//a;type=i'), [{ host: 'h.test', port: 21 }, '/a', 'close'])

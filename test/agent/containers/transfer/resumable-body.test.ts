@@ -27,20 +27,20 @@ function answer(
   return { url: new URL('http://h/'), status, headers, body, text: `${status} so` }
 }
 
-async function read(first: HttpResponse, next: HttpResponse | Error, isChecked = false) {
+async function read(first: HttpResponse, next: HttpResponse | Error, hasChecksum = false) {
   const asked: object[] = []
-  const pace = new StallTimer({ stallMs: 60_000, minBytes: 1 }, new AbortController().signal)
-  const again = async (headers: object) => {
+  const stallTimer = new StallTimer({ stallMs: 60_000, minBytes: 1 }, new AbortController().signal)
+  const retry = async (headers: object) => {
     asked.push(headers)
     if (next instanceof Error) throw next
     return next
   }
   let text = ''
   try {
-    for await (const chunk of resumableBody({ first, pace, again, isChecked }))
+    for await (const chunk of resumableBody({ first, stallTimer, retry, hasChecksum }))
       text += String(chunk)
   } finally {
-    pace.end()
+    stallTimer.end()
   }
   return [text, ...asked]
 }

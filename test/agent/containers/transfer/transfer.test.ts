@@ -22,14 +22,20 @@ interface Reading {
 
 async function read(
   url: string,
-  { env = {}, web = new WebClient(env), isChecked = false, stallMs = 30_000 }: Reading = {},
+  {
+    env = {},
+    web = new WebClient(env),
+    isChecked: hasChecksum = false,
+    stallMs = 30_000,
+  }: Reading = {},
 ): Promise<string> {
-  const pace = new StallTimer({ stallMs, minBytes: 1 }, new AbortController().signal)
+  const stallTimer = new StallTimer({ stallMs, minBytes: 1 }, new AbortController().signal)
   const parts: Buffer[] = []
   try {
-    for await (const chunk of readUrl(new URL(url), { web, pace, isChecked })) parts.push(chunk)
+    for await (const chunk of readUrl(new URL(url), { web, stallTimer, hasChecksum }))
+      parts.push(chunk)
   } finally {
-    pace.end()
+    stallTimer.end()
   }
   return Buffer.concat(parts).toString()
 }
@@ -161,10 +167,10 @@ t.test('trusts the configured certificate authorities', async t => {
   const registry = new URL(url).host
   mkdirSync(`${top}/certs.d/${registry}`, { recursive: true })
   const certificates = new Certificates({}, `${top}/certs.d`)
-  const pace = new StallTimer({ stallMs: 30_000, minBytes: 1 }, new AbortController().signal)
-  t.teardown(() => pace.end())
+  const stallTimer = new StallTimer({ stallMs: 30_000, minBytes: 1 }, new AbortController().signal)
+  t.teardown(() => stallTimer.end())
   const web = new WebClient({}, certificates)
-  const status = async () => (await web.get(new URL(url), { pace, registry })).status
+  const status = async () => (await web.get(new URL(url), { stallTimer, registry })).status
   await t.rejects(status(), /self-signed certificate/)
   for (const [name, text] of [
     ['ca.crt', ca.cert],
@@ -174,7 +180,11 @@ t.test('trusts the configured certificate authorities', async t => {
     writeFileSync(`${top}/certs.d/${registry}/${name}`, text)
   }
   t.equal(await status(), 200, 'a new certificate counts at once')
-  await t.rejects(web.get(new URL(url), { pace }), /self-signed/, 'it is for this registry only')
+  await t.rejects(
+    web.get(new URL(url), { stallTimer }),
+    /self-signed/,
+    'it is for this registry only',
+  )
 })
 
 t.test('caches certificates until their files change', async t => {
@@ -313,15 +323,18 @@ t.test('a slow reader does not count as a stall', async t => {
     answer.write('a')
     setTimeout(() => answer.end('b'), 100)
   })
-  const pace = new StallTimer({ stallMs: 2_000, minBytes: 1_000 }, new AbortController().signal)
-  const { body } = await new WebClient({}).get(new URL(url), { pace })
-  const chunks = pace.read(body)
+  const stallTimer = new StallTimer(
+    { stallMs: 2_000, minBytes: 1_000 },
+    new AbortController().signal,
+  )
+  const { body } = await new WebClient({}).get(new URL(url), { stallTimer })
+  const chunks = stallTimer.read(body)
   await chunks.next()
-  const left = pace.leftMs
+  const left = stallTimer.leftMs
   await new Promise(done => setTimeout(done, 300))
-  t.equal(pace.leftMs, left)
+  t.equal(stallTimer.leftMs, left)
   t.equal(String((await chunks.next()).value), 'b')
-  pace.end()
+  stallTimer.end()
 })
 
 t.test('downloads by FTP', async t => {
