@@ -70,16 +70,16 @@ export const INITIALIZE: ActorEvent = { type: 'initialize' }
 export const TERMINATE: ActorEvent = { type: 'terminate' }
 
 /** The array is compacted after this many events have been taken from it. */
-const MOVE_AT = 1_024
+const COMPACT_AT = 1_024
 /** Longer arrays are not kept for reuse. */
-const LONGEST_SPARE = 4_096
+const MAX_SPARE_LENGTH = 4_096
 
-type Places = (OrderedEvent | undefined)[]
+type Slots = (OrderedEvent | undefined)[]
 
 /**
  * An empty array that has grown already, for the next mailbox that needs one. The process keeps only one, so its memory is negligible.
  */
-let spare: Places | undefined
+let spare: Slots | undefined
 
 /**
  * A first-in first-out queue of events, and beside it a queue of HTTP requests, which are served before the events (`runtime/requests.ts`).
@@ -90,7 +90,7 @@ export class Mailbox {
   #requests: Fifo<Request> | undefined
   #urgentRequests: Fifo<Request> | undefined
   #first: OrderedEvent | undefined
-  #rest: Places | undefined
+  #rest: Slots | undefined
   /** The waiting events are in `#rest` from `#head` on, up to and without `#tail`. */
   #head = 0
   #tail = 0
@@ -131,8 +131,8 @@ export class Mailbox {
       this.#rest = undefined
       this.#head = 0
       this.#tail = 0
-      if (rest.length <= LONGEST_SPARE) spare = rest
-    } else if (head >= MOVE_AT && head * 2 >= this.#tail) {
+      if (rest.length <= MAX_SPARE_LENGTH) spare = rest
+    } else if (head >= COMPACT_AT && head * 2 >= this.#tail) {
       this.#rest = rest.slice(head + 1, this.#tail)
       this.#tail -= head + 1
       this.#head = 0
@@ -178,7 +178,7 @@ export class Mailbox {
 
 const NONE: readonly ActorEvent[] = []
 
-function takeSpare(): Places {
+function takeSpare(): Slots {
   const taken = spare ?? []
   spare = undefined
   return taken

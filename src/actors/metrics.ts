@@ -35,7 +35,7 @@ export function timedBy(clock: Pick<Clock, 'now'>, timing: Timing): Timed {
 export type Gauge = () => number | Promise<number>
 
 /** Percentiles are computed from this many of the latest measurements. */
-const KEPT = 1_000
+const MAX_SAMPLES = 1_000
 
 /** The percentiles of a timing, as in Mesos: the suffix of the name, and which share of the measurements is below. */
 const PERCENTILES = [
@@ -53,13 +53,13 @@ class TimingData implements Timing {
   readonly #latest: number[] = []
 
   record(ms: number): void {
-    this.#latest[this.count % KEPT] = ms
+    this.#latest[this.count % MAX_SAMPLES] = ms
     this.count++
     this.sumMs += ms
   }
 
   get lastMs(): number | undefined {
-    return this.count === 0 ? undefined : this.#latest[(this.count - 1) % KEPT]
+    return this.count === 0 ? undefined : this.#latest[(this.count - 1) % MAX_SAMPLES]
   }
 
   sample(): TimingSample {
@@ -149,15 +149,15 @@ export class Metrics implements MetricsScope {
   scope(): MetricsScope & { clear(): void } {
     const names: string[] = []
     const families: (() => Iterable<NamedGauge>)[] = []
-    const own = <T>(name: string, add: () => T): T => {
+    const register = <T>(name: string, add: () => T): T => {
       const added = add()
       names.push(name)
       return added
     }
     return {
-      counter: (name, about) => own(name, () => this.counter(name, about)),
-      gauge: (name, read, about) => own(name, () => this.gauge(name, read, about)),
-      timing: (name, about) => own(name, () => this.timing(name, about)),
+      counter: (name, about) => register(name, () => this.counter(name, about)),
+      gauge: (name, read, about) => register(name, () => this.gauge(name, read, about)),
+      timing: (name, about) => register(name, () => this.timing(name, about)),
       gauges: read => {
         families.push(read)
         this.gauges(read)

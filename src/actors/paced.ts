@@ -4,15 +4,15 @@ import type { Steps } from '../base/steps.ts'
 import type { Clock } from './clock.ts'
 
 /** How long the work runs before it yields to the event loop. */
-const PIECE_MS = 4
+const SLICE_MS = 4
 
-/** Runs `steps` to the end, and yields to the event loop between two steps whenever `PIECE_MS` have passed. */
+/** Runs `steps` to the end, and yields to the event loop between two steps whenever `SLICE_MS` have passed. */
 export async function paced<T>(clock: Pick<Clock, 'now' | 'soon'>, steps: Steps<T>): Promise<T> {
-  for (let begunMs = clock.now(); ; ) {
+  for (let startMs = clock.now(); ; ) {
     const { done, value } = steps.next()
     if (done) return value
-    if (clock.now() - begunMs < PIECE_MS) continue
+    if (clock.now() - startMs < SLICE_MS) continue
     await new Promise<void>(resolve => clock.soon(resolve, true))
-    begunMs = clock.now()
+    startMs = clock.now()
   }
 }

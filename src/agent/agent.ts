@@ -12,7 +12,7 @@ import { type Pid, pid } from '../actors/pid.ts'
 import { type Served, serve } from '../actors/protocol.ts'
 import { assert } from '../base/assert.ts'
 import { seconds } from '../base/duration.ts'
-import { onceAWhile } from '../base/log.ts'
+import { rateLimited } from '../base/log.ts'
 import { uuidToBase64 } from '../base/base64.ts'
 import { type Detector, detectorOf } from '../detector/detector.ts'
 import { isList } from '../detector/location.ts'
@@ -257,7 +257,7 @@ export class Agent extends Actor {
       tellMaster: (name, message) => {
         if (state.master.isRegistered) masterOf(a).tell(name, message)
       },
-      complain: onceAWhile(() => this.clock.now(), COMPLAINT_MS),
+      complain: rateLimited(() => this.clock.now(), COMPLAINT_MS),
     }
     return a
   }

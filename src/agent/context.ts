@@ -3,7 +3,7 @@
 import type { Context } from '../actors/actor.ts'
 import type { Metrics } from '../actors/metrics.ts'
 import type { CastNames, RequestOf } from '../actors/protocol.ts'
-import type { Logger, onceAWhile } from '../base/log.ts'
+import type { Logger, rateLimited } from '../base/log.ts'
 import type { Masters } from '../detector/location.ts'
 import type { MasterAgent } from '../messages/agent-registration.ts'
 import type { ContainerInfo } from '../messages/container.ts'
@@ -146,5 +146,5 @@ export interface AgentContext {
   /** Sends a message to the master. The message is dropped while the agent is not registered. */
   tellMaster<K extends CastNames<ToMaster>>(name: K, message: RequestOf<ToMaster[K]>): void
   /** Logs a complaint about an executor's update, at most one in 10 seconds, however many there are. */
-  readonly complain: ReturnType<typeof onceAWhile>
+  readonly complain: ReturnType<typeof rateLimited>
 }

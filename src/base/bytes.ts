@@ -8,8 +8,8 @@ const BYTES_PER = { B: 1, KB: 2 ** 10, MB: 2 ** 20, GB: 2 ** 30, TB: 2 ** 40 } a
 type Unit = keyof typeof BYTES_PER
 const UNITS = Object.keys(BYTES_PER) as readonly Unit[]
 
-const wrong = (text: string, what: string, hint: string): UserError =>
-  new UserError('invalid_value', `'${text}' is not a size in bytes: ${what}`, { hint })
+const invalid = (text: string, problem: string, hint: string): UserError =>
+  new UserError('invalid_value', `'${text}' is not a size in bytes: ${problem}`, { hint })
 
 /**
  * Reads a whole number with a unit, `10B|KB|MB|GB|TB` in upper or lower case (Mesos, stout `Bytes`). Fractions are
@@ -19,23 +19,27 @@ export function parseBytes(text: string): number {
   const [, digits, name] = /^(\d+(?:\.\d+)?)?(.*)$/s.exec(text)!
   const units = `the units are ${UNITS.join(', ')}`
   if (digits === undefined) {
-    if (text.startsWith('-')) throw wrong(text, 'negative value', 'Write for example 10MB.')
-    throw wrong(text, 'missing number', 'Write for example 10MB or 2GB.')
+    if (text.startsWith('-')) throw invalid(text, 'negative value', 'Write for example 10MB.')
+    throw invalid(text, 'missing number', 'Write for example 10MB or 2GB.')
   }
-  if (name === '') throw wrong(text, 'missing unit', `Write for example ${digits}MB; ${units}.`)
+  if (name === '') throw invalid(text, 'missing unit', `Write for example ${digits}MB; ${units}.`)
   const unit = name!.toUpperCase()
   if (!Object.hasOwn(BYTES_PER, unit)) {
     // The first letter tells which unit was meant by `M`, `MiB` or `Mb`.
-    const meant = UNITS.find(u => u[0] === unit.trim()[0]) ?? 'MB'
-    throw wrong(text, `unknown unit '${name}'`, `Write for example ${digits}${meant}; ${units}.`)
+    const suggested = UNITS.find(u => u[0] === unit.trim()[0]) ?? 'MB'
+    throw invalid(
+      text,
+      `unknown unit '${name}'`,
+      `Write for example ${digits}${suggested}; ${units}.`,
+    )
   }
   const sizeBytes = Number(digits) * BYTES_PER[unit as Unit]
   if (digits.includes('.')) {
     const whole = formatBytes(Math.round(sizeBytes))
-    throw wrong(text, 'fractions are not supported', `Write for example ${whole}.`)
+    throw invalid(text, 'fractions are not supported', `Write for example ${whole}.`)
   }
   if (!Number.isSafeInteger(sizeBytes)) {
-    throw wrong(text, 'too large', `The maximum is ${formatBytes(2 ** 53 - 2 ** 40)}.`)
+    throw invalid(text, 'too large', `The maximum is ${formatBytes(2 ** 53 - 2 ** 40)}.`)
   }
   return sizeBytes
 }

@@ -18,7 +18,7 @@ type Unit = keyof typeof MS_PER
 const UNITS = Object.keys(MS_PER) as readonly Unit[]
 
 /** Common unit names that Mesos does not accept, mapped to Mesos' names. Error messages suggest the latter. */
-const MEANT: Readonly<Record<string, Unit>> = {
+const UNIT_ALIASES: Readonly<Record<string, Unit>> = {
   s: 'secs',
   sec: 'secs',
   second: 'secs',
@@ -40,8 +40,8 @@ const MEANT: Readonly<Record<string, Unit>> = {
   millis: 'ms',
 }
 
-const wrong = (text: string, what: string, hint: string): UserError =>
-  new UserError('invalid_value', `'${text}' is not a duration: ${what}`, { hint })
+const invalid = (text: string, problem: string, hint: string): UserError =>
+  new UserError('invalid_value', `'${text}' is not a duration: ${problem}`, { hint })
 
 /**
  * Reads a number with a unit, `10ns|us|ms|secs|mins|hrs|days|weeks`, as milliseconds, which may have a fraction.
@@ -52,15 +52,20 @@ export function parseDuration(text: string): number {
   const [, digits, name] = /^(\d+(?:\.\d+)?|\.\d+)?(.*)$/s.exec(text)!
   const units = `the units are ${UNITS.join(', ')}`
   if (digits === undefined) {
-    if (text.startsWith('-')) throw wrong(text, 'negative value', 'Write for example 15secs.')
-    throw wrong(text, 'missing number', 'Write for example 15secs, 1.5mins or 200ms.')
+    if (text.startsWith('-')) throw invalid(text, 'negative value', 'Write for example 15secs.')
+    throw invalid(text, 'missing number', 'Write for example 15secs, 1.5mins or 200ms.')
   }
-  if (name === '') throw wrong(text, 'missing unit', `Write for example ${digits}secs; ${units}.`)
+  if (name === '') throw invalid(text, 'missing unit', `Write for example ${digits}secs; ${units}.`)
   if (Object.hasOwn(MS_PER, name!)) return toMs(digits, MS_PER[name as Unit])
   const plain = name!.trim().toLowerCase()
-  const meant =
-    UNITS.find(u => u === plain) ?? (Object.hasOwn(MEANT, plain) ? MEANT[plain] : 'secs')
-  throw wrong(text, `unknown unit '${name}'`, `Write for example ${digits}${meant}; ${units}.`)
+  const suggested =
+    UNITS.find(u => u === plain) ??
+    (Object.hasOwn(UNIT_ALIASES, plain) ? UNIT_ALIASES[plain] : 'secs')
+  throw invalid(
+    text,
+    `unknown unit '${name}'`,
+    `Write for example ${digits}${suggested}; ${units}.`,
+  )
 }
 
 // Rounded to nanoseconds, which is Mesos' precision: 1.1secs is 1100 and not 1100.0000000000002.

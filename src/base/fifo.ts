@@ -1,7 +1,7 @@
 // A queue that stays fast at any length. `Array.shift` moves all remaining items once an array is large.
 
 /** The array is compacted only after at least this many items have been taken from its front. */
-const MOVE_AT = 1_024
+const COMPACT_AT = 1_024
 
 /** Items leave in the order in which they came. Adding and taking one takes the same time in a queue of any length. */
 export class Fifo<T> implements Iterable<T> {
@@ -22,7 +22,7 @@ export class Fifo<T> implements Iterable<T> {
     const item = this.#items[this.#head]
     this.#items[this.#head++] = undefined
     if (this.length === 0) this.clear()
-    else if (this.#head >= MOVE_AT && this.#head >= this.length) {
+    else if (this.#head >= COMPACT_AT && this.#head >= this.length) {
       this.#items = this.#items.slice(this.#head)
       this.#head = 0
     }

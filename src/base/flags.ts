@@ -4,7 +4,12 @@
 import { assert } from './assert.ts'
 import { messageOf, UserError } from './errors.ts'
 import type { Flag } from './flag.ts'
-import { type ForeignFlags, type ForeignGiven, foreignWord, judgeForeign } from './foreign-flags.ts'
+import {
+  type UnsupportedFlags,
+  type UnsupportedValue,
+  parseUnsupported,
+  checkUnsupported,
+} from './unsupported-flags.ts'
 import { nearest } from './nearest.ts'
 import { plainLines } from './text.ts'
 
@@ -36,7 +41,7 @@ export interface FlagInput {
   /** The arguments that are allowed beside flags. Any other one is an error. Default: none. */
   readonly positionals?: readonly Positional[]
   /** Flags of Mesos that the program ignores, or refuses with an explanation. */
-  readonly foreign?: ForeignFlags
+  readonly foreign?: UnsupportedFlags
 }
 
 /** An argument without a name, which is recognized by its position. */
@@ -101,9 +106,9 @@ export function parseFlags<F extends Flags>(flags: F, input: FlagInput): ParsedF
   const { foreign = new Map() } = input
   const words = splitWords(flags, input.argv, input.positionals ?? [], foreign)
   if (words.wants !== undefined) return { ok: false, wants: words.wants, errors: [] }
-  const judged = judgeForeign(foreign, [...words.foreign, ...foreignIn(input.env, foreign)])
-  const errors = [...words.errors, ...judged.errors]
-  const warnings = [...judged.warnings]
+  const checked = checkUnsupported(foreign, [...words.foreign, ...foreignIn(input.env, foreign)])
+  const errors = [...words.errors, ...checked.errors]
+  const warnings = [...checked.warnings]
   const values: Record<string, unknown> = {}
   for (const [name, flag] of Object.entries(flags)) {
     const given = words.given.get(name) ?? fromEnvironment(name, flag, input.env)
@@ -120,10 +125,10 @@ export function parseFlags<F extends Flags>(flags: F, input: FlagInput): ParsedF
         warnings.push(`${given.origin}: everybody can read that file; chmod go= it.`)
       }
     } catch (error) {
-      errors.push(unreadable(name, flag, given, error))
+      errors.push(invalidValueMessage(name, flag, given, error))
     }
   }
-  errors.push(...misplaced(words.positional, input.positionals ?? []))
+  errors.push(...positionalErrors(words.positional, input.positionals ?? []))
   if (errors.length > 0) return { ok: false, errors }
   return { ok: true, values: values as FlagValues<F>, positional: words.positional, warnings }
 }
@@ -137,12 +142,12 @@ interface Given {
   readonly origin: string
 }
 
-interface Words {
+interface ParsedArguments {
   readonly given: Map<string, Given>
   /** Flags that were given incorrectly, so that they are not also reported as missing. */
   readonly failed: Set<string>
   readonly positional: string[]
-  readonly foreign: ForeignGiven[]
+  readonly foreign: UnsupportedValue[]
   readonly errors: string[]
   wants?: 'help' | 'version'
 }
@@ -151,11 +156,11 @@ function splitWords(
   flags: Flags,
   argv: readonly string[],
   positionals: readonly Positional[],
-  foreign: ForeignFlags,
-): Words {
+  foreign: UnsupportedFlags,
+): ParsedArguments {
   const command = positionals.findIndex(({ isCommand }) => isCommand)
   const nameOf = namesAndAliases(flags)
-  const words: Words = {
+  const words: ParsedArguments = {
     given: new Map(),
     failed: new Set(),
     positional: [],
@@ -176,10 +181,10 @@ function splitWords(
       words.positional.push(word)
       continue
     }
-    const stranger = foreignWord(foreign, word, argv[i + 1])
-    if (stranger) {
-      words.foreign.push(stranger)
-      if (stranger.isNext) i++
+    const unsupported = parseUnsupported(foreign, word, argv[i + 1])
+    if (unsupported) {
+      words.foreign.push(unsupported)
+      if (unsupported.isNext) i++
     } else if (word === '--help' || word === '-h') words.wants ??= 'help'
     else if (word === '--version') words.wants ??= 'version'
     else if (takeFlag(flags, nameOf, words, word, argv[i + 1])) i++
@@ -191,7 +196,7 @@ function splitWords(
 function takeFlag(
   flags: Flags,
   nameOf: ReadonlyMap<string, string>,
-  words: Words,
+  words: ParsedArguments,
   word: string,
   next: string | undefined,
 ): boolean {
@@ -249,7 +254,7 @@ function fromEnvironment(name: string, flag: AnyFlag, env: FlagInput['env']): Gi
   return undefined
 }
 
-function foreignIn(env: FlagInput['env'], foreign: ForeignFlags): ForeignGiven[] {
+function foreignIn(env: FlagInput['env'], foreign: UnsupportedFlags): UnsupportedValue[] {
   return [...foreign.keys()].flatMap(name => {
     const text = env[envName(name)]
     const origin = `Environment variable '${envName(name)}'`
@@ -287,15 +292,15 @@ function unknown(
 ): { readonly message: string; readonly meant: string | undefined } {
   const shown = word.replace(/=.*$/s, '')
   const negative = /^no[-_]/.test(key)
-  const meant = nearest(negative ? key.slice(3) : key, known)
+  const suggestion = nearest(negative ? key.slice(3) : key, known)
   const advice =
-    meant === undefined
+    suggestion === undefined
       ? "'--help' lists all flags."
-      : `did you mean '--${negative ? 'no-' : ''}${meant}'?`
-  return { message: `Unknown flag '${shown}'; ${advice}`, meant }
+      : `did you mean '--${negative ? 'no-' : ''}${suggestion}'?`
+  return { message: `Unknown flag '${shown}'; ${advice}`, meant: suggestion }
 }
 
-function unreadable(name: string, flag: AnyFlag, given: Given, error: unknown): string {
+function invalidValueMessage(name: string, flag: AnyFlag, given: Given, error: unknown): string {
   const expected = `expected ${flag.expected}, for example '--${name}=${flag.example}'`
   if (error instanceof UserError && error.code === 'path_missing') {
     return `${given.origin}: ${error.message}.`
@@ -307,7 +312,7 @@ function unreadable(name: string, flag: AnyFlag, given: Given, error: unknown): 
   return `${given.origin}: ${messageOf(error)}; ${advice}`
 }
 
-function misplaced(given: readonly string[], known: readonly Positional[]): string[] {
+function positionalErrors(given: readonly string[], known: readonly Positional[]): string[] {
   const errors = known
     .slice(given.length)
     .filter(p => p.required)

@@ -58,10 +58,10 @@ class Reader {
   }
 
   *value(depth: number, name: string): Steps<unknown> {
-    const sign = this.next()
-    if (depth > 0 && sign === LIST) return yield* this.#list(depth - 1, name)
-    if (depth > 0 && sign === OBJECT) return yield* this.#object(depth - 1)
-    const value = this.#prune(this.#whole(), name)
+    const token = this.next()
+    if (depth > 0 && token === LIST) return yield* this.#list(depth - 1, name)
+    if (depth > 0 && token === OBJECT) return yield* this.#object(depth - 1)
+    const value = this.#prune(this.#parseValue(), name)
     yield
     return value
   }
@@ -69,9 +69,9 @@ class Reader {
   *#list(depth: number, name: string): Steps<unknown[]> {
     const list: unknown[] = []
     this.#at++
-    if (this.#takes(LIST_END)) return list
+    if (this.#consume(LIST_END)) return list
     do list.push(yield* this.value(depth, name))
-    while (this.#takes(COMMA))
+    while (this.#consume(COMMA))
     this.#expect(LIST_END)
     return list
   }
@@ -79,28 +79,28 @@ class Reader {
   *#object(depth: number): Steps<object> {
     const fields: [string, unknown][] = []
     this.#at++
-    if (this.#takes(OBJECT_END)) return {}
+    if (this.#consume(OBJECT_END)) return {}
     do {
       if (this.next() !== QUOTE) throw new SyntaxError('a name is missing')
-      const name = this.#whole() as string
+      const name = this.#parseValue() as string
       this.#expect(COLON)
       fields.push([name, yield* this.value(depth, name)])
-    } while (this.#takes(COMMA))
+    } while (this.#consume(COMMA))
     this.#expect(OBJECT_END)
     return Object.fromEntries(fields)
   }
 
-  #takes(sign: number): boolean {
-    const isNext = this.next() === sign
+  #consume(token: number): boolean {
+    const isNext = this.next() === token
     if (isNext) this.#at++
     return isNext
   }
 
-  #expect(sign: number): void {
-    if (!this.#takes(sign)) throw new SyntaxError('another sign is expected')
+  #expect(token: number): void {
+    if (!this.#consume(token)) throw new SyntaxError('another sign is expected')
   }
 
-  #whole(): unknown {
+  #parseValue(): unknown {
     const start = this.#at
     this.#at = endOf(this.#bytes, start)
     return JSON.parse(textOf(this.#bytes.subarray(start, this.#at)))
@@ -114,15 +114,15 @@ const isBlank = (byte: number | undefined): boolean =>
 function endOf(bytes: Uint8Array, start: number): number {
   let depth = 0
   for (let at = start; at < bytes.length; at++) {
-    const sign = bytes[at]!
-    if (sign === QUOTE) {
+    const token = bytes[at]!
+    if (token === QUOTE) {
       for (at++; at < bytes.length && bytes[at] !== QUOTE; at++) if (bytes[at] === BACKSLASH) at++
       if (depth === 0) return at + 1
-    } else if (sign === LIST || sign === OBJECT) depth++
-    else if (sign === LIST_END || sign === OBJECT_END) {
+    } else if (token === LIST || token === OBJECT) depth++
+    else if (token === LIST_END || token === OBJECT_END) {
       if (depth === 0) return at
       if (--depth === 0) return at + 1
-    } else if (depth === 0 && (sign === COMMA || isBlank(sign))) return at
+    } else if (depth === 0 && (token === COMMA || isBlank(token))) return at
   }
   return bytes.length
 }

@@ -4,7 +4,7 @@ import { UserError } from './errors.ts'
 import { type LogLevel, LogLines } from './log.ts'
 
 const LETTER = { debug: 'D', info: 'I', warn: 'W', error: 'E' } as const
-const LONGEST_VALUE = 2_000
+const MAX_VALUE_LENGTH = 2_000
 
 const pad = (n: number, width: number): string => String(n).padStart(width, '0')
 
@@ -12,11 +12,11 @@ const pad = (n: number, width: number): string => String(n).padStart(width, '0')
  * The beginning of a record, `I1123 05:53:02.123456 master: `, in local time. `now` is `at` in ms, with its
  * microseconds.
  */
-export function headText(level: LogLevel, at: Date, now: number, speaker: string): string {
+export function headText(level: LogLevel, at: Date, now: number, source: string): string {
   const date = pad(at.getMonth() + 1, 2) + pad(at.getDate(), 2)
   const time = `${pad(at.getHours(), 2)}:${pad(at.getMinutes(), 2)}:${pad(at.getSeconds(), 2)}`
   const micros = pad(Math.floor((now % 1_000) * 1_000), 6)
-  return `${LETTER[level]}${date} ${time}.${micros} ${speaker}: `
+  return `${LETTER[level]}${date} ${time}.${micros} ${source}: `
 }
 
 /**
@@ -41,7 +41,7 @@ export function recordText(
 
 /** ` key=value`. The value is quoted as in JSON if it has blanks or quotes. Empty for undefined. */
 export function fieldText(key: string, value: unknown): string {
-  return value === undefined ? '' : ` ${key}=${cut(valueText(value))}`
+  return value === undefined ? '' : ` ${key}=${truncate(valueText(value))}`
 }
 
 function valueText(value: unknown): string {
@@ -68,8 +68,8 @@ const stringText = (text: string): string =>
 const escape = (char: string): string =>
   char === '\n' ? '\\n' : `\\u${char.codePointAt(0)!.toString(16).padStart(4, '0')}`
 
-const cut = (text: string): string =>
-  text.length <= LONGEST_VALUE ? text : `${text.slice(0, LONGEST_VALUE)}…`
+const truncate = (text: string): string =>
+  text.length <= MAX_VALUE_LENGTH ? text : `${text.slice(0, MAX_VALUE_LENGTH)}…`
 
 /** The stack of an error. For a `UserError`, whose stack is of no use, the hint is shown instead. */
 function stackText(error: Error): string {

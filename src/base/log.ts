@@ -118,21 +118,21 @@ export interface Repeats {
  *     const limited = rateLimited(() => clock.now(), seconds(30))
  *     limited(repeats => log.warn({ master, ...repeats }, 'no response from the master'))
  */
-export function onceAWhile(
+export function rateLimited(
   clockNow: () => number,
   everyMs: number,
-): (say: (repeats: Repeats) => void) => void {
-  let saidAt = Number.NEGATIVE_INFINITY
+): (write: (repeats: Repeats) => void) => void {
+  let lastAt = Number.NEGATIVE_INFINITY
   let suppressed = 0
-  return say => {
+  return write => {
     const now = clockNow()
-    if (now - saidAt < everyMs) {
+    if (now - lastAt < everyMs) {
       suppressed++
       return
     }
     const repeats = suppressed === 0 ? {} : { suppressed }
-    saidAt = now
+    lastAt = now
     suppressed = 0
-    say(repeats)
+    write(repeats)
   }
 }

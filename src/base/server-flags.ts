@@ -27,7 +27,7 @@ export function addressFlags({
       help: 'IP address to listen on. 0.0.0.0 means all interfaces.',
       defaultText: 'all interfaces; advertises the address of the host name',
       example: '127.0.0.1',
-      validate: whyNoIp,
+      validate: validateIp,
     }),
     ip_discovery_command: flag.string({
       group: 'Where',
@@ -47,7 +47,7 @@ export function addressFlags({
       help: `IP address at which other processes reach this ${server}, if it differs from --ip.`,
       example: '203.0.113.5',
       validate: text =>
-        whyNoIp(text) ?? (text === '0.0.0.0' ? 'nobody can be reached at 0.0.0.0' : undefined),
+        validateIp(text) ?? (text === '0.0.0.0' ? 'nobody can be reached at 0.0.0.0' : undefined),
     }),
     advertise_port: flag.integer({
       group: 'Where',
@@ -60,7 +60,7 @@ export function addressFlags({
       help: hostnameHelp,
       defaultText: 'the advertised address',
       example: `${server}-1.example.org`,
-      validate: whyNoHostname,
+      validate: validateHostname,
     }),
     hostname_lookup: flag.boolean({
       group: 'Where',
@@ -73,17 +73,17 @@ export function addressFlags({
 const BYTE = /^(25[0-5]|2[0-4]\d|1\d\d|[1-9]?\d)$/
 
 /** Returns an error text unless `text` is an IPv4 address. */
-export function whyNoIp(text: string): string | undefined {
+export function validateIp(text: string): string | undefined {
   const parts = text.split('.')
   if (parts.length === 4 && parts.every(part => BYTE.test(part))) return undefined
   return `'${text}' is not an IPv4 address`
 }
 
-const LONGEST_HOSTNAME = 253
+const MAX_HOSTNAME_LENGTH = 253
 
-function whyNoHostname(text: string): string | undefined {
+function validateHostname(text: string): string | undefined {
   if (text === '') return 'the value is empty'
-  if (text.length <= LONGEST_HOSTNAME && /^\w([\w.-]*\w)?$/.test(text)) return undefined
+  if (text.length <= MAX_HOSTNAME_LENGTH && /^\w([\w.-]*\w)?$/.test(text)) return undefined
   return `'${text}' is not a host name`
 }
 

@@ -2,7 +2,7 @@
 // shifted.
 
 /** A piece with more items is split. */
-const MOST = 512
+const MAX_PIECE_LENGTH = 512
 
 export class SortedList<T> {
   /** The list in consecutive pieces; no piece is empty. */
@@ -24,7 +24,8 @@ export class SortedList<T> {
     const piece = this.#pieces[at]
     if (!piece) return void this.#pieces.push([item])
     piece.splice(this.#placeIn(piece, item), 0, item)
-    if (piece.length > MOST) this.#pieces.splice(at + 1, 0, piece.splice(MOST / 2))
+    if (piece.length > MAX_PIECE_LENGTH)
+      this.#pieces.splice(at + 1, 0, piece.splice(MAX_PIECE_LENGTH / 2))
   }
 
   /** Removes one item that compares as equal. Returns whether there was any. */

@@ -3,7 +3,7 @@
 /** A computation that yields between steps and returns a `T`. */
 export type Steps<T> = Generator<void, T, void>
 
-export function atOnce<T>(steps: Steps<T>): T {
+export function runSteps<T>(steps: Steps<T>): T {
   for (;;) {
     const { done, value } = steps.next()
     if (done) return value

@@ -5,7 +5,7 @@
 import { UserError } from './errors.ts'
 
 const UTF_8 = new TextDecoder('utf-8', { fatal: true })
-const MENDING = new TextDecoder('utf-8', { ignoreBOM: true })
+const LENIENT_UTF_8 = new TextDecoder('utf-8', { ignoreBOM: true })
 const UTF_16 = {
   little: new TextDecoder('utf-16le', { fatal: true }),
   big: new TextDecoder('utf-16be', { fatal: true }),
@@ -24,7 +24,7 @@ export function decodeText(bytes: Uint8Array): string {
   } catch {
     const order = unmarkedOrder(bytes)
     if (order) return decodeUtf16(bytes, order)
-    throw refused(whyNotUtf8(bytes))
+    throw refused(describeNonUtf8(bytes))
   }
   const at = text.indexOf('\0')
   if (at === -1) return text
@@ -90,16 +90,16 @@ function decodeUtf16(bytes: Uint8Array, order: Order): string {
   throw refused(`it is in ${name}, and has a NUL character ${placeAfter(text.slice(0, at))}`)
 }
 
-function whyNotUtf8(bytes: Uint8Array): string {
-  const at = firstWrong(bytes)
+function describeNonUtf8(bytes: Uint8Array): string {
+  const at = firstInvalid(bytes)
   const byte = bytes[at]!
   const place = placeAfter(UTF_8.decode(bytes.subarray(0, at)))
   const hex = `0x${byte.toString(16).toUpperCase().padStart(2, '0')}`
-  return `it is not in UTF-8 but in ${nameOf(bytes, at)}: byte ${hex} ${place}`
+  return `it is not in UTF-8 but in ${guessEncoding(bytes, at)}: byte ${hex} ${place}`
 }
 
 /** Guesses the encoding from an invalid byte and the bytes that follow it. */
-function nameOf(bytes: Uint8Array, at: number): string {
+function guessEncoding(bytes: Uint8Array, at: number): string {
   const isHigh = (index: number): boolean => (bytes[index] ?? 0) >= 0x80
   // In Western languages, non-ASCII letters rarely come three in a row.
   if (isHigh(at + 1) && isHigh(at + 2)) return 'a national encoding, such as Windows-1251 or GBK'
@@ -108,17 +108,17 @@ function nameOf(bytes: Uint8Array, at: number): string {
 }
 
 /** The index of the first byte that is not valid UTF-8. */
-function firstWrong(bytes: Uint8Array): number {
+function firstInvalid(bytes: Uint8Array): number {
   // In `repaired`, invalid bytes are replaced by U+FFFD.
-  const mended = new TextEncoder().encode(MENDING.decode(bytes))
+  const repaired = new TextEncoder().encode(LENIENT_UTF_8.decode(bytes))
   let at = 0
-  while (bytes[at] === mended[at]) at++
+  while (bytes[at] === repaired[at]) at++
   // The invalid bytes may begin like the encoding of U+FFFD, so step back to the end of a whole character.
-  while (!isWhole(bytes.subarray(0, at))) at--
+  while (!isValidUtf8(bytes.subarray(0, at))) at--
   return at
 }
 
-function isWhole(bytes: Uint8Array): boolean {
+function isValidUtf8(bytes: Uint8Array): boolean {
   try {
     UTF_8.decode(bytes)
     return true

@@ -3,7 +3,7 @@
 import type { Context } from '../actors/actor.ts'
 import { addressOf, type Pid } from '../actors/pid.ts'
 import { seconds } from '../base/duration.ts'
-import { onceAWhile } from '../base/log.ts'
+import { rateLimited } from '../base/log.ts'
 import { Group, type Member } from '../zookeeper/group.ts'
 import type { ZooKeeperMasters } from './location.ts'
 import { leaderPid, masterInfoIn } from './master-node.ts'
@@ -19,14 +19,14 @@ export interface ZooKeeperDetectionOptions {
 export class ZooKeeperDetection {
   readonly #o: ZooKeeperDetectionOptions
   readonly #group: Group
-  readonly #complain: ReturnType<typeof onceAWhile>
+  readonly #complain: ReturnType<typeof rateLimited>
   /** The id of the last known leader. */
   #known: string | undefined
 
   constructor(options: ZooKeeperDetectionOptions) {
     const { context, masters } = options
     this.#o = options
-    this.#complain = onceAWhile(() => context.clock.now(), COMPLAINT_MS)
+    this.#complain = rateLimited(() => context.clock.now(), COMPLAINT_MS)
     const { url, sessionTimeoutMs, open } = masters
     this.#group = new Group({
       context,

@@ -14,7 +14,7 @@ import { Actor } from '../actors/actor.ts'
 import type { Pid } from '../actors/pid.ts'
 import { call, protocol, type Ref, serve } from '../actors/protocol.ts'
 import { decode, encode } from '../actors/wire/codec.ts'
-import { problemIn } from '../base/checked.ts'
+import { describeIssue } from '../base/checked.ts'
 import { UserError } from '../base/errors.ts'
 import { LogService } from '../log/log.ts'
 import { MAX_RECORD_BYTES as MAX_ENTRY_BYTES } from '../log/writer.ts'
@@ -268,7 +268,7 @@ function encodeCommit(changes: readonly Change[], sizes: readonly number[]): Uin
 /** Decodes an entry. Throws an `Error` that says what is wrong with it. */
 export function readEntry(bytes: Uint8Array): { changes: readonly Change[]; more: boolean } {
   const found = v.safeParse(Entry, decode(bytes, Number.POSITIVE_INFINITY))
-  if (!found.success) throw new Error(`not an entry of records: ${problemIn(found.issues)}`)
+  if (!found.success) throw new Error(`not an entry of records: ${describeIssue(found.issues)}`)
   const changes = found.output.changes.map(([table, key, value]) => ({ table, key, value }))
   return { changes, more: found.output.more ?? false }
 }

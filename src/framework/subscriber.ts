@@ -8,7 +8,7 @@ import { assert } from '../base/assert.ts'
 import { Backoff } from '../base/backoff.ts'
 import { seconds } from '../base/duration.ts'
 import { UserError } from '../base/errors.ts'
-import { onceAWhile } from '../base/log.ts'
+import { rateLimited } from '../base/log.ts'
 import { type Detector, detectorOf } from '../detector/detector.ts'
 import { isList, type Masters } from '../detector/location.ts'
 
@@ -45,8 +45,8 @@ export abstract class Subscriber extends Actor {
   #heardAtMs = 0
   #silenceLimitMs = 0
   #silence: Timer | undefined
-  #complain: ReturnType<typeof onceAWhile> | undefined
-  #complainOfMasters: ReturnType<typeof onceAWhile> | undefined
+  #complain: ReturnType<typeof rateLimited> | undefined
+  #complainOfMasters: ReturnType<typeof rateLimited> | undefined
   /** Whether a warning about the missing connection has been logged. */
   #isReported = false
 
@@ -89,8 +89,8 @@ export abstract class Subscriber extends Actor {
 
   /** Subclasses that override this call `super.initialize()`. */
   protected override initialize(): void | Promise<void> {
-    this.#complain = onceAWhile(() => this.clock.now(), COMPLAINT_INTERVAL_MS)
-    this.#complainOfMasters = onceAWhile(() => this.clock.now(), COMPLAINT_INTERVAL_MS)
+    this.#complain = rateLimited(() => this.clock.now(), COMPLAINT_INTERVAL_MS)
+    this.#complainOfMasters = rateLimited(() => this.clock.now(), COMPLAINT_INTERVAL_MS)
     if (this.#masters === undefined && this.#server === undefined) {
       throw new UserError('invalid_value', 'It is not known where the master is.', {
         hint: 'A scheduler whose master is found through ZooKeeper or a file has to be run by runScheduler.',

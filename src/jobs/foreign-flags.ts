@@ -1,14 +1,14 @@
 // Chronos flags that are not supported, each with the reason. A flag is refused if users would rely
 // on its effect, and ignored otherwise.
 
-import { foreignFlags } from '../base/foreign-flags.ts'
+import { unsupportedFlags } from '../base/unsupported-flags.ts'
 
 const STATE =
   "Jobs and runs are stored in the scheduler's replicated log (--work_dir), not in ZooKeeper."
 const TLS = 'TLS is not supported. Remove the flag and use a TLS proxy.'
 const OFFERS = 'Offers are requested whenever a run needs one.'
 
-export const foreignToChronos = foreignFlags([
+export const foreignToChronos = unsupportedFlags([
   ['zk_timeout', 'ignored', `${STATE} See --zk_session_timeout.`],
   ['zk_auth', 'refused', 'Put the user and password in --zk=zk://user:password@host:port/path.'],
   ['schedule_horizon', 'ignored', 'Each run starts when it is due; there is no horizon.'],

@@ -3,7 +3,7 @@
 
 import { compareKeys, sortKey, type SortValue } from '../base/listing.ts'
 import { SortedList } from '../base/sorted-list.ts'
-import { atOnce, type Steps } from '../base/steps.ts'
+import { runSteps, type Steps } from '../base/steps.ts'
 import type { ListPage } from '../messages/list.ts'
 import type { ListKind } from './kinds.ts'
 import type { ListQuery } from './query.ts'
@@ -225,5 +225,5 @@ export function pageOfRows<Row extends AnyRow>(
 ): ListPage<Row> {
   const list = new LiveList(kind)
   for (const row of rows) list.set(row, row)
-  return atOnce(list.page(query))
+  return runSteps(list.page(query))
 }

@@ -18,7 +18,7 @@ import { type Address, addressOf, type Pid, pid } from '../actors/pid.ts'
 import { serve } from '../actors/protocol.ts'
 import { type Deferred, deferred } from '../base/deferred.ts'
 import { UserError } from '../base/errors.ts'
-import { onceAWhile } from '../base/log.ts'
+import { rateLimited } from '../base/log.ts'
 import { LogReplica, type Position } from '../messages/log.ts'
 import type { Acceptor } from './replica/acceptor.ts'
 import { backOff, DEFAULT_TIMING, type Host, type Timing } from './consensus/phases.ts'
@@ -107,7 +107,7 @@ export class Log extends Actor {
   readonly #members: Members
   readonly #recovered: Deferred<void> = deferred()
   readonly #closed: Deferred<void> = deferred()
-  readonly #complain = onceAWhile(() => this.clock.now(), COMPLAINT_MS)
+  readonly #complain = rateLimited(() => this.clock.now(), COMPLAINT_MS)
   #isRecovered = false
   #isChanging = false
   #leads = (): boolean => false

@@ -5,7 +5,7 @@ import { type Address, addressOf, type Pid } from '../actors/pid.ts'
 import { type Ref, serve } from '../actors/protocol.ts'
 import { uuidToBase64 } from '../base/base64.ts'
 import { BoundedRing } from '../base/bounded-ring.ts'
-import { onceAWhile } from '../base/log.ts'
+import { rateLimited } from '../base/log.ts'
 import type { MasterInfo } from '../messages/agent.ts'
 import { AgentMaster, MasterAgent } from '../messages/agent-registration.ts'
 import { Files } from '../messages/files.ts'
@@ -100,7 +100,7 @@ export class Master extends Actor {
   readonly #waiting = new PendingMessages()
   readonly #agents = new Map<Pid, Ref<ToAgent>>()
   readonly #registryView = new Registry()
-  readonly #rateLimited = onceAWhile(() => this.clock.now(), WARNING_INTERVAL_MS)
+  readonly #rateLimited = rateLimited(() => this.clock.now(), WARNING_INTERVAL_MS)
   #offerRounds!: OfferRounds
 
   readonly serves = [

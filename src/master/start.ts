@@ -2,7 +2,7 @@
 
 import { type Pid, parseAddress, pid } from '../actors/pid.ts'
 import type { Runtime } from '../actors/runtime/runtime.ts'
-import { whyNoIp } from '../base/server-flags.ts'
+import { validateIp } from '../base/server-flags.ts'
 import { VERSION } from '../base/version.ts'
 import type { ZooKeeperMasters } from '../detector/location.ts'
 import { MASTER_LABEL, masterInfoIn, parseMasterInfo } from '../detector/master-node.ts'
@@ -150,6 +150,6 @@ function masterInfo(
 
 /** An IPv4 address as an integer in network byte order read little-endian, which is what old tools expect. A host name is 0. */
 function ipNumber(host: string): number {
-  if (whyNoIp(host) !== undefined) return 0
+  if (validateIp(host) !== undefined) return 0
   return host.split('.').reduceRight((number, byte) => number * 0x100 + Number(byte), 0)
 }

@@ -1,6 +1,6 @@
 // Removes the values of secrets from descriptions that everybody may see.
 
-import { shownUrl } from '../base/shown-url.ts'
+import { redactUrl } from '../base/redact-url.ts'
 import type { HealthCheck } from './check.ts'
 import type { CommandInfo } from './command.ts'
 import type { ContainerInfo } from './container.ts'
@@ -40,7 +40,7 @@ export function withoutCommandSecrets(command: CommandInfo): CommandInfo {
   const { environment, uris } = command
   return {
     ...command,
-    ...(uris && { uris: uris.map(uri => ({ ...uri, value: shownUrl(uri.value) })) }),
+    ...(uris && { uris: uris.map(uri => ({ ...uri, value: redactUrl(uri.value) })) }),
     ...(environment?.variables && {
       environment: {
         ...environment,

@@ -1,12 +1,12 @@
 // Marathon flags that have no effect here. A flag is rejected if a user would rely on its effect.
 
-import { foreignFlags } from '../base/foreign-flags.ts'
+import { unsupportedFlags } from '../base/unsupported-flags.ts'
 
 const STATE = 'Apps are stored in a replicated log (--work_dir), not in ZooKeeper.'
 const TLS = 'TLS is not supported. Use a TLS-terminating proxy, and remove the flag.'
 const CHECKS = 'Agents run the health checks.'
 
-export const foreignToMarathon = foreignFlags([
+export const foreignToMarathon = unsupportedFlags([
   [
     'zk_timeout zk_connection_timeout zk_compression zk_compression_threshold zk_max_node_size zk_max_versions zk_max_concurrency zk_operation_max_retries',
     'ignored',

@@ -1,6 +1,6 @@
 // Checks the master's lists for `/list/…`: updated incrementally, they must equal lists that are rebuilt from the master's books.
 
-import { atOnce } from '../base/steps.ts'
+import { runSteps } from '../base/steps.ts'
 import { KINDS, type ListKind } from '../lists/kinds.ts'
 import type { AnyRow, LiveList } from '../lists/live-list.ts'
 import { queryOf } from '../lists/query.ts'
@@ -29,7 +29,7 @@ export class ListsCheck {
   /** Applies the changes since the last call to the lists, as a browser's request would. */
   follow(): void {
     const m = this.#m
-    if (!m || (this.#lists && atOnce(this.#lists.refresh()))) return
+    if (!m || (this.#lists && runSteps(this.#lists.refresh()))) return
     m.state.changes.start()
     this.#lists = listsOf(m)
   }
@@ -46,7 +46,7 @@ export class ListsCheck {
       ...unlike('offers', KINDS.offers, lists.offers, fresh.offers),
     ]
     const overview = (of: LiveLists) =>
-      inOrder(atOnce(overviewOf(m, of, { startedAtMs: 0, electedAtMs: 0 }, [])))
+      inOrder(runSteps(overviewOf(m, of, { startedAtMs: 0, electedAtMs: 0 }, [])))
     if (overview(lists) !== overview(fresh)) {
       found.push(`the overview is ${overview(lists)}, anew ${overview(fresh)}`)
     }
@@ -56,7 +56,7 @@ export class ListsCheck {
 
 function listsOf(m: MasterContext): LiveLists {
   const lists = new LiveLists(m)
-  atOnce(lists.fill())
+  runSteps(lists.fill())
   return lists
 }
 
@@ -69,7 +69,7 @@ function unlike<Row extends AnyRow>(
   return QUERIES[name].flatMap(text => {
     const query = queryOf(kind, new URLSearchParams(`${text}&limit=1000`))
     if (typeof query === 'string') return [query]
-    const [is, anew] = [kept, fresh].map(list => JSON.stringify(atOnce(list.page(query))))
+    const [is, anew] = [kept, fresh].map(list => JSON.stringify(runSteps(list.page(query))))
     return is === anew ? [] : [`/list/${name}?${text} is ${is}, anew ${anew}`]
   })
 }

@@ -11,16 +11,16 @@ import type { Pid } from '../actors/pid.ts'
 import type { Envelope, Handler } from '../actors/protocol.ts'
 import { parseRecording, type RecordedEvent, type Recording } from '../actors/record/recorder.ts'
 import {
-  bare,
+  withPlainBytes,
   type Callback,
   type Input,
-  type Kept,
+  type Captured,
   type Output,
   type Read,
   Tape,
-  unkeep,
-  unkeepError,
-  unkeepRequest,
+  restore,
+  restoreError,
+  restoreRequest,
 } from '../actors/record/tape.ts'
 import { TapedContext } from '../actors/record/taped-context.ts'
 import { AssertionError } from '../base/assert.ts'
@@ -164,7 +164,7 @@ class Playback extends Tape {
       case 'resume':
         return this.#known(this.#awaited, input.op).resolve(this.#value(input.value))
       case 'reject':
-        return this.#known(this.#awaited, input.op).reject(unkeepError(input.error))
+        return this.#known(this.#awaited, input.op).reject(restoreError(input.error))
       default:
         return this.#known(this.#callbacks, input.op)(...(this.#value(input.args) as unknown[]))
     }
@@ -182,12 +182,12 @@ class Playback extends Tape {
     return all.get(key) ?? this.#depart(undefined, 'never asked for it')
   }
 
-  #value(kept: Kept): unknown {
-    return this.#orDepart(() => unkeep(kept))
+  #value(kept: Captured): unknown {
+    return this.#orDepart(() => restore(kept))
   }
 
-  #request(kept: Kept): ReturnType<typeof unkeepRequest> {
-    return this.#orDepart(() => unkeepRequest(kept))
+  #request(kept: Captured): ReturnType<typeof restoreRequest> {
+    return this.#orDepart(() => restoreRequest(kept))
   }
 
   #orDepart<T>(read: () => T): T {
@@ -231,7 +231,7 @@ class Playback extends Tape {
     }
     const values = this.#reads[kind]
     if (values.length === 0) this.#depart(undefined, `needs one more '${kind}' than is on record`)
-    return bare(values.shift()) as T
+    return withPlainBytes(values.shift()) as T
   }
 
   awaited<T>(op: number, _real: () => Promise<T>): Promise<T> {

@@ -15,7 +15,7 @@ import type { Context } from '../actors/actor.ts'
 import type { Timer } from '../actors/clock.ts'
 import { seconds } from '../base/duration.ts'
 import { UserError } from '../base/errors.ts'
-import { onceAWhile } from '../base/log.ts'
+import { rateLimited } from '../base/log.ts'
 import { type MemberName, memberNames } from './members.ts'
 import { type OpenSession, type Session, ZooKeeperError } from './session.ts'
 import type { ZooKeeperUrl } from './url.ts'
@@ -64,7 +64,7 @@ export interface GroupOptions extends ZooKeeperAccess {
 
 export class Group {
   readonly #o: GroupOptions
-  readonly #complain: ReturnType<typeof onceAWhile>
+  readonly #complain: ReturnType<typeof rateLimited>
   #session: Session | undefined
   /** When the last answered request was sent. */
   #answeredAtMs: number | undefined
@@ -82,7 +82,7 @@ export class Group {
 
   constructor(options: GroupOptions) {
     this.#o = options
-    this.#complain = onceAWhile(() => options.context.clock.now(), COMPLAINT_MS)
+    this.#complain = rateLimited(() => options.context.clock.now(), COMPLAINT_MS)
   }
 
   /** The time, by this process' clock, until which its node certainly exists. 0 if it has none. */

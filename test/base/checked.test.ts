@@ -2,7 +2,7 @@
 
 import t from 'tap'
 import * as v from 'valibot'
-import { checked, problemIn } from '../../src/base/checked.ts'
+import { checked, describeIssue } from '../../src/base/checked.ts'
 
 const schema = v.object({
   name: v.string('it is no text'),
@@ -23,6 +23,6 @@ t.test('the first issue is described after the name of its field', async t => {
 
 t.test('the field can be quoted', async t => {
   const { issues } = v.safeParse(schema, { name: 1 })
-  t.equal(problemIn(issues!, "'"), "'name': it is no text")
-  t.equal(problemIn(v.safeParse(v.string('it is no text'), 1).issues!, "'"), 'it is no text')
+  t.equal(describeIssue(issues!, "'"), "'name': it is no text")
+  t.equal(describeIssue(v.safeParse(v.string('it is no text'), 1).issues!, "'"), 'it is no text')
 })

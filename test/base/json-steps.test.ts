@@ -3,13 +3,13 @@
 import assert from 'node:assert/strict'
 import t from 'tap'
 import { parseInSteps } from '../../src/base/json-steps.ts'
-import { atOnce } from '../../src/base/steps.ts'
+import { runSteps } from '../../src/base/steps.ts'
 import fc from '../properties.ts'
 
 /** Makes a text long enough to be read in steps. */
 const PADDING = 'é"\\'.repeat(11_000)
 const read = (text: string, depth = 5): unknown =>
-  atOnce(parseInSteps(new TextEncoder().encode(text), depth))
+  runSteps(parseInSteps(new TextEncoder().encode(text), depth))
 
 /** The value, or the error's text. */
 function outcome(parse: () => unknown): unknown {

@@ -4,7 +4,7 @@ import {
   LOG_LEVELS,
   type Logger,
   logs,
-  onceAWhile,
+  rateLimited,
   silentLogger,
 } from '../../src/base/log.ts'
 
@@ -34,7 +34,7 @@ t.test('the silent log accepts all calls', async t => {
 t.test('rateLimited limits calls, and counts the suppressed ones', async t => {
   let now = 0
   const said: unknown[] = []
-  const sometimes = onceAWhile(() => now, 100)
+  const sometimes = rateLimited(() => now, 100)
   for (const at of [0, 1, 99, 100, 150, 200, 1_000]) {
     now = at
     sometimes(repeats => said.push([at, repeats]))

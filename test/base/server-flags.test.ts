@@ -2,7 +2,7 @@
 
 import t from 'tap'
 import { defineFlags, parseFlags } from '../../src/base/flags.ts'
-import { addressFlags, logFlags, whyNoIp } from '../../src/base/server-flags.ts'
+import { addressFlags, logFlags, validateIp } from '../../src/base/server-flags.ts'
 
 const flags = defineFlags({
   ...addressFlags({ server: 'master', port: 5050, portHelp: 'Port.', hostnameHelp: 'Name.' }),
@@ -22,12 +22,12 @@ function problem(word: string): string | undefined {
 t.test('an address has four numbers up to 255', async t => {
   const good = ['0.0.0.0', '127.0.0.1', '255.255.255.255', '10.99.100.199', '200.249.250.9']
   for (const ip of good) {
-    t.equal(whyNoIp(ip), undefined, ip)
+    t.equal(validateIp(ip), undefined, ip)
     t.equal(problem(`--ip=${ip}`), undefined, ip)
   }
   const bad = ['', '1.2.3', '1.2.3.4.5', '256.1.1.1', '1.1.1.260', '1.1.300.1', '01.1.1.1', '::1']
   for (const ip of [...bad, '1.2.3.', 'a.b.c.d', '1.2.3.4x', 'x1.2.3.4', '1000.1.1.1']) {
-    t.equal(whyNoIp(ip), `'${ip}' is not an IPv4 address`)
+    t.equal(validateIp(ip), `'${ip}' is not an IPv4 address`)
   }
   t.equal(problem('--ip=localhost'), "'localhost' is not an IPv4 address")
 })

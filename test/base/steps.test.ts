@@ -1,5 +1,5 @@
 import t from 'tap'
-import { atOnce, type Steps } from '../../src/base/steps.ts'
+import { runSteps, type Steps } from '../../src/base/steps.ts'
 
 t.test('all steps are taken, and the result is returned', async t => {
   const taken: number[] = []
@@ -10,6 +10,6 @@ t.test('all steps are taken, and the result is returned', async t => {
     }
     return 'done'
   }
-  t.equal(atOnce(work()), 'done')
+  t.equal(runSteps(work()), 'done')
   t.strictSame(taken, [0, 1, 2])
 })

@@ -1,7 +1,7 @@
 // DNS records follow the master's events.
 
 import t from 'tap'
-import { atOnce } from '../../src/base/steps.ts'
+import { runSteps } from '../../src/base/steps.ts'
 import { Directory } from '../../src/discovery/directory.ts'
 import { enumeration } from '../../src/discovery/enumerate.ts'
 import { hashOf } from '../../src/discovery/records/labels.ts'
@@ -176,7 +176,7 @@ t.test('all records can be listed', async t => {
   })
   take(d, event('FRAMEWORK_ADDED', { framework: { framework_info: { id: { value: 'G' } } } }))
   const own = `web-${hashOf('a')}-s1.marathon`
-  const pieces = atOnce(enumeration(d.listed()))
+  const pieces = runSteps(enumeration(d.listed()))
   t.strictSame(JSON.parse(String(pieces)), {
     frameworks: [
       {

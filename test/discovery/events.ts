@@ -1,7 +1,7 @@
 // Builders for the master's events.
 
 import * as v from 'valibot'
-import { atOnce } from '../../src/base/steps.ts'
+import { runSteps } from '../../src/base/steps.ts'
 import type { Directory } from '../../src/discovery/directory.ts'
 import { MasterEvent } from '../../src/discovery/records/master-events.ts'
 import type { NamingOptions } from '../../src/discovery/records/task-records.ts'
@@ -93,7 +93,7 @@ export const placesOf = ({ recordIndex }: Directory, name: string): readonly str
   sorted(recordIndex.find(name, 'SRV').map(({ target, port }) => `${target}:${port}`))
 
 export const take = (directory: Directory, said: MasterEvent): string | undefined =>
-  atOnce(directory.apply(said))
+  runSteps(directory.apply(said))
 
 export const drop = (directory: Directory, agentId?: string): void =>
-  atOnce(directory.dropUnconfirmed(agentId))
+  runSteps(directory.dropUnconfirmed(agentId))

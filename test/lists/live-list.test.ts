@@ -1,7 +1,7 @@
 // A list that changes while people look at it shows the same as one that is made anew.
 
 import t from 'tap'
-import { atOnce } from '../../src/base/steps.ts'
+import { runSteps } from '../../src/base/steps.ts'
 import { KINDS } from '../../src/lists/kinds.ts'
 import { LiveList, pageOfRows } from '../../src/lists/live-list.ts'
 import { type ListQuery, queryOf } from '../../src/lists/query.ts'
@@ -49,7 +49,7 @@ t.test('whatever comes, changes and goes', async t => {
         else rows.delete(key)
         const query = QUERIES[key % QUERIES.length]!
         const anew = pageOfRows(KINDS.offers, [...rows.values()], query)
-        t.equal(JSON.stringify(atOnce(list.page(query))), JSON.stringify(anew))
+        t.equal(JSON.stringify(runSteps(list.page(query))), JSON.stringify(anew))
       }
     }),
     { numRuns: 50 },
@@ -107,7 +107,7 @@ t.test('rows that are equal in the order asked for are in that of their ids', as
   for (const id of ['O10', 'O9', 'o1']) list.set(id, offer(id, 'a', 1))
   const again = { ...offer('O9', 'a', 1), framework_id: 'e' }
   list.set('again', again)
-  const { rows } = atOnce(list.page(asked('sort=cpus')))
+  const { rows } = runSteps(list.page(asked('sort=cpus')))
   t.strictSame(
     rows.map(({ id, framework_id: of }) => `${id} ${of}`),
     ['o1 f', 'O9 e', 'O9 f', 'O10 f'],
@@ -118,7 +118,7 @@ t.test('rows that stand first are counted without the others', async t => {
   const list = new LiveList(KINDS.offers)
   for (let i = 0; i < 10; i++) list.set(i, offer(`O${i}`, i < 8 ? 'a' : 'b', i))
   const large = (query: string) =>
-    atOnce(list.countFirst(asked(query), ({ resources }) => resources.cpus >= 5))
+    runSteps(list.countFirst(asked(query), ({ resources }) => resources.cpus >= 5))
   t.equal(large('sort=-cpus'), 5)
   t.equal(large('sort=-cpus&role=a'), 3)
 })
@@ -178,7 +178,7 @@ t.test('a framework uses the id of a task again: each run has its row', async t 
     [3, 2, 1],
   ]) {
     const list = new LiveList(KINDS.tasks)
-    const agents = () => atOnce(list.page(query)).rows.map(row => row.slave_id)
+    const agents = () => runSteps(list.page(query)).rows.map(row => row.slave_id)
     agents()
     for (const key of order) list.set(key, run(key))
     t.strictSame(agents(), ['S1', 'S2', 'S3'])

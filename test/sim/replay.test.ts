@@ -8,7 +8,7 @@ import type { ExitReason } from '../../src/actors/mailbox.ts'
 import { type Pid, pid } from '../../src/actors/pid.ts'
 import { call, cast, protocol, serve } from '../../src/actors/protocol.ts'
 import { parseRecording, Recorder } from '../../src/actors/record/recorder.ts'
-import { keep } from '../../src/actors/record/tape.ts'
+import { capture } from '../../src/actors/record/tape.ts'
 import { silentLogger } from '../../src/base/log.ts'
 import { leadsAlone } from '../../src/failover/leadership.ts'
 import { Master } from '../../src/master/master.ts'
@@ -350,9 +350,9 @@ t.test('an actor that does not serve or ask for what is on record departs', asyn
 
 t.test('a value is kept if it can be read again as it was', async t => {
   for (const value of [1, 0, -0, 'a', null, true, [1, [2]], { a: { b: 'c' } }, new Uint8Array(3)])
-    t.ok(ArrayBuffer.isView(keep(value)), JSON.stringify(value))
-  t.strictSame(keep('\ud800'), { lost: 'a value that is more than data' }, 'half a character')
-  t.strictSame(keep({ a: new Map() }), { lost: 'a Map is more than data' })
+    t.ok(ArrayBuffer.isView(capture(value)), JSON.stringify(value))
+  t.strictSame(capture('\ud800'), { lost: 'a value that is more than data' }, 'half a character')
+  t.strictSame(capture({ a: new Map() }), { lost: 'a Map is more than data' })
 })
 
 t.test('what is more than data is marked, and ends a replay where it stands', async t => {

@@ -96,7 +96,7 @@ export class Backlog {
    * Pauses the peer if its backlog is too large. Called after each of its messages has been
    * dispatched.
    */
-  came(load: Load): void {
+  pauseIfAbove(load: Load): void {
     if (load.events === 0 || load.paused || !this.#isAbove(load, 1)) return
     load.pause(true)
     this.#paused.add(load)
@@ -104,7 +104,7 @@ export class Backlog {
   }
 
   /** Resumes peers whose backlog has shrunk. Called after events were handled. */
-  review(): void {
+  resumeDrained(): void {
     for (const load of this.#paused) {
       if (load.events > 0 && this.#isAbove(load, RESUME_AT)) continue
       this.forget(load)

@@ -51,7 +51,7 @@ export function onTheWire(limits: Limits): Limits {
 }
 
 /** Settings of this process that every handshake with another one uses. */
-export interface Meeting {
+export interface HandshakeSettings {
   readonly address: Address
   readonly incarnation: string
   readonly authenticator?: Authenticator

@@ -8,7 +8,7 @@ import { MAX_GENERATION } from '../wire/frames.ts'
  * If a count is evicted and its connection dies unnoticed, that process can reconnect only after
  * the silence timeout.
  */
-const MOST = 100_000
+const MAX_ENTRIES = 100_000
 
 /** The generation of the connection that comes after one of generation `seen`. */
 export function nextGeneration(seen: number): number {
@@ -27,7 +27,7 @@ export class Generations {
     if (address.endsWith(':0')) return
     this.#counts.delete(address)
     this.#counts.set(address, count)
-    if (this.#counts.size <= MOST) return
+    if (this.#counts.size <= MAX_ENTRIES) return
     for (const oldest of this.#counts.keys()) {
       this.#counts.delete(oldest)
       return

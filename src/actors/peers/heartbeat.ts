@@ -38,14 +38,14 @@ export class Heartbeat {
   #round(): void {
     const { pingIntervalMs, silenceLimitMs } = this.#limits
     this.#timer = undefined
-    const mostRounds = Math.ceil(silenceLimitMs / pingIntervalMs)
+    const maxRounds = Math.ceil(silenceLimitMs / pingIntervalMs)
     for (const peer of [...this.#host.all]) {
       peer.malformed = 0
       // While reading from a peer is paused, its silence means nothing.
       if (peer.state !== 'open' || peer.paused) continue
-      peer.silentRounds = peer.heard ? 0 : peer.silentRounds + 1
-      peer.heard = false
-      if (peer.silentRounds >= mostRounds) this.#host.silent(peer)
+      peer.silentRounds = peer.hasReceived ? 0 : peer.silentRounds + 1
+      peer.hasReceived = false
+      if (peer.silentRounds >= maxRounds) this.#host.silent(peer)
       else if (peer.silentRounds > 0) this.#host.send(peer, [FRAME.ping])
     }
     this.#host.flush()

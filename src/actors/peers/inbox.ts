@@ -4,7 +4,7 @@
 
 import type { Clock } from '../clock.ts'
 import { type Backlog, Charge } from '../limits/backlog.ts'
-import type { Complaints } from '../limits/complaints.ts'
+import type { RateLimitedWarnings } from '../limits/rate-limited-warnings.ts'
 import type { Limits } from '../limits/limits.ts'
 import type { Step } from '../trust/handshake.ts'
 import { MalformedError } from '../wire/codec.ts'
@@ -20,13 +20,13 @@ const EVENT_BYTES = 300
 export interface InboxOptions {
   readonly clock: Clock
   readonly limits: Limits
-  readonly complaints: Complaints
+  readonly warnings: RateLimitedWarnings
   readonly backlog: Backlog
   readonly host: PeersHost
   /** Performs a handshake step. Returns false if that closed the connection. */
   step(peer: Peer, step: Step): boolean
   /** Flushes the peer's send queue. */
-  answered(peer: Peer): void
+  flush(peer: Peer): void
   /** Called after a message with a ping in it. */
   pinged(peer: Peer): void
   /** Ends the connection, with a warning in the log. */
@@ -53,11 +53,11 @@ export class Inbox {
   /** Queues a received message. The host reads it now, or later if it is busy. */
   take(peer: Peer, bytes: Uint8Array): void {
     if (peer.state === 'ended' || peer.state === 'awaited') return
-    peer.hear()
+    peer.markReceived()
     const charge = this.#charge(peer, bytes, 1)
     this.#unread.add({ peer, bytes, charge, frames: undefined, at: 0 })
     this.#o.host.arrived()
-    this.#o.backlog.came(peer.load)
+    this.#o.backlog.pauseIfAbove(peer.load)
     peer.applyPause()
   }
 
@@ -70,8 +70,8 @@ export class Inbox {
     this.#o.host.delivered()
     // While messages are unread, responses are batched. A previously idle peer gets its responses
     // immediately: it may be blocked on them.
-    if (this.#unread.isFresh && this.unread > 0) this.#o.answered(peer)
-    this.#o.backlog.came(peer.load)
+    if (this.#unread.isFresh && this.unread > 0) this.#o.flush(peer)
+    this.#o.backlog.pauseIfAbove(peer.load)
     // A few wrong frames may come from a later version. Many come from an attacker, or from a broken program.
     if (peer.malformed > this.#o.limits.maxMalformed) {
       return this.#o.giveUp(peer, 'too many malformed messages', 'malformed')
@@ -99,11 +99,11 @@ export class Inbox {
    * Dispatches the frames in the next `maxBytes` of a message, and requeues the rest. Returns
    * whether there was a ping.
    */
-  #read(message: Unread, mostBytes: number): boolean {
+  #read(message: Unread, maxBytes: number): boolean {
     const { peer, bytes } = message
     message.frames ??= this.#decode(message)
     const { frames } = message
-    const part = Math.ceil((frames.length * mostBytes) / bytes.length)
+    const part = Math.ceil((frames.length * maxBytes) / bytes.length)
     const end = Math.min(frames.length, message.at + part)
     let pinged = false
     peer.charge = message.charge
@@ -171,6 +171,6 @@ export class Inbox {
   #malformedFrom(peer: Peer, error: string, count: number): void {
     this.malformed += count
     peer.malformed += count
-    this.#o.complaints.warn(peer.culprit, { error }, 'malformed message dropped')
+    this.#o.warnings.warn(peer.warningKey, { error }, 'malformed message dropped')
   }
 }

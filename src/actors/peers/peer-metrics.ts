@@ -1,7 +1,7 @@
 // Metrics of connections: their state, and why this process closed them.
 
 import type { Backlog } from '../limits/backlog.ts'
-import type { Turnstile } from '../limits/turnstile.ts'
+import type { ConnectionLimiter } from '../limits/connection-limiter.ts'
 import type { Counter, MetricsScope } from '../metrics.ts'
 import type { About } from '../prometheus.ts'
 
@@ -57,7 +57,7 @@ interface Watched {
 export function watchPeers(
   metrics: MetricsScope,
   peers: ReadonlySet<Watched>,
-  halfOpen: Turnstile,
+  halfOpen: ConnectionLimiter,
   backlog: Backlog,
 ): void {
   const count = (of: (peer: Watched) => number): number => {
@@ -79,7 +79,7 @@ export function watchPeers(
   )
   gauge(
     'half_open',
-    () => halfOpen.inside,
+    () => halfOpen.size,
     'Incoming connections that have not completed the handshake.',
   )
   gauge(

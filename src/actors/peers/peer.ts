@@ -2,7 +2,7 @@
 
 import type { Timer } from '../clock.ts'
 import { type Charge, Load } from '../limits/backlog.ts'
-import type { Limits, Meeting } from '../limits/limits.ts'
+import type { Limits, HandshakeSettings } from '../limits/limits.ts'
 import { TokenBucket } from '../limits/token-bucket.ts'
 import { type Address, type Pid, pid } from '../pid.ts'
 import { Handshake } from '../trust/handshake.ts'
@@ -64,7 +64,7 @@ export class Peer {
   allPaused = false
   #channelPaused = false
   /** Releases the peer's slot among the half-open connections. */
-  leave: (() => void) | undefined
+  releaseSlot: (() => void) | undefined
   /** How many connections with this incarnation were established, this one included; see `peers.ts`. */
   generation = 0
   /** The other side's dial, which crossed this one and waits for its outcome. */
@@ -76,18 +76,18 @@ export class Peer {
   /**
    * Whether anything was received since the last ping round, and for how many rounds nothing was.
    */
-  heard = true
+  hasReceived = true
   silentRounds = 0
   /**
    * A new process that claims this peer's address, and gets it if this peer is dead; see
    * `address-conflict.ts`.
    */
-  rival: Peer | undefined
+  claimant: Peer | undefined
   /** Called when the peer has answered the ping of `Peers.probe`, or has reconnected. */
-  lives: (() => void) | undefined
-  greetingLimit: Timer | undefined
+  onAlive: (() => void) | undefined
+  handshakeTimer: Timer | undefined
   /** Timeout of `Peers.probe`. Any message from the peer cancels it. */
-  doubt: Timer | undefined
+  probeTimer: Timer | undefined
   /** Whether the next `flush` looks at the peer. */
   dirty = false
   /** Whether this process dialled the peer. */
@@ -96,7 +96,7 @@ export class Peer {
   readonly #senders = new Map<string, Pid>()
   readonly #outbox = new Outbox()
   /** Set while the peer is in dial backoff: the reason why its frames are dropped. */
-  #shunned: string | undefined
+  #backoffReason: string | undefined
   /** The limit that the send queue exceeded. */
   #overflow: string | undefined
 
@@ -113,25 +113,25 @@ export class Peer {
     let known = this.#senders.get(id)
     if (known === undefined) {
       if (this.#senders.size >= MAX_SENDERS) this.#senders.clear()
-      const own = Buffer.from(id).toString()
-      known = pid(own, this.address)
-      this.#senders.set(own, known)
+      const copy = Buffer.from(id).toString()
+      known = pid(copy, this.address)
+      this.#senders.set(copy, known)
     }
     return known
   }
 
-  hear(): void {
-    this.heard = true
-    if (!this.doubt) return
-    this.doubt.cancel()
-    this.doubt = undefined
-    this.lives?.()
-    this.lives = undefined
+  markReceived(): void {
+    this.hasReceived = true
+    if (!this.probeTimer) return
+    this.probeTimer.cancel()
+    this.probeTimer = undefined
+    this.onAlive?.()
+    this.onAlive = undefined
   }
 
   cancelTimers(): void {
-    this.greetingLimit?.cancel()
-    this.doubt?.cancel()
+    this.handshakeTimer?.cancel()
+    this.probeTimer?.cancel()
     this.throttle?.cancel()
   }
 
@@ -139,12 +139,12 @@ export class Peer {
    * The peer's name in rate-limited warnings. Before an incoming connection is accepted it is only
    * the host, because the port changes each time.
    */
-  get culprit(): string {
+  get warningKey(): string {
     return this.hello || this.outgoing ? this.label : this.label.replace(/:\d+$/, '')
   }
 
   /** Attaches the socket and starts the handshake. */
-  attach(channel: Channel, options: Meeting): void {
+  attach(channel: Channel, options: HandshakeSettings): void {
     const { address, incarnation, authenticator, limits, clock } = options
     const { outgoing } = this
     this.handshake = new Handshake({ address, incarnation, authenticator, outgoing })
@@ -192,18 +192,18 @@ export class Peer {
    * effect, and an encoding error is thrown in the sender's turn. Returns false, and drops only
    * this frame, if it exceeds the maximum message size.
    */
-  gather(frame: Frame, limits: Limits): boolean {
-    return !this.#takes() || this.#added(this.#outbox.add(frame, limits))
+  enqueue(frame: Frame, limits: Limits): boolean {
+    return !this.#acceptsFrames() || this.#added(this.#outbox.add(frame, limits))
   }
 
   /** Like `enqueue`, for a frame whose head is already encoded. */
-  gatherParts(head: Uint8Array, body: unknown, tail: number | undefined, limits: Limits): boolean {
-    return !this.#takes() || this.#added(this.#outbox.addParts(head, body, tail, limits))
+  enqueueParts(head: Uint8Array, body: unknown, tail: number | undefined, limits: Limits): boolean {
+    return !this.#acceptsFrames() || this.#added(this.#outbox.addParts(head, body, tail, limits))
   }
 
   /** Like `enqueue`, for an encoded frame that many peers get. */
-  gatherShared(frame: SharedFrame, limits: Limits): boolean {
-    return !this.#takes() || this.#added(this.#outbox.addShared(frame, limits))
+  enqueueShared(frame: SharedFrame, limits: Limits): boolean {
+    return !this.#acceptsFrames() || this.#added(this.#outbox.addShared(frame, limits))
   }
 
   #added(overflow: Overflow | undefined): boolean {
@@ -216,14 +216,16 @@ export class Peer {
    * Drops the peer's frames and closes it at the next `flush`, unless the other side connects
    * first.
    */
-  shun(): this {
+  backOff(): this {
     this.state = 'awaited'
-    this.#shunned = 'the peer recently stopped reading, so it is not dialled yet'
+    this.#backoffReason = 'the peer recently stopped reading, so it is not dialled yet'
     return this
   }
 
-  #takes(): boolean {
-    return this.#overflow === undefined && this.#shunned === undefined && this.state !== 'ended'
+  #acceptsFrames(): boolean {
+    return (
+      this.#overflow === undefined && this.#backoffReason === undefined && this.state !== 'ended'
+    )
   }
 
   /**
@@ -243,8 +245,8 @@ export class Peer {
    * disconnected.
    */
   flush(limits: Limits): string | undefined {
-    const hopeless = this.#overflow ?? this.#shunned
-    if (hopeless !== undefined) return hopeless
+    const failure = this.#overflow ?? this.#backoffReason
+    if (failure !== undefined) return failure
     const sizeBytes = this.#outbox.length
     if (this.state !== 'open' || sizeBytes === 0) return undefined
     if (this.channel!.bufferedBytes + sizeBytes > limits.maxQueuedBytes) return 'queue full'

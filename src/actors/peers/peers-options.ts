@@ -3,7 +3,7 @@
 import type { Logger } from '../../base/log.ts'
 import type { Authenticator } from '../authenticator.ts'
 import type { Clock } from '../clock.ts'
-import type { Complaints } from '../limits/complaints.ts'
+import type { RateLimitedWarnings } from '../limits/rate-limited-warnings.ts'
 import type { Limits } from '../limits/limits.ts'
 import type { MetricsScope } from '../metrics.ts'
 import type { Address } from '../pid.ts'
@@ -29,7 +29,7 @@ export interface PeersOptions {
   readonly transport: Transport
   readonly clock: Clock
   readonly log: Logger
-  readonly complaints: Complaints
+  readonly warnings: RateLimitedWarnings
   readonly refusals: Refusals
   readonly limits: Limits
   readonly metrics: MetricsScope

@@ -17,7 +17,7 @@
 
 import { Backlog } from '../limits/backlog.ts'
 import { type Limits, onTheWire } from '../limits/limits.ts'
-import { hostOf, Turnstile } from '../limits/turnstile.ts'
+import { hostOf, ConnectionLimiter } from '../limits/connection-limiter.ts'
 import { type Address, parseAddress } from '../pid.ts'
 import type { Step } from '../trust/handshake.ts'
 import { encode } from '../wire/codec.ts'
@@ -28,9 +28,9 @@ import { Inbox } from './inbox.ts'
 import { Peer } from './peer.ts'
 import { type CutOff, CutOffs, watchPeers } from './peer-metrics.ts'
 import type { PeersOptions } from './peers-options.ts'
-import { contest } from './rivals.ts'
-import { Sending } from './sending.ts'
-import { Shunned } from './shunned.ts'
+import { resolveConflict } from './address-conflict.ts'
+import { Sender } from './sender.ts'
+import { DialBackoff } from './dial-backoff.ts'
 import { BROKEN, type Channel, type ChannelEvents } from './transport.ts'
 
 /**
@@ -45,12 +45,12 @@ export class Peers {
   readonly #all = new Set<Peer>()
   readonly #generations = new Generations()
   readonly limits: Limits
-  readonly #shunned: Shunned
+  readonly #dialBackoff: DialBackoff
   readonly #heartbeat: Heartbeat
   readonly #cutOffs: CutOffs
-  readonly #halfOpen: Turnstile
+  readonly #halfOpen: ConnectionLimiter
   readonly inbox: Inbox
-  readonly sending: Sending
+  readonly sending: Sender
   readonly backlog: Backlog
   #closed = false
   #paused = false
@@ -60,19 +60,19 @@ export class Peers {
     const { metrics } = options
     const limits = onTheWire(options.limits)
     this.limits = limits
-    this.#shunned = new Shunned(options.clock, limits.greetingLimitMs)
+    this.#dialBackoff = new DialBackoff(options.clock, limits.greetingLimitMs)
     this.#cutOffs = new CutOffs(metrics)
-    this.#halfOpen = new Turnstile(limits.maxHalfOpenPerHost, limits.maxHalfOpen)
-    this.sending = new Sending(limits, (peer, overflow) => this.#overflowed(peer, overflow))
+    this.#halfOpen = new ConnectionLimiter(limits.maxHalfOpenPerHost, limits.maxHalfOpen)
+    this.sending = new Sender(limits, (peer, overflow) => this.#overflowed(peer, overflow))
     this.backlog = new Backlog(limits, () => this.#all.size)
     this.inbox = new Inbox({
       clock: options.clock,
       limits,
-      complaints: options.complaints,
+      warnings: options.warnings,
       backlog: this.backlog,
       host: options.host,
-      step: (peer, step) => this.#took(peer, step),
-      answered: peer => this.sending.flushOne(peer),
+      step: (peer, step) => this.#applyStep(peer, step),
+      flush: peer => this.sending.flushOne(peer),
       pinged: peer => {
         this.sending.send(peer, [FRAME.pong])
         options.clock.soon(() => this.sending.flush())
@@ -104,13 +104,13 @@ export class Peers {
   }
 
   /** Pings a process, and closes its connection if nothing arrives within `limitMs`. */
-  doubt(address: Address, limitMs = this.#o.limits.greetingLimitMs): void {
+  probe(address: Address, limitMs = this.#o.limits.greetingLimitMs): void {
     const peer = this.#byAddress.get(address)
-    if (peer?.state !== 'open' || peer.doubt) return
-    peer.doubt = this.#o.clock.delay(limitMs, () => {
-      peer.doubt = undefined
+    if (peer?.state !== 'open' || peer.probeTimer) return
+    peer.probeTimer = this.#o.clock.delay(limitMs, () => {
+      peer.probeTimer = undefined
       // Reading is paused, so the response may have arrived unseen. Retry later.
-      if (peer.paused) this.doubt(address, limitMs)
+      if (peer.paused) this.probe(address, limitMs)
       else this.#end(peer, `no response to a ping within ${limitMs} ms`)
     })
     this.sending.send(peer, [FRAME.ping])
@@ -141,7 +141,7 @@ export class Peers {
   #overflowed(peer: Peer, overflow: string): void {
     if (peer.state === 'ended') return
     const full = overflow.startsWith('queue full')
-    if (full) for (const name of peer.addresses) this.#shunned.add(name)
+    if (full) for (const name of peer.addresses) this.#dialBackoff.add(name)
     peer.channel?.close(overflow, true)
     this.#giveUp(peer, overflow, 'queue_full')
   }
@@ -149,8 +149,8 @@ export class Peers {
   #dial(address: Address): Peer {
     const peer = new Peer(true)
     this.#add(peer)
-    this.#name(peer, address)
-    if (this.#shunned.has(address)) return peer.shun()
+    this.#addAddress(peer, address)
+    if (this.#dialBackoff.has(address)) return peer.backOff()
     const parsed = parseAddress(address)
     if (this.#closed || !parsed || parsed.port === 0) {
       // The other process may be dialling this one right now. Its connection then takes over what waits here.
@@ -173,25 +173,25 @@ export class Peers {
       message: bytes => this.inbox.take(peer, bytes),
       closed: (reason, cutOff) => this.#channelClosed(peer, reason, cutOff),
     })
-    this.#limitGreeting(peer)
+    this.#startHandshakeTimer(peer)
     return peer
   }
 
   #accepted(channel: Channel): Omit<ChannelEvents, 'opened'> {
     const host = hostOf(channel.remote)
-    const leave = this.#halfOpen.enter(host)
-    if (!leave) {
+    const release = this.#halfOpen.acquire(host)
+    if (!release) {
       const reason = 'too many connections are in the handshake'
       this.#cutOffs.count('half_open')
-      this.#o.complaints.warn(host, { reason }, 'connection refused')
+      this.#o.warnings.warn(host, { reason }, 'connection refused')
       channel.close(reason)
       return { message: () => {}, closed: () => {} }
     }
     const peer = new Peer(false)
-    peer.leave = leave
+    peer.releaseSlot = release
     this.#attach(peer, channel)
     this.#add(peer)
-    this.#limitGreeting(peer)
+    this.#startHandshakeTimer(peer)
     return {
       message: bytes => this.inbox.take(peer, bytes),
       closed: (reason, cutOff) => this.#channelClosed(peer, reason, cutOff),
@@ -208,24 +208,24 @@ export class Peers {
     if (!this.#closed) this.#heartbeat.start()
   }
 
-  #limitGreeting(peer: Peer): void {
-    peer.greetingLimit = this.#o.clock.delay(this.#o.limits.greetingLimitMs, () => {
+  #startHandshakeTimer(peer: Peer): void {
+    peer.handshakeTimer = this.#o.clock.delay(this.#o.limits.greetingLimitMs, () => {
       if (peer.outgoing) this.#end(peer, 'handshake timed out')
       else this.#giveUp(peer, 'handshake timed out', 'greeting')
     })
   }
 
-  #name(peer: Peer, address: Address): void {
+  #addAddress(peer: Peer, address: Address): void {
     peer.addresses.add(address)
     this.#byAddress.set(address, peer)
   }
 
   #greet(peer: Peer, generation: number): void {
-    this.#say(peer, peer.handshake!.greeting(generation))
+    this.#sendHandshake(peer, peer.handshake!.greeting(generation))
   }
 
   /** Sends a handshake frame immediately, as a separate message. */
-  #say(peer: Peer, frame: Frame): void {
+  #sendHandshake(peer: Peer, frame: Frame): void {
     peer.channel!.send(encode([frame]))
   }
 
@@ -233,8 +233,8 @@ export class Peers {
    * Performs a handshake step. Returns false if that closed the connection, so that no more of its
    * frames are read.
    */
-  #took(peer: Peer, step: Step): boolean {
-    if ('send' in step) this.#say(peer, step.send)
+  #applyStep(peer: Peer, step: Step): boolean {
+    if ('send' in step) this.#sendHandshake(peer, step.send)
     else if ('refused' in step) {
       this.#giveUp(peer, step.refused, step.unproved ? 'unproved' : 'greeting')
     } else {
@@ -243,8 +243,8 @@ export class Peers {
       peer.principal = step.principal
       peer.isByOldSecret = step.isByOldSecret ?? false
       const existing = this.#byAddress.get(hello.address)
-      if (!existing || existing === peer || this.#settle(peer, existing)) {
-        this.#name(peer, hello.address)
+      if (!existing || existing === peer || this.#chooseConnection(peer, existing)) {
+        this.#addAddress(peer, hello.address)
         this.#open(peer)
       }
     }
@@ -255,7 +255,7 @@ export class Peers {
    * Chooses between a new connection and the existing one with the same address. Returns true if
    * the new one wins.
    */
-  #settle(peer: Peer, existing: Peer): boolean {
+  #chooseConnection(peer: Peer, existing: Peer): boolean {
     const hello = peer.hello!
     if (existing.state === 'open') {
       if (existing.principal !== peer.principal) {
@@ -270,12 +270,12 @@ export class Peers {
         return false
       }
       if (!same && !peer.outgoing) {
-        contest(existing, peer, (rival, reason) => this.#giveUp(rival, reason))
+        resolveConflict(existing, peer, (claimant, reason) => this.#giveUp(claimant, reason))
         // The ping has to time out before the rival's greeting does.
-        this.doubt(hello.address, this.#o.limits.greetingLimitMs / 2)
+        this.probe(hello.address, this.#o.limits.greetingLimitMs / 2)
         return false
       }
-      if (same) existing.lives?.()
+      if (same) existing.onAlive?.()
       this.inbox.finish(existing)
       // If this process dialled and was accepted, the other side has no open connection: it has seen the old one end.
       this.#end(existing, same ? 'replaced by a new connection' : 'the process has been restarted')
@@ -302,10 +302,10 @@ export class Peers {
     for (const address of peer.addresses) {
       this.#byAddress.set(address, peer)
       this.#generations.remember(address, peer.generation)
-      this.#o.refusals.over(address)
+      this.#o.refusals.remove(address)
     }
-    peer.greetingLimit?.cancel()
-    peer.leave?.()
+    peer.handshakeTimer?.cancel()
+    peer.releaseSlot?.()
     peer.handshake = undefined
     peer.channel!.accepted?.()
     peer.state = 'open'
@@ -319,7 +319,7 @@ export class Peers {
 
   /** Closes a duplicate connection. Actors are not notified, because no message is lost. */
   #refuse(peer: Peer): void {
-    this.#forget(peer)
+    this.#remove(peer)
     if (peer.crossing) this.#refuse(peer.crossing)
     peer.channel?.close(DUPLICATE + this.#o.address)
   }
@@ -336,11 +336,11 @@ export class Peers {
   }
 
   /** This process' own dial failed. If the other side's crossing dial was waiting, uses that instead and returns true. */
-  #yield(peer: Peer): boolean {
+  #useCrossingDial(peer: Peer): boolean {
     const other = peer.crossing
     if (other?.state !== 'greeting' || this.#closed) return false
     this.#merge(peer, other)
-    this.#name(other, other.address)
+    this.#addAddress(other, other.address)
     this.#open(other)
     return true
   }
@@ -357,7 +357,7 @@ export class Peers {
 
   /** The other side refused this connection, since it has another one with this process, or is about to have it. */
   #refused(peer: Peer, address: Address): void {
-    if (this.#yield(peer)) return
+    if (this.#useCrossingDial(peer)) return
     // The other side is not authenticated yet, so its claim must not redirect messages to a process
     // that was not dialled.
     if (this.#o.authenticator && !peer.addresses.has(address)) {
@@ -369,7 +369,7 @@ export class Peers {
       return this.sending.flush()
     }
     peer.state = 'awaited'
-    if (parseAddress(address)) this.#name(peer, address)
+    if (parseAddress(address)) this.#addAddress(peer, address)
   }
 
   /**
@@ -380,17 +380,17 @@ export class Peers {
     if (peer.state === 'ended') return
     const claimed = !peer.hello && !peer.outgoing ? peer.handshake?.claimed : undefined
     const fields = claimed === undefined ? { reason } : { claimed, reason }
-    this.#o.complaints.warn(peer.culprit, fields, 'connection given up')
-    if (cutOff === 'unproved') this.#o.refusals.add(claimed ?? peer.culprit, reason)
+    this.#o.warnings.warn(peer.warningKey, fields, 'connection given up')
+    if (cutOff === 'unproved') this.#o.refusals.add(claimed ?? peer.warningKey, reason)
     this.#end(peer, reason, cutOff)
   }
 
   #end(peer: Peer, reason: string, cutOff?: CutOff): void {
     if (peer.state === 'ended') return
     if (cutOff) this.#cutOffs.count(cutOff)
-    if (this.#yield(peer)) return
+    if (this.#useCrossingDial(peer)) return
     const was = peer.state
-    this.#forget(peer)
+    this.#remove(peer)
     for (const address of peer.addresses) {
       if (this.#byAddress.get(address) === peer) this.#byAddress.delete(address)
       /* c8 ignore next -- A peer that takes an address over ends the one before, so this does not happen. */ else
@@ -400,18 +400,18 @@ export class Peers {
     const what = was === 'open' ? 'connection ended' : 'no connection'
     this.#o.log.debug({ peer: peer.label, reason }, what)
     this.#o.host.lost(peer, reason)
-    if (peer.rival?.state !== 'greeting' || this.#closed) return
-    this.#name(peer.rival, peer.rival.address)
-    this.#open(peer.rival)
+    if (peer.claimant?.state !== 'greeting' || this.#closed) return
+    this.#addAddress(peer.claimant, peer.claimant.address)
+    this.#open(peer.claimant)
   }
 
-  #forget(peer: Peer): void {
+  #remove(peer: Peer): void {
     this.#all.delete(peer)
     this.inbox.forget(peer)
     this.sending.forget(peer)
     this.backlog.forget(peer.load)
     peer.state = 'ended'
     peer.cancelTimers()
-    peer.leave?.()
+    peer.releaseSlot?.()
   }
 }

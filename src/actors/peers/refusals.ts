@@ -4,8 +4,8 @@
 import type { Clock } from '../clock.ts'
 
 /** A refused process usually retries within seconds. After this long without a retry, the refusal is no longer listed. */
-const OVER_MS = 120_000
-const MOST = 50
+const EXPIRY_MS = 120_000
+const MAX_ENTRIES = 50
 
 export interface Refusal {
   /** The address that the process claims to have, or the host that it called from. */
@@ -25,19 +25,19 @@ export class Refusals {
     this.#byAddress.delete(address)
     this.#byAddress.set(address, { address, reason, atMs: this.#clock.now() })
     for (const oldest of this.#byAddress.keys()) {
-      if (this.#byAddress.size <= MOST) return
+      if (this.#byAddress.size <= MAX_ENTRIES) return
       this.#byAddress.delete(oldest)
     }
   }
 
   /** Call this when the process has been accepted. */
-  over(address: string): void {
+  remove(address: string): void {
     this.#byAddress.delete(address)
   }
 
   /** Sorted by address, so that the list is stable while the same processes retry. */
   get list(): readonly Refusal[] {
-    const sinceMs = this.#clock.now() - OVER_MS
+    const sinceMs = this.#clock.now() - EXPIRY_MS
     return [...this.#byAddress.values()]
       .filter(({ atMs }) => atMs >= sinceMs)
       .map(({ address, reason }) => ({ address, reason }))

@@ -4,19 +4,19 @@
 import type { Peer } from './peer.ts'
 
 /** Peers with a shorter send queue are not counted. */
-const MUCH_BYTES = 1024 * 1024
+const MIN_TRACKED_BYTES = 1024 * 1024
 
 export class SlowReaders {
-  readonly #mostBytes: number
+  readonly #maxBytes: number
   readonly #peers = new Set<Peer>()
 
-  constructor(mostBytes: number) {
-    this.#mostBytes = mostBytes
+  constructor(maxBytes: number) {
+    this.#maxBytes = maxBytes
   }
 
   /** Call after sending to a peer. Returns the peer to disconnect, if the total is exceeded. */
   flushed(peer: Peer): Peer | undefined {
-    if (peer.queuedBytes < MUCH_BYTES) {
+    if (peer.queuedBytes < MIN_TRACKED_BYTES) {
       this.#peers.delete(peer)
       return undefined
     }
@@ -31,7 +31,7 @@ export class SlowReaders {
       worst = each
       worstBytes = bytes
     }
-    return sum > this.#mostBytes ? worst : undefined
+    return sum > this.#maxBytes ? worst : undefined
   }
 
   forget(peer: Peer): void {

@@ -5,7 +5,7 @@ import type { Address } from '../pid.ts'
 import type { CutOff } from './peer-metrics.ts'
 
 /** Prefix of the close reason if nothing listens at the dialled address. The text is Node's. */
-export const NOBODY_LISTENS = 'connect ECONNREFUSED'
+export const CONNECTION_REFUSED = 'connect ECONNREFUSED'
 
 /** The reason of a channel that ended without a closing message, for example because the other process was killed. */
 export const BROKEN = 'the connection broke'
@@ -23,7 +23,7 @@ export interface Channel {
   /** The handshake has succeeded, so its size limit no longer applies. */
   accepted?(): void
   /** Closes the channel after flushing it, or with `abort` immediately. Both sides get `closed`. */
-  close(reason: string, atOnce?: boolean): void
+  close(reason: string, abort?: boolean): void
 }
 
 /**

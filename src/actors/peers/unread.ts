@@ -70,7 +70,7 @@ export class UnreadMessages {
   takeOf(peer: Peer): Unread | undefined {
     const message = peer.unread.shift()
     if (message) this.#count(message, -1)
-    if (this.count === 0) this.#rest()
+    if (this.count === 0) this.#resetTurns()
     return message
   }
 
@@ -91,7 +91,7 @@ export class UnreadMessages {
   }
 
   /** Resets the turns. With no unread messages, past shares no longer matter. */
-  #rest(): void {
+  #resetTurns(): void {
     this.#fresh.clear()
     this.#others.clear()
     this.#current = undefined

@@ -20,11 +20,11 @@ export interface FlightEntry {
 export type FlightType = 'message' | 'ask' | 'dispatch' | 'resume' | 'http' | 'exited' | 'terminate'
 
 /** This many entries are kept besides the latest. With 48 bytes each, the record of an actor stays below 2 KiB. */
-const OLDER = 31
+const MAX_OLDER_ENTRIES = 31
 /** Number of fields per entry in the array of older entries. */
 const STRIDE = 6
 /** Longer names are cut, since a client may send a path of any length. */
-const LONGEST_NAME = 200
+const MAX_NAME_LENGTH = 200
 
 /**
  * A recorder is made at an actor's second event (the first is always `initialize`), and is small as long as there are
@@ -43,13 +43,13 @@ export class FlightRecorder {
   #last: number
   /** The value of `repeats` at the end of the last run of turns. */
   #marked = 0
-  /** A ring of `OLDER` entries with `STRIDE` fields each. Once it is full, the oldest entry is at `#oldest`. */
+  /** A ring of `MAX_OLDER_ENTRIES` entries with `STRIDE` fields each. Once it is full, the oldest entry is at `#oldest`. */
   #older: (string | number)[] | undefined
   #oldest = 0
 
   constructor(type: FlightType, name: string, from: string, now: number) {
     this.#type = type
-    this.#name = cut(name)
+    this.#name = truncate(name)
     this.#from = from
     this.#first = now
     this.#last = now
@@ -64,7 +64,7 @@ export class FlightRecorder {
   note(type: FlightType, name: string, from: string, now: number, repeats: number): void {
     this.#push(now, repeats)
     this.#type = type
-    this.#name = cut(name)
+    this.#name = truncate(name)
     this.#from = from
     this.#first = now
     this.#last = now
@@ -81,7 +81,7 @@ export class FlightRecorder {
   #push(now: number, repeats: number): void {
     this.mark(now, repeats)
     const older = (this.#older ??= [])
-    if (older.length < OLDER * STRIDE) {
+    if (older.length < MAX_OLDER_ENTRIES * STRIDE) {
       older.push(this.#type, this.#name, this.#from, repeats + 1, this.#first, this.#last)
       return
     }
@@ -92,7 +92,7 @@ export class FlightRecorder {
     older[at++] = repeats + 1
     older[at++] = this.#first
     older[at] = this.#last
-    this.#oldest = (this.#oldest + 1) % OLDER
+    this.#oldest = (this.#oldest + 1) % MAX_OLDER_ENTRIES
   }
 
   /** All entries, oldest first. `now` is when the current or last run of turns began. */
@@ -124,9 +124,9 @@ export class FlightRecorder {
 }
 
 /** Cuts a long name. The result is a copy, since a slice would keep the whole text in memory. */
-function cut(name: string): string {
-  if (name.length <= LONGEST_NAME) return name
-  return Buffer.from(`${name.slice(0, LONGEST_NAME)}…`).toString()
+function truncate(name: string): string {
+  if (name.length <= MAX_NAME_LENGTH) return name
+  return Buffer.from(`${name.slice(0, MAX_NAME_LENGTH)}…`).toString()
 }
 
 /**
@@ -137,8 +137,8 @@ export function flightText({ type, name, from, count, firstMs, lastMs }: FlightE
   const times = count === 1 ? '' : `, ${count} times since ${clockText(firstMs)}`
   const what = { http: `${from} ${name}`, exited: `${name} ${from}` }[type as string]
   const others = count === 1 ? '' : ' (the first)'
-  const said = what ?? (from === '' ? name : `${name} from ${from}${others}`)
-  return `${clockText(lastMs)} ${type} ${said}${times}`
+  const description = what ?? (from === '' ? name : `${name} from ${from}${others}`)
+  return `${clockText(lastMs)} ${type} ${description}${times}`
 }
 
 /** The time of day in UTC. */

@@ -4,7 +4,7 @@ import * as v from 'valibot'
 import type { Context } from '../actor.ts'
 import type { Pid } from '../pid.ts'
 import { decode, encode } from '../wire/codec.ts'
-import { type Input, keep, keepError, type Output, type Read, Tape } from './tape.ts'
+import { type Input, capture, captureError, type Output, type Read, Tape } from './tape.ts'
 import { TapedContext } from './taped-context.ts'
 
 /** One event, and what the actor did in its turn. */
@@ -127,11 +127,11 @@ export class Recorder extends Tape {
   awaited<T>(op: number, real: () => Promise<T>): Promise<T> {
     const noted = real().then(
       value => {
-        this.input({ on: 'resume', op, value: keep(value) })
+        this.input({ on: 'resume', op, value: capture(value) })
         return value
       },
       (error: unknown) => {
-        this.input({ on: 'reject', op, error: keepError(error) })
+        this.input({ on: 'reject', op, error: captureError(error) })
         throw error
       },
     )

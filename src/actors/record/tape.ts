@@ -14,10 +14,10 @@ import { decode, encode } from '../wire/codec.ts'
  * A value as msgpack, or why it cannot be recorded. It is encoded immediately, because its owner
  * may change it later.
  */
-export type Kept = Uint8Array | { readonly lost: string }
+export type Captured = Uint8Array | { readonly lost: string }
 
 /** Only the class name of an error is recorded; a replay restores no class but `AskError`. */
-export interface KeptError {
+export interface CapturedError {
   readonly name: string
   readonly message: string
   readonly code?: string
@@ -33,13 +33,13 @@ export type Input =
       readonly on: 'message' | 'ask'
       readonly name: string
       readonly from: Pid
-      readonly body: Kept
+      readonly body: Captured
     }
   | { readonly on: 'exited'; readonly pid: Pid; readonly why: ExitReason }
-  | { readonly on: 'http'; readonly route: string; readonly request: Kept }
-  | { readonly on: Callback; readonly op: number; readonly args: Kept }
-  | { readonly on: 'resume'; readonly op: number; readonly value: Kept }
-  | { readonly on: 'reject'; readonly op: number; readonly error: KeptError }
+  | { readonly on: 'http'; readonly route: string; readonly request: Captured }
+  | { readonly on: Callback; readonly op: number; readonly args: Captured }
+  | { readonly on: 'resume'; readonly op: number; readonly value: Captured }
+  | { readonly on: 'reject'; readonly op: number; readonly error: CapturedError }
 
 /**
  * A timer (`timer`), the actor's own `dispatch` (`call`), a callback of `defer` (`deferred`), a stream's end
@@ -53,14 +53,19 @@ export type Output =
       readonly did: 'tell' | 'ask' | 'forward'
       readonly to: Pid
       readonly name: string
-      readonly body: Kept
+      readonly body: Captured
       readonly op?: number
       readonly of?: number
       readonly timeoutMs?: number
     }
-  | { readonly did: 'answer'; readonly of: number; readonly body: Kept }
-  | { readonly did: 'respond'; readonly of: number; readonly status: number; readonly body: Kept }
-  | { readonly did: 'fail'; readonly error: KeptError }
+  | { readonly did: 'answer'; readonly of: number; readonly body: Captured }
+  | {
+      readonly did: 'respond'
+      readonly of: number
+      readonly status: number
+      readonly body: Captured
+    }
+  | { readonly did: 'fail'; readonly error: CapturedError }
   | { readonly did: 'delay'; readonly op: number; readonly ms: number }
   | { readonly did: 'dispatch' | 'defer' | 'resume' | 'stream' | 'cancel'; readonly op: number }
   | { readonly did: 'link' | 'unlink' | 'terminate' | 'spawn'; readonly pid: Pid }
@@ -73,7 +78,7 @@ export type Output =
 export type Read = 'now' | 'draw' | 'spawn' | 'waiting'
 
 /** Encodes a value, if decoding gives the same value again. */
-export function keep(value: unknown): Kept {
+export function capture(value: unknown): Captured {
   try {
     const bytes = encode(value)
     if (isDeepStrictEqual(plain(decode(bytes)), plain(value))) return bytes
@@ -100,22 +105,24 @@ function plain(value: unknown): unknown {
 }
 
 /** Decodes the result of `capture`. Throws if the value could not be recorded. */
-export function unkeep(kept: Kept): unknown {
-  if (kept instanceof Uint8Array) return bare(decode(kept))
-  throw new Error(`it could not be recorded: ${kept.lost}`)
+export function restore(captured: Captured): unknown {
+  if (captured instanceof Uint8Array) return withPlainBytes(decode(captured))
+  throw new Error(`it could not be recorded: ${captured.lost}`)
 }
 
 /** Converts the decoder's `Buffer`s to the plain `Uint8Array`s that the types declare. */
-export function bare(value: unknown): unknown {
+export function withPlainBytes(value: unknown): unknown {
   if (value instanceof Uint8Array) {
     return new Uint8Array(value.buffer, value.byteOffset, value.byteLength)
   }
-  if (Array.isArray(value)) return value.map(bare)
+  if (Array.isArray(value)) return value.map(withPlainBytes)
   if (typeof value !== 'object' || value === null) return value
-  return Object.fromEntries(Object.entries(value).map(([key, member]) => [key, bare(member)]))
+  return Object.fromEntries(
+    Object.entries(value).map(([key, member]) => [key, withPlainBytes(member)]),
+  )
 }
 
-export function keepError(error: unknown): KeptError {
+export function captureError(error: unknown): CapturedError {
   const { name = 'Error', code } = (error ?? {}) as { name?: unknown; code?: unknown }
   return {
     name: String(name),
@@ -124,20 +131,27 @@ export function keepError(error: unknown): KeptError {
   }
 }
 
-export function unkeepError({ name, message, code }: KeptError): Error {
+export function restoreError({ name, message, code }: CapturedError): Error {
   if (name === 'AskError') return new AskError(code as never, message)
   return Object.assign(new Error(message), { name, ...(code !== undefined && { code }) })
 }
 
-export function keepRequest({ method, path, query, headers, body, principal }: HttpRequest): Kept {
+export function captureRequest({
+  method,
+  path,
+  query,
+  headers,
+  body,
+  principal,
+}: HttpRequest): Captured {
   // Recordings get shared, so the caller's password or token is omitted.
   const { authorization: _, ...others } = headers
   const named = principal === undefined ? {} : { principal }
-  return keep({ method, path, query: query.toString(), headers: others, body, ...named })
+  return capture({ method, path, query: query.toString(), headers: others, body, ...named })
 }
 
-export function unkeepRequest(kept: Kept): HttpRequest {
-  const { query, ...rest } = unkeep(kept) as Omit<HttpRequest, 'query'> & { query: string }
+export function restoreRequest(captured: Captured): HttpRequest {
+  const { query, ...rest } = restore(captured) as Omit<HttpRequest, 'query'> & { query: string }
   return { ...rest, query: new URLSearchParams(query) }
 }
 
@@ -163,7 +177,7 @@ export abstract class Tape {
     run: (...args: A) => unknown,
   ): (...args: A) => unknown {
     return (...args) => {
-      this.input({ on, op, args: keep(args) })
+      this.input({ on, op, args: capture(args) })
       return this.#guard(() => run(...args))
     }
   }
@@ -196,7 +210,7 @@ export abstract class Tape {
   handler(name: string, real: Handler): Handler {
     return (body, from, envelope) => {
       const isAsk = (envelope as { readonly reply?: unknown }).reply !== undefined
-      this.input({ on: isAsk ? 'ask' : 'message', name, from, body: keep(body) })
+      this.input({ on: isAsk ? 'ask' : 'message', name, from, body: capture(body) })
       if (!isAsk) return this.#guard(() => real(body, from, envelope))
       this.#open.set(envelope, this.event)
       return this.#guard(
@@ -204,7 +218,7 @@ export abstract class Tape {
         answer => {
           const of = this.#open.get(envelope)
           this.#open.delete(envelope)
-          if (of !== undefined) this.did({ did: 'answer', of, body: keep(answer) })
+          if (of !== undefined) this.did({ did: 'answer', of, body: capture(answer) })
         },
       )
     }
@@ -219,18 +233,18 @@ export abstract class Tape {
 
   http(route: string, real: HttpHandler): HttpHandler {
     return request => {
-      this.input({ on: 'http', route, request: keepRequest(request) })
+      this.input({ on: 'http', route, request: captureRequest(request) })
       const of = this.event
       return this.#guard(
         () => real(request),
-        ({ status, body }) => this.did({ did: 'respond', of, status, body: keep(body) }),
+        ({ status, body }) => this.did({ did: 'respond', of, status, body: capture(body) }),
       )
     }
   }
 
   /** Runs a handler and records its result or failure, immediately or when its promise settles. */
   #guard<T>(run: () => T, done?: (result: Awaited<T>) => void): T {
-    const failed = (error: unknown): void => this.did({ did: 'fail', error: keepError(error) })
+    const failed = (error: unknown): void => this.did({ did: 'fail', error: captureError(error) })
     let result: T
     try {
       result = run()

@@ -16,7 +16,7 @@ import type { BodyStream } from '../http-stream.ts'
 import type { MetricsScope } from '../metrics.ts'
 import type { Pid } from '../pid.ts'
 import type { Entries, Protocol, Ref, Refs } from '../protocol.ts'
-import { keep, type Tape } from './tape.ts'
+import { capture, type Tape } from './tape.ts'
 
 export class TapedContext implements Context {
   readonly clock: Clock
@@ -57,13 +57,13 @@ export class TapedContext implements Context {
     return {
       pid: to,
       tell: (name, message) => {
-        tape.did({ did: 'tell', to, name: wire[name], body: keep(message) })
+        tape.did({ did: 'tell', to, name: wire[name], body: capture(message) })
         real.tell(name, message)
       },
       ask: (name, request, options) => {
         const op = this.#ops++
         const { timeoutMs } = options ?? {}
-        const body = keep(request)
+        const body = capture(request)
         const limit = timeoutMs !== undefined && { timeoutMs }
         tape.did({ did: 'ask', op, to, name: wire[name], body, ...limit })
         return tape.awaited(op, () => real.ask(name, request, options))
@@ -71,7 +71,7 @@ export class TapedContext implements Context {
       forward: (envelope, name, body) => {
         const of = tape.handOver(envelope)
         const asked = of !== undefined && { of }
-        tape.did({ did: 'forward', to, name: wire[name], body: keep(body), ...asked })
+        tape.did({ did: 'forward', to, name: wire[name], body: capture(body), ...asked })
         return real.forward(envelope, name, body)
       },
     }
@@ -83,7 +83,7 @@ export class TapedContext implements Context {
     return {
       pids: real.pids,
       tell: (name, message) => {
-        const body = keep(message)
+        const body = capture(message)
         for (const one of real.pids)
           this.#tape.did({ did: 'tell', to: one, name: wire[name], body })
         real.tell(name, message)

@@ -31,10 +31,10 @@ export class Authentication {
   check(
     request: HttpRequest,
     realm: Realm,
-    acts: boolean,
+    mutates: boolean,
   ): { readonly request: HttpRequest } | { readonly refusal: HttpResponse } {
     const trust = this.#trust
-    if (!trust || request.principal !== undefined || !isClosed(trust, realm, acts)) {
+    if (!trust || request.principal !== undefined || !requiresCredentials(trust, realm, mutates)) {
       return { request }
     }
     const { credentials, isOperator } = trust
@@ -57,15 +57,19 @@ export class Authentication {
  * With a cluster secret, all mutating requests and the scheduler API require credentials; otherwise
  * HTTP would bypass the secret. Read-only requests require them only if a flag says so.
  */
-function isClosed({ closed, isOperator }: HttpTrust, realm: Realm, acts: boolean): boolean {
+function requiresCredentials(
+  { closed, isOperator }: HttpTrust,
+  realm: Realm,
+  mutates: boolean,
+): boolean {
   if (realm === 'open') return false
-  return closed.has(realm) || (isOperator !== undefined && realm !== 'readonly' && acts)
+  return closed.has(realm) || (isOperator !== undefined && realm !== 'readonly' && mutates)
 }
 
 function refusalText(authorization: string, hasCredentials: boolean): string {
-  const what = authorization === '' ? 'Authentication required' : 'Invalid credentials'
-  const which = hasCredentials
+  const problem = authorization === '' ? 'Authentication required' : 'Invalid credentials'
+  const remedy = hasCredentials
     ? 'a principal and its secret (curl --user PRINCIPAL:SECRET)'
     : 'a token derived from the cluster secret (mesos --cluster_secret=…)'
-  return `${what}: send ${which}.\n`
+  return `${problem}: send ${remedy}.\n`
 }

@@ -17,7 +17,7 @@ import {
 import type { ActorEvent, Mailbox } from '../mailbox.ts'
 import type { Metrics } from '../metrics.ts'
 import { type FlightEntry, shown } from '../record/flight.ts'
-import { type Endpoint, type HelpfulProcess, help } from './help.ts'
+import { type Endpoint, type ActorEndpoints, help } from './help.ts'
 import { LogLevel } from './log-level.ts'
 
 /** A profiler, which samples where the process spends its time. */
@@ -82,7 +82,7 @@ export class Builtins {
     this.#add(
       '/help',
       'List HTTP endpoints. /help/<id> and /help/<id>/<name> filter the list; ?format=json returns JSON.',
-      request => help(this.#helpful(), request.path, request.query),
+      request => help(this.#endpoints(), request.path, request.query),
       { realm: 'open' },
     )
     this.#add(
@@ -117,13 +117,13 @@ export class Builtins {
     )
     this.#addProfiler()
     this.#addSystem()
-    const forAll = { realm: 'open', yields: true } as const
-    this.#add('/version', 'Return the version.', () => json(VERSION_INFO), forAll)
+    const openRoute = { realm: 'open', yields: true } as const
+    this.#add('/version', 'Return the version.', () => json(VERSION_INFO), openRoute)
     this.#add(
       '/health',
       'Return 200 while the process is responsive.',
       () => ({ status: 200 }),
-      forAll,
+      openRoute,
     )
   }
 
@@ -143,8 +143,8 @@ export class Builtins {
     handler: HttpHandler,
     options: Partial<Pick<Builtin, 'realm' | 'yields' | 'actsOnGet'>> = {},
   ): void {
-    const usual = { realm: 'readonly', yields: false, actsOnGet: false } as const
-    this.#routes.set(path, { path, help: sentence, handler, ...usual, ...options })
+    const defaults = { realm: 'readonly', yields: false, actsOnGet: false } as const
+    this.#routes.set(path, { path, help: sentence, handler, ...defaults, ...options })
   }
 
   #addProfiler(): void {
@@ -242,7 +242,7 @@ export class Builtins {
   }
 
   /** All routes by the first segment of their path, which is the id of an actor, as in Mesos. */
-  #helpful(): HelpfulProcess[] {
+  #endpoints(): ActorEndpoints[] {
     const byId = new Map<string, Endpoint[]>()
     const add = (id: string, name: string, sentence: string): void => {
       const endpoints = byId.get(id) ?? []

@@ -44,10 +44,10 @@ export class Credentials {
   principalOf(authorization: string): string | undefined {
     const encoded = /^basic +([\w+/=-]+) *$/i.exec(authorization)?.[1]
     if (encoded === undefined) return undefined
-    const said = Buffer.from(encoded, 'base64').toString()
-    const colon = said.indexOf(':')
+    const decoded = Buffer.from(encoded, 'base64').toString()
+    const colon = decoded.indexOf(':')
     if (colon === -1) return undefined
-    const [principal, secret] = [said.slice(0, colon), digest(said.slice(colon + 1))]
+    const [principal, secret] = [decoded.slice(0, colon), digest(decoded.slice(colon + 1))]
     // An unknown principal is compared too: the response time must not reveal whether the principal exists.
     const known = this.#digests.get(principal)
     return timingSafeEqual(secret, known ?? digest('')) && known ? principal : undefined
@@ -62,9 +62,9 @@ function parse(text: string): unknown {
   } catch {
     // The parser's own message would quote the text, and with it a secret.
     const isPlain = /^\s*[^\s{["]+[ \t]+\S+[ \t]*$/m.test(text) && !text.trimStart().startsWith('{')
-    const why = isPlain
+    const problem = isPlain
       ? "the format 'principal secret' is no longer supported by Mesos"
       : 'invalid JSON'
-    throw new UserError('invalid_value', `${why}; write ${EXAMPLE}`)
+    throw new UserError('invalid_value', `${problem}; write ${EXAMPLE}`)
   }
 }

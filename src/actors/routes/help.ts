@@ -8,14 +8,14 @@ export interface Endpoint {
   readonly help: string
 }
 
-export interface HelpfulProcess {
+export interface ActorEndpoints {
   readonly id: string
   readonly endpoints: readonly Endpoint[]
 }
 
 /** `path` is `/help`, `/help/<id>` or `/help/<id>/<name>`. */
 export function help(
-  processes: readonly HelpfulProcess[],
+  processes: readonly ActorEndpoints[],
   path: string,
   query: URLSearchParams,
 ): HttpResponse {

@@ -1,12 +1,12 @@
 // The names under which browsers reach a server. If an attacker points their own host name at this server (DNS rebinding), the browser
 // treats their page as same-origin. But the browser puts that name into the header `Host`, and no page can change this header.
 
-import { whyNoIp } from '../../base/server-flags.ts'
+import { validateIp } from '../../base/server-flags.ts'
 
 /** Whether `host` is one of this server's own. `host` is a name or an IP address, with or without a port. */
 export type IsOwnHost = (host: string) => boolean
 
-const EVERY = '*'
+const WILDCARD = '*'
 const LOCAL = ['localhost', '.localhost']
 
 /**
@@ -14,25 +14,25 @@ const LOCAL = ['localhost', '.localhost']
  * that end with it.
  */
 export function ownHosts(names: readonly string[]): IsOwnHost {
-  const known = [...LOCAL, ...names].map(plain)
+  const known = [...LOCAL, ...names].map(normalize)
   return host => {
     const name = nameIn(host)
     return (
       name.startsWith('[') ||
-      whyNoIp(name) === undefined ||
-      known.some(own => own === EVERY || own === name || (own[0] === '.' && name.endsWith(own)))
+      validateIp(name) === undefined ||
+      known.some(own => own === WILDCARD || own === name || (own[0] === '.' && name.endsWith(own)))
     )
   }
 }
 
 /** A host without its port, as it is compared. */
-export const nameIn = (host: string): string => plain(host.trim().replace(/:\d*$/, ''))
+export const nameIn = (host: string): string => normalize(host.trim().replace(/:\d*$/, ''))
 
-const plain = (name: string): string => name.toLowerCase().replace(/\.$/, '')
+const normalize = (name: string): string => name.toLowerCase().replace(/\.$/, '')
 
 /** Returns the problem with a list of names for `ownHosts`; undefined if it is valid. */
-export function whyNoHosts(names: readonly string[]): string | undefined {
-  const wrong = names.find(name => name !== EVERY && !/^\.?\w([\w.-]*\w)?$/.test(name))
+export function validateHosts(names: readonly string[]): string | undefined {
+  const wrong = names.find(name => name !== WILDCARD && !/^\.?\w([\w.-]*\w)?$/.test(name))
   return wrong === undefined
     ? undefined
     : `'${wrong}' is not a host name; omit the scheme and the port`

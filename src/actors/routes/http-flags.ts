@@ -3,7 +3,7 @@
 import { UserError } from '../../base/errors.ts'
 import { flag } from '../../base/flag.ts'
 import type { FirewallRules } from './firewall.ts'
-import { whyNoHosts } from './host-names.ts'
+import { validateHosts } from './host-names.ts'
 
 const GROUP = 'HTTP'
 
@@ -19,7 +19,7 @@ export const httpFlags = {
     help: "Additional host names from which browsers may change state, such as a proxy's name. .example.org matches all subdomains, and * matches every name.",
     defaultText: "IP addresses, localhost, --hostname and the host's own names",
     example: 'mesos.example.org',
-    validate: whyNoHosts,
+    validate: validateHosts,
   }),
 }
 

@@ -15,7 +15,7 @@ import type { ActorEvent } from '../mailbox.ts'
 import { Authentication } from './authentication.ts'
 import type { Builtins } from './builtins.ts'
 import { Firewall } from './firewall.ts'
-import { whyForeign } from './foreign.ts'
+import { rejectCrossSite } from './cross-site.ts'
 import type { IsOwnHost } from './host-names.ts'
 
 function unavailable(why: string): HttpResponse {
@@ -26,9 +26,9 @@ const STARTING = unavailable('starting')
 const ENDING = unavailable('ending')
 
 /** Read-only, unless the route says otherwise. */
-const LOOKS = new Set(['GET', 'HEAD'])
+const SAFE_METHODS = new Set(['GET', 'HEAD'])
 /** The realms in which other methods may change state. */
-const CHANGING: ReadonlySet<Realm> = new Set(['readwrite', 'scheduler'])
+const MUTATING_REALMS: ReadonlySet<Realm> = new Set(['readwrite', 'scheduler'])
 
 export interface RouterHost {
   readonly builtins: Builtins
@@ -59,17 +59,17 @@ export class Router {
     this.#host = host
   }
 
-  answer(asked: HttpRequest): HttpResponse | Promise<HttpResponse> {
-    const { path } = asked
+  answer(incoming: HttpRequest): HttpResponse | Promise<HttpResponse> {
+    const { path } = incoming
     const delegate = this.#host.delegate()
     const target = splitPath(path, id => this.#host.cell(id) !== undefined, delegate)
     const cell = target && this.#host.cell(target.id)
-    const own = cell && findRoute(cell.routes, target.rest)
+    const actorRoute = cell && findRoute(cell.routes, target.rest)
     const builtin = this.#host.builtins.find(path)
-    const route = builtin && !(builtin.yields && own) ? builtin : own
+    const route = builtin && !(builtin.yields && actorRoute) ? builtin : actorRoute
     const endpoints =
-      own && route === own
-        ? [`/${cell.id}${own.path}`, `/${cell.id}${target.rest}`]
+      actorRoute && route === actorRoute
+        ? [`/${cell.id}${actorRoute.path}`, `/${cell.id}${target.rest}`]
         : [route?.path ?? path]
     if (this.firewall.refuses(endpoints, delegate)) {
       return text(403, `Endpoint '${path}' is disabled`)
@@ -78,16 +78,19 @@ export class Router {
     if (!route && !asset) return this.#withoutRoute(target !== undefined, cell)
     // The dashboard's files are in the realm `readonly`, like its data. So a browser asks for credentials once, before it loads the page,
     // and not for each request that the page makes.
-    const acts = !LOOKS.has(asked.method) || (route === builtin && builtin?.actsOnGet === true)
-    const foreign =
-      acts && route && CHANGING.has(route.realm) ? whyForeign(asked, this.isOwnHost) : undefined
-    if (foreign) return foreign
-    const checked = this.authentication.check(asked, route?.realm ?? 'readonly', acts)
+    const mutates =
+      !SAFE_METHODS.has(incoming.method) || (route === builtin && builtin?.actsOnGet === true)
+    const crossSite =
+      mutates && route && MUTATING_REALMS.has(route.realm)
+        ? rejectCrossSite(incoming, this.isOwnHost)
+        : undefined
+    if (crossSite) return crossSite
+    const checked = this.authentication.check(incoming, route?.realm ?? 'readonly', mutates)
     if ('refusal' in checked) return checked.refusal
     if (!route) return asset!
     const { handler } = route
     const { request } = checked
-    if (route !== own) return handler(request)
+    if (route !== actorRoute) return handler(request)
     // An open route, such as `/health`, reports the state of the process. It must not queue behind thousands of other calls to the actor.
     const isUrgent = route.realm === 'open'
     return new Promise(respond =>

@@ -126,18 +126,18 @@ export class CellContext implements Context {
   stream(options: StreamOptions): BodyStream {
     const cell = this.#cell
     const { maxBufferedBytes = STREAM_BUFFER_BYTES, onClosed } = options
-    const made = new BodyStream({
+    const stream = new BodyStream({
       maxBufferedBytes,
       onDone: why => {
-        cell.cleanups?.delete(breakOff)
+        cell.cleanups?.delete(abort)
         if (onClosed && (why === 'gone' || why === 'slow')) {
           cell.enqueue({ type: 'dispatch', name: 'stream closed', run: () => onClosed(why) })
         }
       },
     })
-    const breakOff = (): void => made.fail('the actor has ended')
-    ;(cell.cleanups ??= new Set()).add(breakOff)
-    return made
+    const abort = (): void => stream.fail('the actor has ended')
+    ;(cell.cleanups ??= new Set()).add(abort)
+    return stream
   }
 
   waiting(type: 'message' | 'dispatch' | 'http'): number {

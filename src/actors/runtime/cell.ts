@@ -150,7 +150,7 @@ export class Cell {
   }
 
   /** Terminates the actor: immediately, dropping its queued events, or with `drain` after them. */
-  terminate({ drain }: TerminateOptions = AT_ONCE): void {
+  terminate({ drain }: TerminateOptions = IMMEDIATELY): void {
     if (this.ended) return
     if (!drain) for (const event of this.mailbox.drain()) refuse(event)
     this.enqueue(TERMINATE)
@@ -390,7 +390,7 @@ function namesOf(protocol: Protocol): ReadonlyMap<string, string> {
   return names
 }
 
-const AT_ONCE: TerminateOptions = {}
+const IMMEDIATELY: TerminateOptions = {}
 const NO_ROUTES: ReadonlyMap<string, Route> = new Map()
 const NONE: readonly never[] = []
 const NO_TIMER: Timer = { cancel: () => {} }

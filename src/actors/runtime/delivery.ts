@@ -2,10 +2,10 @@
 
 import * as v from 'valibot'
 import { formatBytes } from '../../base/bytes.ts'
-import { problemIn } from '../../base/checked.ts'
+import { describeIssue } from '../../base/checked.ts'
 import type { Logger } from '../../base/log.ts'
 import type { Clock, Timer } from '../clock.ts'
-import type { Complaints } from '../limits/complaints.ts'
+import type { RateLimitedWarnings } from '../limits/rate-limited-warnings.ts'
 import type { Reply } from '../mailbox.ts'
 import type { Peer } from '../peers/peer.ts'
 import type { Peers } from '../peers/peers.ts'
@@ -28,12 +28,12 @@ import { makeRef, NOBODY, type RefHost, type Target } from './refs.ts'
 export interface DeliveryOptions extends LinksOptions {
   readonly clock: Clock
   readonly log: Logger
-  readonly complaints: Complaints
+  readonly warnings: RateLimitedWarnings
   readonly isolate: boolean
   readonly links: Links
 }
 
-interface Asked {
+interface RemoteRequest {
   readonly reply: Reply
   readonly response: v.GenericSchema
 }
@@ -41,7 +41,7 @@ interface Asked {
 export class Delivery implements RefHost {
   readonly #o: DeliveryOptions
   readonly #isolate: boolean
-  readonly #asked = new Map<number, Asked>()
+  readonly #requests = new Map<number, RemoteRequest>()
   #nextAsk = 1
   /** The actor that got the last message from another process. */
   #lastReceiver: Cell | undefined
@@ -59,7 +59,7 @@ export class Delivery implements RefHost {
 
   /** Number of pending requests to other processes. */
   get questions(): number {
-    return this.#asked.size
+    return this.#requests.size
   }
 
   ref<E extends Entries>(definition: Protocol<E>, to: Pid, from: Cell | undefined): Ref<E> {
@@ -88,13 +88,13 @@ export class Delivery implements RefHost {
 
   asked(peer: Peer, reply: Reply, response: v.GenericSchema): number {
     const number = this.#nextAsk++
-    this.#asked.set(number, { reply, response })
+    this.#requests.set(number, { reply, response })
     peer.asks.add(number)
     return number
   }
 
   forget(number: number, address: Address): void {
-    this.#asked.delete(number)
+    this.#requests.delete(number)
     this.#o.peers.find(address)?.asks.delete(number)
   }
 
@@ -138,8 +138,8 @@ export class Delivery implements RefHost {
   /** Fails all requests to a disconnected process. It may have handled some of them. */
   lost(peer: Peer, reason: string): void {
     for (const number of peer.asks) {
-      const asked = this.#asked.get(number)
-      this.#asked.delete(number)
+      const asked = this.#requests.get(number)
+      this.#requests.delete(number)
       asked?.reply.fail('DISCONNECTED', `no connection to ${peer.label}: ${reason}`)
     }
     peer.asks.clear()
@@ -149,13 +149,13 @@ export class Delivery implements RefHost {
     pending: Pending,
     asker: Cell | undefined,
     timeoutMs: number,
-    what: string,
+    description: string,
     forget: (() => void) | undefined,
   ): void {
     if (pending.done) return
     const expire = (): void => {
       forget?.()
-      pending.fail('TIMEOUT', `no response within ${timeoutMs} ms: ${what}`)
+      pending.fail('TIMEOUT', `no response within ${timeoutMs} ms: ${description}`)
     }
     const { clock } = this.#o
     const fired = (done: () => void) => () => {
@@ -171,7 +171,7 @@ export class Delivery implements RefHost {
   tooLarge(peer: Peer, name: string): string {
     const text = `message larger than ${formatBytes(this.#o.peers.limits.maxMessageBytes)}, dropped`
     this.oversized++
-    this.#o.complaints.warn(peer.label, { message: name }, text)
+    this.#o.warnings.warn(peer.label, { message: name }, text)
     return text
   }
 
@@ -195,7 +195,7 @@ export class Delivery implements RefHost {
       target.served = undefined
     }
     const { cell } = target
-    if (!cell) return this.#nobody(id, name, reply, from)
+    if (!cell) return this.#noSuchActor(id, name, reply, from)
     if (!target.served || target.name !== name) {
       target.served = cell.handler(name)
       target.name = name
@@ -232,14 +232,14 @@ export class Delivery implements RefHost {
     const last = this.#lastReceiver
     const cell = last?.id === id && !last.ended ? last : this.#o.cell(id)
     this.#lastReceiver = cell
-    if (!cell) return this.#nobody(id, name, reply, peer)
+    if (!cell) return this.#noSuchActor(id, name, reply, peer)
     const served = cell.handler(name)
     if (!served || served.local) return this.#refused(id, name, reply, peer)
     const checked = v.safeParse(served.entry.request, body)
     if (!checked.success) {
       this.malformed++
-      const issue = problemIn(checked.issues)
-      this.#complain(peer, { to: id, message: name, issue }, 'malformed message dropped')
+      const issue = describeIssue(checked.issues)
+      this.#warn(peer, { to: id, message: name, issue }, 'malformed message dropped')
       reply?.fail('REFUSED', `${name}: ${issue}`)
       return
     }
@@ -256,30 +256,22 @@ export class Delivery implements RefHost {
     })
   }
 
-  #nobody(id: string, name: string, reply: Reply | undefined, from: Peer | Pid): void {
+  #noSuchActor(id: string, name: string, reply: Reply | undefined, from: Peer | Pid): void {
     this.unknown++
-    this.#complain(
-      from,
-      { to: id, message: name },
-      'message for an actor that is not here, dropped',
-    )
+    this.#warn(from, { to: id, message: name }, 'message for an actor that is not here, dropped')
     reply?.fail('NO_SUCH_ACTOR', `there is no actor ${id}@${this.#o.address}`)
   }
 
   #refused(id: string, name: string, reply: Reply | undefined, from: Peer | Pid): void {
     this.unknown++
-    this.#complain(
-      from,
-      { to: id, message: name },
-      'dropped message that its actor does not handle',
-    )
+    this.#warn(from, { to: id, message: name }, 'dropped message that its actor does not handle')
     reply?.fail('REFUSED', `${id} does not handle the message ${name}`)
   }
 
   /** Logs a rate-limited warning for a remote sender, and a debug line for a local one. */
-  #complain(from: Peer | Pid, fields: object, text: string): void {
+  #warn(from: Peer | Pid, fields: object, text: string): void {
     if (typeof from === 'string') this.#o.log.debug({ from, ...fields }, text)
-    else this.#o.complaints.warn(from.label, fields, text)
+    else this.#o.warnings.warn(from.label, fields, text)
   }
 
   #answered(peer: Peer, number: number, body: unknown): void {
@@ -287,14 +279,14 @@ export class Delivery implements RefHost {
     if (!asked) return
     const checked = v.safeParse(asked.response, body)
     if (checked.success) asked.reply.answer(checked.output)
-    else asked.reply.fail('FAILED', `invalid response: ${problemIn(checked.issues)}`)
+    else asked.reply.fail('FAILED', `invalid response: ${describeIssue(checked.issues)}`)
   }
 
   /** Removes the request that `peer` answers; undefined if it was not sent to that peer. */
-  #take(peer: Peer, number: number): Asked | undefined {
+  #take(peer: Peer, number: number): RemoteRequest | undefined {
     if (!peer.asks.delete(number)) return undefined
-    const asked = this.#asked.get(number)
-    this.#asked.delete(number)
+    const asked = this.#requests.get(number)
+    this.#requests.delete(number)
     return asked
   }
 }

@@ -6,7 +6,7 @@ import type { LinkOptions } from '../actor.ts'
 import type { ExitReason } from '../mailbox.ts'
 import type { Peer } from '../peers/peer.ts'
 import type { Peers } from '../peers/peers.ts'
-import { NOBODY_LISTENS } from '../peers/transport.ts'
+import { CONNECTION_REFUSED } from '../peers/transport.ts'
 import { type Address, addressOf, idOf, type Pid, pid } from '../pid.ts'
 import { FRAME } from '../wire/frames.ts'
 import type { Cell } from './cell.ts'
@@ -39,7 +39,7 @@ export class Links {
     if (cell.ended) return
     const address = addressOf(to)
     if (reconnect && address !== this.#o.address) {
-      this.#o.peers.doubt(address)
+      this.#o.peers.probe(address)
       this.#o.wake()
     }
     if (cell.links?.has(to)) return
@@ -134,7 +134,7 @@ export class Links {
   lost(peer: Peer, reason: string): void {
     // A running process always listens, so a refused connection means that its actors no longer
     // exist.
-    const why = reason.startsWith(NOBODY_LISTENS) ? 'absent' : 'unreachable'
+    const why = reason.startsWith(CONNECTION_REFUSED) ? 'absent' : 'unreachable'
     for (const id of peer.watches) this.#o.cell(id)?.remoteWatchers?.delete(peer)
     peer.watches.clear()
     for (const address of peer.addresses) {

@@ -61,7 +61,7 @@ export class ManyRefs<E extends Entries> implements Refs<E> {
         frames.set(id, (frame = new SharedFrame(head, body!)))
       }
       const peer = peers.at(address)
-      if (peer.gatherShared(frame, peers.limits)) peers.sending.gathered(peer)
+      if (peer.enqueueShared(frame, peers.limits)) peers.sending.queued(peer)
       else this.#host.tooLarge(peer, String(name))
     }
     this.#host.wake()

@@ -39,7 +39,7 @@ export interface RefHost {
     waiting: Waiting,
     asker: Cell | undefined,
     timeoutMs: number,
-    what: string,
+    description: string,
     forget: (() => void) | undefined,
   ): void
   /** Schedules the sending of queued messages. */
@@ -81,8 +81,8 @@ export class LocalRef<E extends Entries> implements Target {
     if (from?.ended) return waiting.promise
     this.#host.local(this, this.#wire[name], request, from?.pid ?? NOBODY, waiting)
     if (options?.timeoutMs !== undefined) {
-      const what = `${String(name)} to ${this.pid}`
-      this.#host.limit(waiting, from, options.timeoutMs, what, undefined)
+      const description = `${String(name)} to ${this.pid}`
+      this.#host.limit(waiting, from, options.timeoutMs, description, undefined)
     }
     return waiting.promise
   }
@@ -135,9 +135,9 @@ export class RemoteRef<E extends Entries> {
     if (from?.ended) return waiting.promise
     const number = this.#ask(name, request, waiting)
     if (options?.timeoutMs !== undefined) {
-      const what = `${String(name)} to ${this.pid}`
+      const description = `${String(name)} to ${this.pid}`
       const forget = (): void => host.forget(number, this.#address)
-      host.limit(waiting, from, options.timeoutMs, what, forget)
+      host.limit(waiting, from, options.timeoutMs, description, forget)
     }
     return waiting.promise
   }
@@ -150,29 +150,29 @@ export class RemoteRef<E extends Entries> {
   }
 
   #tell(name: keyof E, message: unknown): void {
-    const peer = this.#reach()
-    if (!this.#say(peer, FRAME.tell, name, message, undefined)) {
+    const peer = this.#currentPeer()
+    if (!this.#enqueue(peer, FRAME.tell, name, message, undefined)) {
       this.#host.tooLarge(peer, String(name))
     }
   }
 
   #ask(name: keyof E, request: unknown, reply: Reply): number {
     const host = this.#host
-    const peer = this.#reach()
+    const peer = this.#currentPeer()
     const entry = this.#definition.entries[name]!
     const response = entry.kind === 'call' ? entry.response : v.never()
     const number = host.asked(peer, reply, response)
-    let said = false
+    let queued = false
     try {
-      said = this.#say(peer, FRAME.ask, name, request, number)
+      queued = this.#enqueue(peer, FRAME.ask, name, request, number)
     } finally {
-      if (!said) host.forget(number, this.#address)
+      if (!queued) host.forget(number, this.#address)
     }
-    if (!said) reply.fail('REFUSED', host.tooLarge(peer, String(name)))
+    if (!queued) reply.fail('REFUSED', host.tooLarge(peer, String(name)))
     return number
   }
 
-  #reach(): Peer {
+  #currentPeer(): Peer {
     let peer = this.#peer
     if (peer === undefined || peer.state === 'ended') {
       peer = this.#peer = this.#host.peers.at(this.#address)
@@ -181,16 +181,22 @@ export class RemoteRef<E extends Entries> {
   }
 
   /** Queues a message. Returns false if it is too large to be sent. */
-  #say(peer: Peer, kind: Kind, name: keyof E, body: unknown, number: number | undefined): boolean {
-    if (this.#headName !== name || this.#headKind !== kind) this.#begin(kind, name)
+  #enqueue(
+    peer: Peer,
+    kind: Kind,
+    name: keyof E,
+    body: unknown,
+    number: number | undefined,
+  ): boolean {
+    if (this.#headName !== name || this.#headKind !== kind) this.#prepareHead(kind, name)
     const { peers } = this.#host
-    if (!peer.gatherParts(this.#head!, body, number, peers.limits)) return false
-    peers.sending.gathered(peer)
+    if (!peer.enqueueParts(this.#head!, body, number, peers.limits)) return false
+    peers.sending.queued(peer)
     this.#host.wake()
     return true
   }
 
-  #begin(kind: Kind, name: keyof E): void {
+  #prepareHead(kind: Kind, name: keyof E): void {
     const isFirst = this.#head === undefined
     const known = kind === FRAME.tell ? this.#heads?.tells : this.#heads?.asks
     let head = known?.get(name)

@@ -5,7 +5,7 @@ import type { Random } from '../../base/random.ts'
 import { type Actor, ATTACH, type TerminateOptions, type WaitOptions } from '../actor.ts'
 import type { Clock, Timer } from '../clock.ts'
 import { type HttpRequest, type HttpResponse, text, withJsonp } from '../http.ts'
-import { Complaints } from '../limits/complaints.ts'
+import { RateLimitedWarnings } from '../limits/rate-limited-warnings.ts'
 import { DEFAULT_LIMITS } from '../limits/limits.ts'
 import { INITIALIZE } from '../mailbox.ts'
 import { Metrics } from '../metrics.ts'
@@ -73,14 +73,14 @@ export class Runtime {
     })
     this.#countDropped()
     this.#refusals = new Refusals(options.clock)
-    const complaints = new Complaints(options.log.child({ actor: 'peers' }), options.clock)
+    const warnings = new RateLimitedWarnings(options.log.child({ actor: 'peers' }), options.clock)
     this.#peers = new Peers({
       address: options.address,
       incarnation: options.random.uuid(),
       transport: options.transport,
       clock: options.clock,
       log: options.log.child({ actor: 'peers' }),
-      complaints,
+      warnings,
       refusals: this.#refusals,
       limits: { ...DEFAULT_LIMITS, ...options.limits },
       metrics: this.metrics,
@@ -101,7 +101,7 @@ export class Runtime {
       address: options.address,
       clock: options.clock,
       log: options.log.child({ actor: 'runtime' }),
-      complaints,
+      complaints: warnings,
       peers: this.#peers,
       isolate: options.isolate ?? false,
       cell: (id: string) => this.#cells.get(id),

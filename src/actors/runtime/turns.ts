@@ -22,7 +22,7 @@ import { Slice } from './slice.ts'
 const MAX_EVENTS = 2_000
 const MAX_BYTES = 1024 * 1024
 /** The clock is read only once per this many events, since that takes longer than serving a small one. */
-const LOOK_EVERY = 16
+const CLOCK_CHECK_EVERY = 16
 /**
  * Limits for the events from this process' own actors, which are charged to no peer (`limits/backlog.ts`). If more than `PAUSE_ABOVE` of
  * them wait, nothing more is read from other processes; when fewer than `RESUME_BELOW` are left, reading goes on.
@@ -30,7 +30,7 @@ const LOOK_EVERY = 16
 const PAUSE_ABOVE = 50_000
 const RESUME_BELOW = 10_000
 /** The run queue is compacted after this many cells have been taken from it. */
-const MOVE_AT = 1_024
+const COMPACT_AT = 1_024
 /**
  * Queued messages are sent after this many consecutive runs that yielded to promise continuations.
  */
@@ -111,10 +111,10 @@ export class Turns {
 
   #schedule(letOthers: boolean): void {
     this.#scheduled = true
-    this.#clock.soon(letOthers ? this.#nextSlice : this.#goOn, letOthers)
+    this.#clock.soon(letOthers ? this.#nextSlice : this.#resume, letOthers)
   }
 
-  readonly #goOn = (): void => {
+  readonly #resume = (): void => {
     this.#scheduled = false
     this.#work(false)
   }
@@ -141,7 +141,7 @@ export class Turns {
     }
     this.#working = false
     const isOver = this.#isOver
-    if (this.#gathers(isOver)) this.#unsentRuns++
+    if (this.#shouldBatch(isOver)) this.#unsentRuns++
     else {
       this.#unsentRuns = 0
       this.#unsentEvents = 0
@@ -152,14 +152,14 @@ export class Turns {
       // If only HTTP requests are left, they have used up their share, and need a new slice.
       this.#schedule(isOver || !(this.#yielding || isWaiting))
     }
-    if (backlog.paused > 0) backlog.review()
+    if (backlog.paused > 0) backlog.resumeDrained()
   }
 
   /**
    * Whether to hold outgoing messages back, to batch them with later ones. Each write takes as long as several events, here and in the
    * process that it wakes up. A peer that had nothing else queued has its answer already, see `Inbox.next`.
    */
-  #gathers(isOver: boolean): boolean {
+  #shouldBatch(isOver: boolean): boolean {
     const { inbox, sending } = this.#peers
     // A turn's continuations run next, so their messages are batched with the turn's own.
     if (this.#yielding && !isOver) return this.#unsentRuns < MAX_UNSENT_RUNS
@@ -201,7 +201,7 @@ export class Turns {
       while (left-- > 0 && !mustYield && !isOver) {
         mustYield = cell.turn()
         this.#unsentEvents++
-        if (++this.#served % LOOK_EVERY === 0) isOver = this.#isOver
+        if (++this.#served % CLOCK_CHECK_EVERY === 0) isOver = this.#isOver
       }
       cell.served()
       cell.queued = cell.mailbox.length > 0
@@ -216,7 +216,7 @@ export class Turns {
     const cell = this.#runnable[this.#firstRunnable]
     if (!cell) return undefined
     this.#runnable[this.#firstRunnable++] = undefined
-    if (this.#firstRunnable >= MOVE_AT && this.#firstRunnable * 2 >= this.#runnable.length) {
+    if (this.#firstRunnable >= COMPACT_AT && this.#firstRunnable * 2 >= this.#runnable.length) {
       this.#runnable = this.#runnable.slice(this.#firstRunnable)
       this.#firstRunnable = 0
     }

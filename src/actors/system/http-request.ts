@@ -11,7 +11,7 @@ const zlib = () => import('node:zlib')
 /** Larger request bodies are answered 413 and not read. */
 const MAX_BODY_BYTES = 16 * 1024 * 1024
 /** How long a client may take to send the body of a request that is no stream. */
-const REQUEST_LIMIT_MS = 120_000
+const BODY_TIMEOUT_MS = 120_000
 /** Streams of records (Mesos' docs/recordio.md) and tar archives have no limit of size or time. */
 const STREAM = /^application\/(recordio|x-tar)\b/i
 const NO_BYTES = new Uint8Array()
@@ -21,7 +21,7 @@ const BUSY = text(503, 'Too many concurrent large requests; retry later.\n')
 const NO_ROOM: HttpResponse = { ...BUSY, headers: { ...BUSY.headers, 'retry-after': '1' } }
 
 /** Counts the bytes that the body of one request takes. */
-export interface Body {
+export interface BodyBudget {
   /** Counts more bytes. False if the bodies of all requests have become too large. */
   grow(bytes: number): boolean
   /** The body is not needed any more. */
@@ -29,28 +29,28 @@ export interface Body {
 }
 
 /** Counts the bytes that the bodies of all requests take. */
-export class Bodies {
-  readonly #most: number
+export class BodyBudgets {
+  readonly #maxBytes: number
   bytes = 0
   refused = 0
 
-  constructor(most: number) {
-    this.#most = most
+  constructor(maxBytes: number) {
+    this.#maxBytes = maxBytes
   }
 
-  begin(): Body {
-    let own = 0
+  begin(): BodyBudget {
+    let used = 0
     return {
       grow: bytes => {
-        own += bytes
+        used += bytes
         this.bytes += bytes
-        if (this.bytes <= this.#most) return true
+        if (this.bytes <= this.#maxBytes) return true
         this.refused++
         return false
       },
       end: () => {
-        this.bytes -= own
-        own = 0
+        this.bytes -= used
+        used = 0
       },
     }
   }
@@ -59,7 +59,7 @@ export class Bodies {
 /** Reads a request. Resolves to a response instead if the request is refused. */
 export async function readRequest(
   incoming: IncomingMessage,
-  room: Body,
+  budget: BodyBudget,
 ): Promise<HttpRequest | HttpResponse> {
   // Clients that take this server for a proxy send the whole URL (RFC 9112, 3.2.2).
   const url = (incoming.url ?? '/').replace(/^https?:\/\/[^/?]*/i, '') || '/'
@@ -72,7 +72,7 @@ export async function readRequest(
   }
   const tooLarge = text(413, `The request body is larger than ${MAX_BODY_BYTES} bytes.\n`)
   const isStream = STREAM.test(incoming.headers['content-type'] ?? '')
-  let body = isStream ? NO_BYTES : await readBody(incoming, room)
+  let body = isStream ? NO_BYTES : await readBody(incoming, budget)
   if (body === 'too slow') return TOO_SLOW
   if (body === 'too large') return tooLarge
   if (body === 'no room') return NO_ROOM
@@ -80,7 +80,7 @@ export async function readRequest(
     const inflated = await inflate(body)
     if (inflated === 'invalid') return text(500, 'failed to decode body')
     if (inflated === 'too large') return tooLarge
-    if (!room.grow(inflated.length)) return NO_ROOM
+    if (!budget.grow(inflated.length)) return NO_ROOM
     body = inflated
     // The handler gets the inflated body, so this header would be wrong.
     delete incoming.headers['content-encoding']
@@ -107,15 +107,15 @@ async function inflate(body: Uint8Array): Promise<Uint8Array | 'invalid' | 'too 
 }
 
 /** Memory overhead per chunk. It is counted because a client may send tiny chunks. */
-const PIECE_BYTES = 200
+const CHUNK_OVERHEAD_BYTES = 200
 
 /** Resolves to the whole body, or to the reason for refusing it. Rejects if the client disconnects before the end. */
 function readBody(
   incoming: IncomingMessage,
-  room: Body,
+  budget: BodyBudget,
 ): Promise<Uint8Array | 'too large' | 'too slow' | 'no room'> {
   return new Promise((resolve, reject) => {
-    const limit = setTimeout(() => stop('too slow'), REQUEST_LIMIT_MS)
+    const limit = setTimeout(() => stop('too slow'), BODY_TIMEOUT_MS)
     const stop = (why: 'too large' | 'too slow' | 'no room'): void => {
       clearTimeout(limit)
       incoming.off('data', take)
@@ -127,7 +127,7 @@ function readBody(
       sizeBytes += chunk.length
       chunks.push(chunk)
       const fits = sizeBytes <= MAX_BODY_BYTES
-      if (fits && room.grow(chunk.length + PIECE_BYTES)) return
+      if (fits && budget.grow(chunk.length + CHUNK_OVERHEAD_BYTES)) return
       stop(fits ? 'no room' : 'too large')
     }
     incoming.on('data', take)

@@ -5,11 +5,11 @@ import type { AddressInfo } from 'node:net'
 import type { Duplex } from 'node:stream'
 import type { HttpRequest, HttpResponse } from '../http.ts'
 import { piecesOf, text } from '../http.ts'
-import { Turnstile } from '../limits/turnstile.ts'
+import { ConnectionLimiter } from '../limits/connection-limiter.ts'
 import type { MetricsScope } from '../metrics.ts'
 import { acceptsGzip, Gzipped, isCompressible } from './gzip.ts'
 import { declineUpgrade, isWebSocket, shouldUpgrade } from './declined-upgrade.ts'
-import { Bodies, readRequest } from './http-request.ts'
+import { BodyBudgets, readRequest } from './http-request.ts'
 import { listenLocally, type LocalServer } from './local-server.ts'
 import { LostClients } from './lost-clients.ts'
 import { accepted } from './system-clock.ts'
@@ -21,12 +21,12 @@ import { accepted } from './system-clock.ts'
  */
 const PORTION_BYTES = 512 * 1024
 /** A client that reads nothing of its response for this long is disconnected. */
-const STALL_LIMIT_MS = 60_000
+const STALL_TIMEOUT_MS = 60_000
 /** For this long the body of a refused request is read and thrown away, so that the client gets to read the answer. */
 const LINGER_MS = 1_000
 
 /** How long a client may take to send the head of a request. */
-const HEAD_LIMIT_MS = 10_000
+const HEADERS_TIMEOUT_MS = 10_000
 /** How often the server looks for clients that take longer. */
 const CHECK_INTERVAL_MS = 2_000
 /**
@@ -59,9 +59,9 @@ export type Upgrade = (request: IncomingMessage, socket: Duplex, head: Buffer) =
 export class HttpServer {
   readonly #server: Server
   readonly #stallLimitMs: number
-  readonly #connections: Turnstile
-  readonly #leave = new WeakMap<Duplex, () => void>()
-  readonly #bodies: Bodies
+  readonly #connections: ConnectionLimiter
+  readonly #releases = new WeakMap<Duplex, () => void>()
+  readonly #bodies: BodyBudgets
   readonly #lostClients: LostClients
   #local: LocalServer | undefined
   /** How many requests of a connection have not been answered. */
@@ -74,14 +74,14 @@ export class HttpServer {
   upgrade: Upgrade = (_request, socket) => socket.destroy()
 
   constructor(options: HttpServerOptions = {}) {
-    this.#stallLimitMs = options.stallLimitMs ?? STALL_LIMIT_MS
-    this.#connections = new Turnstile(
+    this.#stallLimitMs = options.stallLimitMs ?? STALL_TIMEOUT_MS
+    this.#connections = new ConnectionLimiter(
       options.maxConnectionsPerHost ?? MAX_CONNECTIONS_PER_HOST,
       options.maxConnections ?? MAX_CONNECTIONS,
     )
     this.#lostClients = options.lostClients ?? new LostClients()
-    this.#bodies = new Bodies(options.maxBodiesBytes ?? MAX_BODIES_BYTES)
-    const headLimitMs = options.headLimitMs ?? HEAD_LIMIT_MS
+    this.#bodies = new BodyBudgets(options.maxBodiesBytes ?? MAX_BODIES_BYTES)
+    const headLimitMs = options.headLimitMs ?? HEADERS_TIMEOUT_MS
     const limits = {
       // Scripts that speak HTTP by hand leave out the `Host` header. Nothing here depends on it.
       requireHostHeader: false,
@@ -102,16 +102,16 @@ export class HttpServer {
     })
     this.#server.on('connection', socket => {
       // A connection whose upgrade was declined is already counted.
-      if (this.#leave.has(socket)) return
+      if (this.#releases.has(socket)) return
       accepted()
-      const leave = this.#connections.enter(socket.remoteAddress ?? '')
+      const leave = this.#connections.acquire(socket.remoteAddress ?? '')
       if (!leave) return void socket.destroy()
-      this.#leave.set(socket, leave)
+      this.#releases.set(socket, leave)
       socket.once('close', leave)
     })
     this.#server.on('upgrade', (request, socket, head) => {
       if (!isWebSocket(request)) return declineUpgrade(this.#server, request, socket, head)
-      this.#leave.get(socket)?.()
+      this.#releases.get(socket)?.()
       this.upgrade(request, socket, head)
     })
     this.#server.on('clientError', (_error, socket) => {
@@ -140,7 +140,7 @@ export class HttpServer {
   watch(metrics: MetricsScope): void {
     const gauge = (name: string, read: () => number, help: string, counts = false): void =>
       metrics.gauge(`actors/http/${name}`, read, { help, counts })
-    gauge('connections', () => this.#connections.inside, 'HTTP connections.')
+    gauge('connections', () => this.#connections.size, 'HTTP connections.')
     gauge(
       'connections_refused',
       () => this.#connections.refused,
@@ -241,16 +241,16 @@ export class HttpServer {
     const leave = (): void => void iterator.return?.().catch(() => {})
     // Set anew for each piece. With one promise for the whole stream, its callbacks, and with them all pieces, would
     // stay in memory until the stream's end.
-    let tellGone = (): void => {}
-    const leaveSocket = this.#lostClients.watch(incoming.socket)
+    let notifyClosed = (): void => {}
+    const unwatchSocket = this.#lostClients.watch(incoming.socket)
     // The client may have disconnected while the response was made.
-    let isGone = outgoing.closed
+    let isClosed = outgoing.closed
     outgoing.once('close', () => {
-      isGone = true
-      tellGone()
+      isClosed = true
+      notifyClosed()
     })
     try {
-      if (isGone) return
+      if (isClosed) return
       outgoing.writeHead(response.status, { ...response.headers })
       if (incoming.method === 'HEAD') return void outgoing.end()
       outgoing.flushHeaders()
@@ -259,12 +259,12 @@ export class HttpServer {
         next.catch(() => {})
         const piece = await new Promise<IteratorResult<string | Uint8Array> | 'gone'>(
           (resolve, reject) => {
-            tellGone = () => resolve('gone')
-            if (isGone) tellGone()
+            notifyClosed = () => resolve('gone')
+            if (isClosed) notifyClosed()
             next.then(resolve, reject)
           },
         )
-        tellGone = () => {}
+        notifyClosed = () => {}
         if (piece === 'gone') return
         if (piece.done) return void outgoing.end()
         if (outgoing.write(piece.value)) continue
@@ -273,7 +273,7 @@ export class HttpServer {
         clearTimeout(limit)
       }
     } finally {
-      leaveSocket()
+      unwatchSocket()
       leave()
     }
   }

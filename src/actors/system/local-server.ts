@@ -17,7 +17,7 @@ export async function listenLocally(
   path: string,
   accept: (socket: Socket) => void,
 ): Promise<LocalServer> {
-  await makeRoom(path)
+  await removeStaleSocket(path)
   const server = createServer(accept)
   await new Promise<void>((resolve, reject) => {
     server.once('error', error => {
@@ -30,22 +30,22 @@ export async function listenLocally(
   return { close: () => void server.close() }
 }
 
-async function makeRoom(path: string): Promise<void> {
-  const there = await lstat(path).catch(() => undefined)
-  if (!there) return
-  if (!there.isSocket()) {
+async function removeStaleSocket(path: string): Promise<void> {
+  const stats = await lstat(path).catch(() => undefined)
+  if (!stats) return
+  if (!stats.isSocket()) {
     throw new UserError(
       'invalid_value',
       `Cannot listen at '${path}': the file exists and is not a socket.`,
     )
   }
-  if (await answers(path)) {
+  if (await isListening(path)) {
     throw new UserError('address_in_use', `Another process listens at '${path}'.`)
   }
   await unlink(path)
 }
 
-function answers(path: string): Promise<boolean> {
+function isListening(path: string): Promise<boolean> {
   return new Promise(resolve => {
     const socket = connect(path, () => {
       socket.destroy()

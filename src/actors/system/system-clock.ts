@@ -5,12 +5,12 @@ import { wallClock } from '../../base/output/wall-clock.ts'
 import type { Clock, Timer } from '../clock.ts'
 
 /** `setTimeout` fires at once if it is given a longer time. A `failover_timeout` of a month is not unusual. */
-const LONGEST_MS = 0x7fff_ffff
+const MAX_TIMEOUT_MS = 0x7fff_ffff
 
 function delay(ms: number, fn: () => void): Timer {
   let handle: NodeJS.Timeout
   const wait = (leftMs: number): void => {
-    const partMs = Math.min(leftMs, LONGEST_MS)
+    const partMs = Math.min(leftMs, MAX_TIMEOUT_MS)
     handle = setTimeout(() => (leftMs > partMs ? wait(leftMs - partMs) : fn()), partMs)
   }
   wait(Math.max(ms, 0))

@@ -9,7 +9,7 @@ import {
   BROKEN,
   type Channel,
   type ChannelEvents,
-  NOBODY_LISTENS,
+  CONNECTION_REFUSED,
   type Transport,
 } from '../peers/transport.ts'
 import type { Address } from '../pid.ts'
@@ -18,8 +18,8 @@ import type { HttpServer } from './http-server.ts'
 /** The WebSocket subprotocol of this project. */
 const SUBPROTOCOL = 'mesos-ts.1'
 /** How long a closing handshake may take before the socket is dropped. */
-const CLOSE_LIMIT_MS = 500
-const DIAL_LIMIT_MS = 10_000
+const CLOSE_TIMEOUT_MS = 500
+const DIAL_TIMEOUT_MS = 10_000
 /**
  * Limit on the bytes received during the handshake, so that unauthenticated peers take little
  * memory.
@@ -63,7 +63,7 @@ export class WebSocketTransport implements Transport {
       ws = new WebSocket(`ws://${address}/`, SUBPROTOCOL, {
         perMessageDeflate: false,
         maxPayload: this.#maxMessageBytes,
-        handshakeTimeout: DIAL_LIMIT_MS,
+        handshakeTimeout: DIAL_TIMEOUT_MS,
         generateMask,
       })
     } catch {
@@ -71,12 +71,12 @@ export class WebSocketTransport implements Transport {
       setImmediate(() => events.closed(`invalid address ${address}`))
       return
     }
-    const stranger = new Stranger(ws)
+    const byteLimit = new HandshakeByteLimit(ws)
     // Watch the socket only after the library listens to it. Otherwise the library would miss the bytes that came
     // together with the answer to the upgrade.
-    ws.once('upgrade', ({ socket }) => ws.once('open', () => stranger.watch(socket)))
-    ws.once('open', () => events.opened(new WebSocketChannel(ws, address, stranger)))
-    this.#wire(ws, events, stranger)
+    ws.once('upgrade', ({ socket }) => ws.once('open', () => byteLimit.watch(socket)))
+    ws.once('open', () => events.opened(new WebSocketChannel(ws, address, byteLimit)))
+    this.#wire(ws, events, byteLimit)
   }
 
   async close(): Promise<void> {
@@ -88,7 +88,7 @@ export class WebSocketTransport implements Transport {
     await Promise.race([
       Promise.all(closed),
       new Promise(resolve => {
-        limit = setTimeout(resolve, CLOSE_LIMIT_MS)
+        limit = setTimeout(resolve, CLOSE_TIMEOUT_MS)
       }),
     ])
     clearTimeout(limit)
@@ -103,20 +103,20 @@ export class WebSocketTransport implements Transport {
     const offered = request.headers['sec-websocket-protocol']?.split(',').map(name => name.trim())
     if (!offered?.includes(SUBPROTOCOL)) return refuse(socket, '400 Bad Request')
     this.#server.handleUpgrade(request, socket, head, ws => {
-      const stranger = new Stranger(ws)
-      stranger.watch(socket)
+      const byteLimit = new HandshakeByteLimit(ws)
+      byteLimit.watch(socket)
       const remote = `${request.socket.remoteAddress}:${request.socket.remotePort}`
-      this.#wire(ws, accept(new WebSocketChannel(ws, remote, stranger)), stranger)
+      this.#wire(ws, accept(new WebSocketChannel(ws, remote, byteLimit)), byteLimit)
     })
   }
 
-  #wire(ws: WebSocket, events: Omit<ChannelEvents, 'opened'>, stranger: Stranger): void {
+  #wire(ws: WebSocket, events: Omit<ChannelEvents, 'opened'>, byteLimit: HandshakeByteLimit): void {
     this.#sockets.add(ws)
     let failure: string | undefined
     let cutOff: CutOff | undefined
     ws.on('error', (error: NodeJS.ErrnoException) => {
       // If a name has several addresses, the error's own message is empty.
-      failure ??= isRefusal(error) ? `${NOBODY_LISTENS} ${ws.url}` : error.message
+      failure ??= isRefusal(error) ? `${CONNECTION_REFUSED} ${ws.url}` : error.message
       cutOff ??= cutOffOf(error.code)
     })
     ws.on('message', (data, isBinary) => {
@@ -127,7 +127,7 @@ export class WebSocketTransport implements Transport {
     })
     ws.on('close', (code, reason) => {
       this.#sockets.delete(ws)
-      if (stranger.wasCutOff) return events.closed("the peer's greeting is too large", 'greeting')
+      if (byteLimit.wasCutOff) return events.closed("the peer's greeting is too large", 'greeting')
       const how = code === NO_CLOSE_FRAME ? BROKEN : `closed with code ${code}`
       events.closed(failure ?? (reason.length > 0 ? reason.toString() : how), cutOff)
     })
@@ -145,34 +145,34 @@ const NO_CLOSE_FRAME = 1006
 const UNMASKED_BYTES = 1024
 
 /** Random bytes for masks. Fetching four bytes from the system takes as long as filling this whole buffer. */
-const chance = Buffer.alloc(4_096)
-let used = chance.length
+const maskPool = Buffer.alloc(4_096)
+let used = maskPool.length
 let masked = true
 
 /** Called by `ws` for each frame that the dialling side sends. */
 function generateMask(mask: Buffer): void {
   if (!masked) return void mask.fill(0)
-  if (used === chance.length) {
-    randomFillSync(chance)
+  if (used === maskPool.length) {
+    randomFillSync(maskPool)
     used = 0
   }
-  chance.copy(mask, 0, used, used + 4)
+  maskPool.copy(mask, 0, used, used + 4)
   used += 4
 }
 
 class WebSocketChannel implements Channel {
   readonly #ws: WebSocket
-  readonly #stranger: Stranger
+  readonly #byteLimit: HandshakeByteLimit
   readonly remote: string
 
-  constructor(ws: WebSocket, remote: string, stranger: Stranger) {
+  constructor(ws: WebSocket, remote: string, byteLimit: HandshakeByteLimit) {
     this.#ws = ws
     this.remote = remote
-    this.#stranger = stranger
+    this.#byteLimit = byteLimit
   }
 
   accepted(): void {
-    this.#stranger.accepted()
+    this.#byteLimit.accepted()
   }
 
   get bufferedBytes(): number {
@@ -191,19 +191,19 @@ class WebSocketChannel implements Channel {
     else this.#ws.resume()
   }
 
-  close(reason: string, atOnce = false): void {
+  close(reason: string, abort = false): void {
     if (this.#ws.readyState === WebSocket.CLOSED) return
-    if (atOnce) return this.#ws.terminate()
+    if (abort) return this.#ws.terminate()
     // A paused socket would not read the other side's closing message.
     this.#ws.resume()
     this.#ws.close(1000, reason.replaceAll(/[^ -~]/g, '?').slice(0, MAX_REASON_BYTES))
-    const limit = setTimeout(() => this.#ws.terminate(), CLOSE_LIMIT_MS)
+    const limit = setTimeout(() => this.#ws.terminate(), CLOSE_TIMEOUT_MS)
     this.#ws.once('close', () => clearTimeout(limit))
   }
 }
 
 /** Counts the bytes received during the handshake, and aborts the connection above the limit. */
-class Stranger {
+class HandshakeByteLimit {
   readonly #ws: WebSocket
   #socket: Duplex | undefined
   #receivedBytes = 0

@@ -87,41 +87,44 @@ export class Handshake {
         const hello = frame[1]
         if (!outgoing && this.#theirs) return undefined
         this.#claimed = hello.address
-        if (!authenticator) return this.#plain(hello)
-        return this.#problem(hello) ?? (outgoing ? this.#answered(hello) : this.#knocked(hello))
+        if (!authenticator) return this.#withoutSecret(hello)
+        return (
+          this.#problem(hello) ??
+          (outgoing ? this.#onAcceptorHello(hello) : this.#onDiallerHello(hello))
+        )
       }
       case FRAME.challenge:
         if (!outgoing || this.#theirs) return undefined
         if (!authenticator) return unproved(NEEDS_SECRET)
-        return this.#problem(frame[1]) ?? this.#challenged(frame[1])
+        return this.#problem(frame[1]) ?? this.#onChallenge(frame[1])
       case FRAME.proof:
         if (outgoing || !this.#theirs || !authenticator) return undefined
-        return this.#proved(frame[1])
+        return this.#onProof(frame[1])
       default:
         return undefined
     }
   }
 
   /** The answer to a greeting when this side has no secret. If the other side has one, it is refused. */
-  #plain(hello: Hello): Step {
+  #withoutSecret(hello: Hello): Step {
     this.#theirs = hello
     if (hello.auth) return unproved(NEEDS_SECRET)
     return this.#problem(hello) ?? { greeted: hello, principal: undefined }
   }
 
-  #knocked(hello: Hello): Step {
+  #onDiallerHello(hello: Hello): Step {
     this.#theirs = hello
     this.#ours = this.#claim(this.#authenticator!, 0, hello)
     return { send: [FRAME.challenge, this.#ours] }
   }
 
-  #challenged(challenge: Hello): Step {
+  #onChallenge(challenge: Hello): Step {
     this.#theirs = challenge
     const proof = this.#authenticator!.prove('dialler', exchange(this.#ours!, challenge))
     return proof === undefined ? unproved(WRONG_SECRET) : { send: [FRAME.proof, proof] }
   }
 
-  #proved(proof: string): Step {
+  #onProof(proof: string): Step {
     const theirs = this.#theirs!
     if (!this.#authenticator!.verify('dialler', exchange(theirs, this.#ours!), proof)) {
       return unproved(WRONG_SECRET)
@@ -129,7 +132,7 @@ export class Handshake {
     return this.#accepted(theirs)
   }
 
-  #answered(hello: Hello): Step {
+  #onAcceptorHello(hello: Hello): Step {
     const challenge = this.#theirs
     const proof = hello.auth?.proof
     if (!challenge || proof === undefined) return unproved(NEEDS_SECRET)

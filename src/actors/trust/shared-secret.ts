@@ -133,7 +133,7 @@ function parseToken(
 /** Returns the keys with which another process may authenticate; none to refuse it. */
 type KeysFor = (others: Role, claims: Claims) => readonly Uint8Array[]
 
-interface Several {
+interface KeyRotation {
   readonly features?: Authenticator['features'] & {}
   /** Says with which key to dial. Absent: there is only one. */
   readonly choice?: KeyChoice
@@ -144,7 +144,7 @@ function authenticator(
   principal: string,
   entropy: Entropy,
   keysFor: KeysFor,
-  { features, choice, old }: Several = {},
+  { features, choice, old }: KeyRotation = {},
 ): Authenticator {
   const connect = (): Authenticator => {
     // The key of the other side's proof. This side answers with the same one, as the other may know no other.
@@ -226,8 +226,8 @@ function deriveKey(secret: string, principal: string): Buffer {
 
 /** The proof over an exchange. The lists are written as JSON, so that no two exchanges give the same text. */
 function mac(key: Uint8Array, prover: Role, { dialler, acceptor }: Exchange): Buffer {
-  const said = JSON.stringify(['mesos-ts proof', prover, listed(dialler), listed(acceptor)])
-  return createHmac('sha256', key).update(said).digest()
+  const transcript = JSON.stringify(['mesos-ts proof', prover, listed(dialler), listed(acceptor)])
+  return createHmac('sha256', key).update(transcript).digest()
 }
 
 function listed(claims: Claims): readonly unknown[] {

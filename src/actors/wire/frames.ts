@@ -151,14 +151,13 @@ export interface Checked {
  */
 export function checkMessage(message: unknown): Checked {
   if (!Array.isArray(message)) throw new MalformedError('a message must be a list of frames')
-  if (message.every(hasOutline))
-    return { valid: message as Frame[], malformed: 0, first: undefined }
-  const valid = message.filter(hasOutline) as Frame[]
-  const first = describe(message.find(frame => !hasOutline(frame)))
+  if (message.every(isFrame)) return { valid: message as Frame[], malformed: 0, first: undefined }
+  const valid = message.filter(isFrame) as Frame[]
+  const first = describe(message.find(frame => !isFrame(frame)))
   return { valid, malformed: message.length - valid.length, first }
 }
 
-function hasOutline(f: unknown): boolean {
+function isFrame(f: unknown): boolean {
   if (!Array.isArray(f)) return false
   switch (f[0]) {
     case FRAME.hello:

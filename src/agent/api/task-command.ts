@@ -1,6 +1,6 @@
 // The command of a task, as the master shows it to operators. Secrets do not leave the agent.
 
-import { shownUrl } from '../../base/shown-url.ts'
+import { redactUrl } from '../../base/redact-url.ts'
 import type { CommandInfo } from '../../messages/command.ts'
 import type { ShownCommand } from '../../messages/task-details.ts'
 import type { AgentContext } from '../context.ts'
@@ -46,8 +46,8 @@ export function shownCommand(command: CommandInfo): ShownCommand {
       name,
       ...(type !== 'SECRET' &&
         text !== undefined &&
-        !SECRET.test(name) && { value: shownUrl(text) }),
+        !SECRET.test(name) && { value: redactUrl(text) }),
     })),
-    uris: uris.map(uri => shownUrl(uri.value)),
+    uris: uris.map(uri => redactUrl(uri.value)),
   }
 }

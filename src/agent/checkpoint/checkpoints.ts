@@ -8,7 +8,7 @@
 import type { Clock } from '../../actors/clock.ts'
 import { seconds } from '../../base/duration.ts'
 import { messageOf } from '../../base/errors.ts'
-import { type Logger, onceAWhile } from '../../base/log.ts'
+import { type Logger, rateLimited } from '../../base/log.ts'
 import type { AgentInfo } from '../../messages/agent.ts'
 import type { FrameworkInfo } from '../../messages/framework.ts'
 import { isTerminal } from '../../messages/status.ts'
@@ -81,7 +81,7 @@ export interface Run extends ExecutorPlace {
 
 export class Checkpoints implements StatusUpdateStore {
   readonly #o: CheckpointsOptions
-  readonly #complain: ReturnType<typeof onceAWhile>
+  readonly #complain: ReturnType<typeof rateLimited>
   /** Files of updates, by framework, then by task. */
   readonly #streams = new Map<string, Map<string, Stream>>()
   readonly #frameworks = new Map<
@@ -103,7 +103,7 @@ export class Checkpoints implements StatusUpdateStore {
 
   constructor(options: CheckpointsOptions) {
     this.#o = options
-    this.#complain = onceAWhile(() => options.clock.now(), COMPLAINT_MS)
+    this.#complain = rateLimited(() => options.clock.now(), COMPLAINT_MS)
   }
 
   /** Checkpoints the agent's identity. Rejects if that fails; then nothing else is written either. */

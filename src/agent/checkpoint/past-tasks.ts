@@ -6,7 +6,7 @@ import type { Clock } from '../../actors/clock.ts'
 import { checked } from '../../base/checked.ts'
 import { seconds } from '../../base/duration.ts'
 import { messageOf } from '../../base/errors.ts'
-import { type Logger, onceAWhile } from '../../base/log.ts'
+import { type Logger, rateLimited } from '../../base/log.ts'
 import { FrameworkInfo } from '../../messages/framework.ts'
 import { message, text } from '../../messages/schema.ts'
 import { ExecutorInfo, Task } from '../../messages/task.ts'
@@ -46,14 +46,14 @@ interface Part {
 
 export class PastTasks {
   readonly #o: PastTasksOptions
-  readonly #complain: ReturnType<typeof onceAWhile>
+  readonly #complain: ReturnType<typeof rateLimited>
   #waiting = ''
   #isWriting = false
   #part: Part | undefined
 
   constructor(options: PastTasksOptions) {
     this.#o = options
-    this.#complain = onceAWhile(() => options.clock.now(), COMPLAINT_MS)
+    this.#complain = rateLimited(() => options.clock.now(), COMPLAINT_MS)
   }
 
   add(agentId: string, record: PastTask): void {

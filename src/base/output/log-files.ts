@@ -16,9 +16,9 @@ import { codeOf, messageOf } from '../errors.ts'
 import { type LogLevel, logs } from '../log.ts'
 
 /** Number of files of each kind, including the one that is being written. */
-const KEPT = 5
+const MAX_FILES = 5
 /** After a write error, the file is not tried again for this time. */
-const PAUSE_MS = 10_000
+const RETRY_MS = 10_000
 /** The file of each severity, and its part of the space. */
 const KINDS = [
   ['INFO', 'debug', 0.8],
@@ -33,7 +33,7 @@ export interface LogFilesOptions {
   /** The space for all files together. */
   readonly maxBytes: number
   /** Called with the reason when writing fails. Called again only if a write has succeeded in between. */
-  readonly complain: (why: string) => void
+  readonly onError: (why: string) => void
   /** Milliseconds, for the pause after an error. */
   readonly now: () => number
 }
@@ -42,14 +42,14 @@ export interface LogFilesOptions {
 export class LogFiles {
   readonly #files: readonly (readonly [from: LogLevel, file: RotatedFile])[]
 
-  constructor({ directory, program, maxBytes, complain, now }: LogFilesOptions) {
+  constructor({ directory, program, maxBytes, onError, now }: LogFilesOptions) {
     this.#files = KINDS.map(([kind, from, part]) => [
       from,
       new RotatedFile({
         directory,
         path: pathOf(directory, program, kind),
-        maxBytes: Math.floor((maxBytes * part) / KEPT),
-        complain,
+        maxBytes: Math.floor((maxBytes * part) / MAX_FILES),
+        onError,
         now,
       }),
     ])
@@ -80,16 +80,16 @@ class RotatedFile {
   readonly #o: RotatedFileOptions
   #descriptor: number | undefined
   #bytes = 0
-  #restsUntilMs = Number.NEGATIVE_INFINITY
-  #isIll = false
+  #retryAtMs = Number.NEGATIVE_INFINITY
+  #hasFailed = false
 
   constructor(options: RotatedFileOptions) {
     this.#o = options
   }
 
   write(line: string): void {
-    const { now, path, maxBytes, complain } = this.#o
-    if (this.#isIll && now() < this.#restsUntilMs) return
+    const { now, path, maxBytes, onError } = this.#o
+    if (this.#hasFailed && now() < this.#retryAtMs) return
     try {
       const bytes = Buffer.from(line)
       if (this.#bytes > 0 && this.#bytes + bytes.length > maxBytes) this.#rotate()
@@ -100,15 +100,15 @@ class RotatedFile {
         at += written
         this.#bytes += written
       }
-      this.#isIll = false
+      this.#hasFailed = false
     } catch (error) {
       // The file is reopened later: the disk may have been replaced by then.
       this.#release()
-      this.#restsUntilMs = now() + PAUSE_MS
-      if (this.#isIll) return
+      this.#retryAtMs = now() + RETRY_MS
+      if (this.#hasFailed) return
       // Set first: `onError` may write to this log, and that line must be dropped.
-      this.#isIll = true
-      complain(`failed to write the log to ${path}, will retry: ${messageOf(error)}`)
+      this.#hasFailed = true
+      onError(`failed to write the log to ${path}, will retry: ${messageOf(error)}`)
     }
   }
 
@@ -131,8 +131,8 @@ class RotatedFile {
   #rotate(): void {
     const { path } = this.#o
     this.#release()
-    rmSync(`${path}.${KEPT - 1}`, { force: true })
-    for (let n = KEPT - 2; n >= 0; n--) {
+    rmSync(`${path}.${MAX_FILES - 1}`, { force: true })
+    for (let n = MAX_FILES - 2; n >= 0; n--) {
       try {
         renameSync(n === 0 ? path : `${path}.${n}`, `${path}.${n + 1}`)
       } catch (error) {

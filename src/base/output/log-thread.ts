@@ -8,11 +8,11 @@ import { SharedQueue } from './shared-queue.ts'
 /** Space for lines that wait for the disk: some minutes of a usual log. */
 const QUEUE_BYTES = 4 * 1024 * 1024
 /** At exit, the process waits for the queue to drain, as long as the disk writes at least one line within this time. */
-const LAST_WAIT_MS = 5_000
+const DRAIN_TIMEOUT_MS = 5_000
 
 type Files = Omit<LogFilesOptions, 'complain' | 'now'>
 
-interface Order {
+interface WorkerData {
   readonly memory: SharedArrayBuffer
   readonly files: Files
 }
@@ -22,28 +22,28 @@ export interface LogThreadOptions {
   /** The program of the thread, which calls `writeLogFiles`. */
   readonly program: URL
   /** Called with the reason why lines are not written. It may write to this same log. */
-  readonly complain: (why: string) => void
+  readonly onError: (why: string) => void
   readonly queueBytes?: number
 }
 
 export class LogThread {
   readonly #queue: SharedQueue
-  readonly #complain: (why: string) => void
+  readonly #onError: (why: string) => void
   #hasEnded = false
   /** Number of lines that were lost since the last line that was queued. */
   #missing = 0
   /** All lines dropped because the disk was too slow or the thread had exited. */
   lost = 0
 
-  constructor({ files, program, complain, queueBytes = QUEUE_BYTES }: LogThreadOptions) {
+  constructor({ files, program, onError, queueBytes = QUEUE_BYTES }: LogThreadOptions) {
     this.#queue = new SharedQueue(queueBytes)
-    this.#complain = complain
-    const order: Order = { memory: this.#queue.memory, files }
-    const worker = new Worker(program, { workerData: order, execArgv: [] })
-    worker.on('message', complain)
+    this.#onError = onError
+    const data: WorkerData = { memory: this.#queue.memory, files }
+    const worker = new Worker(program, { workerData: data, execArgv: [] })
+    worker.on('message', onError)
     worker.on('error', ({ message }) => {
       this.#hasEnded = true
-      complain(`stopped writing the log to ${files.directory}: ${message}`)
+      onError(`stopped writing the log to ${files.directory}: ${message}`)
     })
     worker.unref()
   }
@@ -60,12 +60,12 @@ export class LogThread {
     if (this.#missing === 0 && this.#put(line, level)) return
     this.lost++
     if (this.#missing++ === 0) {
-      this.#complain('the disk of --log_dir is too slow; dropping lines from the log files')
+      this.#onError('the disk of --log_dir is too slow; dropping lines from the log files')
     }
   }
 
   /** Blocks until all lines are written. Returns false if the disk has stalled. */
-  drain(limitMs = LAST_WAIT_MS): boolean {
+  drain(limitMs = DRAIN_TIMEOUT_MS): boolean {
     return this.#hasEnded || this.#queue.drain(limitMs)
   }
 
@@ -76,12 +76,12 @@ export class LogThread {
 
 /** The main loop of the log thread. It never returns. */
 export function writeLogFiles(): never {
-  const { memory, files } = workerData as Order
+  const { memory, files } = workerData as WorkerData
   const queue = new SharedQueue(memory)
   const log = new LogFiles({
     ...files,
     // oxlint-disable-next-line unicorn/require-post-message-target-origin -- threads have no origin
-    complain: why => parentPort!.postMessage(why),
+    onError: why => parentPort!.postMessage(why),
     now: () => performance.now(),
   })
   for (;;) {

@@ -85,7 +85,7 @@ interface TextSink {
 
 function textLogger(sink: TextSink, bindings: LogBindings): Logger {
   const { actor, ...rest } = bindings
-  const speaker = actor ?? sink.name
+  const source = actor ?? sink.name
   // The bindings of a log never change, so their text is made once.
   const bound = Object.entries(rest)
     .map(([key, value]) => fieldText(key, value))
@@ -94,7 +94,7 @@ function textLogger(sink: TextSink, bindings: LogBindings): Logger {
     return (...[first, second]: readonly [object, string] | readonly [string, undefined?]) => {
       if (!logs(sink.threshold.level, level)) return
       sink.threshold.written = level
-      const head = headText(level, new Date(sink.now()), sink.now(), speaker)
+      const head = headText(level, new Date(sink.now()), sink.now(), source)
       sink.destination.write(recordText(head, second ?? first, bound, fieldsOf(first)))
     }
   }

@@ -2,7 +2,7 @@
 
 import { validateResources } from '../../agent/flags.ts'
 import { defineFlags, flag, type FlagValues } from '../../base/flags.ts'
-import { whyNoIp } from '../../base/server-flags.ts'
+import { validateIp } from '../../base/server-flags.ts'
 import { onStopSignal } from '../../framework/process/stop-signals.ts'
 import { callerFlags } from '../client/caller-flags.ts'
 import { authorizationOf } from '../client/authorization.ts'
@@ -18,7 +18,7 @@ export const clusterFlags = defineFlags({
     max: 64,
     aliases: ['num_slaves'],
   }),
-  ip: flag.string({ help: 'Address to listen on.', default: '127.0.0.1', validate: whyNoIp }),
+  ip: flag.string({ help: 'Address to listen on.', default: '127.0.0.1', validate: validateIp }),
   port: flag.integer({
     help: 'Port of the master; agents use the next free ports. 0 picks any free port.',
     default: 5050,

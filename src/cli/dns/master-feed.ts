@@ -6,7 +6,7 @@ import { systemClock } from '../../actors/system/system-clock.ts'
 import { seconds } from '../../base/duration.ts'
 import { messageOf } from '../../base/errors.ts'
 import type { Logger } from '../../base/log.ts'
-import { onceAWhile } from '../../base/log.ts'
+import { rateLimited } from '../../base/log.ts'
 import type { DnsInputs } from '../../discovery/dns-service.ts'
 import { prune, readEvent } from '../../discovery/records/master-events.ts'
 import { askMaster } from '../client/ask-master.ts'
@@ -28,8 +28,8 @@ export interface FeedOptions {
 
 export async function followMasters({ master, caller, log, inputs }: FeedOptions): Promise<never> {
   const learned = new Set<Address>()
-  const limitConnectionWarning = onceAWhile(() => Date.now(), WARN_INTERVAL_MS)
-  const limitParseWarning = onceAWhile(() => Date.now(), WARN_INTERVAL_MS)
+  const limitConnectionWarning = rateLimited(() => Date.now(), WARN_INTERVAL_MS)
+  const limitParseWarning = rateLimited(() => Date.now(), WARN_INTERVAL_MS)
   const report = (reason: string): void =>
     limitConnectionWarning(repeats =>
       log.warn({ reason, ...repeats }, 'no connection to a master; serving the last known records'),

@@ -10,7 +10,7 @@ import { systemClock } from '../../actors/system/system-clock.ts'
 import { seconds } from '../../base/duration.ts'
 import { messageOf } from '../../base/errors.ts'
 import { parseInSteps } from '../../base/json-steps.ts'
-import { type Logger, onceAWhile } from '../../base/log.ts'
+import { type Logger, rateLimited } from '../../base/log.ts'
 import type { Steps } from '../../base/steps.ts'
 import { type App, readApps } from '../../discovery/haproxy/apps.ts'
 import { type ProxyOptions, proxyText } from '../../discovery/haproxy/config.ts'
@@ -48,7 +48,7 @@ export interface ProxyFileOptions {
 
 export class ProxyFile {
   readonly #o: ProxyFileOptions
-  readonly #limitWarning = onceAWhile(() => Date.now(), WARN_INTERVAL_MS)
+  readonly #limitWarning = rateLimited(() => Date.now(), WARN_INTERVAL_MS)
   readonly #trials = new Trials()
   /** host:port of Marathon, once it is known. */
   #marathon: string | undefined

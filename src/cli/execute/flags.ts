@@ -2,7 +2,7 @@
 
 import * as v from 'valibot'
 import { whyNoPathSegment } from '../../agent/machine/disk/paths.ts'
-import { problemIn } from '../../base/checked.ts'
+import { describeIssue } from '../../base/checked.ts'
 import { UserError } from '../../base/errors.ts'
 import { defineFlags, flag, type FlagValues } from '../../base/flags.ts'
 import { masterFlag } from '../../detector/flags.ts'
@@ -219,5 +219,5 @@ function readTaskGroup(json: unknown): readonly TaskSpec[] {
 function read<T>(schema: v.GenericSchema<unknown, T>, json: unknown, what: string): T {
   const result = v.safeParse(schema, json)
   if (result.success) return result.output
-  throw new UserError('invalid_value', `it is not ${what}: ${problemIn(result.issues)}`)
+  throw new UserError('invalid_value', `it is not ${what}: ${describeIssue(result.issues)}`)
 }

@@ -6,7 +6,7 @@ import { seconds } from '../../base/duration.ts'
 import { UserError } from '../../base/errors.ts'
 import type { Logger } from '../../base/log.ts'
 import { defineFlags, type FlagValues, flag, printableFlags } from '../../base/flags.ts'
-import { addressFlags, logFlags, whyNoIp } from '../../base/server-flags.ts'
+import { addressFlags, logFlags, validateIp } from '../../base/server-flags.ts'
 import { VERSION } from '../../base/version.ts'
 import { masterFlag } from '../../detector/flags.ts'
 import type { DnsServiceOptions } from '../../discovery/dns-service.ts'
@@ -235,8 +235,8 @@ async function optionsOf(
 }
 
 function parseEndpoint(text: string): Endpoint | undefined {
-  if (whyNoIp(text) === undefined) return { ip: text, port: DNS_PORT }
+  if (validateIp(text) === undefined) return { ip: text, port: DNS_PORT }
   const parsed = parseAddress(text)
-  if (!parsed || whyNoIp(parsed.host) !== undefined || parsed.port === 0) return undefined
+  if (!parsed || validateIp(parsed.host) !== undefined || parsed.port === 0) return undefined
   return { ip: parsed.host, port: parsed.port }
 }

@@ -1,7 +1,7 @@
 // Flags that Mesos documents for masters and agents and that have no meaning here, with the reason. Flags that protect something or load code are
 // refused: the operator must know that they would have no effect.
 
-import { foreignFlags } from '../../base/foreign-flags.ts'
+import { unsupportedFlags } from '../../base/unsupported-flags.ts'
 
 const SECRET = 'Processes authenticate with --cluster_secret instead (docs/operating/security.md).'
 const MODULES =
@@ -22,7 +22,7 @@ const BOTH = [
   ['initialize_driver_logging', 'ignored', 'Frameworks do their own logging.', 'true'],
 ] as const
 
-export const foreignToMaster = foreignFlags([
+export const foreignToMaster = unsupportedFlags([
   ...BOTH,
   ['authorizers', 'refused', ACLS, 'local'],
   ['authenticate_frameworks authenticate', 'refused', SECRET, 'false'],
@@ -73,7 +73,7 @@ const NO_PROVIDERS = 'Resource providers are not supported; declare disks in --r
 const SECCOMP =
   'Seccomp filters are not supported. Remove the flag if that is acceptable, or run the tasks with Docker, which applies its own filter.'
 
-export const foreignToAgent = foreignFlags([
+export const foreignToAgent = unsupportedFlags([
   ...BOTH,
   ['authorizer', 'refused', ACLS, 'local'],
   ['secret_resolver', 'refused', MODULES],

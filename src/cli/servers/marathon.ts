@@ -27,12 +27,13 @@ export const marathonCommand: Command<typeof flags> = {
   ],
   check: values => checkElection(values),
   run: async (values, { warnings }) => {
-    const [{ connects, replyOf }, { Marathon }, { agentsIn }, { PATHS }] = await Promise.all([
-      import('../../actors/system/ask-port.ts'),
-      import('../../services/marathon.ts'),
-      import('../../services/deployment/agent-count.ts'),
-      import('../../services/api/routes.ts'),
-    ])
+    const [{ connects: probeTcp, replyOf: probeHttp }, { Marathon }, { agentsIn }, { PATHS }] =
+      await Promise.all([
+        import('../../actors/system/port-probe.ts'),
+        import('../../services/marathon.ts'),
+        import('../../services/deployment/agent-count.ts'),
+        import('../../services/api/routes.ts'),
+      ])
     const { framework_name: name, failover_timeout, webui_url, master } = values
     const { mesos_authentication_principal: principal } = values
     return serveScheduler('marathon', values, warnings, {

@@ -25,7 +25,7 @@ export function openLog(
       : new LogThread({
           files: { directory, program, maxBytes: flags.log_dir_size },
           program: new URL('./log-file-writer.js', import.meta.url),
-          complain: why => {
+          onError: why => {
             if (quiet) process.stderr.write(`${program}: ${why}\n`)
             else log.error(why)
           },

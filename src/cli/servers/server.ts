@@ -8,7 +8,7 @@ import { deferred } from '../../base/deferred.ts'
 import { UserError } from '../../base/errors.ts'
 import type { LogTail } from '../../base/log-tail.ts'
 import { type Logger, LogLines, type LogThreshold } from '../../base/log.ts'
-import { whyNoIp } from '../../base/server-flags.ts'
+import { validateIp } from '../../base/server-flags.ts'
 import { onParentEnd } from '../../framework/process/parent.ts'
 import { onStopSignal } from '../../framework/process/stop-signals.ts'
 import { measureProcess } from './process-metrics.ts'
@@ -184,7 +184,7 @@ async function discovered(command: string): Promise<string> {
       else resolve(stdout.trim())
     })
   })
-  const why = whyNoIp(output)
+  const why = validateIp(output)
   if (why !== undefined) throw discoveryError(why)
   return output
 }

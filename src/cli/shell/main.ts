@@ -4,7 +4,7 @@ import { readFileSync, statSync } from 'node:fs'
 import { describeError } from '../../base/errors.ts'
 import { type CommandHelp, helpText } from '../../base/flags-help.ts'
 import { type FlagInput, type Flags, type FlagValues, parseFlags } from '../../base/flags.ts'
-import type { ForeignFlags } from '../../base/foreign-flags.ts'
+import type { UnsupportedFlags } from '../../base/unsupported-flags.ts'
 import { decodeText } from '../../base/text.ts'
 import { VERSION } from '../../base/version.ts'
 import { masterFlag } from '../client/master-flag.ts'
@@ -15,7 +15,7 @@ import { cleanLines } from './table.ts'
 export interface Command<F extends Flags> extends CommandHelp {
   readonly flags: F
   /** Flags of Apache Mesos that this command does not support. */
-  readonly foreign?: ForeignFlags
+  readonly foreign?: UnsupportedFlags
   /** Errors in the combination of values, in the form of `parseFlags`. */
   check?(this: void, values: FlagValues<F>, positional: readonly string[]): readonly string[]
   /** Exit status after a refused command line or a `UserError`, for commands where 1 has another meaning. Default 1. */

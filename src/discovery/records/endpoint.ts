@@ -1,7 +1,7 @@
 // Extracts addresses from the master's events. Only IP addresses are used: resolving host names would make this process wait for another DNS server.
 
 import { type Address, addressOf, parseAddress, parsePid } from '../../actors/pid.ts'
-import { whyNoIp } from '../../base/server-flags.ts'
+import { validateIp } from '../../base/server-flags.ts'
 import type { AgentEntry, FrameworkInfo } from './master-events.ts'
 
 export interface Endpoint {
@@ -13,7 +13,7 @@ export interface Endpoint {
 /** Undefined unless the host is an IPv4 address. */
 export function endpointOf(address: Address): Endpoint | undefined {
   const parsed = parseAddress(address)
-  return parsed && whyNoIp(parsed.host) === undefined
+  return parsed && validateIp(parsed.host) === undefined
     ? { ip: parsed.host, port: parsed.port }
     : undefined
 }

@@ -1,6 +1,6 @@
 // The parts of a task from which its DNS records are derived.
 
-import { whyNoIp } from '../../base/server-flags.ts'
+import { validateIp } from '../../base/server-flags.ts'
 import type { TaskState, TaskStatus } from '../../messages/status.ts'
 import type { Task } from '../../messages/task.ts'
 
@@ -69,7 +69,7 @@ const ipsIn = (infos: NetworkInfos = []): readonly string[] =>
 
 /** Link-local IPv6 addresses (fe80::/10) are not usable from other networks. */
 const isUsable = (ip: string): boolean =>
-  whyNoIp(ip) === undefined || (/^[\da-f]*:[\da-f:]*$/i.test(ip) && !/^fe[89ab]/i.test(ip))
+  validateIp(ip) === undefined || (/^[\da-f]*:[\da-f:]*$/i.test(ip) && !/^fe[89ab]/i.test(ip))
 
 /** Whether a task has the same records before and after an update. */
 export const haveSameRecords = (before: Instance, after: Instance): boolean =>

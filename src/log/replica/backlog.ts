@@ -1,6 +1,6 @@
 // Limits how much may wait in memory for a slow disk.
 
-import { type Logger, onceAWhile } from '../../base/log.ts'
+import { type Logger, rateLimited } from '../../base/log.ts'
 import type { Storage } from '../disk/storage.ts'
 
 const COMPLAINT_MS = 30_000
@@ -14,11 +14,11 @@ export interface BacklogHost {
 
 export class Backlog {
   readonly #host: BacklogHost
-  readonly #complain: ReturnType<typeof onceAWhile>
+  readonly #complain: ReturnType<typeof rateLimited>
 
   constructor(host: BacklogHost) {
     this.#host = host
-    this.#complain = onceAWhile(() => host.nowMs(), COMPLAINT_MS)
+    this.#complain = rateLimited(() => host.nowMs(), COMPLAINT_MS)
   }
 
   /**

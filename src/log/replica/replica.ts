@@ -8,7 +8,7 @@
 import { Actor } from '../../actors/actor.ts'
 import { type Address, addressOf, type Pid, pid } from '../../actors/pid.ts'
 import { protocol, type Served, serve } from '../../actors/protocol.ts'
-import { onceAWhile } from '../../base/log.ts'
+import { rateLimited } from '../../base/log.ts'
 import {
   type Action,
   type Chosen,
@@ -71,7 +71,7 @@ export class Replica extends Actor {
   readonly #members: Members
   readonly #values: Values
   readonly #backlog: Backlog
-  readonly #complain = onceAWhile(() => this.clock.now(), COMPLAINT_MS)
+  readonly #complain = rateLimited(() => this.clock.now(), COMPLAINT_MS)
   #flushing = false
   #fetching = false
   #fetchDue = false

@@ -2,7 +2,7 @@
 // the agent. The queue is bounded: if too many tasks fail concurrently, the oldest are dropped.
 
 import { addressOf, type Pid, pid } from '../../actors/pid.ts'
-import { onceAWhile } from '../../base/log.ts'
+import { rateLimited } from '../../base/log.ts'
 import type { KeptOutput } from '../../messages/history.ts'
 import type { Task } from '../../messages/task.ts'
 import type { MasterContext } from '../state/context.ts'
@@ -31,7 +31,7 @@ export class OutputCollector {
   readonly #options: OutputCollectorOptions
   /** Tasks whose output is read next, with their frameworks; the oldest first. */
   readonly #waiting = new Map<Task, FrameworkRecord>()
-  readonly #rateLimited: ReturnType<typeof onceAWhile>
+  readonly #rateLimited: ReturnType<typeof rateLimited>
   #isRunning = false
   #missed = 0
 
@@ -39,7 +39,7 @@ export class OutputCollector {
     this.#m = m
     this.#options = options
     this.store = new OutputStore(options.maxBytes)
-    this.#rateLimited = onceAWhile(() => m.monotonicMs(), WARNING_INTERVAL_MS)
+    this.#rateLimited = rateLimited(() => m.monotonicMs(), WARNING_INTERVAL_MS)
   }
 
   /** Number of failed tasks whose output was not read, since too many failed at once. */

@@ -7,7 +7,7 @@ import { json, methodNotAllowed } from '../../actors/http.ts'
 import { addressOf, parseAddress, type Pid } from '../../actors/pid.ts'
 import { AskError, serve } from '../../actors/protocol.ts'
 import { seconds } from '../../base/duration.ts'
-import { onceAWhile } from '../../base/log.ts'
+import { rateLimited } from '../../base/log.ts'
 import { LogService, type MemberStanding } from '../../log/log.ts'
 import { LogMembershipService } from '../../messages/log-membership.ts'
 import { healthOf, type MissingQuorum, missingQuorum } from './quorum.ts'
@@ -21,7 +21,7 @@ const WARNING_INTERVAL_MS = seconds(30)
 
 export class LogMembership extends Actor {
   readonly #log: Pid
-  readonly #rateLimited = onceAWhile(() => this.clock.now(), WARNING_INTERVAL_MS)
+  readonly #rateLimited = rateLimited(() => this.clock.now(), WARNING_INTERVAL_MS)
   #standings: readonly MemberStanding[] = []
   #quorum = 1
   /** The result of the last check. */

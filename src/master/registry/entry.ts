@@ -1,7 +1,7 @@
 // Encodes and decodes the registry's entries in the replicated log, and replays them into a registry.
 
 import * as v from 'valibot'
-import { problemIn } from '../../base/checked.ts'
+import { describeIssue } from '../../base/checked.ts'
 import { decode, encode } from '../../actors/wire/codec.ts'
 import { type Entry, type Operation, PackedEntry, SnapshotItems } from './operations.ts'
 import { Registry } from './registry.ts'
@@ -71,7 +71,7 @@ function checked<T>(schema: v.GenericSchema<unknown, T>, bytes: Uint8Array): T {
   // No limit here: an entry of version 1 may contain a large cluster. Agents' data is limited when they are admitted.
   const found = v.safeParse(schema, decode(bytes, Number.POSITIVE_INFINITY))
   if (found.success) return found.output
-  throw new Error(`not a registry entry: ${problemIn(found.issues)}`)
+  throw new Error(`not a registry entry: ${describeIssue(found.issues)}`)
 }
 
 /** A replayed operation, and whether it changed the registry. */

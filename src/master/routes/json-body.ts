@@ -2,7 +2,7 @@
 
 import * as v from 'valibot'
 import { type HttpRequest, type HttpResponse, text } from '../../actors/http.ts'
-import { problemIn } from '../../base/checked.ts'
+import { describeIssue } from '../../base/checked.ts'
 import { messageOf, UserError } from '../../base/errors.ts'
 import { decodeText } from '../../base/text.ts'
 import { syntaxError } from '../../messages/v1/json-syntax.ts'
@@ -39,7 +39,7 @@ export function jsonBody<T>(
   try {
     const found = v.safeParse(schema, read.value)
     if (found.success) return { value: found.output }
-    return refuse(`Failed to convert JSON into ${what}: ${problemIn(found.issues, "'")}`)
+    return refuse(`Failed to convert JSON into ${what}: ${describeIssue(found.issues, "'")}`)
   } catch (error) {
     if (error instanceof UserError) return refuse(error.message)
     throw error

@@ -2,7 +2,7 @@
 
 import * as v from 'valibot'
 import { type HttpRequest, type HttpResponse, text } from '../../actors/http.ts'
-import { problemIn } from '../../base/checked.ts'
+import { describeIssue } from '../../base/checked.ts'
 import type { OfferOperation } from '../../messages/operation.ts'
 import type { OperatorCall } from '../../messages/operator-api.ts'
 import { Resource } from '../../messages/resource.ts'
@@ -106,5 +106,7 @@ function readForm(
     return refuse(wrong + syntaxError(json))
   }
   const list = v.safeParse(v.array(Resource), value)
-  return list.success ? { agentId, list: list.output } : refuse(wrong + problemIn(list.issues, "'"))
+  return list.success
+    ? { agentId, list: list.output }
+    : refuse(wrong + describeIssue(list.issues, "'"))
 }

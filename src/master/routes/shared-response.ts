@@ -2,7 +2,7 @@
 // response, which is never older than the request. The master handles other events between the
 // steps of building it, and pauses afterwards.
 
-import { atOnce, type Steps } from '../../base/steps.ts'
+import { runSteps, type Steps } from '../../base/steps.ts'
 import type { MasterContext } from '../state/context.ts'
 import { inSlices } from './slices.ts'
 
@@ -67,7 +67,7 @@ export class SharedResponse<T> {
    */
   #rebuild(): T {
     const startMs = this.#m.monotonicMs()
-    const value = atOnce(this.#make())
+    const value = runSteps(this.#make())
     this.#tookMs += this.#m.monotonicMs() - startMs
     return value
   }

@@ -1,7 +1,7 @@
 // The unversioned endpoints that show the state of the cluster: `/state` and its parts.
 
 import { type HttpHandler, type HttpResponse, json, jsonText, text } from '../../actors/http.ts'
-import { atOnce, type Steps } from '../../base/steps.ts'
+import { runSteps, type Steps } from '../../base/steps.ts'
 import type { Task } from '../../messages/task.ts'
 import { taskJson } from '../../resources/task-json.ts'
 import type { MasterContext } from '../state/context.ts'
@@ -42,7 +42,7 @@ export function stateRoutes(m: MasterContext, add: AddRoute, times: () => Times)
     'List agents. ?slave_id= selects one.',
     reads(({ query }) => {
       const id = query.get('slave_id')
-      return id === null ? slaves.get() : jsonText(atOnce(views.slaves(agent => agent.id === id)))
+      return id === null ? slaves.get() : jsonText(runSteps(views.slaves(agent => agent.id === id)))
     }),
   )
   const frameworks = new SharedResponse(m, function* () {
@@ -54,7 +54,7 @@ export function stateRoutes(m: MasterContext, add: AddRoute, times: () => Times)
     reads(({ query }) => {
       const id = query.get('framework_id')
       if (id === null) return frameworks.get()
-      return jsonText(atOnce(views.frameworks(framework => framework.id === id)))
+      return jsonText(runSteps(views.frameworks(framework => framework.id === id)))
     }),
   )
   const queue = new WorkQueue(m)

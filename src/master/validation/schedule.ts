@@ -1,6 +1,6 @@
 // Validates maintenance schedules and lists of machines. Returns an error in Mesos' words, or undefined. Pure.
 
-import { whyNoIp } from '../../base/server-flags.ts'
+import { validateIp } from '../../base/server-flags.ts'
 import type { MaintenanceSchedule } from '../../messages/agent.ts'
 import type { MachineID } from '../../messages/values.ts'
 import { machineKey, machineText } from '../registry/machines.ts'
@@ -25,7 +25,7 @@ export function validateMachines(ids: readonly MachineID[]): string | undefined 
 function validateEach(ids: readonly MachineID[], seen: Set<string>): string | undefined {
   for (const id of ids) {
     if (!id.hostname && !id.ip) return "Both 'hostname' and 'ip' for a machine are empty"
-    const notIp = id.ip ? whyNoIp(id.ip) : undefined
+    const notIp = id.ip ? validateIp(id.ip) : undefined
     if (notIp !== undefined) return `Failed to parse the IP: ${notIp}`
     const key = machineKey(id)
     if (seen.has(key)) return `${machineText(id)} appears more than once in the schedule`

@@ -1,7 +1,7 @@
 // Serializes roles. A role is listed if it has frameworks, reservations or a weight, and so are its
 // ancestors. A role's resources also count for its ancestors.
 
-import { atOnce, type Steps } from '../../base/steps.ts'
+import { runSteps, type Steps } from '../../base/steps.ts'
 import { fromMilli } from '../../resources/milli.ts'
 import { countRanges } from '../../resources/ranges.ts'
 import type { Resources } from '../../resources/resources.ts'
@@ -153,7 +153,7 @@ const scalarsOnly = ({ scalars }: Amounts): object =>
 /** As `Role` of the v1 API. */
 export function roleEntries(m: MasterContext): object[] {
   const byRole = weights(m)
-  return Array.from(atOnce(rolesOf(m)), ([name, { frameworks, resources }]) => ({
+  return Array.from(runSteps(rolesOf(m)), ([name, { frameworks, resources }]) => ({
     name,
     weight: byRole.get(name) ?? DEFAULT_WEIGHT,
     frameworks: frameworks.map(value => ({ value })),

@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import t from 'tap'
 import { silentLogger } from '../../../src/base/log.ts'
 import { ProxyFile } from '../../../src/cli/dns/proxy-file.ts'
-import { atOnce } from '../../../src/base/steps.ts'
+import { runSteps } from '../../../src/base/steps.ts'
 import { type App, readApps } from '../../../src/discovery/haproxy/apps.ts'
 import {
   DEFAULT_HEAD,
@@ -25,8 +25,8 @@ const tasks = [31_002, 31_001].map(port => ({
 }))
 
 const app = (fields: object = {}): App =>
-  atOnce(readApps({ apps: [{ id: '/shop/web', ports: [10_001], tasks, ...fields }] }))[0]!
-const textOf = (apps: readonly App[], options: ProxyOptions) => atOnce(proxyText(apps, options))
+  runSteps(readApps({ apps: [{ id: '/shop/web', ports: [10_001], tasks, ...fields }] }))[0]!
+const textOf = (apps: readonly App[], options: ProxyOptions) => runSteps(proxyText(apps, options))
 
 const sections = (text: string): readonly string[] => text.slice(DEFAULT_HEAD.length).split('\n\n')
 

@@ -1,7 +1,7 @@
 // Each Marathon-lb label: its valid values, and the configuration lines that it produces.
 
 import t from 'tap'
-import { atOnce } from '../../../src/base/steps.ts'
+import { runSteps } from '../../../src/base/steps.ts'
 import {
   type App,
   serverAddresses,
@@ -12,7 +12,7 @@ import { isInGroup, settingsOf } from '../../../src/discovery/haproxy/labels.ts'
 import { type ProxyOptions, proxyText } from '../../../src/discovery/haproxy/config.ts'
 
 const app = (fields: object = {}): App =>
-  atOnce(readApps({ apps: [{ id: '/a', ports: [1], ...fields }] }))[0]!
+  runSteps(readApps({ apps: [{ id: '/a', ports: [1], ...fields }] }))[0]!
 
 /** An app with these labels for its first port. */
 const labelled = (labels: Record<string, string>, fields: object = {}) => {
@@ -21,7 +21,7 @@ const labelled = (labels: Record<string, string>, fields: object = {}) => {
 }
 
 const textOf = (apps: App[], options: Partial<ProxyOptions> = {}) =>
-  atOnce(proxyText(apps, { head: 'head\n\n', groups: ['*'], certificates: [], ...options }))
+  runSteps(proxyText(apps, { head: 'head\n\n', groups: ['*'], certificates: [], ...options }))
 const linesOf = (...given: Parameters<typeof textOf>) =>
   textOf(...given)
     .text.trim()

@@ -1,7 +1,7 @@
 // Which app gets a port or a virtual host, and what new versions of HAProxy refuse.
 
 import t from 'tap'
-import { atOnce } from '../../../src/base/steps.ts'
+import { runSteps } from '../../../src/base/steps.ts'
 import { readApps } from '../../../src/discovery/haproxy/apps.ts'
 import { proxyText } from '../../../src/discovery/haproxy/config.ts'
 
@@ -14,7 +14,7 @@ const app = (id: string, labels: Record<string, string> = {}, fields: object = {
 
 function config(apps: object[], previous?: string, account?: string[]) {
   const options = { groups: ['*'], certificates: [], account }
-  const { text, problems } = atOnce(proxyText(atOnce(readApps({ apps })), options, previous))
+  const { text, problems } = runSteps(proxyText(runSteps(readApps({ apps })), options, previous))
   const all = (pattern: RegExp): string[] => [...text.matchAll(pattern)].map(match => match[1]!)
   return { text, problems, all, bound: all(/default_backend (.*)/g) }
 }

@@ -5,7 +5,7 @@ import { createServer, type ServerResponse } from 'node:http'
 import { join } from 'node:path'
 import t from 'tap'
 import { silentLogger } from '../../../src/base/log.ts'
-import { atOnce } from '../../../src/base/steps.ts'
+import { runSteps } from '../../../src/base/steps.ts'
 import { ProxyFile } from '../../../src/cli/dns/proxy-file.ts'
 import { type App, readApps } from '../../../src/discovery/haproxy/apps.ts'
 import { proxyText } from '../../../src/discovery/haproxy/config.ts'
@@ -18,8 +18,8 @@ const WRONG = { labels: { HAPROXY_0_BALANCE: 'leastcon' } }
 
 const at = (port: number) => ({ tasks: [{ host: '10.0.0.1', ports: [port] }] })
 const app = (id: string, port: number, more: object = {}): App =>
-  atOnce(readApps({ apps: [{ id, ports: [port], ...at(31_000), ...more }] }))[0]!
-const textOf = (...apps: App[]) => atOnce(proxyText(apps, ALL))
+  runSteps(readApps({ apps: [{ id, ports: [port], ...at(31_000), ...more }] }))[0]!
+const textOf = (...apps: App[]) => runSteps(proxyText(apps, ALL))
 
 t.test('an app that HAProxy refuses does not hold back the others', async t => {
   withoutPauses(t, 1_000)

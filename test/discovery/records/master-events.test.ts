@@ -1,7 +1,7 @@
 // The state of a large cluster is parsed and applied in steps.
 
 import t from 'tap'
-import { atOnce } from '../../../src/base/steps.ts'
+import { runSteps } from '../../../src/base/steps.ts'
 import type { Task } from '../../../src/messages/task.ts'
 import { Directory } from '../../../src/discovery/directory.ts'
 import { pruneTask, instanceOf } from '../../../src/discovery/records/instance.ts'
@@ -40,14 +40,14 @@ t.test('an invalid task is omitted, and the others are parsed', async t => {
   const refused: string[] = []
   const state = { get_agents: { agents: [] }, get_tasks: { tasks } }
   const said = { type: 'SUBSCRIBED', subscribed: { get_state: state } }
-  const event = atOnce(readEvent(said, why => refused.push(why)))
+  const event = runSteps(readEvent(said, why => refused.push(why)))
   t.strictSame(
     event.subscribed?.get_state?.get_tasks?.tasks?.map(({ task_id }) => task_id.value),
     ['a', 'b'],
   )
   t.equal(refused.length, 2)
   for (const wrong of [null, 'x', {}, { type: 'TASK_ADDED', task_added: {} }])
-    t.throws(() => atOnce(readEvent(wrong, () => {})))
+    t.throws(() => runSteps(readEvent(wrong, () => {})))
 })
 
 t.test("names resolve while a new leader's state is applied", async t => {
@@ -81,5 +81,5 @@ t.test('an event is rejected if a needed part is invalid', async t => {
     ...['task_updated', 'agent_added', 'agent_removed'].map(name => ({ [name]: {} })),
     ...['added', 'updated', 'removed'].map(name => ({ [`framework_${name}`]: {} })),
   ])
-    t.throws(() => atOnce(readEvent({ type: 'ANY', ...part }, () => {})), { name: 'ValiError' })
+    t.throws(() => runSteps(readEvent({ type: 'ANY', ...part }, () => {})), { name: 'ValiError' })
 })

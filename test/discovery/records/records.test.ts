@@ -3,7 +3,7 @@
 import t from 'tap'
 import { piecesOf } from '../../../src/actors/http.ts'
 import { SeededRandom } from '../../../src/base/random.ts'
-import { atOnce } from '../../../src/base/steps.ts'
+import { runSteps } from '../../../src/base/steps.ts'
 import type { TaskStatus } from '../../../src/messages/status.ts'
 import type { Task } from '../../../src/messages/task.ts'
 import { enumeration } from '../../../src/discovery/enumerate.ts'
@@ -239,7 +239,7 @@ t.test('/v1/enumerate is built in pieces, one step for each task', async t => {
     { name: 'f', tasks },
   ]
   t.equal([...enumeration(frameworks)].length, 5)
-  const pieces = atOnce(enumeration(frameworks))
+  const pieces = runSteps(enumeration(frameworks))
   t.equal(piecesOf(pieces).length, 3)
   const shown = [
     { name: 'a.', host: '::1', rtype: 'AAAA' },
@@ -257,7 +257,7 @@ t.test('only entries of task lists are pruned', async t => {
 })
 
 t.test('an event is parsed completely, with or without a task list', async t => {
-  const read = (said: object) => atOnce(readEvent(structuredClone(said), () => t.fail('refused')))
+  const read = (said: object) => runSteps(readEvent(structuredClone(said), () => t.fail('refused')))
   const get_agents = { agents: [agent('S1')] }
   for (const subscribed of [
     {},
@@ -267,5 +267,5 @@ t.test('an event is parsed completely, with or without a task list', async t => 
   ])
     t.strictSame(read({ type: 'SUBSCRIBED', subscribed }), { type: 'SUBSCRIBED', subscribed })
   t.strictSame(read({ type: 'HEARTBEAT' }), { type: 'HEARTBEAT' })
-  t.throws(() => atOnce(readEvent(null, () => {})), { name: 'ValiError' })
+  t.throws(() => runSteps(readEvent(null, () => {})), { name: 'ValiError' })
 })

@@ -4,7 +4,7 @@ import { type Protocol, serve } from '../../../src/actors/protocol.ts'
 import { bodyText, type Pieces } from '../../../src/actors/http.ts'
 import { LogTail } from '../../../src/base/log-tail.ts'
 import { VERSION } from '../../../src/base/version.ts'
-import { atOnce, type Steps } from '../../../src/base/steps.ts'
+import { runSteps, type Steps } from '../../../src/base/steps.ts'
 import { KINDS, type ListKind } from '../../../src/lists/kinds.ts'
 import type { AnyRow, LiveList } from '../../../src/lists/live-list.ts'
 import { type ListQuery, queryOf } from '../../../src/lists/query.ts'
@@ -225,9 +225,9 @@ t.test('what is kept of an answer for the next one is never out of date', async 
   /** The lists as they are when everything is looked at. */
   const listed = () => {
     const lists = new LiveLists(c.books)
-    atOnce(lists.fill())
+    runSteps(lists.fill())
     const page = <Row extends AnyRow>(list: LiveList<Row>, kind: ListKind<Row>) =>
-      atOnce(list.page(queryOf(kind, new URLSearchParams()) as ListQuery<Row>))
+      runSteps(list.page(queryOf(kind, new URLSearchParams()) as ListQuery<Row>))
     const { tasks, agents, frameworks, offers } = KINDS
     const pages = [page(lists.tasks, tasks), page(lists.agents, agents)]
     return [...pages, page(lists.frameworks, frameworks), page(lists.offers, offers)]
@@ -237,7 +237,7 @@ t.test('what is kept of an answer for the next one is never out of date', async 
     await c.settle()
     const answers = await told()
     const views = new StateViews(c.books)
-    const parsed = (pieces: Steps<Pieces>) => JSON.parse(String(atOnce(pieces)))
+    const parsed = (pieces: Steps<Pieces>) => JSON.parse(String(runSteps(pieces)))
     const state = parsed(views.state({ startedAtMs: 0, electedAtMs: 0 }))
     t.match(state, answers.state, what)
     t.strictSame(answers.summary, parsed(views.summary()), what)

@@ -3,7 +3,7 @@
 import t from 'tap'
 import { bodyText, type Pieces } from '../../../src/actors/http.ts'
 import { RecordDecoder } from '../../../src/base/record-io.ts'
-import { atOnce } from '../../../src/base/steps.ts'
+import { runSteps } from '../../../src/base/steps.ts'
 import type { MasterContext } from '../../../src/master/state/context.ts'
 import { whyNoOffer } from '../../../src/master/offers/why.ts'
 import { LiveLists } from '../../../src/master/views/live-lists.ts'
@@ -247,7 +247,7 @@ t.test('lists that are watched say the same as lists that are made anew', async 
   })
   const watched = new LiveLists(c.books)
   c.books.state.changes.start()
-  atOnce(watched.fill())
+  runSteps(watched.fill())
   const all = (lists: LiveLists) => ({
     agents: [one, two].map(({ id }) => lists.agents.get(id)),
     frameworks: [...frameworks].map(framework => lists.frameworks.get(framework)),
@@ -263,9 +263,9 @@ t.test('lists that are watched say the same as lists that are made anew', async 
     for (const framework of frameworks)
       for (const { task } of framework.tasks.values()) tasks.add(task)
     for (const id of c.books.state.offers.keys()) offers.add(id)
-    t.ok(atOnce(watched.refresh()))
+    t.ok(runSteps(watched.refresh()))
     const anew = new LiveLists(c.books)
-    atOnce(anew.fill())
+    runSteps(anew.fill())
     t.strictSame(all(watched), all(anew), what)
     return all(watched)
   }
@@ -305,7 +305,7 @@ t.test('lists that are watched say the same as lists that are made anew', async 
   b.say({ type: 'TEARDOWN' })
   t.strictSame((await after('a framework is forgotten')).sizes, [1, 2, 1, 0])
   c.books.state.changes.stop()
-  t.notOk(atOnce(watched.refresh()), 'nobody has noted the changes')
+  t.notOk(runSteps(watched.refresh()), 'nobody has noted the changes')
 })
 
 t.test('long lists are made in steps, so that the master serves others between', async t => {

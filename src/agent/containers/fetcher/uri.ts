@@ -2,7 +2,7 @@
 // Pure.
 
 import { UserError } from '../../../base/errors.ts'
-import { shownUrl } from '../../../base/shown-url.ts'
+import { redactUrl } from '../../../base/redact-url.ts'
 import type { CommandURI } from '../../../messages/command.ts'
 import { type ArchiveFormat, archiveFormatOf } from './archive-format.ts'
 
@@ -39,7 +39,7 @@ export interface UriContext {
 export function parseUri(uri: CommandURI, context: UriContext): FetchItem {
   const { extract = true, executable = false, cache = false, output_file: output } = uri
   const value = uri.value.trimStart()
-  const shown = shownUrl(value)
+  const shown = redactUrl(value)
   const refuse = (reason: string): never => {
     throw new UserError('invalid_value', `the URI '${shown}' ${reason}`)
   }

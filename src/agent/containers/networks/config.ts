@@ -2,7 +2,7 @@
 // of its specification. A network has one plugin (`type`) or a list of plugins (`plugins`). Pure.
 
 import * as v from 'valibot'
-import { problemIn } from '../../../base/checked.ts'
+import { describeIssue } from '../../../base/checked.ts'
 import { UserError } from '../../../base/errors.ts'
 import type { NetworkInfo } from '../../../messages/container.ts'
 import type { PluginResult } from './result.ts'
@@ -57,7 +57,7 @@ export function parseNetworkConfig(text: string): NetworkConfig {
   }
   const isList = typeof json === 'object' && json !== null && 'plugins' in json
   const parsed = isList ? v.safeParse(List, json) : v.safeParse(Single, json)
-  if (!parsed.success) throw new UserError('invalid_value', problemIn(parsed.issues, "'"))
+  if (!parsed.success) throw new UserError('invalid_value', describeIssue(parsed.issues, "'"))
   const { name, cniVersion: given, cniVersions, ...rest } = parsed.output
   const cniVersion = newestOf(given, cniVersions)
   const plugins = isList ? (rest as Pick<NetworkConfig, 'plugins'>).plugins : [rest as PluginConfig]

@@ -3,7 +3,7 @@
 // Tasks are probed at the loopback address: the machine's, or that of the container's own network. Redirects are not followed, because a
 // task could send the agent anywhere by them.
 
-import { connects, statusOf } from '../../../actors/system/ask-port.ts'
+import { probeTcp, probeStatus } from '../../../actors/system/port-probe.ts'
 import type { Logger } from '../../../base/log.ts'
 import { commandEnvironment, commandLine } from '../../containers/spec/environment.ts'
 import type { Processes } from '../../containers/spec/processes.ts'
@@ -114,10 +114,10 @@ class SystemProbes implements Probes {
   ): Promise<number> {
     const page = { ...probe, client: 'mesos-agent' }
     const entrance = this.#processes.networkEntrance?.(containerId)
-    if (!entrance) return statusOf(page, stop)
+    if (!entrance) return probeStatus(page, stop)
     const socket = await connectWithin(entrance, probe, stop)
     try {
-      return await statusOf(page, stop, socket)
+      return await probeStatus(page, stop, socket)
     } finally {
       socket.destroy()
     }
@@ -129,7 +129,7 @@ class SystemProbes implements Probes {
     stop: AbortSignal,
   ): Promise<boolean> {
     const entrance = this.#processes.networkEntrance?.(containerId)
-    if (!entrance) return connects(probe, stop)
+    if (!entrance) return probeTcp(probe, stop)
     try {
       const socket = await connectWithin(entrance, probe, stop)
       socket.destroy()
