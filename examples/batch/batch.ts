@@ -1,12 +1,6 @@
 // A batch: runs commands somewhere in the cluster, runs those again that fail, and ends with the last of them.
 
-import {
-  isTerminal,
-  type Offer,
-  Scheduler,
-  TaskQueue,
-  type TaskStatus,
-} from '../../src/framework/framework.ts'
+import { isTerminal, type Offer, Scheduler, TaskQueue, type TaskStatus } from 'mesos-ts'
 
 const ATTEMPTS = 3
 

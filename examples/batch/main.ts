@@ -2,7 +2,7 @@
 //
 //     node dist/examples/batch/main.js 127.0.0.1:5050
 
-import { masterFromCommandLine, runScheduler } from '../../src/framework/framework.ts'
+import { masterFromCommandLine, runScheduler } from 'mesos-ts'
 import { Batch } from './batch.ts'
 
 const master = masterFromCommandLine({ name: 'batch', summary: 'Runs a few jobs, with retries.' })

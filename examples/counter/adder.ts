@@ -1,9 +1,6 @@
 // Reads numbers, and asks a counter in any process to add them. Goes on when the counter fails.
 
-import { Actor } from '../../src/actors/actor.ts'
-import type { ExitReason } from '../../src/actors/mailbox.ts'
-import type { Pid } from '../../src/actors/pid.ts'
-import { AskError } from '../../src/actors/protocol.ts'
+import { Actor, AskError, type ExitReason, type Pid } from 'mesos-ts/actors'
 import { Counting } from './protocol.ts'
 
 export class Adder extends Actor {

@@ -1,8 +1,6 @@
 // Keeps a total. An unlucky number makes it fail, and its supervisor starts it again with a total of 0.
 
-import { Actor } from '../../src/actors/actor.ts'
-import { json } from '../../src/actors/http.ts'
-import { serve } from '../../src/actors/protocol.ts'
+import { Actor, json, serve } from 'mesos-ts/actors'
 import { Counting } from './protocol.ts'
 
 export class Counter extends Actor {

@@ -4,10 +4,7 @@
 //     node dist/examples/counter/main.js add 127.0.0.1:7000
 
 import { createInterface } from 'node:readline'
-import { pid } from '../../src/actors/pid.ts'
-import { Supervisor } from '../../src/actors/supervisor.ts'
-import { systemRuntime } from '../../src/actors/system-runtime.ts'
-import { createLogger } from '../../src/base/logger.ts'
+import { createLogger, pid, Supervisor, systemRuntime } from 'mesos-ts/actors'
 import { Adder } from './adder.ts'
 import { Counter } from './counter.ts'
 

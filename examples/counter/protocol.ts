@@ -1,7 +1,7 @@
 // The messages that a counter takes. Both programs import this file; the adder needs nothing else of the counter.
 
 import * as v from 'valibot'
-import { call, protocol } from '../../src/actors/protocol.ts'
+import { call, protocol } from 'mesos-ts/actors'
 
 export const Counting = protocol('counting', {
   add: call(v.object({ number: v.number() }), v.object({ total: v.number() })),

@@ -11,7 +11,7 @@ import {
   Scheduler,
   type TaskRequest,
   type TaskStatus,
-} from '../../src/framework/framework.ts'
+} from 'mesos-ts'
 
 const words = ['Hello', 'Bonjour', 'Ahoj', 'Hallo', 'Hola']
 

@@ -9,6 +9,7 @@ import { randomUUID } from 'node:crypto'
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import {
   type FrameworkDescription,
+  type FrameworkID,
   isTerminal,
   masterFromCommandLine,
   type Offer,
@@ -16,8 +17,7 @@ import {
   Scheduler,
   TaskQueue,
   type TaskStatus,
-} from '../../src/framework/framework.ts'
-import type { FrameworkID } from '../../src/messages/ids.ts'
+} from 'mesos-ts'
 
 const INSTANCES = 3
 const [, ID_FILE = 'service-framework-id'] = process.argv.slice(2)

@@ -12,7 +12,7 @@ import {
   type TaskRequest,
   type TaskStatus,
   volumeIn,
-} from '../../src/framework/framework.ts'
+} from 'mesos-ts'
 
 const RECONCILE_MS = 60_000
 

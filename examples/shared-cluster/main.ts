@@ -4,7 +4,7 @@
 //     node dist/examples/shared-cluster/main.js 127.0.0.1:5050 batch     # takes what is left, and what others do not use now
 //     node dist/examples/shared-cluster/main.js 127.0.0.1:5050 web       # wants what its team was promised
 
-import { masterFromCommandLine, runScheduler } from '../../src/framework/framework.ts'
+import { masterFromCommandLine, runScheduler } from 'mesos-ts'
 import { Database } from './database.ts'
 import { Workers } from './workers.ts'
 

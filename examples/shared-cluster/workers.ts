@@ -7,7 +7,7 @@ import {
   type TaskInfo,
   TaskQueue,
   type TaskStatus,
-} from '../../src/framework/framework.ts'
+} from 'mesos-ts'
 
 export interface WorkersOptions extends SchedulerOptions {
   /** How many run at a time, if there is room. */

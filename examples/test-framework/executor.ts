@@ -1,10 +1,8 @@
 // The executor of the test framework. Each of its tasks waits for as many milliseconds as its `data` says, and finishes.
 // An agent starts one process for the first task, and gives it all later ones.
 
-import type { Timer } from '../../src/actors/clock.ts'
-import { base64ToText } from '../../src/base/base64.ts'
-import { Executor, runExecutor, type TaskInfo } from '../../src/framework/framework.ts'
-import type { TaskID } from '../../src/messages/ids.ts'
+import { Executor, runExecutor, type TaskID, type TaskInfo } from 'mesos-ts'
+import type { Timer } from 'mesos-ts/actors'
 
 class TestExecutor extends Executor {
   readonly #timers = new Map<string, Timer>()
@@ -13,7 +11,7 @@ class TestExecutor extends Executor {
     console.log(`Starting ${name}`)
     this.update({ task_id, state: 'TASK_STARTING' })
     this.update({ task_id, state: 'TASK_RUNNING' })
-    const timer = this.delay(Number(base64ToText(data)), () => {
+    const timer = this.delay(Number(atob(data)), () => {
       this.#timers.delete(task_id.value)
       console.log(`Finished ${name}`)
       this.update({ task_id, state: 'TASK_FINISHED' })

@@ -6,18 +6,18 @@
 
 import { randomUUID } from 'node:crypto'
 import { fileURLToPath } from 'node:url'
-import { textToBase64 } from '../../src/base/base64.ts'
 import {
+  type FrameworkID,
   isTerminal,
   type Offer,
   pack,
   runScheduler,
   Scheduler,
   type SchedulerOptions,
+  type TaskID,
   type TaskRequest,
   type TaskStatus,
-} from '../../src/framework/framework.ts'
-import type { FrameworkID, TaskID } from '../../src/messages/ids.ts'
+} from 'mesos-ts'
 import { readOptions } from './options.ts'
 
 /** The number of a task in this run, with which its id begins. */
@@ -40,7 +40,7 @@ class TestFramework extends Scheduler {
       name: `task ${i}`,
       task_id: { value: `${i}.${run}` },
       needs: { cpus: 0.1, mem: 16 },
-      data: textToBase64(String(durationMs)),
+      data: btoa(String(durationMs)),
       executor: {
         executor_id: { value: 'default' },
         name: 'Test Executor',

@@ -1,4 +1,5 @@
-// The command line of the test framework.
+// The command line of the test framework. It is installed as a command, so it uses the flag parser of the other commands,
+// which the package does not export. In a copy of this example, replace this file with `masterFromCommandLine`.
 
 import { readFileSync, statSync } from 'node:fs'
 import { trustFlags } from '../../src/actors/trust/trust-flags.ts'

@@ -120,6 +120,20 @@ t.test('the folders that may do I/O exist', async t => {
   t.equal(rules.ioFoldersExist(fakeProject({})).length, Object.keys(IO_FOLDERS).length)
 })
 
+t.test('examples can be copied out', async t => {
+  t.strictSame(rules.examplesAreSelfContained(project), [])
+  const example = fakeProject({
+    'examples/a/main.ts': "import 'mesos-ts'\nimport './b.ts'\nimport '../../src/base/a.ts'",
+    'examples/a/b.ts': '',
+    'examples/demo/main.ts': "import '../../src/base/a.ts'",
+    'src/base/a.ts': '',
+    'src/package/index.ts': '',
+  })
+  t.strictSame(rules.examplesAreSelfContained(example), [
+    'examples/a/main.ts:3: import mesos-ts instead of src/base/a.ts',
+  ])
+})
+
 t.test('relative imports resolve', async t => {
   t.strictSame(rules.importsResolve(project), [])
   t.strictSame(rules.importsResolve(fakeProject({ 'src/base/a.ts': "\nimport './gone.ts'" })), [

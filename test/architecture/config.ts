@@ -8,7 +8,8 @@ export interface Component {
 }
 
 export const COMPONENTS: readonly Component[] = [
-  // What the package exports: nothing here may import it.
+  { folder: 'examples', layer: 8 },
+  // What the package exports.
   { folder: 'src/package', layer: 7 },
   // The commands wire everything together, the dashboard included.
   {
@@ -20,8 +21,6 @@ export const COMPONENTS: readonly Component[] = [
   { folder: 'src/services', layer: 6 },
   { folder: 'src/jobs', layer: 6 },
   { folder: 'src/web', layer: 6 },
-  // The demo starts whole clusters.
-  { folder: 'examples', layer: 6, alsoImports: ['src/cli'] },
   { folder: 'src/master', layer: 5 },
   { folder: 'src/agent', layer: 5 },
   { folder: 'src/framework', layer: 5 },
@@ -35,6 +34,12 @@ export const COMPONENTS: readonly Component[] = [
   { folder: 'src/zookeeper', layer: 2 },
   { folder: 'src/actors', layer: 1 },
   { folder: 'src/base', layer: 0 },
+]
+
+/** The demo starts whole clusters, and the command `test-framework` parses flags like the other commands. */
+export const EXAMPLES_WITH_INTERNALS: readonly string[] = [
+  'examples/demo/',
+  'examples/test-framework/options.ts',
 ]
 
 /** The simulator is in no layer: it may import all folders, and only these paths may import it. */

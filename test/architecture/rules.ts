@@ -158,6 +158,15 @@ export const ioFoldersExist: Rule = ({ files }) =>
         `test/architecture/config.ts: ${place} is in IO_FOLDERS, but is not a folder of the project`,
     )
 
+/** Examples import only the package and their own files, so that they can be copied into another project. */
+export const examplesAreSelfContained: Rule = project =>
+  importEdges(project)
+    .filter(({ from }) => within(from, 'examples'))
+    .filter(({ from }) => !config.EXAMPLES_WITH_INTERNALS.some(path => from.startsWith(path)))
+    .filter(({ specifier }) => specifier.startsWith('.'))
+    .filter(({ from, to }) => childOf('examples', from) !== childOf('examples', to))
+    .map(({ from, to, line }) => `${from}:${line}: import mesos-ts instead of ${to}`)
+
 /** Every relative import leads to a file, so that the other rules see every edge. */
 export const importsResolve: Rule = ({ files }) =>
   [...files].flatMap(([path, text]) =>
@@ -245,19 +254,24 @@ interface Edge extends Import {
   readonly to: string
 }
 
-/** The relative imports that lead to a file. */
+/** The imports that resolve to a file of the project. */
 function importEdges({ files }: Project): Edge[] {
   return [...files].flatMap(([from, text]) =>
     importsOf(text)
-      .filter(it => it.specifier.startsWith('.'))
-      .map(it => ({ ...it, from, to: join(dirname(from), it.specifier) }))
+      .map(it => ({ ...it, from, to: resolve(from, it.specifier) }))
       .filter(({ to }) => files.has(to)),
   )
 }
 
+/** Examples import the package's entry points by name. */
+function resolve(from: string, specifier: string): string {
+  const [name, entry = 'index'] = specifier.split('/')
+  return name === 'mesos-ts' ? `src/package/${entry}.ts` : join(dirname(from), specifier)
+}
+
 function packagesOf(text: string): { name: string; line: number }[] {
   return importsOf(text)
-    .filter(({ specifier }) => !/^[./]|^node:/.test(specifier))
+    .filter(({ specifier }) => !/^([./]|node:|mesos-ts(\/|$))/.test(specifier))
     .map(({ specifier, line }) => ({
       name: /^(@[^/]+\/)?[^/]+/.exec(specifier)?.[0] ?? specifier,
       line,

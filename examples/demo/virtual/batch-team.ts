@@ -1,6 +1,6 @@
 // Batch jobs: each task runs once, whenever there is room. A task whose resources were only lent starts again when it has lost them.
 
-import { isTerminal, type TaskStatus } from '../../../src/framework/framework.ts'
+import { isTerminal, type TaskStatus } from 'mesos-ts'
 import { type OpenWork, TeamScheduler } from './team.ts'
 
 interface BatchTask {

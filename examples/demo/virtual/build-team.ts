@@ -2,8 +2,7 @@
 // `build-farm`; only the builds are virtual.
 
 import { Fifo } from '../../../src/base/fifo.ts'
-import { isTerminal, type TaskInfo, type TaskStatus } from '../../../src/framework/framework.ts'
-import type { Offer } from '../../../src/messages/offer.ts'
+import { isTerminal, type Offer, type TaskInfo, type TaskStatus } from 'mesos-ts'
 import { nextWorker, staffing, type StaffingRules, type Worker } from '../../build-farm/staffing.ts'
 import type { Build } from '../load.ts'
 import { type OpenWork, TeamScheduler } from './team.ts'

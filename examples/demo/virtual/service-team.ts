@@ -1,6 +1,6 @@
 // Web services: as many instances as their visitors need at this time of the day.
 
-import { isTerminal, type TaskStatus } from '../../../src/framework/framework.ts'
+import { isTerminal, type TaskStatus } from 'mesos-ts'
 import type { Service } from '../load.ts'
 import { type OpenWork, TeamScheduler } from './team.ts'
 

@@ -1,13 +1,13 @@
 // The common part of the three teams' schedulers: a day of the load to play, a queue of tasks, and a record of all work.
 
 import {
+  type Filters,
   type Offer,
   Scheduler,
   type SchedulerOptions,
   type TaskInfo,
   TaskQueue,
-} from '../../../src/framework/framework.ts'
-import type { Filters } from '../../../src/messages/offer.ts'
+} from 'mesos-ts'
 import type { Load, Team } from '../load.ts'
 import type { Work } from '../measures.ts'
 
