@@ -2,7 +2,7 @@
 // runs `mesos-master`.
 
 import { nearest } from '../base/nearest.ts'
-import { VERSION } from '../base/version.ts'
+import { VERSION_TEXT } from '../base/version.ts'
 import { COMMANDS, type Entries, TOPICS } from './commands.ts'
 import { programs, runProgram } from './programs.ts'
 
@@ -18,7 +18,7 @@ export async function runMesos(argv: readonly string[] = process.argv.slice(2)):
     const { autocomplete } = await import('./autocomplete.ts')
     return autocomplete(rest, COMMANDS, [...programs().keys()])
   }
-  if (name === '--version') return print(`mesos ${VERSION}\n`)
+  if (name === '--version') return print(`mesos ${VERSION_TEXT}\n`)
   if (name === '--help' || name === '-h') return print(usage())
   if (name === '') return fail(usage())
   if (name.startsWith('-')) return fail(`Not expecting '${name}' before command\n`)

@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t from 'tap'
-import { VERSION } from '../../src/base/version.ts'
+import { VERSION_TEXT } from '../../src/base/version.ts'
 import { COMMANDS, TOPICS } from '../../src/cli/commands.ts'
 import { OneProcess } from './one-process.ts'
 
@@ -78,7 +78,7 @@ t.test('a name that is no command', async t => {
   t.strictSame(await mesos('helo'), none('helo', " Did you mean 'hello'?"))
   t.strictSame(await mesos('../hello'), none('../hello'))
   t.strictSame(await mesos('-x'), refused("Not expecting '-x' before command\n"))
-  t.strictSame(await mesos('--version'), printed(`mesos ${VERSION}\n`))
+  t.strictSame(await mesos('--version'), printed(`mesos ${VERSION_TEXT}\n`))
 })
 
 t.test('programs on the PATH are commands', async t => {
@@ -94,7 +94,7 @@ t.test('programs on the PATH are commands', async t => {
 })
 
 t.test('a command says its version and its help, and all that is wrong with its flags', async t => {
-  t.strictSame(await mesos('config', '--version'), printed(`mesos config ${VERSION}\n`))
+  t.strictSame(await mesos('config', '--version'), printed(`mesos config ${VERSION_TEXT}\n`))
   const help = await mesos('config', 'show', '--help')
   t.match(help, { status: 0, out: /^Usage: mesos config show \[flags\]\n\nPrint the /, err: /^$/ })
   t.strictSame(await mesos('help', 'config', 'show'), help)

@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import t, { type Test } from 'tap'
 import { UserError } from '../../src/base/errors.ts'
 import { defineFlags, flag } from '../../src/base/flags.ts'
-import { VERSION } from '../../src/base/version.ts'
+import { VERSION_TEXT } from '../../src/base/version.ts'
 import { autocomplete, candidates } from '../../src/cli/autocomplete.ts'
 import { masterFlag } from '../../src/cli/client/master-flag.ts'
 import { withConfig } from '../../src/cli/client/settings.ts'
@@ -151,7 +151,7 @@ t.test('mesos-log lists its commands, and ends well if its reader goes away', as
     ['mesos', runMesos],
   ] as const) {
     listeners.clear()
-    t.strictSame(await outcome(() => run()), printed(`${name} ${VERSION}\n`))
+    t.strictSame(await outcome(() => run()), printed(`${name} ${VERSION_TEXT}\n`))
     listeners.get('error')!(new Error('EPIPE'))
     t.strictSame(exits(), [0])
   }

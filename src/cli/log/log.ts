@@ -3,7 +3,7 @@
 
 import { nearest } from '../../base/nearest.ts'
 import type { Flags } from '../../base/flags.ts'
-import { VERSION } from '../../base/version.ts'
+import { VERSION_TEXT } from '../../base/version.ts'
 import { type Command, main } from '../shell/main.ts'
 
 interface SubCommand {
@@ -81,7 +81,7 @@ export async function runLog(argv: readonly string[] = process.argv.slice(2)): P
   if (Object.hasOwn(COMMANDS, name)) return COMMANDS[name]!.run(rest)
   switch (name) {
     case '--version':
-      process.stdout.write(`mesos-log ${VERSION}\n`)
+      process.stdout.write(`mesos-log ${VERSION_TEXT}\n`)
       return
     case '--help':
     case '-h':

@@ -6,7 +6,7 @@ import { type CommandHelp, helpText } from '../../base/flags-help.ts'
 import { type FlagInput, type Flags, type FlagValues, parseFlags } from '../../base/flags.ts'
 import type { UnsupportedFlags } from '../../base/unsupported-flags.ts'
 import { decodeText } from '../../base/text.ts'
-import { VERSION } from '../../base/version.ts'
+import { VERSION_TEXT } from '../../base/version.ts'
 import { masterFlag } from '../client/master-flag.ts'
 import { withConfig } from '../client/settings.ts'
 import { withLongNames, withUnderscores } from './short.ts'
@@ -86,7 +86,7 @@ async function status<F extends Flags>(
   const env = withPrefix(process.env, command.environmentPrefix)
   let parsed = read(env)
   if (!parsed.ok && parsed.wants === 'help') return print(helpText(command))
-  if (!parsed.ok && parsed.wants === 'version') return print(`${name} ${VERSION}\n`)
+  if (!parsed.ok && parsed.wants === 'version') return print(`${name} ${VERSION_TEXT}\n`)
   try {
     if (command.isClient || flags['master'] === masterFlag) {
       parsed = read(await withConfig(env, argv))
