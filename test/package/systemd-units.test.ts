@@ -3,9 +3,9 @@
 import { spawnSync } from 'node:child_process'
 import { readdirSync, readFileSync } from 'node:fs'
 import t from 'tap'
-import { agentFlags } from '../src/agent/flags.ts'
-import { parseFlags } from '../src/base/flags.ts'
-import { masterFlags } from '../src/master/flags.ts'
+import { agentFlags } from '../../src/agent/flags.ts'
+import { parseFlags } from '../../src/base/flags.ts'
+import { masterFlags } from '../../src/master/flags.ts'
 
 const manifest = JSON.parse(readFileSync('package.json', 'utf8'))
 const read = (name: string): string => readFileSync(`service/${name}`, 'utf8')
