@@ -1,8 +1,8 @@
-// Reads the options of `npm run chaos` and `npm run sim`. `whole` and `some` throw an `Error` that says what is wrong.
+// Parses the options of `npm run chaos` and `npm run sim`. The parsers throw on invalid values.
 
 import { messageOf } from '../src/base/errors.ts'
 
-/** Runs a command with the options that `read` finds, and resolves to its exit status. `--help` and wrong options print the usage. */
+/** Runs a command with the options that `read` finds, and resolves to its exit status. `--help` and invalid options print the usage. */
 export async function withOptions<Options>(
   usage: string,
   args: readonly string[],
@@ -23,22 +23,22 @@ export async function withOptions<Options>(
   return run(options)
 }
 
-/** The whole number that is given for an option. */
+/** Parses an integer option. */
 export function whole<N extends string>(
   values: Readonly<Record<N, string>>,
   name: N,
-  least: number,
+  min: number,
 ): number {
   const number = Number(values[name])
-  if (values[name] !== '' && Number.isSafeInteger(number) && number >= least) return number
-  throw new Error(`--${name} must be a whole number from ${least} on, not '${values[name]}'`)
+  if (values[name] !== '' && Number.isSafeInteger(number) && number >= min) return number
+  throw new Error(`--${name} must be an integer of at least ${min}, not '${values[name]}'`)
 }
 
-/** The words of a list with commas between, each of which must be one of `all`. */
+/** Parses a comma-separated list of values from `all`. */
 export function some<T extends string>(all: readonly T[], name: string, list: string): T[] {
   return list.split(',').map(text => {
     const found = all.find(it => it === text.trim())
     if (found) return found
-    throw new Error(`--${name}: there is no '${text}'`)
+    throw new Error(`--${name}: unknown value '${text}'`)
   })
 }

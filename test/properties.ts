@@ -2,11 +2,11 @@
 
 import fc from 'fast-check'
 
-const said = process.env['MESOS_TEST_SEED'] ?? '1'
-if (!/^\d{1,9}$/.test(said)) throw new Error(`MESOS_TEST_SEED must be a number, not '${said}'.`)
+const seed = process.env['MESOS_TEST_SEED'] ?? '1'
+if (!/^\d{1,9}$/.test(seed)) throw new Error(`MESOS_TEST_SEED must be a number, not '${seed}'.`)
 
 fc.configureGlobal({
-  seed: Number(said),
+  seed: Number(seed),
   includeErrorInReport: true,
   // Without this, arrays and strings have about ten elements at most, whatever their `maxLength` is.
   defaultSizeToMaxWhenMaxSpecified: true,

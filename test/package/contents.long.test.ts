@@ -1,4 +1,4 @@
-// What is in the package, and that programs compile against it and run. package.long.test.ts installs it.
+// The contents of the package, and programs that compile against it. install.long.test.ts installs it.
 
 import { execFile } from 'node:child_process'
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
@@ -10,7 +10,7 @@ import { PRINTED, PROGRAMS } from './programs.ts'
 
 const run = promisify(execFile)
 const manifest = JSON.parse(readFileSync('package.json', 'utf8'))
-/** By the names under which programs import them; `./src/*` is for clones. */
+/** By import name. `./src/*` is for clones. */
 const entryPoints: [string, string | Record<string, string>][] = Object.entries(
   manifest.exports,
 ).filter(([name]) => !name.includes('*')) as never
@@ -26,15 +26,16 @@ t.before(async () => {
   await run(process.execPath, ['scripts/dev.js', 'package'])
 })
 
-t.test('what is in it', async t => {
+t.test('the tarball has the expected files and is smaller than 3 MB', async t => {
   const { files, size, unpackedSize } = await packed()
   const entries = entryPoints.flatMap(([, it]) => (typeof it === 'string' ? it : Object.values(it)))
-  const promised = [
+  const expected = [
     ...entries.map(path => path.replace('./', '')),
     ...Object.values<string>(manifest.bin),
     'dist/web/index.html',
     'dist/container-log-writer.js',
     'dist/LICENCES',
+    'examples/hello/main.ts',
     'LICENSE',
     'NOTICE',
     'README.md',
@@ -42,12 +43,12 @@ t.test('what is in it', async t => {
     'service/mesos-agent.service',
   ]
   t.same(
-    promised.filter(path => !files.includes(path)),
+    expected.filter(path => !files.includes(path)),
     [],
   )
   t.same(
     files.filter(
-      path => !/^(dist|docs|service)\/|^(LICENSE|NOTICE|README\.md|package\.json)$/.test(path),
+      path => !/^(dist|docs|examples|service)\/|^(LICENSE|NOTICE|README\.md|package\.json)$/.test(path),
     ),
     [],
   )
@@ -57,6 +58,12 @@ t.test('what is in it', async t => {
   )
   t.comment(`${size} bytes packed, ${unpackedSize} unpacked`)
   t.ok(size < 3_000_000, `${size} bytes`)
+})
+
+t.test('--version prints the version of package.json and the commit', async t => {
+  const { stdout: commit } = await run('git', ['rev-parse', 'HEAD'])
+  const { stdout } = await run(process.execPath, [manifest.bin.mesos, '--version'])
+  t.equal(stdout, `mesos ${manifest.version} (commit ${commit.slice(0, 8)})\n`)
 })
 
 t.test('a stack trace of a command names functions, classes and methods', async t => {
@@ -81,7 +88,7 @@ t.test('a stack trace of a command names functions, classes and methods', async 
 })
 
 t.test('programs compile against its types, and run', async t => {
-  // Elsewhere than here, where the compiler would find this repository's tsconfig.json.
+  // Outside of the repository, so that the compiler does not find its tsconfig.json.
   const folder = mkdtempSync(join(tmpdir(), 'package-'))
   t.teardown(() => rmSync(folder, { recursive: true }))
   const modules = join(folder, 'node_modules')
@@ -92,11 +99,11 @@ t.test('programs compile against its types, and run', async t => {
   writeFileSync(join(folder, 'package.json'), '{ "type": "module" }')
   for (const [name, text] of Object.entries(PROGRAMS)) writeFileSync(join(folder, name), text)
   const args = [resolve('node_modules/typescript/bin/tsc'), '--strict', ...Object.keys(PROGRAMS)]
-  const said = await run(process.execPath, args, { cwd: folder }).then(
+  const errors = await run(process.execPath, args, { cwd: folder }).then(
     () => '',
     ({ stdout }: { stdout: string }) => stdout,
   )
-  t.equal(said, '', 'the compiler')
+  t.equal(errors, '', 'type check')
   for (const [program, printed] of Object.entries(PRINTED)) {
     const file = program.replace('.ts', '.js')
     const { stdout } = await run(process.execPath, [file, folder], { cwd: folder })

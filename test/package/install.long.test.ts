@@ -1,5 +1,4 @@
-// The package installed as its users do it, out of a clone in which nothing was built: from the file that `npm pack` makes, and
-// from git. Commands run, and a framework compiles and runs its tasks. Needs a package registry.
+// Installs the package as users do, from an unbuilt clone: as a tarball and from git. Needs a package registry.
 
 import { execFile, spawn } from 'node:child_process'
 import {
@@ -22,7 +21,7 @@ const execute = promisify(execFile)
 const folder = mkdtempSync(join(tmpdir(), 'installed-'))
 t.teardown(() => rmSync(folder, { recursive: true }))
 const clone = join(folder, 'clone')
-const bins = Object.keys(JSON.parse(readFileSync('package.json', 'utf8')).bin)
+const manifest = JSON.parse(readFileSync('package.json', 'utf8'))
 
 async function run(cwd: string, program: string, ...args: string[]): Promise<string> {
   const { stdout } = await execute(program, args, { cwd, maxBuffer: 2 ** 26 })
@@ -34,15 +33,15 @@ const install = (cwd: string, ...args: string[]): Promise<string> =>
 
 /** An empty project. */
 function project(name: string): string {
-  const made = join(folder, name)
-  mkdirSync(made)
-  writeFileSync(join(made, 'package.json'), '{ "type": "module" }')
-  writeFileSync(join(made, 'framework.ts'), PROGRAMS['framework.ts'] ?? '')
-  return made
+  const dir = join(folder, name)
+  mkdirSync(dir)
+  writeFileSync(join(dir, 'package.json'), '{ "type": "module" }')
+  writeFileSync(join(dir, 'framework.ts'), PROGRAMS['framework.ts'] ?? '')
+  return dir
 }
 
 t.before(async () => {
-  // What is here, committed or not.
+  // The working tree, including uncommitted changes.
   const listed = await run(
     '.',
     'git',
@@ -60,9 +59,9 @@ t.before(async () => {
   await run(clone, 'git', ...author, 'commit', '--quiet', '--message=all')
 })
 
-/** All commands say what they are, and the framework runs on a cluster that one of them starts. */
-async function works(t: Test, cwd: string): Promise<void> {
-  for (const bin of bins) {
+/** Every command prints its usage, and the framework runs on `mesos-local`. Then `more` gets the master's address. */
+async function checkInstallation(t: Test, cwd: string, more?: (master: string) => Promise<void>): Promise<void> {
+  for (const bin of Object.keys(manifest.bin)) {
     t.match(await run(cwd, join(cwd, 'node_modules/.bin', bin), '--help'), /^Usage: /, bin)
   }
   const program = join(cwd, 'node_modules/mesos-ts/dist/mesos-local.js')
@@ -71,21 +70,22 @@ async function works(t: Test, cwd: string): Promise<void> {
   })
   const ended = new Promise(resolve => cluster.once('exit', resolve))
   try {
-    let said = ''
+    let output = ''
     for await (const text of cluster.stdout) {
-      said += String(text)
-      if (said.includes('Ctrl-C')) break
+      output += String(text)
+      if (output.includes('Ctrl-C')) break
     }
-    const master = /http:\/\/([\d.:]+)/.exec(said)?.[1] ?? 'no address'
+    const master = /http:\/\/([\d.:]+)/.exec(output)?.[1] ?? 'no address'
     const printed = await run(cwd, process.execPath, 'framework.js', master)
     t.equal(printed.match(/TASK_FINISHED/g)?.length, 3)
+    await more?.(master)
   } finally {
     cluster.kill('SIGINT')
     await ended
   }
 }
 
-t.test('from the file of npm pack, without scripts', async t => {
+t.test('install from the tarball, without scripts', async t => {
   await run(clone, 'npm', 'pack', `--pack-destination=${folder}`)
   const [file] = readdirSync(folder).filter(it => it.endsWith('.tgz'))
   const cwd = project('from-file')
@@ -100,21 +100,26 @@ t.test('from the file of npm pack, without scripts', async t => {
   )
   const tsc = (name: string, ...flags: string[]): Promise<string> =>
     run(cwd, process.execPath, `node_modules/${name}/bin/tsc`, '--strict', 'framework.ts', ...flags)
-  t.equal(await tsc('old', '--noEmit'), '', 'the defaults of TypeScript 5')
-  t.equal(await tsc('old', '--noEmit', '--module', 'nodenext'), '', 'by the rules of Node')
-  t.equal(await tsc('typescript', '--noEmit', '--module', 'nodenext'), '', 'the same, today')
-  t.equal(await tsc('typescript'), '', 'the defaults of today')
-  await works(t, cwd)
+  t.equal(await tsc('old', '--noEmit'), '', 'TypeScript 5, defaults')
+  t.equal(await tsc('old', '--noEmit', '--module', 'nodenext'), '', 'TypeScript 5, nodenext')
+  t.equal(await tsc('typescript', '--noEmit', '--module', 'nodenext'), '', 'TypeScript 6, nodenext')
+  t.equal(await tsc('typescript'), '', 'TypeScript 6, defaults')
+
+  cpSync(join(cwd, 'node_modules/mesos-ts/examples/batch'), join(cwd, 'batch'), { recursive: true })
+  const compile = ['node_modules/typescript/bin/tsc', '--rewriteRelativeImportExtensions', 'batch/main.ts']
+  t.equal(await run(cwd, process.execPath, ...compile), '', 'a copied example compiles')
+  await checkInstallation(t, cwd, async master => {
+    t.match(await run(cwd, process.execPath, 'batch/main.js', master), /TASK_FINISHED/, 'and runs')
+  })
 })
 
-t.test('from git, without packages for development', async t => {
+t.test('install from git, without development dependencies', async t => {
   const cwd = project('from-git')
   cpSync(join(folder, 'from-file/framework.js'), join(cwd, 'framework.js'))
   await install(cwd, '--omit=dev', `git+file://${clone}`)
-  t.same(
-    readdirSync(join(cwd, 'node_modules')).filter(it => !it.startsWith('.')),
-    ['mesos-ts', 'valibot'],
-  )
+  const isInstalled = (name: string): boolean => existsSync(join(cwd, 'node_modules', name))
+  t.same(Object.keys(manifest.dependencies).filter(name => !isInstalled(name)), [], 'npm audit sees all')
+  t.same(Object.keys(manifest.devDependencies).filter(isInstalled), [])
   t.ok(existsSync(join(cwd, 'node_modules/mesos-ts/dist/package/types.d.ts')))
-  await works(t, cwd)
+  await checkInstallation(t, cwd)
 })

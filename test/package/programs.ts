@@ -1,4 +1,4 @@
-// A program for each entry point of the package, as its users write them. They are compiled where the package is installed.
+// A program for each entry point of the package, compiled against the installed package.
 
 export const PROGRAMS: Readonly<Record<string, string>> = {
   'framework.ts': `
@@ -78,7 +78,7 @@ async function main(directory: string): Promise<void> {
   const writer = new Writer(service)
   await writer.start()
   const position = await writer.append(new TextEncoder().encode('kept'))
-  if (position === undefined) throw new Error('somebody else writes')
+  if (position === undefined) throw new Error('another writer was elected')
   const [entry] = await new Reader(service).read(position, position)
   console.log(new TextDecoder().decode(entry?.bytes))
   await runtime.shutdown()
@@ -116,7 +116,7 @@ void main()
 `,
 }
 
-/** What the programs print that need no cluster; each is given an empty directory. */
+/** The output of the programs that need no cluster. Each gets an empty directory as its argument. */
 export const PRINTED: Readonly<Record<string, RegExp>> = {
   'actors.ts': /^42 true AskError: .+\n$/,
   'log.ts': /^kept\n$/,

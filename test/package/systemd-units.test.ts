@@ -1,4 +1,4 @@
-// The unit files and environment files of the package: everything that they name exists, and systemd understands them.
+// The systemd units and their environment files: they are valid, and name only commands and flags that exist.
 
 import { spawnSync } from 'node:child_process'
 import { readdirSync, readFileSync } from 'node:fs'
@@ -12,7 +12,7 @@ const read = (name: string): string => readFileSync(`service/${name}`, 'utf8')
 
 const SERVERS = { 'mesos-master': masterFlags, 'mesos-agent': agentFlags }
 
-t.test('they are in the package, and few', async t => {
+t.test('the package has a unit and an environment file for each server', async t => {
   t.ok(manifest.files.includes('service'))
   const files = Object.keys(SERVERS).flatMap(name => [`${name}.env`, `${name}.service`])
   t.strictSame(readdirSync('service').toSorted(), [...files, 'monitoring'].toSorted())
@@ -42,8 +42,8 @@ for (const [name, flags] of Object.entries(SERVERS)) {
 const hasAnalyze = spawnSync('systemd-analyze', ['--version']).status === 0
 
 t.test(
-  'systemd finds no mistake in the units',
-  { skip: hasAnalyze ? false : 'there is no systemd-analyze' },
+  'systemd-analyze accepts the units',
+  { skip: hasAnalyze ? false : 'systemd-analyze is not installed' },
   async t => {
     const units = Object.keys(SERVERS).map(name => `service/${name}.service`)
     const { stderr } = spawnSync('systemd-analyze', ['verify', ...units], { encoding: 'utf8' })
@@ -54,7 +54,7 @@ t.test(
   },
 )
 
-t.test('the page about them names each setting', async t => {
+t.test('the manual explains each setting of the units', async t => {
   const page = readFileSync('docs/operating/systemd.md', 'utf8')
   for (const name of Object.keys(SERVERS)) {
     for (const [, setting] of read(`${name}.service`).matchAll(/^(\w+)=/gm)) {
