@@ -7,21 +7,21 @@ import { availableParallelism, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { prebuild } from './build.js'
-import { unmountBelow } from './leavings.js'
+import { unmountBelow } from './leftovers.js'
 import { needsConfinement, runConfined } from './mutants/confine.js'
 import { inParallel, say } from './mutants/parallel.js'
-import { buildCommands, choose, newInstrumenter, plant } from './mutants/plant.js'
+import { buildCommands, choose, newInstrumenter, plant } from './mutants/instrument.js'
 import { mayNotice, needsBuild } from './mutants/reach.js'
-import { coverSingles, endAll, judgeBySingles } from './mutants/single.js'
-import { coverFiles, judgeByFiles } from './mutants/whole.js'
+import { coverSingles, endAll, judgeBySingles } from './mutants/single-tests.js'
+import { coverFiles, judgeByFiles } from './mutants/test-files.js'
 import { Failure, filesBelow } from './run.js'
 import { setup } from './setup.js'
 import { endWithUs, isLong } from './test-file.js'
 import { select } from './test.js'
 
 /**
- * @typedef {import('./mutants/plant.js').Planted} Planted
- * @typedef {import('./mutants/plant.js').Verdict} Verdict
+ * @typedef {import('./mutants/instrument.js').Planted} Planted
+ * @typedef {import('./mutants/instrument.js').Verdict} Verdict
  */
 
 /**
@@ -111,7 +111,7 @@ function options(args) {
  * @param {Planted[]} planted
  * @param {string[]} files of tests
  * @param {string[]} copies
- * @param {import('./mutants/plant.js').Source[]} page
+ * @param {import('./mutants/instrument.js').Source[]} page
  * @param {number} searchS a mistake has survived when tests of this length, as they take without it, have not noticed it
  */
 async function judge(planted, files, copies, page, searchS) {

@@ -5,8 +5,8 @@ import { once } from 'node:events'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Parser } from 'tap-parser'
-import { commandOf, Family, secondsOfEnded } from './family.js'
-import { removeGroups } from './leavings.js'
+import { commandOf, Family, secondsOfEnded } from './process-tree.js'
+import { removeGroups } from './leftovers.js'
 import { root } from './run.js'
 
 /** tap itself ends a test file that takes longer, and says which test ran. */

@@ -8,7 +8,7 @@ import { ensureChromium } from './chromium.js'
 import { Failure, filesBelow } from './run.js'
 import { setup } from './setup.js'
 import { isLong, runFile } from './test-file.js'
-import { groupsOf, runTogether } from './together/run.js'
+import { groupsOf, runTogether } from './shared-process/run.js'
 
 /** @typedef {import('./test-file.js').FileResult} FileResult */
 

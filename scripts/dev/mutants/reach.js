@@ -3,7 +3,7 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { root } from '../run.js'
-import { PAGE } from './plant.js'
+import { PAGE } from './instrument.js'
 
 /** Tests that look at sources, and run none. */
 const OF_SOURCES = /^test\/(tidy|bench\/|log\/planted)/

@@ -1,4 +1,4 @@
-// Runs single tests of built files, on request of single.js. The process is reused for many mistakes, because importing a test file
+// Runs single tests of built files, on request of single-tests.js. The process is reused for many mistakes, because importing a test file
 // takes longer than most of its tests. An error that no test awaits ends the process, as it would end the test file.
 
 import { register } from 'node:module'

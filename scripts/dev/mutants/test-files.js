@@ -4,7 +4,7 @@ import { chmodSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { runFile } from '../test-file.js'
 import { inParallel, say } from './parallel.js'
-import { PAGE, switchOn } from './plant.js'
+import { PAGE, switchOn } from './instrument.js'
 import { isInBrowser } from './reach.js'
 
 /** A test file gets this many times as long as without a mistake, and a while, before the mistake counts as an endless loop. */
@@ -12,9 +12,9 @@ const PATIENCE = 4
 const TIMEOUT_S = 10
 
 /**
- * @typedef {import('./plant.js').Source} Source
- * @typedef {import('./plant.js').Planted} Planted
- * @typedef {import('./plant.js').Verdict} Verdict
+ * @typedef {import('./instrument.js').Source} Source
+ * @typedef {import('./instrument.js').Planted} Planted
+ * @typedef {import('./instrument.js').Verdict} Verdict
  *
  * @typedef {object} Covered a test file that passes without a mistake
  * @property {string} file

@@ -4,11 +4,11 @@ import { fork } from 'node:child_process'
 import { once } from 'node:events'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { Family } from '../family.js'
-import { removeGroups } from '../leavings.js'
+import { Family } from '../process-tree.js'
+import { removeGroups } from '../leftovers.js'
 import { endedWithUs } from '../test-file.js'
 import { inParallel } from './parallel.js'
-import { noted, turnOn } from './whole.js'
+import { noted, turnOn } from './test-files.js'
 
 /** A test gets this many times as long as without a mistake, and a while, before the mistake counts as an endless loop. */
 const PATIENCE = 8
@@ -19,8 +19,8 @@ const LIMIT_MS = 60_000
 const LONGEST_SEARCH_S = 60
 
 /**
- * @typedef {import('./plant.js').Planted} Planted
- * @typedef {import('./plant.js').Verdict} Verdict
+ * @typedef {import('./instrument.js').Planted} Planted
+ * @typedef {import('./instrument.js').Verdict} Verdict
  * @typedef {import('./worker.js').Request} Request
  * @typedef {import('./worker.js').Answer} Answer
  *
