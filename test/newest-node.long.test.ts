@@ -29,7 +29,7 @@ t.test('quick tests pass on the newest Node', { skip: install() ?? false }, asyn
   // Everything is built already, and other tests are using it.
   const script = `
     import { runFiles, select, summarize } from './scripts/dev/test.js'
-    import { isLong } from './scripts/dev/test-file.js'
+    import { isLong } from './scripts/dev/test-kinds.js'
     const files = select(process.argv.slice(1)).filter(file => !isLong(file))
     console.log(process.version)
     process.exitCode = summarize(await runFiles(files, {}), [])`

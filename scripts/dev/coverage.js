@@ -8,7 +8,7 @@ import { pathToFileURL } from 'node:url'
 import { prebuild } from './build.js'
 import { capture, Failure, filesBelow, root } from './run.js'
 import { setup } from './setup.js'
-import { isLong } from './test-file.js'
+import { isLong } from './test-kinds.js'
 import { runFiles, select, summarize } from './test.js'
 
 /** Here every line is reached, or says in a `c8 ignore` comment why it cannot be. */

@@ -16,7 +16,8 @@ import { coverSingles, endAll, judgeBySingles } from './mutants/single-tests.js'
 import { coverFiles, judgeByFiles } from './mutants/test-files.js'
 import { Failure, filesBelow } from './run.js'
 import { setup } from './setup.js'
-import { endWithUs, isLong } from './test-file.js'
+import { endWithUs } from './test-file.js'
+import { isLong } from './test-kinds.js'
 import { select } from './test.js'
 
 /**

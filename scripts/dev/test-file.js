@@ -8,6 +8,7 @@ import { Parser } from 'tap-parser'
 import { commandOf, Family, secondsOfEnded } from './process-tree.js'
 import { removeGroups } from './leftovers.js'
 import { root } from './run.js'
+import { isLong } from './test-kinds.js'
 
 /** tap itself ends a test file that takes longer, and says which test ran. */
 const LIMIT_S = { quick: 240, long: 900 }
@@ -57,14 +58,6 @@ export function endWithUs() {
       process.exit(1)
     })
   }
-}
-
-/**
- * Long proofs, many seeds and rounds, are in files of this name; `npm run test:long` runs them.
- * @param {string} file
- */
-export function isLong(file) {
-  return /\.long\.test\.tsx?$/.test(file)
 }
 
 /** Node has noted the folder before this runs; what the test starts is not to hear of it. */

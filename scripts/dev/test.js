@@ -7,7 +7,8 @@ import { CHECKS, runCheck } from './check.js'
 import { ensureChromium } from './chromium.js'
 import { Failure, filesBelow } from './run.js'
 import { setup } from './setup.js'
-import { isLong, runFile } from './test-file.js'
+import { runFile } from './test-file.js'
+import { isLong, needsIdleMachine, usesBrowser } from './test-kinds.js'
 import { groupsOf, runTogether } from './shared-process/run.js'
 
 /** @typedef {import('./test-file.js').FileResult} FileResult */
@@ -64,15 +65,9 @@ export function select(wanted) {
   return selected
 }
 
-/** Measures who gets how much of a busy machine within half a minute: other tests beside it would decide that. */
-const ALONE = new Set(['test/process/fairness.long.test.ts'])
-
-/** @param {string} file */
-const isInBrowser = file => /^test\/web\/[^/]+$/.test(file)
-
 /** Files whose paths begin so take longest. One of them at the end would leave the other cores idle. */
 const SLOW = [
-  'test/services/many-',
+  '/many-',
   'test/process/',
   'test/web/',
   'test/agent/',
@@ -83,7 +78,7 @@ const SLOW = [
 
 /** @param {string} file */
 function rank(file) {
-  const place = SLOW.findIndex(folder => file.startsWith(folder))
+  const place = SLOW.findIndex(part => file.includes(part))
   return place < 0 ? SLOW.length : place
 }
 
@@ -104,7 +99,7 @@ export async function runFiles(files, { checks = [], chromium, ...options }) {
   const job =
     (/** @type {string[]} */ [file = '', ...more]) =>
     async () => {
-      if (isInBrowser(file)) await chromium
+      if (usesBrowser(file)) await chromium
       const ended =
         more.length > 0
           ? await runTogether([file, ...more], options)
@@ -112,8 +107,8 @@ export async function runFiles(files, { checks = [], chromium, ...options }) {
       results.push(...ended)
       for (const result of ended) print(result)
     }
-  for (const file of files.filter(it => ALONE.has(it))) await job([file])()
-  const others = files.filter(it => !ALONE.has(it)).sort((a, b) => rank(a) - rank(b))
+  for (const file of files.filter(needsIdleMachine)) await job([file])()
+  const others = files.filter(it => !needsIdleMachine(it)).sort((a, b) => rank(a) - rank(b))
   const queue = [...checks, ...groupsOf(others).map(job)]
   const work = async () => {
     for (let next = queue.shift(); next !== undefined; next = queue.shift()) await next()

@@ -16,7 +16,7 @@ const EXCLUDED = ['StringLiteral', 'OptionalChaining']
 const FOR_PEOPLE = new Set(['hint', 'cause', 'help', 'group', 'example', 'defaultText'])
 const PLAIN = new Set(['StringLiteral', 'TemplateLiteral', 'Identifier'])
 const LOGS = new Set(['trace', 'debug', 'info', 'warn', 'error', 'fatal'])
-export const PAGE = 'src/web/page/'
+export const PAGE = 'src/web/'
 
 /**
  * @typedef {object} Mutant as the instrumenter has it

@@ -3,9 +3,9 @@
 import { chmodSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { runFile } from '../test-file.js'
+import { usesBrowser } from '../test-kinds.js'
 import { inParallel, say } from './parallel.js'
 import { PAGE, switchOn } from './instrument.js'
-import { isInBrowser } from './reach.js'
 
 /** A test file gets this many times as long as without a mistake, and a while, before the mistake counts as an endless loop. */
 const PATIENCE = 4
@@ -67,7 +67,7 @@ export async function coverFiles(files, copies, page) {
     const { failed, ms, reports, reached } = await runWith(file, copy, '', page)
     if (failed > 0)
       return say(`left out, because it fails without a mistake: ${file}\n${reports[0] ?? ''}`)
-    if (reached.size > 0 || isInBrowser(file))
+    if (reached.size > 0 || usesBrowser(file))
       covered.push({ file, seconds: ms / 1000, mutants: reached })
   })
   const cost = (/** @type {Covered} */ { seconds, mutants }) => seconds * mutants.size
@@ -86,7 +86,7 @@ export async function coverFiles(files, copies, page) {
 export async function judgeByFiles({ id, file: changed }, copy, covered, page, searchS) {
   const inPage = changed.startsWith(PAGE)
   const tests = covered.filter(
-    ({ file, mutants }) => mutants.has(id) || (inPage && isInBrowser(file)),
+    ({ file, mutants }) => mutants.has(id) || (inPage && usesBrowser(file)),
   )
   let spentS = 0
   for (const { file, seconds } of tests) {

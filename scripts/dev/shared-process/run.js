@@ -1,21 +1,15 @@
 // Runs many small test files in one process. Starting Node and importing tap and the modules takes longer than most of their tests.
 
-import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { root } from '../run.js'
-import { fail, indent, isLong, listen, newResult, problemOf, runNode } from '../test-file.js'
+import { fail, indent, listen, newResult, problemOf, runNode } from '../test-file.js'
+import { canShareProcess } from '../test-kinds.js'
 
 /**
  * @typedef {import('../test-file.js').FileResult} FileResult
  * @typedef {import('../test-file.js').Options} Options
  */
 
-/** Folders where most tests start no programs. */
-const FOLDERS =
-  /^test[/](actors|agent|base|cli|cluster|detector|failover|framework|jobs|lists|log|master|messages|naming|resources|services|sim|web[/]page|zookeeper)[/]/
-/** Such a file starts itself once more. */
-const STARTS_ITSELF = /process\.argv/
 const MAX_FILES = 20
 /** For all files of a process. */
 const LIMIT_S = 600
@@ -31,8 +25,8 @@ export function groupsOf(files) {
   /** @type {Map<string, string[]>} the group of each folder that still has room */
   const open = new Map()
   for (const file of files) {
-    const folder = FOLDERS.exec(file)?.[0]
-    if (!folder || isLong(file) || STARTS_ITSELF.test(readFileSync(join(root, file), 'utf8'))) {
+    const folder = /^test\/[^/]+\//.exec(file)?.[0]
+    if (!folder || !canShareProcess(file)) {
       groups.push([file])
       continue
     }
