@@ -1,5 +1,5 @@
-// Every chore of this repository: `node scripts/dev.js COMMAND`. Plain JavaScript, because it has to run in a fresh
-// clone before anything is installed; modules that need a package are therefore imported only after `setup`.
+// The entry point of all development scripts: `node scripts/dev.js COMMAND`. It must run in a fresh
+// clone, so it is plain JavaScript, and imports modules that need a package only after `setup`.
 
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
@@ -17,18 +17,18 @@ import { setup } from './dev/setup.js'
 const commands = {
   start: {
     help: 'install and build if needed, then run a local cluster with the example framework',
-    run: args => setup().then(() => become('dist/start.js', args)),
+    run: args => setup().then(() => execInProcess('dist/start.js', args)),
   },
   demo: {
-    help: 'play a day of three teams on a shared cluster, and on a machine for each of them',
+    help: 'compare three teams on a shared cluster and on static partitions',
     run: async args => {
       await setup()
       await (await import('./dev/build.js')).buildDemo()
-      return become('dist/demo.js', args)
+      return execInProcess('dist/demo.js', args)
     },
   },
   test: {
-    help: 'check everything and run all quick tests; --long: all long tests; NAME…: only these tests',
+    help: 'run all checks and quick tests; --long: the long tests; NAME…: only matching tests',
     run: test,
   },
   check: {
@@ -39,20 +39,20 @@ const commands = {
     },
   },
   build: {
-    help: 'install if needed and build dist/ afresh',
+    help: 'install if needed, and rebuild dist/',
     run: async () => {
       await setup({ build: 'always' })
       return 0
     },
   },
   package: {
-    help: 'build what the npm package holds: dist/ with its type declarations',
+    help: 'build dist/ with its type declarations, for the npm package',
     run: async () => {
-      // npm runs this after `npm ci`, too. Who asks for an installation without development packages cannot build. When another
-      // project installs this one from git, npm passes its wish on, but has installed them here.
+      // npm also runs this after `npm ci`, and `--omit=dev` leaves no build tools. In a git install
+      // npm passes that option on, but has installed them anyway.
       const isWithout = process.env['npm_config_omit']?.split(/\s+/).includes('dev')
       if (isWithout && !existsSync(join(root, 'node_modules/esbuild'))) {
-        process.stderr.write('Not building dist/, since packages for development are left out.\n')
+        process.stderr.write('Not building dist/, because development dependencies are omitted.\n')
         return 0
       }
       await setup()
@@ -61,14 +61,14 @@ const commands = {
     },
   },
   setup: {
-    help: 'install and build what is out of date, and nothing else',
+    help: 'install and build whatever is out of date',
     run: async () => {
       await setup()
       return 0
     },
   },
   format: {
-    help: 'put every file into the one format',
+    help: 'format all files',
     run: async () => {
       await setup({ build: false })
       return run('node_modules/.bin/biome', ['format', '--write'])
@@ -76,33 +76,33 @@ const commands = {
   },
   bench: {
     help: 'run the benchmarks: [NAME…] [--json]',
-    run: args => prebuilt('bench/main.ts', args),
+    run: args => buildAndRun('bench/main.ts', args),
   },
   sim: {
     help: 'run the simulator: [--seed=N] [--seeds=COUNT] [--minutes=M] [--jobs=J] …',
-    run: args => prebuilt('test/sim/main.ts', args),
+    run: args => buildAndRun('test/sim/main.ts', args),
   },
   chaos: {
-    help: 'three real masters under faults, or real agents: [agent] [--rounds=N] [--seed=N] …',
-    run: args => prebuilt('test/chaos/main.ts', args),
+    help: 'inject faults into real masters or agents: [agent] [--rounds=N] [--seed=N] …',
+    run: args => buildAndRun('test/chaos/main.ts', args),
   },
   machine: {
-    help: 'run tests in a virtual machine that has control groups of v2 only: NAME…, or --run=COMMAND',
+    help: 'run tests in a virtual machine with cgroup v2 only: NAME…, or --run=COMMAND',
     run: async args => {
       await setup({ build: false })
       return (await import('./dev/machine.js')).machine(args)
     },
   },
   mutants: {
-    help: 'plant small mistakes and say which test notices each: [--seed=N] [--count=N] [src/FOLDER…] [TEST…]',
+    help: 'run mutation tests: [--seed=N] [--count=N] [src/FOLDER…] [TEST…]',
     run: args => import('./dev/mutants.js').then(it => it.mutants(args)),
   },
   lock: {
-    help: 'complete package-lock.json after a change of dependencies, for platforms the registry left out',
+    help: 'add the optional packages of other platforms to package-lock.json',
     run: () => import('./dev/lock.js').then(it => it.completeLock()),
   },
   coverage: {
-    help: 'run the tests and say which lines of src they do not reach: [NAME…] [--check]',
+    help: 'report the lines of src that tests do not cover: [NAME…] [--check]',
     run: args => import('./dev/coverage.js').then(it => it.coverage(args)),
   },
 }
@@ -112,21 +112,21 @@ const commands = {
  * @param {string} source
  * @param {string[]} args
  */
-async function prebuilt(source, args) {
+async function buildAndRun(source, args) {
   if (!existsSync(join(root, source))) throw new Failure(`There is no ${source} in this version.`)
   await setup()
   const { prebuild } = await import('./dev/build.js')
   await prebuild()
-  return become(`build/${source.replace(/\.ts$/, '.js')}`, args)
+  return execInProcess(`build/${source.replace(/\.ts$/, '.js')}`, args)
 }
 
 /**
- * Lets this process go on as another program, as exec(2) would: signals reach it, and its exit status is ours.
+ * Runs a program in this process, like exec(2): it gets the signals, and sets the exit status.
  * @param {string} file
  * @param {string[]} args
  * @returns {Promise<undefined>}
  */
-async function become(file, args) {
+async function execInProcess(file, args) {
   const path = join(root, file)
   if (!existsSync(path)) throw new Failure(`${file} was not built: its source is missing.`)
   process.argv = [process.execPath, path, ...args]
@@ -136,7 +136,7 @@ async function become(file, args) {
 }
 
 /**
- * The last line of a test run is a count, also when there was nothing to run them with.
+ * The last line of a test run is always a count, even if the setup fails.
  * @param {string[]} args
  */
 async function test(args) {

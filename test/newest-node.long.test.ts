@@ -18,7 +18,10 @@ function install(): string | undefined {
   if (existsSync(node)) return undefined
   if (!node.startsWith(PREFIX)) throw new Error(`MESOS_TEST_NODE: ${node} does not exist`)
   const args = ['create', '--yes', '--prefix', PREFIX, '--channel', 'conda-forge', 'nodejs']
-  const { error, status, stderr } = spawnSync('micromamba', args, { encoding: 'utf8', timeout: 300_000 })
+  const { error, status, stderr } = spawnSync('micromamba', args, {
+    encoding: 'utf8',
+    timeout: 300_000,
+  })
   if (status === 0) return undefined
   rmSync(PREFIX, { recursive: true, force: true })
   const cause = error?.message ?? stderr.trim().split('\n').at(-1)
@@ -36,8 +39,15 @@ t.test('quick tests pass on the newest Node', { skip: install() ?? false }, asyn
   // The commands in dist/ find their Node on the PATH.
   const env = { ...process.env, PATH: `${dirname(node)}${delimiter}${process.env['PATH']}` }
   const args = ['--input-type=module', '--eval', script, ...FOLDERS]
-  const { status, stdout, stderr } = spawnSync(node, args, { env, encoding: 'utf8', maxBuffer: 2 ** 26 })
+  const { status, stdout, stderr } = spawnSync(node, args, {
+    env,
+    encoding: 'utf8',
+    maxBuffer: 2 ** 26,
+  })
   const lines = stdout.trim().split('\n')
   t.comment(`Node ${lines[0]}: ${lines.at(-1)}`)
-  t.equal(status, 0, 'exit status', { stdout: lines.filter(it => !it.startsWith('ok ')).join('\n'), stderr })
+  t.equal(status, 0, 'exit status', {
+    stdout: lines.filter(it => !it.startsWith('ok ')).join('\n'),
+    stderr,
+  })
 })

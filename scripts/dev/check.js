@@ -1,16 +1,16 @@
-// Checks that do not run the product: types, lint, format, all side by side.
+// Static checks: types, lint and format, run concurrently.
 
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { capture, root } from './run.js'
 
-/** Each has a world of its own: Node's, the browser's, and the one of the page's tests. */
+/** Node, the browser and the page's tests have different globals. */
 const TYPE_PROJECTS = ['tsconfig.json', 'src/web/page/tsconfig.json', 'test/web/page/tsconfig.json']
 
 /**
  * @typedef {object} Check
  * @property {string} name
- * @property {string} mend what to run while mending
+ * @property {string} rerun the command that repeats this check alone
  * @property {string[]} command a program of node_modules/.bin and its arguments
  */
 
@@ -19,10 +19,10 @@ export const CHECKS = [
   ...TYPE_PROJECTS.filter(file => existsSync(join(root, file))).map(typeCheck),
   {
     name: 'lint',
-    mend: 'npx oxlint --type-aware',
+    rerun: 'npx oxlint --type-aware',
     command: ['oxlint', '--type-aware', '--deny-warnings', '--format=unix'],
   },
-  { name: 'format', mend: 'npm run format', command: ['biome', 'format', '--max-diagnostics=5'] },
+  { name: 'format', rerun: 'npm run format', command: ['biome', 'format', '--max-diagnostics=5'] },
 ]
 
 /**
@@ -30,24 +30,24 @@ export const CHECKS = [
  * @returns {Check}
  */
 function typeCheck(project) {
-  // The compiler's memory of its last run makes the next one short.
-  const memory = `build/${project.replaceAll('/', '-')}.tsbuildinfo`
+  // Incremental state makes the next run short.
+  const buildInfo = `build/${project.replaceAll('/', '-')}.tsbuildinfo`
   return {
     name: `types (${project})`,
-    mend: `npx tsc -p ${project}`,
-    command: ['tsc', '-p', project, '--incremental', '--tsBuildInfoFile', memory],
+    rerun: `npx tsc -p ${project}`,
+    command: ['tsc', '-p', project, '--incremental', '--tsBuildInfoFile', buildInfo],
   }
 }
 
 /**
- * Runs one check, prints what it found, and says whether it passed.
+ * Runs one check, prints its findings, and returns whether it passed.
  * @param {Check} check
  */
-export async function runCheck({ name, mend, command: [program = '', ...args] }) {
+export async function runCheck({ name, rerun, command: [program = '', ...args] }) {
   const { status, output } = await capture(join('node_modules/.bin', program), args)
   const passed = status === 0
   process.stdout.write(
-    passed ? `ok   ${name}\n` : `\n${output.trim()}\n\nFAIL ${name} (again with: ${mend})\n`,
+    passed ? `ok   ${name}\n` : `\n${output.trim()}\n\nFAIL ${name} (repeat with: ${rerun})\n`,
   )
   return passed
 }

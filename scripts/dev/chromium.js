@@ -1,5 +1,5 @@
-// The dashboard is tried in a real browser: Debian's Chromium. Root gets it installed; without it only those tests
-// are skipped, and say so.
+// The dashboard is tested in Debian's Chromium. It is installed if root runs the tests; otherwise
+// those tests are skipped.
 
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -7,21 +7,22 @@ import { existsSync } from 'node:fs'
 
 const PACKAGE = 'chromium-headless-shell'
 const MISSING = 'Chromium is not installed'
-const SKIPPED = 'the tests in a browser will be skipped'
+const SKIPPED = 'the browser tests will be skipped'
 
 const isInstalled = () => [PACKAGE, 'chromium'].some(program => existsSync(`/usr/bin/${program}`))
 
-/** Installs Chromium if it is missing and that is possible; says why if it is not. */
+/** Installs Chromium if it is missing. Prints the reason if that fails. */
 export async function ensureChromium() {
   if (isInstalled()) return
-  if (process.getuid?.() !== 0) return say(`${MISSING}, and only root can install it: ${SKIPPED}.`)
+  if (process.getuid?.() !== 0)
+    return print(`${MISSING}, and only root can install it: ${SKIPPED}.`)
   if (!existsSync('/usr/bin/apt-get')) {
-    return say(`${MISSING}, and there is no apt-get to install it: ${SKIPPED}.`)
+    return print(`${MISSING}, and there is no apt-get to install it: ${SKIPPED}.`)
   }
-  say('Installing Chromium (apt-get) for the tests in a browser, while other tests run …')
+  print('Installing Chromium (apt-get) for the browser tests, while other tests run …')
   await aptGet(['update'], 120_000)
   await aptGet(['install', '--no-install-recommends', PACKAGE], 420_000)
-  if (!isInstalled()) say(`Chromium could not be installed: ${SKIPPED}.`)
+  if (!isInstalled()) print(`Chromium could not be installed: ${SKIPPED}.`)
 }
 
 /**
@@ -39,10 +40,10 @@ async function aptGet(args, timeout) {
   let errors = ''
   child.stderr.setEncoding('utf8').on('data', text => (errors += text))
   await once(child, 'close')
-  if (errors) say(errors.trim())
+  if (errors) print(errors.trim())
 }
 
 /** @param {string} line */
-function say(line) {
+function print(line) {
   process.stderr.write(`${line}\n`)
 }

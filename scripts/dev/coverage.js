@@ -1,6 +1,6 @@
-// Which lines and branches of src the tests do not reach. V8 counts while the tests run as they always do, each file
-// under plain node; tap's own reporter maps the counts to the sources, which tap's runner would not. The processes that
-// a test starts are not counted.
+// Reports the lines and branches of src that tests do not cover. V8 collects the data during an
+// ordinary test run, and tap's reporter maps it to the sources. Child processes of tests are not
+// counted.
 
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join, relative } from 'node:path'
@@ -11,9 +11,12 @@ import { setup } from './setup.js'
 import { isLong } from './test-kinds.js'
 import { runFiles, select, summarize } from './test.js'
 
-/** Here every line is reached, or says in a `c8 ignore` comment why it cannot be. */
+/** In these folders every line is covered, or has a `c8 ignore` comment with the reason. */
 const COMPLETE = ['src/actors', 'src/sim']
-/** Tests that `--check` runs without names: those of the rooms in COMPLETE, and those that stand on the simulator. */
+/**
+ * The default tests of `--check`: those of the folders in COMPLETE, and those that use the
+ * simulator.
+ */
 const CHECKED_BY = [
   'test/actors/',
   'test/sim/',
@@ -44,20 +47,20 @@ const REPORT = '.tap/report/coverage-final.json'
  */
 
 /**
- * @param {string[]} args names of test files or parts of them; none: all quick tests. `--check`: fail if a line in the rooms
- *   of COMPLETE is not reached. Other rooms' figures are then left out.
+ * @param {string[]} args names of test files or parts of them; none: all quick tests. `--check`: fail if a line in the folders
+ *   of COMPLETE is not reached. Other folders' figures are then left out.
  * @returns {Promise<number>} the exit status
  */
 export async function coverage(args) {
   const check = args.includes('--check')
   const named = args.filter(arg => !arg.startsWith('--'))
-  const wanted = named.length === 0 && check ? CHECKED_BY : named
+  const patterns = named.length === 0 && check ? CHECKED_BY : named
   await setup()
   await prebuild()
   rmSync(join(root, COUNTS), { recursive: true, force: true })
   rmSync(join(root, REPORT), { force: true })
   mkdirSync(join(root, COUNTS), { recursive: true })
-  const files = select(wanted).filter(file => named.length > 0 || !isLong(file))
+  const files = select(patterns).filter(file => named.length > 0 || !isLong(file))
   const results = await runFiles(files, { coverage: join(root, COUNTS) })
 
   keepModules()
@@ -67,7 +70,7 @@ export async function coverage(args) {
     '--allow-incomplete-coverage',
     '--allow-empty-coverage',
   ])
-  if (status !== 0) throw new Failure(`tap could not report what was reached:\n${output}`)
+  if (status !== 0) throw new Failure(`tap failed to report the coverage:\n${output}`)
   const reached = readRows()
   const all = named.length > 0 ? reached : [...reached, ...unloaded(reached)].sort(byFile)
   const rows = all.filter(row => !check || inComplete(row))
@@ -75,7 +78,7 @@ export async function coverage(args) {
 
   const short = check ? rows.filter(row => row.missedLines.length > 0) : []
   const broken = short.map(
-    row => `${row.file}: lines ${spans(row.missedLines)} are not reached by a test`,
+    row => `${row.file}: lines ${spans(row.missedLines)} are not covered by any test`,
   )
   return summarize(results, broken)
 }
@@ -85,7 +88,7 @@ function inComplete({ file }) {
   return COMPLETE.some(folder => file.startsWith(`${folder}/`))
 }
 
-/** Leaves out what packages and the tests themselves reached: mapping it takes longer than all else. */
+/** Drops the data of packages and tests, which is slow to map. */
 function keepModules() {
   const modules = pathToFileURL(join(root, 'build/src/')).href
   for (const name of readdirSync(join(root, COUNTS))) {
@@ -117,7 +120,7 @@ function byFile(a, b) {
 }
 
 /**
- * V8 says nothing of modules that no test loads. One that has only types is none when it is built.
+ * Rows for modules that no test loads, which V8 does not report. Modules that have only types are left out.
  * @param {readonly Row[]} reached
  * @returns {Row[]}
  */
@@ -154,7 +157,7 @@ function row(file, { statementMap, s, branchMap, b }) {
 }
 
 /**
- * Folders with their figures, each followed by its files that have something missed.
+ * Prints each folder's totals, followed by its files with uncovered code.
  * @param {Row[]} rows
  */
 function print(rows) {

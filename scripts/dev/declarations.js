@@ -1,9 +1,10 @@
-// Makes the type declarations of the package: dist/package/types.d.ts with all that its entry points (src/package/*.ts)
-// export, and a file for each entry point that exports its part of it. In one file a class is one class, whichever entry
-// point it is imported by.
+// Builds the package's type declarations: dist/package/types.d.ts with the exports of all entry
+// points, and a file for each entry point that re-exports its part. So a class is the same type in
+// every entry point.
 //
-// The messages' types are made out of schemas. Written as the compiler would, each of them is the type of its schema, some
-// of a megabyte; here they are written as what they are: `{ task_id: TaskID; state: TaskState; … }`.
+// The types of messages are inferred from schemas. tsc would emit the schemas' types, up to
+// megabytes each; schema-types.js emits the plain result: `{ task_id: TaskID; state: TaskState; …
+// }`.
 
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join, relative } from 'node:path'
@@ -11,25 +12,25 @@ import ts from 'typescript'
 import { capture, Failure, root } from './run.js'
 import { SchemaTypes } from './schema-types.js'
 
-/** Declarations of one file each, on their way to be one file. */
-const WORKSHOP = 'build/declarations'
+/** The declarations of single modules, before they are bundled. */
+const TEMP_DIR = 'build/declarations'
 
 /**
- * @param {Record<string, string>} entries from the output's path in dist/, without its ending, to the source
+ * @param {Record<string, string>} entries from the output's path in dist/, without its extension, to the source
  * @returns {Promise<string[]>} the files written
  */
 export async function buildDeclarations(entries) {
   const sources = Object.values(entries).map(source => join(root, source))
   const program = ts.createProgram(sources, compilerOptions())
   /** @type {Map<string, ts.Symbol>} */
-  const meanings = new Map()
-  const names = sources.map(source => exportsOf(program, source, meanings))
-  rmSync(join(root, WORKSHOP), { recursive: true, force: true })
+  const symbols = new Map()
+  const names = sources.map(source => exportsOf(program, source, symbols))
+  rmSync(join(root, TEMP_DIR), { recursive: true, force: true })
   writeModules(program, sources)
   const modules = Object.values(entries).map(
-    source => `export * from './${ending(source, '.js')}'\n`,
+    source => `export * from './${withExtension(source, '.js')}'\n`,
   )
-  write(`${WORKSHOP}/all.d.ts`, modules.join(''))
+  write(`${TEMP_DIR}/all.d.ts`, modules.join(''))
   const folder = dirname(`dist/${Object.keys(entries)[0]}`)
   await bundle(`${folder}/types.d.ts`)
   return [
@@ -42,22 +43,22 @@ export async function buildDeclarations(entries) {
 }
 
 /**
- * The names that an entry point exports. Two entry points may export the same thing; what differs needs names that do.
+ * The names that an entry point exports. A name must mean the same in all entry points.
  * @param {ts.Program} program
  * @param {string} source
- * @param {Map<string, ts.Symbol>} meanings what each name of the package stands for
+ * @param {Map<string, ts.Symbol>} symbols what each name of the package stands for
  */
-function exportsOf(program, source, meanings) {
+function exportsOf(program, source, symbols) {
   const checker = program.getTypeChecker()
   const file = program.getSourceFile(source)
   const module = file && checker.getSymbolAtLocation(file)
   if (!module) throw new Failure(`${source} exports nothing.`)
   return checker.getExportsOfModule(module).map(symbol => {
-    const meant = symbol.flags & ts.SymbolFlags.Alias ? checker.getAliasedSymbol(symbol) : symbol
-    const other = meanings.get(symbol.name) ?? meant
-    if (other !== meant)
+    const target = symbol.flags & ts.SymbolFlags.Alias ? checker.getAliasedSymbol(symbol) : symbol
+    const other = symbols.get(symbol.name) ?? target
+    if (other !== target)
       throw new Failure(`${source}: another entry point exports another ${symbol.name}.`)
-    meanings.set(symbol.name, meant)
+    symbols.set(symbol.name, target)
     return symbol.name
   })
 }
@@ -72,19 +73,22 @@ function compilerOptions() {
     declaration: true,
     emitDeclarationOnly: true,
     rewriteRelativeImportExtensions: true,
-    // `npm run check` does.
+    // `npm run check` checks the types.
     noCheck: true,
     rootDir: root,
-    outDir: join(root, WORKSHOP),
+    outDir: join(root, TEMP_DIR),
   }
 }
 
-/** In declarations: they name the types of schemas. Classes are declared by the compiler all the same. */
-const IS_OF_SCHEMAS =
+/**
+ * Matches declarations that use the types of schemas. Modules with classes are still left to the
+ * compiler.
+ */
+const USES_SCHEMAS =
   /^import (type )?\* as v from 'valibot'(?![^]*^export declare (abstract )?class )/m
 
 /**
- * Writes the declarations of these modules, and of all that they need, below the workshop.
+ * Writes the declarations of these modules, and of all that they need, to TEMP_DIR.
  * @param {ts.Program} program
  * @param {readonly string[]} sources
  */
@@ -94,19 +98,19 @@ function writeModules(program, sources) {
   const seen = new Set()
   /** @param {string} source @param {string} text */
   const save = (source, text) =>
-    write(`${WORKSHOP}/${ending(relative(root, source), '.d.ts')}`, text)
+    write(`${TEMP_DIR}/${withExtension(relative(root, source), '.d.ts')}`, text)
   /** @param {string} source @param {readonly string[]} names those that are imported */
   const visit = (source, names) => {
-    if (schemas.has(source)) return schemas.want(source, names)
+    if (schemas.has(source)) return schemas.request(source, names)
     if (seen.has(source)) return
     seen.add(source)
     const file = program.getSourceFile(source)
-    if (!file) throw new Failure(`${source} is imported, and no source.`)
+    if (!file) throw new Failure(`${source} is imported, but is not a source file.`)
     let text = ''
     program.emit(file, (_, emitted) => (text = emitted), undefined, true)
-    if (IS_OF_SCHEMAS.test(text)) {
+    if (USES_SCHEMAS.test(text)) {
       schemas.read(file)
-      return schemas.want(source, names)
+      return schemas.request(source, names)
     }
     save(source, text)
     for (const it of importsOf(text, source)) visit(it.module, it.names)
@@ -128,27 +132,25 @@ async function bundle(output) {
     types: ['node'],
     skipLibCheck: true,
   }
-  write(`${WORKSHOP}/tsconfig.json`, JSON.stringify({ compilerOptions: options }))
-  const { status, output: said } = await capture('node_modules/.bin/dts-bundle-generator', [
-    `--project=${WORKSHOP}/tsconfig.json`,
+  write(`${TEMP_DIR}/tsconfig.json`, JSON.stringify({ compilerOptions: options }))
+  const { status, output: log } = await capture('node_modules/.bin/dts-bundle-generator', [
+    `--project=${TEMP_DIR}/tsconfig.json`,
     `--out-file=${output}`,
     // Tests check the declarations as users see them.
     '--no-check',
     '--no-banner',
     '--export-referenced-types=false',
-    `${WORKSHOP}/all.d.ts`,
+    `${TEMP_DIR}/all.d.ts`,
   ])
   if (status !== 0)
-    throw new Failure(
-      `${said}\nThe declarations of the package could not be put together, see above.`,
-    )
+    throw new Failure(`${log}\nThe declarations of the package could not be bundled, see above.`)
   const text = readFileSync(join(root, output), 'utf8')
   const compatible = text
     // An error where the compiler's target is ES5, its default before version 6.
     .replace(/^\s*#private;\n/gm, '')
     // Has no parameter before version 5.7.
     .replaceAll('Uint8Array<ArrayBuffer>', 'Uint8Array')
-  // The compiler of today includes no types of Node by itself, and whoever runs a framework needs `process`.
+  // TypeScript 6 does not include Node's types by default, and a framework needs `process`.
   write(output, `/// <reference types="node" />\n\n${compatible}`)
 }
 
@@ -194,9 +196,9 @@ const namesIn = bindings =>
 
 /**
  * @param {string} source
- * @param {string} wanted
+ * @param {string} extension
  */
-const ending = (source, wanted) => source.replace(/\.ts$/, wanted)
+const withExtension = (source, extension) => source.replace(/\.ts$/, extension)
 
 /**
  * @param {string} path

@@ -1,4 +1,4 @@
-// npm leaves an optional package out of package-lock.json when the registry it asks does not have it (a mirror often
+// npm leaves an optional package out of package-lock.json when its registry does not have it (a mirror often
 // has only the platforms that somebody asked for), and then `npm ci` refuses the file everywhere. This puts the
 // missing entries back, with version and platform, and without a checksum: npm fetches them on that platform only.
 

@@ -1,6 +1,6 @@
 #!/bin/busybox sh
-# The first program of the virtual machine that machine.js starts. Below the host's files, which are only read, goes a disk of
-# the machine's own, so that everything seems to be there and to be written to; control groups are those of v2, all of them.
+# The init of the virtual machine that machine.js starts. It mounts a writable overlay over the host's read-only files,
+# and cgroup v2 with all controllers.
 
 /bin/busybox mkdir -p /proc /sys /dev /host /disk /new
 /bin/busybox --install -s /bin
@@ -14,7 +14,7 @@ mkdir /disk/files /disk/work /disk/tmp
 chmod 1777 /disk/tmp
 mount -t overlay -o lowerdir=/host,upperdir=/disk/files,workdir=/disk/work none /new
 for place in /proc /sys /dev; do mount --move $place /new$place; done
-# Images are layers on a file system that is none of layers itself.
+# Container images need a directory that is not itself on overlayfs.
 mount --bind /disk/tmp /new/var/tmp
 mkdir -p /new/dev/pts /new/dev/shm /new/lib/modules
 mount -t devpts -o mode=620,ptmxmode=666 none /new/dev/pts

@@ -1,7 +1,7 @@
-// A virtual machine whose kernel has control groups of v2 and none of v1, for what cannot be tried where the controllers are
-// bound to v1. It is Debian's kernel in qemu with the files of this machine, which it only reads: what is written goes to a disk
-// that is thrown away. Neither root nor KVM is needed. Its clock counts instructions, not this machine's time: what has ten
-// seconds there has them also where emulation takes minutes for it.
+// Runs tests in a virtual machine with cgroup v2 only, for hosts whose controllers are bound to v1.
+// It boots Debian's kernel in qemu, with the host's files read-only below a temporary overlay.
+// Neither root nor KVM is needed. The guest's clock counts instructions, so timeouts hold however
+// slow the emulation is.
 
 import { spawn, spawnSync } from 'node:child_process'
 import {
@@ -39,7 +39,7 @@ const PROGRAMS = {
   'mkfs.ext4': 'e2fsprogs',
 }
 
-/** A byte that is written here ends the machine, with twice that and one as qemu's exit status. */
+/** Writing a byte B to this port makes qemu exit with the status 2B + 1. */
 const EXIT_PORT = 0x501
 
 /**
@@ -47,24 +47,24 @@ const EXIT_PORT = 0x501
  * @returns {Promise<number>} the exit status of what ran
  */
 export async function machine(args) {
-  const given = args.find(arg => arg.startsWith('--run='))?.slice('--run='.length)
-  if (!given && (args.length === 0 || args.some(arg => arg.startsWith('--'))))
+  const shellCommand = args.find(arg => arg.startsWith('--run='))?.slice('--run='.length)
+  if (!shellCommand && (args.length === 0 || args.some(arg => arg.startsWith('--'))))
     throw new Failure(
       'Name tests (npm run machine -- agent/isolators), or a command: --run=COMMAND',
     )
-  const command = given ?? testCommand(select(args))
+  const command = shellCommand ?? testCommand(select(args))
   checkPrograms()
   await setup()
   await prebuild()
   const kernel = findKernel() ?? fetchKernel()
-  // The machine ends with us, and we after it: its disk is to be removed.
+  // On a signal, stop the machine first, so that its disk can be removed.
   const stop = new AbortController()
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => stop.abort())
   const top = mkdtempSync(join(tmpdir(), 'mesos-machine-'))
   try {
     makeRamDisk(top, kernel, command)
-    must('truncate', ['--size=8G', `${top}/disk`])
-    must('mkfs.ext4', ['-q', '-F', `${top}/disk`])
+    runOrFail('truncate', ['--size=8G', `${top}/disk`])
+    runOrFail('mkfs.ext4', ['-q', '-F', `${top}/disk`])
     return await boot(top, kernel, stop.signal)
   } finally {
     rmSync(top, { recursive: true })
@@ -100,25 +100,25 @@ function findKernel() {
   }
 }
 
-/** Unpacked, not installed: this machine is not to boot it. */
+/** Unpacks the kernel without installing it, so that the host never boots it. */
 function fetchKernel() {
-  const depends = must('apt-cache', ['depends', 'linux-image-amd64'])
+  const depends = runOrFail('apt-cache', ['depends', 'linux-image-amd64'])
   const [, name = 'linux-image-amd64'] = /Depends: (linux-image-\S+)/.exec(depends) ?? []
   process.stderr.write(`Fetching Debian's kernel, ${name} (apt-get download)…\n`)
   const into = `${KERNEL}.new`
   rmSync(into, { recursive: true, force: true })
   mkdirSync(into, { recursive: true })
-  must('apt-get', ['download', name], into)
+  runOrFail('apt-get', ['download', name], into)
   const [archive = ''] = readdirSync(into)
-  must('dpkg', ['-x', archive, '.'], into)
+  runOrFail('dpkg', ['-x', archive, '.'], into)
   rmSync(join(into, archive))
-  must('busybox', ['depmod', '-b', into, name.slice('linux-image-'.length)], into)
-  must('mv', [into, KERNEL])
+  runOrFail('busybox', ['depmod', '-b', into, name.slice('linux-image-'.length)], into)
+  runOrFail('mv', [into, KERNEL])
   return /** @type {string} */ (findKernel())
 }
 
 /**
- * What the kernel finds before it finds any disk: busybox, modules that lead to the disks, and what is to be run.
+ * Creates the initramfs: busybox, the modules for the disks, and the command.
  * @param {string} top
  * @param {string} kernel
  * @param {string} command
@@ -131,7 +131,7 @@ function makeRamDisk(top, kernel, command) {
     .flatMap(line => line.replace(':', '').trim().split(' '))
   /** @type {[from: string, to: string][]} */
   const files = [
-    [must('which', ['busybox']).trim(), 'bin/busybox'],
+    [runOrFail('which', ['busybox']).trim(), 'bin/busybox'],
     [INIT, 'init'],
     ...['modules.dep', ...new Set(dependencies)].map(
       name =>
@@ -152,7 +152,7 @@ ${command}
 printf "\\\\$(printf %o $(($? + 1)))" | dd of=/dev/port bs=1 seek=${EXIT_PORT} 2>/dev/null
 `,
   )
-  must('sh', ['-c', 'busybox find . | busybox cpio -o -H newc >../ramdisk'], `${top}/files`)
+  runOrFail('sh', ['-c', 'busybox find . | busybox cpio -o -H newc >../ramdisk'], `${top}/files`)
 }
 
 /**
@@ -180,11 +180,11 @@ async function boot(top, kernel, signal) {
     ],
     { stdio: ['ignore', 'inherit', 'inherit'], signal },
   )
-  // That it was ended is no error of its own.
+  // Aborting emits an error, which is expected.
   qemu.on('error', () => {})
   const status = await new Promise(resolve => qemu.on('exit', resolve))
   if (status === null || status < 3)
-    throw new Failure('The virtual machine ended before its command.')
+    throw new Failure('The virtual machine exited before its command finished.')
   return (status - 3) / 2
 }
 
@@ -199,12 +199,12 @@ function quoted(word) {
 }
 
 /**
- * Runs a program that has to succeed, and gives what it prints.
+ * Runs a program and returns its output. Throws if it fails.
  * @param {string} program
  * @param {string[]} args
  * @param {string} cwd
  */
-function must(program, args, cwd = root) {
+function runOrFail(program, args, cwd = root) {
   const { error, status, stdout, stderr } = spawnSync(program, args, {
     cwd,
     env: environment,

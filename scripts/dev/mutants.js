@@ -1,6 +1,7 @@
-// Plants one small mistake at a time in src and says which test notices it. All of it happens in copies of the working tree, one for
-// each test that runs at the same time. Single tests come first, many in one process. What they let pass, and the page, is left to
-// whole test files, which start the built commands and a browser.
+// Mutation testing: activates one mutant at a time in src, and reports which test kills it. Each
+// job works in its own copy of the working tree. Single tests run first, many in one process.
+// Surviving mutants, and those in the dashboard, then go to whole test files, which start the built
+// commands or a browser.
 
 import { chmodSync, mkdtempSync, rmSync } from 'node:fs'
 import { availableParallelism, tmpdir } from 'node:os'
@@ -9,19 +10,19 @@ import { parseArgs } from 'node:util'
 import { prebuild } from './build.js'
 import { unmountBelow } from './leftovers.js'
 import { needsConfinement, runConfined } from './mutants/confine.js'
-import { inParallel, say } from './mutants/parallel.js'
-import { buildCommands, choose, newInstrumenter, plant } from './mutants/instrument.js'
-import { mayNotice, needsBuild } from './mutants/reach.js'
-import { coverSingles, endAll, judgeBySingles } from './mutants/single-tests.js'
-import { coverFiles, judgeByFiles } from './mutants/test-files.js'
+import { inParallel, print } from './mutants/parallel.js'
+import { buildCommands, choose, newInstrumenter, instrumentCopies } from './mutants/instrument.js'
+import { mayKill, needsBuild } from './mutants/reach.js'
+import { coverSingles, endAll, testWithSingles } from './mutants/single-tests.js'
+import { coverFiles, testWithFiles } from './mutants/test-files.js'
 import { Failure, filesBelow } from './run.js'
 import { setup } from './setup.js'
-import { endWithUs } from './test-file.js'
+import { killTestsOnSignal } from './test-file.js'
 import { isLong } from './test-kinds.js'
 import { select } from './test.js'
 
 /**
- * @typedef {import('./mutants/instrument.js').Planted} Planted
+ * @typedef {import('./mutants/instrument.js').Mutant} Mutant
  * @typedef {import('./mutants/instrument.js').Verdict} Verdict
  */
 
@@ -38,7 +39,7 @@ export async function mutants(args) {
   const files = filesBelow('src').filter(
     file => /\.tsx?$/.test(file) && places.some(place => file.startsWith(place)),
   )
-  if (files.length === 0) throw new Failure(`No file of src begins with ${places.join(' or ')}.`)
+  if (files.length === 0) throw new Failure(`No file in src starts with ${places.join(' or ')}.`)
   const instrumenter = await newInstrumenter()
   const chosen = await choose(instrumenter, files, seed, count)
 
@@ -50,20 +51,20 @@ export async function mutants(args) {
   const remove = () => {
     for (const copy of copies) {
       if (unmountBelow(copy)) rmSync(copy, { recursive: true, force: true })
-      else say(`something is still mounted in ${copy}: unmount it, then remove the folder`)
+      else print(`something is still mounted in ${copy}: unmount it, then remove the folder`)
     }
   }
-  endWithUs()
+  killTestsOnSignal()
   process.once('exit', remove)
   try {
-    const { planted, changed, page } = await plant(instrumenter, chosen, copies)
+    const { inserted, changed, page } = await instrumentCopies(instrumenter, chosen, copies)
     const candidates = select(tests).filter(
-      file => (long || tests.length > 0 || !isLong(file)) && mayNotice(file, changed),
+      file => (long || tests.length > 0 || !isLong(file)) && mayKill(file, changed),
     )
-    say(
-      `${planted.length} mistakes in ${changed.size} files; ${candidates.length} test files may notice them …`,
+    print(
+      `${inserted.length} mutants in ${changed.size} files; ${candidates.length} test files may kill them …`,
     )
-    return await judge(planted, candidates, copies, page, searchS)
+    return await testMutants(inserted, candidates, copies, page, searchS)
   } finally {
     remove()
   }
@@ -85,9 +86,9 @@ function options(args) {
     })
     const numbers = [values.seed, values.count, values.jobs, values.search].map(Number)
     if (!numbers.every(it => Number.isSafeInteger(it) && it >= 0))
-      throw new Error('--seed, --count, --jobs and --search are whole numbers')
+      throw new Error('--seed, --count, --jobs and --search must be non-negative integers')
     const [seed = 1, count = 0, jobs = 1, searchS = 0] = numbers
-    if (jobs === 0) throw new Error('--jobs is at least 1')
+    if (jobs === 0) throw new Error('--jobs must be at least 1')
     const places = positionals.filter(it => it.startsWith('src'))
     const tests = positionals.filter(it => !it.startsWith('src'))
     const { long } = values
@@ -108,58 +109,58 @@ function options(args) {
 }
 
 /**
- * Switches on one mistake after the other, and runs the tests that reach it until one fails.
- * @param {Planted[]} planted
+ * Activates each mutant in turn, and runs the tests that reach it until one fails.
+ * @param {Mutant[]} inserted
  * @param {string[]} files of tests
  * @param {string[]} copies
  * @param {import('./mutants/instrument.js').Source[]} page
- * @param {number} searchS a mistake has survived when tests of this length, as they take without it, have not noticed it
+ * @param {number} searchS a mutant survives after tests that normally take this many seconds
  */
-async function judge(planted, files, copies, page, searchS) {
-  let caught = 0
-  /** @type {Map<Planted, string[]>} those that no test noticed so far, with the test files that reach them */
+async function testMutants(inserted, files, copies, page, searchS) {
+  let killed = 0
+  /** @type {Map<Mutant, string[]>} those that no test has killed so far, with the test files that reach them */
   const left = new Map()
-  const note = (/** @type {Planted} */ mistake, /** @type {Verdict} */ verdict) => {
+  const note = (/** @type {Mutant} */ mutant, /** @type {Verdict} */ verdict) => {
     if ('reachedBy' in verdict) {
-      left.set(mistake, [...(left.get(mistake) ?? []), ...verdict.reachedBy])
+      left.set(mutant, [...(left.get(mutant) ?? []), ...verdict.reachedBy])
       return
     }
-    left.delete(mistake)
-    caught++
-    const how = verdict.isEndless ? `${verdict.by}, which does not end` : verdict.by
-    say(`caught   ${mistake.what}\n           by ${how}`)
+    left.delete(mutant)
+    killed++
+    const how = verdict.timedOut ? `${verdict.by}, which timed out` : verdict.by
+    print(`killed   ${mutant.what}\n           by ${how}`)
   }
 
   const { singles, others } = await coverSingles(
     files.filter(file => !needsBuild(file)),
     copies,
   )
-  const benches = new Map()
-  await inParallel(planted, copies, async (mistake, copy) =>
-    note(mistake, await judgeBySingles(mistake, copy, singles, benches, searchS)),
+  const workers = new Map()
+  await inParallel(inserted, copies, async (mutant, copy) =>
+    note(mutant, await testWithSingles(mutant, copy, singles, workers, searchS)),
   )
-  endAll(benches.values())
+  endAll(workers.values())
 
   const whole = left.size > 0 ? [...files.filter(needsBuild), ...others] : []
   if (whole.some(needsBuild)) await buildCommands(copies)
   const covered = await coverFiles(whole, copies, page)
-  await inParallel([...left.keys()], copies, async (mistake, copy) =>
-    note(mistake, await judgeByFiles(mistake, copy, covered, page, searchS)),
+  await inParallel([...left.keys()], copies, async (mutant, copy) =>
+    note(mutant, await testWithFiles(mutant, copy, covered, page, searchS)),
   )
 
   let unreached = 0
   for (const [{ what }, reachedBy] of left) {
     if (reachedBy.length === 0) unreached++
     const tests = [...new Set(reachedBy)].join(', ')
-    say(
+    print(
       tests
         ? `SURVIVED ${what}\n           although it is reached by ${tests}`
         : `NO TEST  ${what}`,
     )
   }
-  const share = planted.length === 0 ? 0 : Math.round((100 * caught) / planted.length)
-  say(
-    `\n${caught} of ${planted.length} mistakes were caught (${share} %); ${left.size - unreached} survived, and no test reaches ${unreached}`,
+  const share = inserted.length === 0 ? 0 : Math.round((100 * killed) / inserted.length)
+  print(
+    `\n${killed} of ${inserted.length} mutants were killed (${share} %); ${left.size - unreached} survived, and no test reaches ${unreached}`,
   )
   return 0
 }

@@ -1,8 +1,9 @@
-// The processes that a program started, also those that have left its process group, and what they cost.
+// Tracks the descendants of a process, including those that leave its process group, and their CPU
+// time.
 
 import { readdirSync, readFileSync } from 'node:fs'
 
-/** proc(5) counts processor time in hundredths of a second. */
+/** proc(5) counts CPU time in hundredths of a second. */
 const TICKS_PER_SECOND = 100
 
 /**
@@ -10,10 +11,10 @@ const TICKS_PER_SECOND = 100
  * @property {number} pid
  * @property {number} parent
  * @property {number} group
- * @property {string} start when it started: a pid is given to another process some day
+ * @property {string} start the start time, because pids are reused
  */
 
-/** @returns {Entry[]} all living processes; one that has ended and waits for its parent to notice is not among them */
+/** @returns {Entry[]} all processes except zombies */
 function processes() {
   return readdirSync('/proc')
     .filter(name => /^\d+$/.test(name))
@@ -34,26 +35,28 @@ function statOf(pid) {
     const stat = readFileSync(`/proc/${pid}/stat`, 'utf8')
     return stat.slice(stat.lastIndexOf(')') + 2).split(' ')
   } catch {
-    return [] // it has ended
+    return [] // it has exited
   }
 }
 
-/** A process and its descendants. Descendants are noticed when `look` runs while their parents live. */
-export class Family {
-  #head
+/** A process and its descendants. `poll` discovers a descendant only while its parent is alive. */
+export class ProcessTree {
+  #leader
   /** @type {Map<string, Entry>} members seen so far, by pid and start */
   #seen = new Map()
 
-  /** @param {number} head the pid of a process that leads a group of its own */
-  constructor(head) {
-    this.#head = head
+  /** @param {number} leader the pid of a process that leads a group of its own */
+  constructor(leader) {
+    this.#leader = leader
   }
 
-  /** Notices new members. @returns {Entry[]} the members that are alive */
-  look() {
+  /** Discovers new members. @returns {Entry[]} the members that are alive */
+  poll() {
     const all = processes()
     const pids = new Set(
-      all.filter(it => it.group === this.#head || this.#seen.has(keyOf(it))).map(({ pid }) => pid),
+      all
+        .filter(it => it.group === this.#leader || this.#seen.has(keyOf(it)))
+        .map(({ pid }) => pid),
     )
     for (let size = 0; size < pids.size; ) {
       size = pids.size
@@ -65,13 +68,13 @@ export class Family {
   }
 
   /** Kills all members, with their process groups. */
-  end() {
-    for (const group of new Set(this.look().map(({ group }) => group))) {
+  kill() {
+    for (const group of new Set(this.poll().map(({ group }) => group))) {
       if (group <= 1) continue // kill(2) takes -0 and -1 for many others
       try {
         process.kill(-group, 'SIGKILL')
       } catch {
-        // ESRCH: nobody is left
+        // ESRCH: the group is empty
       }
     }
   }
@@ -94,10 +97,10 @@ export function commandOf(pid) {
 let counted = 0
 
 /**
- * Processor time, in seconds, of the children of this process that have ended since the last call, with their own
+ * CPU time, in seconds, of the children of this process that have exited since the last call, with their own
  * children as far as they waited for them. To be called at the `exit` event of each child.
  */
-export function secondsOfEnded() {
+export function cpuSecondsOfExitedChildren() {
   const [children = 0, system = 0] = statOf('self').slice(13, 15).map(Number)
   const before = counted
   counted = children + system

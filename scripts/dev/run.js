@@ -1,18 +1,18 @@
-// Shared by all chores: where the repository is, how its files are listed, and how a program is run.
+// Helpers of all scripts: the repository root, listing files, and running programs.
 
 import { spawn } from 'node:child_process'
 import { readdirSync } from 'node:fs'
 import { dirname, join, relative, sep } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
-/** The repository's top folder. */
+/** The repository root. */
 export const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))))
 
-/** A chore that could not be done, for a reason its message tells the user; no stack trace is needed. */
+/** An expected failure. Its message is printed without a stack trace. */
 export class Failure extends Error {}
 
 /**
- * Files below a folder, as sorted paths relative to the top with `/`; none when there is no such folder.
+ * Files below a folder, as sorted paths relative to the root; empty if the folder is missing.
  * @param {string} folder
  * @returns {string[]}
  */
@@ -32,7 +32,7 @@ export function filesBelow(folder) {
 }
 
 /**
- * Runs a program at the top folder with this process' input and output.
+ * Runs a program in the root with inherited stdio.
  * @param {string} program
  * @param {string[]} args
  * @returns {Promise<number>} its exit status; 1 when a signal ended it
@@ -46,7 +46,7 @@ export function run(program, args) {
 }
 
 /**
- * Runs a program at the top folder and keeps what it prints, both streams in the order they came. Without colours,
+ * Runs a program in the root and captures stdout and stderr, interleaved. Colours are disabled,
  * unless this process writes to a terminal.
  * @param {string} program
  * @param {string[]} args

@@ -1,6 +1,6 @@
-// Writes the declarations of modules that are made of valibot's schemas, such as src/messages, by what their types are. The
-// compiler would write the types of the schemas, which say in a megabyte what `{ task_id: TaskID; state: TaskState }` says
-// in a line.
+// Emits declarations for modules of valibot schemas, such as src/messages, as plain structural
+// types: `{ task_id: TaskID; state: TaskState }`. The compiler would emit the types of the schemas,
+// up to megabytes each.
 
 import { dirname, join, relative } from 'node:path'
 import ts from 'typescript'
@@ -9,7 +9,7 @@ import { Failure, root } from './run.js'
 /** @typedef {ts.TypeAliasDeclaration | ts.InterfaceDeclaration | ts.FunctionDeclaration | ts.VariableDeclaration} Declaration */
 
 const MESSAGES = join(root, 'src/messages')
-/** Its interfaces are written by their names, with what they are given: `Call<…, …>`. */
+/** This module's interfaces are emitted by name, with their type arguments: `Call<…, …>`. */
 const PROTOCOL = join(root, 'src/actors/protocol.ts')
 
 export class SchemaTypes {
@@ -23,9 +23,9 @@ export class SchemaTypes {
   #named = new Map()
   /** Numbers of types, for `#key`. @type {Map<ts.Type, number>} */
   #numbers = new Map()
-  /** Types that were asked for, and those they need, written: by module and name. @type {Map<string, Map<string, string>>} */
+  /** The emitted text of requested types and their dependencies, by module and name. @type {Map<string, Map<string, string>>} */
   #written = new Map()
-  /** Names of other modules that a module's text has in it. @type {Map<string, Map<string, string>>} */
+  /** Names of other modules that a module's text uses. @type {Map<string, Map<string, string>>} */
   #imports = new Map()
 
   /** @param {ts.Program} program */
@@ -38,7 +38,7 @@ export class SchemaTypes {
   }
 
   /**
-   * Takes a module as one of these.
+   * Registers a module of schemas.
    * @param {ts.SourceFile} file
    */
   read(file) {
@@ -56,11 +56,11 @@ export class SchemaTypes {
       const isValue = ts.isFunctionDeclaration(statement) || ts.isVariableDeclaration(statement)
       if (!(isType || isValue) || !isExported(statement)) continue
       const name = statement.name?.getText(file) ?? ''
-      // A schema and its type have one name. Who uses the package has no use for the schema.
+      // A schema and its type have one name. Users of the package need only the type.
       if (isType || !declarations.has(name)) declarations.set(name, statement)
       if (!isType || statement.typeParameters) continue
       const type = this.#checker.getTypeAtLocation(statement.name)
-      // A name for text or a number says less than `string`.
+      // An alias of a primitive says less than `string`.
       if (type.flags & (ts.TypeFlags.Object | ts.TypeFlags.Union)) {
         const key = this.#key(type)
         if (!this.#named.has(key)) this.#named.set(key, { module, name })
@@ -78,7 +78,7 @@ export class SchemaTypes {
    * @param {string} module
    * @param {readonly string[]} names
    */
-  want(module, names) {
+  request(module, names) {
     const written = this.#written.get(module) ?? new Map()
     this.#written.set(module, written)
     for (const name of names) {
@@ -86,15 +86,17 @@ export class SchemaTypes {
       if (written.has(name)) continue
       if (!declaration) throw new Failure(`${module} exports no ${name} that could be declared.`)
       if (ts.isTypeAliasDeclaration(declaration) && declaration.typeParameters) {
-        throw new Failure(`${module}: ${name} has parameters. Give the type that is meant a name.`)
+        throw new Failure(
+          `${module}: ${name} has type parameters. Export an alias of the instantiated type.`,
+        )
       }
-      // Taken before it is known: a type may be part of itself.
+      // A placeholder, because the type may be recursive.
       written.set(name, '')
       written.set(name, this.#declaration(module, declaration))
     }
   }
 
-  /** The text of each module of which something was wanted. @returns {Map<string, string>} */
+  /** The text of each module with requested names. @returns {Map<string, string>} */
   texts() {
     return new Map(
       [...this.#written].map(([module, written]) => {
@@ -129,8 +131,8 @@ export class SchemaTypes {
   }
 
   /**
-   * A type by its name, if it has one.
-   * @param {string} module in whose text it stands
+   * Emits a type by its name, if it has one.
+   * @param {string} module the module being emitted
    * @param {ts.Type} type
    * @param {string} indent
    * @returns {string}
@@ -138,12 +140,12 @@ export class SchemaTypes {
   #type(module, type, indent) {
     const named = this.#named.get(this.#key(type))
     if (!named) return this.#structure(module, type, indent)
-    this.want(named.module, [named.name])
+    this.request(named.module, [named.name])
     return this.#imported(module, named.name, named.module)
   }
 
   /**
-   * @param {string} module in whose text the name stands
+   * @param {string} module the module being emitted
    * @param {string} name
    * @param {string} from
    */
@@ -155,7 +157,7 @@ export class SchemaTypes {
   }
 
   /**
-   * A type by what it is made of.
+   * Emits the structure of a type.
    * @param {string} module
    * @param {ts.Type} type
    * @param {string} indent
@@ -194,7 +196,7 @@ export class SchemaTypes {
   }
 
   /**
-   * The type that a schema gives, if the expression is a schema.
+   * The output type of a schema; undefined for other types.
    * @param {ts.Type} type
    */
   #outputOf(type) {
@@ -241,7 +243,7 @@ export class SchemaTypes {
   }
 
   /**
-   * The same for types that are the same. The compiler keeps two unions of the same members apart if one has a name.
+   * A key that is equal for equal types. The compiler keeps two unions of the same members apart if one has a name.
    * @param {ts.Type} type
    */
   #key(type) {

@@ -1,4 +1,4 @@
-// Brings a clone from whatever state to "installed and built", and does nothing when it is there already.
+// Installs and builds a clone, as far as it is out of date.
 
 import { lstatSync, mkdirSync, readFileSync, readlinkSync, rmSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
@@ -39,20 +39,20 @@ function checkNode() {
 }
 
 /**
- * Whether node_modules holds what package-lock.json asks for. npm keeps what it installed in
- * node_modules/.package-lock.json, so the two are compared by content: times of files mean nothing after a checkout.
+ * Whether node_modules matches package-lock.json. npm records what it installed in
+ * node_modules/.package-lock.json, so the two are compared by content: file times mean nothing after a checkout.
  */
 function installed() {
-  const wanted = packagesOf('package-lock.json')
-  const found = packagesOf('node_modules/.package-lock.json')
-  if (!wanted)
+  const locked = packagesOf('package-lock.json')
+  const present = packagesOf('node_modules/.package-lock.json')
+  if (!locked)
     throw new Failure(
       'package-lock.json is missing or damaged: restore it (git checkout package-lock.json).',
     )
-  if (!found) return false
-  return Object.entries(wanted).every(
+  if (!present) return false
+  return Object.entries(locked).every(
     ([path, { version, optional }]) =>
-      path === '' || found[path]?.version === version || (optional && !found[path]),
+      path === '' || present[path]?.version === version || (optional && !present[path]),
   )
 }
 
@@ -69,8 +69,8 @@ function packagesOf(file) {
 }
 
 /**
- * Links the package's own commands where npx looks first. npm links the commands of dependencies only; without
- * this, `npx mesos-master` in the clone would install the package into npx's cache at every first use.
+ * Links the package's own commands into node_modules/.bin, which the README puts on the PATH. npm links only the
+ * commands of dependencies.
  */
 function linkBins() {
   /** @type {Record<string, string>} */

@@ -5,63 +5,70 @@ import { once } from 'node:events'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Parser } from 'tap-parser'
-import { commandOf, Family, secondsOfEnded } from './process-tree.js'
-import { removeGroups } from './leftovers.js'
+import { commandOf, ProcessTree, cpuSecondsOfExitedChildren } from './process-tree.js'
+import { removeCgroups } from './leftovers.js'
 import { root } from './run.js'
 import { isLong } from './test-kinds.js'
 
-/** tap itself ends a test file that takes longer, and says which test ran. */
-const LIMIT_S = { quick: 240, long: 900 }
-/** If tap cannot, being busy or blocked, SIGTERM makes it report what was running; after the second time it is killed. */
+/** tap aborts a file after this time, and reports the running test. */
+const TIMEOUT_S = { quick: 240, long: 900 }
+/** If tap is blocked, the file gets SIGTERM after this time, and SIGKILL after twice this time. */
 const GRACE_MS = 10_000
-/** Processes that a test started and did not wait for must have ended by then. */
-const LEAVING_MS = 5_000
-/** How often a test's processes are looked up, so that those that leave its group are known when their parents are gone. */
+/** A process that outlives its test by this time counts as leaked. */
+const LEAK_TIMEOUT_MS = 5_000
+/**
+ * The process tree is polled, so that processes that leave the group are known after their parents
+ * exit.
+ */
 const POLL_MS = 2_000
 
 /**
  * @typedef {object} FileResult
  * @property {string} file the source, `test/….test.ts`
  * @property {number} ms
- * @property {number} [cpuSeconds] processor time of the file and of the processes that it waited for; not known of files that run together
+ * @property {number} [cpuSeconds] CPU time of the file and of the processes that it waited for; unknown for files that share a process
  * @property {number} passed tests, where a test is a `t.test` at the file's top level, or a bare assertion there
  * @property {number} failed
  * @property {{ name: string, reason: string }[]} skipped
- * @property {string[]} reports one text a failure
+ * @property {string[]} reports one for each failure
  */
 
 /**
  * @typedef {object} Options
- * @property {boolean} [snapshot] records tap's snapshots anew
- * @property {string | undefined} [coverage] the folder where V8 is to leave what was reached
- * @property {boolean} [echo] shows the TAP as it comes
+ * @property {boolean} [snapshot] records tap's snapshots again
+ * @property {string | undefined} [coverage] the directory for V8's coverage data
+ * @property {boolean} [echo] streams the TAP to stdout
  * @property {string} [top] the folder with the built files
  * @property {Record<string, string>} [env] more environment
  * @property {string[]} [nodeArgs] more options of node
- * @property {number} [limitS] when the file is ended
- * @property {number} [graceMs] how long it has to say what was running then
+ * @property {number} [limitS] the timeout of the file
+ * @property {number} [graceMs] the time to report the running test after the timeout
  */
 
-/** @type {Set<Family>} the processes of tests that run now: `endWithUs` ends them */
-export const endedWithUs = new Set()
+/** @type {Set<ProcessTree>} the processes of the running tests */
+export const runningTests = new Set()
 
-let endsWithUs = false
+let hasSignalHandlers = false
 
-/** A test file is in a process group of its own and does not get the terminal's Ctrl-C: it is ended when this process is. */
-export function endWithUs() {
-  if (endsWithUs) return
-  endsWithUs = true
+/**
+ * Kills the running tests when this process is terminated. They are in other process groups, so
+ * Ctrl-C does not reach them.
+ */
+export function killTestsOnSignal() {
+  if (hasSignalHandlers) return
+  hasSignalHandlers = true
   for (const signal of /** @type {const} */ (['SIGINT', 'SIGTERM', 'SIGHUP'])) {
-    // Not once: timeout(1) and npm send a signal twice, and the second would break off the tidying at the exit.
+    // Not `once`: timeout(1) and npm send a signal twice, and the second would interrupt the
+    // clean-up.
     process.on(signal, () => {
-      for (const family of endedWithUs) family.end()
+      for (const tree of runningTests) tree.kill()
       process.exit(1)
     })
   }
 }
 
-/** Node has noted the folder before this runs; what the test starts is not to hear of it. */
-const FORGET = 'data:text/javascript,delete process.env.NODE_V8_COVERAGE'
+/** Node has read the variable before this runs. The test's child processes must not inherit it. */
+const UNSET_COVERAGE = 'data:text/javascript,delete process.env.NODE_V8_COVERAGE'
 
 /**
  * @param {string} file
@@ -71,7 +78,7 @@ const FORGET = 'data:text/javascript,delete process.env.NODE_V8_COVERAGE'
 export async function runFile(file, options) {
   const result = newResult(file)
   const built = join('build', file.replace(/\.tsx?$/, '.js'))
-  const end = await runNode([built], limitOf(file), options, parser => listen(parser, result))
+  const end = await runNode([built], timeoutOf(file), options, parser => listen(parser, result))
   result.ms = end.ms
   result.cpuSeconds = end.cpuSeconds
   const problem = problemOf(end, result.failed > 0)
@@ -90,40 +97,40 @@ export function newResult(file) {
 }
 
 /** @param {string} file */
-const limitOf = file => (isLong(file) ? LIMIT_S.long : LIMIT_S.quick)
+const timeoutOf = file => (isLong(file) ? TIMEOUT_S.long : TIMEOUT_S.quick)
 
 /**
- * @typedef {object} End of a process that ran tests
+ * @typedef {object} Exit of a process that ran tests
  * @property {number} ms
  * @property {number} cpuSeconds
  * @property {number | null} status
  * @property {NodeJS.Signals | null} signal
- * @property {string[]} left command lines of processes that it left running
+ * @property {string[]} left command lines of processes that it leaked
  * @property {import('tap-parser').FinalResults | undefined} summary
  * @property {string} errors text of its standard error output
  */
 
 /**
- * Runs a script that writes TAP, and ends all that it leaves running.
+ * Runs a script that writes TAP, and kills the processes that it leaks.
  * @param {string[]} script with its arguments
- * @param {number} usualLimitS
+ * @param {number} defaultLimitS
  * @param {Options} options
  * @param {(parser: Parser) => void} listenTo
- * @returns {Promise<End>}
+ * @returns {Promise<Exit>}
  */
-export async function runNode(script, usualLimitS, options, listenTo) {
+export async function runNode(script, defaultLimitS, options, listenTo) {
   const { snapshot = false, coverage, echo = false, top = root, env = {}, nodeArgs = [] } = options
-  const { limitS = usualLimitS, graceMs = GRACE_MS } = options
+  const { limitS = defaultLimitS, graceMs = GRACE_MS } = options
 
-  endWithUs()
+  killTestsOnSignal()
   const started = performance.now()
-  // A whole simulated cluster makes short-lived objects faster than the default size of their space is meant for.
+  // A simulated cluster allocates too fast for the default young generation.
   const flags = ['--enable-source-maps', '--max-semi-space-size=64', ...nodeArgs]
-  if (coverage) flags.push('--import', FORGET)
-  secondsOfEnded() // what ended before was no test
+  if (coverage) flags.push('--import', UNSET_COVERAGE)
+  cpuSecondsOfExitedChildren() // resets the counter
   const child = spawn(process.execPath, [...flags, ...script], {
     cwd: top,
-    detached: true, // a process group of its own: whatever the test leaves running can be found and ended
+    detached: true, // a process group of its own: leaked processes can be found and killed
     stdio: ['ignore', 'pipe', 'pipe'],
     env: {
       ...process.env,
@@ -134,8 +141,8 @@ export async function runNode(script, usualLimitS, options, listenTo) {
       ...env,
     },
   })
-  const family = new Family(/** @type {number} */ (child.pid))
-  endedWithUs.add(family)
+  const tree = new ProcessTree(/** @type {number} */ (child.pid))
+  runningTests.add(tree)
 
   let [errors, cpuSeconds] = ['', 0]
   child.stderr.setEncoding('utf8').on('data', text => (errors += text))
@@ -148,38 +155,38 @@ export async function runNode(script, usualLimitS, options, listenTo) {
   child.stdout.on('data', chunk => parser.write(chunk)).on('end', () => parser.end())
   if (echo) child.stdout.pipe(process.stdout, { end: false })
 
-  const looks = setInterval(() => family.look(), POLL_MS)
+  const poll = setInterval(() => tree.poll(), POLL_MS)
   const limits = [
     setTimeout(() => child.kill('SIGTERM'), limitS * 1000 + graceMs),
-    setTimeout(() => family.end(), limitS * 1000 + 2 * graceMs),
+    setTimeout(() => tree.kill(), limitS * 1000 + 2 * graceMs),
   ]
-  child.once('exit', () => (cpuSeconds = secondsOfEnded()))
+  child.once('exit', () => (cpuSeconds = cpuSecondsOfExitedChildren()))
   const closed = once(child, 'close')
   const [status, signal] = await once(child, 'exit')
-  clearInterval(looks)
+  clearInterval(poll)
   for (const timer of limits) clearTimeout(timer)
-  // A process that holds the test's output open would hold back `close` too: first see who is left.
-  const left = await leftBehind(family)
-  // A process that could not be found may still hold it open: it is not waited for.
+  // A leaked process that holds the output open would delay `close`, so kill those first.
+  const left = await killLeaked(tree)
+  // An undetected process may still hold the output open, hence the timeout.
   await Promise.race([closed, new Promise(resolve => setTimeout(resolve, GRACE_MS).unref())])
   child.stdout?.destroy()
   child.stderr?.destroy()
-  endedWithUs.delete(family)
-  if (signal !== null || left.length > 0) removeGroups(/** @type {number} */ (child.pid))
+  runningTests.delete(tree)
+  if (signal !== null || left.length > 0) removeCgroups(/** @type {number} */ (child.pid))
   const ms = performance.now() - started
   return { ms, cpuSeconds, status, signal, left, summary, errors: errors.trim() }
 }
 
 /**
- * @param {End} end
+ * @param {Exit} end
  * @param {boolean} hasFailed whether failed tests explain the exit status
- * @returns {string | undefined} nothing if all else went well
+ * @returns {string | undefined} undefined if there is no other problem
  */
 export function problemOf({ ms, status, signal, left, summary }, hasFailed) {
-  if (signal === null && left.length > 0) return `left running after its end: ${left.join(', ')}`
+  if (signal === null && left.length > 0) return `leaked processes: ${left.join(', ')}`
   if (hasFailed) return undefined
-  if (signal) return `ended by ${signal} after ${Math.round(ms / 1000)} s`
-  if (status !== 0 || !isWhole(summary)) return `exit status ${status}; ${problems(summary)}`
+  if (signal) return `killed by ${signal} after ${Math.round(ms / 1000)} s`
+  if (status !== 0 || !isComplete(summary)) return `exit status ${status}; ${problems(summary)}`
   return undefined
 }
 
@@ -188,24 +195,24 @@ export function problemOf({ ms, status, signal, left, summary }, hasFailed) {
  * own exit status says that nothing failed.
  * @param {import('tap-parser').FinalResults | undefined} summary
  */
-function isWhole(summary) {
+function isComplete(summary) {
   if (!summary || summary.ok) return summary !== undefined
   return summary.failures.length === 0 && summary.count > 0 && summary.plan.end === summary.count
 }
 
 /**
- * Ends what is still alive of a test's processes.
- * @param {Family} family
+ * Kills a test's remaining processes.
+ * @param {ProcessTree} tree
  * @returns {Promise<string[]>} their command lines
  */
-async function leftBehind(family) {
-  let left = family.look()
-  for (let waited = 0; left.length > 0 && waited < LEAVING_MS; waited += 100) {
+async function killLeaked(tree) {
+  let left = tree.poll()
+  for (let waited = 0; left.length > 0 && waited < LEAK_TIMEOUT_MS; waited += 100) {
     await sleep(100)
-    left = family.look()
+    left = tree.poll()
   }
   const commands = left.map(({ pid }) => commandOf(pid))
-  family.end()
+  tree.kill()
   return commands
 }
 
@@ -257,11 +264,11 @@ function problems(summary) {
 
 /**
  * @param {FileResult} result
- * @param {string} why
+ * @param {string} reason
  */
-export function fail(result, why) {
+export function fail(result, reason) {
   result.failed += 1
-  result.reports.push(indent(why))
+  result.reports.push(indent(reason))
 }
 
 /** @param {string} text */

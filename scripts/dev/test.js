@@ -1,5 +1,5 @@
-// Runs the tests under plain node: small files together in one process, each other file in its own, several processes at once. tap's own
-// runner would do the same, but costs as much again per file for loaders that built files do not need (docs/internals/hacking.md has the figures).
+// Runs the tests with plain node, in concurrent processes. Small files share a process. `tap run`
+// would start one for each file, with loaders that compiled files do not need.
 
 import { availableParallelism } from 'node:os'
 import { prebuild } from './build.js'
@@ -9,41 +9,42 @@ import { Failure, filesBelow } from './run.js'
 import { setup } from './setup.js'
 import { runFile } from './test-file.js'
 import { isLong, needsIdleMachine, usesBrowser } from './test-kinds.js'
-import { groupsOf, runTogether } from './shared-process/run.js'
+import { groupsOf, runInSharedProcess } from './shared-process/run.js'
 
 /** @typedef {import('./test-file.js').FileResult} FileResult */
 
 /**
  * @param {string[]} args names of test files or parts of them. Without names: all checks and all quick tests, or with
- *   `--long` all long tests. `--snapshot` records the snapshots anew.
+ *   `--long` all long tests. `--snapshot` records the snapshots again.
  * @returns {Promise<number>} the exit status
  */
 export async function test(args) {
-  const wanted = args.filter(arg => !arg.startsWith('--'))
+  const patterns = args.filter(arg => !arg.startsWith('--'))
   const snapshot = args.includes('--snapshot')
   const long = args.includes('--long')
   /** @type {string[]} */
-  const broken = []
+  const failedChecks = []
   /** @type {FileResult[]} */
   let results = []
   try {
-    // Commands that do not build are a failure; but tests of modules say where the fault is, so they run all the same.
-    await setup().catch(error => broken.push(`build of dist/: ${messageOf(error)}`))
+    // A failed build counts as a failure, but the tests still run, because they may locate the
+    // fault.
+    await setup().catch(error => failedChecks.push(`build of dist/: ${messageOf(error)}`))
     await prebuild()
-    if (wanted.length > 0 || long) {
-      const files = select(wanted).filter(file => !long || isLong(file))
+    if (patterns.length > 0 || long) {
+      const files = select(patterns).filter(file => !long || isLong(file))
       results = await runFiles(files, { snapshot })
     } else {
       const checks = CHECKS.map(check => async () => {
-        if (!(await runCheck(check))) broken.push(check.name)
+        if (!(await runCheck(check))) failedChecks.push(check.name)
       })
       const files = select([]).filter(file => !isLong(file))
       results = await runFiles(files, { snapshot, checks, chromium: ensureChromium() })
     }
   } catch (error) {
-    broken.push(messageOf(error))
+    failedChecks.push(messageOf(error))
   }
-  return summarize(results, broken)
+  return summarize(results, failedChecks)
 }
 
 /** @param {unknown} error */
@@ -53,19 +54,21 @@ function messageOf(error) {
 }
 
 /**
- * @param {string[]} wanted parts of names; none: all files
+ * @param {string[]} patterns parts of names; none: all files
  * @returns {string[]} test files of both kinds, quick and long
  */
-export function select(wanted) {
+export function select(patterns) {
   const files = filesBelow('test').filter(file => /\.test\.tsx?$/.test(file))
-  if (wanted.length === 0) return files
-  const selected = files.filter(file => wanted.some(part => file.includes(part)))
-  if (selected.length === 0)
-    throw new Failure(`No test file's name has ${wanted.join(' or ')} in it.`)
+  if (patterns.length === 0) return files
+  const selected = files.filter(file => patterns.some(part => file.includes(part)))
+  if (selected.length === 0) throw new Failure(`No test file matches ${patterns.join(' or ')}.`)
   return selected
 }
 
-/** Files whose paths begin so take longest. One of them at the end would leave the other cores idle. */
+/**
+ * Files whose paths contain one of these are the slowest. They start first, so that no core is idle
+ * at the end.
+ */
 const SLOW = [
   '/many-',
   'test/process/',
@@ -82,16 +85,16 @@ function rank(file) {
   return place < 0 ? SLOW.length : place
 }
 
-/** Two files more than there are cores: some wait for real processes most of the time. */
-const AT_ONCE = availableParallelism() + 2
+/** More than the number of cores, because some tests mostly wait for real processes. */
+const CONCURRENCY = availableParallelism() + 2
 
 /**
  * @param {string[]} files
- * @param {import('./test-file.js').Options & More} options
+ * @param {import('./test-file.js').Options & Scheduling} options
  *
- * @typedef {object} More
- * @property {(() => Promise<void>)[]} [checks] run before the first files, and beside them
- * @property {Promise<void>} [chromium] resolves when the tests in a browser may run
+ * @typedef {object} Scheduling
+ * @property {(() => Promise<void>)[]} [checks] start before the files, and run concurrently with them
+ * @property {Promise<void>} [chromium] resolves when the browser tests may run
  */
 export async function runFiles(files, { checks = [], chromium, ...options }) {
   /** @type {FileResult[]} */
@@ -102,7 +105,7 @@ export async function runFiles(files, { checks = [], chromium, ...options }) {
       if (usesBrowser(file)) await chromium
       const ended =
         more.length > 0
-          ? await runTogether([file, ...more], options)
+          ? await runInSharedProcess([file, ...more], options)
           : [await runFile(file, options)]
       results.push(...ended)
       for (const result of ended) print(result)
@@ -113,7 +116,7 @@ export async function runFiles(files, { checks = [], chromium, ...options }) {
   const work = async () => {
     for (let next = queue.shift(); next !== undefined; next = queue.shift()) await next()
   }
-  await Promise.all(Array.from({ length: AT_ONCE }, work))
+  await Promise.all(Array.from({ length: CONCURRENCY }, work))
   return results
 }
 
@@ -132,12 +135,12 @@ function print({ file, ms, cpuSeconds, passed, failed, skipped, reports }) {
 }
 
 /**
- * The last line is for machines as well as people: `N passed, N failed[, N skipped]`.
+ * Scripts parse the last line: `N passed, N failed[, N skipped]`.
  * @param {FileResult[]} results
- * @param {string[]} broken checks that failed; each counts as one failure
+ * @param {string[]} failedChecks checks that failed; each counts as one failure
  */
-export function summarize(results, broken) {
-  let [passed, failed, skipped] = [0, broken.length, 0]
+export function summarize(results, failedChecks) {
+  let [passed, failed, skipped] = [0, failedChecks.length, 0]
   let text = '\n'
   for (const result of results) {
     passed += result.passed
@@ -147,7 +150,7 @@ export function summarize(results, broken) {
       text += `Skipped: ${result.file}: ${name}: ${reason}\n`
   }
   for (const { file } of results.filter(it => it.failed > 0)) text += `Failed: ${file}\n`
-  for (const name of broken) text += `Failed: ${name}\n`
+  for (const name of failedChecks) text += `Failed: ${name}\n`
   text += `${passed} passed, ${failed} failed`
   if (skipped > 0) text += `, ${skipped} skipped`
   process.stdout.write(`${text}\n`)

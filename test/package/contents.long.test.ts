@@ -48,7 +48,8 @@ t.test('the tarball has the expected files and is smaller than 3 MB', async t =>
   )
   t.same(
     files.filter(
-      path => !/^(dist|docs|examples|service)\/|^(LICENSE|NOTICE|README\.md|package\.json)$/.test(path),
+      path =>
+        !/^(dist|docs|examples|service)\/|^(LICENSE|NOTICE|README\.md|package\.json)$/.test(path),
     ),
     [],
   )

@@ -60,7 +60,11 @@ t.before(async () => {
 })
 
 /** Every command prints its usage, and the framework runs on `mesos-local`. Then `more` gets the master's address. */
-async function checkInstallation(t: Test, cwd: string, more?: (master: string) => Promise<void>): Promise<void> {
+async function checkInstallation(
+  t: Test,
+  cwd: string,
+  more?: (master: string) => Promise<void>,
+): Promise<void> {
   for (const bin of Object.keys(manifest.bin)) {
     t.match(await run(cwd, join(cwd, 'node_modules/.bin', bin), '--help'), /^Usage: /, bin)
   }
@@ -106,7 +110,11 @@ t.test('install from the tarball, without scripts', async t => {
   t.equal(await tsc('typescript'), '', 'TypeScript 6, defaults')
 
   cpSync(join(cwd, 'node_modules/mesos-ts/examples/batch'), join(cwd, 'batch'), { recursive: true })
-  const compile = ['node_modules/typescript/bin/tsc', '--rewriteRelativeImportExtensions', 'batch/main.ts']
+  const compile = [
+    'node_modules/typescript/bin/tsc',
+    '--rewriteRelativeImportExtensions',
+    'batch/main.ts',
+  ]
   t.equal(await run(cwd, process.execPath, ...compile), '', 'a copied example compiles')
   await checkInstallation(t, cwd, async master => {
     t.match(await run(cwd, process.execPath, 'batch/main.js', master), /TASK_FINISHED/, 'and runs')
@@ -118,7 +126,11 @@ t.test('install from git, without development dependencies', async t => {
   cpSync(join(folder, 'from-file/framework.js'), join(cwd, 'framework.js'))
   await install(cwd, '--omit=dev', `git+file://${clone}`)
   const isInstalled = (name: string): boolean => existsSync(join(cwd, 'node_modules', name))
-  t.same(Object.keys(manifest.dependencies).filter(name => !isInstalled(name)), [], 'npm audit sees all')
+  t.same(
+    Object.keys(manifest.dependencies).filter(name => !isInstalled(name)),
+    [],
+    'npm audit sees all',
+  )
   t.same(Object.keys(manifest.devDependencies).filter(isInstalled), [])
   t.ok(existsSync(join(cwd, 'node_modules/mesos-ts/dist/package/types.d.ts')))
   await checkInstallation(t, cwd)

@@ -1,7 +1,15 @@
 // Programs that were written for earlier releases still compile and run, unchanged. They are read from the git history.
 
 import { execFile, execFileSync, spawnSync } from 'node:child_process'
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, relative, resolve } from 'node:path'
 import { promisify } from 'node:util'
@@ -74,9 +82,16 @@ for (const [commit, frameworks] of Object.entries(RELEASES)) {
   t.test(`the programs of ${commit} compile and run`, { skip }, async t => {
     const dir = createProject(t, commit)
     // The sources are checked by their real paths, which are outside of the project's `rootDir`.
-    const options = { extends: './tsconfig.json', compilerOptions: { rootDir: '/' }, include: ['examples'] }
+    const options = {
+      extends: './tsconfig.json',
+      compilerOptions: { rootDir: '/' },
+      include: ['examples'],
+    }
     writeFileSync(join(dir, 'check.json'), JSON.stringify(options))
-    const errors = await promisify(execFile)('node_modules/.bin/tsc', ['-p', join(dir, 'check.json')]).then(
+    const errors = await promisify(execFile)('node_modules/.bin/tsc', [
+      '-p',
+      join(dir, 'check.json'),
+    ]).then(
       () => '',
       ({ stdout }: { stdout: string }) => stdout,
     )

@@ -1,5 +1,5 @@
-// Code with a planted mistake may signal any process, dial any address that a test names, or change any file. As root that harms the machine. So
-// root runs the whole search in namespaces: with a loopback network and processes of its own, and without the right to write to `/`.
+// Mutated code may signal any process, connect to any address that a test names, or change any
+// file. So for root, mutation tests run in network, pid and mount namespaces, with `/` read-only.
 
 import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
@@ -33,7 +33,7 @@ export const needsConfinement = () => process.getuid?.() === 0 && !process.env[M
 export async function runConfined() {
   if (spawnSync('unshare', [...NAMESPACES, 'ip', 'link']).status !== 0) {
     throw new Failure(
-      'Root plants mistakes only in namespaces, and unshare(1) with ip(8) could not make them. Install util-linux and iproute2, or run this as another user.',
+      'Mutation tests as root need namespaces, and unshare(1) with ip(8) failed to create them. Install util-linux and iproute2, or run this as another user.',
     )
   }
   const tmp = mkdtempSync(join(tmpdir(), 'mesos-confined-'))
@@ -41,7 +41,7 @@ export async function runConfined() {
   const command = ['sh', '-c', SCRIPT, 'sh', tmp, root, ...process.argv]
   const env = { ...process.env, [MARK]: '1' }
   const child = spawn('unshare', [...NAMESPACES, ...command], { env, stdio: 'inherit' })
-  // The end of unshare ends all processes in the namespaces.
+  // Killing unshare kills all processes in the namespaces.
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'])
     process.on(signal, () => child.kill('SIGKILL'))
   const [status] = await once(child, 'exit')

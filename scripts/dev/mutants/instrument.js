@@ -1,5 +1,5 @@
-// Chooses mistakes and plants them. Stryker's instrumenter puts all mistakes into the code at once, each behind a switch, so that
-// one build serves all.
+// Samples mutants and instruments the code. Stryker's instrumenter inserts all mutants together,
+// each behind a switch, so one build serves all.
 
 import { execFileSync } from 'node:child_process'
 import { cpSync, existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
@@ -8,8 +8,8 @@ import { pathToFileURL } from 'node:url'
 import { capture, Failure, root } from '../run.js'
 
 /**
- * Mistakes in texts and in what is logged say nothing about the tests. And the type check reports a `.` where a `?.` has to be, before any
- * test runs.
+ * Mutated strings print nothing about the tests, and the type check already reports a `.` in place of
+ * a `?.`.
  */
 const EXCLUDED = ['StringLiteral', 'OptionalChaining']
 /** Fields of errors and flags that only people read. */
@@ -19,12 +19,12 @@ const LOGS = new Set(['trace', 'debug', 'info', 'warn', 'error', 'fatal'])
 export const PAGE = 'src/web/'
 
 /**
- * @typedef {object} Mutant as the instrumenter has it
+ * @typedef {object} StrykerMutant as the instrumenter has it
  * @property {string} id
  * @property {string} fileName
  * @property {string} mutatorName
  * @property {string} replacement
- * @property {string} [status] set for what is not to be planted
+ * @property {string} [status] set if the mutant is ignored
  * @property {{ start: Place, end: Place }} location
  *
  * @typedef {{ line: number, column: number }} Place both from 0
@@ -34,10 +34,10 @@ export const PAGE = 'src/web/'
  * @property {string} content
  * @property {boolean | { start: Place, end: Place }[]} mutate
  *
- * @typedef {{ instrument: (files: Source[], options: object) => Promise<{ files: Source[], mutants: Mutant[] }> }} Instrumenter
+ * @typedef {{ instrument: (files: Source[], options: object) => Promise<{ files: Source[], mutants: StrykerMutant[] }> }} Instrumenter
  *
- * @typedef {{ id: string, file: string, what: string }} Planted a mistake in the copies, with a line that describes it
- * @typedef {{ by: string, isEndless: boolean } | { reachedBy: string[] }} Verdict the test file that noticed it, or those that did not
+ * @typedef {{ id: string, file: string, what: string }} Mutant a mutant in the copies, with a line that describes it
+ * @typedef {{ by: string, timedOut: boolean } | { reachedBy: string[] }} Verdict the test file that killed it, or those that did not
  */
 
 /** @returns {Promise<Instrumenter>} */
@@ -51,10 +51,10 @@ export async function newInstrumenter() {
 /** @param {{ node: any }} path of Babel's tree */
 function shouldIgnore({ node }) {
   if (onlyLogs(node)) return 'only logs'
-  return onlyTells(node) ? 'only tells people' : undefined
+  return isOnlyText(node) ? 'only text for people' : undefined
 }
 
-/** Whether nothing but lines in the log can show a mistake here. @param {any} node @returns {boolean} */
+/** Whether nothing but lines in the log can show a mutant here. @param {any} node @returns {boolean} */
 function onlyLogs(node) {
   switch (node?.type) {
     case 'CallExpression': {
@@ -85,7 +85,7 @@ function hasCall(node) {
 }
 
 /** Whether this is a text for people, in an object of its own. @param {any} node */
-function onlyTells(node) {
+function isOnlyText(node) {
   if (node.type === 'ObjectProperty') return node.key.name === 'examples'
   if (node.type !== 'ObjectExpression' || node.properties.length === 0) return false
   return node.properties.every((/** @type {any} */ { key, value }) => {
@@ -96,21 +96,21 @@ function onlyTells(node) {
 const INSTRUMENT = { plugins: null, excludedMutations: EXCLUDED, ignorers: [{ shouldIgnore }] }
 
 /**
- * Chooses mistakes by chance: long files get more.
+ * Samples mutants at random, weighted by file length.
  * @param {Instrumenter} instrumenter
  * @param {string[]} files
  * @param {number} seed
  * @param {number} count
- * @returns {Promise<Mutant[]>}
+ * @returns {Promise<StrykerMutant[]>}
  */
 export async function choose(instrumenter, files, seed, count) {
   const { SeededRandom } = await import(pathToFileURL(join(root, 'build/src/base/random.js')).href)
   const random = new SeededRandom(seed)
   const sources = files.map(name => ({ name, content: readFileSync(join(root, name), 'utf8') }))
   const length = sources.reduce((sum, { content }) => sum + content.length, 0)
-  /** @type {Map<string, Mutant[]>} those that are left to be chosen */
+  /** @type {Map<string, StrykerMutant[]>} those that are left to be chosen */
   const left = new Map()
-  /** @type {Mutant[]} */
+  /** @type {StrykerMutant[]} */
   const chosen = []
   for (let tries = 0; chosen.length < count && tries < 20 * count; tries++) {
     let at = random.integer(length)
@@ -129,12 +129,11 @@ export async function choose(instrumenter, files, seed, count) {
 }
 
 /**
- * Stands before the code of each file with mistakes. In whatever process that code runs, a test or a command that a test
- * started, this reads from the copy's folder which mistake is on, and notes there the mistakes whose places are reached. A
- * place that was noted once costs no more than a count. A browser has no such folder: it is told the mistake here.
- * @param {string} mistake its id, or nothing
+ * The prelude of each instrumented file. In a test, or in a command that a test started, it reads the active mutant from
+ * the copy's tmp/, and records there each mutant that is reached, once. A browser gets the active mutant inline.
+ * @param {string} mutantId empty for none
  */
-export const switchOn = mistake => `
+export const prelude = mutantId => `
 if (!globalThis.__stryker__) {
   const fs = globalThis.process?.getBuiltinModule?.('node:fs')
   const place = new URL(import.meta.url).pathname
@@ -148,19 +147,19 @@ if (!globalThis.__stryker__) {
     },
   })
   globalThis.__stryker__ = {
-    activeMutant: (fs ? attempt(() => fs.readFileSync(top + '/tmp/active', 'utf8')) : '${mistake}') || undefined,
+    activeMutant: (fs ? attempt(() => fs.readFileSync(top + '/tmp/active', 'utf8')) : '${mutantId}') || undefined,
     mutantCoverage: { static: Object.create(notes), perTest: {} },
   }
 }
 `
 
 /**
- * Copies the working tree and builds its modules there, with the mistakes behind their switches.
+ * Copies the working tree and builds its modules there, with the mutants behind their switches.
  * @param {Instrumenter} instrumenter
- * @param {Mutant[]} chosen
+ * @param {StrykerMutant[]} chosen
  * @param {string[]} copies
  */
-export async function plant(instrumenter, chosen, [copy = '', ...others]) {
+export async function instrumentCopies(instrumenter, chosen, [copy = '', ...others]) {
   const names = [...new Set(chosen.map(({ fileName }) => fileName))]
   const { files, mutants } = await instrumenter.instrument(
     names.map(name => ({
@@ -170,9 +169,9 @@ export async function plant(instrumenter, chosen, [copy = '', ...others]) {
     })),
     INSTRUMENT,
   )
-  const wanted = new Set(chosen.map(identityOf))
-  const planted = mutants
-    .filter(mutant => wanted.delete(identityOf(mutant)))
+  const pending = new Set(chosen.map(identityOf))
+  const inserted = mutants
+    .filter(mutant => pending.delete(identityOf(mutant)))
     .map(mutant => ({ id: mutant.id, file: mutant.fileName, what: describe(mutant) }))
 
   const listed = execFileSync('git', ['ls-files', '-z', '-co', '--exclude-standard'], { cwd: root })
@@ -183,16 +182,16 @@ export async function plant(instrumenter, chosen, [copy = '', ...others]) {
   for (const file of working) cpSync(join(root, file), join(copy, file), { recursive: true })
   symlinkSync(join(root, 'node_modules'), join(copy, 'node_modules'))
   mkdirSync(join(copy, 'tmp'))
-  for (const { name, content } of files) writeFileSync(join(copy, name), switchOn('') + content)
+  for (const { name, content } of files) writeFileSync(join(copy, name), prelude('') + content)
   await buildIn(copy, 'prebuild')
   for (const other of others)
     cpSync(copy, other, { recursive: true, force: true, verbatimSymlinks: true })
   const page = files.filter(({ name }) => name.startsWith(PAGE))
-  return { planted, changed: new Set(names), page }
+  return { inserted, changed: new Set(names), page }
 }
 
 /**
- * Builds the commands, with the mistakes, in all copies.
+ * Builds the commands, with the mutants, in all copies.
  * @param {string[]} copies
  */
 export async function buildCommands([copy = '', ...others]) {
@@ -207,15 +206,15 @@ export async function buildCommands([copy = '', ...others]) {
 async function buildIn(copy, what) {
   const code = `import('./scripts/dev/build.js').then(it => it.${what}())`
   const { status, output } = await capture(process.execPath, ['--eval', code], { cwd: copy })
-  if (status !== 0) throw new Failure(`The copy with the mistakes could not be built:\n${output}`)
+  if (status !== 0) throw new Failure(`The copy with the mutants could not be built:\n${output}`)
 }
 
-/** @param {Mutant} mutant */
+/** @param {StrykerMutant} mutant */
 function identityOf({ fileName, location, mutatorName, replacement }) {
   return JSON.stringify([fileName, location, mutatorName, replacement])
 }
 
-/** @param {Mutant} mutant */
+/** @param {StrykerMutant} mutant */
 function describe({ fileName, location: { start, end }, replacement }) {
   const lines = readFileSync(join(root, fileName), 'utf8')
     .split('\n')

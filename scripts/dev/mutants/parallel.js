@@ -1,5 +1,5 @@
 /**
- * Does the work for all items, in each copy for one at a time.
+ * Processes the items concurrently, one at a time in each copy.
  * @template T
  * @param {readonly T[]} items
  * @param {readonly string[]} copies
@@ -14,6 +14,6 @@ export async function inParallel(items, copies, work) {
 }
 
 /** @param {string} line */
-export function say(line) {
+export function print(line) {
   process.stdout.write(`${line}\n`)
 }

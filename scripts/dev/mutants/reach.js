@@ -1,9 +1,9 @@
-// Which test files may notice a mistake in a module, as far as their sources say.
+// Finds the test files that may kill a mutant in a module, by static analysis.
 
 import { usesBrowser, withImports } from '../test-kinds.js'
 import { PAGE } from './instrument.js'
 
-/** Tests that look at sources, and run none. */
+/** Tests that read sources without running them. */
 const OF_SOURCES = /^test\/(architecture\/|bench\/|log\/.*(planted|injected))/
 /**
  * Whether a test file starts the built commands, or shows the page in a browser.
@@ -20,7 +20,7 @@ export function needsBuild(file) {
  * @param {string} file
  * @param {Set<string>} modules
  */
-export function mayNotice(file, modules) {
+export function mayKill(file, modules) {
   if (OF_SOURCES.test(file)) return false
   const texts = withImports(file)
   if ([...texts.keys()].some(path => modules.has(path))) return true

@@ -1,69 +1,73 @@
-// Runs single tests with a mistake, many in one process (worker.js). Most mistakes are noticed within milliseconds this way.
+// Runs single tests against a mutant, many in one process (worker.js). This kills most mutants
+// within milliseconds.
 
 import { fork } from 'node:child_process'
 import { once } from 'node:events'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { Family } from '../process-tree.js'
-import { removeGroups } from '../leftovers.js'
-import { endedWithUs } from '../test-file.js'
+import { ProcessTree } from '../process-tree.js'
+import { removeCgroups } from '../leftovers.js'
+import { runningTests } from '../test-file.js'
 import { inParallel } from './parallel.js'
-import { noted, turnOn } from './test-files.js'
+import { reachedMutants, activate } from './test-files.js'
 
-/** A test gets this many times as long as without a mistake, and a while, before the mistake counts as an endless loop. */
-const PATIENCE = 8
+/** A test times out after this multiple of its normal duration, plus TIMEOUT_MS. */
+const TIMEOUT_FACTOR = 8
 const TIMEOUT_MS = 10_000
-/** To import a test file, and to run one of its tests without a mistake. */
-const LIMIT_MS = 60_000
-/** Single tests that take longer than this together are not worth the wait: the quick ones have seen the same lines. */
-const LONGEST_SEARCH_S = 60
+/** To import a test file, and to run one of its tests without a mutant. */
+const BASELINE_TIMEOUT_MS = 60_000
+/**
+ * Limit for the single tests of one mutant. The slower tests cover the same lines as the quick
+ * ones.
+ */
+const MAX_SEARCH_S = 60
 
 /**
- * @typedef {import('./instrument.js').Planted} Planted
+ * @typedef {import('./instrument.js').Mutant} Mutant
  * @typedef {import('./instrument.js').Verdict} Verdict
  * @typedef {import('./worker.js').Request} Request
  * @typedef {import('./worker.js').Answer} Answer
  *
- * @typedef {object} Single a test that passes without a mistake
+ * @typedef {object} Single a test that passes without a mutant
  * @property {string} file
  * @property {number} index
  * @property {number} ms
- * @property {Set<string>} reached ids of the mistakes whose places it reaches
+ * @property {Set<string>} reached ids of the mutants whose places it reaches
  * @property {Set<string>} early those that its file reaches before any test runs, or in processes that it starts
  */
 
 /** A process in a copy that runs tests. */
 class Runner {
-  #family
+  #tree
   #child
   /** Set when it ran for too long. */
-  isEndless = false
+  timedOut = false
 
-  /** @param {string} copy @param {string} mistake its id, when it is on from the start */
-  constructor(copy, mistake) {
-    turnOn(copy, mistake)
+  /** @param {string} copy @param {string} mutant its id, if it is active from the start */
+  constructor(copy, mutant) {
+    activate(copy, mutant)
     this.#child = fork(fileURLToPath(new URL('./worker.js', import.meta.url)), {
       cwd: copy,
       detached: true, // a process group of its own, as for a test file
       stdio: ['ignore', 'ignore', 'ignore', 'ipc'],
       execArgv: ['--max-semi-space-size=64'],
-      env: { ...process.env, TMPDIR: join(copy, 'tmp'), MUTANTS_ACTIVE: mistake },
+      env: { ...process.env, TMPDIR: join(copy, 'tmp'), MUTANTS_ACTIVE: mutant },
     })
-    this.#family = new Family(/** @type {number} */ (this.#child.pid))
-    endedWithUs.add(this.#family)
+    this.#tree = new ProcessTree(/** @type {number} */ (this.#child.pid))
+    runningTests.add(this.#tree)
   }
 
   /**
    * @param {Request} request
    * @param {number} limitMs
-   * @returns {Promise<Answer | undefined>} nothing when the process ended over it, or had to be ended
+   * @returns {Promise<Answer | undefined>} undefined if the process exited or was killed
    */
   async run(request, limitMs) {
     const ended = new AbortController()
     const { signal } = ended
     const timer = setTimeout(() => {
-      this.isEndless = true
-      this.#family.end()
+      this.timedOut = true
+      this.#tree.kill()
     }, limitMs)
     try {
       this.#child.send(request, () => {})
@@ -77,39 +81,39 @@ class Runner {
   }
 
   end() {
-    this.#family.end()
-    endedWithUs.delete(this.#family)
-    removeGroups(/** @type {number} */ (this.#child.pid))
+    this.#tree.kill()
+    runningTests.delete(this.#tree)
+    removeCgroups(/** @type {number} */ (this.#child.pid))
   }
 }
 
-/** Runs single tests in a copy, in one process as long as it lives. */
-class Bench {
+/** Runs single tests in a copy, and restarts the process when it exits. */
+class Worker {
   #copy
-  #mistake
+  #mutant
   /** @type {Runner | undefined} */
   #runner
 
-  /** @param {string} copy @param {string} [mistake] its id, when it is on from the start */
-  constructor(copy, mistake = '') {
+  /** @param {string} copy @param {string} [mutant] its id, if it is active from the start */
+  constructor(copy, mutant = '') {
     this.#copy = copy
-    this.#mistake = mistake
+    this.#mutant = mutant
   }
 
   /**
    * @param {Request} request
    * @param {number} limitMs
-   * @returns {Promise<Answer | 'endless' | 'died'>}
+   * @returns {Promise<Answer | 'timeout' | 'died'>}
    */
   async run(request, limitMs) {
     const isNew = this.#runner === undefined
-    this.#runner ??= new Runner(this.#copy, this.#mistake)
+    this.#runner ??= new Runner(this.#copy, this.#mutant)
     const answer = await this.#runner.run(request, limitMs)
     if (answer) return answer
-    const { isEndless } = this.#runner
+    const { timedOut } = this.#runner
     this.end()
-    if (isEndless) return 'endless'
-    // What an earlier test left behind may have ended it.
+    if (timedOut) return 'timeout'
+    // A leftover of an earlier test may have crashed the process.
     return isNew ? 'died' : this.run(request, limitMs)
   }
 
@@ -120,7 +124,7 @@ class Bench {
 }
 
 /**
- * Runs the tests of these files without any mistake, one by one.
+ * Runs the tests of these files without any mutant, one by one.
  * @param {string[]} files
  * @param {string[]} copies
  * @returns {Promise<{ singles: Single[], others: string[] }>} the quickest first; others: files that do not run this way
@@ -131,19 +135,19 @@ export async function coverSingles(files, copies) {
   /** @type {string[]} */
   const others = []
   await inParallel(files, copies, async (file, copy) => {
-    const bench = new Bench(copy)
-    const start = await bench.run({ file, mistake: '' }, LIMIT_MS)
+    const worker = new Worker(copy)
+    const start = await worker.run({ file, mutant: '' }, BASELINE_TIMEOUT_MS)
     /** @type {Single[]} */
     const passed = []
     const early = new Set(typeof start === 'object' ? start.reached : [])
     const count = typeof start === 'object' ? start.count : 0
     for (let index = 0; index < count; index++) {
-      const answer = await bench.run({ file, index, mistake: '' }, LIMIT_MS)
+      const answer = await worker.run({ file, index, mutant: '' }, BASELINE_TIMEOUT_MS)
       if (typeof answer === 'object' && answer.passed)
         passed.push({ file, index, ms: answer.ms, reached: new Set(answer.reached), early })
     }
-    bench.end()
-    for (const id of noted(copy)) early.add(id)
+    worker.end()
+    for (const id of reachedMutants(copy)) early.add(id)
     singles.push(...passed)
     if (passed.length < count || count === 0) others.push(file)
   })
@@ -151,25 +155,25 @@ export async function coverSingles(files, copies) {
 }
 
 /**
- * Runs the tests that reach a mistake until one fails.
- * @param {Planted} mistake
+ * Runs the tests that reach a mutant until one fails.
+ * @param {Mutant} mutant
  * @param {string} copy
  * @param {Single[]} singles
- * @param {Map<string, Bench>} benches by copy
+ * @param {Map<string, Worker>} workers by copy
  * @param {number} searchS
  * @returns {Promise<Verdict>}
  */
-export async function judgeBySingles({ id }, copy, singles, benches, searchS) {
-  const searchMs = 1000 * Math.min(searchS, LONGEST_SEARCH_S)
+export async function testWithSingles({ id }, copy, singles, workers, searchS) {
+  const searchMs = 1000 * Math.min(searchS, MAX_SEARCH_S)
   const direct = singles.filter(({ reached }) => reached.has(id))
-  const shared = benches.get(copy) ?? new Bench(copy)
-  benches.set(copy, shared)
+  const shared = workers.get(copy) ?? new Worker(copy)
+  workers.set(copy, shared)
   const verdict = await search(id, direct, shared, searchMs)
   if (verdict) return verdict
   const early = singles.filter(it => it.early.has(id))
   if (early.length > 0) {
-    shared.end() // the file that tells a process its mistake is one for each copy
-    const own = new Bench(copy, id)
+    shared.end() // each copy has only one file that names the active mutant
+    const own = new Worker(copy, id)
     const verdict = await search(id, early, own, searchMs)
     own.end()
     if (verdict) return verdict
@@ -178,26 +182,26 @@ export async function judgeBySingles({ id }, copy, singles, benches, searchS) {
 }
 
 /**
- * @param {string} mistake
+ * @param {string} mutant
  * @param {Single[]} tests
- * @param {Bench} bench
+ * @param {Worker} worker
  * @param {number} searchMs
  * @returns {Promise<Verdict | undefined>}
  */
-async function search(mistake, tests, bench, searchMs) {
+async function search(mutant, tests, worker, searchMs) {
   let spentMs = 0
   for (const { file, index, ms } of tests) {
     if (spentMs > searchMs) return undefined
     spentMs += ms
-    const limitMs = ms * PATIENCE + TIMEOUT_MS
-    const answer = await bench.run({ file, index, mistake }, limitMs)
+    const limitMs = ms * TIMEOUT_FACTOR + TIMEOUT_MS
+    const answer = await worker.run({ file, index, mutant }, limitMs)
     if (typeof answer !== 'object' || !answer.passed)
-      return { by: file, isEndless: answer === 'endless' }
+      return { by: file, timedOut: answer === 'timeout' }
   }
   return undefined
 }
 
-/** @param {Iterable<Bench>} benches */
-export function endAll(benches) {
-  for (const bench of benches) bench.end()
+/** @param {Iterable<Worker>} workers */
+export function endAll(workers) {
+  for (const worker of workers) worker.end()
 }

@@ -1,5 +1,5 @@
-// Stands in for tap where single tests run in one process (worker.js): it collects a file's tests instead of running them. An
-// assertion that fails ends its test.
+// Replaces tap in worker.js: collects a file's tests instead of running them. A failed assertion
+// aborts its test.
 
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -82,12 +82,12 @@ class Test {
   comment() {}
   setTimeout() {}
 
-  /** @param {() => unknown} work @param {unknown} [wanted] */
-  throws(work, wanted) {
+  /** @param {() => unknown} work @param {unknown} [expected] */
+  throws(work, expected) {
     try {
       work()
     } catch (error) {
-      return matchError(error, wanted)
+      return matchError(error, expected)
     }
     return fail('throws')
   }
@@ -95,12 +95,12 @@ class Test {
   /** @param {() => unknown} work */
   doesNotThrow = work => void work()
 
-  /** @param {Promise<unknown> | (() => unknown)} work @param {unknown} [wanted] */
-  async rejects(work, wanted) {
+  /** @param {Promise<unknown> | (() => unknown)} work @param {unknown} [expected] */
+  async rejects(work, expected) {
     try {
       await (typeof work === 'function' ? work() : work)
     } catch (error) {
-      return matchError(error, wanted)
+      return matchError(error, expected)
     }
     return fail('rejects')
   }
@@ -156,10 +156,11 @@ const LINK = Symbol('link')
 /** @param {unknown} content @returns {content is { [LINK]: string }} */
 const isLink = content => typeof content === 'object' && content !== null && LINK in content
 
-/** @param {any} error @param {unknown} wanted the text of an assertion, or what the error is to match */
-function matchError(error, wanted) {
-  if (wanted === undefined || typeof wanted === 'string') return error
-  if (!match(wanted instanceof RegExp ? error?.message : error, wanted).match) fail('other error')
+/** @param {any} error @param {unknown} expected the text of an assertion, or what the error is to match */
+function matchError(error, expected) {
+  if (expected === undefined || typeof expected === 'string') return error
+  if (!match(expected instanceof RegExp ? error?.message : error, expected).match)
+    fail('other error')
   return error
 }
 

@@ -1,4 +1,4 @@
-// Runs single tests of built files, on request of single-tests.js. The process is reused for many mistakes, because importing a test file
+// Runs single tests of built files, on request of single-tests.js. The process is reused for many mutants, because importing a test file
 // takes longer than most of its tests. An error that no test awaits ends the process, as it would end the test file.
 
 import { register } from 'node:module'
@@ -6,7 +6,7 @@ import { pathToFileURL } from 'node:url'
 import { collected, passes } from './tap.js'
 
 /**
- * @typedef {{ file: string, index?: number, mistake: string }} Request without index: only import the file
+ * @typedef {{ file: string, index?: number, mutant: string }} Request without index: only import the file
  * @typedef {{ passed: boolean, ms: number, count: number, reached: string[] }} Answer count: of the file's tests
  */
 
@@ -40,10 +40,10 @@ async function load(file) {
 }
 
 /** @param {Request} request */
-async function answer({ file, index, mistake }) {
+async function answer({ file, index, mutant }) {
   const tests = await load(file)
   const test = tests[index ?? -1]
-  switches.activeMutant = mistake || undefined
+  switches.activeMutant = mutant || undefined
   switches.currentTestId = test && TEST
   places.perTest = {}
   const started = performance.now()

@@ -1,11 +1,11 @@
-// Runs several test files in one process: `node main.js FILE…`, with the paths of built files. Each file is a test of tap's whose
-// parts are the tests of that file.
+// Runs several compiled test files in one process: `node main.js FILE…`. Each file becomes a tap
+// test, with the file's tests as subtests.
 
 import { register } from 'node:module'
 import { pathToFileURL } from 'node:url'
-import { standFor } from './tap.js'
+import { setFileTest } from './tap.js'
 
-/** From now on, whoever imports the package `name` gets a file of this folder. @param {string} name @param {string} file */
+/** Redirects later imports of the package `name` to a file in this folder. @param {string} name @param {string} file */
 function replace(name, file) {
   const url = JSON.stringify(new URL(file, import.meta.url).href)
   const hook = `export const resolve = (name, context, next) =>
@@ -19,14 +19,14 @@ replace('async-hook-domain', './domain.js')
 const { default: top } = await import('tap')
 replace('tap', './tap.js')
 
-/** The test that fails by an error which nobody catches or awaits. @type {Pick<import('tap').Test, 'threw'>} */
+/** The test that an uncaught error fails. @type {Pick<import('tap').Test, 'threw'>} */
 let running = top
 process.on('uncaughtException', error => running.threw(error))
 
 for (const file of files) {
   await top.test(file, async t => {
     running = t
-    standFor(t)
+    setFileTest(t)
     await import(pathToFileURL(file).href)
   })
   running = top

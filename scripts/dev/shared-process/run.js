@@ -12,7 +12,7 @@ import { canShareProcess } from '../test-kinds.js'
 
 const MAX_FILES = 20
 /** For all files of a process. */
-const LIMIT_S = 600
+const TIMEOUT_S = 600
 const MAIN = fileURLToPath(new URL('./main.js', import.meta.url))
 
 /**
@@ -46,12 +46,12 @@ export function groupsOf(files) {
  * @param {Options} options
  * @returns {Promise<FileResult[]>}
  */
-export async function runTogether(files, options) {
+export async function runInSharedProcess(files, options) {
   /** @type {Map<string, FileResult>} */
   const results = new Map()
   const built = files.map(file => join('build', file.replace(/\.tsx?$/, '.js')))
   let startedAt = performance.now()
-  const end = await runNode([MAIN, ...built], LIMIT_S, options, parser => {
+  const end = await runNode([MAIN, ...built], TIMEOUT_S, options, parser => {
     parser.on('child', inner => {
       const result = newResult(files[built.indexOf(inner.name)] ?? inner.name)
       results.set(result.file, result)
@@ -66,7 +66,7 @@ export async function runTogether(files, options) {
   for (const result of all) {
     if (result.passed + result.failed + result.skipped.length === 0) fail(result, 'ran no test')
   }
-  // The process may have ended, or hung, in the file that began last.
+  // The process may have exited or hung in the file that started last.
   const last = [...results.values()].at(-1) ?? all[0]
   const problem = problemOf(
     end,

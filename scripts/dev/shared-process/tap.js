@@ -1,4 +1,5 @@
-// Stands in for tap in files that run together: what a file asks of the top is done by the test that stands for the file.
+// Replaces tap in a shared process: calls on the root test go to the test that represents the
+// current file.
 
 /** @typedef {import('tap').Test} Test */
 
@@ -6,7 +7,7 @@
 let fileTest
 
 /** @param {Test} t the test of the file that is imported next */
-export function standFor(t) {
+export function setFileTest(t) {
   fileTest = t
 }
 
