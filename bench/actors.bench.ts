@@ -55,7 +55,7 @@ export const experiments = [
     figures: {
       [LOCAL]: {
         unit: 'messages/s',
-        yardstick: { what: 'Erlang/OTP, the same map from one process to another of a node' },
+        baseline: { what: 'Erlang/OTP, the same map from one process to another of a node' },
         goal: { atLeast: 5 },
       },
     },
@@ -66,7 +66,7 @@ export const experiments = [
     figures: {
       [RING]: {
         unit: 'hops/s',
-        yardstick: {
+        baseline: {
           what: `Erlang/OTP, ${RING_TOKENS} tokens in a ring of ${RING_SIZE} processes`,
         },
         goal: { atLeast: 1 },
@@ -79,14 +79,14 @@ export const experiments = [
     figures: {
       [SPAWN]: {
         unit: 'actors/s',
-        yardstick: {
+        baseline: {
           what: 'Erlang/OTP, a million processes spawned, then ended by a message each',
         },
         goal: { atLeast: 1 },
       },
       [BYTES]: {
         unit: 'bytes',
-        yardstick: { what: 'Erlang/OTP, growth of erlang:memory(total) for each of the million' },
+        baseline: { what: 'Erlang/OTP, growth of erlang:memory(total) for each of the million' },
         goal: { atMost: 0.5 },
       },
     },
@@ -97,7 +97,7 @@ export const experiments = [
     figures: {
       [REMOTE]: {
         unit: 'messages/s',
-        yardstick: { what: 'Erlang distribution between two nodes over loopback, the same map' },
+        baseline: { what: 'Erlang distribution between two nodes over loopback, the same map' },
         goal: { atLeast: 3 },
       },
     },
@@ -108,7 +108,7 @@ export const experiments = [
     figures: {
       [REMOTE_BARE]: {
         unit: 'messages/s',
-        yardstick: { what: 'bare ws and msgpackr, batches of 1,000 by hand, nothing checked' },
+        baseline: { what: 'bare ws and msgpackr, batches of 1,000 by hand, nothing checked' },
         goal: { atLeast: 0.8 },
       },
     },
@@ -118,7 +118,7 @@ export const experiments = [
     figures: {
       [LATENCY]: {
         unit: 'µs',
-        yardstick: { what: 'bare ws that sends 56 bytes back' },
+        baseline: { what: 'bare ws that sends 56 bytes back' },
         goal: { atMost: 1.25 },
       },
     },
@@ -128,7 +128,7 @@ export const experiments = [
     figures: {
       [CALLS]: {
         unit: 'requests/s',
-        yardstick: { what: `gen_server:call of ${CALLERS} processes between two Erlang nodes` },
+        baseline: { what: `gen_server:call of ${CALLERS} processes between two Erlang nodes` },
         goal: { atLeast: 1.5 },
       },
     },
@@ -139,12 +139,12 @@ export const experiments = [
     figures: {
       [REMOTE_EFFECT]: {
         unit: 'messages/s',
-        yardstick: { what: '@effect/cluster, an entity of another process, the same map' },
+        baseline: { what: '@effect/cluster, an entity of another process, the same map' },
         goal: { atLeast: 3 },
       },
       [CALLS_EFFECT]: {
         unit: 'requests/s',
-        yardstick: { what: `@effect/cluster, ${CALLERS} concurrent requests to that entity` },
+        baseline: { what: `@effect/cluster, ${CALLERS} concurrent requests to that entity` },
         goal: { atLeast: 3 },
       },
     },
@@ -155,7 +155,7 @@ export const experiments = [
     figures: {
       [BROADCAST]: {
         unit: 'ms',
-        yardstick: {
+        baseline: {
           what: `bare ws, the same ready bytes sent to ${CROWD} sockets; CPU time of the sender`,
         },
         goal: { atMost: 2 },
@@ -167,12 +167,12 @@ export const experiments = [
     figures: {
       [BESIDE_STUCK]: {
         unit: 'messages/s',
-        yardstick: { what: 'the same sender without a peer that does not read, and 1 GiB for it' },
+        baseline: { what: 'the same sender without a peer that does not read, and 1 GiB for it' },
         goal: { atLeast: 0.9 },
       },
       [STUCK_MEMORY]: {
         unit: 'MiB',
-        yardstick: { what: 'the limit for one peer, maxQueuedBytes (constant)' },
+        baseline: { what: 'the limit for one peer, maxQueuedBytes (constant)' },
         goal: { atMost: 1 },
       },
     },
@@ -187,7 +187,7 @@ async function openLocal(scope: Scope): Promise<Contest<typeof LOCAL>> {
     ours: async () => ({
       [LOCAL]: rate(LOCAL_NOTES, await actors.call('send', { count: LOCAL_NOTES })),
     }),
-    yardstick: async () => ({
+    baseline: async () => ({
       [LOCAL]: rate(LOCAL_NOTES, ms(await erlang.run('local', LOCAL_NOTES))),
     }),
   })
@@ -202,7 +202,7 @@ async function openRing(scope: Scope): Promise<Contest<typeof RING>> {
   const command = { tokens: RING_TOKENS, hops: RING_HOPS }
   return warm({
     ours: async () => ({ [RING]: rate(hops, await actors.call('pass', command)) }),
-    yardstick: async () => ({
+    baseline: async () => ({
       [RING]: rate(hops, ms(await erlang.run('ring_pass', RING_TOKENS, RING_HOPS))),
     }),
   })
@@ -217,7 +217,7 @@ async function openSpawn(scope: Scope): Promise<Contest<typeof SPAWN | typeof BY
       const { tookMs, bytesEach } = await actors.call('spawnAndEnd', { count: SPAWNED })
       return { [SPAWN]: rate(SPAWNED, tookMs), [BYTES]: bytesEach }
     },
-    async yardstick() {
+    async baseline() {
       const [micros = 0, bytesEach = 0] = await erlang.run('spawn', SPAWNED)
       return { [SPAWN]: rate(SPAWNED, micros / 1_000), [BYTES]: bytesEach }
     },
@@ -232,7 +232,7 @@ async function openRemote(scope: Scope): Promise<Contest<typeof REMOTE>> {
     ours: async () => ({
       [REMOTE]: rate(REMOTE_NOTES, await sender.call('send', { to, count: REMOTE_NOTES })),
     }),
-    yardstick: async () => ({
+    baseline: async () => ({
       [REMOTE]: rate(REMOTE_NOTES, ms(await erlang.sender.run(...command))),
     }),
   })
@@ -245,7 +245,7 @@ async function openRemoteBare(scope: Scope): Promise<Contest<typeof REMOTE_BARE>
     ours: async () => ({
       [REMOTE_BARE]: rate(REMOTE_NOTES, await sender.call('send', { to, count: REMOTE_NOTES })),
     }),
-    yardstick: async () => ({
+    baseline: async () => ({
       [REMOTE_BARE]: rate(REMOTE_NOTES, await bare.call('send', { count: REMOTE_NOTES })),
     }),
   })
@@ -258,7 +258,7 @@ async function openLatency(scope: Scope): Promise<Contest<typeof LATENCY>> {
   const each = (tookMs: number): number => (tookMs / ECHOES) * 1_000
   return warm({
     ours: async () => ({ [LATENCY]: each(await sender.call('ask', question)) }),
-    yardstick: async () => ({
+    baseline: async () => ({
       [LATENCY]: each(await bare.call('echo', { count: ECHOES, sizeBytes: ECHO_BYTES })),
     }),
   })
@@ -271,7 +271,7 @@ async function openCalls(scope: Scope): Promise<Contest<typeof CALLS>> {
   const command = ['calls', erlang.peer, CALLERS, CALLS_MADE] as const
   return warm({
     ours: async () => ({ [CALLS]: rate(CALLS_MADE, await sender.call('ask', question)) }),
-    yardstick: async () => ({
+    baseline: async () => ({
       [CALLS]: rate(CALLS_MADE, ms(await erlang.sender.run(...command))),
     }),
   })
@@ -289,7 +289,7 @@ async function openBesideEffect(
       [REMOTE_EFFECT]: rate(REMOTE_NOTES, await sender.call('send', { to, count: REMOTE_NOTES })),
       [CALLS_EFFECT]: rate(CALLS_MADE, await sender.call('ask', question)),
     }),
-    yardstick: async () => ({
+    baseline: async () => ({
       [REMOTE_EFFECT]: rate(EFFECT_MESSAGES, await effect.call('send', work)),
       [CALLS_EFFECT]: rate(EFFECT_MESSAGES, await effect.call('ask', work)),
     }),
@@ -311,7 +311,7 @@ async function openBroadcast(scope: Scope): Promise<Contest<typeof BROADCAST>> {
   const times = { times: BROADCASTS }
   return warm({
     ours: async () => ({ [BROADCAST]: (await speaker.call('speak', times)) / BROADCASTS }),
-    yardstick: async () => ({ [BROADCAST]: (await server.call('send', times)) / BROADCASTS }),
+    baseline: async () => ({ [BROADCAST]: (await server.call('send', times)) / BROADCASTS }),
   })
 }
 
@@ -345,7 +345,7 @@ async function openStuck(
         await inner.close()
       }
     },
-    async yardstick() {
+    async baseline() {
       const { tookMs } = await sender.call('send', order)
       return { [BESIDE_STUCK]: speed(tookMs), [STUCK_MEMORY]: maxQueuedBytes / MIB }
     },
@@ -357,7 +357,7 @@ const MIB = 1024 * 1024
 /** Runs each side once before the measured runs. */
 async function warm<Name extends string>(contest: Contest<Name>): Promise<Contest<Name>> {
   await contest.ours()
-  await contest.yardstick()
+  await contest.baseline()
   return contest
 }
 

@@ -39,7 +39,7 @@ export const experiments = [
     figures: {
       [THROUGH]: {
         unit: 'tasks/s',
-        yardstick: { what: 'crun run, the same limits and namespaces, one after the other' },
+        baseline: { what: 'crun run, the same limits and namespaces, one after the other' },
         goal: { atLeast: 1 },
       },
     },
@@ -49,7 +49,7 @@ export const experiments = [
   }),
   experiment({
     figures: {
-      [PLAIN]: { unit: 'tasks/s', yardstick: limit('150 tasks/s'), goal: { atLeast: 1 } },
+      [PLAIN]: { unit: 'tasks/s', baseline: limit('150 tasks/s'), goal: { atLeast: 1 } },
     },
     runs: 3,
     skip: missing,
@@ -57,9 +57,9 @@ export const experiments = [
   }),
   experiment({
     figures: {
-      [MEMORY]: { unit: 'MB', yardstick: limit('150 MB'), goal: { atMost: 1 } },
-      [STATISTICS]: { unit: '% of a core', yardstick: limit('5 %'), goal: { atMost: 1 } },
-      [RESTART]: { unit: 's', yardstick: limit('2 s'), goal: { atMost: 1 } },
+      [MEMORY]: { unit: 'MB', baseline: limit('150 MB'), goal: { atMost: 1 } },
+      [STATISTICS]: { unit: '% of a core', baseline: limit('5 %'), goal: { atMost: 1 } },
+      [RESTART]: { unit: 's', baseline: limit('2 s'), goal: { atMost: 1 } },
     },
     runs: 1,
     skip: missing,
@@ -201,7 +201,7 @@ async function openThrough(scope: Scope): Promise<Contest<typeof THROUGH>> {
   const crun = openCrun(scope)
   return {
     ours: async () => ({ [THROUGH]: await paceOf(crowd) }),
-    yardstick: async () => ({ [THROUGH]: TASKS / (await crun.run(TASKS, 1)) }),
+    baseline: async () => ({ [THROUGH]: TASKS / (await crun.run(TASKS, 1)) }),
   }
 }
 
@@ -210,7 +210,7 @@ async function openPlain(scope: Scope): Promise<Contest<typeof PLAIN>> {
   const { crowd } = await openCluster(scope, { isHeld: false })
   return {
     ours: async () => ({ [PLAIN]: await paceOf(crowd) }),
-    yardstick: () => ({ [PLAIN]: 150 }),
+    baseline: () => ({ [PLAIN]: 150 }),
   }
 }
 
@@ -248,7 +248,7 @@ async function openCrowd(
       await crowd.leave(url)
       return { [MEMORY]: memory, [STATISTICS]: cpuPercent, [RESTART]: seconds }
     },
-    yardstick: () => ({ [MEMORY]: 150, [STATISTICS]: 5, [RESTART]: 2 }),
+    baseline: () => ({ [MEMORY]: 150, [STATISTICS]: 5, [RESTART]: 2 }),
   }
 }
 

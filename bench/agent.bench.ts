@@ -37,7 +37,7 @@ const crun = { what: 'crun run, the same limits and namespaces, from a shell' }
 export const experiments = [
   experiment({
     figures: {
-      [LAUNCH]: { unit: 'ms', yardstick: crun, goal: { atMost: 1.5 } },
+      [LAUNCH]: { unit: 'ms', baseline: crun, goal: { atMost: 1.5 } },
     },
     skip: missing,
     open: scope =>
@@ -47,7 +47,7 @@ export const experiments = [
     figures: {
       [DOCKER]: {
         unit: 'ms',
-        yardstick: { what: 'docker run, the same limits, without a network' },
+        baseline: { what: 'docker run, the same limits, without a network' },
         goal: { atMost: 0.25 },
       },
     },
@@ -58,7 +58,7 @@ export const experiments = [
   }),
   experiment({
     figures: {
-      [LAUNCHES]: { unit: 'tasks/s', yardstick: crun, goal: { atLeast: 1 } },
+      [LAUNCHES]: { unit: 'tasks/s', baseline: crun, goal: { atLeast: 1 } },
     },
     skip: missing,
     open: scope => openRuns(scope, LAUNCHES, MANY, AT_A_TIME, (seconds, count) => count / seconds),
@@ -67,7 +67,7 @@ export const experiments = [
     figures: {
       [BESIDE]: {
         unit: 'kB',
-        yardstick: { what: 'a megabyte: what a task may cost beside itself' },
+        baseline: { what: 'a megabyte: what a task may cost beside itself' },
         goal: { atMost: 1 },
       },
     },
@@ -140,7 +140,7 @@ async function openRuns<Name extends string>(
   value: (seconds: number, count: number) => number,
 ): Promise<Contest<Name>> {
   const { containers, folder } = await open(scope)
-  const yardstick = openCrun(scope)
+  const baseline = openCrun(scope)
   const asValues = (seconds: number) => ({ [name]: value(seconds, count) }) as Record<Name, number>
   return {
     ours: async () => {
@@ -152,7 +152,7 @@ async function openRuns<Name extends string>(
       await Promise.all(Array.from({ length: width }, work))
       return asValues((performance.now() - from) / 1000)
     },
-    yardstick: async () => asValues(await yardstick.run(count, width)),
+    baseline: async () => asValues(await baseline.run(count, width)),
   }
 }
 
@@ -171,7 +171,7 @@ async function openBesideDocker(scope: Scope): Promise<Contest<typeof DOCKER>> {
   }
   return {
     ours: () => timed(async () => (await launch(containers, folder, '/bin/true')).exited),
-    yardstick: () =>
+    baseline: () =>
       timed(() => {
         const { status, stderr } = docker.docker('run', ...OF_DOCKER, IMAGE, '/bin/busybox', 'true')
         if (status !== 0) throw new Error(stderr)
@@ -195,7 +195,7 @@ async function openMemory(scope: Scope): Promise<Contest<typeof BESIDE>> {
       await Promise.all(tasks.map(({ exited }) => exited))
       return { [BESIDE]: kb }
     },
-    yardstick: () => ({ [BESIDE]: 1024 }),
+    baseline: () => ({ [BESIDE]: 1024 }),
   }
 }
 

@@ -1,6 +1,6 @@
 // Compares the allocator with that of Mesos, on clusters of the sizes of Mesos' own allocator benchmarks.
 //
-// The yardsticks were measured once, with Mesos 1.12 on two cores: building it takes an hour, so its times are written here.
+// The baselines were measured once, with Mesos 1.12 on two cores: building it takes an hour, so its times are constants here.
 
 import { SeededRandom } from '../src/base/random.ts'
 import { Allocator } from '../src/master/allocator/allocator.ts'
@@ -27,19 +27,19 @@ export const experiments = [
     figures: {
       [ALL]: {
         unit: 'ms',
-        yardstick: {
+        baseline: {
           what: 'one allocation of Mesos, a constant; 10,000 agents and 1,000 frameworks',
         },
         goal: { atMost: 1 / 5 },
       },
       [ONE]: {
         unit: 'ms',
-        yardstick: { what: 'the time until the next allocation of Mesos, a constant' },
+        baseline: { what: 'the time until the next allocation of Mesos, a constant' },
         goal: { atMost: 1 / 1_000 },
       },
       [WHY]: {
         unit: 'ms',
-        yardstick: { what: 'the limit, a constant' },
+        baseline: { what: 'the limit, a constant' },
         goal: { atMost: 1 },
       },
     },
@@ -49,7 +49,7 @@ export const experiments = [
     figures: {
       [GUARANTEES]: {
         unit: 'ms',
-        yardstick: { what: 'Mesos, a constant; 3,000 agents, frameworks and roles with quota' },
+        baseline: { what: 'Mesos, a constant; 3,000 agents, frameworks and roles with quota' },
         goal: { atMost: 1 / 20 },
       },
     },
@@ -60,7 +60,7 @@ export const experiments = [
     figures: {
       [FRAMEWORKS]: {
         unit: 'ms',
-        yardstick: { what: 'Mesos, a constant; 3,000 frameworks added to 3,000 agents' },
+        baseline: { what: 'Mesos, a constant; 3,000 frameworks added to 3,000 agents' },
         goal: { atMost: 1 / 20 },
       },
     },
@@ -73,7 +73,7 @@ const AGENT = parseResources('cpus:24;mem:64000;disk:1000000;ports:[31000-32000]
 const TASK = parseResources('cpus:1;mem:1000')
 const HOST = { hostname: 'host' }
 
-function terms(role: string): FrameworkOptions {
+function frameworkOptions(role: string): FrameworkOptions {
   return {
     roles: new Set([role]),
     suppressed: new Set(),
@@ -112,12 +112,13 @@ function time(run: () => void): number {
   return performance.now() - startMs
 }
 
-/** All agents are offered at once; then one task ends. */
+/** All agents are offered in one allocation; then one task ends. */
 function openLarge(): Contest<typeof ALL | typeof ONE | typeof WHY> {
   return {
     async ours() {
       const allocator = cluster(AGENTS)
-      for (let i = 0; i < 1_000; i++) allocator.addFramework(`framework-${i}`, terms('*'), true)
+      for (let i = 0; i < 1_000; i++)
+        allocator.addFramework(`framework-${i}`, frameworkOptions('*'), true)
       let grants: Grant[] = []
       const all = time(() => {
         grants = allocator.allocate()
@@ -140,7 +141,7 @@ function openLarge(): Contest<typeof ALL | typeof ONE | typeof WHY> {
       expect(reasons >= AGENTS, 'there is a reason for each agent')
       return { [ALL]: all, [ONE]: one / ends.length, [WHY]: why }
     },
-    yardstick: () => ({ [ALL]: MESOS.allOffers, [ONE]: MESOS.interval, [WHY]: MAX_WHY_MS }),
+    baseline: () => ({ [ALL]: MESOS.allOffers, [ONE]: MESOS.interval, [WHY]: MAX_WHY_MS }),
   }
 }
 
@@ -159,7 +160,7 @@ function openGuarantees(): Contest<typeof GUARANTEES> {
       const ms = time(() => {
         for (let i = 0; i < FEW_AGENTS; i++) {
           allocator.setQuota(`role-${i}`, quota)
-          allocator.addFramework(`framework-${i}`, terms(`role-${i}`), true)
+          allocator.addFramework(`framework-${i}`, frameworkOptions(`role-${i}`), true)
         }
         grants = allocator.allocate()
       })
@@ -167,7 +168,7 @@ function openGuarantees(): Contest<typeof GUARANTEES> {
       idleMs = time(() => allocator.allocate())
       return { [GUARANTEES]: ms }
     },
-    yardstick: () => ({ [GUARANTEES]: MESOS.guarantees }),
+    baseline: () => ({ [GUARANTEES]: MESOS.guarantees }),
     explain: async () =>
       `${GUARANTEES}: the next allocation, without a change, took ${idleMs.toFixed(3)} ms; that of Mesos takes 15,300 ms`,
   }
@@ -180,16 +181,16 @@ function openFrameworks(): Contest<typeof FRAMEWORKS> {
       const allocator = cluster(FEW_AGENTS)
       const ms = time(() => {
         for (let i = 0; i < 3_000; i++) {
-          allocator.addFramework(`framework-${i}`, terms('*'), true)
+          allocator.addFramework(`framework-${i}`, frameworkOptions('*'), true)
           allocator.allocate()
         }
       })
       return { [FRAMEWORKS]: ms }
     },
-    yardstick: () => ({ [FRAMEWORKS]: MESOS.frameworks }),
+    baseline: () => ({ [FRAMEWORKS]: MESOS.frameworks }),
   }
 }
 
 function expect(holds: boolean, what: string): void {
-  if (!holds) throw new Error(`The benchmark is wrong: not so that ${what}`)
+  if (!holds) throw new Error(`The benchmark is wrong: expected that ${what}`)
 }

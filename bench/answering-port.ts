@@ -1,24 +1,27 @@
-// The smallest service there is: a port that answers every HTTP request with ok.
+// A minimal service: a port that responds to every HTTP request with ok.
 
 import { createServer, type Socket } from 'node:net'
 import { setImmediate as nextRound } from 'node:timers/promises'
 
-const ANSWER = 'HTTP/1.1 200 OK\r\nContent-Length: 2\r\nConnection: close\r\n\r\nok'
+const RESPONSE = 'HTTP/1.1 200 OK\r\nContent-Length: 2\r\nConnection: close\r\n\r\nok'
 
 /**
- * All ports of this process share one thread. So requests may wait that a process of its own would have answered before its end: these rounds
- * of the event loop take them in.
+ * All ports share one thread, so requests may be queued that a separate process would have served
+ * before exiting. These extra turns of the event loop serve them.
  */
 const LAST_ROUNDS = 3
 
-/** Answers at this port. Resolves to a function that ends this as the end of a process does: whoever is connected gets no answer. */
-export function answerAt(host: string, port: number): Promise<() => Promise<void>> {
+/**
+ * Listens on the port. Resolves to a function that closes it like a process exit: open connections
+ * get no response.
+ */
+export function listenAt(host: string, port: number): Promise<() => Promise<void>> {
   const sockets = new Set<Socket>()
   const server = createServer(socket => {
     sockets.add(socket)
     socket.once('close', () => sockets.delete(socket))
     socket.on('error', () => socket.destroy())
-    socket.once('data', () => socket.end(ANSWER))
+    socket.once('data', () => socket.end(RESPONSE))
   })
   return new Promise((resolve, reject) => {
     server.once('error', reject)

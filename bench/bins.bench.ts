@@ -15,12 +15,12 @@ export const experiments = [
     figures: {
       [ABSOLUTE]: {
         unit: 'ms',
-        yardstick: { what: 'the limit, a constant' },
+        baseline: { what: 'the limit, a constant' },
         goal: { atMost: 1 },
       },
       [BARE]: {
         unit: 'ms',
-        yardstick: { what: 'a bare Node process' },
+        baseline: { what: 'a bare Node process' },
       },
     },
     open: () => {
@@ -32,7 +32,7 @@ export const experiments = [
           slowest = Math.max(...last.values())
           return Promise.resolve({ [ABSOLUTE]: slowest, [BARE]: slowest })
         },
-        yardstick: () => ({ [ABSOLUTE]: LIMIT_MS, [BARE]: startMs(['--eval', '0']) }),
+        baseline: () => ({ [ABSOLUTE]: LIMIT_MS, [BARE]: startMs(['--eval', '0']) }),
         explain: () => Promise.resolve(explain(last)),
       }
     },

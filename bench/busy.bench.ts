@@ -1,4 +1,4 @@
-// How long others wait for a master that frameworks keep busy: a health check over HTTP, and another framework's question.
+// Latency of a master under load: an HTTP health check, and another framework's RECONCILE.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { openCluster } from './cluster.ts'
@@ -13,7 +13,7 @@ const RECONCILE = 'busy.reconcile_p99'
 const SIZE = { agents: 1_000, frameworks: 4 }
 const WARM_UP_MS = 4_000
 const MEASURED_MS = 5_000
-/** The questions begin when the master has enough to do, and end before it has less. */
+/** The probes start after the load has ramped up, and stop before it ends. */
 const LEAD_MS = 1_000
 const HEALTH_LIMIT_MS = 20
 const RECONCILE_LIMIT_MS = 50
@@ -23,8 +23,8 @@ const limit = { what: 'the limit, a constant' }
 export const experiments = [
   experiment({
     figures: {
-      [HEALTH]: { unit: 'ms', yardstick: limit, goal: { atMost: 1 } },
-      [RECONCILE]: { unit: 'ms', yardstick: limit, goal: { atMost: 1 } },
+      [HEALTH]: { unit: 'ms', baseline: limit, goal: { atMost: 1 } },
+      [RECONCILE]: { unit: 'ms', baseline: limit, goal: { atMost: 1 } },
     },
     open,
   }),
@@ -51,7 +51,7 @@ async function open(scope: Scope): Promise<Contest<typeof HEALTH | typeof RECONC
         [RECONCILE]: percentile(waits.reconcileMs, 0.99),
       }
     },
-    yardstick: () => ({ [HEALTH]: HEALTH_LIMIT_MS, [RECONCILE]: RECONCILE_LIMIT_MS }),
+    baseline: () => ({ [HEALTH]: HEALTH_LIMIT_MS, [RECONCILE]: RECONCILE_LIMIT_MS }),
     explain: () => Promise.resolve(explain(runs)),
   }
 }

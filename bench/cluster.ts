@@ -9,7 +9,7 @@ import type { HttpSchedulersProgram } from './programs/http-schedulers.ts'
 import type { SchedulersProgram } from './programs/schedulers.ts'
 import type { Scope } from './scope.ts'
 
-/** Exactly twenty tasks of 0.1 cpus and 32 MB fit, so that no useless rest is offered. */
+/** Exactly twenty tasks of 0.1 cpus and 32 MB fit, so that no unusable remainder is offered. */
 const AGENT_CPUS = 2
 const AGENT_MEM_MB = 640
 
@@ -60,7 +60,7 @@ export async function openCluster(scope: Scope, size: ClusterSize) {
   }
 
   async function count() {
-    const [there, here, ...cpuMs] = await Promise.all([
+    const [atAgents, atSchedulers, ...cpuMs] = await Promise.all([
       agents.call('count'),
       schedulers.call('count'),
       master.call('cpuMs'),
@@ -69,16 +69,16 @@ export async function openCluster(scope: Scope, size: ClusterSize) {
     ])
     const [masterMs, agentsMs, schedulersMs] = cpuMs
     return {
-      ...there,
-      ...here,
-      messages: there.messages + here.messages,
+      ...atAgents,
+      ...atSchedulers,
+      messages: atAgents.messages + atSchedulers.messages,
       cpuMs: { master: masterMs, agents: agentsMs, schedulers: schedulersMs },
     }
   }
 
   /**
-   * Launches tasks for so long, and counts from the first to the last message. A part of a run says little: thousands of tasks begin
-   * together, so for seconds none of them ends, and then all do.
+   * Launches tasks for `forMs`, and counts from the first message to the last. A shorter window
+   * would mislead, because tasks start and finish in waves of thousands.
    */
   async function measure(
     forMs: number,

@@ -27,7 +27,7 @@ export const experiments = [
     figures: {
       [SECONDS]: {
         unit: 's',
-        yardstick: { what: 'C++ Mesos on a 2-core machine, a constant' },
+        baseline: { what: 'C++ Mesos on a 2-core machine, a constant' },
         goal: { atMost: 0.5 },
       },
     },
@@ -70,7 +70,7 @@ function open(scope: Scope): Contest<typeof SECONDS> {
       runs.push(times)
       return { [SECONDS]: times.get('task finished')! / 1_000 }
     },
-    yardstick: () => ({ [SECONDS]: MESOS_SECONDS }),
+    baseline: () => ({ [SECONDS]: MESOS_SECONDS }),
     explain: () => Promise.resolve(explain(runs)),
   }
 }
@@ -115,7 +115,7 @@ async function coldStart(outer: Scope): Promise<Times> {
       }, LIMIT_MS)
       scope.defer(() => clearTimeout(limit))
       for (const child of children) {
-        child.once('exit', code => reject(new Error(`${child.spawnargs[1]} ended with ${code}`)))
+        child.once('exit', code => reject(new Error(`${child.spawnargs[1]} exited with ${code}`)))
       }
       runtime.spawn(new FirstTask(`127.0.0.1:${port}`, reached, resolve, reject))
     })
@@ -208,7 +208,7 @@ function explain(runs: readonly Times[]): string {
     return `  ${text.padStart(5)} ms  ${step}`
   })
   return [
-    `${SECONDS}: when what was reached, median of ${runs.length} starts`,
+    `${SECONDS}: time of each step, median of ${runs.length} starts`,
     ...rows,
     `  A bare Node process takes ${Math.round(bareNodeMs())} ms to start and end on this machine.`,
   ].join('\n')

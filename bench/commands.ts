@@ -1,4 +1,4 @@
-// Starts commands of dist/ that serve, and finds out where.
+// Starts server commands from dist/, and finds their addresses.
 
 import type { ChildProcess } from 'node:child_process'
 import { existsSync, readFileSync } from 'node:fs'
@@ -17,7 +17,7 @@ interface Line {
 
 export interface Serving {
   readonly child: ChildProcess
-  /** Address at which the command answers HTTP. */
+  /** Address at which the command serves HTTP. */
   readonly address: string
 }
 
@@ -34,7 +34,7 @@ export function startCommand(
   const all = [...node, file, '--ip=127.0.0.1', '--port=0', '--log_format=json', ...args]
   const child = scope.start(process.execPath, all, { stdio: ['ignore', 'ignore', 'pipe'] })
   return new Promise((resolve, reject) => {
-    child.once('exit', code => reject(new Error(`${name} ended with ${code}`)))
+    child.once('exit', code => reject(new Error(`${name} exited with ${code}`)))
     let address = ''
     createInterface({ input: child.stderr! }).on('line', text => {
       // A line that is no log record says why the command cannot start.
@@ -54,8 +54,8 @@ export function peakMemory({ pid }: ChildProcess): number {
   return Number(/^VmHWM:\s+(\d+) kB$/m.exec(status)?.[1]) / MIB
 }
 
-/** The processor time that a process has used, in ms. */
-export function processorTime({ pid }: ChildProcess): number {
+/** The CPU time that a process has used, in ms. */
+export function cpuTimeMs({ pid }: ChildProcess): number {
   const stat = readFileSync(`/proc/${pid}/stat`, 'utf8')
   // The name, in parentheses, may have blanks. User and system time are the fields 14 and 15, in hundredths of a second.
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ')

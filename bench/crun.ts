@@ -1,4 +1,4 @@
-// crun as a yardstick: it runs containers with the same limits and namespaces as the agent's. A shell starts them, one after the
+// crun as a baseline: it runs containers with the same limits and namespaces as the agent's. A shell starts them, one after the
 // other or several at a time, because a shell costs less than any other program.
 
 import { execFileSync } from 'node:child_process'
@@ -36,7 +36,7 @@ const BUNDLE = {
   linux: { namespaces: [{ type: 'pid' }, { type: 'mount' }], resources: LIMITS },
 }
 
-/** A script that reads how many containers to run, and how many at a time. It answers `done` or `failed`. */
+/** A script that reads how many containers to run, and how many at a time. It prints `done` or `failed`. */
 const RUNNER = `
 # crun refuses machines with a hierarchy of v2 beside those of v1, if that has a controller.
 umount /sys/fs/cgroup/unified 2>/dev/null
@@ -68,7 +68,7 @@ function makeRoot(root: string): void {
 }
 
 export interface Crun {
-  /** Runs containers to their ends, `width` at a time. Returns the seconds that this took. */
+  /** Runs containers to completion, `width` at a time. Returns the seconds that this took. */
   run(count: number, width: number): Promise<number>
 }
 

@@ -8,18 +8,18 @@ import type { Scope } from './scope.ts'
 
 export interface Path {
   readonly path: string
-  /** Whether it is a page of a list, which should be there at once. */
+  /** Whether it is a page of a list, which must be fast. */
   readonly isPage?: boolean
 }
 
-interface Spent {
+interface Cost {
   readonly ms: number
   readonly cpuMs: number
-  /** Whether a start ended with another exit status than 0, as when a busy machine makes the master late. */
+  /** Whether a run had a non-zero exit status, for example after a timeout on a busy machine. */
   readonly hasFailed: boolean
 }
 
-interface Answer {
+interface Response {
   readonly ms: number
   readonly bytes: number
   readonly status: number
@@ -27,10 +27,10 @@ interface Answer {
 }
 
 const STARTS = 3
-/** The shell tells how long a process took, the processor time that it needed, and its exit status. */
+/** Prints the elapsed time, the CPU time and the exit status. */
 const TIMED = 'TIMEFORMAT="%R %U %S"; time "$@" >/dev/null 2>&1; echo "$?" >&2'
 
-export class Desk {
+export class OperatorClients {
   readonly #master: string
   readonly #agent = new Agent({ keepAlive: true })
 
@@ -40,13 +40,13 @@ export class Desk {
   }
 
   /** A command of `mesos`, the best of a few. */
-  run = (words: readonly string[]): Promise<Spent> => this.#best(['dist/mesos.js', ...words])
+  run = (words: readonly string[]): Promise<Cost> => this.#best(['dist/mesos.js', ...words])
 
-  bare = (): Promise<Spent> => this.#best(['--eval', '0'])
+  bare = (): Promise<Cost> => this.#best(['--eval', '0'])
 
-  async #best(args: readonly string[]): Promise<Spent> {
+  async #best(args: readonly string[]): Promise<Cost> {
     const env = { ...process.env, MESOS_MASTER: this.#master, MESOS_CLI_CONFIG: '/dev/null' }
-    const all: Spent[] = []
+    const all: Cost[] = []
     for (let i = 0; i < STARTS; i++) {
       const words = ['-c', TIMED, 'bash', process.execPath, ...args]
       const { stderr } = await promisify(execFile)('bash', words, { env })
@@ -58,10 +58,10 @@ export class Desk {
   }
 
   /** Reads a path to its end. Rejects if the master refuses it. */
-  ask(path: string, headers: Readonly<Record<string, string>> = {}): Promise<Answer> {
+  ask(path: string, headers: Readonly<Record<string, string>> = {}): Promise<Response> {
     const fromMs = performance.now()
     return new Promise((resolve, reject) => {
-      const asked = get(`http://${this.#master}${path}`, { agent: this.#agent, headers }, it => {
+      const request = get(`http://${this.#master}${path}`, { agent: this.#agent, headers }, it => {
         let bytes = 0
         it.on('data', (piece: Buffer) => {
           bytes += piece.length
@@ -70,14 +70,14 @@ export class Desk {
           const { statusCode: status = 0 } = it
           const ms = performance.now() - fromMs
           if (status === 200 || status === 304) resolve({ ms, bytes, status, headers: it.headers })
-          else reject(new Error(`${path} is answered ${status}`))
+          else reject(new Error(`${path} returned status ${status}`))
         })
       })
-      asked.once('error', reject)
+      request.once('error', reject)
     })
   }
 
-  /** `count` browsers ask for these paths each second, and say which answer they have. */
+  /** `count` browsers poll these paths every second, with ETags. */
   async browse(count: number, seconds: number, paths: readonly string[]): Promise<void> {
     const browser = async (number: number): Promise<void> => {
       const known = new Map<string, string>()

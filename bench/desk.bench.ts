@@ -1,7 +1,7 @@
-// The operator's desk: what commands and browsers ask of a master whose cluster is full of running tasks.
+// Operator load: commands and dashboard requests against a master with many running tasks.
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import { Desk, type Path } from './desk-askers.ts'
+import { OperatorClients, type Path } from './desk-askers.ts'
 import { type Contest, experiment, type Figure } from './harness.ts'
 import type { MasterProgram } from './programs/master.ts'
 import type { ResidentsProgram } from './programs/residents.ts'
@@ -9,9 +9,9 @@ import type { Scope } from './scope.ts'
 import { median } from './statistics.ts'
 
 const TASKS_EACH = 10
-/** Changes of the cluster in a second, so that no answer is that of before. */
+/** Status updates per second, so that no response comes from a cache. */
 const CHANGES = 20
-const ASKED = 7
+const REPEATS = 7
 const BROWSERS = 20
 const BROWSING_S = 4
 const CORE_MS = 1_000
@@ -19,7 +19,9 @@ const CORE_MS = 1_000
 const id = 'web-123'
 const task = `framework=desk-F3&task=${id}`
 
-/** Paths that the dashboard asks for. Each list comes with the searches and orders that cost most. */
+/**
+ * The dashboard's requests. Each list is requested with its most expensive search and sort order.
+ */
 const PATHS: readonly Path[] = [
   { path: '/list/overview' },
   { path: '/list/tasks?limit=50', isPage: true },
@@ -54,66 +56,66 @@ const COMMANDS: readonly (readonly string[])[] = [
 
 const bare = { what: '`node --eval 0`' }
 
-function desk(name: string, agents: number, runs: number) {
+function operatorLoad(name: string, agents: number, runs: number) {
   const figures = {
-    [`${name}.command`]: { unit: 'ms', yardstick: bare, goal: { atMost: 5 } },
-    [`${name}.command_cpu`]: { unit: 'ms', yardstick: bare, goal: { atMost: 3 } },
+    [`${name}.command`]: { unit: 'ms', baseline: bare, goal: { atMost: 5 } },
+    [`${name}.command_cpu`]: { unit: 'ms', baseline: bare, goal: { atMost: 3 } },
     [`${name}.page`]: {
       unit: 'ms',
-      yardstick: { what: '`GET /health` of the same master' },
+      baseline: { what: '`GET /health` of the same master' },
       goal: { atMost: 10 },
     },
     [`${name}.turn`]: {
       unit: 'ms',
-      yardstick: { what: '10 ms, a constant' },
+      baseline: { what: '10 ms, a constant' },
       goal: { atMost: 1 },
     },
     [`${name}.browsers`]: {
       unit: 'ms/s',
-      yardstick: { what: 'one processor core, a constant' },
+      baseline: { what: 'one CPU core, a constant' },
       goal: { atMost: 0.1 },
     },
   } satisfies Readonly<Record<string, Figure>>
   return experiment({ figures, runs, open: scope => open(scope, name, agents) })
 }
 
-export const experiments = [desk('desk', 1_000, 3), desk('desk_many', 10_000, 2)]
+export const experiments = [operatorLoad('desk', 1_000, 3), operatorLoad('desk_many', 10_000, 2)]
 
 async function open(scope: Scope, name: string, agents: number): Promise<Contest<string>> {
   const master = scope.program<MasterProgram>('master')
   const residents = scope.program<ResidentsProgram>('residents')
   const address = await master.call('start', { workDir: scope.temporaryFolder() })
   await residents.call('start', { master: address, count: agents, tasks: TASKS_EACH })
-  while ((await residents.call('settled')) < agents) await sleep(50)
-  await residents.call('stir', { perSecond: CHANGES })
-  const atDesk = new Desk(scope, address)
+  while ((await residents.call('registered')) < agents) await sleep(50)
+  await residents.call('sendUpdates', { perSecond: CHANGES })
+  const clients = new OperatorClients(scope, address)
   const cpuMs = () => master.call('cpuMs')
   const rows: string[] = []
   const turns: number[] = []
 
-  async function askAll(): Promise<number> {
+  async function requestAll(): Promise<number> {
     const pages: number[] = []
     for (const { path, isPage } of PATHS) {
-      await atDesk.ask(path)
+      await clients.ask(path)
       await master.call('watchTurns')
       const beforeMs = await cpuMs()
-      const answers = []
-      for (let i = 0; i < ASKED; i++) {
-        // By then the master has forgotten that it was asked a moment ago, and something has changed.
+      const responses = []
+      for (let i = 0; i < REPEATS; i++) {
+        // Waits until the state has changed, so that the response is not cached.
         await sleep(CORE_MS / CHANGES)
-        answers.push(await atDesk.ask(path))
+        responses.push(await clients.ask(path))
       }
-      const cost = ((await cpuMs()) - beforeMs) / ASKED
+      const cost = ((await cpuMs()) - beforeMs) / REPEATS
       const turn = await master.call('longestTurn')
-      const ms = median(answers.map(it => it.ms))
+      const ms = median(responses.map(it => it.ms))
       turns.push(turn)
       if (isPage) pages.push(ms)
-      rows.push(row([ms, cost, turn, answers[0]!.bytes / 1_000], path))
+      rows.push(row([ms, cost, turn, responses[0]!.bytes / 1_000], path))
     }
     return Math.max(...pages)
   }
 
-  /** Processor time of the master for one second of twenty browsers, beyond that of a second without them. */
+  /** CPU time of the master for one second of twenty browsers, beyond that of a second without them. */
   async function browse(): Promise<number> {
     const spent = async (work: () => Promise<unknown>): Promise<number> => {
       const beforeMs = await cpuMs()
@@ -122,7 +124,7 @@ async function open(scope: Scope, name: string, agents: number): Promise<Contest
     }
     const alone = await spent(() => sleep(BROWSING_S * 1_000))
     const pages = ['/list/overview', '/list/tasks?limit=50', '/list/agents?limit=50']
-    const watched = await spent(() => atDesk.browse(BROWSERS, BROWSING_S, pages))
+    const watched = await spent(() => clients.browse(BROWSERS, BROWSING_S, pages))
     // Less than a tenth of a millisecond cannot be told from nothing.
     return Math.max(0.1, watched - alone)
   }
@@ -131,11 +133,11 @@ async function open(scope: Scope, name: string, agents: number): Promise<Contest
     async ours() {
       rows.length = 0
       turns.length = 0
-      const page = await askAll()
+      const page = await requestAll()
       const browsers = await browse()
       const commands = []
       for (const words of COMMANDS) {
-        const spent = await atDesk.run(words)
+        const spent = await clients.run(words)
         commands.push(spent)
         const failed = spent.hasFailed ? ' FAILED' : ''
         rows.push(row([spent.ms, spent.cpuMs], `mesos ${words.join(' ')}${failed}`))
@@ -148,10 +150,10 @@ async function open(scope: Scope, name: string, agents: number): Promise<Contest
         [`${name}.browsers`]: browsers,
       }
     },
-    async yardstick() {
-      const { ms, cpuMs: bareMs } = await atDesk.bare()
+    async baseline() {
+      const { ms, cpuMs: bareMs } = await clients.bare()
       const health = []
-      for (let i = 0; i < ASKED; i++) health.push((await atDesk.ask('/health')).ms)
+      for (let i = 0; i < REPEATS; i++) health.push((await clients.ask('/health')).ms)
       return {
         [`${name}.command`]: ms,
         [`${name}.command_cpu`]: bareMs,

@@ -1,4 +1,4 @@
-// `@effect/cluster` as a yardstick: two processes of `bench/programs/effect-cluster.mjs`, connected by a socket.
+// `@effect/cluster` as a baseline: two processes of `bench/programs/effect-cluster.mjs`, connected by a socket.
 //
 // The package is no dependency of this project. It is installed below `build/` when it is measured for the first time.
 
@@ -20,7 +20,7 @@ const PACKAGES = [
   'effect@3.22.6',
 ]
 const SOURCE = 'bench/programs/effect-cluster.mjs'
-const FOLDER = resolve('build/yardsticks/effect-cluster-0.60.2')
+const FOLDER = resolve('build/baselines/effect-cluster-0.60.2')
 const INSTALL_LIMIT_MS = 180_000
 
 /** Why `@effect/cluster` cannot be measured on this machine; undefined if it can. Installs it if it is not there. */

@@ -1,4 +1,4 @@
-// Erlang nodes as yardsticks. Each is a child process that reads commands as lines, and answers each with a line.
+// Erlang nodes as baselines. Each is a child process that reads commands as lines, and answers each with a line.
 //
 // Both nodes know the port of the one that listens, so they need no name server (epmd). They listen on loopback only.
 
@@ -9,7 +9,7 @@ import { createInterface } from 'node:readline'
 import { messageOf } from '../src/base/errors.ts'
 import type { Scope } from './scope.ts'
 
-const ANSWER_LIMIT_MS = 60_000
+const RESPONSE_TIMEOUT_MS = 60_000
 const SOURCE = 'bench/programs/actors.erl'
 const COOKIE = 'mesos-bench'
 
@@ -41,8 +41,8 @@ export class Erlang {
       if (waiting) waiting.resolve(line)
       else process.stderr.write(`erl: ${line}\n`)
     })
-    child.once('error', error => this.#gone(error.message))
-    child.once('exit', (code, signal) => this.#gone(`erl ended with ${signal ?? code}`))
+    child.once('error', error => this.#fail(error.message))
+    child.once('exit', (code, signal) => this.#fail(`erl exited with ${signal ?? code}`))
   }
 
   /** Resolves when the node is ready for commands. */
@@ -77,7 +77,7 @@ export class Erlang {
 
   #line(): Promise<string> {
     return new Promise((resolve, reject) => {
-      const limit = setTimeout(() => this.#gone('no answer from erl'), ANSWER_LIMIT_MS)
+      const limit = setTimeout(() => this.#fail('no response from erl'), RESPONSE_TIMEOUT_MS)
       this.#waiting.push({
         resolve: line => {
           clearTimeout(limit)
@@ -91,7 +91,7 @@ export class Erlang {
     })
   }
 
-  #gone(reason: string): void {
+  #fail(reason: string): void {
     for (const { reject } of this.#waiting.splice(0)) reject(new Error(reason))
   }
 }

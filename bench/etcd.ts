@@ -1,4 +1,4 @@
-// etcd as a yardstick: three members on loopback, and puts through its own gRPC service.
+// etcd as a baseline: three members on loopback, and puts through its own gRPC service.
 //
 // The load comes from h2load (Debian's nghttp2-client), a C program that sends the same encoded PutRequest again and again over
 // HTTP/2. So it takes less of the machine than a client that encodes and decodes each message, such as etcd's own. etcd's JSON
@@ -65,7 +65,7 @@ export class Etcd {
     return new Etcd(endpoint, body)
   }
 
-  /** Puts one key for some time, with many requests under way at once. Returns how many were answered a second. */
+  /** Puts one key for some time, with many concurrent requests. Returns the puts per second. */
   async puts(outstanding: number, forMs: number): Promise<number> {
     const before = await this.#revision()
     const { stdout } = await run('h2load', [

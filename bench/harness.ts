@@ -1,4 +1,4 @@
-// Runs benchmarks. Each measures figures and their yardsticks, in turns, in the same run.
+// Runs benchmarks. Each measures figures and their baselines, alternately, in the same run.
 //
 // A suite is a file `bench/<name>.bench.ts` that exports experiments; `bench/main.ts` lists the suites. An experiment
 // measures one figure or several at once (a median and a 99th percentile, say), each of which becomes a row.
@@ -12,8 +12,8 @@ export type Goal = { readonly atLeast: number } | { readonly atMost: number }
 
 export interface Figure {
   readonly unit: string
-  /** The yardstick of the figure, in a few words, and its unit if that differs from the figure's. */
-  readonly yardstick: { readonly what: string; readonly unit?: string }
+  /** The baseline of the figure, in a few words, and its unit if that differs from the figure's. */
+  readonly baseline: { readonly what: string; readonly unit?: string }
   /** Absent if there is no goal. */
   readonly goal?: Goal
 }
@@ -24,7 +24,7 @@ export type Values<Name extends string> = Readonly<Record<Name, number>>
 /** An experiment that is set up and warm. Each call measures once, takes a few seconds at most, and leaves no work behind. */
 export interface Contest<Name extends string> {
   ours(): Promise<Values<Name>>
-  yardstick(): Promise<Values<Name>> | Values<Name>
+  baseline(): Promise<Values<Name>> | Values<Name>
   /** Called after all runs. Returns lines of text that say where the time goes. Since nothing is measured, this may be slow. */
   explain?(): Promise<string>
 }
@@ -33,7 +33,7 @@ export interface Experiment<Name extends string = string> {
   /** By the row's name, `<suite>.<figure>`. */
   readonly figures: Readonly<Record<Name, Figure>>
   readonly runs?: number
-  /** Why the experiment cannot run on this machine, for example because its yardstick is not installed; undefined if it can. */
+  /** Why the experiment cannot run on this machine, for example because its baseline is not installed; undefined if it can. */
   readonly skip?: () => string | undefined
   /** Sets the experiment up and warms it up. All that it starts through the scope ends with the scope. */
   readonly open: (scope: Scope) => Promise<Contest<Name>> | Contest<Name>
@@ -48,7 +48,7 @@ export function experiment<const Name extends string>(it: Experiment<Name>): Exp
 export interface Row {
   readonly name: string
   readonly ours: number
-  readonly yardstick: number
+  readonly baseline: number
   readonly ratio: number
   readonly goal: string
   readonly runs: number
@@ -82,7 +82,7 @@ export function reaches(ratio: number, goal: Goal | undefined): boolean {
 }
 
 /**
- * Runs an experiment and its yardstick in turns, so that changes of the machine's speed meet both. Throws if a value is not a
+ * Runs an experiment and its baseline alternately, so that changes in the machine's speed affect both. Throws if a value is not a
  * positive number, because such a run has measured nothing.
  */
 export async function runExperiment(
@@ -97,11 +97,11 @@ export async function runExperiment(
   for (let run = 1; run <= runs; run++) {
     progress(`${names.join(', ')}: run ${run} of ${runs}`)
     const ours = await contest.ours()
-    const yardstick = await contest.yardstick()
+    const baseline = await contest.baseline()
     for (const name of names) {
       pairs.get(name)!.push({
         ours: checked(ours[name], `${name}, ours, run ${run}`),
-        yardstick: checked(yardstick[name], `${name}, yardstick, run ${run}`),
+        baseline: checked(baseline[name], `${name}, baseline, run ${run}`),
       })
     }
   }
@@ -110,15 +110,15 @@ export async function runExperiment(
   const measured = names.map(name => {
     const figure = figures[name]!
     const goal = goalText(figure.goal)
-    const { ours, yardstick, ratio, min, max } = compare(pairs.get(name)!)
-    return { row: { name, ours, yardstick, ratio, goal, runs, min, max }, figure }
+    const { ours, baseline, ratio, min, max } = compare(pairs.get(name)!)
+    return { row: { name, ours, baseline, ratio, goal, runs, min, max }, figure }
   })
   return { measured, explanation }
 }
 
 function checked(value: number | undefined, what: string): number {
   if (value !== undefined && Number.isFinite(value) && value > 0) return value
-  throw new Error(`${what}: measured ${value}, which is no positive number`)
+  throw new Error(`${what}: measured ${value}, which is not a positive number`)
 }
 
 export type Selection =
@@ -144,7 +144,7 @@ export function chosen(name: string, words: readonly string[]): boolean {
 
 function unknown(word: string, names: readonly string[]): string {
   const suites = names.map(name => name.split('.')[0] ?? name)
-  const meant = nearest(word, new Set([...suites, ...names]))
-  const hint = meant === undefined ? '' : ` Did you mean '${meant}'?`
+  const suggestion = nearest(word, new Set([...suites, ...names]))
+  const hint = suggestion === undefined ? '' : ` Did you mean '${suggestion}'?`
   return `No benchmark's name begins with '${word}'.${hint} There are: ${names.join(', ')}.`
 }

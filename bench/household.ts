@@ -1,17 +1,18 @@
-// The registration of an agent that has served for a while, as it arrives at a new master. Pure: the same number gives the same agent.
+// Generates the reregistration of an agent with running tasks, volumes and operations.
+// Deterministic for each agent number.
 
 import type { ReregisterAgent } from '../src/messages/agent-registration.ts'
 import type { Resource } from '../src/messages/resource.ts'
 
-export type Household = Pick<
+export type AgentSnapshot = Pick<
   ReregisterAgent,
   'agent' | 'tasks' | 'frameworks' | 'checkpointed_resources' | 'operations'
 >
 
 const FRAMEWORKS = 20
-/** Frameworks that have no scheduler at present are not forgotten meanwhile. */
+/** Keeps the frameworks, which have no scheduler, from being removed. */
 const FAILOVER_S = 1e6
-/** Every so many agents, one has a volume, and one an operation that has not ended. */
+/** Every fifth agent has a volume, and every tenth a pending operation. */
 const VOLUME_EVERY = 5
 const OPERATION_EVERY = 10
 const STARTED_S = 1_700_000_000
@@ -28,7 +29,7 @@ const scalar = (name: string, value: number, more: Partial<Resource> = {}): Reso
 })
 
 /** The agent with this number, which counts from 0. */
-export function householdOf(number: number, tasks: number): Household {
+export function agentSnapshot(number: number, tasks: number): AgentSnapshot {
   const agent_id = { value: `desk-S${number}` }
   const role = roleOf(number)
   const disk = scalar('disk', 100, {

@@ -1,5 +1,5 @@
-// Sends calls to a master as cheaply as a process can, so that the master is what is measured: over kept connections, on each of
-// them one call at a time.
+// A minimal HTTP client, so that the master is the bottleneck. It sends one call at a time on each
+// keep-alive connection.
 
 import { connect, type Socket } from 'node:net'
 
@@ -9,9 +9,9 @@ const HEAD_END = '\r\n\r\n'
 export class HttpCalls {
   readonly #port: number
   readonly #head: string
-  readonly #most: number
+  readonly #maxConnections: number
   readonly #free = new Set<Socket>()
-  readonly #unanswered = new Map<Socket, Uint8Array>()
+  readonly #inFlight = new Map<Socket, Uint8Array>()
   readonly #waiting: Uint8Array[] = []
   #open = 0
 
@@ -19,14 +19,14 @@ export class HttpCalls {
   constructor(port: number, headers: string, connections: number) {
     this.#port = port
     this.#head = `POST /api/v1/scheduler HTTP/1.1\r\nHost: master\r\n${headers}Content-Length: `
-    this.#most = connections
+    this.#maxConnections = connections
   }
 
   send(body: Uint8Array): void {
     const [socket] = this.#free
     if (socket) return this.#write(socket, body)
     this.#waiting.push(body)
-    if (this.#open < this.#most) this.#connect()
+    if (this.#open < this.#maxConnections) this.#connect()
   }
 
   #connect(): void {
@@ -38,18 +38,18 @@ export class HttpCalls {
     socket.once('close', () => {
       this.#open--
       this.#free.delete(socket)
-      const body = this.#unanswered.get(socket)
-      this.#unanswered.delete(socket)
+      const body = this.#inFlight.get(socket)
+      this.#inFlight.delete(socket)
       if (body) this.send(body)
     })
     socket.on('error', () => {})
-    let answer = ''
+    let response = ''
     socket.on('data', bytes => {
-      answer += bytes.toString('latin1')
-      if (!answer.startsWith(ACCEPTED)) throw new Error(`the master refuses a call: ${answer}`)
-      if (!answer.endsWith(HEAD_END)) return
-      answer = ''
-      this.#unanswered.delete(socket)
+      response += bytes.toString('latin1')
+      if (!response.startsWith(ACCEPTED)) throw new Error(`the master rejected a call: ${response}`)
+      if (!response.endsWith(HEAD_END)) return
+      response = ''
+      this.#inFlight.delete(socket)
       this.#next(socket)
     })
   }
@@ -62,7 +62,7 @@ export class HttpCalls {
 
   #write(socket: Socket, body: Uint8Array): void {
     this.#free.delete(socket)
-    this.#unanswered.set(socket, body)
+    this.#inFlight.set(socket, body)
     socket.cork()
     socket.write(`${this.#head}${body.length}${HEAD_END}`, 'latin1')
     socket.write(body)

@@ -1,5 +1,5 @@
-// Frameworks, operators and dashboards over HTTP: tasks per second through the full path, and how long a master of 10,000 agents lets them
-// wait.
+// The HTTP APIs: tasks per second through the full path, and latencies of a master with 10,000
+// agents.
 
 import { readFileSync } from 'node:fs'
 import type { Form } from '../src/messages/v1/exchange.ts'
@@ -16,17 +16,17 @@ const MEASURED_MS = 3_000
 const PACE = { perSecond: 200, forMs: 10_000 }
 const POLLERS = 20
 
-/** A yardstick that was measured once: C++ Mesos 1.12 on two cores. */
+/** A baseline that was measured once: C++ Mesos 1.12 on two cores. */
 const mesos = (value: string) => ({ what: `C++ Mesos 1.12: ${value}`, unit: '' })
 
-const throughput = (name: string, form: Form, agents: number, yardstick: number) => {
+const throughput = (name: string, form: Form, agents: number, baseline: number) => {
   const cost = `${name}_cpu`
   return experiment({
     figures: {
-      [name]: { unit: 'tasks/s', yardstick: mesos(`${yardstick} tasks/s`), goal: { atLeast: 5 } },
+      [name]: { unit: 'tasks/s', baseline: mesos(`${baseline} tasks/s`), goal: { atLeast: 5 } },
       [cost]: {
         unit: 'µs',
-        yardstick: mesos('1270 µs of the master, in JSON'),
+        baseline: mesos('1270 µs of the master, in JSON'),
         goal: { atMost: 0.2 },
       },
     },
@@ -39,7 +39,7 @@ const throughput = (name: string, form: Form, agents: number, yardstick: number)
           const { tasksPerSecond, cpuMicroseconds } = await cluster.measure(MEASURED_MS)
           return { [name]: tasksPerSecond, [cost]: cpuMicroseconds.master }
         },
-        yardstick: () => ({ [name]: yardstick, [cost]: 1_270 }),
+        baseline: () => ({ [name]: baseline, [cost]: 1_270 }),
         async explain() {
           const it = await cluster.measure(MEASURED_MS, { profiled: true })
           return `${name}: where the master's time goes, at ${Math.round(it.tasksPerSecond)} tasks/s\n${it.profile}`
@@ -66,16 +66,16 @@ export const experiments = [
   throughput('http.tasks_json_many', 'json', MANY, 648),
   experiment({
     figures: {
-      [REGISTRATION]: { unit: 's', yardstick: mesos('3.1 s'), goal: { atMost: 1 } },
-      [REREGISTRATION]: { unit: 's', yardstick: mesos('3.1 s'), goal: { atMost: 1 } },
-      [STATE]: { unit: 's', yardstick: mesos('0.27 s'), goal: { atMost: 0.5 } },
-      [GET_STATE]: { unit: 's', yardstick: mesos('0.27 s for /state'), goal: { atMost: 1 } },
-      [UNCHANGED]: { unit: 'ms', yardstick: { what: '5 ms', unit: '' }, goal: { atMost: 1 } },
-      [DELAY_50]: { unit: 's', yardstick: { what: '0.05 s', unit: '' }, goal: { atMost: 1 } },
-      [DELAY_99]: { unit: 's', yardstick: { what: '0.25 s', unit: '' }, goal: { atMost: 1 } },
-      [HEALTH_50]: { unit: 'ms', yardstick: mesos('900 ms') },
-      [HEALTH_99]: { unit: 'ms', yardstick: { what: '20 ms', unit: '' }, goal: { atMost: 1 } },
-      [MEMORY]: { unit: 'MB', yardstick: mesos('511 MB'), goal: { atMost: 1 } },
+      [REGISTRATION]: { unit: 's', baseline: mesos('3.1 s'), goal: { atMost: 1 } },
+      [REREGISTRATION]: { unit: 's', baseline: mesos('3.1 s'), goal: { atMost: 1 } },
+      [STATE]: { unit: 's', baseline: mesos('0.27 s'), goal: { atMost: 0.5 } },
+      [GET_STATE]: { unit: 's', baseline: mesos('0.27 s for /state'), goal: { atMost: 1 } },
+      [UNCHANGED]: { unit: 'ms', baseline: { what: '5 ms', unit: '' }, goal: { atMost: 1 } },
+      [DELAY_50]: { unit: 's', baseline: { what: '0.05 s', unit: '' }, goal: { atMost: 1 } },
+      [DELAY_99]: { unit: 's', baseline: { what: '0.25 s', unit: '' }, goal: { atMost: 1 } },
+      [HEALTH_50]: { unit: 'ms', baseline: mesos('900 ms') },
+      [HEALTH_99]: { unit: 'ms', baseline: { what: '20 ms', unit: '' }, goal: { atMost: 1 } },
+      [MEMORY]: { unit: 'MB', baseline: mesos('511 MB'), goal: { atMost: 1 } },
     },
     runs: 1,
     open: openMany,
@@ -85,7 +85,7 @@ export const experiments = [
 async function openMany(scope: Scope): Promise<Contest<string>> {
   const cluster = await openCluster(scope, { agents: MANY, frameworks: FRAMEWORKS, form: 'json' })
   const pollers = scope.program<PollersProgram>('pollers')
-  // Whoever reads large answers is late for small ones, so the health is asked for by another process.
+  // Reading large responses would delay the health checks, so they run in another process.
   const watcher = scope.program<PollersProgram>('pollers')
   const url = `http://${cluster.address}`
   return {
@@ -111,7 +111,7 @@ async function openMany(scope: Scope): Promise<Contest<string>> {
         [MEMORY]: memory,
       }
     },
-    yardstick: () => ({
+    baseline: () => ({
       [REGISTRATION]: 3.1,
       [REREGISTRATION]: 3.1,
       [STATE]: 0.27,
@@ -126,7 +126,7 @@ async function openMany(scope: Scope): Promise<Contest<string>> {
   }
 }
 
-/** The most memory that the master had. */
+/** The master's peak resident memory. */
 function memoryMb({ master }: Cluster): number {
   const status = readFileSync(`/proc/${master.pid}/status`, 'utf8')
   return Number(/^VmHWM:\s+(\d+)/m.exec(status)![1]) / 1_024

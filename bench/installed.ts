@@ -1,4 +1,4 @@
-// Checks whether the programs that serve as yardsticks are installed.
+// Checks whether the programs that serve as baselines are installed.
 
 import { accessSync, constants } from 'node:fs'
 import { delimiter, join } from 'node:path'
@@ -10,7 +10,7 @@ export function missingCommands(
 ): string | undefined {
   const absent = commands.filter(command => !isInPath(command))
   if (absent.length === 0) return undefined
-  return `there is no ${absent.join(', ')} (apt-get install ${packages.join(' ')})`
+  return `missing: ${absent.join(', ')} (apt-get install ${packages.join(' ')})`
 }
 
 function isInPath(command: string): boolean {

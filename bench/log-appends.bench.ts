@@ -20,8 +20,8 @@ export const experiments = [
     figures: {
       [BESIDE_ETCD]: {
         unit: 'appends/s',
-        yardstick: {
-          what: `etcd, 3 members, puts of one key, ${OUTSTANDING} under way, by h2load`,
+        baseline: {
+          what: `etcd, 3 members, puts of one key, ${OUTSTANDING} in flight, by h2load`,
           unit: 'puts/s',
         },
         goal: { atLeast: 5 },
@@ -37,8 +37,8 @@ export const experiments = [
     figures: {
       [BESIDE_ZOOKEEPER]: {
         unit: 'appends/s',
-        yardstick: {
-          what: `ZooKeeper, 3 servers, setData of one node a connection, ${OUTSTANDING} under way`,
+        baseline: {
+          what: `ZooKeeper, 3 servers, setData of one node a connection, ${OUTSTANDING} in flight`,
           unit: 'writes/s',
         },
         goal: { atLeast: 5 },
@@ -70,7 +70,7 @@ async function contest<Name extends string>(
   await other(WARM_UP_MS)
   return {
     ours: async () => value(await appends(MEASURED_MS)),
-    yardstick: async () => value(await other(MEASURED_MS)),
+    baseline: async () => value(await other(MEASURED_MS)),
     explain: async () => {
       const before = await Promise.all(all.map(it => it.call('cpuMs')))
       await writer.call('startProfile')

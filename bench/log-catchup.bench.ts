@@ -1,4 +1,4 @@
-// Measures a replica that was away while a million records were appended: how long it takes to get them, and how much that slows
+// Measures a replica that was down while a million records were appended: how long it takes to get them, and how much that slows
 // the other replicas, which go on appending.
 
 import { join } from 'node:path'
@@ -19,10 +19,10 @@ const WARM_UP_MS = 3_000
 export const experiments = [
   experiment({
     figures: {
-      [TIME]: { unit: 's', yardstick: { what: 'as long as the others took to append them' } },
+      [TIME]: { unit: 's', baseline: { what: 'as long as the others took to append them' } },
       [PACE]: {
         unit: 'appends/s',
-        yardstick: { what: 'those of the two others before it came back' },
+        baseline: { what: 'the rate of the other two replicas before the catch-up' },
       },
     },
     runs: 3,
@@ -32,10 +32,10 @@ export const experiments = [
 
 async function open(scope: Scope): Promise<Contest<typeof TIME | typeof PACE>> {
   const folder = scope.temporaryFolder()
-  const away = REPLICAS - 1
-  let life = scope.nested()
+  const lagging = REPLICAS - 1
+  let replicaScope = scope.nested()
   const all = Array.from({ length: REPLICAS }, (_, i) =>
-    (i === away ? life : scope).program<ReplicaProgram>('replica'),
+    (i === lagging ? replicaScope : scope).program<ReplicaProgram>('replica'),
   )
   const replicas = await Promise.all(all.map(it => it.call('listen')))
   const directory = (i: number): string => join(folder, String(i))
@@ -44,12 +44,12 @@ async function open(scope: Scope): Promise<Contest<typeof TIME | typeof PACE>> {
   await writer.call('elect')
   const append = (forMs: number) => writer.call('append', { outstanding: OUTSTANDING, forMs })
   await append(WARM_UP_MS)
-  const port = Number(replicas[away]!.split(':')[1])
+  const port = Number(replicas[lagging]!.split(':')[1])
   let before = { s: 0, rate: 0 }
   return {
     async ours() {
-      await all[away]!.call('close')
-      await life.close()
+      await all[lagging]!.call('close')
+      await replicaScope.close()
       let ms = 0
       let last = 0
       for (let added = 0; added < MISSED; added += PORTION) {
@@ -58,17 +58,17 @@ async function open(scope: Scope): Promise<Contest<typeof TIME | typeof PACE>> {
         last = portion.last
       }
       before = { s: ms / 1_000, rate: (MISSED / ms) * 1_000 }
-      life = scope.nested()
-      const back = (all[away] = life.program<ReplicaProgram>('replica'))
+      replicaScope = scope.nested()
+      const back = (all[lagging] = replicaScope.program<ReplicaProgram>('replica'))
       await back.call('listen', { port })
       const startedMs = performance.now()
-      await back.call('open', { directory: directory(away), replicas })
+      await back.call('open', { directory: directory(lagging), replicas })
       const appending = append(MEASURED_MS)
       await back.call('has', { position: last })
       const s = (performance.now() - startedMs) / 1_000
       const during = await appending
       return { [TIME]: s, [PACE]: (during.appends / during.ms) * 1_000 }
     },
-    yardstick: () => ({ [TIME]: before.s, [PACE]: before.rate }),
+    baseline: () => ({ [TIME]: before.s, [PACE]: before.rate }),
   }
 }

@@ -19,7 +19,7 @@ export const experiments = [
     figures: {
       [P99]: {
         unit: 's',
-        yardstick: { what: 'the limit, a constant; Mesos with ZooKeeper took 4 to 8 s (NSDI ’11)' },
+        baseline: { what: 'the limit, a constant; Mesos with ZooKeeper took 4 to 8 s (NSDI ’11)' },
         goal: { atMost: 1 },
       },
     },
@@ -33,7 +33,7 @@ export const experiments = [
           for (let kill = 0; kill < KILLS; kill++) all.push(await masters.failover())
           return { [P99]: percentile(timesOf(all), 0.99) / 1_000 }
         },
-        yardstick: () => ({ [P99]: LIMIT_S }),
+        baseline: () => ({ [P99]: LIMIT_S }),
         explain: () => Promise.resolve(explain(P99, all)),
       }
     },
@@ -42,7 +42,7 @@ export const experiments = [
     figures: {
       [READABLE]: {
         unit: 's',
-        yardstick: { what: 'the limit, a constant' },
+        baseline: { what: 'the limit, a constant' },
         goal: { atMost: 1 },
       },
     },
@@ -60,7 +60,7 @@ export const experiments = [
           await readRegistry(masters.addressOf(masters.leader!))
           return { [READABLE]: times.get(LEADS)! / 1_000 }
         },
-        yardstick: () => ({ [READABLE]: LIMIT_S }),
+        baseline: () => ({ [READABLE]: LIMIT_S }),
         explain: () => Promise.resolve(explain(READABLE, all)),
       }
     },

@@ -1,4 +1,4 @@
-// Measures single appends to a log of three processes on one disk. The yardstick is a sync of that disk plus a round trip.
+// Measures single appends to a log of three processes on one disk. The baseline is a sync of that disk plus a round trip.
 
 import { openEnsemble } from './ensemble.ts'
 import { type Contest, experiment } from './harness.ts'
@@ -11,13 +11,13 @@ const P99 = 'log_latency.p99'
 const PAYLOAD_BYTES = 128
 const WARM_UP = 5_000
 const COUNT = 2_000
-const YARDSTICK = 'one fdatasync on that disk and one round trip over loopback, one after the other'
+const BASELINE = 'one fdatasync on that disk and one round trip over loopback, one after the other'
 
 export const experiments = [
   experiment({
     figures: {
-      [P50]: { unit: 'ms', yardstick: { what: YARDSTICK }, goal: { atMost: 1.5 } },
-      [P99]: { unit: 'ms', yardstick: { what: YARDSTICK }, goal: { atMost: 3 } },
+      [P50]: { unit: 'ms', baseline: { what: BASELINE }, goal: { atMost: 1.5 } },
+      [P99]: { unit: 'ms', baseline: { what: BASELINE }, goal: { atMost: 3 } },
     },
     open,
   }),
@@ -32,7 +32,7 @@ async function open(scope: Scope): Promise<Contest<typeof P50 | typeof P99>> {
   await writer.call('oneByOne', { count: WARM_UP })
   return {
     ours: async () => values(await writer.call('oneByOne', { count: COUNT })),
-    yardstick: async () =>
+    baseline: async () =>
       values(await disk.call('syncAndAsk', { directory, bytes: PAYLOAD_BYTES, count: COUNT })),
   }
 }

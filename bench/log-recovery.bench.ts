@@ -16,12 +16,12 @@ export const experiments: readonly Experiment[] = Object.entries(STATES).map(([s
     figures: {
       [`log_recovery.${state}`]: {
         unit: 's',
-        yardstick: { what: `cat of its files, ${isCold ? 'not cached' : 'cached'} as well` },
+        baseline: { what: `cat of its files, ${isCold ? 'not cached' : 'cached'} as well` },
         goal: { atMost: 3 },
       },
     },
     skip: () =>
-      isCold && process.getuid?.() !== 0 ? 'only root can make the kernel forget files' : undefined,
+      isCold && process.getuid?.() !== 0 ? 'only root can drop the page cache' : undefined,
     open: scope => open(scope, `log_recovery.${state}`, isCold),
   }),
 )
@@ -51,7 +51,7 @@ async function open(scope: Scope, name: string, isCold: boolean): Promise<Contes
         await reader.close()
       }
     },
-    async yardstick() {
+    async baseline() {
       await prepare()
       return { [name]: (await disk.call('read', { directory })) / 1_000 }
     },

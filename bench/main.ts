@@ -46,7 +46,7 @@ const SUITES: readonly { readonly experiments: readonly Experiment[] }[] = [
 
 const USAGE = `Usage: npm run bench [-- NAME…] [--json]
 
-  NAME    run only rows whose name begins so: a suite (tasks) or a row (tasks.per_second)
+  NAME    run only rows whose name starts with NAME: a suite (tasks) or a row (tasks.per_second)
   --json  print one JSON object a row, and everything else to standard error
 `
 
@@ -80,23 +80,23 @@ async function main(args: readonly string[]): Promise<number> {
   const selection = select(all, words)
   if (!selection.ok) return refuse(`${selection.error}\n`)
 
-  const say = (text: string): void => void (json ? process.stderr : process.stdout).write(text)
-  say(`${machine()}\n\n`)
+  const print = (text: string): void => void (json ? process.stderr : process.stdout).write(text)
+  print(`${machine()}\n\n`)
   const measured: Measured[] = []
   for (const experiment of selection.experiments) {
     const skipped = experiment.skip?.()
     if (skipped !== undefined) {
       const names = Object.keys(experiment.figures).filter(name => chosen(name, words))
-      say(`${names.join(', ')}: skipped: ${skipped}\n\n`)
+      print(`${names.join(', ')}: skipped: ${skipped}\n\n`)
       continue
     }
     const outcome = await runOne(experiment)
     const rows = outcome.measured.filter(({ row }) => chosen(row.name, words))
     measured.push(...rows)
     if (json) for (const row of rows) process.stdout.write(`${jsonLine(row)}\n`)
-    if (outcome.explanation !== undefined) say(`${outcome.explanation}\n\n`)
+    if (outcome.explanation !== undefined) print(`${outcome.explanation}\n\n`)
   }
-  if (!json) say(`${tableText(measured)}\n`)
+  if (!json) print(`${tableText(measured)}\n`)
   return 0
 }
 
@@ -122,7 +122,7 @@ function refuse(text: string): number {
 
 /** Describes the machine, on which the figures depend. */
 function machine(): string {
-  const model = cpus()[0]?.model.trim() ?? 'unknown processor'
+  const model = cpus()[0]?.model.trim() ?? 'unknown CPU'
   const system = `${type()} ${release()}`
   return `${model}, ${availableParallelism()} cores, ${system}, Node ${process.version}, commit ${commit()}`
 }

@@ -11,17 +11,17 @@ import type { Scope } from './scope.ts'
 
 const PROGRAM = 'dist/mesos-master.js'
 const MASTERS = 3
-const LIMIT_MS = 30_000
+const TIMEOUT_MS = 30_000
 const POLL_MS = 2
 /** After this time a started master knows who leads, and may vote. It is a little longer than the interval of lease renewals. */
 const SETTLE_MS = 1_500
 
 /** The steps of a failover, in order, and the log records that mark them. */
 const STEPS = [
-  ['the others notice', /^the process that led is gone$/],
-  ['one is elected', /^elected$/],
-  ['it writes the log', /^the coordinator is elected$/],
-  ['it leads: its first write is committed', /^leading$/],
+  ['the followers detect the failure', /^the process that led is gone$/],
+  ['a new leader is elected', /^elected$/],
+  ['it becomes the log coordinator', /^the coordinator is elected$/],
+  ['its first write is committed', /^leading$/],
 ] as const
 export const STEP_NAMES: readonly string[] = STEPS.map(([name]) => name)
 export const LEADS = STEP_NAMES.at(-1)!
@@ -65,7 +65,7 @@ export class Masters {
     await prepare?.(dirs)
     const masters = new Masters(scope, dirs, await freePorts(MASTERS))
     for (let i = 0; i < MASTERS; i++) masters.#start(i)
-    await masters.#until(() => masters.leader !== undefined && masters.#allVote(), 'one leads')
+    await masters.#until(() => masters.leader !== undefined && masters.#allVote(), 'a leader')
     return masters
   }
 
@@ -86,14 +86,14 @@ export class Masters {
     this.#lines = []
     const killedMs = performance.timeOrigin + performance.now()
     child.kill('SIGKILL')
-    await this.#until(() => this.leader !== undefined, 'another one leads')
+    await this.#until(() => this.leader !== undefined, 'a new leader')
     const times = new Map<string, number>()
     for (const { step, atMs } of this.#lines) {
       if (!times.has(step)) times.set(step, atMs - killedMs)
     }
     if (child.exitCode === null && child.signalCode === null) await once(child, 'exit')
     this.#start(leader)
-    await this.#until(() => this.#allVote(), 'the one that was killed takes part again')
+    await this.#until(() => this.#allVote(), 'the restart of the killed master')
     return times
   }
 
@@ -128,9 +128,10 @@ export class Masters {
   }
 
   async #until(reached: () => boolean, what: string): Promise<void> {
-    const endMs = performance.now() + LIMIT_MS
+    const endMs = performance.now() + TIMEOUT_MS
     while (!reached()) {
-      if (performance.now() > endMs) throw new Error(`not within ${LIMIT_MS} ms: ${what}`)
+      if (performance.now() > endMs)
+        throw new Error(`timed out after ${TIMEOUT_MS} ms waiting for ${what}`)
       await sleep(POLL_MS)
     }
   }

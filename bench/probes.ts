@@ -1,5 +1,5 @@
-// Asks a master questions at a steady pace, and measures how long each answer takes. The next question does not wait for the last
-// answer, so a master that stands still for a second keeps fifty questions waiting, as it would those of fifty users.
+// Sends probes to a master at a fixed rate, and measures their latencies. Probes do not wait for
+// each other, so a stall of one second delays fifty of them, as it would fifty users.
 
 import { Agent, get } from 'node:http'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -12,7 +12,7 @@ import type { Scope } from './scope.ts'
 
 const PAUSE_MS = 20
 
-/** How long each answer took, in ms. */
+/** Latencies, in ms. */
 export interface Waits {
   /** `GET /health`. */
   readonly healthMs: readonly number[]
@@ -21,8 +21,8 @@ export interface Waits {
 }
 
 /** A framework that wants no offers, and asks for the states of tasks. */
-class Asker extends Scheduler {
-  readonly #asked = new Map<string, (status: TaskStatus) => void>()
+class Prober extends Scheduler {
+  readonly #pending = new Map<string, (status: TaskStatus) => void>()
   #count = 0
 
   protected override subscribed(): void {
@@ -30,34 +30,34 @@ class Asker extends Scheduler {
   }
 
   protected override update(status: TaskStatus): void {
-    this.#asked.get(status.task_id.value)?.(status)
-    this.#asked.delete(status.task_id.value)
+    this.#pending.get(status.task_id.value)?.(status)
+    this.#pending.delete(status.task_id.value)
   }
 
   ask(): Promise<TaskStatus> {
     const value = `unknown-${this.#count++}`
     return new Promise(resolve => {
-      this.#asked.set(value, resolve)
+      this.#pending.set(value, resolve)
       this.dispatch(() => this.reconcile([{ task_id: { value } }]))
     })
   }
 }
 
-/** Connects to a master. Resolves to a function that asks for so long, and resolves when all answers are there. */
+/** Connects to a master. Resolves to a function that probes for `forMs`, and resolves after the last response. */
 export async function openProbes(
   scope: Scope,
   master: Address,
 ): Promise<(forMs: number) => Promise<Waits>> {
-  const log = createLogger({ level: 'warn', format: 'text', name: 'asker' })
+  const log = createLogger({ level: 'warn', format: 'text', name: 'prober' })
   const runtime = await systemRuntime({ log })
   const agent = new Agent({ keepAlive: true })
   scope.defer(() => {
     agent.destroy()
     return runtime.shutdown()
   })
-  const asker = new Asker({ master, framework: { name: 'asker', user: 'nobody' } })
-  runtime.spawn(asker)
-  while (!asker.isSubscribed) await sleep(10)
+  const prober = new Prober({ master, framework: { name: 'prober', user: 'nobody' } })
+  runtime.spawn(prober)
+  while (!prober.isSubscribed) await sleep(10)
 
   const health = (): Promise<void> =>
     new Promise((resolve, reject) => {
@@ -68,7 +68,7 @@ export async function openProbes(
   return async forMs => {
     const healthMs: number[] = []
     const reconcileMs: number[] = []
-    const asked: Promise<unknown>[] = []
+    const pending: Promise<unknown>[] = []
     const timed = async (answer: Promise<unknown>, waits: number[]): Promise<void> => {
       const fromMs = performance.now()
       await answer
@@ -76,10 +76,10 @@ export async function openProbes(
     }
     const endMs = performance.now() + forMs
     while (performance.now() < endMs) {
-      asked.push(timed(health(), healthMs), timed(asker.ask(), reconcileMs))
+      pending.push(timed(health(), healthMs), timed(prober.ask(), reconcileMs))
       await sleep(PAUSE_MS)
     }
-    await Promise.all(asked)
+    await Promise.all(pending)
     return { healthMs, reconcileMs }
   }
 }

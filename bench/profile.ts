@@ -9,7 +9,7 @@ export interface Breakdown {
   readonly sampledMs: number
   /** The share of each part in the sampled time, largest first. */
   readonly parts: readonly { readonly part: string; readonly share: number }[]
-  /** The functions with the largest time of their own, without idle time and garbage collection. */
+  /** The functions with the largest self time, without idle time and garbage collection. */
   readonly functions: readonly {
     readonly name: string
     readonly place: string
@@ -34,8 +34,8 @@ const PARTS: readonly (readonly [string, string])[] = [
   ['/src/master/', 'master logic'],
   ['/src/log/', 'log'],
   ['/src/failover/', 'records'],
-  ['/src/services/reconcile/', 'upkeep'],
-  ['/src/services/placement/', 'placing'],
+  ['/src/services/reconcile/', 'reconciliation'],
+  ['/src/services/placement/', 'placement'],
   ['/src/services/', 'services'],
   ['/src/base/', 'base'],
   [SAMPLER, SAMPLER],

@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url'
 import { messageOf } from '../src/base/errors.ts'
 
 /** A command that takes longer counts as failed. It may wait for a process that is gone. */
-const COMMAND_LIMIT_MS = 60_000
+const COMMAND_TIMEOUT_MS = 60_000
 
 /** The commands of a program. Arguments and results travel as JSON. */
 export type Commands = Readonly<Record<string, (argument: never) => unknown>>
@@ -16,7 +16,7 @@ interface Request {
   readonly argument: unknown
 }
 
-type Answer =
+type Response =
   | { readonly number: number; readonly result: unknown }
   | { readonly number: number; readonly error: string }
 
@@ -41,7 +41,10 @@ export function serveCommands<const C extends Commands>(own: C): C & typeof COMM
   return commands
 }
 
-async function answer(commands: Commands, { number, command, argument }: Request): Promise<Answer> {
+async function answer(
+  commands: Commands,
+  { number, command, argument }: Request,
+): Promise<Response> {
   try {
     const run = commands[command]
     if (!run) throw new Error(`no such command: ${command}`)
@@ -60,15 +63,15 @@ export function programFile(name: string): string {
 export class Program<C extends Commands> {
   readonly name: string
   readonly #child: ChildProcess
-  readonly #waiting = new Map<number, (answer: Answer) => void>()
+  readonly #waiting = new Map<number, (answer: Response) => void>()
   #last = 0
 
   constructor(name: string, child: ChildProcess) {
     this.name = name
     this.#child = child
-    child.on('message', (answered: Answer) => this.#settle(answered))
-    child.once('exit', (code, signal) => this.#gone(`it ended with ${signal ?? code}`))
-    child.once('error', error => this.#gone(error.message))
+    child.on('message', (response: Response) => this.#settle(response))
+    child.once('exit', (code, signal) => this.#failAll(`it exited with ${signal ?? code}`))
+    child.once('error', error => this.#failAll(error.message))
   }
 
   get pid(): number | undefined {
@@ -86,25 +89,25 @@ export class Program<C extends Commands> {
   ): Promise<Awaited<ReturnType<C[K]>>> {
     const number = ++this.#last
     return new Promise((resolve, reject) => {
-      const late = `no answer within ${COMMAND_LIMIT_MS} ms`
-      const limit = setTimeout(() => this.#settle({ number, error: late }), COMMAND_LIMIT_MS)
-      this.#waiting.set(number, answered => {
+      const late = `no response within ${COMMAND_TIMEOUT_MS} ms`
+      const limit = setTimeout(() => this.#settle({ number, error: late }), COMMAND_TIMEOUT_MS)
+      this.#waiting.set(number, response => {
         clearTimeout(limit)
-        if ('error' in answered) reject(new Error(`${this.name}.${command}: ${answered.error}`))
-        else resolve(answered.result as Awaited<ReturnType<C[K]>>)
+        if ('error' in response) reject(new Error(`${this.name}.${command}: ${response.error}`))
+        else resolve(response.result as Awaited<ReturnType<C[K]>>)
       })
       if (this.#child.connected) this.#child.send({ number, command, argument } satisfies Request)
-      else this.#gone('it has ended')
+      else this.#failAll('it has exited')
     })
   }
 
-  #settle(answered: Answer): void {
-    const settle = this.#waiting.get(answered.number)
-    this.#waiting.delete(answered.number)
-    settle?.(answered)
+  #settle(response: Response): void {
+    const settle = this.#waiting.get(response.number)
+    this.#waiting.delete(response.number)
+    settle?.(response)
   }
 
-  #gone(error: string): void {
+  #failAll(error: string): void {
     for (const number of [...this.#waiting.keys()]) this.#settle({ number, error })
   }
 }

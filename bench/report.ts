@@ -3,32 +3,33 @@
 import type { Measured } from './harness.ts'
 import { reaches } from './harness.ts'
 
-const COLUMNS = ['name', 'ours', 'yardstick', 'ratio', 'goal', 'runs', 'min', 'max'] as const
+const COLUMNS = ['name', 'ours', 'baseline', 'ratio', 'goal', 'runs', 'min', 'max'] as const
 
-/** A row as JSON, for programs. */
+/** A row as JSON. Its keys are released, so the baseline keeps the name `yardstick` here. */
 export function jsonLine({ row, figure }: Measured): string {
-  const { ours, yardstick, ratio, min, max } = row
   return JSON.stringify({
-    ...row,
-    ours: rounded(ours),
-    yardstick: rounded(yardstick),
-    ratio: rounded(ratio),
-    min: rounded(min),
-    max: rounded(max),
+    name: row.name,
+    ours: rounded(row.ours),
+    yardstick: rounded(row.baseline),
+    ratio: rounded(row.ratio),
+    goal: row.goal,
+    runs: row.runs,
+    min: rounded(row.min),
+    max: rounded(row.max),
     unit: figure.unit,
-    yardstick_unit: figure.yardstick.unit ?? figure.unit,
-    yardstick_is: figure.yardstick.what,
+    yardstick_unit: figure.baseline.unit ?? figure.unit,
+    yardstick_is: figure.baseline.what,
   })
 }
 
-/** The table, followed by the yardstick of each row and by the goals that were missed. */
+/** The table, followed by the baseline of each row and by the goals that were missed. */
 export function tableText(all: readonly Measured[]): string {
   const cells = [
     [...COLUMNS],
     ...all.map(({ row, figure }) => [
       row.name,
       `${amount(row.ours)} ${figure.unit}`,
-      `${amount(row.yardstick)} ${figure.yardstick.unit ?? figure.unit}`,
+      `${amount(row.baseline)} ${figure.baseline.unit ?? figure.unit}`,
       amount(row.ratio),
       row.goal,
       String(row.runs),
@@ -43,11 +44,11 @@ export function tableText(all: readonly Measured[]): string {
       .join('  ')
       .trimEnd(),
   )
-  const beside = all.map(({ row, figure }) => `${row.name} beside: ${figure.yardstick.what}`)
+  const baselines = all.map(({ row, figure }) => `${row.name} baseline: ${figure.baseline.what}`)
   const missed = all
     .filter(({ row, figure }) => !reaches(row.ratio, figure.goal))
     .map(({ row }) => `goal missed: ${row.name}, ratio ${amount(row.ratio)}, goal ${row.goal}`)
-  return [...lines, '', ...beside, ...missed].join('\n')
+  return [...lines, '', ...baselines, ...missed].join('\n')
 }
 
 /** Rounds to five digits. The measurements are less exact than that. */

@@ -7,8 +7,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type Commands, Program, programFile } from './program.ts'
 
-/** The time that a child has to end before it is killed. */
-const END_LIMIT_MS = 3_000
+/** The time that a child has to exit before it is killed. */
+const EXIT_TIMEOUT_MS = 3_000
 
 /** Things that are closed in the reverse order of their opening. */
 export class Scope {
@@ -63,7 +63,7 @@ export class Scope {
 
   /** Closes everything. If a `close` fails, the others still run, and the first error is thrown afterwards. */
   async close(): Promise<void> {
-    // All processes end at once, so that none has time to log errors about the end of another.
+    // Signals all processes first, so that none logs errors about another's exit.
     for (const child of this.#children) child.kill('SIGTERM')
     const failures: unknown[] = []
     for (let close = this.#closers.pop(); close; close = this.#closers.pop()) {
@@ -92,7 +92,7 @@ export class Scope {
 async function end(child: ChildProcess): Promise<void> {
   if (child.pid === undefined || child.exitCode !== null || child.signalCode !== null) return
   const exited = once(child, 'exit')
-  const limit = setTimeout(() => child.kill('SIGKILL'), END_LIMIT_MS)
+  const limit = setTimeout(() => child.kill('SIGKILL'), EXIT_TIMEOUT_MS)
   await exited
   clearTimeout(limit)
 }

@@ -1,11 +1,11 @@
-// mesos-marathon brings up an app with thousands of instances and replaces all of them, while clients go on to use it.
+// mesos-marathon brings up an app with thousands of instances and replaces all of them, while clients keep using it.
 
 import type { ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 import { basename, dirname, resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { peakMemory, processorTime, type Serving, startCommand } from './commands.ts'
+import { peakMemory, cpuTimeMs, type Serving, startCommand } from './commands.ts'
 import { type Contest, experiment, type Figure } from './harness.ts'
 import { breakdown, breakdownText } from './profile.ts'
 import type { HostsProgram } from './programs/hosts.ts'
@@ -29,7 +29,7 @@ const VISITS = 200
 const PING_PAUSE_MS = 20
 const APP_PAUSE_MS = 1_000
 const POLL_MS = 100
-/** `--shutdown_delay`: for how long an instance serves on after a kill. */
+/** `--shutdown_delay`: for how long an instance keeps serving after a kill. */
 const DELAY_S = 2
 /** By how much an upgrade may have fewer instances that serve, and more that run. */
 const [MISSING, OVER] = [0.1, 0.1]
@@ -47,22 +47,22 @@ const limit = { what: 'the limit, a constant' }
 const figures = {
   [START]: {
     unit: 's',
-    yardstick: { what: 'a framework that launches as many tasks, and does nothing else' },
+    baseline: { what: 'a framework that launches as many tasks, and does nothing else' },
     goal: { atMost: 2 },
   },
   [RESTART]: {
     unit: 's',
-    yardstick: { what: 'the shutdown delays alone, as many at once as the app allows' },
+    baseline: { what: 'the shutdown delays alone, as many concurrently as the app allows' },
     goal: { atMost: 3 },
   },
   [ANSWERED]: {
     unit: 'answers',
-    yardstick: { what: 'requests to instances during the restart', unit: 'requests' },
+    baseline: { what: 'requests to instances during the restart', unit: 'requests' },
     goal: { atLeast: 1 },
   },
-  [PING]: { unit: 'ms', yardstick: limit, goal: { atMost: 1 } },
-  [APP]: { unit: 'ms', yardstick: limit, goal: { atMost: 1 } },
-  [MEMORY]: { unit: 'MiB', yardstick: limit, goal: { atMost: 1 } },
+  [PING]: { unit: 'ms', baseline: limit, goal: { atMost: 1 } },
+  [APP]: { unit: 'ms', baseline: limit, goal: { atMost: 1 } },
+  [MEMORY]: { unit: 'MiB', baseline: limit, goal: { atMost: 1 } },
 } satisfies Readonly<Record<string, Figure>>
 
 export const experiments = [experiment({ figures, runs: SHORT === undefined ? 3 : 1, open })]
@@ -105,15 +105,15 @@ async function open(scope: Scope): Promise<Contest<keyof typeof figures>> {
   const rows: string[] = []
   let requests = 0
 
-  /** Seconds, and the processor time that Marathon spent meanwhile, until a change is complete. */
+  /** Seconds, and the CPU time that Marathon spent meanwhile, until a change is complete. */
   async function deploy(what: string, method: string, path: string, body?: unknown) {
-    const cpuMs = processorTime(marathon.child)
+    const cpuMs = cpuTimeMs(marathon.child)
     const fromMs = performance.now()
     await ask(marathon, method, path, body)
     while ((await ask<unknown[]>(marathon, 'GET', '/v2/deployments')).length > 0)
       await sleep(POLL_MS)
     const seconds = (performance.now() - fromMs) / 1_000
-    const cpu = (processorTime(marathon.child) - cpuMs) / 1_000
+    const cpu = (cpuTimeMs(marathon.child) - cpuMs) / 1_000
     rows.push(`  ${seconds.toFixed(1).padStart(6)} s  ${what}; ${cpu.toFixed(1)} s`)
     return seconds
   }
@@ -128,9 +128,9 @@ async function open(scope: Scope): Promise<Contest<keyof typeof figures>> {
       ]
       await visitors.call('start', { names: service, perSecond: VISITS, pages })
       const restart = await deploy('restart', 'POST', '/v2/apps/web/restart')
-      const { sent, lost, reasons, looks } = await visitors.call('stop')
+      const { sent, lost, reasons, latencies } = await visitors.call('stop')
       rows.push(...reasons.map(([reason, count]) => `  ${count} requests lost: ${reason}`))
-      const [pings = [], apps = []] = looks
+      const [pings = [], apps = []] = latencies
       requests = sent
       await deploy('end', 'DELETE', '/v2/apps/web')
       return {
@@ -142,7 +142,7 @@ async function open(scope: Scope): Promise<Contest<keyof typeof figures>> {
         [MEMORY]: peakMemory(marathon.child),
       }
     },
-    async yardstick() {
+    async baseline() {
       return {
         [START]: await launchBare(scope, address),
         [RESTART]: DELAY_S / (MISSING + OVER),
@@ -153,7 +153,7 @@ async function open(scope: Scope): Promise<Contest<keyof typeof figures>> {
       }
     },
     async explain() {
-      const text = ['services: each change, with the processor time of mesos-marathon', ...rows]
+      const text = ['services: each change, with the CPU time of mesos-marathon', ...rows]
       if (profile !== undefined) {
         await ended(marathon.child)
         text.push(breakdownText(breakdown(JSON.parse(readFileSync(profile, 'utf8')), 30), 30))
@@ -189,7 +189,7 @@ async function startHosts(scope: Scope, master: string): Promise<void> {
   await Promise.all(started)
 }
 
-/** Seconds until as many tasks answer, without anybody who takes care of them. */
+/** Seconds until as many tasks are healthy under a framework that only launches them. */
 async function launchBare(outer: Scope, master: string): Promise<number> {
   const scope = outer.nested()
   const launcher = scope.program<LauncherProgram>('launcher')

@@ -14,16 +14,16 @@ export function percentile(values: readonly number[], p: number): number {
   return sorted[Math.max(0, Math.ceil(p * sorted.length) - 1)] ?? Number.NaN
 }
 
-/** One run: the measured value, and the yardstick's, which was measured right after it. */
+/** One run: the measured value, and the baseline's, which was measured right after it. */
 export interface Pair {
   readonly ours: number
-  readonly yardstick: number
+  readonly baseline: number
 }
 
 export interface Comparison {
   /** Medians. */
   readonly ours: number
-  readonly yardstick: number
+  readonly baseline: number
   /** Ratio of the medians. */
   readonly ratio: number
   /** Smallest and largest ratio of a single run. */
@@ -37,13 +37,13 @@ export interface Comparison {
  * they are medians of.
  */
 export function compare(runs: readonly Pair[]): Comparison {
-  const ratios = runs.map(run => run.ours / run.yardstick)
+  const ratios = runs.map(run => run.ours / run.baseline)
   const ours = median(runs.map(run => run.ours))
-  const yardstick = median(runs.map(run => run.yardstick))
+  const baseline = median(runs.map(run => run.baseline))
   return {
     ours,
-    yardstick,
-    ratio: ours / yardstick,
+    baseline,
+    ratio: ours / baseline,
     min: Math.min(...ratios),
     max: Math.max(...ratios),
   }

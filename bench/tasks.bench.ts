@@ -17,7 +17,7 @@ export const experiments = [
     figures: {
       [PER_SECOND]: {
         unit: 'tasks/s',
-        yardstick: {
+        baseline: {
           what: 'small one-way messages between two processes over the bare transport',
           unit: 'messages/s',
         },
@@ -33,7 +33,7 @@ async function open(scope: Scope): Promise<Contest<typeof PER_SECOND>> {
   await cluster.measure(WARM_UP_MS)
   return {
     ours: async () => ({ [PER_SECOND]: (await cluster.measure(MEASURED_MS)).tasksPerSecond }),
-    yardstick: async () => ({ [PER_SECOND]: await transport() }),
+    baseline: async () => ({ [PER_SECOND]: await transport() }),
     explain: async () => explain(await cluster.measure(PROFILED_MS, { profiled: true })),
   }
 }

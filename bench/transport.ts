@@ -1,4 +1,4 @@
-// The bare transport as a yardstick for all that is built on it.
+// The bare transport as a baseline for all that is built on it.
 
 import type { TransportProgram } from './programs/transport.ts'
 import type { Scope } from './scope.ts'

@@ -1,6 +1,6 @@
-// Handlers for the master's orders that emulated agents have no use for.
+// Handlers for the master's messages that emulated agents ignore.
 
-export const UNUSED_ORDERS = {
+export const IGNORED_MESSAGES = {
   shutdown_executor: () => {},
   framework_message: () => {},
   run_task_group: () => {},

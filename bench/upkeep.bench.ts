@@ -1,4 +1,4 @@
-// Measures decisions for an app of 10,000 instances: there is one after each status of a task.
+// Measures decisions for an app of 10,000 instances: the reconciler makes one after each status update.
 
 import type { App } from '../src/services/model/app.ts'
 import type { Instance } from '../src/services/model/instance.ts'
@@ -15,7 +15,7 @@ const ROUNDS = 200
 
 const limit = {
   unit: 'ms',
-  yardstick: { what: 'the limit, a constant' },
+  baseline: { what: 'the limit, a constant' },
   goal: { atMost: 1 },
 }
 
@@ -28,7 +28,7 @@ export const experiments = [
       const after = appOf(fields, V2)
       const healthy = { health: [GOOD, GOOD] }
       const all = several(INSTANCES, healthy)
-      // One more new instance has become healthy, so an old one goes.
+      // One more new instance has become healthy, so an old one is killed.
       const mixed = [
         ...all.slice(INSTANCES / 2 - 1),
         ...several(INSTANCES / 2, { ...healthy, version: V2 }),
@@ -37,12 +37,12 @@ export const experiments = [
         [STEADY]: time(before, all, null, 0),
         [UPGRADE]: time(after, mixed, 'RestartApplication', 1, { before, sinceMs: NOW }),
       })
-      return { ours, yardstick: () => ({ [STEADY]: LIMIT_MS, [UPGRADE]: LIMIT_MS }) }
+      return { ours, baseline: () => ({ [STEADY]: LIMIT_MS, [UPGRADE]: LIMIT_MS }) }
     },
   }),
 ]
 
-/** Milliseconds for one decision, which has to end so many instances. */
+/** Milliseconds for one decision, which must kill `kills` instances. */
 function time(
   app: App,
   instances: readonly Instance[],

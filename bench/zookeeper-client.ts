@@ -1,4 +1,4 @@
-// The part of ZooKeeper's protocol that a load needs: a session, and `setData` of one node with many requests under way.
+// The part of ZooKeeper's protocol that a load needs: a session, and `setData` of one node with many requests in flight.
 //
 // The client makes the frame of a request once, and sends it again and again with another number. Of an answer it reads only the
 // number and the error. So it costs much less than the clients of libraries.
@@ -58,7 +58,7 @@ export class ZooKeeperClient {
     if (error !== 0 && error !== NODE_EXISTS) throw new Error(`ZooKeeper: create: ${error}`)
   }
 
-  /** Sets the node's data again and again, with many requests under way. Resolves to the number of answers. */
+  /** Sets the node's data again and again, with many requests in flight. Resolves to the number of answers. */
   async setData(
     path: string,
     payloadBytes: number,

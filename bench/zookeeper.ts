@@ -1,4 +1,4 @@
-// ZooKeeper as a yardstick: three servers on loopback, and a client in this process that costs less than a library's.
+// ZooKeeper as a baseline: three servers on loopback, and a client in this process that costs less than a library's.
 
 import { once } from 'node:events'
 import { mkdirSync, writeFileSync } from 'node:fs'
@@ -74,7 +74,7 @@ export class ZooKeeper {
     return new ZooKeeper(clients)
   }
 
-  /** Sets a node's data for some time, with many requests under way. Returns how many were answered a second. */
+  /** Sets a node's data for some time, with many requests in flight. Returns the writes per second. */
   async sets(payloadBytes: number, outstanding: number, forMs: number): Promise<number> {
     const startedMs = performance.now()
     const each = outstanding / CONNECTIONS

@@ -1,6 +1,6 @@
-// Many agents in one process, over one socket to the master. Their tasks run no time at all: TASK_RUNNING is sent at
-// once, TASK_FINISHED as soon as that is acknowledged, which is the order of every agent (a stream of updates has one
-// of them under way).
+// Many emulated agents in one process, sharing a socket to the master. Tasks take no time:
+// TASK_RUNNING is sent immediately, and TASK_FINISHED after its acknowledgement, as a real agent
+// would.
 
 import { Actor } from '../../src/actors/actor.ts'
 import { type Address, type Pid, pid } from '../../src/actors/pid.ts'
@@ -13,7 +13,7 @@ import { AGENT_CAPABILITIES, type AgentInfo } from '../../src/messages/agent.ts'
 import { AgentMaster, MasterAgent, type RunTask } from '../../src/messages/agent-registration.ts'
 import type { TaskState } from '../../src/messages/status.ts'
 import { serveCommands } from '../program.ts'
-import { UNUSED_ORDERS } from '../unused-orders.ts'
+import { IGNORED_MESSAGES } from '../unused-orders.ts'
 
 /** All agents' counts together. */
 export interface AgentsCount {
@@ -21,7 +21,7 @@ export interface AgentsCount {
   readonly atMs: number
   /** Tasks whose last update has been acknowledged. */
   readonly finished: number
-  /** Messages with the master, both ways, but for registration and pings. */
+  /** Messages with the master, in both directions, except registration and pings. */
   readonly messages: number
 }
 
@@ -45,7 +45,7 @@ class InstantAgent extends Actor {
 
   readonly serves = [
     serve(AgentMaster, {
-      ...UNUSED_ORDERS,
+      ...IGNORED_MESSAGES,
       registered: ({ agent_id }) => this.#registered(agent_id),
       reregistered: () => {
         reregistered++
@@ -89,7 +89,7 @@ class InstantAgent extends Actor {
     this.delay(REGISTER_RETRY_MS, () => this.#register())
   }
 
-  /** Tells another master of a task that runs. */
+  /** Reregisters with another master, with one running task. */
   moveTo(master: Address): void {
     this.#masterPid = pid('master', master)
     this.#master = this.ref(MasterAgent, this.#masterPid)
@@ -168,7 +168,7 @@ const commands = serveCommands({
     while (registered < o.count) await new Promise(resolve => setTimeout(resolve, 10))
   },
 
-  /** All agents go over to a new master, with a task each; resolves when the master has taken all. */
+  /** Moves all agents to a new master, with one task each. Resolves when all are reregistered. */
   async move({ master }: { master: Address }): Promise<void> {
     for (const agent of agents) agent.moveTo(master)
     while (reregistered < agents.length) await new Promise(resolve => setTimeout(resolve, 10))

@@ -1,5 +1,5 @@
-// The same conversation by hand: ws and msgpackr, nothing between them. No actors, no schemas, no names; a list of
-// notes is one WebSocket message, encoded and decoded at once.
+// The baseline of the actor transport: plain ws and msgpackr, without actors or schemas. A batch of
+// notes is one WebSocket message.
 
 import { once } from 'node:events'
 import type { AddressInfo } from 'node:net'

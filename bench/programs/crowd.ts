@@ -1,4 +1,5 @@
-// One who speaks to many: as an actor to actors, each behind a connection of its own; and by hand, ready bytes to sockets.
+// Broadcast: from one actor to many, each on its own connection; and as the baseline, encoded bytes
+// to plain sockets.
 
 import { once } from 'node:events'
 import type { AddressInfo } from 'node:net'
@@ -38,7 +39,7 @@ class Countdown {
 }
 
 const countdown = new Countdown()
-/** Answered by the last one who heard: all have heard. */
+/** Called when the last listener has received the message. */
 let heardByAll = (): void => {}
 let left = 0
 let size = 0
@@ -90,7 +91,9 @@ const speaker = new Speaker()
 let server: WebSocketServer | undefined
 const log = createLogger({ level: 'warn', format: 'text', name: 'crowd' })
 
-/** CPU time that it takes to say it so many times, each time when all have heard the last one. */
+/**
+ * CPU time of `times` broadcasts. Each waits until all listeners have received the previous one.
+ */
 async function cpuMsOf(times: number, say: () => void): Promise<number> {
   const before = process.cpuUsage()
   for (let i = 0; i < times; i++) {

@@ -1,4 +1,4 @@
-// Times of the machine itself: a write that is synced, a round trip over loopback, a file read through.
+// Baselines of the host: a synced write, a round trip over loopback, and a sequential read.
 
 import { execFileSync } from 'node:child_process'
 import { closeSync, fdatasyncSync, openSync, writeFileSync, writeSync } from 'node:fs'
@@ -55,7 +55,7 @@ const commands = serveCommands({
     return performance.now() - startedMs
   },
 
-  /** Gives up what the kernel has cached of files. Root only. */
+  /** Drops the page cache. Needs root. */
   dropCaches(): void {
     execFileSync('sync')
     writeFileSync('/proc/sys/vm/drop_caches', '3')

@@ -1,5 +1,5 @@
-// Many agents in one process whose tasks really answer: each opens its port at the address of its agent, and closes it when it is killed.
-// Updates come in the order of a real agent's, one of a task at a time.
+// Many emulated agents in one process, whose tasks listen on real ports at their agent's address
+// until they are killed. As on a real agent, each task has one update in flight.
 
 import { Actor } from '../../src/actors/actor.ts'
 import { type Address, pid } from '../../src/actors/pid.ts'
@@ -20,18 +20,18 @@ import { shutdownDelayMs } from '../../src/messages/kill-delay.ts'
 import type { Resource } from '../../src/messages/resource.ts'
 import { isTerminal, type TaskStatus } from '../../src/messages/status.ts'
 import type { TaskInfo } from '../../src/messages/task.ts'
-import { answerAt } from '../answering-port.ts'
+import { listenAt } from '../answering-port.ts'
 import { serveCommands } from '../program.ts'
-import { UNUSED_ORDERS } from '../unused-orders.ts'
+import { IGNORED_MESSAGES } from '../unused-orders.ts'
 
 const REGISTER_RETRY_MS = 5_000
-/** An update without an acknowledgement is repeated after this time. Its scheduler may have been away. */
-const SAY_RETRY_MS = 10_000
+/** An update without an acknowledgement is repeated after this time. Its scheduler may have been disconnected. */
+const UPDATE_RETRY_MS = 10_000
 /** Below the ports that the kernel gives to outgoing connections. Each agent has an address of its own, so these are enough. */
 const PORTS = { begin: 21_500, end: 21_999 }
 
-type Said = Pick<TaskStatus, 'state'> & Partial<TaskStatus>
-type Update = Said & { readonly uuid: string }
+type StatusFields = Pick<TaskStatus, 'state'> & Partial<TaskStatus>
+type Update = StatusFields & { readonly uuid: string }
 
 interface Hosted {
   readonly task: TaskInfo
@@ -39,7 +39,7 @@ interface Hosted {
   /** Closes the port. */
   close: () => Promise<void>
   isKilled: boolean
-  /** The first one is under way, and the others wait for its acknowledgement. */
+  /** The first one is in flight, and the others wait for its acknowledgement. */
   readonly updates: Update[]
   sentAtMs: number
 }
@@ -56,7 +56,7 @@ class Host extends Actor {
 
   readonly serves = [
     serve(AgentMaster, {
-      ...UNUSED_ORDERS,
+      ...IGNORED_MESSAGES,
       registered: ({ agent_id }) => {
         if (!this.#id) registered++
         this.#id = agent_id
@@ -81,14 +81,14 @@ class Host extends Actor {
   protected override initialize(): void {
     this.#master = this.ref(MasterAgent, pid('master', this.#masterAddress))
     this.#register()
-    this.#sayAgain()
+    this.#retryUpdates()
   }
 
-  #sayAgain(): void {
-    const beforeMs = this.clock.now() - SAY_RETRY_MS
+  #retryUpdates(): void {
+    const beforeMs = this.clock.now() - UPDATE_RETRY_MS
     for (const hosted of this.#tasks.values())
       if (hosted.updates.length > 0 && hosted.sentAtMs < beforeMs) this.#send(hosted)
-    this.delay(SAY_RETRY_MS, () => this.#sayAgain())
+    this.delay(UPDATE_RETRY_MS, () => this.#retryUpdates())
   }
 
   #register(): void {
@@ -113,21 +113,21 @@ class Host extends Actor {
       sentAtMs: 0,
     }
     this.#tasks.set(task.task_id.value, hosted)
-    this.#say(hosted, { state: 'TASK_STARTING' })
-    this.#say(hosted, { state: 'TASK_RUNNING' })
+    this.#update(hosted, { state: 'TASK_STARTING' })
+    this.#update(hosted, { state: 'TASK_RUNNING' })
     try {
-      const close = await this.resume(answerAt(this.#info.hostname, portOf(task)))
+      const close = await this.resume(listenAt(this.#info.hostname, portOf(task)))
       hosted.close = close
       if (hosted.isKilled) return await this.resume(close())
-      // An agent says this after the first check.
+      // A real agent sends this after the first check.
       if (task.health_check)
-        this.#say(hosted, {
+        this.#update(hosted, {
           state: 'TASK_RUNNING',
           healthy: true,
           reason: 'REASON_TASK_HEALTH_CHECK_STATUS_UPDATED',
         })
     } catch (error) {
-      this.#say(hosted, { state: 'TASK_FAILED', message: messageOf(error) })
+      this.#update(hosted, { state: 'TASK_FAILED', message: messageOf(error) })
     }
   }
 
@@ -135,10 +135,10 @@ class Host extends Actor {
     const hosted = this.#tasks.get(task_id.value)
     if (!hosted || hosted.isKilled) return
     hosted.isKilled = true
-    this.#say(hosted, { state: 'TASK_KILLING' })
+    this.#update(hosted, { state: 'TASK_KILLING' })
     this.delay(shutdownDelayMs(kill_policy, hosted.task.kill_policy), async () => {
       await this.resume(hosted.close())
-      this.#say(hosted, { state: 'TASK_KILLED' })
+      this.#update(hosted, { state: 'TASK_KILLED' })
     })
   }
 
@@ -151,8 +151,8 @@ class Host extends Actor {
     }
   }
 
-  #say(hosted: Hosted, said: Said): void {
-    const update = { ...said, uuid: uuidToBase64(this.random.uuid()) }
+  #update(hosted: Hosted, fields: StatusFields): void {
+    const update = { ...fields, uuid: uuidToBase64(this.random.uuid()) }
     if (hosted.updates.push(update) === 1) this.#send(hosted)
   }
 

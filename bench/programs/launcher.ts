@@ -1,4 +1,4 @@
-// A framework that launches so many tasks as fast as the master lets it, and keeps nothing.
+// A stateless framework that launches a number of tasks as fast as the master allows.
 
 import type { Address } from '../../src/actors/pid.ts'
 import { systemRuntime } from '../../src/actors/system-runtime.ts'
@@ -9,7 +9,7 @@ import type { Offer } from '../../src/messages/offer.ts'
 import type { TaskStatus } from '../../src/messages/status.ts'
 import { serveCommands } from '../program.ts'
 
-interface Wanted {
+interface LaunchOptions {
   readonly count: number
   readonly cpus: number
   readonly memMb: number
@@ -22,7 +22,7 @@ class Launcher extends Scheduler {
   #rest: readonly TaskRequest[]
   readonly #each: number
 
-  constructor(master: Address, { count, cpus, memMb, each }: Wanted) {
+  constructor(master: Address, { count, cpus, memMb, each }: LaunchOptions) {
     super({ master, framework: { name: 'launcher', user: 'nobody' } })
     this.#each = each
     this.#rest = Array.from({ length: count }, (_, i) => ({
@@ -52,18 +52,18 @@ class Launcher extends Scheduler {
 let launcher: Launcher | undefined
 
 const commands = serveCommands({
-  async start({ master, ...wanted }: Wanted & { readonly master: Address }): Promise<void> {
+  async start({ master, ...options }: LaunchOptions & { readonly master: Address }): Promise<void> {
     const runtime = await systemRuntime({
       log: createLogger({ level: 'warn', format: 'text', name: 'launcher' }),
       fatal: (_, error) => {
         throw error
       },
     })
-    launcher = new Launcher(master, wanted)
+    launcher = new Launcher(master, options)
     runtime.spawn(launcher)
   },
 
-  /** How many tasks answer. */
+  /** Number of healthy tasks. */
   serving: () => launcher?.serving ?? 0,
 
   /** Ends the framework with all its tasks. */

@@ -12,9 +12,9 @@ import { serveCommands } from '../program.ts'
 
 const profile = new CpuProfile()
 
-const LOOK_EVERY_MS = 1
+const SAMPLE_MS = 1
 
-/** Processor time of the longest turn since `watchTurns`. */
+/** CPU time of the longest turn since `watchTurns`. */
 let longestMs = 0
 let watching: NodeJS.Timeout | undefined
 
@@ -46,8 +46,8 @@ const commands = serveCommands({
   },
 
   /**
-   * Begins to look for long turns. A timer fires once in each turn of the event loop, so no more than one turn lies between two of its calls.
-   * Processor time says how long that took on a machine that is idle, also if this one is not.
+   * Starts measuring the longest turn of the event loop. A timer fires once in each turn. CPU time
+   * is used, so that other load on the machine does not count.
    */
   watchTurns(): void {
     clearInterval(watching)
@@ -57,10 +57,10 @@ const commands = serveCommands({
       const nowMs = cpuMs()
       longestMs = Math.max(longestMs, nowMs - lastMs)
       lastMs = nowMs
-    }, LOOK_EVERY_MS)
+    }, SAMPLE_MS)
   },
 
-  /** The longest turn so far, in ms of processor time. */
+  /** The longest turn so far, in ms of CPU time. */
   longestTurn(): number {
     clearInterval(watching)
     return longestMs

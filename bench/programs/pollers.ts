@@ -1,4 +1,4 @@
-// Dashboards and monitoring: clients that ask a master for its state all the time, and one that asks whether it is healthy.
+// Clients that poll a master's state continuously, like dashboards, and one that polls its health.
 
 import { Agent, type IncomingMessage, request } from 'node:http'
 import { connect } from 'node:net'
@@ -10,23 +10,23 @@ const TIMES = 5
 
 const PIECE_BYTES = 256 * 1024
 
-let isAsking = false
+let isPolling = false
 let done: Promise<unknown> = Promise.resolve()
 
-interface Asked {
+interface RequestOptions {
   readonly agent: Agent
   readonly headers?: Readonly<Record<string, string>>
   readonly body?: string
 }
 
-/** Resolves when the whole answer is here. */
+/** Resolves at the end of the response. */
 function ask(
   url: string,
-  { agent, headers = {}, body }: Asked,
+  { agent, headers = {}, body }: RequestOptions,
 ): Promise<{ ms: number; answer: IncomingMessage }> {
   const fromMs = performance.now()
   return new Promise((resolve, reject) => {
-    const asked = request(
+    const outgoing = request(
       url,
       { agent, headers, method: body === undefined ? 'GET' : 'POST' },
       answer => {
@@ -34,8 +34,8 @@ function ask(
         answer.once('end', () => resolve({ ms: performance.now() - fromMs, answer }))
       },
     )
-    asked.once('error', reject)
-    asked.end(body)
+    outgoing.once('error', reject)
+    outgoing.end(body)
   })
 }
 
@@ -43,12 +43,12 @@ const pause = (ms: number): Promise<void> => new Promise(resolve => setTimeout(r
 const oneConnection = (): Agent => new Agent({ keepAlive: true, maxSockets: 1 })
 
 /**
- * Asks for the state again and again, and looks only at the length of the answers: twenty clients that did more would need all processors
- * for themselves.
+ * Polls the state, and only counts the bytes of the responses. Twenty clients that parsed them
+ * would use all CPUs.
  */
 function poll(url: string): Promise<void> {
   const { hostname, port, host } = new URL(url)
-  const question = `GET /state HTTP/1.1\r\nHost: ${host}\r\n\r\n`
+  const requestText = `GET /state HTTP/1.1\r\nHost: ${host}\r\n\r\n`
   return new Promise((resolve, reject) => {
     let leftBytes = 0
     const take = (length: number, buffer: Uint8Array): boolean => {
@@ -62,20 +62,20 @@ function poll(url: string): Promise<void> {
       }
       leftBytes -= length
       if (leftBytes === 0) {
-        if (isAsking) socket.write(question)
+        if (isPolling) socket.write(requestText)
         else socket.end()
       }
       return true
     }
     const onread = { buffer: Buffer.alloc(PIECE_BYTES), callback: take }
     const socket = connect({ host: hostname, port: Number(port), onread })
-    socket.once('connect', () => socket.write(question))
+    socket.once('connect', () => socket.write(requestText))
     socket.once('close', () => resolve()).once('error', reject)
   })
 }
 
 const commands = serveCommands({
-  /** How long single answers take while nobody else asks: the median of several. */
+  /** Median response times of an idle master. */
   async answers({ url }: { url: string }) {
     const agent = oneConnection()
     const json = { 'content-type': 'application/json', accept: 'application/json' }
@@ -102,16 +102,16 @@ const commands = serveCommands({
 
   /** `count` clients ask for the state until `stop`, each again as soon as it has the answer. */
   poll({ url, count }: { url: string; count: number }): void {
-    isAsking = true
+    isPolling = true
     done = Promise.all(Array.from({ length: count }, () => poll(url)))
   },
 
   /** Asks whether the master is healthy until `stop`, and resolves to the times of all answers. */
   async health({ url }: { url: string }): Promise<readonly number[]> {
-    isAsking = true
+    isPolling = true
     const agent = oneConnection()
     const healthMs: number[] = []
-    while (isAsking) {
+    while (isPolling) {
       healthMs.push((await ask(`${url}/health`, { agent })).ms)
       await pause(HEALTH_EVERY_MS)
     }
@@ -119,7 +119,7 @@ const commands = serveCommands({
   },
 
   async stop(): Promise<void> {
-    isAsking = false
+    isPolling = false
     await done
   },
 })

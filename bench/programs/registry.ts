@@ -1,4 +1,4 @@
-// Makes the logs of masters with many agents: one snapshot of their registry, which all of them have learned.
+// Creates the logs of masters with many agents: one registry snapshot, learned by all replicas.
 
 import { Acceptor } from '../../src/log/replica/acceptor.ts'
 import { FileStorage } from '../../src/log/log.ts'
@@ -46,7 +46,7 @@ const commands = serveCommands({
   },
 })
 
-/** As large as what agents say of themselves. */
+/** Of about the size of a real AgentInfo. */
 function agent(number: number) {
   const scalar = (name: string, value: number) =>
     ({ name, type: 'SCALAR', scalar: { value } }) as const

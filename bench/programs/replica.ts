@@ -1,5 +1,5 @@
-// One process of a replicated log on the real disk, and the one who appends to it. The writer is an actor in the
-// process of the elected replica, as the master's registrar is.
+// A replica on the real disk, and a writer. Like the master's registrar, the writer is an actor in
+// the elected replica's process.
 
 import { readdirSync, statSync } from 'node:fs'
 import { join } from 'node:path'
@@ -16,9 +16,12 @@ import { serveCommands } from '../program.ts'
 import { percentile } from '../statistics.ts'
 
 const PAYLOAD_BYTES = 128
-/** A log's user gives up what it does not need any more; etcd and ZooKeeper take a snapshot after so many. */
+/**
+ * The log is truncated after this many entries. etcd and ZooKeeper take a snapshot at the same
+ * interval.
+ */
 const TRUNCATED_EACH = 100_000
-/** So many under way, where a log is only to become large. */
+/** Concurrent appends when the log only has to grow. */
 const GROWING = 4_096
 const GROW_MS = 5_000
 const POLL_MS = 20

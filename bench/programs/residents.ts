@@ -1,5 +1,5 @@
-// Many agents in one process whose tasks run on, as in a cluster that serves. They come to a new master with all that they run, answer what
-// operators ask of agents, and say from time to time that a task is healthy, so that the master's answers do not stay the same.
+// Many emulated agents with long-running tasks. They reregister with a new master, serve operators'
+// requests, and send health updates, so that the master's state keeps changing.
 
 import { Actor } from '../../src/actors/actor.ts'
 import { type Address, pid } from '../../src/actors/pid.ts'
@@ -14,29 +14,29 @@ import { type FileInfo, Files } from '../../src/messages/files.ts'
 import { AgentTasks } from '../../src/messages/task-details.ts'
 import { AgentUsage } from '../../src/messages/usage.ts'
 import { serveCommands } from '../program.ts'
-import { type Household, householdOf } from '../household.ts'
+import { type AgentSnapshot, agentSnapshot } from '../household.ts'
 
 /** The master is slow on a busy machine, and a second request would be in its way. */
 const REGISTER_RETRY_MS = 60_000
 const MB = 2 ** 20
 
-let settled = 0
+let registered = 0
 
-class Resident extends Actor {
+class EmulatedAgent extends Actor {
   override readonly idPrefix = 'slave'
-  readonly #home: Household
+  readonly #state: AgentSnapshot
   readonly #masterAddress: Address
   #master!: Ref<(typeof MasterAgent)['entries']>
-  #isSettled = false
+  #isRegistered = false
 
   override readonly serves: readonly Served[] = [
     serve(AgentMaster, {
       registered: () => {},
       reregistered: () => {
-        if (!this.#isSettled) settled++
-        this.#isSettled = true
+        if (!this.#isRegistered) registered++
+        this.#isRegistered = true
       },
-      ping: () => this.#master.tell('pong', { agent_id: this.#home.agent.id! }),
+      ping: () => this.#master.tell('pong', { agent_id: this.#state.agent.id! }),
       run_task: () => {},
       run_task_group: () => {},
       kill_task: () => {},
@@ -54,7 +54,7 @@ class Resident extends Actor {
     }),
     serve(AgentUsage, {
       now: () => ({
-        tasks: this.#home.tasks.map(({ framework_id, task_id }) => ({
+        tasks: this.#state.tasks.map(({ framework_id, task_id }) => ({
           framework_id,
           task_id,
           time: this.clock.now() / 1_000,
@@ -75,10 +75,10 @@ class Resident extends Actor {
     }),
   ]
 
-  constructor(master: Address, home: Household) {
+  constructor(master: Address, state: AgentSnapshot) {
     super()
     this.#masterAddress = master
-    this.#home = home
+    this.#state = state
   }
 
   protected override initialize(): void {
@@ -87,9 +87,9 @@ class Resident extends Actor {
   }
 
   #register(): void {
-    if (this.#isSettled) return
+    if (this.#isRegistered) return
     this.#master.tell('reregister_agent', {
-      ...this.#home,
+      ...this.#state,
       version: VERSION,
       agent_capabilities: AGENT_CAPABILITIES.map(type => ({ type })),
       executor_infos: [],
@@ -98,8 +98,8 @@ class Resident extends Actor {
   }
 
   /** A health check of the first task had another result. */
-  tellHealth(healthy: boolean): void {
-    const { framework_id, task_id, agent_id } = this.#home.tasks[0]!
+  reportHealth(healthy: boolean): void {
+    const { framework_id, task_id, agent_id } = this.#state.tasks[0]!
     const timestamp = this.clock.now() / 1_000
     const uuid = uuidToBase64(this.random.uuid())
     const state = 'TASK_RUNNING' as const
@@ -130,11 +130,11 @@ const fileAt = (path: string, name: string): FileInfo => ({
   gid: 'root',
 })
 
-const agents: Resident[] = []
-let stirring: NodeJS.Timeout | undefined
+const agents: EmulatedAgent[] = []
+let updateTimer: NodeJS.Timeout | undefined
 
 const commands = serveCommands({
-  /** Starts `count` agents that run `tasks` each, and go to the master at once. */
+  /** Starts `count` agents that run `tasks` each, and reregister immediately. */
   async start(o: { master: Address; count: number; tasks: number }): Promise<void> {
     const runtime = await systemRuntime({
       log: createLogger({ level: 'warn', format: 'text', name: 'agents' }),
@@ -142,23 +142,23 @@ const commands = serveCommands({
     })
     runtime.spawn(new Sandboxes(), 'files')
     for (let i = 0; i < o.count; i++) {
-      const agent = new Resident(o.master, householdOf(i, o.tasks))
+      const agent = new EmulatedAgent(o.master, agentSnapshot(i, o.tasks))
       agents.push(agent)
       runtime.spawn(agent)
     }
   },
 
-  /** How many of them the master has taken. */
-  settled: () => settled,
+  /** Number of reregistered agents. */
+  registered: () => registered,
 
-  /** So many tasks a second tell that they are, or are not, healthy. 0: none. */
-  stir({ perSecond }: { perSecond: number }): void {
-    clearInterval(stirring)
+  /** Sends this many health updates per second. 0: none. */
+  sendUpdates({ perSecond }: { perSecond: number }): void {
+    clearInterval(updateTimer)
     if (perSecond === 0) return
-    let told = 0
-    stirring = setInterval(() => {
-      const agent = agents[told % agents.length]!
-      agent.tellHealth(Math.floor(told++ / agents.length) % 2 === 0)
+    let sent = 0
+    updateTimer = setInterval(() => {
+      const agent = agents[sent % agents.length]!
+      agent.reportHealth(Math.floor(sent++ / agents.length) % 2 === 0)
     }, 1_000 / perSecond)
   },
 })

@@ -1,4 +1,5 @@
-// One who sends to two: small notes to a peer that reads them, large loads to one that does not read any more.
+// Sends to two peers: small notes to one that reads them, and large payloads to one that has
+// stopped reading.
 
 import * as v from 'valibot'
 import { Actor } from '../../src/actors/actor.ts'
@@ -104,7 +105,10 @@ const commands = serveCommands({
     return runtime.spawn(new Receiver(), 'sink')
   },
 
-  /** Bytes that one peer may leave unread. Giving up a peer is wanted here, and no news. */
+  /**
+   * `maxQueuedBytes`: the limit for one peer. Dropping a peer is expected here, so its warning is
+   * not logged.
+   */
   async start({ maxQueuedBytes }: { maxQueuedBytes: number }): Promise<void> {
     const log = createLogger({ level: 'error', format: 'text', name: 'sender' })
     runtime = await systemRuntime({ log, limits: { maxQueuedBytes } })

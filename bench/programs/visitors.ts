@@ -1,38 +1,37 @@
-// Clients of a service that find its instances by `mesos-dns`, as docs/using/dns.md tells them to; and people who look at its scheduler.
+// Clients that find a service's instances through `mesos-dns`, and clients that poll its scheduler.
 
 import { Agent, get } from 'node:http'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { messageOf } from '../../src/base/errors.ts'
 import { serveCommands } from '../program.ts'
 
-/** Names may be remembered for so long, by their TTL. */
-const REMEMBERED_MS = 1_000
-/** An instance that takes longer has not answered. */
+/** The TTL of the names. */
+const TTL_MS = 1_000
 const TIMEOUT_MS = 5_000
 
-interface Place {
+interface Endpoint {
   readonly ip: string
   readonly port: string
 }
 
-/** A page that somebody looks at again and again, with a pause after each answer. */
+/** A page that is polled, with a pause after each response. */
 export interface Page {
   readonly url: string
   readonly pauseMs: number
 }
 
-let isAsking = false
+let isRunning = false
 let sent = 0
 let lost = 0
 const reasons = new Map<string, number>()
 /** By page: how long each answer took. */
-let looks: number[][] = []
-let going: Promise<unknown>[] = []
+let latencies: number[][] = []
+let running: Promise<unknown>[] = []
 
 /** Reads an answer to its end. Rejects unless the status is 200. */
 function read(url: string, agent: Agent | false, timeout = 0): Promise<Buffer> {
   return new Promise((resolve, reject) => {
-    const asked = get(url, { agent, timeout }, answer => {
+    const request = get(url, { agent, timeout }, answer => {
       const pieces: Buffer[] = []
       answer.on('data', (piece: Buffer) => pieces.push(piece))
       answer.once('error', reject)
@@ -41,19 +40,19 @@ function read(url: string, agent: Agent | false, timeout = 0): Promise<Buffer> {
         else reject(new Error(`status ${answer.statusCode}`))
       })
     })
-    asked.once('timeout', () => asked.destroy(new Error('no answer in time')))
-    asked.once('error', reject)
+    request.once('timeout', () => request.destroy(new Error('timeout')))
+    request.once('error', reject)
   })
 }
 
-async function placesOf(url: string, agent: Agent): Promise<readonly Place[]> {
-  const places = JSON.parse(String(await read(url, agent))) as readonly Place[]
+async function endpointsOf(url: string, agent: Agent): Promise<readonly Endpoint[]> {
+  const endpoints = JSON.parse(String(await read(url, agent))) as readonly Endpoint[]
   // Mesos-DNS has one empty entry where there is none.
-  return places.filter(({ port }) => port !== '')
+  return endpoints.filter(({ port }) => port !== '')
 }
 
-/** A request that is not answered by the first instance it goes to is lost: nobody tries again. */
-async function visit({ ip, port }: Place): Promise<void> {
+/** Requests are not retried: a failure counts as lost. */
+async function visit({ ip, port }: Endpoint): Promise<void> {
   sent++
   try {
     await read(`http://${ip}:${port}/`, false, TIMEOUT_MS)
@@ -64,9 +63,9 @@ async function visit({ ip, port }: Place): Promise<void> {
   }
 }
 
-async function look({ url, pauseMs }: Page, times: number[]): Promise<void> {
+async function poll({ url, pauseMs }: Page, times: number[]): Promise<void> {
   const agent = new Agent({ keepAlive: true })
-  while (isAsking) {
+  while (isRunning) {
     const fromMs = performance.now()
     await read(url, agent)
     times.push(performance.now() - fromMs)
@@ -75,24 +74,24 @@ async function look({ url, pauseMs }: Page, times: number[]): Promise<void> {
   agent.destroy()
 }
 
-/** The places of a service, asked for anew when the last answer is too old. */
+/** The endpoints of a service, resolved again after the TTL. */
 class Names {
   readonly #url: string
   readonly #agent = new Agent({ keepAlive: true })
-  #askedAtMs = -Infinity
-  #places: Promise<readonly Place[]> = Promise.resolve([])
+  #resolvedAtMs = -Infinity
+  #endpoints: Promise<readonly Endpoint[]> = Promise.resolve([])
 
   constructor(url: string) {
     this.#url = url
   }
 
-  places(): Promise<readonly Place[]> {
+  endpoints(): Promise<readonly Endpoint[]> {
     const nowMs = performance.now()
-    if (nowMs - this.#askedAtMs >= REMEMBERED_MS) {
-      this.#askedAtMs = nowMs
-      this.#places = placesOf(this.#url, this.#agent)
+    if (nowMs - this.#resolvedAtMs >= TTL_MS) {
+      this.#resolvedAtMs = nowMs
+      this.#endpoints = endpointsOf(this.#url, this.#agent)
     }
-    return this.#places
+    return this.#endpoints
   }
 
   close(): void {
@@ -105,12 +104,12 @@ async function visitAll(url: string, perSecond: number): Promise<void> {
   const names = new Names(url)
   const visits = new Set<Promise<void>>()
   const fromMs = performance.now()
-  while (isAsking) {
+  while (isRunning) {
     while (sent < ((performance.now() - fromMs) / 1_000) * perSecond) {
-      const places = await names.places()
-      const place = places[Math.floor(Math.random() * places.length)]
-      if (!place) throw new Error('the names lead to no instance')
-      const visited = visit(place)
+      const endpoints = await names.endpoints()
+      const endpoint = endpoints[Math.floor(Math.random() * endpoints.length)]
+      if (!endpoint) throw new Error('DNS returned no instance')
+      const visited = visit(endpoint)
       visits.add(visited)
       void visited.then(() => visits.delete(visited))
     }
@@ -121,25 +120,28 @@ async function visitAll(url: string, perSecond: number): Promise<void> {
 }
 
 const commands = serveCommands({
-  /** How many instances the names lead to. */
+  /** Number of instances in DNS. */
   async found({ names }: { names: string }): Promise<number> {
-    return (await placesOf(names, new Agent())).length
+    return (await endpointsOf(names, new Agent())).length
   },
 
-  /** Visits a service, and looks at pages, until `stop`. `names`: the address that lists the service's instances. */
+  /** Visits a service, and polls pages, until `stop`. `names`: the address that lists the service's instances. */
   start(o: { names: string; perSecond: number; pages: readonly Page[] }): void {
-    isAsking = true
+    isRunning = true
     sent = 0
     lost = 0
     reasons.clear()
-    looks = o.pages.map(() => [])
-    going = [visitAll(o.names, o.perSecond), ...o.pages.map((page, i) => look(page, looks[i]!))]
+    latencies = o.pages.map(() => [])
+    running = [
+      visitAll(o.names, o.perSecond),
+      ...o.pages.map((page, i) => poll(page, latencies[i]!)),
+    ]
   },
 
   async stop() {
-    isAsking = false
-    await Promise.all(going)
-    return { sent, lost, reasons: [...reasons], looks }
+    isRunning = false
+    await Promise.all(running)
+    return { sent, lost, reasons: [...reasons], latencies }
   },
 })
 

@@ -1,4 +1,5 @@
-// A batch: runs commands somewhere in the cluster, runs those again that fail, and ends with the last of them.
+// A batch scheduler: runs commands in the cluster, retries those that fail, and tears down after
+// the last one.
 
 import { isTerminal, type Offer, Scheduler, TaskQueue, type TaskStatus } from 'mesos-ts'
 
@@ -12,7 +13,7 @@ export interface Job {
 
 export class Batch extends Scheduler {
   readonly #queue = new TaskQueue(this)
-  /** The jobs that are not done, by the id of their present task. */
+  /** The jobs that are not done, by the id of their current task. */
   readonly #open = new Map<string, Job>()
   hasFailed = false
 
@@ -32,7 +33,7 @@ export class Batch extends Scheduler {
 
   protected override update({ task_id, state, message = '' }: TaskStatus): void {
     const job = this.#open.get(task_id.value)
-    // A lost attempt is back with its agent, and was replaced meanwhile.
+    // A lost attempt has returned with its agent, but was already replaced.
     if (!job && !isTerminal(state)) this.kill(task_id)
     if (!job || !isTerminal(state)) return
     console.log(task_id.value, state, message)

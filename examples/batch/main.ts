@@ -9,7 +9,7 @@ const master = masterFromCommandLine({ name: 'batch', summary: 'Runs a few jobs,
 const batch = new Batch({ master, framework: { name: 'batch' } })
 for (const [name, command] of Object.entries({
   easy: 'echo done',
-  // The agent tells a command the id of its task. This one fails at the first attempt.
+  // MESOS_EXECUTOR_ID is the id of the task, so this command fails on its first attempt.
   moody: '[ $MESOS_EXECUTOR_ID != moody.1 ]',
 })) {
   batch.run({ name, command, attempt: 1 })

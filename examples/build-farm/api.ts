@@ -1,4 +1,4 @@
-// The part of Mesos' scheduler API that this framework uses, in the types of its JSON. Fields that are only passed on have no name here.
+// The part of Mesos' scheduler API that this framework uses, in the types of its JSON. Fields that are only passed on are left out.
 
 export interface Id {
   readonly value: string
@@ -23,11 +23,11 @@ export interface TaskStatus {
   readonly agent_id?: Id
   readonly reason?: string
   readonly message?: string
-  /** Absent in answers of the master itself, which nobody has to acknowledge. */
+  /** Absent in updates from the master itself, which need no acknowledgement. */
   readonly uuid?: string
 }
 
-/** An event without a case of its own needs no answer. */
+/** The farm ignores the events of the last case. */
 export type Event =
   | { readonly type: 'SUBSCRIBED'; readonly subscribed: { readonly framework_id: Id } }
   | { readonly type: 'OFFERS'; readonly offers: { readonly offers: readonly Offer[] } }
@@ -47,7 +47,7 @@ export interface Subscription {
   readonly suppressed_roles: readonly string[]
 }
 
-/** A call as it is sent, but for `framework_id`: one field has the name of the type, and holds the rest. */
+/** A call without its `framework_id`. The body is in the field that is named after the type. */
 export interface Call {
   readonly type: 'ACCEPT' | 'DECLINE' | 'REVIVE' | 'SUPPRESS' | 'KILL' | 'ACKNOWLEDGE' | 'RECONCILE'
   readonly [body: string]: unknown

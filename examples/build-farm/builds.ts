@@ -1,4 +1,5 @@
-// The builds, in the order in which they were posted. Each change is a line in a file, so a farm that is started again knows them all.
+// The builds, in order of submission. Each change is appended to a file, so the builds survive a
+// restart of the farm.
 
 import {
   appendFileSync,
@@ -16,7 +17,10 @@ export interface Build {
   /** The kind of worker that it needs. */
   readonly label: string
   readonly command: string
-  /** lost: its worker ended in the middle. The build is not repeated, because it may have changed something already. */
+  /**
+   * lost: the worker terminated during the build. The build is not retried, because it may have had
+   * side effects.
+   */
   readonly state: 'waiting' | 'running' | 'finished' | 'failed' | 'lost' | 'cancelled'
   readonly postedMs: number
   readonly startedMs?: number
@@ -27,8 +31,8 @@ export interface Build {
   readonly reason?: string | undefined
 }
 
-/** Number of ended builds that are kept, with what they wrote. */
-const KEPT = 1_000
+/** Number of completed builds that are retained, with their output. */
+const MAX_RETAINED = 1_000
 
 export class Builds {
   readonly #dir: string
@@ -41,7 +45,7 @@ export class Builds {
     this.#file = join(dir, 'builds.jsonl')
     mkdirSync(join(dir, 'output'), { recursive: true })
     for (const build of read(this.#file)) this.#take(build)
-    // One line a build is enough from here on.
+    // Compacts the file to one line for each build.
     writeFileSync(`${this.#file}.new`, this.all.map(lineOf).join(''))
     renameSync(`${this.#file}.new`, this.#file)
   }
@@ -54,7 +58,7 @@ export class Builds {
     return this.#builds.get(id)
   }
 
-  /** The first one comes next. */
+  /** Oldest first. */
   waiting(label: string): Build[] {
     return this.all.filter(build => build.state === 'waiting' && build.label === label)
   }
@@ -72,7 +76,7 @@ export class Builds {
     return this.#write({ ...build, ...changes })
   }
 
-  /** The file with what the build wrote. There is none before its end. */
+  /** The file with the build's output. It exists once the build has completed. */
   outputOf({ id }: Build): string {
     return join(this.#dir, 'output', String(id))
   }
@@ -86,9 +90,9 @@ export class Builds {
   #take(build: Build): void {
     this.#builds.set(build.id, build)
     this.#last = Math.max(this.#last, build.id)
-    if (this.#builds.size <= KEPT) return
+    if (this.#builds.size <= MAX_RETAINED) return
     const ended = this.all.filter(({ endedMs }) => endedMs !== undefined)
-    for (const old of ended.slice(0, -KEPT)) {
+    for (const old of ended.slice(0, -MAX_RETAINED)) {
       this.#builds.delete(old.id)
       rmSync(this.outputOf(old), { force: true })
     }
@@ -99,7 +103,8 @@ const lineOf = (build: Build): string => `${JSON.stringify(build)}\n`
 
 function read(file: string): Build[] {
   const text = existsSync(file) ? readFileSync(file, 'utf8') : ''
-  // A farm that was killed may have left half a line at the end. Nobody was told of that change.
+  // A killed farm may have left an incomplete last line. That change was never confirmed to a
+  // client.
   const lines = text.slice(0, text.lastIndexOf('\n') + 1).split('\n')
   return lines.filter(line => line !== '').map(line => JSON.parse(line) as Build)
 }

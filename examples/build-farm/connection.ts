@@ -1,5 +1,5 @@
-// One scheduler's connection to the leading master, with nothing but HTTP: a POST whose answer never ends brings the events, and each call
-// is a POST of its own.
+// A scheduler's connection to the leading master, in plain HTTP. The streaming response of one POST
+// carries the events, and each call is another POST.
 
 import type { Call, Event, Id, Subscription } from './api.ts'
 
@@ -8,51 +8,54 @@ export interface ConnectionOptions {
   readonly masters: readonly string[]
   /** The value of the header `Authorization`, where the master asks for it. */
   readonly authorization: string | undefined
-  /** Called at each attempt, since a framework has an id from its first subscription on. */
+  /** Called for each attempt, because the framework has an id after its first subscription. */
   readonly subscription: () => Subscription
   readonly handle: (event: Event) => void
   readonly log: (text: string) => void
 }
 
-const PAUSE_MS = 1_000
-const CALL_LIMIT_MS = 30_000
+const RETRY_MS = 1_000
+const CALL_TIMEOUT_MS = 30_000
 /** The master sends a heartbeat every 15 seconds. */
-const SILENCE_MS = 60_000
+const HEARTBEAT_TIMEOUT_MS = 60_000
 
 export class Connection {
   readonly #o: ConnectionOptions
   #isStopped = false
   #link: { readonly url: string; readonly stream: string; readonly framework: Id } | undefined
-  #hangUp = (_why: string) => {}
+  #disconnect = (_why: string) => {}
   #lastCall = Promise.resolve()
 
   constructor(options: ConnectionOptions) {
     this.#o = options
   }
 
-  /** Stays connected until `stop`: a master that has ended has a successor, which may be any of them. */
+  /**
+   * Reconnects until `stop`. It tries all masters in turn, because any of them may become the
+   * leader.
+   */
   async run(): Promise<void> {
-    const told = new Set<string>()
+    const logged = new Set<string>()
     for (let i = 0; !this.#isStopped; i++) {
       const master = this.#o.masters[i % this.#o.masters.length] ?? ''
       const ended = await this.#listen(master).catch((error: unknown) => reasonOf(error))
-      if (this.#link) told.clear()
+      if (this.#link) logged.clear()
       this.#link = undefined
       if (this.#isStopped) return
-      if (!told.has(ended)) this.#o.log(`not connected to a master: ${ended}`)
-      told.add(ended)
-      await new Promise(done => setTimeout(done, PAUSE_MS))
+      if (!logged.has(ended)) this.#o.log(`not connected to a master: ${ended}`)
+      logged.add(ended)
+      await new Promise(done => setTimeout(done, RETRY_MS))
     }
   }
 
   stop(): void {
     this.#isStopped = true
-    this.#hangUp('stopped')
+    this.#disconnect('stopped')
   }
 
   /**
-   * Calls wait for each other. On connections of their own a SUPPRESS could overtake the REVIVE before it, and no offer would ever come.
-   * While there is no master a call is dropped.
+   * Calls are sent one at a time. Otherwise a REVIVE and a SUPPRESS could arrive in the wrong
+   * order, and no offer would ever come. While disconnected, calls are dropped.
    */
   call(call: Call): void {
     const link = this.#link
@@ -61,42 +64,43 @@ export class Connection {
       if (this.#link !== link) return
       try {
         const body = { framework_id: link.framework, ...call }
-        const limit = AbortSignal.timeout(CALL_LIMIT_MS)
-        const answer = await this.#post(link.url, body, limit, { 'Mesos-Stream-Id': link.stream })
-        if (!answer.ok) this.#o.log(`${call.type} was refused: ${await answer.text()}`)
+        const limit = AbortSignal.timeout(CALL_TIMEOUT_MS)
+        const response = await this.#post(link.url, body, limit, { 'Mesos-Stream-Id': link.stream })
+        if (!response.ok) this.#o.log(`${call.type} was refused: ${await response.text()}`)
       } catch (error) {
-        // The next connection begins with a look at what has become of everything.
+        // The next subscription reconciles the state.
         this.#link = undefined
-        this.#hangUp(`${call.type} has failed: ${reasonOf(error)}`)
+        this.#disconnect(`${call.type} failed: ${reasonOf(error)}`)
       }
     })
   }
 
-  /** Subscribes, and hands on events until the connection ends. Resolves to the reason. */
-  async #listen(master: string, isReferred = false): Promise<string> {
+  /** Subscribes, and delivers events until the connection ends. Resolves to the reason. */
+  async #listen(master: string, isRedirected = false): Promise<string> {
     const url = `http://${master}/api/v1/scheduler`
     const subscription = this.#o.subscription()
     const { id } = subscription.framework_info
     const call = { type: 'SUBSCRIBE', subscribe: subscription, ...(id && { framework_id: id }) }
     const end = new AbortController()
-    this.#hangUp = why => end.abort(new Error(why))
-    const answer = await this.#post(url, call, end.signal)
-    if (answer.status === 307) {
+    this.#disconnect = why => end.abort(new Error(why))
+    const response = await this.#post(url, call, end.signal)
+    if (response.status === 307) {
       // A master that does not lead names the one that does. During an election two masters may name each other.
-      await answer.body?.cancel()
-      const leader = new URL(answer.headers.get('Location') ?? '', url).host
-      return isReferred ? `${master} refers to ${leader}` : this.#listen(leader, true)
+      await response.body?.cancel()
+      const leader = new URL(response.headers.get('Location') ?? '', url).host
+      return isRedirected ? `${master} redirects to ${leader}` : this.#listen(leader, true)
     }
-    if (!answer.ok || !answer.body) return `${master} says ${answer.status}: ${await answer.text()}`
+    if (!response.ok || !response.body)
+      return `${master} responded with ${response.status}: ${await response.text()}`
 
-    const isSilent = () => this.#hangUp(`${master} is silent`)
-    let timer = setTimeout(isSilent, SILENCE_MS)
+    const onTimeout = () => this.#disconnect(`no heartbeat from ${master}`)
+    let timer = setTimeout(onTimeout, HEARTBEAT_TIMEOUT_MS)
     try {
-      for await (const event of eventsIn(answer.body)) {
+      for await (const event of eventsIn(response.body)) {
         clearTimeout(timer)
-        timer = setTimeout(isSilent, SILENCE_MS)
+        timer = setTimeout(onTimeout, HEARTBEAT_TIMEOUT_MS)
         if (event.type === 'SUBSCRIBED') {
-          const stream = answer.headers.get('Mesos-Stream-Id') ?? ''
+          const stream = response.headers.get('Mesos-Stream-Id') ?? ''
           this.#link = { url, stream, framework: event.subscribed.framework_id }
           this.#o.log(`subscribed at ${master} as ${event.subscribed.framework_id.value}`)
         }
@@ -124,7 +128,10 @@ export class Connection {
   }
 }
 
-/** Each event is a line with its length in bytes, and then so many bytes of JSON. The network cuts anywhere. */
+/**
+ * Parses RecordIO: a line with the length in bytes, then that many bytes of JSON. Chunks may end
+ * anywhere.
+ */
 export async function* eventsIn(body: AsyncIterable<Uint8Array>): AsyncGenerator<Event> {
   let bytes = Buffer.alloc(0)
   for await (const chunk of body) {
@@ -139,7 +146,7 @@ export async function* eventsIn(body: AsyncIterable<Uint8Array>): AsyncGenerator
   }
 }
 
-/** `fetch` says only that it has failed. The reason is below. */
+/** `fetch` puts the real reason into `cause`. */
 function reasonOf(error: unknown): string {
   if (!(error instanceof Error)) return String(error)
   return error.cause instanceof Error && error.cause.message ? error.cause.message : error.message

@@ -1,5 +1,5 @@
-// The farm: as many workers as the builds need. Events of the master, requests of workers and wishes of people come in as calls of methods;
-// calls to the master go out.
+// The farm's scheduler logic: runs as many workers as the builds need. Its inputs are the master's
+// events and the requests of workers and users; its outputs are calls to the master.
 
 import { randomUUID } from 'node:crypto'
 import { writeFileSync } from 'node:fs'
@@ -19,7 +19,7 @@ export interface FarmOptions {
   readonly log: (text: string) => void
 }
 
-/** Answers a worker that asks for a build. Undefined: it should end. */
+/** Responds to a worker that polls for a build. Undefined: the worker should exit. */
 export type Give = (build: Build | undefined) => void
 
 export interface FarmWorker extends Worker {
@@ -29,7 +29,7 @@ export interface FarmWorker extends Worker {
   readonly kind: Kind
   state: Worker['state']
   sinceMs: number
-  /** Present while the worker waits for an answer. */
+  /** Present while the worker waits for a build. */
   give: Give | undefined
 }
 
@@ -57,43 +57,43 @@ export class Farm {
     if (event.type === 'SUBSCRIBED') this.#subscribed()
     if (event.type === 'OFFERS') for (const offer of event.offers.offers) this.#offered(offer)
     if (event.type === 'UPDATE') this.#updated(event.update.status)
-    this.look()
+    this.schedule()
   }
 
   post(label: string, command: string): Build {
     const build = this.#o.builds.add(label, command, this.#o.now())
-    this.look()
+    this.schedule()
     return this.#o.builds.get(build.id) ?? build
   }
 
-  /** A build that runs ends with its worker. */
+  /** Cancelling a running build kills its worker. */
   cancel(build: Build): Build {
     if (build.endedMs !== undefined) return build
     const cancelled = this.#o.builds.change(build, { state: 'cancelled', endedMs: this.#o.now() })
     const worker = this.#workers.get(build.worker ?? '')
-    if (worker) this.#dismiss(worker)
-    this.look()
+    if (worker) this.#stopWorker(worker)
+    this.schedule()
     return cancelled
   }
 
-  /** A worker wants a build. The returned function takes the question back. */
+  /** A worker polls for a build. The returned function cancels the poll. */
   ask(id: string, give: Give): () => void {
     const worker = this.#workers.get(id) ?? this.#adopt(id)
     const build = this.#o.builds.lastOf(id)
     if (!worker || worker.state === 'ending') give(undefined)
-    // The answer before this one was lost on its way.
+    // The previous response was lost.
     else if (build?.state === 'running') give(build)
     else {
-      if (worker.state !== 'idle') this.#become(worker, 'idle')
+      if (worker.state !== 'idle') this.#setState(worker, 'idle')
       worker.give = give
-      this.look()
+      this.schedule()
     }
     return () => {
       if (worker?.give === give) worker.give = undefined
     }
   }
 
-  /** A worker reports the end of its build. It says so again if it did not hear the answer. */
+  /** A worker reports the result of its build. It retries if the response was lost. */
   end(id: string, exitStatus: number, output: Uint8Array): void {
     const build = this.#o.builds.lastOf(id)
     if (build?.state !== 'running' && build?.state !== 'lost') return
@@ -101,11 +101,11 @@ export class Farm {
     const state = exitStatus === 0 ? 'finished' : 'failed'
     this.#o.builds.change(build, { state, exitStatus, endedMs: this.#o.now() })
     const worker = this.#workers.get(id)
-    if (worker?.kind.once) this.#dismiss(worker)
+    if (worker?.kind.once) this.#stopWorker(worker)
   }
 
-  /** Hands out builds, and starts and ends workers. To be called every second, too. */
-  look(): void {
+  /** Assigns builds, and starts and stops workers. Must also be called every second. */
+  schedule(): void {
     const { builds, kinds, now } = this.#o
     let isMoreWanted = false
     for (const [label, kind] of kinds) {
@@ -116,11 +116,11 @@ export class Farm {
       }
       const workers = this.workers.filter(worker => worker.label === label)
       const { start, end } = staffing(builds.waiting(label).length, workers, kind.rules, now())
-      for (const worker of end) this.#dismiss(worker)
+      for (const worker of end) this.#stopWorker(worker)
       for (let i = 0; i < start; i++) this.#add(`${label}.${randomUUID()}`, label, kind, 'wanted')
       isMoreWanted ||= start > 0
     }
-    // REVIVE also brings back what was declined a moment ago, so it is due for each new wish.
+    // REVIVE also clears the filters of recent declines, so each new worker needs one.
     if (isMoreWanted) this.#callForOffers(true)
     else if (!this.#isSuppressed && this.#wanted.length === 0) this.#callForOffers(false)
     if (now() - this.#reconciledMs >= RECONCILE_MS) this.#reconcile()
@@ -130,14 +130,17 @@ export class Farm {
     return this.workers.filter(({ state }) => state === 'wanted')
   }
 
-  /** Calls that were made meanwhile are lost, and updates may be: so the master is asked about everything. */
+  /** Calls and updates may have been lost while disconnected, so all tasks are reconciled. */
   #subscribed(): void {
     this.#callForOffers(this.#wanted.length > 0)
     this.#o.call({ type: 'RECONCILE', reconcile: { tasks: [] } })
     this.#reconcile()
   }
 
-  /** Asks for each worker by name: the master says nothing by itself about a task that it does not know. */
+  /**
+   * Reconciles explicitly, because implicit reconciliation omits tasks that the master does not
+   * know.
+   */
   #reconcile(): void {
     this.#reconciledMs = this.#o.now()
     const tasks = this.workers
@@ -156,7 +159,7 @@ export class Farm {
     this.#o.call(call)
     for (const worker of launched) {
       this.#o.log(`${worker.id} starts on ${offer.hostname}`)
-      this.#become(worker, 'starting')
+      this.#setState(worker, 'starting')
     }
   }
 
@@ -168,7 +171,7 @@ export class Farm {
     const id = task_id.value
     if (ALIVE.has(state)) {
       const worker = this.#workers.get(id) ?? this.#adopt(id)
-      // A KILL was lost with its master, or there is no such kind of worker any more.
+      // A KILL was lost in a master failover, or this kind of worker is no longer configured.
       if (!worker || (worker.state === 'ending' && state !== 'TASK_KILLING')) this.#kill(task_id)
       return
     }
@@ -181,7 +184,10 @@ export class Farm {
     this.#o.builds.change(build, { state: 'lost', reason: why, endedMs: this.#o.now() })
   }
 
-  /** A worker of a farm that was started again, or one that was out of reach and is back, with its build. */
+  /**
+   * Adopts a worker, with its build, after a restart of the farm or after the worker was
+   * unreachable.
+   */
   #adopt(id: string): FarmWorker | undefined {
     const label = id.slice(0, id.indexOf('.'))
     const kind = this.#o.kinds.get(label)
@@ -202,11 +208,11 @@ export class Farm {
   #give(worker: FarmWorker, build: Build): void {
     const changes = { state: 'running', worker: worker.id, startedMs: this.#o.now() } as const
     const { give } = worker
-    this.#become(worker, 'busy')
+    this.#setState(worker, 'busy')
     give?.(this.#o.builds.change(build, changes))
   }
 
-  #dismiss(worker: FarmWorker): void {
+  #stopWorker(worker: FarmWorker): void {
     if (worker.state === 'wanted') {
       this.#workers.delete(worker.id)
       return
@@ -215,11 +221,11 @@ export class Farm {
       this.#o.log(`${worker.id} never asked for a build. Can its machine reach ${this.#o.url}?`)
     }
     worker.give?.(undefined)
-    this.#become(worker, 'ending')
+    this.#setState(worker, 'ending')
     this.#kill({ value: worker.id })
   }
 
-  #become(worker: FarmWorker, state: Worker['state']): void {
+  #setState(worker: FarmWorker, state: Worker['state']): void {
     worker.state = state
     worker.sinceMs = this.#o.now()
     worker.give = undefined

@@ -16,7 +16,7 @@ export type Kinds = ReadonlyMap<string, Kind>
 
 const DEFAULTS = { cpus: 0.5, mem: 128, most: 20, idle: 60, start: 60, once: false }
 
-/** Reads `{ "LABEL": { "cpus": 2, … } }`; times are in seconds. Throws a sentence for the user if something is wrong. */
+/** Reads `{ "LABEL": { "cpus": 2, … } }`; times are in seconds. Throws if the file is invalid. */
 export function kindsIn(file: string | undefined): Kinds {
   const given = file === undefined ? { default: {} } : fieldsOf(parse(file), file)
   return new Map(Object.entries(given).map(([label, it]) => [label, kind(label, it)]))
@@ -27,17 +27,17 @@ function parse(file: string): unknown {
   try {
     return JSON.parse(text)
   } catch (error) {
-    throw new Error(`${file} is no JSON: ${String(error)}`, { cause: error })
+    throw new Error(`${file} is not valid JSON: ${String(error)}`, { cause: error })
   }
 }
 
 function kind(label: string, given: unknown): Kind {
   if (!/^[a-z0-9-]{1,40}$/.test(label)) {
-    throw new Error(`'${label}' is no label: use small letters, digits and hyphens`)
+    throw new Error(`'${label}' is not a valid label: use lowercase letters, digits and hyphens`)
   }
   const fields = fieldsOf(given, label)
   for (const [name, value] of Object.entries(fields)) {
-    if (!Object.hasOwn(DEFAULTS, name)) throw new Error(`${label}: there is no field '${name}'`)
+    if (!Object.hasOwn(DEFAULTS, name)) throw new Error(`${label}: unknown field '${name}'`)
     const isValid =
       name === 'once' ? typeof value === 'boolean' : typeof value === 'number' && value > 0
     if (!isValid) throw new Error(`${label}: ${name} cannot be ${JSON.stringify(value)}`)

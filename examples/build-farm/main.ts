@@ -10,7 +10,7 @@ import { runFarm } from './run.ts'
 const USAGE = `Usage: build-farm MASTER[,MASTER...] --dir=DIR [--ip=IP] [--port=PORT] [--url=URL] [--role=ROLE] [--kinds=FILE]
 
   MASTER    host:port of a Mesos master
-  --dir     keeps builds, what they wrote, and the framework's id
+  --dir     directory for the builds, their output, and the framework's id
   --ip      address to listen on (default 127.0.0.1). Whoever reaches it can run commands on the cluster
   --port    (default 8090)
   --url     where workers find the farm, if not at that address

@@ -1,5 +1,5 @@
-// An offer and the workers that are wanted in, the answer to the offer out. Every offer is answered at once: nobody else can use what an open
-// one holds.
+// Decides how to respond to an offer, given the pending workers. Offers are never held, because no
+// other framework could use their resources.
 
 import type { Call, Id, Offer, Resource } from './api.ts'
 import type { Kind } from './kinds.ts'
@@ -16,7 +16,7 @@ export interface Answer<W extends Wanted> {
   readonly launched: readonly W[]
 }
 
-/** Nothing else is wanted: a REVIVE ends this long refusal as soon as that changes. */
+/** The filter when no worker is left pending. REVIVE clears it when that changes. */
 const LONG_SECONDS = 600
 const SHORT_SECONDS = 5
 
@@ -60,8 +60,8 @@ function taskFor(
 }
 
 /**
- * Cuts what a worker needs out of the resources of an offer; undefined if they are too few. Each piece keeps all fields of the resource
- * that it comes from, so a reserved one stays reserved.
+ * Takes a worker's resources out of an offer; undefined if they do not suffice. Each part keeps the
+ * fields of its resource, so reservations are preserved.
  */
 export function take(
   resources: readonly Resource[],

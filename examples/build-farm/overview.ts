@@ -1,4 +1,4 @@
-// The answer to `curl FARM/`: who works, and the latest builds.
+// The response to `curl FARM/`: the workers and the latest builds.
 
 import type { Build } from './builds.ts'
 import type { FarmWorker } from './farm.ts'
@@ -10,7 +10,7 @@ export function overview(
   workers: readonly FarmWorker[],
   nowMs: number,
 ): string {
-  const staff = count(workers.map(({ state }) => state))
+  const states = count(workers.map(({ state }) => state))
   const rows = builds
     .slice(-SHOWN)
     .map(build => [
@@ -22,7 +22,7 @@ export function overview(
     ])
   const older =
     builds.length > SHOWN ? [`and ${builds.length - SHOWN} older ones: GET /builds`] : []
-  return [`workers: ${staff || 'none'}`, '', ...table([HEADER, ...rows]), ...older].join('\n')
+  return [`workers: ${states || 'none'}`, '', ...table([HEADER, ...rows]), ...older].join('\n')
 }
 
 const HEADER = ['build', 'state', 'worker', 'since', 'command']

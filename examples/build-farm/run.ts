@@ -1,4 +1,4 @@
-// A whole farm: its files, its server, and its connection to the master.
+// Starts a farm: its files, its HTTP server, and its connection to the master.
 
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
@@ -10,7 +10,7 @@ import { Builds } from './builds.ts'
 import { Connection } from './connection.ts'
 import { Farm } from './farm.ts'
 import type { Kinds } from './kinds.ts'
-import { answering } from './server.ts'
+import { requestHandler } from './server.ts'
 
 export interface RunOptions {
   /** `host:port` of one or more masters. */
@@ -32,12 +32,12 @@ export interface RunningFarm {
   readonly url: string
   /** Resolves with the reason if another process has taken over this framework. */
   readonly ended: Promise<string>
-  /** Workers and their builds go on, and wait for the next farm with the same files. */
+  /** Workers and their builds keep running, and wait for a farm to start on the same directory. */
   readonly stop: () => void
 }
 
 const POLL_MS = 1_000
-/** How long workers live on without a farm. */
+/** How long workers survive without a farm. */
 const FAILOVER_SECONDS = 600
 
 export async function runFarm(options: RunOptions): Promise<RunningFarm> {
@@ -47,7 +47,7 @@ export async function runFarm(options: RunOptions): Promise<RunningFarm> {
   const url = options.url ?? `http://${ip}:${(server.address() as AddressInfo).port}`
   const builds = new Builds(dir)
   const farm = new Farm({ builds, kinds, url, call: it => connection.call(it), now: Date.now, log })
-  server.on('request', answering({ farm, builds, kinds }))
+  server.on('request', requestHandler({ farm, builds, kinds }))
 
   const idFile = join(dir, 'framework-id')
   const framework = (): FrameworkInfo => ({
@@ -67,7 +67,7 @@ export async function runFarm(options: RunOptions): Promise<RunningFarm> {
     if (event.type === 'SUBSCRIBED') writeFileSync(idFile, event.subscribed.framework_id.value)
     if (event.type === 'ERROR') {
       const { message } = event.error
-      // A framework that was away for too long begins anew. Any other refusal would come again.
+      // After the failover timeout, subscribe as a new framework. Any other error would repeat.
       if (message === 'Framework has been removed') rmSync(idFile, { force: true })
       else end(message)
     }
@@ -76,7 +76,7 @@ export async function runFarm(options: RunOptions): Promise<RunningFarm> {
   const subscription = () => ({ framework_info: framework(), suppressed_roles: [role] })
   const connection = new Connection({ masters, authorization, subscription, handle, log })
   void connection.run()
-  const timer = setInterval(() => farm.look(), POLL_MS)
+  const timer = setInterval(() => farm.schedule(), POLL_MS)
   const stop = () => {
     clearInterval(timer)
     connection.stop()

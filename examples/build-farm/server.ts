@@ -1,4 +1,4 @@
-// The farm's HTTP: builds for people and scripts, and the questions of workers.
+// The farm's HTTP API: builds for users, and long polls for workers.
 
 import { existsSync, readFileSync } from 'node:fs'
 import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http'
@@ -13,13 +13,15 @@ export interface Served {
   readonly farm: Farm
 }
 
-const BODY_LIMIT = 2_000_000
-/** A worker's question stays open this long. Then the worker asks again, and so notices that the farm is gone. */
-const QUESTION_MS = 30_000
+const MAX_BODY_BYTES = 2_000_000
+/**
+ * Timeout of a worker's long poll. The worker then polls again, and so notices if the farm is down.
+ */
+const POLL_TIMEOUT_MS = 30_000
 
 type Answer = readonly [status: number, body?: string | object | Buffer]
 
-export function answering(served: Served): RequestListener {
+export function requestHandler(served: Served): RequestListener {
   return (request, response) => {
     answer(served, request, response).then(
       it => it && send(response, it),
@@ -28,18 +30,19 @@ export function answering(served: Served): RequestListener {
   }
 }
 
-/** Resolves to undefined if the answer comes later. */
+/** Resolves to undefined if the response is sent later. */
 async function answer(
   served: Served,
   request: IncomingMessage,
   response: ServerResponse,
 ): Promise<Answer | undefined> {
-  // A page of any web site could send a form to this port, and so run commands. Browsers name the site then; curl and workers do not.
-  if (request.headers.origin !== undefined) return [403, 'Pages of web sites may not do this.']
+  // Against cross-site request forgery: any web page could post a form here and run commands.
+  // Browsers send `Origin`; curl and workers do not.
+  if (request.headers.origin !== undefined) return [403, 'Requests from web pages are not allowed.']
   const { pathname, searchParams } = new URL(request.url ?? '/', 'http://farm')
   const id = pathname.split('/')[2] ?? ''
   const body = await read(request)
-  if (!body) return [413, `A request may have ${BODY_LIMIT} bytes.`]
+  if (!body) return [413, `A request may have at most ${MAX_BODY_BYTES} bytes.`]
   const { farm, builds } = served
 
   switch (`${request.method} ${pathname.replace(/^(\/\w+\/)[^/]+/, '$1ID')}`) {
@@ -59,7 +62,7 @@ async function answer(
     case 'DELETE /builds/ID':
       return withBuild(builds, id, build => [200, farm.cancel(build)])
     case 'POST /workers/ID/build':
-      question(farm, id, response)
+      longPoll(farm, id, response)
       return undefined
     case 'POST /workers/ID/end':
       farm.end(id, Number(searchParams.get('exit_status')), body)
@@ -81,16 +84,16 @@ function withBuild(builds: Builds, id: string, use: (build: Build) => Answer): A
   return build ? use(build) : [404, `There is no build ${id}.`]
 }
 
-/** The answer waits until there is a build for this worker. */
-function question(farm: Farm, worker: string, response: ServerResponse): void {
-  const takeBack = farm.ask(worker, build => send(response, build ? [200, build.command] : [410]))
+/** Responds when there is a build for this worker. */
+function longPoll(farm: Farm, worker: string, response: ServerResponse): void {
+  const cancel = farm.ask(worker, build => send(response, build ? [200, build.command] : [410]))
   const limit = setTimeout(() => {
-    takeBack()
+    cancel()
     send(response, [204])
-  }, QUESTION_MS)
+  }, POLL_TIMEOUT_MS)
   response.once('close', () => {
     clearTimeout(limit)
-    takeBack()
+    cancel()
   })
 }
 
@@ -115,7 +118,7 @@ async function read(request: IncomingMessage): Promise<Buffer | undefined> {
   let bytes = 0
   for await (const chunk of request) {
     bytes += (chunk as Buffer).length
-    if (bytes <= BODY_LIMIT) chunks.push(chunk as Buffer)
+    if (bytes <= MAX_BODY_BYTES) chunks.push(chunk as Buffer)
   }
-  return bytes > BODY_LIMIT ? undefined : Buffer.concat(chunks)
+  return bytes > MAX_BODY_BYTES ? undefined : Buffer.concat(chunks)
 }

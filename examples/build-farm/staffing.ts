@@ -1,10 +1,10 @@
-// How many workers a queue of builds should have: pure, for one kind of worker. The caller asks again whenever builds or workers
-// have changed, and every second or so, because time alone makes workers idle for too long.
+// Decides how many workers of one kind a queue of builds needs. Pure. The caller repeats this after
+// each change, and every second for the timeouts.
 
 export interface Worker {
   /**
-   * wanted: no offer has had room for it yet. starting: its task is launched. idle: it asks for a build. busy: it runs one.
-   * ending: it is told to end, and still uses its resources.
+   * wanted: waits for an offer. starting: its task is launched. idle: polls for a build. busy: runs
+   * a build. ending: is being killed, and still holds its resources.
    */
   readonly state: 'wanted' | 'starting' | 'idle' | 'busy' | 'ending'
   /** Since when it has been in this state. */
@@ -12,18 +12,20 @@ export interface Worker {
 }
 
 export interface StaffingRules {
-  /** Workers at a time, in all states. */
+  /** Maximum number of workers, in all states. */
   readonly most: number
-  /** An idle worker ends after this time, unless a build waits for it. */
+  /** An idle worker is stopped after this time, unless a build is waiting. */
   readonly idleMs: number
-  /** A worker that has not asked for a build this long after its launch is given up, and replaced if need be. */
+  /**
+   * A worker that has not polled this long after its launch is killed, and replaced if necessary.
+   */
   readonly startMs: number
 }
 
 export interface Staffing<W extends Worker> {
-  /** How many more workers to want. */
+  /** Number of workers to add. */
   readonly start: number
-  /** Workers to end. Nothing has to be killed for those in the state `wanted`. */
+  /** Workers to stop. Nothing has to be killed for those in the state `wanted`. */
   readonly end: readonly W[]
 }
 
@@ -38,23 +40,23 @@ export function staffing<W extends Worker>(
   const [wanted, starting, idle] = [are('wanted'), are('starting'), are('idle')]
   const stuck = starting.filter(worker => lasted(worker) >= startMs)
 
-  // A worker on its way counts: without that, a build that waits for a minute would get a new worker each second.
+  // Starting workers count. Otherwise a waiting build would get a new worker every second.
   const uncovered = Math.max(0, waitingBuilds - idle.length - (starting.length - stuck.length))
   const start = Math.min(uncovered - wanted.length, most - workers.length)
-  // Once others have taken the builds, a wish that still waits for an offer would only start a worker without work.
+  // Pending workers are withdrawn when other workers have taken their builds.
   const withdrawn = wanted.slice(uncovered)
 
   const surplus = Math.max(0, idle.length - waitingBuilds)
-  const bored = idle
+  const expired = idle
     .filter(worker => lasted(worker) >= idleMs)
     .sort((a, b) => a.sinceMs - b.sinceMs)
     .slice(0, surplus)
-  return { start: Math.max(0, start), end: [...withdrawn, ...stuck, ...bored] }
+  return { start: Math.max(0, start), end: [...withdrawn, ...stuck, ...expired] }
 }
 
 /**
- * The worker for the next build: the one that became idle last. If they took turns, a few builds a minute would keep all workers of
- * the last wave from ever being idle for long.
+ * The worker for the next build: the most recently idle one. With round robin, a few builds a
+ * minute would keep all workers from reaching the idle timeout.
  */
 export function nextWorker<W extends Worker>(workers: readonly W[]): W | undefined {
   let next: W | undefined

@@ -1,7 +1,8 @@
-// The program of a worker, as the command of its task. Everything is in this text, so the machines need nothing but `sh` and `curl`.
+// The shell script of a worker. It is the task's command, so agents need only `sh` and `curl`.
 //
-// The farm answers with a build (200), with nothing for now (204), or sends the worker away (410). Any other answer means that the farm is
-// being started again: the worker waits for it, and Mesos ends the worker if the farm never comes back.
+// The farm responds with a build (200), with no build yet (204), or tells the worker to exit (410).
+// Anything else means that the farm is restarting: the worker retries, and Mesos kills it if the
+// farm never returns.
 
 export const WORKER = `
 until [ "$status" = 410 ]; do

@@ -1,4 +1,4 @@
-// Reads numbers, and asks a counter in any process to add them. Goes on when the counter fails.
+// Reads numbers, and asks a counter in any process to add them. Continues when the counter fails.
 
 import { Actor, AskError, type ExitReason, type Pid } from 'mesos-ts/actors'
 import { Counting } from './protocol.ts'

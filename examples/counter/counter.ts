@@ -1,4 +1,4 @@
-// Keeps a total. An unlucky number makes it fail, and its supervisor starts it again with a total of 0.
+// Keeps a total. An unlucky number makes it fail, and its supervisor restarts it with a total of 0.
 
 import { Actor, json, serve } from 'mesos-ts/actors'
 import { Counting } from './protocol.ts'

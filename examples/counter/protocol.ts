@@ -1,4 +1,5 @@
-// The messages that a counter takes. Both programs import this file; the adder needs nothing else of the counter.
+// The counter's messages. Both programs import this file; the adder needs no other code of the
+// counter.
 
 import * as v from 'valibot'
 import { call, protocol } from 'mesos-ts/actors'

@@ -1,4 +1,5 @@
-// Both sides of the demonstration in figures, with the definition of each. The page and the table show the same. Pure.
+// The figures of the shared and the partitioned cluster, with their definitions, for the page and
+// the table. Pure.
 
 import type { Amounts, Team } from './load.ts'
 import type { Day, Figures, Sample } from './measures.ts'
@@ -19,7 +20,7 @@ export interface Comparison {
   readonly partitions: Partitions
   readonly shared: Side
   readonly partitioned: Side
-  /** Known at the end of a day on many machines. On three, one machine more or less is a third. */
+  /** Set at the end of a day on many machines. With three machines it would be too coarse. */
   readonly needed?: Needed | undefined
 }
 
@@ -39,13 +40,12 @@ export interface Row {
 const WAITS: Readonly<Record<Team, { readonly name: string; readonly definition: string }>> = {
   builds: {
     name: 'Builds wait',
-    definition:
-      'From the moment when a build is wanted until it runs: the median, and what 95 of 100 do not exceed.',
+    definition: 'Time from submitting a build until it runs: median and 95th percentile.',
   },
   services: { name: 'Instances wait', definition: 'The same for instances of web services.' },
   batch: {
     name: 'Batch tasks wait',
-    definition: 'The same for tasks of batch jobs, until the run begins that is not taken back.',
+    definition: 'The same for batch tasks, until the start of the run that is not preempted.',
   },
 }
 
@@ -62,7 +62,7 @@ export function rowsOf({ shared, partitioned, partitions, needed }: Comparison):
     )
   const machines = sumOf(partitions)
   return [
-    row('Processors in use', 'Mean of the day until now, as tasks have asked for them.', side =>
+    row('CPUs in use', 'Mean over the day so far, as requested by tasks.', side =>
       percent(side.figures.use.cpus),
     ),
     row('Memory in use', 'The same for memory.', side => percent(side.figures.use.mem)),
@@ -71,7 +71,7 @@ export function rowsOf({ shared, partitioned, partitions, needed }: Comparison):
     waits('batch'),
     row(
       'Work done twice',
-      'Part of all processor time that tasks lost because they had borrowed it, and began again.',
+      'Share of CPU time that was lost because tasks on borrowed resources were preempted.',
       side => percent(side.figures.lost),
     ),
     {
@@ -79,7 +79,7 @@ export function rowsOf({ shared, partitioned, partitions, needed }: Comparison):
       shared: String(machines),
       partitioned: `${machines}: ${listOf(partitions)}`,
       definition:
-        'The partitions are cut by somebody who knows the day in advance: services have what they need at their peak, and the others wait ' +
+        'The partitions are sized with full knowledge of the day: services get their peak demand, and the others wait ' +
         'as little as possible in all.',
     },
     ...(needed ? [neededRow(needed)] : []),
@@ -92,14 +92,14 @@ const neededRow = ({ pool, partitions }: Needed): Row => ({
   partitioned: `${sumOf(partitions)}: ${listOf(partitions)}`,
   definition:
     'The work of the day is replayed on fewer and fewer machines. The smallest number counts with which no median and no 95th ' +
-    'percentile of any team is longer than with the partitions above. This is on paper, without idle workers, times to start and gaps on ' +
+    'percentile of any team is longer than with the partitions above. This is a model, without idle workers, start times and fragmentation of ' +
     'machines: compare the waiting times above before you rely on it.',
 })
 
 const listOf = ({ builds, services, batch }: Partitions): string =>
   `${builds} + ${services} + ${batch}`
 
-/** In whole sentences. Undefined before the end. */
+/** The conclusion as prose. Undefined until the day is over. */
 export function verdictOf({ needed, shared, partitioned }: Comparison): string | undefined {
   if (!needed) return undefined
   const apart = sumOf(needed.partitions)
@@ -107,9 +107,9 @@ export function verdictOf({ needed, shared, partitioned }: Comparison): string |
   const more = apart / needed.pool - 1
   const difference = shared.figures.use.cpus / partitioned.figures.use.cpus - 1
   return (
-    `For the same waiting times, one pool needs ${percent(fewer)} fewer machines than three partitions on paper, so each machine does ` +
-    `${percent(more)} more. On equally many machines, ${percent(difference)} more processors are in use: both sides get the same work, and ` +
-    'use differs only by what is still undone or done twice. The paper on Mesos (NSDI 2011) reports 10 % more processors and 17 % more ' +
+    `For the same waiting times, one pool needs ${percent(fewer)} fewer machines than three partitions in the model, so each machine does ` +
+    `${percent(more)} more. On equally many machines, ${percent(difference)} more CPUs are in use: both sides get the same work, and ` +
+    'use differs only by what is still undone or done twice. The paper on Mesos (NSDI 2011) reports 10 % more CPUs and 17 % more ' +
     'memory in use.'
   )
 }
@@ -117,7 +117,7 @@ export function verdictOf({ needed, shared, partitioned }: Comparison): string |
 export const percent = (part: number): string =>
   Number.isFinite(part) ? `${(part * 100).toFixed(Math.abs(part) < 0.1 ? 1 : 0)} %` : '-'
 
-/** A time in the largest unit that says enough. */
+/** Formats a duration in a suitable unit. */
 export function timeText(ms: number): string {
   const [seconds, minutes, hours] = [ms / 1_000, ms / 60_000, ms / 3_600_000]
   if (seconds < 10) return `${seconds.toFixed(1)} s`

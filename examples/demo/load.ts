@@ -15,17 +15,17 @@ export interface Amounts {
 }
 
 export interface Scale {
-  /** The load is made for so many machines, each of this size. */
+  /** The load is sized for this many machines of this size. */
   readonly machines: number
   readonly machine: Amounts
-  /** Length of the day. In a shorter one, all that happens takes as much shorter. */
+  /** Length of the day. All times are scaled to it. */
   readonly dayMs: number
   /**
-   * Builds and batch tasks take so many times longer than in a full day, and there are as many times fewer. A day of minutes needs that,
-   * because real tasks take a moment to start. Default 1.
+   * Factor by which builds and batch tasks are longer and fewer. A day of minutes needs it, because
+   * real tasks take time to start. Default 1.
    */
   readonly longer?: number
-  /** All work takes so many times as much of a machine, and there is as many times less of it. Default 1. */
+  /** Factor by which tasks are larger and fewer. Default 1. */
   readonly larger?: number
 }
 
@@ -38,7 +38,7 @@ export interface Build {
 
 export interface Service {
   readonly name: string
-  /** From each of these times on, so many instances are wanted. The first is 0. */
+  /** The desired number of instances from each time on. The first time is 0. */
   readonly wanted: readonly { readonly atMs: number; readonly instances: number }[]
 }
 
@@ -59,14 +59,14 @@ export interface Load {
   readonly jobs: readonly Job[]
 }
 
-/** Parts of a machine. A build wants processors, an instance memory. */
+/** Fractions of a machine. A build mostly needs CPUs, an instance memory. */
 const NEEDS: Readonly<Record<Team, Amounts>> = {
   builds: { cpus: 1 / 8, mem: 1 / 16 },
   services: { cpus: 1 / 16, mem: 1 / 8 },
   batch: { cpus: 1 / 4, mem: 1 / 4 },
 }
 
-/** Mean part of all machines that each team's work fills, by the resource of which it wants most. */
+/** Each team's mean dominant share of the cluster. */
 const MEAN_SHARE: Readonly<Record<Team, number>> = { builds: 0.18, services: 0.18, batch: 0.3 }
 
 const HOURS = 24
@@ -137,7 +137,7 @@ export function loadOf(seed: number, scale: Scale): Load {
   }
 }
 
-/** How many pieces of a team's work run at a time, on the mean of the day. */
+/** How many pieces of a team's work run at a time, on average. */
 function meanRunning(team: Team, { machines, larger = 1 }: Scale): number {
   const { cpus, mem } = NEEDS[team]
   return (machines * MEAN_SHARE[team]) / (Math.max(cpus, mem) * larger)

@@ -1,5 +1,5 @@
-// npm run demo: a day of three teams, on machines that they share, and on machines that are divided among them. First with real tasks on three
-// agents, then on a thousand virtual machines.
+// npm run demo: a day of three teams' load on a shared cluster and on static partitions. First with
+// real tasks on three agents, then on a thousand simulated machines.
 
 import { fileURLToPath } from 'node:url'
 import { isMainThread } from 'node:worker_threads'
@@ -14,22 +14,22 @@ import { playDayInThread, runVirtualDays, virtualScale } from './virtual/days.ts
 
 const flags = defineFlags({
   port: flag.integer({
-    help: 'Port of the page. The clusters take free ones above it. 0: any.',
+    help: 'Port of the page. The clusters use free ports above it. 0: any.',
     default: 8_800,
     min: 0,
     max: 65_000,
   }),
-  day: flag.duration({ help: 'How long the day of the real tasks takes.', default: 150_000 }),
+  day: flag.duration({ help: 'Length of the day with real tasks.', default: 150_000 }),
   machines: flag.integer({
-    help: 'How many virtual machines there are afterwards.',
+    help: 'Number of simulated machines in the second part.',
     default: 1_000,
     min: 3,
     max: 10_000,
   }),
-  seed: flag.integer({ help: 'Another seed gives another day.', default: 1, min: 0 }),
+  seed: flag.integer({ help: 'Seed of the generated load.', default: 1, min: 0 }),
 })
 
-const say = (text: string) => process.stdout.write(`${text}\n`)
+const print = (text: string) => process.stdout.write(`${text}\n`)
 
 async function demonstrate(
   { port, day, machines, seed }: { port: number; day: number; machines: number; seed: number },
@@ -39,16 +39,16 @@ async function demonstrate(
   const page = await servePage(await claim('127.0.0.1', port))
   const { show } = page
   try {
-    say(`Both sides, live: ${page.url}`)
+    print(`Both sides, live: ${page.url}`)
     const next = port === 0 ? 0 : port + 1
-    const real = await runDays({ seed, dayMs: day, port: next, show, tell: say }, signal)
-    say(`\n${tableOf(real)}`)
-    say('The same follows on virtual machines, which takes a while.\n')
+    const real = await runDays({ seed, dayMs: day, port: next, show, log: print }, signal)
+    print(`\n${tableOf(real)}`)
+    print('The same follows on virtual machines, which takes a while.\n')
     const scale = virtualScale(machines)
     const program = fileURLToPath(import.meta.url)
-    const options = { seed, scale, show, tell: say }
-    say(`\n${tableOf(await runVirtualDays(options, program, signal))}`)
-    say(`The page stays until Ctrl-C: ${page.url}`)
+    const options = { seed, scale, show, log: print }
+    print(`\n${tableOf(await runVirtualDays(options, program, signal))}`)
+    print(`The page stays until Ctrl-C: ${page.url}`)
     await interrupted
   } finally {
     page.stop()
@@ -58,15 +58,14 @@ async function demonstrate(
 if (isMainThread) {
   await main({
     name: 'npm run demo --',
-    summary:
-      'Plays a day of three teams on machines that they share, and on machines of their own.',
+    summary: "Compare a day of three teams' load on a shared cluster and on static partitions.",
     flags,
     run: async options => {
       const abort = new AbortController()
       onStopSignal(
         ['SIGINT', 'SIGTERM', 'SIGHUP'],
         () => abort.abort(),
-        // The children notice when this process is gone, and end by themselves.
+        // The child processes exit by themselves when this one is gone.
         () => process.exit(1),
       )
       try {

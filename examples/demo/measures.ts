@@ -3,12 +3,12 @@
 
 import { type Amounts, type Team, TEAMS } from './load.ts'
 
-/** One look at a cluster. Times count from the beginning of the day. */
+/** A snapshot of a cluster. Times count from the start of the day. */
 export interface Sample {
   readonly atMs: number
   /** Resources that tasks of each team hold, idle build workers included. */
   readonly used: Readonly<Record<Team, Amounts>>
-  /** Builds, instances and batch tasks that are wanted and do not run. */
+  /** Builds, instances and batch tasks that are pending. */
   readonly waiting: Readonly<Record<Team, number>>
 }
 
@@ -16,13 +16,13 @@ export interface Sample {
 export interface Work {
   readonly team: Team
   readonly needs: Amounts
-  /** Since when it could have run. */
+  /** When it was submitted. */
   readonly wantedMs: number
-  /** Start of the run that finished. If a run was taken back, the next one counts. Absent: the work still waits. */
+  /** Start of the run that finished. If a run was preempted, the next one counts. Absent: the work still waits. */
   readonly startedMs?: number | undefined
   /** Absent: the work still waits or runs. */
   readonly endedMs?: number | undefined
-  /** How long runs took that were taken back. */
+  /** Total duration of preempted runs. */
   readonly lostMs?: number | undefined
 }
 
@@ -35,21 +35,21 @@ export interface Day {
   readonly works: readonly Work[]
 }
 
-/** Waiting times, from when the work was wanted to its start. Work that still waits counts with the time until now. */
+/** Waiting times, from submission to start. Work that still waits counts with the time until now. */
 export interface Waits {
   readonly count: number
   readonly medianMs: number
-  /** 95 of 100 waited no longer. */
+  /** The 95th percentile. */
   readonly p95Ms: number
 }
 
 export interface Figures {
-  /** Part of the capacity that tasks held, on the mean since the first sample: 0 to 1. */
+  /** Mean share of the capacity that tasks held since the first sample: 0 to 1. */
   readonly use: Amounts
   /** Largest part at any sample. */
   readonly peak: Amounts
   readonly waits: Readonly<Record<Team, Waits>>
-  /** Part of the processor time in use that runs took which were taken back. */
+  /** Share of the used CPU time that went to preempted runs. */
   readonly lost: number
 }
 

@@ -22,8 +22,8 @@ export interface Needed {
 }
 
 /**
- * Cuts machines into the three partitions with which all work together waits least, for somebody who knew the day in advance. Services get
- * what they need at their peak. No operator could do better, so nobody can say that the partitions were cut badly.
+ * Sizes the three partitions for the least total waiting time, with full knowledge of the day.
+ * Services get their peak demand. No operator could do better, so the comparison is fair.
  */
 export function cut(load: Load, { machines, machine }: Scale): Partitions {
   const pieces = piecesOf(load)
@@ -39,7 +39,7 @@ export function cut(load: Load, { machines, machine }: Scale): Partitions {
   return { builds, services, batch: rest - builds }
 }
 
-/** Instances of all services when they want most together. */
+/** The peak of the total number of desired instances. */
 export function peakOf({ services }: Load): number {
   const times = services.flatMap(({ wanted }) => wanted.map(({ atMs }) => atMs))
   const at = (timeMs: number) =>

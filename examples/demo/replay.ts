@@ -1,8 +1,9 @@
-// A day's load on paper: when would each piece of work start on so many machines? Pure, and quick enough to try many numbers of machines.
+// A model of a day's load: when would each piece of work start on a given number of machines? Pure,
+// and fast enough to try many sizes.
 //
-// Services come first, then builds, then batch tasks, each in the order in which they came. A batch task gives way if a service or a build
-// finds no room and its team has less than it was promised: the task starts again later, from its beginning. So it is in the cluster, except
-// that everything takes a moment there.
+// Services come first, then builds, then batch tasks, each in order of arrival. A batch task is
+// preempted if a service or a build finds no room and its team is below its quota; it later
+// restarts from the beginning. The real cluster does the same, with delays.
 
 import { Heap } from '../../src/base/heap.ts'
 import { type Amounts, type Load, type Team, TEAMS } from './load.ts'
@@ -45,7 +46,7 @@ export function waitsAlone(pieces: readonly Piece[], places: number): number[] {
   })
 }
 
-/** Waiting times if all teams share so many machines, and each is promised as much as it has on its partition. */
+/** Waiting times if all teams share so many machines, and each has a quota of the size of its partition. */
 export function waitsTogether(
   pieces: readonly Piece[],
   needs: Load['needs'],
@@ -77,11 +78,11 @@ class Machine {
 
 class Pool {
   readonly #needs: Load['needs']
-  /** How many pieces of each team may have batch tasks give way. */
+  /** Each team's quota, in pieces. Below it, the team may preempt batch tasks. */
   readonly #promised: Readonly<Record<Team, number>>
   readonly #running: Record<Team, number> = { builds: 0, services: 0, batch: 0 }
   readonly #waiting: Record<Team, Piece[]> = { builds: [], services: [], batch: [] }
-  /** The first that waits. What came before it has started. */
+  /** Index of the first waiting piece. */
   readonly #first: Record<Team, number> = { builds: 0, services: 0, batch: 0 }
   readonly #waits: Record<Team, number[]> = { builds: [], services: [], batch: [] }
   readonly #runs = new Heap<Run>((a, b) => a.endMs - b.endMs)
@@ -98,22 +99,22 @@ class Pool {
   ) {
     this.#needs = needs
     this.#promised = promised
-    for (let i = 0; i < machines; i++) this.#file(new Machine(machine))
+    for (let i = 0; i < machines; i++) this.#index(new Machine(machine))
   }
 
   play(pieces: readonly Piece[]): Record<Team, Waits> {
     for (const piece of pieces) {
-      this.#pass(piece.atMs)
+      this.#advance(piece.atMs)
       this.#waiting[piece.team].push(piece)
       this.#start(piece.atMs)
     }
-    this.#pass(Number.POSITIVE_INFINITY)
+    this.#advance(Number.POSITIVE_INFINITY)
     const { builds, services, batch } = this.#waits
     return { builds: waits(builds), services: waits(services), batch: waits(batch) }
   }
 
-  /** Ends all that ends until then, and starts what waits for it. */
-  #pass(toMs: number): void {
+  /** Advances the time: completes runs, and starts waiting pieces. */
+  #advance(toMs: number): void {
     for (let run = this.#runs.peek(); run && run.endMs <= toMs; run = this.#runs.peek()) {
       this.#runs.pop()
       if (run.isOver) continue
@@ -128,7 +129,7 @@ class Pool {
     for (const team of ['services', 'builds', 'batch'] as const) {
       const waiting = this.#waiting[team]
       for (let piece = waiting[this.#first[team]]; piece; piece = waiting[this.#first[team]]) {
-        const machine = this.#place(team) ?? this.#clear(team)
+        const machine = this.#place(team) ?? this.#preempt(team)
         if (!machine) break
         this.#first[team]++
         this.#run(piece, machine, nowMs)
@@ -152,8 +153,8 @@ class Pool {
     this.#change(run.machine, this.#needs[run.piece.team], 1)
   }
 
-  /** Ends the batch task that began last, if that makes room. */
-  #clear(team: Team): Machine | undefined {
+  /** Preempts the most recent batch task, if that makes room. */
+  #preempt(team: Team): Machine | undefined {
     if (this.#running[team] >= this.#promised[team]) return undefined
     while (this.#batch.at(-1)?.isOver) this.#batch.pop()
     const run = this.#batch.at(-1)
@@ -168,7 +169,7 @@ class Pool {
     return machine
   }
 
-  /** The machine on which least is left over. */
+  /** Best fit. */
   #place(team: Team): Machine | undefined {
     const { cpus, mem } = this.#needs[team]
     let best: Machine | undefined
@@ -191,10 +192,10 @@ class Pool {
     if (before?.size === 0) this.#alike.delete(key)
     machine.cpus += sign * cpus
     machine.mem += sign * mem
-    this.#file(machine)
+    this.#index(machine)
   }
 
-  #file(machine: Machine): void {
+  #index(machine: Machine): void {
     const key = keyOf(machine)
     const alike = this.#alike.get(key)
     if (alike) alike.add(machine)

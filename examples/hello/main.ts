@@ -1,4 +1,4 @@
-// The smallest framework: runs a few commands somewhere in the cluster, prints how each of them ends, and ends itself.
+// The smallest framework: runs a few commands in the cluster, prints their states, and exits.
 //
 //     node dist/examples/hello/main.js 127.0.0.1:5050
 

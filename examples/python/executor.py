@@ -21,7 +21,7 @@ if "MESOS_EXECUTOR_AUTHENTICATION_TOKEN" in env:
     headers["Authorization"] = "Bearer " + env["MESOS_EXECUTOR_AUTHENTICATION_TOKEN"]
 
 timers = {}   # of the tasks that run, by task id
-unheard = {}  # tasks without an acknowledged update, by task id
+unacked = {}  # tasks without an acknowledged update, by task id
 updates = {}  # updates that are not acknowledged, by uuid
 
 
@@ -39,7 +39,7 @@ def send(update):
     try:
         call("UPDATE", update=update).close()
     except OSError:
-        pass  # The agent is away. It gets the update when it is back.
+        pass  # The agent is down. It gets the update after its restart.
 
 
 def report(task_id, state):
@@ -58,7 +58,7 @@ def end(task_id, state):
 
 def launch(task):
     task_id = task["task_id"]
-    unheard[task_id["value"]] = task
+    unacked[task_id["value"]] = task
     wait = int(base64.b64decode(task.get("data", "MA=="))) / 1000
     timers[task_id["value"]] = threading.Timer(wait, end, (task_id, "TASK_FINISHED"))
     report(task_id, "TASK_STARTING")
@@ -74,31 +74,31 @@ def shut_down():
 
 def serve():
     """Serves events until the connection ends."""
-    known = {"unacknowledged_tasks": list(unheard.values()), "unacknowledged_updates": list(updates.values())}
+    known = {"unacknowledged_tasks": list(unacked.values()), "unacknowledged_updates": list(updates.values())}
     stream = call("SUBSCRIBE", subscribe=known)
     while length := stream.readline():
         event = json.loads(stream.read(int(length)))
         if event["type"] == "SUBSCRIBED":
             for update in list(updates.values()):
-                send(update)  # One may have been made since the call. The agent knows by its uuid an update that comes twice.
+                send(update)  # It may be newer than the SUBSCRIBE call. The agent drops duplicates by uuid.
         elif event["type"] == "LAUNCH":
             launch(event["launch"]["task"])
         elif event["type"] == "KILL":
             end(event["kill"]["task_id"], "TASK_KILLED")
         elif event["type"] == "ACKNOWLEDGED":
             updates.pop(event["acknowledged"]["uuid"], None)
-            unheard.pop(event["acknowledged"]["task_id"]["value"], None)
+            unacked.pop(event["acknowledged"]["task_id"]["value"], None)
         elif event["type"] == "SHUTDOWN":
             shut_down()
 
 
-patience = seconds(env["MESOS_RECOVERY_TIMEOUT"]) if env["MESOS_CHECKPOINT"] == "1" else 0
+timeout = seconds(env["MESOS_RECOVERY_TIMEOUT"]) if env["MESOS_CHECKPOINT"] == "1" else 0
 last = time.monotonic()
-while time.monotonic() - last <= patience:
+while time.monotonic() - last <= timeout:
     try:
         serve()
         last = time.monotonic()
     except OSError:
-        pass  # Nobody listens at present, or the connection broke.
+        pass  # The agent is not listening, or the connection broke.
     time.sleep(0.2)
 shut_down()

@@ -1,8 +1,8 @@
-// A service: keeps three instances of a program running when instances end, agents are lost, or this scheduler is restarted.
+// A service: keeps three instances of a program running when instances exit, agents are lost, or this scheduler is restarted.
 //
 //     node dist/examples/service/main.js 127.0.0.1:5050
 //
-// Ctrl-C ends the scheduler only. Started again within ten minutes, it finds its instances: the id of the framework is in the file
+// Ctrl-C stops only the scheduler. Restarted within ten minutes, it finds its instances: the id of the framework is in the file
 // that the second argument names.
 
 import { randomUUID } from 'node:crypto'
@@ -26,15 +26,16 @@ class Service extends Scheduler {
   readonly #queue = new TaskQueue(this)
   /** The ids of all instances that wait, start or run. */
   readonly #instances = new Set<string>()
-  #isCounted = false
+  #isReconciled = false
 
   protected override subscribed({ value }: FrameworkID): void {
     const isNew = !existsSync(ID_FILE)
     writeFileSync(ID_FILE, value)
-    // Which instances run already? The answers come to `update`; after a new master is elected that takes some seconds.
+    // Finds the running instances. Their states arrive in `update`, which takes some seconds after
+    // a master failover.
     this.reconcile()
     this.delay(isNew ? 0 : 5_000, () => {
-      this.#isCounted = true
+      this.#isReconciled = true
       this.#start()
     })
   }
@@ -48,9 +49,9 @@ class Service extends Scheduler {
     const isKnown = this.#instances.has(task_id.value)
     if (isTerminal(state)) this.#instances.delete(task_id.value)
     else if (isKnown || this.#instances.size < INSTANCES) this.#instances.add(task_id.value)
-    // This task was taken for lost and replaced, but it still runs.
+    // This task was reported lost and replaced, but is still running.
     else this.kill(task_id)
-    if (this.#isCounted) this.#start()
+    if (this.#isReconciled) this.#start()
   }
 
   #start(): void {
@@ -64,17 +65,17 @@ class Service extends Scheduler {
 
   protected override error(message: string): void {
     console.error(message)
-    // The scheduler was away for longer than `failover_timeout`, and the master has ended the framework. Without the file, the next start
-    // makes a new one.
+    // `failover_timeout` has expired, and the master has removed the framework. Without the file,
+    // the next start registers a new one.
     if (message === 'Framework has been removed') rmSync(ID_FILE, { force: true })
   }
 }
 
 const framework: FrameworkDescription = {
   name: 'service',
-  // In seconds: how long the instances live on without a scheduler.
+  // In seconds: how long the instances survive without a scheduler.
   failover_timeout: 600,
-  // The instances live on while their agent is restarted.
+  // The instances survive a restart of their agent.
   checkpoint: true,
   ...(existsSync(ID_FILE) && { id: { value: readFileSync(ID_FILE, 'utf8') } }),
 }

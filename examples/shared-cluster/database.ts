@@ -1,6 +1,8 @@
-// A database in a cluster: MariaDB, whose data stays where it is when the task, its agent or this scheduler ends.
+// Runs MariaDB on a persistent volume, which outlives the task, the agent's process and this
+// scheduler.
 //
-// Reservations belong to the role, so this scheduler finds its volume again after a restart without having written anything down.
+// Reservations belong to the role, so the scheduler finds its volume after a restart without
+// storing any state.
 
 import {
   isTerminal,
@@ -28,23 +30,23 @@ exec mariadbd $mine --socket=mariadb.sock --skip-networking`
 export class Database extends Scheduler {
   #starts = 0
   #running: Pick<TaskInfo, 'task_id' | 'agent_id'> | undefined
-  /** Whether an agent that has the volume has had the time to be offered. */
+  /** Whether there has been time for an offer with an existing volume to arrive. */
   #hasWaited = false
   /**
-   * Whether this scheduler has seen the volume. It then never makes a second, empty one, however long the agent is away.
-   * A scheduler that starts while that agent is away does not know of the volume, and makes a new one.
+   * Whether this scheduler has seen the volume. It then never creates a second, empty one, however long the agent is down.
+   * A scheduler that starts while that agent is down does not know of the volume, and creates a new one.
    */
   #hasVolume = false
 
   protected override initialize(): void | Promise<void> {
-    this.delay(RECONCILE_MS, () => this.#ask())
+    this.delay(RECONCILE_MS, () => this.#reconcilePeriodically())
     return super.initialize()
   }
 
-  /** A task that ends together with its agent while a new master is elected is missed by nobody else. */
-  #ask(): void {
+  /** Only reconciliation reveals a task that was lost with its agent during a master failover. */
+  #reconcilePeriodically(): void {
     if (this.#running) this.reconcile([this.#running])
-    this.delay(RECONCILE_MS, () => this.#ask())
+    this.delay(RECONCILE_MS, () => this.#reconcilePeriodically())
   }
 
   protected override subscribed(): void {

@@ -1,8 +1,8 @@
 // Three teams on one cluster. docs/concepts/resource-sharing.md shows what happens.
 //
-//     node dist/examples/shared-cluster/main.js 127.0.0.1:5050 db        # a database that keeps its disk
-//     node dist/examples/shared-cluster/main.js 127.0.0.1:5050 batch     # takes what is left, and what others do not use now
-//     node dist/examples/shared-cluster/main.js 127.0.0.1:5050 web       # wants what its team was promised
+//     node dist/examples/shared-cluster/main.js 127.0.0.1:5050 db        # a database on a persistent volume
+//     node dist/examples/shared-cluster/main.js 127.0.0.1:5050 batch     # uses free resources, and borrows unused quota
+//     node dist/examples/shared-cluster/main.js 127.0.0.1:5050 web       # claims its quota
 
 import { masterFromCommandLine, runScheduler } from 'mesos-ts'
 import { Database } from './database.ts'
@@ -20,7 +20,7 @@ const teams = {
   batch: () =>
     new Workers({
       master,
-      wanted: 100,
+      desired: 100,
       seconds: 5,
       framework: {
         name: 'batch',
@@ -29,13 +29,13 @@ const teams = {
       },
     }),
   web: () =>
-    new Workers({ master, wanted: 8, seconds: 3_600, framework: { name: 'web', roles: ['web'] } }),
+    new Workers({ master, desired: 8, seconds: 3_600, framework: { name: 'web', roles: ['web'] } }),
 }
 
 const team = process.argv[3] ?? ''
 if (Object.hasOwn(teams, team)) {
   process.exitCode = await runScheduler(teams[team as keyof typeof teams]())
 } else {
-  console.error(`Which team? One of ${Object.keys(teams).join(', ')}; got '${team}'`)
+  console.error(`Unknown team '${team}'. Use one of: ${Object.keys(teams).join(', ')}`)
   process.exitCode = 1
 }

@@ -1,4 +1,4 @@
-// Workers: as many tasks of a few seconds as the cluster has room for, or as many as were asked for. Prints what has become of them.
+// Runs short tasks, up to a desired number at a time, and prints their counts.
 
 import {
   type Offer,
@@ -11,7 +11,7 @@ import {
 
 export interface WorkersOptions extends SchedulerOptions {
   /** How many run at a time, if there is room. */
-  readonly wanted: number
+  readonly desired: number
   readonly seconds: number
 }
 
@@ -24,7 +24,7 @@ export class Workers extends Scheduler {
   readonly #running = new Map<string, TaskInfo>()
   #number = 0
   #finished = 0
-  #takenBack = 0
+  #preempted = 0
 
   constructor(options: WorkersOptions) {
     super(options)
@@ -33,7 +33,7 @@ export class Workers extends Scheduler {
 
   protected override initialize(): void | Promise<void> {
     this.delay(REPORT_MS, () => this.#report())
-    this.delay(RECONCILE_MS, () => this.#ask())
+    this.delay(RECONCILE_MS, () => this.#reconcilePeriodically())
     return super.initialize()
   }
 
@@ -50,13 +50,13 @@ export class Workers extends Scheduler {
     if (!this.#running.delete(task_id.value)) return
     if (state === 'TASK_FINISHED') this.#finished++
     else if (reason === 'REASON_CONTAINER_PREEMPTED') {
-      if (this.#takenBack++ === 0) console.log(`taken back: ${message}`)
+      if (this.#preempted++ === 0) console.log(`taken back: ${message}`)
     } else console.log(task_id.value, state, message)
     this.#fill()
   }
 
   #fill(): void {
-    const missing = this.#o.wanted - this.#running.size - this.#queue.waiting.length
+    const missing = this.#o.desired - this.#running.size - this.#queue.waiting.length
     for (let i = 0; i < missing; i++) {
       this.#queue.add({
         name: 'work',
@@ -67,20 +67,20 @@ export class Workers extends Scheduler {
     }
   }
 
-  /** Tasks that end together with their agent while a new master is elected are missed by nobody else. */
-  #ask(): void {
+  /** Only reconciliation reveals tasks that were lost with their agent during a master failover. */
+  #reconcilePeriodically(): void {
     const tasks = Array.from(this.#running.values(), ({ task_id, agent_id }) => ({
       task_id,
       agent_id,
     }))
     if (tasks.length > 0) this.reconcile(tasks)
-    this.delay(RECONCILE_MS, () => this.#ask())
+    this.delay(RECONCILE_MS, () => this.#reconcilePeriodically())
   }
 
   #report(): void {
     const waiting = this.#queue.waiting.length
     console.log(
-      `${this.#running.size} run, ${waiting} wait, ${this.#finished} are done, ${this.#takenBack} were taken back`,
+      `${this.#running.size} run, ${waiting} wait, ${this.#finished} are done, ${this.#preempted} were taken back`,
     )
     this.delay(REPORT_MS, () => this.#report())
   }

@@ -69,7 +69,7 @@ class TestFramework extends Scheduler {
   }
 
   protected override disconnected(): void {
-    console.log('The master is away; tasks go on')
+    console.log('Disconnected from the master; tasks keep running')
   }
 
   protected override offers(offers: readonly Offer[]): void {

@@ -22,14 +22,14 @@ export interface Options {
 const flags = defineFlags({
   master: flag.string({ ...MASTER_OPTIONS, help: `${MASTER_OPTIONS.help} Or give <master>.` }),
   total_tasks: flag.integer({
-    help: 'How many tasks to run. Also TOTAL_TASKS.',
+    help: 'Number of tasks to run. Also TOTAL_TASKS.',
     default: 5,
     min: 1,
   }),
   task_duration: flag.string({
-    help: 'How long each task takes: a duration, or a number of seconds. Also TASK_DURATION.',
+    help: 'Duration of each task, with a unit or in seconds. Also TASK_DURATION.',
     default: '1secs',
-    validate: text => (toMs(text) > 0 ? undefined : 'it is zero'),
+    validate: text => (toMs(text) > 0 ? undefined : 'it must not be zero'),
   }),
   name: flag.string({ help: 'Name of the framework.', default: 'Test Framework' }),
   ...trustFlags,
@@ -63,7 +63,7 @@ export function readOptions(): Options | undefined {
     return undefined
   }
   const master = parsed.ok ? (parsed.positional[0] ?? parsed.values.master) : undefined
-  const errors = parsed.ok ? whyNoMaster(master, parsed.positional[0]) : parsed.errors
+  const errors = parsed.ok ? masterErrors(master, parsed.positional[0]) : parsed.errors
   if (!parsed.ok || master === undefined || errors.length > 0) {
     console.error(errors.join('\n'))
     process.exitCode = 1
@@ -87,14 +87,14 @@ export function readOptions(): Options | undefined {
 }
 
 /** `argument`: a word without a port is refused there, since it is more often a typing error than a host. */
-function whyNoMaster(master: string | undefined, argument: string | undefined): readonly string[] {
+function masterErrors(master: string | undefined, argument: string | undefined): readonly string[] {
   if (master === undefined) {
     return [
       'Argument <master> is missing: write host:port, such as 127.0.0.1:5050, or set MESOS_MASTER.',
     ]
   }
   if (argument === undefined || argument.startsWith('file://')) return []
-  const isWhole = argument.includes('://') || argument.split(',').every(part => part.includes(':'))
-  const why = isWhole ? whyNoMasters(argument) : `'${argument}' is not the address of a master`
+  const hasPorts = argument.includes('://') || argument.split(',').every(part => part.includes(':'))
+  const why = hasPorts ? whyNoMasters(argument) : `'${argument}' is not the address of a master`
   return why === undefined ? [] : [`${why}; write host:port, such as 127.0.0.1:5050.`]
 }

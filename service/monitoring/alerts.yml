@@ -9,9 +9,9 @@ groups:
         for: 1m
         labels: { severity: page }
         annotations:
-          summary: No master leads. Tasks run on, but nothing new starts.
+          summary: No master is the leader. Running tasks continue, but no new tasks start.
           action: >-
-            Start masters that are down, until more than half of them run. Then ask one why it does not lead:
+            Start masters that are down, until more than half of them run. Then find out why none is elected:
             curl http://MASTER:5050/health, and read its log.
       - alert: MesosQuorumLost
         expr: max(registrar_log_voting) < max(registrar_log_quorum)
@@ -27,9 +27,9 @@ groups:
         for: 5m
         labels: { severity: ticket }
         annotations:
-          summary: The master {{ $labels.instance }} does not answer.
+          summary: The master {{ $labels.instance }} is not responding.
           action: >-
-            Look at systemctl status mesos-master on that machine, and start it again. With three masters, one more that fails stops the
+            Look at systemctl status mesos-master on that machine, and start it again. With three masters, a second failure stops the
             cluster.
       - alert: MesosMasterDoesNotVote
         expr: max(registrar_log_ensemble_size) - max(registrar_log_voting) > 0
@@ -44,9 +44,9 @@ groups:
         expr: changes(process_start_time_seconds{job=~"mesos-.*"}[1h]) > 3
         labels: { severity: ticket }
         annotations:
-          summary: '{{ $labels.instance }} was started {{ $value }} times within an hour.'
+          summary: '{{ $labels.instance }} restarted {{ $value }} times within an hour.'
           action: >-
-            The last lines before each end, in the log, say why: journalctl -u mesos-master or -u mesos-agent.
+            Read the last log lines before each exit: journalctl -u mesos-master or -u mesos-agent.
       - alert: MesosRegistrySlow
         expr: registrar_state_store_seconds{quantile="0.9"} > 1 and on (instance) master_elected == 1
         for: 15m
@@ -55,15 +55,15 @@ groups:
           summary: Writes to the registry take {{ $value | humanizeDuration }}.
           action: >-
             Look for what slows the disks of the masters (iostat -x 1), and give --work_dir a disk of its own. A write that takes longer
-            than --registry_store_timeout ends the master.
+            than --registry_store_timeout makes the master exit.
       - alert: MesosMasterBusy
         expr: actors_peers_waiting_events{job="mesos-master"} > 20000
         for: 5m
         labels: { severity: ticket }
         annotations:
-          summary: '{{ $value }} messages wait for the master {{ $labels.instance }}.'
+          summary: '{{ $value }} messages are queued at the master {{ $labels.instance }}.'
           action: >-
-            Look which framework sends so much: sort by rate(master_framework_calls_total[5m]). Tell it to decline offers for longer, or to
+            Find the framework that sends most calls: sort by rate(master_framework_calls_total[5m]). Tell it to decline offers for longer, or to
             suppress them.
 
   - name: mesos-agents
@@ -75,41 +75,41 @@ groups:
         annotations:
           summary: '{{ $value | humanize }} agents became unreachable within 10 minutes.'
           action: >-
-            When several go at once, it is mostly the network, a switch or a power line: mesos agent list shows which they are. Their tasks
-            go on if the machines live, and come back with them.
+            The usual cause is a network or power failure. mesos agent list shows the affected agents. Their tasks
+            keep running if the hosts are up, and return with their agents.
       - alert: MesosAgentDown
         expr: up{job="mesos-agent"} == 0
         for: 10m
         labels: { severity: ticket }
         annotations:
-          summary: The agent {{ $labels.instance }} does not answer.
+          summary: The agent {{ $labels.instance }} is not responding.
           action: >-
-            Look at systemctl status mesos-agent on that machine, and start it again: tasks of frameworks that checkpoint run on meanwhile.
+            Look at systemctl status mesos-agent on that machine, and start it again: tasks of frameworks that checkpoint keep running meanwhile.
             If the machine is lost, mesos agent gone ID tells frameworks that its tasks have ended.
       - alert: MesosAgentNotRegistered
         expr: slave_registered == 0
         for: 5m
         labels: { severity: ticket }
         annotations:
-          summary: The agent {{ $labels.instance }} runs, and no master has registered it.
+          summary: The agent {{ $labels.instance }} is running, but is not registered with a master.
           action: >-
-            Its log says what it waits for: no master that leads, a wrong --cluster_secret, or a machine that is down for maintenance.
+            Its log has the cause: no leading master, a wrong --cluster_secret, or a machine that is down for maintenance.
       - alert: MesosDiskFills
         expr: system_work_dir_free_bytes / system_work_dir_total_bytes < 0.1
         for: 10m
         labels: { severity: ticket }
         annotations:
-          summary: The disk with --work_dir of {{ $labels.instance }} is full but for {{ $value | humanizePercentage }}.
+          summary: The disk with --work_dir of {{ $labels.instance }} has only {{ $value | humanizePercentage }} free.
           action: >-
             On an agent, find the sandboxes that are large (du -xsh WORK_DIR/slaves/*/frameworks/*) and keep old ones for less time
-            (--gc_delay). On a master, something else than the log fills the disk: log_size_bytes says how much the log has.
+            (--gc_delay). On a master, check what else fills the disk: log_size_bytes is the size of the log.
       - alert: MesosContainersNotStarted
         expr: increase(slave_container_launch_errors_total[15m]) > 5
         labels: { severity: ticket }
         annotations:
           summary: The agent {{ $labels.instance }} could not start {{ $value | humanize }} containers within 15 minutes.
           action: >-
-            The log of the agent says why, and so does the last status of each task. Take the agent out of service until it is well:
+            The log of the agent says why, and so does the last status of each task. Take the agent out of service until it is fixed:
             mesos drain ID.
       - alert: MesosDrainTakesLong
         expr: master_slaves_draining > 0
@@ -118,7 +118,7 @@ groups:
         annotations:
           summary: '{{ $value }} agents have been draining for 6 hours.'
           action: >-
-            Frameworks have to acknowledge the ends of their tasks: a scheduler that is away holds up the drain. Start it, or tear its
+            Frameworks have to acknowledge terminal task updates: a disconnected scheduler blocks the drain. Start it, or tear its
             framework down.
 
   - name: mesos-tasks
@@ -148,4 +148,4 @@ groups:
         annotations:
           summary: Tasks hold {{ $value | humanizePercentage }} of the CPUs or the memory of the cluster.
           action: >-
-            Add agents, or look who holds most: allocator_mesos_role_dominant_share. A quota keeps one role from taking it all.
+            Add agents, or find the role that uses most: allocator_mesos_role_dominant_share. A quota keeps one role from taking it all.

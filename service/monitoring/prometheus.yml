@@ -1,5 +1,5 @@
 # An example configuration for Prometheus: put the addresses of your masters and agents in.
-# Where masters and agents ask who calls (--authenticate_http_readonly), add basic_auth with a principal and its secret.
+# Where masters and agents require authentication (--authenticate_http_readonly), add basic_auth with a principal and its secret.
 
 global:
   scrape_interval: 15s

@@ -1,10 +1,10 @@
-// The cluster of the benchmark of tasks, in a small form: every task runs, with as many messages as the protocol needs.
+// A small version of the task benchmark's cluster.
 
 import t from 'tap'
 import { openCluster } from '../../bench/cluster.ts'
 import { Scope } from '../../bench/scope.ts'
 
-t.test('every task goes the whole way, in as many messages as the protocol has', async t => {
+t.test('every task completes, with the number of messages that the protocol requires', async t => {
   const scope = new Scope()
   t.teardown(() => scope.close())
   const cluster = await openCluster(scope, { agents: 3, frameworks: 2 })

@@ -1,4 +1,4 @@
-// The harness of the benchmarks: it prints what was measured, and leaves nothing behind.
+// The benchmark harness: its statistics, its output, and its clean-up.
 
 import { once } from 'node:events'
 import { existsSync, writeFileSync } from 'node:fs'
@@ -18,12 +18,12 @@ t.test('statistics', async t => {
   t.equal(median([4, 1, 2, 3]), 2.5)
   t.equal(percentile([5, 1, 4, 2, 3], 0.99), 5)
   t.equal(percentile([5, 1, 4, 2, 3], 0.5), 3)
-  const run = fc.record({ ours: positive, yardstick: positive })
+  const run = fc.record({ ours: positive, baseline: positive })
   fc.assert(
     fc.property(fc.array(run, { minLength: 1, maxLength: 9 }), runs => {
-      const { ours, yardstick, ratio, min, max } = compare(runs)
+      const { ours, baseline, ratio, min, max } = compare(runs)
       const slack = 1 + 1e-9
-      return ratio === ours / yardstick && min <= ratio * slack && ratio <= max * slack
+      return ratio === ours / baseline && min <= ratio * slack && ratio <= max * slack
     }),
   )
 })
@@ -33,10 +33,10 @@ function scripted(calls: string[]) {
   const ours = [10, 30, 20]
   return experiment({
     figures: {
-      'demo.rate': { unit: 'things/s', yardstick: { what: 'nothing' }, goal: { atLeast: 5 } },
+      'demo.rate': { unit: 'things/s', baseline: { what: 'nothing' }, goal: { atLeast: 5 } },
       'demo.latency_p50': {
         unit: 'ms',
-        yardstick: { what: 'a constant', unit: 's' },
+        baseline: { what: 'a constant', unit: 's' },
         goal: { atMost: 1.25 },
       },
     },
@@ -48,8 +48,8 @@ function scripted(calls: string[]) {
           calls.push('ours')
           return { 'demo.rate': ours.shift() ?? 0, 'demo.latency_p50': 3 }
         },
-        yardstick: () => {
-          calls.push('yardstick')
+        baseline: () => {
+          calls.push('baseline')
           return { 'demo.rate': 2, 'demo.latency_p50': 2 }
         },
         explain: async () => {
@@ -61,12 +61,12 @@ function scripted(calls: string[]) {
   })
 }
 
-t.test('ours and yardstick take turns', async t => {
+t.test('our runs and baseline runs alternate', async t => {
   const calls: string[] = []
   const scope = new Scope()
   const { measured, explanation } = await runExperiment(scripted(calls), scope)
   await scope.close()
-  const turns = ['ours', 'yardstick', 'ours', 'yardstick', 'ours', 'yardstick']
+  const turns = ['ours', 'baseline', 'ours', 'baseline', 'ours', 'baseline']
   t.strictSame(calls, [...turns, 'explain', 'closed'])
   t.equal(explanation, 'because')
   t.strictSame(
@@ -75,7 +75,7 @@ t.test('ours and yardstick take turns', async t => {
       {
         name: 'demo.rate',
         ours: 20,
-        yardstick: 2,
+        baseline: 2,
         ratio: 10,
         goal: '>= 5',
         runs: 3,
@@ -85,7 +85,7 @@ t.test('ours and yardstick take turns', async t => {
       {
         name: 'demo.latency_p50',
         ours: 3,
-        yardstick: 2,
+        baseline: 2,
         ratio: 1.5,
         goal: '<= 1.25',
         runs: 3,
@@ -102,12 +102,12 @@ t.test('ours and yardstick take turns', async t => {
   t.equal(
     tableText(measured),
     [
-      'name              ours         yardstick   ratio  goal     runs  min  max',
+      'name              ours         baseline    ratio  goal     runs  min  max',
       'demo.rate         20 things/s  2 things/s  10     >= 5     3     5    15',
       'demo.latency_p50  3 ms         2 s         1.5    <= 1.25  3     1.5  1.5',
       '',
-      'demo.rate beside: nothing',
-      'demo.latency_p50 beside: a constant',
+      'demo.rate baseline: nothing',
+      'demo.latency_p50 baseline: a constant',
       'goal missed: demo.latency_p50, ratio 1.5, goal <= 1.25',
     ].join('\n'),
   )
@@ -116,14 +116,14 @@ t.test('ours and yardstick take turns', async t => {
 t.test('a run that measured nothing is an error', async t => {
   for (const bad of [0, -1, Number.NaN, Number.POSITIVE_INFINITY]) {
     const broken = experiment({
-      figures: { 'demo.rate': { unit: 'x', yardstick: { what: 'y' } } },
+      figures: { 'demo.rate': { unit: 'x', baseline: { what: 'y' } } },
       open: () => ({
         ours: async () => ({ 'demo.rate': 1 }),
-        yardstick: () => ({ 'demo.rate': bad }),
+        baseline: () => ({ 'demo.rate': bad }),
       }),
     })
     await t.rejects(runExperiment(broken, new Scope()), {
-      message: `demo.rate, yardstick, run 1: measured ${bad}, which is no positive number`,
+      message: `demo.rate, baseline, run 1: measured ${bad}, which is not a positive number`,
     })
   }
 })
@@ -135,11 +135,11 @@ t.test('goals', async t => {
   t.equal(reaches(0.001, undefined), true)
 })
 
-t.test('names choose by their beginning', async t => {
+t.test('benchmarks are selected by prefix', async t => {
   const named = (...names: string[]) =>
     experiment({
       figures: Object.fromEntries(
-        names.map(name => [name, { unit: 'x', yardstick: { what: 'y' } }]),
+        names.map(name => [name, { unit: 'x', baseline: { what: 'y' } }]),
       ),
       open: () => {
         throw new Error('not run here')
@@ -156,7 +156,7 @@ t.test('names choose by their beginning', async t => {
   t.match(select(all, ['zebra']), { ok: false, error: /^(?!.*mean).*There are: log.p50/ })
 })
 
-t.test('what was opened is closed', async t => {
+t.test('a scope closes everything that it opened', async t => {
   const forever = 'setInterval(() => {}, 1000); process.stdout.write("up")'
   const scope = new Scope()
   const folder = scope.temporaryFolder()

@@ -29,13 +29,13 @@ const scaleOf = (machines: number): Scale => ({
 
 const piece = (team: Team, atMs: number, durationMs: number): Piece => ({ team, atMs, durationMs })
 
-t.test('alone, work waits for the place that is free first', async t => {
+t.test('on a partition, work waits for the first free slot', async t => {
   const pieces = [0, 0, 1, 2].map(atMs => piece('builds', atMs, 10))
   t.strictSame(waitsAlone(pieces, 2), [0, 0, 9, 8])
   t.strictSame(waitsAlone(pieces, 4), [0, 0, 0, 0])
 })
 
-t.test('together, batch tasks give way to builds, and begin again', async t => {
+t.test('on a shared pool, builds preempt batch tasks, which restart', async t => {
   const needs = { cpus: 1, mem: 1 }
   const all = { builds: needs, services: needs, batch: needs }
   const pieces = [piece('batch', 0, 10), piece('builds', 4, 10), piece('builds', 5, 10)]
@@ -57,7 +57,7 @@ t.test('all pieces of the load are replayed', async t => {
   t.ok(pieces.every(({ atMs, durationMs }) => durationMs > 0 && atMs >= 0))
 })
 
-t.test('sharing lets nobody wait longer, and so needs no more machines', async t => {
+t.test('sharing needs no more machines for the same waiting times', async t => {
   for (let seed = 1; seed <= 8; seed++) {
     const scale = scaleOf(20 + seed * 4)
     const load = loadOf(seed, scale)
@@ -118,13 +118,13 @@ t.test('the table has 80 columns, and all figures of the page with their definit
   t.match(verdictOf(all), /needs 20 % fewer machines .* does 25 % more/)
 })
 
-t.test('nothing is said about machines before the end', async t => {
+t.test('the number of machines needed is shown only at the end', async t => {
   t.equal(verdictOf(comparison()), undefined)
   t.notMatch(tableOf(comparison()), /Machines needed/)
   t.equal(clockOf(comparison()), '2:00 on this day')
 })
 
-t.test('a time is shown in a unit that says enough', async t => {
+t.test('durations are shown in a suitable unit', async t => {
   const times = [80, 9_940, 45_000, 300_000, 7_200_000].map(timeText)
   t.strictSame(times, ['0.1 s', '9.9 s', '45 s', '5 min', '2.0 h'])
 })
@@ -137,9 +137,9 @@ t.test('the page is served, and shows the latest state', async t => {
     return { status: answer.status, text: await answer.text() }
   }
   t.strictSame(await get('/'), { status: 200, text: PAGE })
-  t.match(await get('/view'), { status: 200, text: /The clusters start/ })
+  t.match(await get('/view'), { status: 200, text: /The clusters are starting/ })
   page.show(comparison())
-  t.match(await get('/view?again'), { status: 200, text: /Builds that wait, now: 6/ })
+  t.match(await get('/view?again'), { status: 200, text: /Waiting builds, now: 6/ })
   t.match(await get('/demo.css'), { status: 200 })
   t.match(await get('/../package.json'), { status: 404 })
 })

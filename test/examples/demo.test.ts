@@ -5,7 +5,7 @@ import { figuresOf, type Sample, type Work } from '../../examples/demo/measures.
 const DAY = 24 * 60 * 60_000
 const SCALE: Scale = { machines: 300, machine: { cpus: 16, mem: 65_536 }, dayMs: DAY }
 
-/** Part of all processors that the builds and batch tasks of a load take, if they run at once and the whole day. */
+/** Part of all CPUs that the builds and batch tasks of a load take, if they run at once and the whole day. */
 function shareOf({ builds, jobs, needs, dayMs }: Load, { machines, machine }: Scale): number {
   const sum = (lengths: readonly number[]): number => lengths.reduce((a, b) => a + b, 0)
   const building = sum(builds.map(({ durationMs }) => durationMs)) * needs.builds.cpus
@@ -13,13 +13,13 @@ function shareOf({ builds, jobs, needs, dayMs }: Load, { machines, machine }: Sc
   return (building + batch) / (dayMs * machines * machine.cpus)
 }
 
-t.test('a seed gives the same day again, and another seed another one', async t => {
+t.test('the load is determined by the seed', async t => {
   const text = (seed: number): string => JSON.stringify(loadOf(seed, SCALE))
   t.ok(text(7) === text(7))
   t.ok(text(7) !== text(8))
 })
 
-/** Builds and batch tasks are made for 18 and 30 % of all processors. */
+/** Builds and batch tasks are made for 18 and 30 % of all CPUs. */
 const SHARE = 0.48
 
 t.test('the load fills the same part of three agents and of hundreds', async t => {

@@ -21,7 +21,7 @@ t.test('a day of real tasks, one of virtual tasks, and an end by Ctrl-C', async 
   const [page = ''] = /http:\/\/\S+/.exec(output) ?? []
   const view = async () => (await fetch(`${page}view`)).text()
   await until(
-    async () => /Processors in use, now: [^]*Processors in use, now: /.test(await view()),
+    async () => /CPUs in use, now: [^]*CPUs in use, now: /.test(await view()),
     'the page shows both',
   )
   await says('The page stays')

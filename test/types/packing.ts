@@ -1,4 +1,4 @@
-// `pack` takes back what it gives, however its user declared it. This file is only type-checked.
+// `pack` accepts its own `rest`, however the caller declared it. This file is only type-checked.
 
 import { type Offer, pack, type TaskRequest } from '../../src/framework/framework.ts'
 

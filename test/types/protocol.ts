@@ -1,4 +1,4 @@
-// What the compiler must refuse. This file is never run: it is right when it type-checks.
+// Code that the compiler must reject. This file is only type-checked.
 
 import * as v from 'valibot'
 import type { Pid } from '../../src/actors/pid.ts'

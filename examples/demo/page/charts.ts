@@ -1,6 +1,7 @@
-// Pictures of a cluster's day: use by team as areas that stand on each other, and builds that wait. Pure: SVG as text.
+// SVG charts of a cluster's day: usage by team as stacked areas, and waiting builds. Pure.
 //
-// Teams differ by pattern as well as by colour, and the colours are those of Okabe and Ito, which colour-blind people can tell apart.
+// Teams differ by pattern as well as by colour. The colours are Okabe and Ito's, for colour-blind
+// readers.
 
 import type { Side } from '../comparison.ts'
 import type { Team } from '../load.ts'
@@ -8,7 +9,7 @@ import type { Team } from '../load.ts'
 export const WIDTH = 600
 const HEIGHT = 200
 
-/** From the ground up: what changes least is lowest. */
+/** From bottom to top; the most stable comes first. */
 export const LAYERS: readonly Team[] = ['services', 'builds', 'batch']
 
 const NAMES: Readonly<Record<Team, string>> = {
@@ -31,7 +32,7 @@ export const LEGEND = `<ul class="legend">${LAYERS.toReversed()
   )
   .join('')}</ul>`
 
-/** Processors that each team holds, as parts of all. */
+/** Each team's share of the CPUs. */
 export function useChart({ capacity, samples }: Side, dayMs: number): string {
   const x = (atMs: number) => round((atMs / dayMs) * WIDTH)
   const y = (cpus: number) => round(HEIGHT * (1 - cpus / capacity.cpus))
@@ -47,7 +48,7 @@ export function useChart({ capacity, samples }: Side, dayMs: number): string {
   const now = last
     ? LAYERS.map(team => `${NAMES[team]} ${percentOf(last.used[team].cpus, capacity.cpus)}`)
     : []
-  return picture(`Processors in use, now: ${now.join(', ')}`, areas.join(''), '100 %')
+  return picture(`CPUs in use, now: ${now.join(', ')}`, areas.join(''), '100 %')
 }
 
 const percentOf = (part: number, whole: number): string => `${Math.round((part / whole) * 100)} %`
@@ -60,7 +61,7 @@ export function waitingChart({ samples }: Side, dayMs: number, most: number): st
   )
   const line = points.length > 1 ? `<path class="waiting" d="M${points.join('L')}"/>` : ''
   const now = samples.at(-1)?.waiting.builds ?? 0
-  return picture(`Builds that wait, now: ${now}`, line, String(most))
+  return picture(`Waiting builds, now: ${now}`, line, String(most))
 }
 
 export const mostWaiting = (sides: readonly Side[]): number =>

@@ -19,13 +19,13 @@ export const PAGE = `<!doctype html>
 <body>
 <header class="top"><div class="bar"><span class="brand">One pool or three partitions</span><span class="freshness"><span id="fresh" class="fresh" role="status">connecting</span></span></div></header>
 ${PATTERNS}
-<main id="view"><p class="note">The clusters start.</p></main>
+<main id="view"><p class="note">The clusters are starting.</p></main>
 <script type="module" src="demo.js"></script>
 </body>
 </html>
 `
 
-/** Looks for news once a second. The page stays as it was when the program has ended. */
+/** Polls once a second. The page keeps its content after the demo has exited. */
 export const SCRIPT = `const view = document.querySelector('#view')
 const fresh = document.querySelector('#fresh')
 let shown = ''
@@ -33,18 +33,18 @@ const say = (text, kind) => {
   if (fresh.textContent !== text) fresh.textContent = text
   fresh.className = 'fresh ' + kind
 }
-const look = async () => {
+const poll = async () => {
   try {
     const answer = await fetch('view')
     const text = await answer.text()
     if (text !== shown) view.innerHTML = shown = text
     say(answer.headers.get('x-state'), 'live')
   } catch {
-    say('the program has ended', '')
+    say('the demo has exited', '')
   }
-  setTimeout(look, 1000)
+  setTimeout(poll, 1000)
 }
-look()
+poll()
 `
 
 export const STYLE = `main { max-width: 1400px; margin: 0 auto; padding: 16px 20px; }
@@ -85,7 +85,7 @@ ${verdict === undefined ? '' : `<p class="verdict">${verdict}</p>`}
 <tbody>${rows.join('')}</tbody></table>`
 }
 
-/** The time of the day that is shown, as people say it. */
+/** The displayed time of day, as text. */
 export function clockOf({ dayMs, shared }: Comparison): string {
   const minutes = Math.floor(((shared.samples.at(-1)?.atMs ?? 0) / dayMs) * 24 * 60)
   if (minutes >= 24 * 60) return 'the day is over'

@@ -20,7 +20,7 @@ export async function servePage(port: number): Promise<ServedPage> {
     ['/demo.js', { type: 'text/javascript', text: SCRIPT }],
     ['/demo.css', { type: 'text/css', text: STYLE }],
   ])
-  let view = '<p class="note">The clusters start.</p>'
+  let view = '<p class="note">The clusters are starting.</p>'
   let state = 'starting'
   const server = createServer(({ url = '/' }, response) => {
     const path = url.split('?', 1)[0]!

@@ -9,9 +9,9 @@ import { Observer } from './observe.ts'
 import { play } from './play.ts'
 import { type Pool, startPool } from './pool.ts'
 
-/** The machines say that they have this much. Their tasks mostly sleep. */
+/** The resources that the agents declare. Their tasks mostly sleep. */
 const MACHINE = { cpus: 8, mem: 8_192 }
-/** Real tasks take a moment to start, so they have to be few, and to last. */
+/** Real tasks take time to start, so they must be few and long. */
 const LONGER = 4
 const TITLE = 'Real tasks on three agents'
 const PARTITIONS: Partitions = { builds: 1, services: 1, batch: 1 }
@@ -24,14 +24,14 @@ export interface DaysOptions {
   readonly dayMs: number
   /** The first port that a master may take. 0: any. */
   readonly port: number
-  /** Called again and again with what has happened until now. */
+  /** Called repeatedly with the results so far. */
   readonly show: (comparison: Comparison) => void
-  readonly tell: (text: string) => void
+  readonly log: (text: string) => void
 }
 
 /** Resolves at the end of the day, when all processes have ended. Rejects if `signal` is aborted. */
 export async function runDays(
-  { seed, dayMs, port, show, tell }: DaysOptions,
+  { seed, dayMs, port, show, log }: DaysOptions,
   signal: AbortSignal,
 ): Promise<Comparison> {
   const scale: Scale = { machines: TEAMS.length, machine: MACHINE, dayMs, longer: LONGER }
@@ -42,10 +42,10 @@ export async function runDays(
     const next = port === 0 ? 0 : port + pools.length * PORTS
     const pool = await startPool(
       { isPartitioned, scale, needs: load.needs, port: next },
-      tell,
+      log,
       signal,
     )
-    tell(`${name}: http://${pool.master}`)
+    log(`${name}: http://${pool.master}`)
     pools.push(pool)
     return pool
   }
@@ -55,11 +55,11 @@ export async function runDays(
     const startedMs = Date.now()
     const observe = (pool: Pool) => new Observer(pool, load, capacityOf(scale), startedMs)
     const [ofShared, ofPartitioned] = [observe(shared), observe(partitioned)]
-    for (const pool of pools) stopPlaying.push(play(load, pool.urls, tell))
+    for (const pool of pools) stopPlaying.push(play(load, pool.urls, log))
     const lost = Promise.race(pools.map(pool => pool.lost))
     for (;;) {
-      const looks = Promise.all([ofShared.look(), ofPartitioned.look()])
-      const end = await Promise.race([looks, lost])
+      const samples = Promise.all([ofShared.sample(), ofPartitioned.sample()])
+      const end = await Promise.race([samples, lost])
       if (typeof end === 'string') throw new UserError('internal', end)
       const sides = { shared: sideOf(ofShared.day), partitioned: sideOf(ofPartitioned.day) }
       const comparison = { title: TITLE, dayMs, partitions: PARTITIONS, ...sides }

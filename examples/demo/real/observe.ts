@@ -1,4 +1,4 @@
-// The course of a day on a pool, as a `Day` that can be measured: from what the build farm and the master say.
+// Records a `Day` on a pool, by polling the build farm and the master.
 
 import type { Build } from '../../build-farm/builds.ts'
 import type { Amounts, Load, Service, Team } from '../load.ts'
@@ -7,7 +7,6 @@ import { FRAMEWORKS, type Pool } from './pool.ts'
 import { endOf, json, type MasterState, runningSince, stateOf, type TaskView } from './state.ts'
 import { taskName } from './play.ts'
 
-/** Looks at the pool again and again. */
 export class Observer {
   readonly #pool: Pick<Pool, 'master' | 'urls'>
   readonly #load: Load
@@ -28,7 +27,7 @@ export class Observer {
     this.day = { capacity, samples: this.#samples, works: [] }
   }
 
-  async look(): Promise<void> {
+  async sample(): Promise<void> {
     const [state, builds] = await Promise.all([
       stateOf(this.#pool.master),
       json<Build[]>(`${this.#pool.urls.builds}/builds`),
@@ -117,8 +116,8 @@ function workOf(
 }
 
 /**
- * Pairs of when an instance was wanted and when one started for it. Nobody says which start belongs to which wish, so the first wish gets
- * the first start. If fewer instances are wanted before all have started, the latest wishes are void.
+ * Pairs each request for an instance with a start, first in, first out. Scaling down cancels the
+ * latest pending requests.
  */
 export function instancesOf(
   { wanted }: Service,

@@ -11,18 +11,18 @@ interface Post {
   readonly body: string | object
 }
 
-/** Returns a function that stops it. `tell` hears of requests that were refused. */
-export function play(load: Load, urls: Pool['urls'], tell: (text: string) => void): () => void {
+/** Returns a function that stops it. `log` gets the requests that failed. */
+export function play(load: Load, urls: Pool['urls'], log: (text: string) => void): () => void {
   const timers = postsOf(load, urls).map(post => {
     return setTimeout(
-      () => void send(post).catch((error: unknown) => tell(String(error))),
+      () => void send(post).catch((error: unknown) => log(String(error))),
       post.atMs,
     )
   })
   return () => timers.forEach(clearTimeout)
 }
 
-/** Real tasks mostly sleep, so this machine can declare more processors than it has. */
+/** Real tasks mostly sleep, so this machine can declare more CPUs than it has. */
 const sleep = (ms: number): string => `exec sleep ${(ms / 1_000).toFixed(2)}`
 
 export function postsOf({ builds, services, jobs, needs }: Load, urls: Pool['urls']): Post[] {
@@ -37,7 +37,7 @@ export function postsOf({ builds, services, jobs, needs }: Load, urls: Pool['url
       wanted.map(({ atMs, instances }) => ({
         atMs,
         method: 'PUT' as const,
-        // A change replaces the one before it, if that still goes on.
+        // Replaces a deployment that is still in progress.
         url: `${urls.services}/v2/apps/${name}?force=true`,
         body: { cmd: 'exec sleep 100000', instances, ...needs.services, portDefinitions: [] },
       })),

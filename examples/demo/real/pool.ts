@@ -35,12 +35,12 @@ export const FRAMEWORKS: Readonly<Record<Team, string>> = {
   batch: 'chronos',
 }
 
-/** Workers that are idle for longer than this end. In a day of minutes a minute would be hours. */
+/** Idle timeout of workers. It is short, because the whole day takes minutes. */
 const IDLE_MS = 2_000
 
 export async function startPool(
   { isPartitioned, scale, needs, port }: PoolOptions,
-  tell: (text: string) => void,
+  log: (text: string) => void,
   signal: AbortSignal,
 ): Promise<Pool> {
   const ip = '127.0.0.1'
@@ -57,7 +57,7 @@ export async function startPool(
     resources,
     secret: undefined,
   }
-  const cluster = await startCluster(options, tell, signal)
+  const cluster = await startCluster(options, log, signal)
   const scheduler = (name: string, role: Team, ...ownFlags: readonly string[]) => {
     const workDir = join(cluster.workDir, name)
     mkdirSync(workDir)

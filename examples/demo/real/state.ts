@@ -23,9 +23,10 @@ export interface TaskView {
 export const stateOf = (master: string): Promise<MasterState> => json(`http://${master}/state`)
 
 export async function json<T>(url: string): Promise<T> {
-  const answer = await fetch(url)
-  if (!answer.ok) throw new Error(`${url} says ${answer.status}: ${await answer.text()}`)
-  return (await answer.json()) as T
+  const response = await fetch(url)
+  if (!response.ok)
+    throw new Error(`${url} responded with ${response.status}: ${await response.text()}`)
+  return (await response.json()) as T
 }
 
 /** Since when the task has run, in milliseconds; undefined if it has not. */

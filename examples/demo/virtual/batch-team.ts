@@ -1,4 +1,4 @@
-// Batch jobs: each task runs once, whenever there is room. A task whose resources were only lent starts again when it has lost them.
+// Batch jobs: each task runs once, whenever there is room. A preempted task restarts.
 
 import { isTerminal, type TaskStatus } from 'mesos-ts'
 import { type OpenWork, TeamScheduler } from './team.ts'
@@ -11,7 +11,7 @@ interface BatchTask {
 
 export class BatchTeam extends TeamScheduler {
   override readonly team = 'batch'
-  /** Tasks that are not done, by the id of their present attempt. */
+  /** Tasks that are not done, by the id of their current attempt. */
   readonly #open = new Map<string, BatchTask>()
 
   override get waiting(): number {
@@ -20,7 +20,7 @@ export class BatchTeam extends TeamScheduler {
 
   protected override initialize(): void | Promise<void> {
     this.play(this.load.jobs, ({ id, tasks }) => {
-      for (const durationMs of tasks) this.#add({ job: id, durationMs, work: this.want() })
+      for (const durationMs of tasks) this.#add({ job: id, durationMs, work: this.submit() })
     })
     return super.initialize()
   }

@@ -19,11 +19,11 @@ interface BuildWorker extends Worker {
   build: WaitingBuild | undefined
 }
 
-/** The farm looks at its workers so many times a day: every five seconds of a full one. */
-const LOOKS_A_DAY = 24 * 60 * 12
+/** Scheduling rounds per day: one every five seconds of a full day. */
+const ROUNDS_PER_DAY = 24 * 60 * 12
 /** An idle worker ends after three minutes of a full day. */
-const IDLE_LOOKS = 36
-const START_LOOKS = 120
+const IDLE_ROUNDS = 36
+const START_ROUNDS = 120
 
 export class BuildTeam extends TeamScheduler {
   override readonly team = 'builds'
@@ -35,42 +35,42 @@ export class BuildTeam extends TeamScheduler {
     return this.#waiting.length
   }
 
-  get #lookMs(): number {
-    return this.load.dayMs / LOOKS_A_DAY
+  get #roundMs(): number {
+    return this.load.dayMs / ROUNDS_PER_DAY
   }
 
   protected override initialize(): void | Promise<void> {
     this.play<Build>(this.load.builds, ({ durationMs }) => {
-      this.#waiting.push({ durationMs, work: this.want() })
+      this.#waiting.push({ durationMs, work: this.submit() })
       this.#assign()
     })
-    this.#look()
+    this.#schedule()
     return super.initialize()
   }
 
-  #look(): void {
+  #schedule(): void {
     const rules: StaffingRules = {
       most: Number.POSITIVE_INFINITY,
-      idleMs: IDLE_LOOKS * this.#lookMs,
-      startMs: START_LOOKS * this.#lookMs,
+      idleMs: IDLE_ROUNDS * this.#roundMs,
+      startMs: START_ROUNDS * this.#roundMs,
     }
     const workers = [...this.#workers.values()]
     const { start, end } = staffing(this.#waiting.length, workers, rules, this.nowMs)
-    for (const worker of end) this.#dismiss(worker)
+    for (const worker of end) this.#stopWorker(worker)
     for (let i = 0; i < start; i++) {
       const id = this.addTask('worker')
       const worker = { id, state: 'wanted', sinceMs: this.nowMs, build: undefined } as const
       this.#workers.set(id, worker)
     }
-    this.delay(this.#lookMs, () => this.#look())
+    this.delay(this.#roundMs, () => this.#schedule())
   }
 
-  #dismiss(worker: BuildWorker): void {
+  #stopWorker(worker: BuildWorker): void {
     this.#idle.delete(worker)
     const value = worker.id
     if (this.queue.remove({ value })) this.#workers.delete(value)
     else {
-      this.#become(worker, 'ending')
+      this.#setState(worker, 'ending')
       this.kill({ value })
     }
   }
@@ -81,13 +81,13 @@ export class BuildTeam extends TeamScheduler {
 
   #launched({ value }: TaskInfo['task_id']): void {
     const worker = this.#workers.get(value)
-    if (worker) this.#become(worker, 'starting')
+    if (worker) this.#setState(worker, 'starting')
   }
 
   protected override update({ task_id, state }: TaskStatus): void {
     const worker = this.#workers.get(task_id.value)
     if (!worker) return
-    if (state === 'TASK_RUNNING' && worker.state === 'starting') this.#rest(worker)
+    if (state === 'TASK_RUNNING' && worker.state === 'starting') this.#setIdle(worker)
     if (!isTerminal(state)) return
     this.#workers.delete(worker.id)
     this.#idle.delete(worker)
@@ -99,8 +99,8 @@ export class BuildTeam extends TeamScheduler {
     this.#waiting.push(build)
   }
 
-  #rest(worker: BuildWorker): void {
-    this.#become(worker, 'idle')
+  #setIdle(worker: BuildWorker): void {
+    this.#setState(worker, 'idle')
     this.#idle.add(worker)
     this.#assign()
   }
@@ -112,7 +112,7 @@ export class BuildTeam extends TeamScheduler {
       const build = worker && this.#waiting.shift()
       if (!build) return
       this.#idle.delete(worker)
-      this.#become(worker, 'busy')
+      this.#setState(worker, 'busy')
       worker.build = build
       build.work.startedMs = this.nowMs
       this.delay(build.durationMs, () => this.#built(worker, build))
@@ -123,10 +123,10 @@ export class BuildTeam extends TeamScheduler {
     if (worker.build !== build) return
     build.work.endedMs = this.nowMs
     worker.build = undefined
-    this.#rest(worker)
+    this.#setIdle(worker)
   }
 
-  #become(worker: BuildWorker, state: Worker['state']): void {
+  #setState(worker: BuildWorker, state: Worker['state']): void {
     worker.state = state
     worker.sinceMs = this.nowMs
   }

@@ -17,7 +17,7 @@ export interface VirtualOptions {
   readonly scale: Scale
   readonly load: Load
   readonly partitions: Partitions
-  /** All teams share one pool. Each is promised as much of it as it has without. */
+  /** All teams share one pool. Each has a quota of the size of its partition. */
   readonly isShared: boolean
   /** How many machines the pool has. Default: as many as the partitions. */
   readonly machines?: number
@@ -27,7 +27,10 @@ export interface VirtualOptions {
 const REGISTRATION_MS = 20_000
 /** From the launch of a task to its first instruction: an image is fetched, a runtime starts. */
 const LAUNCH_MS = 5_000
-/** Nobody fails here, so looking for the dead may be rare. A thousand agents and their master would do little else on a quiet night. */
+/**
+ * Nothing fails here, so pings can be rare. They would otherwise dominate the simulation of a
+ * thousand agents.
+ */
 const MASTER_FLAGS = ['--agent_ping_timeout=15mins', '--max_completed_tasks_per_framework=10']
 const RARE = { pingIntervalMs: 3_600_000, silenceLimitMs: 5 * 3_600_000 }
 
@@ -37,7 +40,7 @@ export class VirtualCluster {
   readonly #teams: readonly TeamScheduler[]
   readonly #beginMs: number
   readonly #samples: Sample[] = []
-  #books: MasterContext | undefined
+  #context: MasterContext | undefined
 
   private constructor(options: VirtualOptions) {
     this.#o = options
@@ -46,7 +49,7 @@ export class VirtualCluster {
       limits: RARE,
       isolate: false,
       launchMs: LAUNCH_MS,
-      inspect: books => (this.#books = books),
+      inspect: context => (this.#context = context),
     })
     this.#beginMs = this.#cluster.world.clock.now() + REGISTRATION_MS
     const common = { master: MASTER, load: options.load, beginMs: this.#beginMs }
@@ -83,16 +86,16 @@ export class VirtualCluster {
     if (isShared) start(this.#machines, '')
     else for (const team of TEAMS) start(partitions[team], `(${team})`)
     await world.advance(REGISTRATION_MS / 2)
-    if (isShared) await this.#promise()
+    if (isShared) await this.#setQuota()
     for (const team of this.#teams) this.#cluster.run(team)
     await world.advance(this.#beginMs - world.clock.now())
   }
 
   /**
-   * Promises people what they would have without sharing. Batch jobs can wait, and are promised nothing: they get the rest, and borrow what
-   * others do not use.
+   * Gives services and builds a quota of the size of their partitions. Batch jobs get the rest, and
+   * borrow unused quota.
    */
-  async #promise(): Promise<void> {
+  async #setQuota(): Promise<void> {
     const { load, partitions, scale } = this.#o
     const quota_configs = (['services', 'builds'] as const).map(role => {
       const { cpus, mem } = load.needs[role]
@@ -107,15 +110,15 @@ export class VirtualCluster {
     const answer = this.#cluster.request('/api/v1', { type: 'UPDATE_QUOTA', update_quota })
     await this.#cluster.world.advance(1_000)
     const { status, body } = await answer
-    if (status !== 200) throw new Error(`the master refuses the guarantee: ${String(body)}`)
+    if (status !== 200) throw new Error(`the master rejected the quota: ${String(body)}`)
   }
 
-  /** Lets virtual time pass, and looks at the cluster. */
+  /** Advances virtual time, and takes a sample. */
   async advance(ms: number): Promise<void> {
     await this.#cluster.world.advance(ms)
     const [fatality] = this.#cluster.world.fatalities
     if (fatality) throw new Error(`${fatality.actor} failed`, { cause: fatality.error })
-    this.#samples.push(this.#look())
+    this.#samples.push(this.#sample())
   }
 
   get #machines(): number {
@@ -132,9 +135,9 @@ export class VirtualCluster {
     }
   }
 
-  #look(): Sample {
+  #sample(): Sample {
     const used = { builds: zero(), services: zero(), batch: zero() }
-    for (const { info, tasks } of this.#books?.state.frameworks.values() ?? []) {
+    for (const { info, tasks } of this.#context?.state.frameworks.values() ?? []) {
       const sum = used[info.name as Team]
       for (const { holdsResources, resources } of tasks.values()) {
         if (!holdsResources) continue

@@ -10,10 +10,10 @@ import { VirtualCluster } from './cluster.ts'
 export interface DaysOptions {
   readonly seed: number
   readonly scale: Scale
-  /** Called again and again with what has happened until now. */
+  /** Called repeatedly with the results so far. */
   readonly show: (comparison: Comparison) => void
   /** Gets a line about the progress now and then. */
-  readonly tell: (text: string) => void
+  readonly log: (text: string) => void
 }
 
 /** Work is twice as large as with real tasks, so that there is half as much to simulate. */
@@ -24,10 +24,10 @@ export const virtualScale = (machines: number): Scale => ({
   larger: 2,
 })
 
-/** So often the clusters are looked at in a day. */
-const LOOKS = 288
-/** Figures take longer than a look, since they are about all work until then. */
-const LOOKS_PER_FIGURES = 12
+/** Number of samples in a day. */
+const SAMPLES = 288
+/** Figures cost more than a sample, because they cover all work so far. */
+const SAMPLES_PER_FIGURES = 12
 /** A line about the progress comes after this many figures, each of which is about one hour. */
 const HOURS_PER_LINE = 3
 
@@ -46,14 +46,14 @@ type Report = (side: Side) => void
 export async function playDay(part: Part, report: Report): Promise<Side> {
   const { seed, scale } = part
   const cluster = await VirtualCluster.start({ ...part, load: loadOf(seed, scale) })
-  for (let look = 1; look <= LOOKS; look++) {
-    await cluster.advance(scale.dayMs / LOOKS)
-    if (look % LOOKS_PER_FIGURES === 0) report(sideOf(cluster.day))
+  for (let sample = 1; sample <= SAMPLES; sample++) {
+    await cluster.advance(scale.dayMs / SAMPLES)
+    if (sample % SAMPLES_PER_FIGURES === 0) report(sideOf(cluster.day))
   }
   return sideOf(cluster.day)
 }
 
-/** In the program's threads: plays the day that the main thread wants. */
+/** Runs in a worker thread: simulates the day given in `workerData`. */
 export async function playDayInThread(): Promise<void> {
   // oxlint-disable-next-line unicorn/require-post-message-target-origin -- this is no window
   await playDay(workerData as Part, side => parentPort?.postMessage(side))
@@ -64,7 +64,7 @@ const MEMORY = { maxYoungGenerationSizeMb: 192, maxOldGenerationSizeMb: 4_096 }
 
 /** `program`: the file of this program, which calls `playDayInThread` in all threads but the first. */
 export async function runVirtualDays(
-  { seed, scale, show, tell }: DaysOptions,
+  { seed, scale, show, log }: DaysOptions,
   program: string,
   signal: AbortSignal,
 ): Promise<Comparison> {
@@ -82,7 +82,7 @@ export async function runVirtualDays(
       sides[name] = side
       const hour = ++played[name]
       const isBehind = hour === Math.min(played.shared, played.partitioned)
-      if (isBehind && hour % HOURS_PER_LINE === 0) tell(`${hour} of 24 hours are played.`)
+      if (isBehind && hour % HOURS_PER_LINE === 0) log(`${hour} of 24 hours are played.`)
       const comparison = present()
       if (comparison) show(comparison)
     })

@@ -32,7 +32,7 @@ export class ServiceTeam extends TeamScheduler {
   }
 
   #start(service: string): void {
-    this.#instances.set(this.addTask(service), { service, work: this.want() })
+    this.#instances.set(this.addTask(service), { service, work: this.submit() })
   }
 
   #end(value: string): void {
@@ -47,7 +47,7 @@ export class ServiceTeam extends TeamScheduler {
     if (!instance) return
     if (state === 'TASK_RUNNING') instance.work.startedMs ??= this.nowMs
     if (!isTerminal(state)) return
-    // Nobody told it to end.
+    // The instance terminated unexpectedly.
     this.#end(task_id.value)
     this.#start(instance.service)
   }

@@ -24,8 +24,8 @@ export interface OpenWork extends Work {
   lostMs: number
 }
 
-/** An offer that was too small is of no use until more is free on its agent. The master then offers that at once, whatever was refused. */
-const PATIENT: Filters = { refuse_seconds: 3_600 }
+/** An offer that was too small is of no use until more is free on its agent. The master then offers that immediately, despite the filter. */
+const LONG_FILTER: Filters = { refuse_seconds: 3_600 }
 
 export abstract class TeamScheduler extends Scheduler {
   abstract readonly team: Team
@@ -42,7 +42,7 @@ export abstract class TeamScheduler extends Scheduler {
     this.#beginMs = beginMs
   }
 
-  /** How many pieces of work are wanted and do not run. */
+  /** How many pieces of work are pending. */
   abstract get waiting(): number
 
   /** Time since the beginning of the day. */
@@ -50,15 +50,15 @@ export abstract class TeamScheduler extends Scheduler {
     return this.clock.now() - this.#beginMs
   }
 
-  /** Calls `happen` with each event when its time has come. Events are in the order of their times. */
+  /** Calls `handle` with each event when its time has come. Events are in the order of their times. */
   protected play<E extends { readonly atMs: number }>(
     events: readonly E[],
-    happen: (event: E) => void,
+    handle: (event: E) => void,
   ): void {
     let next = 0
     const go = (): void => {
       for (let event = events[next]; event && event.atMs <= this.nowMs; event = events[++next]) {
-        happen(event)
+        handle(event)
       }
       const event = events[next]
       // A part of a millisecond may be too little to change the clock.
@@ -67,7 +67,7 @@ export abstract class TeamScheduler extends Scheduler {
     this.delay(Math.max(0, -this.nowMs), go)
   }
 
-  protected want(): OpenWork {
+  protected submit(): OpenWork {
     const { team } = this
     const work = {
       team,
@@ -81,7 +81,7 @@ export abstract class TeamScheduler extends Scheduler {
     return work
   }
 
-  /** Wants a task that runs for so long, or until it is killed. Returns its id. */
+  /** Queues a task that runs for so long, or until it is killed. Returns its id. */
   protected addTask(name: string, durationMs?: number): string {
     const value = `${name}.${++this.#tasks}`
     const seconds = durationMs === undefined ? 'Infinity' : durationMs / 1_000
@@ -93,7 +93,7 @@ export abstract class TeamScheduler extends Scheduler {
   override launch(
     offers: Offer | readonly Offer[],
     tasks: readonly TaskInfo[],
-    filters: Filters = PATIENT,
+    filters: Filters = LONG_FILTER,
   ): void {
     super.launch(offers, tasks, filters)
   }

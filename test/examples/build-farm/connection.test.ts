@@ -1,4 +1,4 @@
-// The connection of a framework that speaks HTTP, with masters that the test plays.
+// The build farm's HTTP connection, against fake masters.
 
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
@@ -13,7 +13,7 @@ const recordOf = (event: object): string => {
 
 const SUBSCRIBED = recordOf({ type: 'SUBSCRIBED', subscribed: { framework_id: { value: 'F-1' } } })
 
-t.test('events are found wherever the network cuts them', async t => {
+t.test('events are parsed across any chunk boundaries', async t => {
   const events = [{ type: 'HEARTBEAT' }, { type: 'ERROR', error: { message: 'ungültig' } }]
   const bytes = Buffer.from(events.map(recordOf).join(''))
   for (const size of [1, 2, 7, 1_000]) {
@@ -61,60 +61,54 @@ async function bodyOf(request: IncomingMessage): Promise<string> {
   return text
 }
 
-t.test(
-  'calls go to the master that leads, in their order, and a failed one ends the connection',
-  async t => {
-    const heard: string[] = []
-    let finish = () => {}
-    const finished = new Promise<void>(done => (finish = done))
-    let subscriptions = 0
-    const leader = await master(t, ({ type, stream, framework_id }, response) => {
-      heard.push([type, framework_id?.value ?? '-', stream ?? '-'].join(' '))
-      if (type === 'SUBSCRIBE') {
-        response.writeHead(200, { 'Mesos-Stream-Id': `S${++subscriptions}` }).write(SUBSCRIBED)
-        if (subscriptions === 2) finish()
-      } else if (type === 'KILL') response.destroy()
-      // The first answer takes longest: calls on connections of their own would overtake each other.
-      else setTimeout(() => response.writeHead(202).end(), type === 'REVIVE' ? 50 : 0)
-    })
-    const standby = await master(t, (_, response) => {
-      response.writeHead(307, { Location: `//${leader}/api/v1/scheduler` }).end()
-    })
+t.test('calls go to the leader in order, and a failed call closes the connection', async t => {
+  const heard: string[] = []
+  let finish = () => {}
+  const finished = new Promise<void>(done => (finish = done))
+  let subscriptions = 0
+  const leader = await master(t, ({ type, stream, framework_id }, response) => {
+    heard.push([type, framework_id?.value ?? '-', stream ?? '-'].join(' '))
+    if (type === 'SUBSCRIBE') {
+      response.writeHead(200, { 'Mesos-Stream-Id': `S${++subscriptions}` }).write(SUBSCRIBED)
+      if (subscriptions === 2) finish()
+    } else if (type === 'KILL') response.destroy()
+    // The first answer takes longest: calls on connections of their own would overtake each other.
+    else setTimeout(() => response.writeHead(202).end(), type === 'REVIVE' ? 50 : 0)
+  })
+  const standby = await master(t, (_, response) => {
+    response.writeHead(307, { Location: `//${leader}/api/v1/scheduler` }).end()
+  })
 
-    const lines: string[] = []
-    let info: FrameworkInfo = { user: 'me', name: 'test' }
-    const connection = new Connection({
-      masters: [standby],
-      authorization: undefined,
-      subscription: () => ({ framework_info: info, suppressed_roles: [] }),
-      log: line => lines.push(line),
-      handle: event => {
-        if (event.type !== 'SUBSCRIBED' || subscriptions > 1) return
-        info = { ...info, id: event.subscribed.framework_id }
-        for (const type of ['REVIVE', 'SUPPRESS', 'KILL', 'RECONCILE'] as const)
-          connection.call({ type })
-      },
-    })
-    connection.call({ type: 'REVIVE' })
-    const ended = connection.run()
-    await finished
-    connection.stop()
-    await ended
-    t.same(heard, [
-      'SUBSCRIBE - -',
-      'REVIVE F-1 S1',
-      'SUPPRESS F-1 S1',
-      'KILL F-1 S1',
-      'SUBSCRIBE F-1 -',
-    ])
-    t.match(
-      lines.join('\n'),
-      /subscribed at .* as F-1\nnot connected to a master: KILL has failed: /,
-    )
-  },
-)
+  const lines: string[] = []
+  let info: FrameworkInfo = { user: 'me', name: 'test' }
+  const connection = new Connection({
+    masters: [standby],
+    authorization: undefined,
+    subscription: () => ({ framework_info: info, suppressed_roles: [] }),
+    log: line => lines.push(line),
+    handle: event => {
+      if (event.type !== 'SUBSCRIBED' || subscriptions > 1) return
+      info = { ...info, id: event.subscribed.framework_id }
+      for (const type of ['REVIVE', 'SUPPRESS', 'KILL', 'RECONCILE'] as const)
+        connection.call({ type })
+    },
+  })
+  connection.call({ type: 'REVIVE' })
+  const ended = connection.run()
+  await finished
+  connection.stop()
+  await ended
+  t.same(heard, [
+    'SUBSCRIBE - -',
+    'REVIVE F-1 S1',
+    'SUPPRESS F-1 S1',
+    'KILL F-1 S1',
+    'SUBSCRIBE F-1 -',
+  ])
+  t.match(lines.join('\n'), /subscribed at .* as F-1\nnot connected to a master: KILL failed: /)
+})
 
-t.test('a refusal is logged once, and asked again', async t => {
+t.test('a rejected subscription is logged once, and retried', async t => {
   let asked = 0
   let finish = () => {}
   const finished = new Promise<void>(done => (finish = done))
@@ -134,5 +128,5 @@ t.test('a refusal is logged once, and asked again', async t => {
   await finished
   connection.stop()
   await ended
-  t.same(lines, [`not connected to a master: ${closed} says 401: Who are you?`])
+  t.same(lines, [`not connected to a master: ${closed} responded with 401: Who are you?`])
 })

@@ -1,4 +1,5 @@
-// The build farm between a master that the test plays and workers that the test plays. Many cases are complaints of those who ran Jenkins on Mesos.
+// The build farm with a fake master and fake workers. Many cases come from problems reported with
+// Jenkins on Mesos.
 
 import { existsSync, readFileSync } from 'node:fs'
 import t, { type Test } from 'tap'
@@ -74,7 +75,7 @@ class Scene {
 
   wait(seconds: number): void {
     this.nowMs += seconds * 1_000
-    this.farm.look()
+    this.farm.schedule()
   }
 
   ids(state: string): string[] {
@@ -94,7 +95,7 @@ class Scene {
   }
 }
 
-t.test('without builds the farm wants no offers, and holds none', t => {
+t.test('without builds the farm suppresses and declines offers', t => {
   const scene = new Scene(t)
   t.same(scene.said(), ['SUPPRESS', 'RECONCILE'])
   scene.offer(4)
@@ -151,7 +152,7 @@ t.test('a build runs on a worker, and its output is kept', t => {
   t.end()
 })
 
-t.test('builds are answered only by workers that listen', t => {
+t.test('builds go only to workers that are polling', t => {
   const scene = new Scene(t)
   const [worker = ''] = scene.idleWorkers(1)
   const heard: unknown[] = []
@@ -173,7 +174,7 @@ t.test('when builds are cancelled, no worker is started for them', t => {
   t.end()
 })
 
-t.test('a build that runs is cancelled with its worker', t => {
+t.test('cancelling a running build kills its worker', t => {
   const scene = new Scene(t)
   const [worker = ''] = scene.idleWorkers(1)
   const build = scene.farm.post('small', 'make')
@@ -188,7 +189,7 @@ t.test('a build that runs is cancelled with its worker', t => {
   t.end()
 })
 
-t.test('an idle worker is sent away after its time', t => {
+t.test('an idle worker is stopped after the idle timeout', t => {
   const scene = new Scene(t)
   const [worker = ''] = scene.idleWorkers(1)
   const heard = scene.ask(worker)
@@ -206,7 +207,7 @@ t.test('an idle worker is sent away after its time', t => {
   t.end()
 })
 
-t.test('a worker that never asks is replaced, and the log says where to look', t => {
+t.test('a worker that never polls is replaced, and the log has a hint', t => {
   const scene = new Scene(t)
   scene.farm.post('small', 'make')
   scene.offer(1)
@@ -216,7 +217,7 @@ t.test('a worker that never asks is replaced, and the log says where to look', t
   t.end()
 })
 
-t.test('a build is lost with its worker, and found with it', t => {
+t.test('a build is lost with its worker, and resumes when the worker returns', t => {
   const scene = new Scene(t)
   const [worker = ''] = scene.idleWorkers(1)
   const { id } = scene.farm.post('small', 'deploy')
@@ -232,7 +233,7 @@ t.test('a build is lost with its worker, and found with it', t => {
   t.end()
 })
 
-t.test('a farm that is started again knows its builds and workers', t => {
+t.test('a restarted farm recovers its builds and workers', t => {
   const scene = new Scene(t)
   const ids = scene.idleWorkers(2)
   const running = scene.farm.post('small', 'make')
@@ -257,7 +258,7 @@ t.test('a farm that is started again knows its builds and workers', t => {
   t.end()
 })
 
-t.test('a worker of a kind that is used once gets one build', t => {
+t.test('a single-use worker gets one build', t => {
   const scene = new Scene(t)
   scene.farm.post('fresh', 'one')
   scene.farm.post('fresh', 'two')

@@ -1,4 +1,4 @@
-// The farm's HTTP, asked by people with fetch, and by a real worker: the shell script that otherwise runs as a task.
+// The farm's HTTP API, used by fetch and by the real worker script.
 
 import { spawn } from 'node:child_process'
 import { createServer } from 'node:http'
@@ -8,7 +8,7 @@ import t, { type Test } from 'tap'
 import { type Build, Builds } from '../../../examples/build-farm/builds.ts'
 import { Farm } from '../../../examples/build-farm/farm.ts'
 import type { Kinds } from '../../../examples/build-farm/kinds.ts'
-import { answering } from '../../../examples/build-farm/server.ts'
+import { requestHandler } from '../../../examples/build-farm/server.ts'
 import { WORKER } from '../../../examples/build-farm/worker.ts'
 
 const rules = { most: 10, idleMs: 600_000, startMs: 600_000 }
@@ -25,7 +25,7 @@ async function farmOf(t: Test) {
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
   const builds = new Builds(join(dir, 'farm'))
   const farm = new Farm({ builds, kinds, url, call: () => {}, now: Date.now, log: () => {} })
-  server.on('request', answering({ farm, builds, kinds }))
+  server.on('request', requestHandler({ farm, builds, kinds }))
   const ask = async (path: string, options: RequestInit = {}) => {
     const answer = await fetch(`${url}${path}`, options)
     return [answer.status, await answer.text()] as const
@@ -43,7 +43,7 @@ function startWorker(t: Test, cwd: string, url: string, id: string) {
   return { ended, kill }
 }
 
-t.test('a worker runs builds one after the other, until it is sent away', async t => {
+t.test('a worker runs builds in sequence until it is told to exit', async t => {
   const { url, dir, ask } = await farmOf(t)
   const worker = startWorker(t, dir, url, 'default.1')
 
@@ -78,13 +78,13 @@ t.test('a worker runs builds one after the other, until it is sent away', async 
   await worker.ended
 })
 
-t.test('an idle worker ends when it is told to', async t => {
+t.test('an idle worker exits when it is told to', async t => {
   const { url, dir, farm } = await farmOf(t)
   t.equal(await startWorker(t, dir, url, 'unknown.1').ended, 0)
   t.same(farm.workers, [])
 })
 
-t.test('wrong requests are told what is wrong', async t => {
+t.test('invalid requests get an error with the reason', async t => {
   const { ask } = await farmOf(t)
   const post = (path: string, body: string, headers = {}) =>
     ask(path, { method: 'POST', body, headers })

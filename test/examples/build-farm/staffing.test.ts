@@ -1,4 +1,5 @@
-// How many workers a build farm starts and ends. The cases are what users of other build farms complained about.
+// Scaling of the build farm's workers. The cases come from problems reported with other build
+// farms.
 
 import t from 'tap'
 import {
@@ -16,7 +17,7 @@ const worker = (state: Worker['state'], secondsAgo = 0): Worker => ({
   sinceMs: now - secondsAgo * 1_000,
 })
 
-t.test('each waiting build gets one worker, however often the question is asked', t => {
+t.test('each waiting build gets one worker, however often the decision is repeated', t => {
   t.same(staffing(3, [], rules, now), { start: 3, end: [] })
   const coming = [worker('wanted', 500), worker('starting', 5), worker('idle')]
   t.same(staffing(3, coming, rules, now), { start: 0, end: [] })
@@ -25,7 +26,7 @@ t.test('each waiting build gets one worker, however often the question is asked'
   t.end()
 })
 
-t.test('the limit counts all workers, also those that end', t => {
+t.test('the limit counts terminating workers too', t => {
   const nine = Array.from({ length: 9 }, () => worker('busy'))
   t.equal(staffing(100, nine, rules, now).start, 1)
   t.equal(staffing(100, [...nine, worker('ending')], rules, now).start, 0)
@@ -37,7 +38,7 @@ t.test('the limit counts all workers, also those that end', t => {
   t.end()
 })
 
-t.test('workers for builds that are gone are not started any more', t => {
+t.test('pending workers are withdrawn when their builds are gone', t => {
   const wanted = [worker('wanted', 3), worker('wanted', 2), worker('wanted', 1)]
   t.same(staffing(1, wanted, rules, now), { start: 0, end: wanted.slice(1) }, 'the first stay')
   t.same(staffing(1, [worker('idle'), ...wanted], rules, now).end, wanted)
@@ -45,15 +46,18 @@ t.test('workers for builds that are gone are not started any more', t => {
   t.end()
 })
 
-t.test('idle workers end after their time, the idlest first, and never in front of a build', t => {
-  const idle = [worker('idle', 70), worker('idle', 5), worker('idle', 90), worker('idle', 80)]
-  t.same(staffing(0, idle, rules, now).end, [idle[2], idle[3], idle[0]])
-  t.same(staffing(2, idle, rules, now).end, [idle[2], idle[3]])
-  t.same(staffing(4, idle, rules, now), { start: 0, end: [] })
-  t.end()
-})
+t.test(
+  'idle workers stop after the timeout, the longest idle first, unless a build is waiting',
+  t => {
+    const idle = [worker('idle', 70), worker('idle', 5), worker('idle', 90), worker('idle', 80)]
+    t.same(staffing(0, idle, rules, now).end, [idle[2], idle[3], idle[0]])
+    t.same(staffing(2, idle, rules, now).end, [idle[2], idle[3]])
+    t.same(staffing(4, idle, rules, now), { start: 0, end: [] })
+    t.end()
+  },
+)
 
-t.test('a worker that never comes is given up and replaced', t => {
+t.test('a worker that never starts is killed and replaced', t => {
   const stuck = worker('starting', 30)
   t.same(staffing(1, [stuck], rules, now), { start: 1, end: [stuck] })
   t.same(staffing(0, [stuck], rules, now), { start: 0, end: [stuck] })
@@ -67,7 +71,7 @@ t.test('the next build goes to the worker that became idle last', t => {
   t.end()
 })
 
-t.test('whoever does as told has as many workers as builds, and asks for nothing more', t => {
+t.test('applying the decision converges to one worker for each build', t => {
   const states = ['wanted', 'starting', 'idle', 'busy', 'ending'] as const
   const anyWorker = fc.tuple(fc.constantFrom(...states), fc.nat(120))
   fc.assert(

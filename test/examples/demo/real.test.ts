@@ -1,4 +1,5 @@
-// The demonstration's real part: what is posted to the schedulers, and how their answers become measures.
+// The demo with real tasks: the requests to the schedulers, and the measurements from their
+// responses.
 
 import t from 'tap'
 import { type Load, loadOf } from '../../../examples/demo/load.ts'
@@ -33,7 +34,7 @@ t.test('each piece of work is posted to its scheduler', t => {
   t.end()
 })
 
-t.test('the first wish for an instance gets the first start', t => {
+t.test('requests for instances are paired with starts in order', t => {
   const service = {
     name: 'shop',
     wanted: [
@@ -63,7 +64,7 @@ t.test('the first wish for an instance gets the first start', t => {
   t.end()
 })
 
-t.test('works come from the farm and from the tasks that the master shows', t => {
+t.test("work is collected from the farm and from the master's tasks", t => {
   const task = (name: string, ...statuses: [string, number][]) => ({
     name,
     statuses: statuses.map(([state, timestamp]) => ({ state, timestamp })),
