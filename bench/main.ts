@@ -10,7 +10,7 @@ import * as allocator from './allocator.bench.ts'
 import * as bins from './bins.bench.ts'
 import * as busy from './busy.bench.ts'
 import * as coldStart from './cold-start.bench.ts'
-import * as desk from './desk.bench.ts'
+import * as operator from './operator.bench.ts'
 import { chosen, type Experiment, type Measured, runExperiment, select } from './harness.ts'
 import * as http from './http.bench.ts'
 import * as logAppends from './log-appends.bench.ts'
@@ -22,20 +22,20 @@ import { jsonLine, tableText } from './report.ts'
 import { Scope } from './scope.ts'
 import * as services from './services.bench.ts'
 import * as tasks from './tasks.bench.ts'
-import * as upkeep from './upkeep.bench.ts'
+import * as reconcile from './reconcile.bench.ts'
 
 const SUITES: readonly { readonly experiments: readonly Experiment[] }[] = [
   tasks,
   http,
   busy,
-  desk,
+  operator,
   coldStart,
   bins,
   actors,
   agent,
   agentCrowd,
   allocator,
-  upkeep,
+  reconcile,
   services,
   logAppends,
   logLatency,

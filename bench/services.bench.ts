@@ -11,7 +11,7 @@ import { breakdown, breakdownText } from './profile.ts'
 import type { HostsProgram } from './programs/hosts.ts'
 import type { LauncherProgram } from './programs/launcher.ts'
 import type { MasterProgram } from './programs/master.ts'
-import type { VisitorsProgram } from './programs/visitors.ts'
+import type { ServiceClientsProgram } from './programs/service-clients.ts'
 import type { Scope } from './scope.ts'
 
 /** BENCH_INSTANCES=1000 makes a single, short run, which says little about the goals. */
@@ -100,7 +100,7 @@ async function open(scope: Scope): Promise<Contest<keyof typeof figures>> {
       '--ip_sources=netinfo',
     ]),
   ])
-  const visitors = scope.program<VisitorsProgram>('visitors')
+  const clients = scope.program<ServiceClientsProgram>('service-clients')
   const service = `http://${names.address}/v1/services/_web._tcp.marathon.mesos`
   const rows: string[] = []
   let requests = 0
@@ -121,14 +121,14 @@ async function open(scope: Scope): Promise<Contest<keyof typeof figures>> {
   return {
     async ours() {
       const start = await deploy(`${INSTANCES} instances`, 'PUT', '/v2/apps/web', DEFINITION)
-      while ((await visitors.call('found', { names: service })) < INSTANCES) await sleep(POLL_MS)
+      while ((await clients.call('found', { names: service })) < INSTANCES) await sleep(POLL_MS)
       const pages = [
         { url: `http://${marathon.address}/ping`, pauseMs: PING_PAUSE_MS },
         { url: `http://${marathon.address}/v2/apps/web`, pauseMs: APP_PAUSE_MS },
       ]
-      await visitors.call('start', { names: service, perSecond: VISITS, pages })
+      await clients.call('start', { names: service, perSecond: VISITS, pages })
       const restart = await deploy('restart', 'POST', '/v2/apps/web/restart')
-      const { sent, lost, reasons, latencies } = await visitors.call('stop')
+      const { sent, lost, reasons, latencies } = await clients.call('stop')
       rows.push(...reasons.map(([reason, count]) => `  ${count} requests lost: ${reason}`))
       const [pings = [], apps = []] = latencies
       requests = sent

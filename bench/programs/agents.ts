@@ -13,7 +13,7 @@ import { AGENT_CAPABILITIES, type AgentInfo } from '../../src/messages/agent.ts'
 import { AgentMaster, MasterAgent, type RunTask } from '../../src/messages/agent-registration.ts'
 import type { TaskState } from '../../src/messages/status.ts'
 import { serveCommands } from '../program.ts'
-import { IGNORED_MESSAGES } from '../unused-orders.ts'
+import { IGNORED_MESSAGES } from '../ignored-messages.ts'
 
 /** All agents' counts together. */
 export interface AgentsCount {

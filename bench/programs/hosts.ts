@@ -20,9 +20,9 @@ import { shutdownDelayMs } from '../../src/messages/kill-delay.ts'
 import type { Resource } from '../../src/messages/resource.ts'
 import { isTerminal, type TaskStatus } from '../../src/messages/status.ts'
 import type { TaskInfo } from '../../src/messages/task.ts'
-import { listenAt } from '../answering-port.ts'
+import { listenAt } from '../http-responder.ts'
 import { serveCommands } from '../program.ts'
-import { IGNORED_MESSAGES } from '../unused-orders.ts'
+import { IGNORED_MESSAGES } from '../ignored-messages.ts'
 
 const REGISTER_RETRY_MS = 5_000
 /** An update without an acknowledgement is repeated after this time. Its scheduler may have been disconnected. */

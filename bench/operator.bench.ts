@@ -1,10 +1,10 @@
 // Operator load: commands and dashboard requests against a master with many running tasks.
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import { OperatorClients, type Path } from './desk-askers.ts'
+import { OperatorClients, type Path } from './operator-clients.ts'
 import { type Contest, experiment, type Figure } from './harness.ts'
 import type { MasterProgram } from './programs/master.ts'
-import type { ResidentsProgram } from './programs/residents.ts'
+import type { LoadedAgentsProgram } from './programs/loaded-agents.ts'
 import type { Scope } from './scope.ts'
 import { median } from './statistics.ts'
 
@@ -83,11 +83,11 @@ export const experiments = [operatorLoad('desk', 1_000, 3), operatorLoad('desk_m
 
 async function open(scope: Scope, name: string, agents: number): Promise<Contest<string>> {
   const master = scope.program<MasterProgram>('master')
-  const residents = scope.program<ResidentsProgram>('residents')
+  const loadedAgents = scope.program<LoadedAgentsProgram>('loaded-agents')
   const address = await master.call('start', { workDir: scope.temporaryFolder() })
-  await residents.call('start', { master: address, count: agents, tasks: TASKS_EACH })
-  while ((await residents.call('registered')) < agents) await sleep(50)
-  await residents.call('sendUpdates', { perSecond: CHANGES })
+  await loadedAgents.call('start', { master: address, count: agents, tasks: TASKS_EACH })
+  while ((await loadedAgents.call('registered')) < agents) await sleep(50)
+  await loadedAgents.call('sendUpdates', { perSecond: CHANGES })
   const clients = new OperatorClients(scope, address)
   const cpuMs = () => master.call('cpuMs')
   const rows: string[] = []

@@ -14,7 +14,7 @@ import { type FileInfo, Files } from '../../src/messages/files.ts'
 import { AgentTasks } from '../../src/messages/task-details.ts'
 import { AgentUsage } from '../../src/messages/usage.ts'
 import { serveCommands } from '../program.ts'
-import { type AgentSnapshot, agentSnapshot } from '../household.ts'
+import { type AgentSnapshot, agentSnapshot } from '../agent-snapshot.ts'
 
 /** The master is slow on a busy machine, and a second request would be in its way. */
 const REGISTER_RETRY_MS = 60_000
@@ -163,4 +163,4 @@ const commands = serveCommands({
   },
 })
 
-export type ResidentsProgram = typeof commands
+export type LoadedAgentsProgram = typeof commands

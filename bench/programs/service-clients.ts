@@ -145,4 +145,4 @@ const commands = serveCommands({
   },
 })
 
-export type VisitorsProgram = typeof commands
+export type ServiceClientsProgram = typeof commands
