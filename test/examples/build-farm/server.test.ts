@@ -91,7 +91,7 @@ t.test('invalid requests get an error with the reason', async t => {
   t.match(await post('/builds?label=big', 'make'), [400, /no worker has the label 'big'.*default/i])
   t.match(await post('/builds', ' \n'), [400, /shell command/])
   t.match(await post('/builds', 'x'.repeat(2_000_001)), [413, /2000000 bytes/])
-  t.match(await post('/builds', 'make', { Origin: 'http://elsewhere.example' }), [403, /web sites/])
+  t.match(await post('/builds', 'make', { Origin: 'http://elsewhere.example' }), [403, /web pages/])
   t.match(await ask('/builds/7'), [404, /no build 7/])
   t.match(await ask('/builds/7', { method: 'DELETE' }), [404, /no build 7/])
   t.match(await ask('/build'), [404, /no GET \/build/])
