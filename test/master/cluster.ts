@@ -1,4 +1,4 @@
-// A real master in a simulated world, with agents and schedulers that do what a test tells them.
+// A real master in a simulated world, with scripted agents and schedulers.
 
 import { Actor } from '../../src/actors/actor.ts'
 import type { HttpRequest, HttpResponse } from '../../src/actors/http.ts'

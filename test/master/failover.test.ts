@@ -1,3 +1,5 @@
+// Recovery of a master after a failover.
+
 import t from 'tap'
 import { MemoryDisk } from '../../src/sim/memory-storage.ts'
 import { Cluster, type FakeAgent, type FakeScheduler, PARTITION_AWARE } from './cluster.ts'
@@ -8,7 +10,7 @@ function faithful(c: Cluster, agent: FakeAgent, scheduler?: FakeScheduler): void
   if (scheduler) scheduler.onLost = () => c.world.clock.delay(100, () => scheduler.subscribe())
 }
 
-t.test('after a failover agents are back under their ids, with all that they run', async t => {
+t.test('after a failover agents reregister with their ids and tasks', async t => {
   const c = await Cluster.start({ disk: new MemoryDisk() })
   const agent = await c.registered({
     attributes: [{ name: 'rack', type: 'TEXT', text: { value: 'r1' } }],
@@ -63,7 +65,7 @@ t.test('after a failover agents are back under their ids, with all that they run
   t.same(await c.offeredToNewcomer(), { cpus: 8, mem: 8192 })
 })
 
-t.test('a framework that only agents know waits for its scheduler, but not for ever', async t => {
+t.test('a framework recovered from agents waits for its scheduler until a timeout', async t => {
   const c = await Cluster.start({ disk: new MemoryDisk() })
   const agent = await c.registered()
   const short = await c.subscribed({ name: 'short', failover_timeout: 60 })
@@ -93,50 +95,47 @@ t.test('a framework that only agents know waits for its scheduler, but not for e
   ])
 })
 
-t.test(
-  'an acknowledgement of an update that this master has not seen waits for the update',
-  async t => {
-    const c = await Cluster.start({ disk: new MemoryDisk() })
-    const agent = await c.registered()
-    const scheduler = await c.subscribed({ failover_timeout: 60, ...PARTITION_AWARE })
-    await c.running(scheduler, agent, 't1')
-    scheduler.acknowledges = false
-    const uuid = agent.update('t1', 'TASK_FAILED')
-    const failed = await c.status(scheduler, 't1', 'TASK_FAILED')
-    await c.failover()
-    // An agent that does not say which update of the task it sent last.
-    const known = agent.tasks.get('t1')!
-    delete known.status_update_state
-    delete known.status_update_uuid
-    await c.reregister(agent)
-    scheduler.subscribe()
-    await c.settle()
-    const before = agent.of('status_update_acknowledgement').length
-    scheduler.acknowledge(failed)
-    await c.settle()
-    t.equal(agent.of('status_update_acknowledgement').length, before, 'the agent is not told')
-    t.match((await c.json('/state')).frameworks, [{ tasks: [{ id: 't1' }] }])
-    // So it repeats the update, by which this master knows what is acknowledged.
-    scheduler.acknowledges = true
-    agent.say('status_update', {
-      update: {
-        framework_id: { value: scheduler.id! },
-        agent_id: { value: agent.id! },
-        status: { ...failed, uuid },
-        timestamp: failed.timestamp!,
-        uuid,
-        latest_state: 'TASK_FAILED',
-      },
-    })
-    await c.settle()
-    t.equal(agent.of('status_update_acknowledgement').length, before + 1)
-    t.match((await c.json('/state')).frameworks, [
-      { tasks: { length: 0 }, completed_tasks: [{ id: 't1' }] },
-    ])
-  },
-)
+t.test('an acknowledgement of an update unknown to this master waits for the update', async t => {
+  const c = await Cluster.start({ disk: new MemoryDisk() })
+  const agent = await c.registered()
+  const scheduler = await c.subscribed({ failover_timeout: 60, ...PARTITION_AWARE })
+  await c.running(scheduler, agent, 't1')
+  scheduler.acknowledges = false
+  const uuid = agent.update('t1', 'TASK_FAILED')
+  const failed = await c.status(scheduler, 't1', 'TASK_FAILED')
+  await c.failover()
+  // An agent that does not say which update of the task it sent last.
+  const known = agent.tasks.get('t1')!
+  delete known.status_update_state
+  delete known.status_update_uuid
+  await c.reregister(agent)
+  scheduler.subscribe()
+  await c.settle()
+  const before = agent.of('status_update_acknowledgement').length
+  scheduler.acknowledge(failed)
+  await c.settle()
+  t.equal(agent.of('status_update_acknowledgement').length, before, 'the agent is not told')
+  t.match((await c.json('/state')).frameworks, [{ tasks: [{ id: 't1' }] }])
+  // So it repeats the update, by which this master knows what is acknowledged.
+  scheduler.acknowledges = true
+  agent.say('status_update', {
+    update: {
+      framework_id: { value: scheduler.id! },
+      agent_id: { value: agent.id! },
+      status: { ...failed, uuid },
+      timestamp: failed.timestamp!,
+      uuid,
+      latest_state: 'TASK_FAILED',
+    },
+  })
+  await c.settle()
+  t.equal(agent.of('status_update_acknowledgement').length, before + 1)
+  t.match((await c.json('/state')).frameworks, [
+    { tasks: { length: 0 }, completed_tasks: [{ id: 't1' }] },
+  ])
+})
 
-t.test('what ended while there was no master is told by its updates, in their order', async t => {
+t.test('updates of tasks that terminated without a master are delivered in order', async t => {
   const c = await Cluster.start({ disk: new MemoryDisk() })
   const agent = await c.registered()
   const scheduler = await c.subscribed({ failover_timeout: 60, ...PARTITION_AWARE })
@@ -159,7 +158,7 @@ t.test('what ended while there was no master is told by its updates, in their or
   t.match(ends, [{ uuid }])
 })
 
-t.test('agents that do not come back in time are unreachable', async t => {
+t.test('agents that do not reregister in time are unreachable', async t => {
   const c = await Cluster.start({ disk: new MemoryDisk() })
   const agents = [await c.registered(), await c.registered(), await c.registered()]
   const scheduler = await c.subscribed(PARTITION_AWARE)
@@ -185,7 +184,7 @@ t.test('agents that do not come back in time are unreachable', async t => {
   )
 })
 
-t.test('what is said while the registry is read is served afterwards', async t => {
+t.test('messages received during registry recovery are handled afterwards', async t => {
   const c = await Cluster.start({ disk: new MemoryDisk(), syncMs: 100 })
   const agent = await c.registered()
   const scheduler = await c.subscribed()
@@ -210,7 +209,7 @@ t.test('what is said while the registry is read is served afterwards', async t =
   t.match((await c.json('/state')).frameworks, [{ id: scheduler.id }])
 })
 
-t.test('a registration that was not written is not answered; it is asked again', async t => {
+t.test('a registration that was not persisted gets no response, and is retried', async t => {
   const c = await Cluster.start({ disk: new MemoryDisk() })
   const agent = c.agent()
   agent.register()
@@ -224,7 +223,7 @@ t.test('a registration that was not written is not answered; it is asked again',
   t.match((await c.json('/registrar(1)/registry')).agents, [{ id: { value: agent.id } }])
 })
 
-t.test('the registry is snapshot and truncated, and still read as a whole', async t => {
+t.test('the registry is fully readable after a snapshot and truncation', async t => {
   const disk = new MemoryDisk()
   const c = await Cluster.start({ disk })
   const stays = await c.registered()
@@ -248,18 +247,21 @@ t.test('the registry is snapshot and truncated, and still read as a whole', asyn
   t.same(c.world.fatalities, [])
 })
 
-t.test('a disk that fails ends the process, rather than a word that is not kept', async t => {
-  const disk = new MemoryDisk()
-  const c = await Cluster.start({ disk })
-  disk.failure = new Error('no space left on device')
-  const agent = c.agent()
-  agent.register()
-  await c.settle()
-  t.equal(agent.id, undefined)
-  t.match(c.world.fatalities, [{ actor: 'registrar(1)@10.0.0.1:5050' }])
-})
+t.test(
+  'a disk failure exits the process instead of acknowledging an unpersisted write',
+  async t => {
+    const disk = new MemoryDisk()
+    const c = await Cluster.start({ disk })
+    disk.failure = new Error('no space left on device')
+    const agent = c.agent()
+    agent.register()
+    await c.settle()
+    t.equal(agent.id, undefined)
+    t.match(c.world.fatalities, [{ actor: 'registrar(1)@10.0.0.1:5050' }])
+  },
+)
 
-t.test('agents and schedulers that come back by themselves need nobody', async t => {
+t.test('agents and schedulers reconnect without intervention', async t => {
   const c = await Cluster.start({ disk: new MemoryDisk() })
   const agent = await c.registered()
   const scheduler = await c.subscribed({ failover_timeout: 60 })
@@ -275,7 +277,7 @@ t.test('agents and schedulers that come back by themselves need nobody', async t
   }
 })
 
-t.test('agents that were given up long ago, or are too many, are forgotten', async t => {
+t.test('unreachable and gone agents are pruned by age and count', async t => {
   const c = await Cluster.start({
     disk: new MemoryDisk(),
     flags: {

@@ -1,4 +1,4 @@
-// What a fake agent has stored: its resources, and the results of operations that are not acknowledged.
+// The checkpointed state of a fake agent: its resources, and unacknowledged operation results.
 
 import type { ApplyOperation } from '../../src/messages/agent-registration.ts'
 import type { Operation, OperationStatus } from '../../src/messages/operation.ts'

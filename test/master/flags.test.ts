@@ -54,7 +54,7 @@ t.test('the defaults', async t => {
   })
 })
 
-t.test('each flag changes what it says', async t => {
+t.test('each flag sets its configuration field', async t => {
   const cases: [string, string, object][] = [
     ['cluster', 'prod', { cluster: 'prod' }],
     [
@@ -115,7 +115,7 @@ t.test('the password in --zk is not shown', async t => {
   )
 })
 
-t.test('values that make no sense are refused', async t => {
+t.test('invalid values are rejected', async t => {
   for (const [flag, message] of [
     ['--min_allocatable_resources=cpus:x', /'x' is not a number/],
     ['--weights=ads=0', /in 'ads=0': the weight must be a number above 0/],
@@ -139,7 +139,7 @@ t.test('values that make no sense are refused', async t => {
   }
 })
 
-t.test('a number is refused beyond its limits, and taken at them', async t => {
+t.test('numbers are accepted at their limits and rejected beyond them', async t => {
   const limits: [string, string, string | undefined][] = [
     ['quorum', '1', '0'],
     ['log_retention', '0B', undefined],
@@ -161,7 +161,7 @@ t.test('a number is refused beyond its limits, and taken at them', async t => {
   }
 })
 
-t.test('weights', async t => {
+t.test('weights are parsed and validated', async t => {
   t.same(parseWeights(''), new Map())
   t.same(
     parseWeights(' a = 1 , b/c=2.5,'),

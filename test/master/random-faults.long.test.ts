@@ -1,3 +1,3 @@
-// The storm with more seeds.
+// The random fault test with more seeds.
 
 await import('./random-faults.test.ts')

@@ -1,4 +1,4 @@
-// Requests to a master, with their answers in a form that is short to compare.
+// HTTP requests to a master, with responses in a compact form for assertions.
 
 import { bodyText, type HttpRequest } from '../../src/actors/http.ts'
 import { type Cluster, request } from './cluster.ts'

@@ -24,47 +24,58 @@ import { parseResources } from '../../src/resources/parse.ts'
 import { World } from '../../src/sim/world.ts'
 import { configOf } from './cluster.ts'
 
-t.test('messages wait for the leadership up to a limit, unless their sender leaves', async t => {
-  const waiting = new PendingMessages()
-  const [a, b] = ['a@h:1', 'b@h:1'] as unknown as [Pid, Pid]
-  const added = Array.from({ length: 10_001 }, (_, i) => waiting.add(i < 2 ? a : b, () => i))
-  t.strictSame([added[0], added[9_999], added[10_000]], [true, true, false])
-  waiting.dropFrom(b)
-  t.strictSame([waiting.take().map(run => run()), waiting.take()], [[0, 1], []])
-})
+t.test(
+  'messages are queued until the election, up to a limit, unless their sender disconnects',
+  async t => {
+    const waiting = new PendingMessages()
+    const [a, b] = ['a@h:1', 'b@h:1'] as unknown as [Pid, Pid]
+    const added = Array.from({ length: 10_001 }, (_, i) => waiting.add(i < 2 ? a : b, () => i))
+    t.strictSame([added[0], added[9_999], added[10_000]], [true, true, false])
+    waiting.dropFrom(b)
+    t.strictSame([waiting.take().map(run => run()), waiting.take()], [[0, 1], []])
+  },
+)
 
-t.test('who knows the leader waits for another one, ten minutes at most', async t => {
-  const world = new World({ log: collectingLogger() })
-  const runtime = world.start('10.0.0.1:5050')
-  const masters = ['10.0.0.1:5050', '10.0.0.2:5050'] as const
-  const info = (id: string, at = 0) => ({ id, ip: 1, port: 5050, pid: pid('master', masters[at]!) })
-  const detector = new Detector({ id: 'own', leader: info('one'), masters: () => masters })
-  const ref = world.start('10.0.1.1:1').ref(MasterDetector, runtime.spawn(detector, 'detector'))
-  const answers: object[] = []
-  const ask = (question: object) =>
-    void ref.ask('detect', question, { timeoutMs: 1e7 }).then(answer => answers.push(answer))
-  const after = async (ms: number) => {
-    await world.advance(ms)
-    return answers.splice(0)
-  }
-  const answer = (leader?: object) => [{ ...(leader && { leader }), id: 'own', masters }]
-  ask({ known: 'other' })
-  t.strictSame(await after(100), answer(info('one')))
-  for (const next of [info('one', 1), info('two', 1), undefined]) {
-    ask({ known: next?.id === 'two' || next?.id === 'one' ? 'one' : 'two' })
-    t.strictSame(await after(100), [])
-    detector.appoint(next)
-    t.strictSame(await after(100), answer(next))
-  }
-  ask({ wait_ms: 1_000 })
-  await world.advance(100)
-  detector.appoint(undefined)
-  t.strictSame([await after(800), await after(200)], [[], answer()])
-  ask({ wait_ms: 1e6 })
-  t.strictSame([await after(599_000), await after(2_000)], [[], answer()])
-})
+t.test(
+  'a request that names the current leader waits for a change, at most ten minutes',
+  async t => {
+    const world = new World({ log: collectingLogger() })
+    const runtime = world.start('10.0.0.1:5050')
+    const masters = ['10.0.0.1:5050', '10.0.0.2:5050'] as const
+    const info = (id: string, at = 0) => ({
+      id,
+      ip: 1,
+      port: 5050,
+      pid: pid('master', masters[at]!),
+    })
+    const detector = new Detector({ id: 'own', leader: info('one'), masters: () => masters })
+    const ref = world.start('10.0.1.1:1').ref(MasterDetector, runtime.spawn(detector, 'detector'))
+    const answers: object[] = []
+    const ask = (question: object) =>
+      void ref.ask('detect', question, { timeoutMs: 1e7 }).then(answer => answers.push(answer))
+    const after = async (ms: number) => {
+      await world.advance(ms)
+      return answers.splice(0)
+    }
+    const answer = (leader?: object) => [{ ...(leader && { leader }), id: 'own', masters }]
+    ask({ known: 'other' })
+    t.strictSame(await after(100), answer(info('one')))
+    for (const next of [info('one', 1), info('two', 1), undefined]) {
+      ask({ known: next?.id === 'two' || next?.id === 'one' ? 'one' : 'two' })
+      t.strictSame(await after(100), [])
+      detector.appoint(next)
+      t.strictSame(await after(100), answer(next))
+    }
+    ask({ wait_ms: 1_000 })
+    await world.advance(100)
+    detector.appoint(undefined)
+    t.strictSame([await after(800), await after(200)], [[], answer()])
+    ask({ wait_ms: 1e6 })
+    t.strictSame([await after(599_000), await after(2_000)], [[], answer()])
+  },
+)
 
-t.test('an operation on the registry says which agents it is about', async t => {
+t.test('agentsOf returns the agents that an operation affects', async t => {
   const [a, b] = [{ value: 'a' }, { value: 'b' }]
   t.strictSame(
     [
@@ -78,7 +89,7 @@ t.test('an operation on the registry says which agents it is about', async t => 
   )
 })
 
-t.test('a change of several roles or agents counts if one of them changes', async t => {
+t.test('a batch update reports a change if any role or agent changed', async t => {
   const sharing = new RoleSettings()
   const limits = { cpus: { value: 1 } }
   const [a, b] = [1, 2].map(weight => ({ role: `r${weight}`, weight }))
@@ -101,7 +112,7 @@ t.test('a change of several roles or agents counts if one of them changes', asyn
   ])
 })
 
-t.test('rates and percentages are read whole', async t => {
+t.test('rates and percentages are parsed strictly, and legacy flag names work', async t => {
   const rate = (text: string) => configOf({ agent_removal_rate_limit: text }).agentRemovalRate
   t.strictSame(rate('12/30secs'), { count: 12, perMs: 30_000 })
   for (const text of ['x1/1secs', '1/', '/1secs', '1.5/1secs']) {
@@ -129,7 +140,7 @@ t.test('rates and percentages are read whole', async t => {
   t.strictSame(configOf({ weights: 'a=1, ,b=2' }).weights.size, 2)
 })
 
-t.test('plain data is the same only if all of it is', async t => {
+t.test('sameJson compares plain data deeply', async t => {
   for (const [a, b, isSame] of [
     [{ a: [1, { b: 2 }], c: 3 }, { c: 3, a: [1, { b: 2 }] }, true],
     [{ a: undefined }, {}, true],
@@ -143,7 +154,7 @@ t.test('plain data is the same only if all of it is', async t => {
   }
 })
 
-t.test('resources overlap in ports and in items, and ids are measured in bytes', async t => {
+t.test('ports and set items are checked for overlap, and ids are measured in bytes', async t => {
   const overlaps = (...texts: string[]) => overlap(texts.map(text => parseResources(text)))
   t.notOk(overlaps('cpus:1;ports:[1-2]', 'cpus:1', 'cpus:1;ports:[3-4];zones:{a}'))
   t.ok(overlaps('ports:[1-2]', 'cpus:1', 'ports:[5-6]', 'ports:[2-3]'))
@@ -154,7 +165,7 @@ t.test('resources overlap in ports and in items, and ids are measured in bytes',
   )
 })
 
-t.test('a line of the journal has its tasks, their number, and why', async t => {
+t.test('a log line has the task ids, their count and the reason', async t => {
   const log = collectingLogger()
   const timers: (readonly [number, () => void])[] = []
   const journal = new TaskJournal(log, (ms, run) => timers.push([ms, run]))
@@ -210,7 +221,7 @@ function clock() {
   return { at, timers, m: { monotonicMs, delay } }
 }
 
-t.test('work is cut after four milliseconds, and short steps share a look at the clock', t => {
+t.test('a slice ends after four milliseconds, and short steps share one clock reading', t => {
   const sliced = (steps: number, stepMs: number) => {
     const { at, timers, m } = clock()
     const seen: unknown[] = []
@@ -232,7 +243,7 @@ t.test('work is cut after four milliseconds, and short steps share a look at the
   t.end()
 })
 
-t.test('a shared answer rests four times as long as it took, a fifth of a second at most', t => {
+t.test('the pause after a response is four times its build time, at most 200 ms', t => {
   const restAfter = (tookMs: number, laterMs = 0) => {
     const { at, timers, m } = clock()
     const state = { version: 1 }
@@ -277,7 +288,7 @@ function forgetful() {
   return { m: context, state, timers, frameworks }
 }
 
-t.test('what is remembered of the past is a change, and so is what it displaces', async t => {
+t.test('merged and evicted completed tasks are tracked as changes', async t => {
   const { m, state, frameworks } = forgetful()
   state.changes.start()
   const after = (...tasks: Task[]) => {
@@ -296,7 +307,7 @@ t.test('what is remembered of the past is a change, and so is what it displaces'
   t.strictSame(after(past('y', 40, 'G')), ['y', false, '-b,-c,+y', true])
 })
 
-t.test('agents are asked for their past one after the other, while they are there', async t => {
+t.test('completed tasks are fetched from one connected agent at a time', async t => {
   const { m, state, timers, frameworks } = forgetful()
   for (const id of ['one', 'away', 'empty']) {
     state.agents.set(id, { pid: id, connected: id !== 'away' } as never)

@@ -1,11 +1,11 @@
-// Flags that say which agents and frameworks take part, and how many agents may be given up.
+// Flags that restrict which agents and frameworks are admitted, and how many agents may be removed.
 
 import t from 'tap'
 import { RemovalRateLimiter } from '../../../src/master/agents/removal-rate.ts'
 import { MemoryDisk } from '../../../src/sim/memory-storage.ts'
 import { Cluster } from '../cluster.ts'
 
-t.test('only agents on the whitelist are offered, as it changes', async t => {
+t.test('only whitelisted agents are offered, and the whitelist is reloaded', async t => {
   let hosts = 'host-1\n'
   const read = () => (hosts === '' ? Promise.reject(new Error('gone')) : Promise.resolve(hosts))
   const c = await Cluster.start({ whitelist: read })
@@ -24,7 +24,7 @@ t.test('only agents on the whitelist are offered, as it changes', async t => {
   await c.world.stop()
 })
 
-t.test('agents without a domain, and frameworks of other roles', async t => {
+t.test('agents without a domain and frameworks with unlisted roles are refused', async t => {
   const c = await Cluster.start({ flags: { require_agent_domain: 'true', roles: 'ads' } })
   const agent = c.agent()
   agent.register()
@@ -41,7 +41,7 @@ t.test('agents without a domain, and frameworks of other roles', async t => {
   await c.world.stop()
 })
 
-t.test('agents that fail together are given up one after the other', async t => {
+t.test('agents that fail together are marked unreachable at the limited rate', async t => {
   const c = await Cluster.start({ flags: { agent_removal_rate_limit: '1/10mins' } })
   const agents = [await c.registered(), await c.registered(), await c.registered()]
   for (const agent of agents) agent.answersPings = false
@@ -62,7 +62,7 @@ t.test('agents that fail together are given up one after the other', async t => 
   await c.world.stop()
 })
 
-t.test('agents that are back cost the others no turn', async t => {
+t.test('agents that recover do not count against the rate limit', async t => {
   const c = await Cluster.start({ flags: { agent_removal_rate_limit: '1/10mins' } })
   const agents = [await c.registered(), await c.registered(), await c.registered()]
   for (const agent of agents) agent.answersPings = false
@@ -73,7 +73,7 @@ t.test('agents that are back cost the others no turn', async t => {
   await c.world.stop()
 })
 
-t.test('a master that would give up too many agents ends instead', async t => {
+t.test('a master that would remove too many agents exits instead', async t => {
   const disk = new MemoryDisk()
   const c = await Cluster.start({ disk, flags: { recovery_agent_removal_limit: '55%' } })
   const agents = [await c.registered(), await c.registered(), await c.registered()]
@@ -86,7 +86,7 @@ t.test('a master that would give up too many agents ends instead', async t => {
   t.match(String(fatality?.error), /2 of 3 agents did not come back.* allows 55%/)
 })
 
-t.test('the pace', async t => {
+t.test('the rate limiter spaces its permits', async t => {
   const pace = new RemovalRateLimiter({ count: 2, perMs: 1_000 })
   t.strictSame(
     [0, 0, 100, 5_000, 5_100].map(ms => pace.take(ms)),

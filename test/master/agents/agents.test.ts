@@ -1,3 +1,5 @@
+// Registration, health checks, reregistration and removal of agents.
+
 import t from 'tap'
 import { MemoryDisk } from '../../../src/sim/memory-storage.ts'
 import type { AgentInfo } from '../../../src/messages/agent.ts'
@@ -12,7 +14,7 @@ import {
   task,
 } from '../cluster.ts'
 
-t.test('registering again is answered again, under the same id', async t => {
+t.test('a repeated registration gets the same agent id', async t => {
   const c = await Cluster.start()
   const agent = c.agent()
   agent.register()
@@ -32,7 +34,7 @@ t.test('registering again is answered again, under the same id', async t => {
   t.match(slaves, [{ id: agent.id, active: true, deactivated: false, pid: `slave(1)@${HOST}` }])
 })
 
-t.test('an agent that is gone takes its offers and tasks with it', async t => {
+t.test('removing an agent rescinds its offers and ends its tasks', async t => {
   const c = await Cluster.start()
   const agent = await c.registered()
   const lost = await c.subscribed({ name: 'old' })
@@ -85,7 +87,7 @@ t.test('an agent that is gone takes its offers and tasks with it', async t => {
   ])
 })
 
-t.test('silence is counted: five pings of fifteen seconds', async t => {
+t.test('an agent is unreachable after five ping timeouts of fifteen seconds', async t => {
   const c = await Cluster.start()
   const agent = await c.registered()
   const scheduler = await c.subscribed()
@@ -129,43 +131,46 @@ t.test('silence is counted: five pings of fifteen seconds', async t => {
   t.same(await c.offeredToNewcomer(), { cpus: 4, mem: 4096 })
 })
 
-t.test('an agent that comes back says what it runs, and is told what it should run', async t => {
-  const c = await Cluster.start()
-  const agent = await c.registered()
-  const scheduler = await c.subscribed({ checkpoint: true, failover_timeout: 1000 })
-  await c.running(scheduler, agent, 't1')
-  await c.running(scheduler, agent, 't2')
-  const ended = await c.subscribed({ name: 'ended', checkpoint: true })
-  await c.running(ended, agent, 't3')
-  c.world.crash(HOST)
-  await c.settle()
-  ended.say({ type: 'TEARDOWN' })
-  const renamed = { ...scheduler.info, name: 'renamed' }
-  scheduler.say({ type: 'UPDATE_FRAMEWORK', update_framework: { framework_info: renamed } })
-  await c.settle()
-  const again = reborn(c, agent, HOST)
-  again.tasks.delete('t2')
-  await c.reregister(again)
-  await c.settle()
-  t.match(again.of('reregistered')[0], {
-    agent_id: { value: agent.id },
-    reconciliations: [
-      { framework_id: { value: scheduler.id }, statuses: [{ task_id: { value: 't2' } }] },
-    ],
-  })
-  t.same(again.of('shutdown_framework'), [{ framework_id: { value: ended.id } }])
-  t.match(again.of('update_framework'), [{ framework: { name: 'renamed' } }])
-  t.same(scheduler.states('t1'), ['TASK_RUNNING'], 'what was never called lost is not announced')
-  again.update('t2', 'TASK_LOST', { reason: 'REASON_RECONCILIATION' }, scheduler.id)
-  await c.status(scheduler, 't2', 'TASK_LOST')
-  again.update('t1', 'TASK_FINISHED')
-  await c.status(scheduler, 't1', 'TASK_FINISHED')
-  scheduler.say({ type: 'TEARDOWN' })
-  await c.settle()
-  t.same(await c.offeredToNewcomer(), { cpus: 4, mem: 4096 })
-})
+t.test(
+  'a reregistering agent reports its tasks and is asked to reconcile missing ones',
+  async t => {
+    const c = await Cluster.start()
+    const agent = await c.registered()
+    const scheduler = await c.subscribed({ checkpoint: true, failover_timeout: 1000 })
+    await c.running(scheduler, agent, 't1')
+    await c.running(scheduler, agent, 't2')
+    const ended = await c.subscribed({ name: 'ended', checkpoint: true })
+    await c.running(ended, agent, 't3')
+    c.world.crash(HOST)
+    await c.settle()
+    ended.say({ type: 'TEARDOWN' })
+    const renamed = { ...scheduler.info, name: 'renamed' }
+    scheduler.say({ type: 'UPDATE_FRAMEWORK', update_framework: { framework_info: renamed } })
+    await c.settle()
+    const again = reborn(c, agent, HOST)
+    again.tasks.delete('t2')
+    await c.reregister(again)
+    await c.settle()
+    t.match(again.of('reregistered')[0], {
+      agent_id: { value: agent.id },
+      reconciliations: [
+        { framework_id: { value: scheduler.id }, statuses: [{ task_id: { value: 't2' } }] },
+      ],
+    })
+    t.same(again.of('shutdown_framework'), [{ framework_id: { value: ended.id } }])
+    t.match(again.of('update_framework'), [{ framework: { name: 'renamed' } }])
+    t.same(scheduler.states('t1'), ['TASK_RUNNING'], 'what was never called lost is not announced')
+    again.update('t2', 'TASK_LOST', { reason: 'REASON_RECONCILIATION' }, scheduler.id)
+    await c.status(scheduler, 't2', 'TASK_LOST')
+    again.update('t1', 'TASK_FINISHED')
+    await c.status(scheduler, 't1', 'TASK_FINISHED')
+    scheduler.say({ type: 'TEARDOWN' })
+    await c.settle()
+    t.same(await c.offeredToNewcomer(), { cpus: 4, mem: 4096 })
+  },
+)
 
-t.test('tasks that were called lost with a broken connection are back with it', async t => {
+t.test('tasks reported lost on disconnection are restored on reregistration', async t => {
   const c = await Cluster.start()
   const agent = await c.registered()
   const scheduler = await c.subscribed(PARTITION_AWARE)
@@ -191,7 +196,7 @@ t.test('tasks that were called lost with a broken connection are back with it', 
   t.same(again.of('update_framework'), [], 'it knows the framework as it is')
 })
 
-t.test('an executor that ended while its agent was away holds nothing', async t => {
+t.test('an executor that exited while its agent was disconnected holds no resources', async t => {
   const c = await Cluster.start()
   const agent = await c.registered()
   const scheduler = await c.subscribed({ checkpoint: true })
@@ -214,50 +219,47 @@ t.test('an executor that ended while its agent was away holds nothing', async t 
   )
 })
 
-t.test(
-  'whatever an agent says otherwise when it is back is on the books and in offers',
-  async t => {
-    const c = await Cluster.start({ disk: new MemoryDisk() })
-    const agent = await c.registered()
-    const scheduler = await c.subscribed()
-    const region = (name: string) => ({ fault_domain: { region: { name }, zone: { name: 'z' } } })
-    const text = (value: string) => ({ name: 'rack', type: 'TEXT' as const, text: { value } })
-    let info: Partial<AgentInfo> = {}
-    const again = async (change: Partial<AgentInfo>) => {
-      info = { ...info, ...change }
-      Object.assign(agent.options, { info })
-      const before = scheduler.of('RESCIND').length
-      await c.reregister(agent)
-      await c.settle()
-      const [known] = (await c.json('/registrar(1)/registry')).agents
-      t.match(known, info)
-      return scheduler.of('RESCIND').length - before
-    }
-    await c.offer(scheduler)
-    for (const change of [
-      { hostname: 'renamed' },
-      { port: 5052 },
-      { attributes: [text('r1')] },
-      { attributes: [text('r2')] },
-      { domain: region('r1') },
-      { domain: region('r2') },
-      { resources: [{ name: 'cpus', type: 'SCALAR' as const, scalar: { value: 2 } }] },
-    ]) {
-      t.equal(await again(change), 1, JSON.stringify(change))
-      t.match(await c.offer(scheduler), {
-        hostname: 'renamed',
-        attributes: info.attributes ?? [],
-        ...(info.domain && { domain: info.domain }),
-      })
-    }
-    const writes = async () => (await c.json('/metrics/snapshot'))['registrar/state_store_ms/count']
-    const before = await writes()
-    t.equal(await again({}), 0, 'what is the same stays offered')
-    t.equal(await writes(), before, 'and is not written again')
-  },
-)
+t.test('changed agent info on reregistration is reflected in the state and in offers', async t => {
+  const c = await Cluster.start({ disk: new MemoryDisk() })
+  const agent = await c.registered()
+  const scheduler = await c.subscribed()
+  const region = (name: string) => ({ fault_domain: { region: { name }, zone: { name: 'z' } } })
+  const text = (value: string) => ({ name: 'rack', type: 'TEXT' as const, text: { value } })
+  let info: Partial<AgentInfo> = {}
+  const again = async (change: Partial<AgentInfo>) => {
+    info = { ...info, ...change }
+    Object.assign(agent.options, { info })
+    const before = scheduler.of('RESCIND').length
+    await c.reregister(agent)
+    await c.settle()
+    const [known] = (await c.json('/registrar(1)/registry')).agents
+    t.match(known, info)
+    return scheduler.of('RESCIND').length - before
+  }
+  await c.offer(scheduler)
+  for (const change of [
+    { hostname: 'renamed' },
+    { port: 5052 },
+    { attributes: [text('r1')] },
+    { attributes: [text('r2')] },
+    { domain: region('r1') },
+    { domain: region('r2') },
+    { resources: [{ name: 'cpus', type: 'SCALAR' as const, scalar: { value: 2 } }] },
+  ]) {
+    t.equal(await again(change), 1, JSON.stringify(change))
+    t.match(await c.offer(scheduler), {
+      hostname: 'renamed',
+      attributes: info.attributes ?? [],
+      ...(info.domain && { domain: info.domain }),
+    })
+  }
+  const writes = async () => (await c.json('/metrics/snapshot'))['registrar/state_store_ms/count']
+  const before = await writes()
+  t.equal(await again({}), 0, 'what is the same stays offered')
+  t.equal(await writes(), before, 'and is not written again')
+})
 
-t.test('an agent that disconnects while it registers is not taken for a connected one', async t => {
+t.test('an agent that disconnects during registration is not treated as connected', async t => {
   const c = await Cluster.start({ disk: new MemoryDisk(), syncMs: 100 })
   const known = await c.registered({ address: '10.0.3.1:5051' })
   await c.failover()
@@ -290,28 +292,25 @@ t.test('a new agent never gets the id of another', async t => {
   t.equal((await c.registered()).id, first.id!.replace(/0$/, '4'))
 })
 
-t.test(
-  'an agent is replaced: its tasks that were out of reach are gone, and do not return',
-  async t => {
-    const c = await Cluster.start()
-    const agent = await c.registered()
-    const scheduler = await c.subscribed(PARTITION_AWARE)
-    await c.running(scheduler, agent, 't1')
-    c.world.crash(HOST)
-    await c.status(scheduler, 't1', 'TASK_UNREACHABLE')
-    await c.registered({ address: HOST, hostname: 'host-1' })
-    await c.status(scheduler, 't1', 'TASK_GONE')
-    const elsewhere = reborn(c, agent, '10.0.1.9:5051')
-    elsewhere.reregister()
-    await c.world.until(() => elsewhere.of('shutdown').length > 0, 'it is refused')
-    t.match(await c.json('/metrics/snapshot'), {
-      'master/slave_removals/reason_registered': 1,
-      'master/slave_removals/reason_unregistered': 0,
-    })
-  },
-)
+t.test('unreachable tasks of a replaced agent are gone and cannot return', async t => {
+  const c = await Cluster.start()
+  const agent = await c.registered()
+  const scheduler = await c.subscribed(PARTITION_AWARE)
+  await c.running(scheduler, agent, 't1')
+  c.world.crash(HOST)
+  await c.status(scheduler, 't1', 'TASK_UNREACHABLE')
+  await c.registered({ address: HOST, hostname: 'host-1' })
+  await c.status(scheduler, 't1', 'TASK_GONE')
+  const elsewhere = reborn(c, agent, '10.0.1.9:5051')
+  elsewhere.reregister()
+  await c.world.until(() => elsewhere.of('shutdown').length > 0, 'it is refused')
+  t.match(await c.json('/metrics/snapshot'), {
+    'master/slave_removals/reason_registered': 1,
+    'master/slave_removals/reason_unregistered': 0,
+  })
+})
 
-t.test('with one ping that may be missed, an agent that answers is kept', async t => {
+t.test('a responsive agent is not removed when only one ping timeout is allowed', async t => {
   const c = await Cluster.start({
     flags: { max_agent_ping_timeouts: '1', agent_ping_timeout: '1secs' },
   })
@@ -324,7 +323,7 @@ t.test('with one ping that may be missed, an agent that answers is kept', async 
   await c.world.until(() => scheduler.of('FAILURE').length > 0, 'given up', 2_500)
 })
 
-t.test('what an agent said before it had the last answer is not what it runs', async t => {
+t.test('a task list created before the last registration response is rejected', async t => {
   const c = await Cluster.start()
   const agent = await c.registered()
   const scheduler = await c.subscribed({ ...PARTITION_AWARE, checkpoint: true })
@@ -346,32 +345,29 @@ t.test('what an agent said before it had the last answer is not what it runs', a
   t.equal(new Set(names).size, 2, 'each answer has a name of its own')
 })
 
-t.test(
-  'a request that an agent sent before it crashed is not the word of the next process',
-  async t => {
-    const c = await Cluster.start()
-    const agent = await c.registered({ process: 'first' })
-    const scheduler = await c.subscribed(PARTITION_AWARE)
-    await c.running(scheduler, agent, 't1')
-    agent.reregister()
-    await c.settle()
-    t.equal(agent.of('reregistered').at(-1)!.process, 'first')
-    // The master has not noticed that the process at this address is another one.
-    agent.options.process = 'second'
-    agent.registration = undefined
-    agent.tasks.clear()
-    agent.reregister()
-    await c.settle()
-    t.match(agent.of('ping').at(-1), { connected: false, registration: /./ })
-    t.equal(agent.of('reregistered').at(-1)!.process, 'second', 'it asked once more')
-    await c.status(scheduler, 't1', 'TASK_UNREACHABLE')
-    scheduler.say({ type: 'TEARDOWN' })
-    await c.settle()
-    t.same(await c.offeredToNewcomer(), { cpus: 4, mem: 4096 })
-  },
-)
+t.test('a request from a crashed agent process is not attributed to its successor', async t => {
+  const c = await Cluster.start()
+  const agent = await c.registered({ process: 'first' })
+  const scheduler = await c.subscribed(PARTITION_AWARE)
+  await c.running(scheduler, agent, 't1')
+  agent.reregister()
+  await c.settle()
+  t.equal(agent.of('reregistered').at(-1)!.process, 'first')
+  // The master has not noticed that the process at this address is another one.
+  agent.options.process = 'second'
+  agent.registration = undefined
+  agent.tasks.clear()
+  agent.reregister()
+  await c.settle()
+  t.match(agent.of('ping').at(-1), { connected: false, registration: /./ })
+  t.equal(agent.of('reregistered').at(-1)!.process, 'second', 'it asked once more')
+  await c.status(scheduler, 't1', 'TASK_UNREACHABLE')
+  scheduler.say({ type: 'TEARDOWN' })
+  await c.settle()
+  t.same(await c.offeredToNewcomer(), { cpus: 4, mem: 4096 })
+})
 
-t.test('more tasks than one message holds come back in several', async t => {
+t.test('a task list too large for one message is sent in parts', async t => {
   const c = await Cluster.start()
   const agent = await c.registered()
   const scheduler = await c.subscribed({ ...PARTITION_AWARE, checkpoint: true })
@@ -395,7 +391,7 @@ t.test('more tasks than one message holds come back in several', async t => {
   t.strictSame(await running(), ['t1', 't2'])
 })
 
-t.test('a task that ended, and that its agent has forgotten, is not asked about', async t => {
+t.test('a terminal task that its agent no longer lists is not reconciled', async t => {
   const c = await Cluster.start()
   const agent = await c.registered()
   const scheduler = await c.subscribed({ ...PARTITION_AWARE, checkpoint: true })
@@ -415,7 +411,7 @@ t.test('a task that ended, and that its agent has forgotten, is not asked about'
   ])
 })
 
-t.test('a task that ended before its connection broke is listed once', async t => {
+t.test('a task that terminated before a disconnection is listed once', async t => {
   const c = await Cluster.start()
   const agent = await c.registered()
   const scheduler = await c.subscribed()
@@ -442,7 +438,7 @@ t.test('a task that ended before its connection broke is listed once', async t =
   t.same(await completed(), ['t0', 't1'])
 })
 
-t.test('of a task that ended under an agent that is away nothing else is said', async t => {
+t.test('a task that terminated on a disconnected agent keeps its terminal state', async t => {
   const c = await Cluster.start()
   const agent = await c.registered()
   const scheduler = await c.subscribed(PARTITION_AWARE)
@@ -463,7 +459,7 @@ t.test('of a task that ended under an agent that is away nothing else is said', 
 })
 
 t.test(
-  'an unreachable task that its agent does not bring back is gone, and its id is free',
+  'an unreachable task missing from a reregistration is gone, and its id is reusable',
   async t => {
     const c = await Cluster.start()
     const agent = await c.registered()
@@ -487,7 +483,7 @@ t.test(
   },
 )
 
-t.test('a new agent at the same address takes the place of the one before', async t => {
+t.test('a new agent at the same address replaces the old one', async t => {
   const c = await Cluster.start()
   const agent = await c.registered()
   const aware = await c.subscribed({ ...PARTITION_AWARE, checkpoint: true })
@@ -520,33 +516,30 @@ t.test('a new agent at the same address takes the place of the one before', asyn
   )
 })
 
-t.test(
-  'one that lost its power is replaced too, though nobody saw its connection break',
-  async t => {
-    const c = await Cluster.start()
-    const agent = await c.registered()
-    const scheduler = await c.subscribed({ ...PARTITION_AWARE, checkpoint: true })
-    await c.running(scheduler, agent, 't1')
-    // Nothing of its end gets out, and it is back before anybody wonders.
-    c.world.network.partition([MASTER], [HOST])
-    c.world.crash(HOST)
-    c.world.network.heal()
-    t.match((await c.json('/state')).slaves, [{ id: agent.id, active: true }])
-    const next = await c.registered({ address: HOST, hostname: 'host-1' })
-    t.not(next.id, agent.id)
-    t.match(await c.status(scheduler, 't1', 'TASK_GONE'), { reason: 'REASON_AGENT_REMOVED' })
-    t.match(
-      (await c.json('/state')).slaves.map((slave: { id: string }) => slave.id),
-      [next.id],
-    )
-    const elsewhere = reborn(c, agent, '10.0.1.9:5051')
-    elsewhere.reregister()
-    await c.world.until(() => elsewhere.of('shutdown').length > 0, 'its task does not come back')
-    t.same(c.world.fatalities, [])
-  },
-)
+t.test('an agent that lost power is replaced although its connection never closed', async t => {
+  const c = await Cluster.start()
+  const agent = await c.registered()
+  const scheduler = await c.subscribed({ ...PARTITION_AWARE, checkpoint: true })
+  await c.running(scheduler, agent, 't1')
+  // Nothing of its end gets out, and it is back before anybody wonders.
+  c.world.network.partition([MASTER], [HOST])
+  c.world.crash(HOST)
+  c.world.network.heal()
+  t.match((await c.json('/state')).slaves, [{ id: agent.id, active: true }])
+  const next = await c.registered({ address: HOST, hostname: 'host-1' })
+  t.not(next.id, agent.id)
+  t.match(await c.status(scheduler, 't1', 'TASK_GONE'), { reason: 'REASON_AGENT_REMOVED' })
+  t.match(
+    (await c.json('/state')).slaves.map((slave: { id: string }) => slave.id),
+    [next.id],
+  )
+  const elsewhere = reborn(c, agent, '10.0.1.9:5051')
+  elsewhere.reregister()
+  await c.world.until(() => elsewhere.of('shutdown').length > 0, 'its task does not come back')
+  t.same(c.world.fatalities, [])
+})
 
-t.test('an agent that comes back at the address of another takes its place', async t => {
+t.test('an agent that reregisters at the address of another replaces it', async t => {
   const c = await Cluster.start()
   const agent = await c.registered()
   c.world.crash(HOST)
@@ -568,7 +561,7 @@ t.test('an agent that comes back at the address of another takes its place', asy
   t.not(middle.id, agent.id)
 })
 
-t.test('an agent that unregisters is gone for good', async t => {
+t.test('an agent that unregisters is removed permanently', async t => {
   const c = await Cluster.start()
   const agent = await c.registered()
   const scheduler = await c.subscribed(PARTITION_AWARE)
@@ -581,7 +574,7 @@ t.test('an agent that unregisters is gone for good', async t => {
   t.match([state.slaves, state.unreachable_slaves], [{ length: 0 }, 0])
 })
 
-t.test('an agent that came back smaller or elsewhere', async t => {
+t.test('an agent can reregister with fewer resources or a new address', async t => {
   const c = await Cluster.start()
   const agent = await c.registered()
   const scheduler = await c.subscribed({ checkpoint: true })
@@ -610,7 +603,7 @@ t.test('an agent that came back smaller or elsewhere', async t => {
 })
 
 t.test(
-  'of two tasks with one id the one that came back later is killed, and its end kept from its scheduler',
+  'a duplicate task from a reregistering agent is killed, and its updates are dropped',
   async t => {
     const c = await Cluster.start()
     const agent = await c.registered()
@@ -644,65 +637,65 @@ t.test(
   },
 )
 
-t.test('a cut that heals soon costs nothing; a longer one, until the agent is back', async t => {
-  const c = await Cluster.start()
-  const agent = await c.registered()
-  agent.onLost = () => agent.reregister()
-  const scheduler = await c.subscribed()
-  await c.running(scheduler, agent, 't1')
-  const cut = async (ms: number) => {
-    c.world.network.partition(['10.0.0.1:5050'], [HOST])
-    await c.world.advance(ms)
-    c.world.network.heal()
-    await c.world.advance(60_000)
-  }
-  await cut(8_000)
-  t.same(scheduler.states('t1'), ['TASK_RUNNING'])
-  await cut(100_000)
-  t.same(scheduler.states('t1'), ['TASK_RUNNING', 'TASK_LOST', 'TASK_RUNNING'])
-  t.match((await c.json('/state')).slaves, [{ active: true, used_resources: { cpus: 1 } }])
-})
-
 t.test(
-  'a stale report of an agent that was never away brings nothing back, and loses nothing',
+  'a short partition has no effect; a longer one lasts until the agent reregisters',
   async t => {
     const c = await Cluster.start()
     const agent = await c.registered()
+    agent.onLost = () => agent.reregister()
     const scheduler = await c.subscribed()
-    const own = { executor: executor('e1', 'cpus:0.5'), command: undefined }
     await c.running(scheduler, agent, 't1')
-    const t1 = { ...agent.tasks.get('t1')! }
-    agent.update('t1', 'TASK_FINISHED')
-    await c.status(scheduler, 't1', 'TASK_FINISHED')
-    await c.running(scheduler, agent, 't2', own)
-    await c.settle()
-    // As if it had been written before t1's end was acknowledged and t2 arrived.
-    const t2 = agent.tasks.get('t2')!
-    const e1 = agent.executors.splice(0)
-    agent.tasks.clear()
-    agent.tasks.set('t1', t1)
-    await c.reregister(agent)
-    t.match(agent.of('reregistered')[0]!.reconciliations, [
-      { statuses: [{ task_id: { value: 't2' } }] },
-    ])
-    const state = await c.json('/state')
-    t.match(state.frameworks, [
-      {
-        tasks: [{ id: 't2' }],
-        completed_tasks: [{ id: 't1' }],
-        executors: [{ executor_id: 'e1' }],
-      },
-    ])
-    t.equal(state.frameworks[0].tasks.length, 1)
-    t.match(state.slaves, [{ used_resources: { cpus: 1.5 } }])
-    agent.tasks.clear()
-    agent.tasks.set('t2', t2)
-    agent.executors.push(...e1)
+    const cut = async (ms: number) => {
+      c.world.network.partition(['10.0.0.1:5050'], [HOST])
+      await c.world.advance(ms)
+      c.world.network.heal()
+      await c.world.advance(60_000)
+    }
+    await cut(8_000)
+    t.same(scheduler.states('t1'), ['TASK_RUNNING'])
+    await cut(100_000)
+    t.same(scheduler.states('t1'), ['TASK_RUNNING', 'TASK_LOST', 'TASK_RUNNING'])
+    t.match((await c.json('/state')).slaves, [{ active: true, used_resources: { cpus: 1 } }])
   },
 )
 
+t.test('a stale reregistration from a connected agent neither adds nor removes tasks', async t => {
+  const c = await Cluster.start()
+  const agent = await c.registered()
+  const scheduler = await c.subscribed()
+  const own = { executor: executor('e1', 'cpus:0.5'), command: undefined }
+  await c.running(scheduler, agent, 't1')
+  const t1 = { ...agent.tasks.get('t1')! }
+  agent.update('t1', 'TASK_FINISHED')
+  await c.status(scheduler, 't1', 'TASK_FINISHED')
+  await c.running(scheduler, agent, 't2', own)
+  await c.settle()
+  // As if it had been written before t1's end was acknowledged and t2 arrived.
+  const t2 = agent.tasks.get('t2')!
+  const e1 = agent.executors.splice(0)
+  agent.tasks.clear()
+  agent.tasks.set('t1', t1)
+  await c.reregister(agent)
+  t.match(agent.of('reregistered')[0]!.reconciliations, [
+    { statuses: [{ task_id: { value: 't2' } }] },
+  ])
+  const state = await c.json('/state')
+  t.match(state.frameworks, [
+    {
+      tasks: [{ id: 't2' }],
+      completed_tasks: [{ id: 't1' }],
+      executors: [{ executor_id: 'e1' }],
+    },
+  ])
+  t.equal(state.frameworks[0].tasks.length, 1)
+  t.match(state.slaves, [{ used_resources: { cpus: 1.5 } }])
+  agent.tasks.clear()
+  agent.tasks.set('t2', t2)
+  agent.executors.push(...e1)
+})
+
 t.test(
-  'an end that is heard while a list without the task is being served is not taken for an old one',
+  'a terminal update during a reregistration that omits the task is not treated as old',
   async t => {
     const c = await Cluster.start()
     const agent = await c.registered()
@@ -724,7 +717,7 @@ t.test(
   },
 )
 
-t.test('an agent that says too much of itself is refused', async t => {
+t.test('an agent with oversized info is refused', async t => {
   const c = await Cluster.start()
   const attribute = { name: 'a', type: 'TEXT' as const, text: { value: 'x'.repeat(1_000) } }
   const attributes = Array.from({ length: 300 }, () => attribute)
@@ -735,7 +728,7 @@ t.test('an agent that says too much of itself is refused', async t => {
   t.same((await c.json('/state')).slaves, [])
 })
 
-t.test('an executor that came back with its agent takes further tasks', async t => {
+t.test('an executor recovered from its agent accepts further tasks', async t => {
   const c = await Cluster.start({ disk: new MemoryDisk() })
   const agent = await c.registered()
   const scheduler = await c.subscribed({ ...PARTITION_AWARE, failover_timeout: 60 })
@@ -750,7 +743,7 @@ t.test('an executor that came back with its agent takes further tasks', async t 
   t.match((await c.json('/state')).slaves, [{ used_resources: { cpus: 2.5 } }])
 })
 
-t.test('an agent that is not registered is not listened to, but asked to register', async t => {
+t.test('messages from an unregistered agent are ignored, and it is asked to register', async t => {
   const c = await Cluster.start()
   const agent = await c.registered()
   const scheduler = await c.subscribed({ checkpoint: true })
@@ -767,7 +760,7 @@ t.test('an agent that is not registered is not listened to, but asked to registe
   await c.status(scheduler, 't1', 'TASK_FINISHED')
 })
 
-t.test('a copy does not get the id of an agent that lives', async t => {
+t.test('a cloned agent does not get the id of a live agent', async t => {
   const c = await Cluster.start()
   const agent = await c.registered()
   const scheduler = await c.subscribed(PARTITION_AWARE)
@@ -786,23 +779,20 @@ t.test('a copy does not get the id of an agent that lives', async t => {
   t.same(scheduler.states('t1'), ['TASK_RUNNING', 'TASK_FINISHED'])
 })
 
-t.test(
-  'an agent that was just ending when it was asked does not keep its id from the next',
-  async t => {
-    const c = await Cluster.start()
-    const agent = await c.registered()
-    const moved = reborn(c, agent, '10.0.1.1:5052')
-    const pings = agent.of('ping').length
-    moved.reregister()
-    await c.world.until(() => agent.of('ping').length > pings, 'the old one is asked')
-    await c.world.advance(500)
-    c.world.crash(HOST)
-    await c.world.until(() => moved.of('reregistered').length > 0, 'the next one is taken')
-    t.same(moved.of('shutdown'), [])
-  },
-)
+t.test('an agent that exits during the liveness probe does not block its successor', async t => {
+  const c = await Cluster.start()
+  const agent = await c.registered()
+  const moved = reborn(c, agent, '10.0.1.1:5052')
+  const pings = agent.of('ping').length
+  moved.reregister()
+  await c.world.until(() => agent.of('ping').length > pings, 'the old one is asked')
+  await c.world.advance(500)
+  c.world.crash(HOST)
+  await c.world.until(() => moved.of('reregistered').length > 0, 'the next one is taken')
+  t.same(moved.of('shutdown'), [])
+})
 
-t.test('an agent process that is replaced while the old one seems to be there', async t => {
+t.test('a new agent process replaces one that still appears connected', async t => {
   const c = await Cluster.start()
   const agent = await c.registered()
   const scheduler = await c.subscribed(PARTITION_AWARE)
@@ -825,7 +815,7 @@ t.test('an agent process that is replaced while the old one seems to be there', 
 })
 
 t.test(
-  'what a replaced process says is outdated, too, while the old one seems to be there',
+  'an outdated list from a replaced process is rejected while the old one appears connected',
   async t => {
     const c = await Cluster.start()
     const agent = await c.registered()
@@ -847,7 +837,7 @@ t.test(
   },
 )
 
-t.test('an agent that can launch nothing is not offered until it can', async t => {
+t.test('an agent that cannot launch tasks is not offered until it recovers', async t => {
   const c = await Cluster.start()
   const agent = await c.registered()
   const scheduler = await c.subscribed()
@@ -871,28 +861,33 @@ t.test('an agent that can launch nothing is not offered until it can', async t =
   t.match((await c.json('/state')).slaves, [{ active: true, unfit: undefined }])
 })
 
-t.test('an agent whose address another machine has got comes back from elsewhere', async t => {
-  const c = await Cluster.start()
-  const agent = await c.registered({ address: HOST, hostname: 'one', machine: 'm1' })
-  const scheduler = await c.subscribed({ checkpoint: true, ...PARTITION_AWARE })
-  await c.running(scheduler, agent, 't1')
-  c.world.crash(HOST)
-  await c.settle()
-  const other = await c.registered({ address: HOST, hostname: 'two', machine: 'm2' })
-  await c.world.advance(20_000)
-  t.same(scheduler.states('t1'), ['TASK_RUNNING'])
-  const moved = reborn(c, agent, '10.0.9.9:5051')
-  const beganMs = c.world.clock.now()
-  await c.reregister(moved)
-  t.ok(c.world.clock.now() - beganMs < 1_000, 'there is nobody to ask first')
-  moved.update('t1', 'TASK_FINISHED')
-  await c.status(scheduler, 't1', 'TASK_FINISHED')
-  const { slaves } = await c.json('/slaves')
-  t.match(
-    slaves.map((s: { id: string; pid: string; active: boolean }) => [s.id, s.pid, s.active]).sort(),
-    [
-      [agent.id, 'slave(1)@10.0.9.9:5051', true],
-      [other.id, `slave(1)@${HOST}`, true],
-    ],
-  )
-})
+t.test(
+  'an agent whose address was taken by another host reregisters from a new address',
+  async t => {
+    const c = await Cluster.start()
+    const agent = await c.registered({ address: HOST, hostname: 'one', machine: 'm1' })
+    const scheduler = await c.subscribed({ checkpoint: true, ...PARTITION_AWARE })
+    await c.running(scheduler, agent, 't1')
+    c.world.crash(HOST)
+    await c.settle()
+    const other = await c.registered({ address: HOST, hostname: 'two', machine: 'm2' })
+    await c.world.advance(20_000)
+    t.same(scheduler.states('t1'), ['TASK_RUNNING'])
+    const moved = reborn(c, agent, '10.0.9.9:5051')
+    const beganMs = c.world.clock.now()
+    await c.reregister(moved)
+    t.ok(c.world.clock.now() - beganMs < 1_000, 'there is nobody to ask first')
+    moved.update('t1', 'TASK_FINISHED')
+    await c.status(scheduler, 't1', 'TASK_FINISHED')
+    const { slaves } = await c.json('/slaves')
+    t.match(
+      slaves
+        .map((s: { id: string; pid: string; active: boolean }) => [s.id, s.pid, s.active])
+        .sort(),
+      [
+        [agent.id, 'slave(1)@10.0.9.9:5051', true],
+        [other.id, `slave(1)@${HOST}`, true],
+      ],
+    )
+  },
+)

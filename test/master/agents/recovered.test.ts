@@ -1,4 +1,4 @@
-// Agents that do not come back: the master gives them up after a while, and forgets them later.
+// Agents that do not reregister are marked unreachable, and pruned later.
 
 import t from 'tap'
 import { countExpected } from '../../../src/master/agents/recovered.ts'
@@ -30,54 +30,57 @@ t.test(
   },
 )
 
-t.test('of agents that were given up the old ones go, and the oldest of too many', async t => {
-  const written: object[] = []
-  const state = {
-    registrations: new Map(['a', 'b', 'c', 'd', 'e', 'f'].map(id => [id, `R-${id}`])),
-  }
-  const registryView = {
-    unreachable: new Map([
-      ['a', 10],
-      ['b', 20],
-      ['c', 30],
-    ]),
-    gone: new Map([
-      ['d', 5],
-      ['e', 19],
-    ]),
-  }
-  let [isWritten, changes] = [true, 0]
-  const m = {
-    state,
-    registryView,
-    log: collectingLogger(),
-    now: () => 120,
-    config: { registryMaxAgentAgeMs: 100, registryMaxAgentCount: 2 },
-    registry: async (operation: object) => {
-      written.push(operation)
-      return isWritten
-    },
-    changed: () => changes++,
-  } as unknown as MasterContext
-  await collectGarbage(m)
-  t.match(written, [
-    { type: 'prune', unreachable: [{ value: 'a' }], gone: [{ value: 'd' }, { value: 'e' }] },
-  ])
-  t.match(written, [{ unreachable: { length: 1 }, gone: { length: 2 } }])
-  t.strictSame([[...state.registrations.keys()].join(''), changes], ['bcf', 1])
-  isWritten = false
-  registryView.unreachable.set('f', 40)
-  registryView.unreachable.delete('a')
-  registryView.gone.clear()
-  await collectGarbage(m)
-  t.match(written[1], { unreachable: [{ value: 'b' }], gone: { length: 0 } })
-  t.strictSame([state.registrations.size, changes], [3, 1], 'nothing was written')
-  registryView.unreachable.delete('b')
-  await collectGarbage(m)
-  t.equal(written.length, 2, 'nothing to write')
-})
+t.test(
+  'pruning removes agents above the maximum age, and the oldest above the maximum count',
+  async t => {
+    const written: object[] = []
+    const state = {
+      registrations: new Map(['a', 'b', 'c', 'd', 'e', 'f'].map(id => [id, `R-${id}`])),
+    }
+    const registryView = {
+      unreachable: new Map([
+        ['a', 10],
+        ['b', 20],
+        ['c', 30],
+      ]),
+      gone: new Map([
+        ['d', 5],
+        ['e', 19],
+      ]),
+    }
+    let [isWritten, changes] = [true, 0]
+    const m = {
+      state,
+      registryView,
+      log: collectingLogger(),
+      now: () => 120,
+      config: { registryMaxAgentAgeMs: 100, registryMaxAgentCount: 2 },
+      registry: async (operation: object) => {
+        written.push(operation)
+        return isWritten
+      },
+      changed: () => changes++,
+    } as unknown as MasterContext
+    await collectGarbage(m)
+    t.match(written, [
+      { type: 'prune', unreachable: [{ value: 'a' }], gone: [{ value: 'd' }, { value: 'e' }] },
+    ])
+    t.match(written, [{ unreachable: { length: 1 }, gone: { length: 2 } }])
+    t.strictSame([[...state.registrations.keys()].join(''), changes], ['bcf', 1])
+    isWritten = false
+    registryView.unreachable.set('f', 40)
+    registryView.unreachable.delete('a')
+    registryView.gone.clear()
+    await collectGarbage(m)
+    t.match(written[1], { unreachable: [{ value: 'b' }], gone: { length: 0 } })
+    t.strictSame([state.registrations.size, changes], [3, 1], 'nothing was written')
+    registryView.unreachable.delete('b')
+    await collectGarbage(m)
+    t.equal(written.length, 2, 'nothing to write')
+  },
+)
 
-t.test('an agent that just registers again is not given up', async t => {
+t.test('an agent that is reregistering is not marked unreachable', async t => {
   const disk = new MemoryDisk()
   const c = await Cluster.start({
     disk,
@@ -103,7 +106,7 @@ t.test('an agent that just registers again is not given up', async t => {
   t.ok(metrics['master/slave_unreachable_canceled'] > 0)
 })
 
-t.test('an agent whose connection breaks while it registers again is not connected', async t => {
+t.test('an agent whose connection breaks during reregistration is disconnected', async t => {
   const disk = new MemoryDisk()
   const c = await Cluster.start({ disk })
   const agent = await c.registered()
@@ -125,7 +128,7 @@ t.test('an agent whose connection breaks while it registers again is not connect
   t.equal(again.of('reregistered').length, 0)
 })
 
-t.test('what ran on an agent that is gone holds nothing any more', async t => {
+t.test('tasks and executors of a gone agent hold no resources', async t => {
   const c = await Cluster.start()
   const agent = await c.registered()
   const scheduler = await c.subscribed()

@@ -1,4 +1,4 @@
-// What a master makes of an agent's registration: its id, its parts, its tasks and executors, and its counters.
+// Details of reregistration: agent ids, multi-part messages, tasks, executors and counters.
 
 import t from 'tap'
 import { bodyText } from '../../../src/actors/http.ts'
@@ -36,7 +36,7 @@ async function counted(c: Cluster, names: RegExp): Promise<Record<string, unknow
   )
 }
 
-t.test('an agent that comes back without an id is a new one', async t => {
+t.test('an agent that reregisters without an id is registered as new', async t => {
   const c = await Cluster.start()
   for (const info of [{}, { id: { value: '' } }]) {
     const agent = c.agent({ info })
@@ -56,7 +56,7 @@ t.test('a known agent needs a domain, too, if the master requires one', async t 
   t.match(agent.of('shutdown'), [{ message: /^this master accepts only agents with a domain/ }])
 })
 
-t.test('the parts of a registration are taken in their order, up to a limit', async t => {
+t.test('the parts of a reregistration are accepted in order, up to a limit', async t => {
   const reregistering = new Map<Pid, object[]>()
   const m = { state: { reregistering }, log: collectingLogger(), link: () => {} }
   const from = 'slave(1)@10.0.1.1:5051' as Pid
@@ -76,7 +76,7 @@ t.test('the parts of a registration are taken in their order, up to a limit', as
   t.strictSame([1_023, 1_024].map(take), [true, false])
 })
 
-t.test('tasks and executors come back with their roles, and with nobody else', async t => {
+t.test('tasks and executors are restored with their own roles only', async t => {
   const c = await Cluster.start({ disk: new MemoryDisk() })
   const agent = await c.registered()
   const scheduler = await c.subscribed({ roles: ['a', 'b'], ...MULTI_ROLE }, ['a'])
@@ -123,7 +123,7 @@ t.test('tasks and executors come back with their roles, and with nobody else', a
   t.equal(c.books.allocator.free(agent.id!).get('cpus'), 3)
 })
 
-t.test('an agent is asked about the tasks that it does not list, and no others', async t => {
+t.test('an agent is asked to reconcile exactly the tasks that it does not list', async t => {
   const c = await Cluster.start()
   const agent = await c.registered()
   const scheduler = await c.subscribed({ checkpoint: true })
@@ -144,7 +144,7 @@ t.test('an agent is asked about the tasks that it does not list, and no others',
   t.strictSame([again.of('kill_task'), c.books.allocator.free(agent.id!).get('cpus')], [[], 1.5])
 })
 
-t.test('an ended task that comes back replaces its own entry, and no other', async t => {
+t.test('a terminal task in a reregistration replaces only its own completed entry', async t => {
   const c = await Cluster.start()
   const small = { resources: 'cpus:1;mem:32' }
   const first = await c.registered(small)
@@ -171,7 +171,7 @@ t.test('an ended task that comes back replaces its own entry, and no other', asy
   t.equal(scheduler.statuses.length, told, 'its end was told')
 })
 
-t.test('an agent is gone for good only if it may still run what was called gone', async t => {
+t.test('an agent is marked gone only if it may still run tasks reported as gone', async t => {
   const after = async (hasTask: boolean, end: (c: Cluster, agent: FakeAgent) => unknown) => {
     const c = await Cluster.start()
     const other = await c.registered({ address: '10.0.3.1:5051', resources: 'cpus:1;mem:32' })
@@ -199,7 +199,7 @@ t.test('an agent is gone for good only if it may still run what was called gone'
   t.strictSame(await after(true, replacedBy({ machine: 'other' })), [0, undefined, true])
 })
 
-t.test('nobody is dialled at an address that has gone to another machine', async t => {
+t.test('an address taken over by another host is not dialled', async t => {
   const c = await Cluster.start()
   await c.registered({ address: HOST, machine: 'one' })
   c.world.crash(HOST)
@@ -216,49 +216,52 @@ t.test('nobody is dialled at an address that has gone to another machine', async
   t.strictSame(next.of('ping'), [{ connected: true }, { connected: true }])
 })
 
-t.test('the holder of an id has to answer twice, within ten seconds', async t => {
-  const asked = (...answers: readonly (readonly [atMs: number, lives: boolean])[]) => {
-    let nowMs = 0
-    const timers = new Set<{ atMs: number; run: () => unknown }>()
-    const delay = (ms: number, run: () => unknown) => {
-      const timer = { atMs: nowMs + ms, run }
-      timers.add(timer)
-      return { cancel: () => timers.delete(timer) }
+t.test(
+  'the registered process must answer two pings within ten seconds to keep its id',
+  async t => {
+    const asked = (...answers: readonly (readonly [atMs: number, lives: boolean])[]) => {
+      let nowMs = 0
+      const timers = new Set<{ atMs: number; run: () => unknown }>()
+      const delay = (ms: number, run: () => unknown) => {
+        const timer = { atMs: nowMs + ms, run }
+        timers.add(timer)
+        return { cancel: () => timers.delete(timer) }
+      }
+      const agent = { pid: 'p' } as unknown as AgentRecord
+      const seen: string[] = []
+      const m = {
+        state: { agentsByPid: new Map([['p', agent]]) },
+        delay,
+        link: () => {},
+        sendToAgent: (_to: unknown, name: string, body: object) =>
+          seen.push(`${nowMs} ${name} ${JSON.stringify(body)}`),
+      } as unknown as MasterContext
+      for (const who of ['first', 'second']) {
+        probeRegisteredProcess(m, agent, lives => seen.push(`${nowMs} ${who} ${lives}`))
+      }
+      for (const [atMs, lives] of answers) delay(atMs, () => agent.onProbeResult?.(lives))
+      while (timers.size > 0) {
+        const [next] = [...timers].sort((a, b) => a.atMs - b.atMs)
+        timers.delete(next!)
+        nowMs = next!.atMs
+        next!.run()
+      }
+      return seen
     }
-    const agent = { pid: 'p' } as unknown as AgentRecord
-    const seen: string[] = []
-    const m = {
-      state: { agentsByPid: new Map([['p', agent]]) },
-      delay,
-      link: () => {},
-      sendToAgent: (_to: unknown, name: string, body: object) =>
-        seen.push(`${nowMs} ${name} ${JSON.stringify(body)}`),
-    } as unknown as MasterContext
-    for (const who of ['first', 'second']) {
-      probeRegisteredProcess(m, agent, lives => seen.push(`${nowMs} ${who} ${lives}`))
-    }
-    for (const [atMs, lives] of answers) delay(atMs, () => agent.onProbeResult?.(lives))
-    while (timers.size > 0) {
-      const [next] = [...timers].sort((a, b) => a.atMs - b.atMs)
-      timers.delete(next!)
-      nowMs = next!.atMs
-      next!.run()
-    }
-    return seen
-  }
-  const ping = (atMs: number) => `${atMs} ping {"connected":true}`
-  t.strictSame(asked(), [ping(0), '10000 first false'])
-  t.strictSame(asked([5, false]), [ping(0), '5 first false'])
-  t.strictSame(asked([5, true], [9, false]), [ping(0), '9 first false'])
-  t.strictSame(asked([5, true]), [ping(0), ping(2_005), '10000 first false'])
-  t.strictSame(asked([5, true], [2_009, true], [3_000, true]), [
-    ping(0),
-    ping(2_005),
-    '2009 first true',
-  ])
-})
+    const ping = (atMs: number) => `${atMs} ping {"connected":true}`
+    t.strictSame(asked(), [ping(0), '10000 first false'])
+    t.strictSame(asked([5, false]), [ping(0), '5 first false'])
+    t.strictSame(asked([5, true], [9, false]), [ping(0), '9 first false'])
+    t.strictSame(asked([5, true]), [ping(0), ping(2_005), '10000 first false'])
+    t.strictSame(asked([5, true], [2_009, true], [3_000, true]), [
+      ping(0),
+      ping(2_005),
+      '2009 first true',
+    ])
+  },
+)
 
-t.test('a whitelist is taken when its hosts are others, however they are separated', async t => {
+t.test('a whitelist is applied when its hosts change, whatever the separator', async t => {
   const log = collectingLogger()
   const state: { whitelist?: Set<string>; agents: Map<string, object> } = { agents: new Map() }
   const m = { state, log, delay: () => {} } as unknown as MasterContext
@@ -275,7 +278,7 @@ t.test('a whitelist is taken when its hosts are others, however they are separat
   t.strictSame(await after('a'), ['a', true])
 })
 
-t.test('as many agents may be lost at a failover as the limit says', async t => {
+t.test('the recovery removal limit bounds the agents lost in a failover', async t => {
   const c = await Cluster.start({
     disk: new MemoryDisk(),
     flags: { recovery_agent_removal_limit: '50%', agent_ping_timeout: '15mins' },
@@ -295,7 +298,7 @@ t.test('as many agents may be lost at a failover as the limit says', async t => 
   t.strictSame([c.world.fatalities, c.books.state.registering.size], [[], 0])
 })
 
-t.test('an end is counted once, and its reason when that is known', async t => {
+t.test('a terminal state is counted once, and its reason when that arrives', async t => {
   const c = await Cluster.start()
   const agent = await c.registered()
   const scheduler = await c.subscribed(PARTITION_AWARE)
@@ -332,7 +335,7 @@ t.test('an end is counted once, and its reason when that is known', async t => {
   t.strictSame(await counted(c, /^master\/(task_|tasks_(killed|failed))/), both)
 })
 
-t.test('messages of agents that are not registered are counted, and go nowhere', async t => {
+t.test('messages from unregistered agents are counted and dropped', async t => {
   const c = await Cluster.start()
   const agent = await c.registered()
   const scheduler = await c.subscribed()
@@ -364,7 +367,7 @@ t.test('messages of agents that are not registered are counted, and go nowhere',
   t.strictSame([scheduler.of('MESSAGE').length, scheduler.states('t')], [1, ['TASK_RUNNING']])
 })
 
-t.test('a framework keeps its checkpoints, and its place in time, for good', async t => {
+t.test("a framework's checkpoint setting and registration time never change", async t => {
   const c = await Cluster.start({ flags: { publish_per_framework_metrics: 'false' } })
   const first = await c.subscribed({ checkpoint: true, failover_timeout: 60 })
   const second = c.scheduler({ id: { value: first.id! } })
@@ -385,7 +388,7 @@ t.test('a framework keeps its checkpoints, and its place in time, for good', asy
   })
 })
 
-t.test('a framework that only agents know is offered nothing', async t => {
+t.test('a framework recovered from agents gets no offers', async t => {
   const c = await Cluster.start({ disk: new MemoryDisk() })
   const agent = await c.registered()
   const scheduler = await c.subscribed()
@@ -419,7 +422,7 @@ t.test('capabilities decide which agents a framework is offered', async t => {
   }
 })
 
-t.test('offers of two roles are not accepted together, and come back', async t => {
+t.test('offers of two roles cannot be accepted together, and are recovered', async t => {
   const c = await Cluster.start()
   await c.registered({ resources: 'cpus(a):1;cpus(b):1' })
   const scheduler = await c.subscribed({ roles: ['a', 'b'], ...MULTI_ROLE })
@@ -438,7 +441,7 @@ t.test('offers of two roles are not accepted together, and come back', async t =
   t.strictSame(Object.values(counters), [1, 4], 'accepted and sent')
 })
 
-t.test('a task that was out of reach ends with the reason why its agent is gone', async t => {
+t.test('an unreachable task ends with the reason why its agent is gone', async t => {
   const c = await Cluster.start()
   const agent = await c.registered()
   const scheduler = await c.subscribed(PARTITION_AWARE)
@@ -452,7 +455,7 @@ t.test('a task that was out of reach ends with the reason why its agent is gone'
   })
 })
 
-t.test('the answer to a registration is not for the next process at the address', async t => {
+t.test('a registration response is not sent to the next process at the same address', async t => {
   const disk = new MemoryDisk()
   const c = await Cluster.start({ disk })
   await c.settle()
@@ -466,7 +469,7 @@ t.test('the answer to a registration is not for the next process at the address'
   t.strictSame([next.id, (await c.json('/state')).deactivated_slaves], [undefined, 1])
 })
 
-t.test('a new agent skips the ids of agents that are here or out of reach', async t => {
+t.test('a new agent id skips the ids of registered and unreachable agents', async t => {
   const c = await Cluster.start({ flags: { max_agent_ping_timeouts: '1' } })
   const idOf = (n: number) => `${c.books.info.id}-S${n}`
   for (const n of [0, 1]) {
@@ -479,30 +482,33 @@ t.test('a new agent skips the ids of agents that are here or out of reach', asyn
   t.equal((await c.registered()).id, idOf(2))
 })
 
-t.test('gauges of memory and disk are in bytes for Prometheus, and count what is held', async t => {
-  const c = await Cluster.start()
-  const agent = await c.registered({ resources: 'cpus:4;mem:64;disk:2' })
-  const scheduler = await c.subscribed()
-  const offer = await c.offer(scheduler)
-  scheduler.acknowledges = false
-  scheduler.accept([offer], [task('runs', offer), task('ended', offer)], 1000)
-  scheduler.say({ type: 'SUPPRESS' })
-  const launch_group = { executor: executor('e', 'cpus:1'), task_group: {} }
-  scheduler.operate([], { type: 'LAUNCH_GROUP', launch_group })
-  scheduler.operate([], { type: 'RESERVE', reserve: {} })
-  await c.settle()
-  agent.update('ended', 'TASK_FINISHED')
-  t.strictSame(await counted(c, /messages_(launch|decline)/), { messages_launch_tasks: 2 })
-  const metrics = await c.json('/metrics/snapshot')
-  for (const queue of ['messages', 'dispatches', 'http_requests']) {
-    t.equal(metrics[`master/event_queue_${queue}`], 0, queue)
-  }
-  t.ok(metrics['master/uptime_secs'] > 0 && metrics['master/uptime_secs'] < 5)
-  const lines = bodyText(await c.get('/metrics')).split('\n')
-  const megabytes = (name: string) =>
-    lines
-      .filter(line => new RegExp(`^(master|allocator)\\w*_${name}_\\w*bytes\\w* [^0]`).test(line))
-      .map(line => Number(line.split(' ')[1]) / 1024 ** 2)
-      .sort((a, b) => a - b)
-  t.strictSame(['cpus', 'mem', 'disk'].map(megabytes), [[], [32, 32, 64, 64], [2, 2]])
-})
+t.test(
+  'gauges of memory and disk are in bytes for Prometheus, and count held resources',
+  async t => {
+    const c = await Cluster.start()
+    const agent = await c.registered({ resources: 'cpus:4;mem:64;disk:2' })
+    const scheduler = await c.subscribed()
+    const offer = await c.offer(scheduler)
+    scheduler.acknowledges = false
+    scheduler.accept([offer], [task('runs', offer), task('ended', offer)], 1000)
+    scheduler.say({ type: 'SUPPRESS' })
+    const launch_group = { executor: executor('e', 'cpus:1'), task_group: {} }
+    scheduler.operate([], { type: 'LAUNCH_GROUP', launch_group })
+    scheduler.operate([], { type: 'RESERVE', reserve: {} })
+    await c.settle()
+    agent.update('ended', 'TASK_FINISHED')
+    t.strictSame(await counted(c, /messages_(launch|decline)/), { messages_launch_tasks: 2 })
+    const metrics = await c.json('/metrics/snapshot')
+    for (const queue of ['messages', 'dispatches', 'http_requests']) {
+      t.equal(metrics[`master/event_queue_${queue}`], 0, queue)
+    }
+    t.ok(metrics['master/uptime_secs'] > 0 && metrics['master/uptime_secs'] < 5)
+    const lines = bodyText(await c.get('/metrics')).split('\n')
+    const megabytes = (name: string) =>
+      lines
+        .filter(line => new RegExp(`^(master|allocator)\\w*_${name}_\\w*bytes\\w* [^0]`).test(line))
+        .map(line => Number(line.split(' ')[1]) / 1024 ** 2)
+        .sort((a, b) => a - b)
+    t.strictSame(['cpus', 'mem', 'disk'].map(megabytes), [[], [32, 32, 64, 64], [2, 2]])
+  },
+)

@@ -1,5 +1,5 @@
-// Resources above a role's share are lent, and come back. The allocator is held against a slow and obvious computation of shares, over all
-// that frameworks hold.
+// Resources above a role's fair share are lent and reclaimed. The allocator is compared with a slow
+// reference computation of shares.
 
 import { ok } from 'node:assert/strict'
 import t from 'tap'
@@ -303,28 +303,31 @@ class World {
 
 const small = { cpus: 1, mem: 100 }
 
-t.test('who takes loans gets its share for good, and the rest as a loan', async t => {
-  const world = new World({
-    agents: { a1: 'cpus:4;mem:4000', a2: 'cpus:4;mem:4000' },
-    members: {
-      batch: { role: 'batch', borrows: true, task: small, wanted: 100 },
-      web: { role: 'web', borrows: false, task: small, wanted: 0 },
-    },
-  })
-  const sum = Resources.sum(world.allocate().map(({ resources }) => resources))
-  t.equal(sum.nonRevocable().get('cpus'), 4)
-  t.equal(sum.revocable().get('cpus'), 4)
-  t.equal(sum.revocable().get('mem'), 4000)
-  world.settle()
-  t.equal(world.running('batch'), 8)
-  t.equal(world.killed, 0, 'the other one sleeps')
-  world.want('web', 100)
-  world.settle()
-  t.same([world.running('batch'), world.running('web')], [4, 4])
-  t.equal(world.killed, 4)
-})
+t.test(
+  'a borrowing framework gets its share as non-revocable, and the remainder as a loan',
+  async t => {
+    const world = new World({
+      agents: { a1: 'cpus:4;mem:4000', a2: 'cpus:4;mem:4000' },
+      members: {
+        batch: { role: 'batch', borrows: true, task: small, wanted: 100 },
+        web: { role: 'web', borrows: false, task: small, wanted: 0 },
+      },
+    })
+    const sum = Resources.sum(world.allocate().map(({ resources }) => resources))
+    t.equal(sum.nonRevocable().get('cpus'), 4)
+    t.equal(sum.revocable().get('cpus'), 4)
+    t.equal(sum.revocable().get('mem'), 4000)
+    world.settle()
+    t.equal(world.running('batch'), 8)
+    t.equal(world.killed, 0, 'the other one sleeps')
+    world.want('web', 100)
+    world.settle()
+    t.same([world.running('batch'), world.running('web')], [4, 4])
+    t.equal(world.killed, 4)
+  },
+)
 
-t.test('a role that needs little costs others little', async t => {
+t.test('a role that needs little preempts little', async t => {
   const agents = Object.fromEntries(
     Array.from({ length: 8 }, (_, i) => [`a${i}`, 'cpus:4;mem:4000']),
   )
@@ -342,7 +345,7 @@ t.test('a role that needs little costs others little', async t => {
   t.ok(world.killed <= 4, `${world.killed} tasks ended for half a CPU`)
 })
 
-t.test('a task that ends slowly holds up no other loan', async t => {
+t.test('a slowly terminating task does not block other reclaims', async t => {
   const agents = Object.fromEntries(
     Array.from({ length: 8 }, (_, i) => [`a${i}`, 'cpus:4;mem:4000']),
   )
@@ -390,7 +393,7 @@ t.test('a task that ends slowly holds up no other loan', async t => {
   )
 })
 
-t.test('nobody loses a task for a role that would not use it', async t => {
+t.test('no task is preempted for a role that would not use the resources', async t => {
   for (const [why, task, wanted] of [
     ['its tasks are larger than an agent', { cpus: 9, mem: 100 }, 1],
     ['it wants nothing', small, 0],
@@ -411,7 +414,7 @@ t.test('nobody loses a task for a role that would not use it', async t => {
   }
 })
 
-t.test('no task ends for a difference that is smaller than the task', async t => {
+t.test('no task is preempted for a deficit smaller than the task', async t => {
   const world = new World({
     agents: { a1: 'cpus:5;mem:4000' },
     members: {
@@ -428,7 +431,7 @@ t.test('no task ends for a difference that is smaller than the task', async t =>
   t.equal(world.killed, killed)
 })
 
-t.test('an offer that nobody answers comes back first', async t => {
+t.test('an unanswered offer is reclaimed first', async t => {
   const world = new World({
     agents: { a1: 'cpus:4;mem:4000', a2: 'cpus:4;mem:4000' },
     members: {
@@ -447,25 +450,22 @@ t.test('an offer that nobody answers comes back first', async t => {
   t.equal(world.killed, 0)
 })
 
-t.test(
-  'a task that is larger than the share and than the rest of an offer borrows all of it',
-  async t => {
-    const world = new World({
-      agents: { a1: 'cpus:4;mem:4000' },
-      members: {
-        batch: { role: 'batch', borrows: true, task: { cpus: 3, mem: 100 }, wanted: 1 },
-        web: { role: 'web', borrows: false, task: small, wanted: 0 },
-      },
-    })
-    const [first] = world.allocate()
-    t.equal(first!.resources.nonRevocable().get('cpus'), 2)
-    world.answer()
-    const [second] = world.allocate()
-    t.equal(second!.resources.revocable().get('cpus'), 4)
-    world.answer()
-    t.equal(world.running('batch'), 1)
-  },
-)
+t.test('a task larger than both parts of a split offer borrows all of it', async t => {
+  const world = new World({
+    agents: { a1: 'cpus:4;mem:4000' },
+    members: {
+      batch: { role: 'batch', borrows: true, task: { cpus: 3, mem: 100 }, wanted: 1 },
+      web: { role: 'web', borrows: false, task: small, wanted: 0 },
+    },
+  })
+  const [first] = world.allocate()
+  t.equal(first!.resources.nonRevocable().get('cpus'), 2)
+  world.answer()
+  const [second] = world.allocate()
+  t.equal(second!.resources.revocable().get('cpus'), 4)
+  world.answer()
+  t.equal(world.running('batch'), 1)
+})
 
 t.test('a role has the larger of its guarantee and its share', async t => {
   for (const [guarantee, expected] of [
@@ -494,7 +494,7 @@ t.test('a role has the larger of its guarantee and its share', async t => {
   }
 })
 
-t.test('GPUs are lent as a whole', async t => {
+t.test('GPUs are lent in whole units', async t => {
   const world = new World({
     agents: { a1: 'cpus:4;mem:4000;gpus:5' },
     members: {
@@ -508,7 +508,7 @@ t.test('GPUs are lent as a whole', async t => {
   t.equal(grant!.resources.revocable().get('gpus'), 3)
 })
 
-t.test('no task ends for a role that has all that its limit allows', async t => {
+t.test('no task is preempted for a role at its limit', async t => {
   const world = new World({
     agents: { a1: 'cpus:8;mem:8000' },
     members: {
@@ -524,7 +524,7 @@ t.test('no task ends for a role that has all that its limit allows', async t => 
   t.strictSame([world.running('web'), world.running('batch'), world.killed], [2, 6, 2])
 })
 
-t.test('an offer of memory alone keeps nobody from its share', async t => {
+t.test('a memory-only offer does not keep a role from its share', async t => {
   const world = new World({
     agents: { a1: 'cpus:4;mem:4000' },
     members: {
@@ -541,7 +541,7 @@ t.test('an offer of memory alone keeps nobody from its share', async t => {
   t.equal(world.takeBack().length, 2, 'although nobody answers the offer')
 })
 
-t.test('a lent agent is explained while its loans come back', async t => {
+t.test('an agent is explained while its loans are being reclaimed', async t => {
   const world = new World({
     agents: { a1: 'cpus:4;mem:4000' },
     members: {
@@ -650,19 +650,16 @@ function run(world: World, all: StepsOf<typeof steps>): void {
   }
 }
 
-t.test(
-  'loans are what lies above a share, come back for those below, and come to rest',
-  async t => {
-    const property = fc.property(setting, steps, (given, all) => {
-      const world = new World(structuredClone(given))
-      run(world, all)
-      world.settle()
-    })
-    t.doesNotThrow(() => fc.assert(property, { numRuns: RUNS, examples: [TWO_CALL] }))
-  },
-)
+t.test('loans lie above a share, are reclaimed for roles below theirs, and converge', async t => {
+  const property = fc.property(setting, steps, (given, all) => {
+    const world = new World(structuredClone(given))
+    run(world, all)
+    world.settle()
+  })
+  t.doesNotThrow(() => fc.assert(property, { numRuns: RUNS, examples: [TWO_CALL] }))
+})
 
-t.test('who wants its share has it, as far as loans can give it', async t => {
+t.test('a role with demand gets its share, as far as loans can provide it', async t => {
   const alike = setting.map(given => ({
     ...given,
     agents: Object.fromEntries(Object.keys(given.agents).map(id => [id, 'cpus:6;mem:6000'])),
@@ -700,7 +697,7 @@ t.test('who wants its share has it, as far as loans can give it', async t => {
   t.doesNotThrow(() => fc.assert(property, { numRuns: RUNS }))
 })
 
-t.test('without the capability everybody gets the same offers as without loans', async t => {
+t.test('without the revocable capability, offers are the same as without lending', async t => {
   const property = fc.property(setting, steps, (given, all) => {
     const worlds = [true, false].map(lends => new World({ ...structuredClone(given), lends }))
     const shown = (grants: readonly Grant[]) =>

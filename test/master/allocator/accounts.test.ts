@@ -10,41 +10,47 @@ const quota = (guarantees: string, limits = '', lends = true) => ({
   lends,
 })
 
-t.test('a role consumes what it and the roles below it use or have reserved', async t => {
-  const accounts = new Accounts()
-  accounts.change('eng/dev', 'used', Q('cpus:2'), 1)
-  accounts.change('eng', 'reserved', Q('cpus:1;mem:5'), 1)
-  accounts.change('eng', 'offered', Q('cpus:7'), 1)
-  accounts.change('eng', 'lent', Q('cpus:7'), 1)
-  const consumed = () =>
-    ['eng', 'eng/dev', 'eng/test', 'engine'].map(role => new Map(accounts.consumed(role)))
-  t.strictSame(consumed(), [Q('cpus:3;mem:5'), Q('cpus:2'), Q(''), Q('')])
-  accounts.change('eng/dev', 'used', Q('cpus:2'), -1)
-  t.strictSame(consumed(), [Q('cpus:1;mem:5'), Q(''), Q(''), Q('')])
-  t.strictSame(['eng/dev/ui', 'eng'].map(topLevelRole), ['eng', 'eng'])
-})
+t.test(
+  'the consumption of a role includes the usage and reservations of its descendants',
+  async t => {
+    const accounts = new Accounts()
+    accounts.change('eng/dev', 'used', Q('cpus:2'), 1)
+    accounts.change('eng', 'reserved', Q('cpus:1;mem:5'), 1)
+    accounts.change('eng', 'offered', Q('cpus:7'), 1)
+    accounts.change('eng', 'lent', Q('cpus:7'), 1)
+    const consumed = () =>
+      ['eng', 'eng/dev', 'eng/test', 'engine'].map(role => new Map(accounts.consumed(role)))
+    t.strictSame(consumed(), [Q('cpus:3;mem:5'), Q('cpus:2'), Q(''), Q('')])
+    accounts.change('eng/dev', 'used', Q('cpus:2'), -1)
+    t.strictSame(consumed(), [Q('cpus:1;mem:5'), Q(''), Q(''), Q('')])
+    t.strictSame(['eng/dev/ui', 'eng'].map(topLevelRole), ['eng', 'eng'])
+  },
+)
 
-t.test('a guarantee is met by what is used, offered and reserved, but not by loans', async t => {
-  const accounts = new Accounts()
-  t.notOk(accounts.hasQuotas)
-  accounts.change('db/a', 'used', Q('cpus:1'), 1)
-  accounts.setQuota('db', quota('cpus:4;mem:9'))
-  t.ok(accounts.hasQuotas)
-  t.strictSame(accounts.unmet('db'), Q('cpus:3;mem:9'))
-  accounts.change('db/b', 'offered', Q('cpus:1;mem:20'), 1)
-  accounts.change('db', 'lent', Q('cpus:5'), 1)
-  t.strictSame([...accounts.unmetRoles], [['db', Q('cpus:2')]])
-  accounts.change('db', 'reserved', Q('cpus:2'), 1)
-  t.equal(accounts.unmet('db'), undefined)
-  t.equal(accounts.unmetRoles.size, 0)
-  accounts.change('db', 'reserved', Q('cpus:2'), -1)
-  t.strictSame(accounts.unmet('db'), Q('cpus:2'))
-  accounts.setQuota('db', undefined)
-  t.strictSame([accounts.unmet('db'), accounts.hasQuotas], [undefined, false])
-  t.equal(accounts.headroom.size, 0)
-})
+t.test(
+  'used, offered and reserved resources count towards a guarantee, but loans do not',
+  async t => {
+    const accounts = new Accounts()
+    t.notOk(accounts.hasQuotas)
+    accounts.change('db/a', 'used', Q('cpus:1'), 1)
+    accounts.setQuota('db', quota('cpus:4;mem:9'))
+    t.ok(accounts.hasQuotas)
+    t.strictSame(accounts.unmet('db'), Q('cpus:3;mem:9'))
+    accounts.change('db/b', 'offered', Q('cpus:1;mem:20'), 1)
+    accounts.change('db', 'lent', Q('cpus:5'), 1)
+    t.strictSame([...accounts.unmetRoles], [['db', Q('cpus:2')]])
+    accounts.change('db', 'reserved', Q('cpus:2'), 1)
+    t.equal(accounts.unmet('db'), undefined)
+    t.equal(accounts.unmetRoles.size, 0)
+    accounts.change('db', 'reserved', Q('cpus:2'), -1)
+    t.strictSame(accounts.unmet('db'), Q('cpus:2'))
+    accounts.setQuota('db', undefined)
+    t.strictSame([accounts.unmet('db'), accounts.hasQuotas], [undefined, false])
+    t.equal(accounts.headroom.size, 0)
+  },
+)
 
-t.test('a limit holds for everything that a role has, loans included', async t => {
+t.test('a limit covers all resources of a role, including loans', async t => {
   const accounts = new Accounts()
   t.equal(accounts.remainingLimit('db'), undefined)
   accounts.setQuota('db', quota('cpus:1'))
@@ -65,7 +71,7 @@ t.test('a limit holds for everything that a role has, loans included', async t =
   )
 })
 
-t.test('loans stand in for the headroom of roles that lend, and for no other', async t => {
+t.test('loans count as headroom only for roles that allow lending', async t => {
   const accounts = new Accounts()
   const all = () => ({
     headroom: new Map(accounts.headroom),

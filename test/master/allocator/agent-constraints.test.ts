@@ -13,7 +13,7 @@ const problem = (make: () => unknown): string => {
   }
 }
 
-t.test('regular expressions match whole texts, in the syntax of RE2', async t => {
+t.test('regular expressions use RE2 syntax and must match the entire text', async t => {
   const cases: [string, string[], string[]][] = [
     ['r[0-9]', ['r1'], ['r', 'r12', 'ar1']],
     ['a|bc|', ['a', 'bc', ''], ['b']],
@@ -50,7 +50,7 @@ t.test('regular expressions match whole texts, in the syntax of RE2', async t =>
   }
 })
 
-t.test('what is wrong with an expression is said as RE2 says it', async t => {
+t.test('invalid expressions are reported with the error texts of RE2', async t => {
   const cases: [string, string][] = [
     ['(', 'missing ): ('],
     ['(?i', 'missing ): (?i'],
@@ -158,7 +158,7 @@ t.test('constraints choose agents by attributes, host name, region and zone', as
   t.notOk(new AgentConstraints({}, limits).excludes('a', agent))
 })
 
-t.test('constraints that say nothing are refused, and so is one without a subject', async t => {
+t.test('empty constraints and constraints without a selector are rejected', async t => {
   const why = (role_constraints: object) =>
     problem(() => new AgentConstraints({ role_constraints } as never, limits))
   const one = (selector: object, predicate: object) => ({
@@ -171,7 +171,7 @@ t.test('constraints that say nothing are refused, and so is one without a subjec
   t.match(why(one({ attribute_name: 'x' }, { text_matches: { regex: '(' } })), /missing \): \($/)
 })
 
-t.test('an agent is compared once for each role, however often one asks', async t => {
+t.test('constraints are evaluated once per agent and role', async t => {
   const groups = [
     {
       attribute_constraints: [
@@ -197,31 +197,24 @@ t.test('an agent is compared once for each role, however often one asks', async 
   t.equal(compared, 2)
 })
 
-t.test(
-  'each role has constraints of its own, and an agent whose attributes change is looked at anew',
-  async t => {
-    const of = (value: string) => ({
-      groups: [
-        {
-          attribute_constraints: [
-            { selector: { attribute_name: 'rack' }, predicate: { text_equals: { value } } },
-          ],
-        },
-      ],
-    })
-    const constraints = new AgentConstraints(
-      { role_constraints: { a: of('1'), b: of('2') } },
-      limits,
-    )
-    const agent = (rack: string) => ({
-      hostname: 'h',
-      attributes: [{ name: 'rack', type: 'TEXT' as const, text: { value: rack } }],
-    })
-    const one = agent('1')
-    const excluded = (traits: typeof one) =>
-      ['a', 'b', 'c'].map(r => constraints.excludes(r, traits))
-    t.same(excluded(one), [false, true, false])
-    t.same(excluded(one), [false, true, false], 'asked again')
-    t.same(excluded(agent('2')), [true, false, false])
-  },
-)
+t.test('constraints are per role, and are reevaluated when agent attributes change', async t => {
+  const of = (value: string) => ({
+    groups: [
+      {
+        attribute_constraints: [
+          { selector: { attribute_name: 'rack' }, predicate: { text_equals: { value } } },
+        ],
+      },
+    ],
+  })
+  const constraints = new AgentConstraints({ role_constraints: { a: of('1'), b: of('2') } }, limits)
+  const agent = (rack: string) => ({
+    hostname: 'h',
+    attributes: [{ name: 'rack', type: 'TEXT' as const, text: { value: rack } }],
+  })
+  const one = agent('1')
+  const excluded = (traits: typeof one) => ['a', 'b', 'c'].map(r => constraints.excludes(r, traits))
+  t.same(excluded(one), [false, true, false])
+  t.same(excluded(one), [false, true, false], 'asked again')
+  t.same(excluded(agent('2')), [true, false, false])
+})

@@ -15,7 +15,7 @@ const revocable = (text: string) =>
       .map(each => ({ ...each, revocable: {} })),
   )
 
-t.test('an agent knows since when frameworks hold offers, and use resources', async t => {
+t.test('an agent records since when each framework has had offers and used resources', async t => {
   const agent = new AgentSlot('a1', R('cpus:8'), HOST)
   const seat = { role: 'r', frameworkId: 'f' }
   const change = (column: 'offered' | 'used', cpus: number, sign: 1 | -1, nowMs: number) =>
@@ -57,26 +57,29 @@ t.test('an agent knows since when frameworks hold offers, and use resources', as
   t.equal(agent.free.get('cpus'), 8)
 })
 
-t.test('what is lent is revocable for its holder only; what the agent has so stays so', async t => {
-  const agent = new AgentSlot('a1', R('cpus:4').add(revocable('mem:100')), HOST)
-  const held = revocable('cpus:2;mem:50')
-  t.strictSame(
-    ['cpus', 'mem'].map(name => agent.isLent(name)),
-    [true, false],
-  )
-  t.strictSame(new Map(agent.lentPart(held)), parseQuantities('cpus:2'))
-  t.equal(describe(agent.asOwned(held)), 'cpus:2; mem{REV}:50')
-  agent.change({ role: 'r', frameworkId: 'f' }, 'used', held, 1, 0)
-  t.equal(describe(agent.free), 'cpus:2; mem{REV}:50')
-  t.strictSame(new Map(agent.freeCommon), parseQuantities('cpus:2'))
-  agent.inactiveReason = 'it is away'
-  t.equal(agent.freeCommon.size, 0)
-  agent.inactiveReason = undefined
-  agent.total = R('cpus:3;mem:100')
-  t.equal(describe(agent.free), 'cpus:1; mem:50', 'the memory is lent now')
-})
+t.test(
+  'lent resources are revocable only for the borrower; revocable agent resources stay so',
+  async t => {
+    const agent = new AgentSlot('a1', R('cpus:4').add(revocable('mem:100')), HOST)
+    const held = revocable('cpus:2;mem:50')
+    t.strictSame(
+      ['cpus', 'mem'].map(name => agent.isLent(name)),
+      [true, false],
+    )
+    t.strictSame(new Map(agent.lentPart(held)), parseQuantities('cpus:2'))
+    t.equal(describe(agent.asOwned(held)), 'cpus:2; mem{REV}:50')
+    agent.change({ role: 'r', frameworkId: 'f' }, 'used', held, 1, 0)
+    t.equal(describe(agent.free), 'cpus:2; mem{REV}:50')
+    t.strictSame(new Map(agent.freeCommon), parseQuantities('cpus:2'))
+    agent.inactiveReason = 'it is away'
+    t.equal(agent.freeCommon.size, 0)
+    agent.inactiveReason = undefined
+    agent.total = R('cpus:3;mem:100')
+    t.equal(describe(agent.free), 'cpus:1; mem:50', 'the memory is lent now')
+  },
+)
 
-t.test('each role and each capability has its part of an agent', async t => {
+t.test('the offerable resources depend on role and capabilities', async t => {
   const volume = (id: string, role: string) => ({
     name: 'disk',
     type: 'SCALAR' as const,

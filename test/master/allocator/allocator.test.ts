@@ -62,7 +62,7 @@ const giveBack = (a: Allocator, grants: readonly Grant[], refuseSeconds?: number
   }
 }
 
-t.test('the framework with the lowest share gets all that is free on an agent', async t => {
+t.test('the framework with the lowest share gets all free resources of an agent', async t => {
   const a = allocator()
   a.addFramework('f1', terms(), true)
   a.addFramework('f2', terms(), true)
@@ -76,7 +76,7 @@ t.test('the framework with the lowest share gets all that is free on an agent', 
   t.same(shown(a.allocate()), ['f2 * a3 2'])
 })
 
-t.test('what becomes free is granted in the next allocation, whoever looks', async t => {
+t.test('freed resources are granted in the next allocation', async t => {
   const a = allocator()
   a.addAgent('a1', R('cpus:4;mem:1000'), HOST)
   a.addFramework('f1', terms(), true)
@@ -108,7 +108,7 @@ t.test('a framework in two roles is counted in each', async t => {
 })
 
 t.test(
-  'what was refused is not offered to the one who refused it, for as long as it said',
+  'declined resources are not offered to the same framework until the refusal expires',
   async t => {
     const a = allocator()
     a.addFramework('f1', terms(), true)
@@ -122,7 +122,7 @@ t.test(
 )
 
 t.test(
-  'how long a refusal lasts: five seconds by default, a year at most, one interval at least',
+  'a refusal lasts five seconds by default, at most a year, and at least one interval',
   async t => {
     for (const [seconds, expected] of [
       [undefined, 5_000],
@@ -157,7 +157,7 @@ t.test('a removed agent no longer counts in shares', async t => {
   t.same(shown(a.allocate()), ['f1 * a3 1'])
 })
 
-t.test('more than what was refused is offered, less is not', async t => {
+t.test('a refusal blocks smaller offers but not larger ones', async t => {
   const a = allocator()
   a.addFramework('f1', terms(), true)
   a.addAgent('a1', R('cpus:4;mem:1000'), HOST)
@@ -169,37 +169,37 @@ t.test('more than what was refused is offered, less is not', async t => {
   t.ok(grants)
 })
 
-t.test('one who used a part and refuses nothing is offered the rest at once', async t => {
-  const a = allocator()
-  a.addFramework('f1', terms(), true)
-  a.addAgent('a1', R('cpus:4;mem:1000'), HOST)
-  a.allocate()
-  a.recover('f1', 'a1', '*', R('cpus:3;mem:900'), { refuseSeconds: 0, used: true })
-  t.same(shown(a.allocate()), ['f1 * a1 3'])
-  a.recover('f1', 'a1', '*', R('cpus:3;mem:900'), {
-    refuseSeconds: undefined,
-    used: true,
-  })
-  t.same(a.allocate(), [])
-})
-
 t.test(
-  'refusals do not pile up, however long they last and however often they are withdrawn',
+  'the remainder of a partly used offer is reoffered immediately without a filter',
   async t => {
     const a = allocator()
     a.addFramework('f1', terms(), true)
     a.addAgent('a1', R('cpus:4;mem:1000'), HOST)
-    for (let i = 0; i < 5_000; i++) {
-      a.revive('f1', [])
-      giveBack(a, a.allocate(), 1e9 - i)
-    }
+    a.allocate()
+    a.recover('f1', 'a1', '*', R('cpus:3;mem:900'), { refuseSeconds: 0, used: true })
+    t.same(shown(a.allocate()), ['f1 * a1 3'])
+    a.recover('f1', 'a1', '*', R('cpus:3;mem:900'), {
+      refuseSeconds: undefined,
+      used: true,
+    })
     t.same(a.allocate(), [])
-    a.revive('f1', [])
-    t.same(shown(a.allocate()), ['f1 * a1 4'])
   },
 )
 
-t.test('suppressed, inactive and gone frameworks get nothing; revived ones do', async t => {
+t.test('long or withdrawn refusals do not accumulate', async t => {
+  const a = allocator()
+  a.addFramework('f1', terms(), true)
+  a.addAgent('a1', R('cpus:4;mem:1000'), HOST)
+  for (let i = 0; i < 5_000; i++) {
+    a.revive('f1', [])
+    giveBack(a, a.allocate(), 1e9 - i)
+  }
+  t.same(a.allocate(), [])
+  a.revive('f1', [])
+  t.same(shown(a.allocate()), ['f1 * a1 4'])
+})
+
+t.test('suppressed, inactive and removed frameworks get no offers; revived ones do', async t => {
   const a = allocator()
   a.addFramework('f1', terms(['a'], { suppressed: new Set(['a']) }), true)
   a.addFramework('f2', terms(['a']), false)
@@ -221,7 +221,7 @@ t.test('suppressed, inactive and gone frameworks get nothing; revived ones do', 
   t.same(a.roles, [], 'nobody is left in the role')
 })
 
-t.test('agents that are away are not offered', async t => {
+t.test('inactive agents are not offered', async t => {
   const a = allocator()
   a.addFramework('f1', terms(), true)
   a.addAgent('a1', R('cpus:4;mem:1000'), HOST)
@@ -244,7 +244,7 @@ t.test('reserved resources are offered to their role only', async t => {
   t.same(shown(allocateAt(a, 1_500)), ['f1 a a1 2'])
 })
 
-t.test('an offer that is taken back after a minute is not made again for a minute', async t => {
+t.test('an offer rescinded after a minute is not repeated for a minute', async t => {
   for (const [heldMs, againMs] of [
     [59_999, 59_999],
     [60_000, 120_000],
@@ -260,7 +260,7 @@ t.test('an offer that is taken back after a minute is not made again for a minut
   }
 })
 
-t.test('news of agents and frameworks that are gone change nothing', async t => {
+t.test('calls about removed agents and frameworks have no effect', async t => {
   const a = allocator()
   a.addFramework('f1', terms(), true)
   a.addAgent('a1', R('cpus:4;mem:1000'), HOST)
@@ -303,7 +303,7 @@ t.test('news of agents and frameworks that are gone change nothing', async t => 
   )
 })
 
-t.test('GPUs are for those who know what to do with them', async t => {
+t.test('agents with GPUs are offered only to GPU-capable frameworks', async t => {
   for (const filterGpus of [true, false]) {
     const a = allocator({ filterGpus })
     a.addFramework('f1', terms(), true)
@@ -313,7 +313,7 @@ t.test('GPUs are for those who know what to do with them', async t => {
   }
 })
 
-t.test('the least that is offered: by flag, and by framework and role', async t => {
+t.test('the minimum offer size is set by flag, or by framework and role', async t => {
   const little = allocator()
   little.addFramework('f1', terms(), true)
   little.addAgent('a1', R('cpus:0.005;mem:31;disk:1000'), HOST)
@@ -350,20 +350,23 @@ t.test('the least that is offered: by flag, and by framework and role', async t 
   )
 })
 
-t.test('an agent that came back smaller is not overcommitted when its tasks end', async t => {
-  const a = allocator()
-  a.addFramework('f1', terms(), true)
-  a.addAgent('a1', R('cpus:4;mem:1000'), HOST)
-  a.allocate()
-  a.updateAgent('a1', R('cpus:2;mem:1000'), HOST)
-  t.ok(a.free('a1').isEmpty)
-  a.recover('f1', 'a1', '*', R('cpus:3'))
-  t.same(shown(a.allocate()), ['f1 * a1 1'])
-  a.recover('f1', 'a1', '*', R('cpus:2'))
-  t.ok(a.free('a1').equals(R('cpus:2')))
-})
+t.test(
+  'an agent that reregistered with fewer resources is not overcommitted when its tasks end',
+  async t => {
+    const a = allocator()
+    a.addFramework('f1', terms(), true)
+    a.addAgent('a1', R('cpus:4;mem:1000'), HOST)
+    a.allocate()
+    a.updateAgent('a1', R('cpus:2;mem:1000'), HOST)
+    t.ok(a.free('a1').isEmpty)
+    a.recover('f1', 'a1', '*', R('cpus:3'))
+    t.same(shown(a.allocate()), ['f1 * a1 1'])
+    a.recover('f1', 'a1', '*', R('cpus:2'))
+    t.ok(a.free('a1').equals(R('cpus:2')))
+  },
+)
 
-t.test('a framework that leaves a role keeps what it has there, and no more', async t => {
+t.test('a framework that leaves a role keeps its resources there, but gets no more', async t => {
   const a = allocator()
   a.addFramework('f1', terms(['a']), true)
   a.addAgent('a1', R('cpus:4;mem:1000'), HOST)
@@ -398,40 +401,43 @@ t.test('explains who would be offered an agent, and why the others would not', a
   t.same(a.explain('nobody'), [])
 })
 
-t.test('what an agent is, and who has it, are reasons with a remedy', async t => {
-  const a = allocator({ region: 'eu' })
-  const domain = { fault_domain: { region: { name: 'us' }, zone: { name: 'us-1' } } }
-  a.addFramework('f1', terms(['a']), true)
-  a.addAgent('gpus', R('cpus:1;mem:100;gpus:1'), HOST)
-  a.addAgent('far', R('cpus:1;mem:100'), { ...HOST, domain })
-  a.addAgent('tiny', R('mem:1'), HOST)
-  a.addAgent('here', R('cpus:2;mem:100'), HOST)
-  const why = (agentId: string, frameworkId = 'f1') => a.why({ frameworkId, agentId })
-  t.match(why('gpus'), [{ code: 'gpus', remedy: /GPU_RESOURCES/ }])
-  t.match(why('far'), [{ code: 'region', remedy: /REGION_AWARE/ }])
-  t.match(why('tiny'), [
-    {
-      code: 'small',
-      remedy: /lower the minimum offer size (--min_allocatable_resources) for role 'a'/,
-    },
-  ])
-  t.same(why('here'), [])
-  a.addFramework('f2', terms(['b'], { takesGpus: true, regionAware: true }), true)
-  t.same([...why('gpus', 'f2'), ...why('far', 'f2')], [])
+t.test(
+  'agent properties and current allocations are reported as reasons with a remedy',
+  async t => {
+    const a = allocator({ region: 'eu' })
+    const domain = { fault_domain: { region: { name: 'us' }, zone: { name: 'us-1' } } }
+    a.addFramework('f1', terms(['a']), true)
+    a.addAgent('gpus', R('cpus:1;mem:100;gpus:1'), HOST)
+    a.addAgent('far', R('cpus:1;mem:100'), { ...HOST, domain })
+    a.addAgent('tiny', R('mem:1'), HOST)
+    a.addAgent('here', R('cpus:2;mem:100'), HOST)
+    const why = (agentId: string, frameworkId = 'f1') => a.why({ frameworkId, agentId })
+    t.match(why('gpus'), [{ code: 'gpus', remedy: /GPU_RESOURCES/ }])
+    t.match(why('far'), [{ code: 'region', remedy: /REGION_AWARE/ }])
+    t.match(why('tiny'), [
+      {
+        code: 'small',
+        remedy: /lower the minimum offer size (--min_allocatable_resources) for role 'a'/,
+      },
+    ])
+    t.same(why('here'), [])
+    a.addFramework('f2', terms(['b'], { takesGpus: true, regionAware: true }), true)
+    t.same([...why('gpus', 'f2'), ...why('far', 'f2')], [])
 
-  const grants = a.allocate().filter(({ agentId }) => agentId === 'here')
-  const [{ frameworkId: holder, role, resources }] = grants as [Grant]
-  nowMs = 7_000
-  const other = holder === 'f1' ? 'f2' : 'f1'
-  const remedy = new RegExp(`framework ${holder} must accept or decline the offer`)
-  t.match(why('here', holder), [{ code: 'offered', text: /to this framework for 7 s$/, remedy }])
-  t.match(why('here', other), [{ code: 'offered', text: new RegExp(`to framework ${holder} `) }])
-  a.recover(holder, 'here', role, R('cpus:1'), { refuseSeconds: 60, used: true })
-  t.same(why('here', other), [])
-  t.equal(resources.get('cpus'), 2)
-})
+    const grants = a.allocate().filter(({ agentId }) => agentId === 'here')
+    const [{ frameworkId: holder, role, resources }] = grants as [Grant]
+    nowMs = 7_000
+    const other = holder === 'f1' ? 'f2' : 'f1'
+    const remedy = new RegExp(`framework ${holder} must accept or decline the offer`)
+    t.match(why('here', holder), [{ code: 'offered', text: /to this framework for 7 s$/, remedy }])
+    t.match(why('here', other), [{ code: 'offered', text: new RegExp(`to framework ${holder} `) }])
+    a.recover(holder, 'here', role, R('cpus:1'), { refuseSeconds: 60, used: true })
+    t.same(why('here', other), [])
+    t.equal(resources.get('cpus'), 2)
+  },
+)
 
-t.test('whatever happens, nothing is granted twice and everything comes back', async t => {
+t.test('under random operations nothing is granted twice and everything is recovered', async t => {
   const small = fc.integer({ min: 0, max: 3 })
   const agent = small.map(n => `a${n}`)
   const framework = small.map(n => `f${n}`)
@@ -641,7 +647,7 @@ function sharesOf(crowd: Crowd): readonly number[] {
   return usedMs.map(ms => (ms * 50) / all).sort((x, y) => x - y)
 }
 
-t.test('fifty greedy frameworks: nobody has less than two thirds of its fair share', async t => {
+t.test('each of fifty greedy frameworks gets at least two thirds of its fair share', async t => {
   // 48 slots of one cpu, so that 0.96 of a slot is fair; some have tasks that are ten times as long as others'.
   const long = sharesOf({
     agent: R('cpus:16;mem:16000'),

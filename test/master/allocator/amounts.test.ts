@@ -35,7 +35,7 @@ const mount = (value: number) =>
     },
   ])
 
-t.test('sums forget names of which nothing is left', async t => {
+t.test('sums drop names whose amount is zero', async t => {
   const sums = new Map(Q('cpus:1;mem:5'))
   addTo(sums, Q('cpus:2;disk:3'), 1)
   t.strictSame(sums, new Map(Q('cpus:3;mem:5;disk:3')))
@@ -43,51 +43,54 @@ t.test('sums forget names of which nothing is left', async t => {
   t.strictSame(sums, new Map([...Q('mem:4'), ...Q('disk:3')]))
 })
 
-t.test('the smaller and the larger of two amounts, name by name', async t => {
+t.test('minimum and maximum are computed per resource name', async t => {
   const [a, b] = [Q('cpus:1;mem:5;gpus:2'), Q('cpus:3;mem:2;disk:7')]
   t.strictSame(minAmounts(a, b), Q('cpus:1;mem:2'))
   t.strictSame(largest(a, b), Q('cpus:3;mem:5;gpus:2;disk:7'))
   t.strictSame(largest(a, Q('')), a)
 })
 
-t.test('a size is the sum of fractions, of which none is above 1', async t => {
+t.test('a relative size is the sum of fractions, each capped at 1', async t => {
   t.equal(relativeSize(Q('cpus:1;mem:100;disk:9'), Q('cpus:4;mem:50;gpus:1')), 1.25)
   t.equal(relativeSize(Q('cpus:1'), Q('')), 0)
 })
 
-t.test('for quota counts what is neither reserved nor revocable', async t => {
+t.test('only unreserved, non-revocable resources count for quota', async t => {
   t.strictSame(commonScalars(R('cpus:1;cpus(a):2').add(revocable('cpus:4;mem:5'))), Q('cpus:1'))
 })
 
-t.test('a part of resources: reserved and revocable ones are whole, and ports in proportion', t => {
-  for (const [resources, most, expected] of [
-    [R('cpus:4;mem:100'), 'cpus:4', 'cpus:4; mem:100'],
-    [R('cpus:4;mem:100'), 'cpus:1', 'cpus:1; mem:100'],
-    [R('cpus:4;mem:100'), 'cpus:0;gpus:0', 'mem:100'],
-    [R('cpus:4;mem:100;ports:[1-10]'), 'cpus:1', 'cpus:1; mem:100; ports:[1-3]'],
-    [R('cpus:4;mem:100;ports:[1-10]'), 'cpus:1;mem:50', 'cpus:1; mem:50; ports:[1-5]'],
-    [R('cpus:4;ports:[1-10]'), 'cpus:0', '{}'],
-    [R('cpus:4;ports(a):[1-10]'), 'cpus:0', 'ports(reservations: [(STATIC,a)]):[1-10]'],
-    [R('cpus:4;cpus(a):2'), 'cpus:1', 'cpus:1; cpus(reservations: [(STATIC,a)]):2'],
-    [R('cpus:4').add(revocable('cpus:2')), 'cpus:1', 'cpus:1; cpus{REV}:2'],
-    [mount(50).add(R('disk:30')), 'disk:40', 'disk:30'],
-    [mount(50).add(R('disk:30')), 'disk:60', 'disk[MOUNT:/m]:50; disk:10'],
-  ] as const) {
-    t.equal(
-      describe(upTo(resources, parseLimits(most))),
-      expected,
-      `${describe(resources)} ${most}`,
-    )
-  }
-  t.end()
-})
+t.test(
+  'capping leaves reserved and revocable resources intact, and splits ports proportionally',
+  t => {
+    for (const [resources, most, expected] of [
+      [R('cpus:4;mem:100'), 'cpus:4', 'cpus:4; mem:100'],
+      [R('cpus:4;mem:100'), 'cpus:1', 'cpus:1; mem:100'],
+      [R('cpus:4;mem:100'), 'cpus:0;gpus:0', 'mem:100'],
+      [R('cpus:4;mem:100;ports:[1-10]'), 'cpus:1', 'cpus:1; mem:100; ports:[1-3]'],
+      [R('cpus:4;mem:100;ports:[1-10]'), 'cpus:1;mem:50', 'cpus:1; mem:50; ports:[1-5]'],
+      [R('cpus:4;ports:[1-10]'), 'cpus:0', '{}'],
+      [R('cpus:4;ports(a):[1-10]'), 'cpus:0', 'ports(reservations: [(STATIC,a)]):[1-10]'],
+      [R('cpus:4;cpus(a):2'), 'cpus:1', 'cpus:1; cpus(reservations: [(STATIC,a)]):2'],
+      [R('cpus:4').add(revocable('cpus:2')), 'cpus:1', 'cpus:1; cpus{REV}:2'],
+      [mount(50).add(R('disk:30')), 'disk:40', 'disk:30'],
+      [mount(50).add(R('disk:30')), 'disk:60', 'disk[MOUNT:/m]:50; disk:10'],
+    ] as const) {
+      t.equal(
+        describe(upTo(resources, parseLimits(most))),
+        expected,
+        `${describe(resources)} ${most}`,
+      )
+    }
+    t.end()
+  },
+)
 
-t.test('of the revocable resources, at most these amounts', async t => {
+t.test('revocable resources are capped at the given amounts', async t => {
   const all = R('cpus:4').add(revocable('cpus:3;mem:100;disk:5'))
   t.equal(describe(revocableUpTo(all, Q('cpus:2;mem:200'))), 'cpus{REV}:2; mem{REV}:100')
 })
 
-t.test('a loan leaves the rest and reserved resources as they are; a disk is lent whole', t => {
+t.test('lending leaves other and reserved resources unchanged, and does not split a disk', t => {
   for (const [resources, amounts, expected] of [
     [R('cpus:4;mem:100'), 'cpus:1', 'cpus{REV}:1; cpus:3; mem:100'],
     [R('cpus:4;mem:100'), 'cpus:4;mem:200', 'cpus{REV}:4; mem{REV}:100'],

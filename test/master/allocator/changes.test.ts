@@ -1,4 +1,4 @@
-// Each change that the master reports, and what the allocator makes of it.
+// How the allocator reacts to each change that the master reports.
 
 import t from 'tap'
 import { Allocator } from '../../../src/master/allocator/allocator.ts'
@@ -38,7 +38,7 @@ function allocator(options: Partial<AllocatorOptions> = {}) {
   }
 }
 
-t.test('a refusal lasts as long as it says, within bounds', async t => {
+t.test('a refusal lasts for the requested time, within bounds', async t => {
   for (const [refuseSeconds, used, shortestMs, untilMs] of [
     [undefined, false, 0, 5_100],
     [-1, false, 0, 5_100],
@@ -54,7 +54,7 @@ t.test('a refusal lasts as long as it says, within bounds', async t => {
   }
 })
 
-t.test('refusals that were withdrawn do not pile up, and the others still end', async t => {
+t.test('withdrawn refusals do not accumulate, and the others still expire', async t => {
   const live: { untilMs: number; agentId: string }[] = []
   const expiries = new Expiries(() => live)
   const add = (count: number, isLive: boolean) => {
@@ -81,7 +81,7 @@ t.test('refusals that were withdrawn do not pile up, and the others still end', 
   t.strictSame(grants(), [`f a ${ALL}`])
 })
 
-t.test('refusals end with whatever may make the framework think again', async t => {
+t.test("refusals are cleared by changes that may affect the framework's decision", async t => {
   const both = termsOf(['x', 'y'], { suppressed: new Set(['y']) })
   const changes: readonly (readonly [string, (a: Allocator) => unknown, boolean])[] = [
     ['nothing', () => {}, false],
@@ -110,7 +110,7 @@ t.test('refusals end with whatever may make the framework think again', async t 
   }
 })
 
-t.test('no refusal is kept of nothing, or of an agent that is gone', async t => {
+t.test('no refusal is stored for empty resources or a removed agent', async t => {
   const { a, join } = allocator()
   join('f')
   a.allocate()
@@ -123,24 +123,27 @@ t.test('no refusal is kept of nothing, or of an agent that is gone', async t => 
   t.equal(a.nextExpiryMs, 60_000, 'the first refusal covers the second')
 })
 
-t.test('a framework that did not answer waits a minute, or five seconds for a share', async t => {
-  const waits = (afterMs: number, isWanted: boolean) => {
-    const { a, at, join } = allocator({ borrowersOn: () => [] })
-    join('f', BORROWS)
-    join('g', { suppressed: new Set(['g']) })
-    at.ms = 1_000
-    const [grant] = a.allocate()
-    at.ms += afterMs
-    if (isWanted) a.revive('g', [])
-    a.reclaims()
-    a.recover('f', 'a', 'f', grant!.resources)
-    return a.nextExpiryMs === undefined ? 0 : a.nextExpiryMs - at.ms
-  }
-  t.strictSame([waits(59_999, false), waits(60_000, false)], [0, 60_000])
-  t.strictSame([waits(999, true), waits(1_000, true)], [0, 5_000])
-})
+t.test(
+  'an unanswered offer blocks its framework for a minute, or five seconds if reclaimed',
+  async t => {
+    const waits = (afterMs: number, isWanted: boolean) => {
+      const { a, at, join } = allocator({ borrowersOn: () => [] })
+      join('f', BORROWS)
+      join('g', { suppressed: new Set(['g']) })
+      at.ms = 1_000
+      const [grant] = a.allocate()
+      at.ms += afterMs
+      if (isWanted) a.revive('g', [])
+      a.reclaims()
+      a.recover('f', 'a', 'f', grant!.resources)
+      return a.nextExpiryMs === undefined ? 0 : a.nextExpiryMs - at.ms
+    }
+    t.strictSame([waits(59_999, false), waits(60_000, false)], [0, 60_000])
+    t.strictSame([waits(999, true), waits(1_000, true)], [0, 5_000])
+  },
+)
 
-t.test('resources come back from where they are, whatever the master calls them', async t => {
+t.test('resources are released from the column that holds them, offered or used', async t => {
   const { a, join } = allocator()
   join('f')
   a.allocate()
@@ -158,7 +161,7 @@ t.test('resources come back from where they are, whatever the master calls them'
   t.strictSame([...books(), a.share('f')], ['', '', 0])
 })
 
-t.test('a role is known while a framework is in it, or holds something for it', async t => {
+t.test('a role exists while a framework subscribes to it or holds resources in it', async t => {
   const { a, agent, join, grants } = allocator()
   agent('b')
   join('f', {}, 'old')
@@ -184,7 +187,7 @@ t.test('a role is known while a framework is in it, or holds something for it', 
   t.strictSame(a.roles, [])
 })
 
-t.test('questions about agents and frameworks that are not there have plain answers', async t => {
+t.test('queries about unknown agents and frameworks return defaults', async t => {
   const { a, join } = allocator()
   join('f', { ...onlyOn('f', 'b'), suppressed: new Set(['f']) })
   join('g')
@@ -216,7 +219,7 @@ t.test('questions about agents and frameworks that are not there have plain answ
   t.strictSame([a.roles, shown(a.consumed('f')), told(a.free('a'))], [['f', 'g'], '', ALL])
 })
 
-t.test("a framework's own minimum counts as long as it has one", async t => {
+t.test("a framework's own minimum offer size applies while it is set", async t => {
   const { a, join, grants } = allocator({ minimum: [Q('cpus:9')] })
   const modest = { minimum: new Map([['f', [Q('cpus:1')]]]) }
   join('f')
@@ -227,7 +230,7 @@ t.test("a framework's own minimum counts as long as it has one", async t => {
   t.strictSame(grants(), [`f a ${ALL}`])
 })
 
-t.test('frameworks that come together take turns on agents that have not changed', async t => {
+t.test('frameworks added together take turns on unchanged agents', async t => {
   for (const count of [2, 32, 33]) {
     const { a, agent, join } = allocator()
     for (let i = 1; i < count; i++) agent(`a${i}`)
@@ -240,7 +243,7 @@ t.test('frameworks that come together take turns on agents that have not changed
   }
 })
 
-t.test('a newcomer with a guarantee is served before one without', async t => {
+t.test('a new framework with a guarantee is served before one without', async t => {
   const { a, join, quota, grants } = allocator()
   quota('z', 'cpus:1')
   a.allocate()
@@ -249,7 +252,7 @@ t.test('a newcomer with a guarantee is served before one without', async t => {
   t.strictSame(grants(), [`z a ${ALL}`])
 })
 
-t.test('a limit is asked again on all agents when the role has less', async t => {
+t.test('a role at its limit is reconsidered on all agents when its usage drops', async t => {
   const { a, agent, join, quota, grants } = allocator()
   agent('b')
   quota('eng', '', 'cpus:2')
@@ -264,7 +267,7 @@ t.test('a limit is asked again on all agents when the role has less', async t =>
   t.strictSame(grants(), ['two b cpus:2;mem:800'])
 })
 
-t.test('what is for good and what is lent make one offer, for each role', async t => {
+t.test('non-revocable and lent resources form one offer per role', async t => {
   const { a, join, quota, grants } = allocator()
   quota('db', 'cpus:2;mem:200')
   join('f', BORROWS)
@@ -282,7 +285,7 @@ t.test('what is for good and what is lent make one offer, for each role', async 
   t.strictSame(two.grants(), ['f a cpus:2;mem:200', 'f a cpus:6;mem:600'])
 })
 
-t.test('no more is lent than the guarantees of sleeping roles', async t => {
+t.test('only the guarantees of idle roles are lent', async t => {
   const { a, agent, join, quota } = allocator()
   agent('b')
   quota('db', 'cpus:4')
@@ -295,25 +298,28 @@ t.test('no more is lent than the guarantees of sleeping roles', async t => {
   )
 })
 
-t.test('what comes back for a role goes to it first, once', async t => {
-  const resources = lent('cpus:2;mem:200')
-  const task = { frameworkId: 'f', role: 'f', agentId: 'a', resources, taskId: 't', loss: 1 }
-  const tasks = [{ ...task, isEnding: false }]
-  const { a, at, join, grants } = allocator({ borrowersOn: () => tasks })
-  join('f', { ...BORROWS, suppressed: new Set(['f']) })
-  a.adopt('f', 'a', 'f', lent('cpus:2;mem:200', 'cpus:6;mem:600'))
-  join('z')
-  t.match(a.reclaims(), [{ forRole: 'z', forShare: { taskId: 't' } }])
-  join('b')
-  at.ms = 100
-  tasks.pop()
-  a.release('f', 'a', 'f', resources)
-  t.strictSame(grants(), ['z a cpus:2;mem:200'])
-  a.recover('z', 'a', 'z', R('cpus:2;mem:200'))
-  t.strictSame(grants(), ['b a cpus:2;mem:200'])
-})
+t.test(
+  'reclaimed resources are offered first to the role they were reclaimed for, once',
+  async t => {
+    const resources = lent('cpus:2;mem:200')
+    const task = { frameworkId: 'f', role: 'f', agentId: 'a', resources, taskId: 't', loss: 1 }
+    const tasks = [{ ...task, isEnding: false }]
+    const { a, at, join, grants } = allocator({ borrowersOn: () => tasks })
+    join('f', { ...BORROWS, suppressed: new Set(['f']) })
+    a.adopt('f', 'a', 'f', lent('cpus:2;mem:200', 'cpus:6;mem:600'))
+    join('z')
+    t.match(a.reclaims(), [{ forRole: 'z', forShare: { taskId: 't' } }])
+    join('b')
+    at.ms = 100
+    tasks.pop()
+    a.release('f', 'a', 'f', resources)
+    t.strictSame(grants(), ['z a cpus:2;mem:200'])
+    a.recover('z', 'a', 'z', R('cpus:2;mem:200'))
+    t.strictSame(grants(), ['b a cpus:2;mem:200'])
+  },
+)
 
-t.test('shares follow totals that have changed by more than a hundredth', async t => {
+t.test('shares are recomputed when totals change by more than one percent', async t => {
   const totals = new Totals()
   const after = (text: string, sign: 1 | -1) => {
     const { version } = totals
@@ -336,7 +342,7 @@ t.test('shares follow totals that have changed by more than a hundredth', async 
   )
 })
 
-t.test('headroom that is needed no more is offered, though its agent has not changed', async t => {
+t.test('headroom that is no longer needed is offered although its agent is unchanged', async t => {
   const { a, agent, join, quota, grants } = allocator()
   quota('db', ALL)
   join('f')
@@ -349,7 +355,7 @@ t.test('headroom that is needed no more is offered, though its agent has not cha
   t.strictSame(grants(), [])
 })
 
-t.test('a guarantee that has been lowered keeps less, on an agent that is left alone', async t => {
+t.test('lowering a guarantee releases headroom on an unchanged agent', async t => {
   const { join, quota, grants } = allocator()
   quota('db', 'cpus:6')
   join('f')
@@ -358,7 +364,7 @@ t.test('a guarantee that has been lowered keeps less, on an agent that is left a
   t.strictSame(grants(), ['f a cpus:6'])
 })
 
-t.test('frameworks that take turns are told apart by their offers, not their tasks', async t => {
+t.test('ties between frameworks are broken by the number of offers, not of tasks', async t => {
   const { a, join } = allocator()
   for (const id of ['f', 'g']) join(id, {}, 'x')
   const next = () => {
@@ -387,21 +393,24 @@ function allKept(count: number) {
   return { ...made, refused }
 }
 
-t.test('a role that refuses its guarantee is offered other kept agents, one a second', async t => {
-  const { a, at, join, refused } = allKept(3)
-  join('web')
-  const offered = [refused(3_600), refused(3_600), refused(3_600)]
-  t.equal(a.nextExpiryMs, 1_000)
-  for (at.ms of [999, 1_000, 2_000]) offered.push(refused(3_600))
-  t.strictSame(
-    offered.map(agents => agents.length),
-    [1, 1, 0, 0, 1, 0],
-  )
-  t.strictSame(offered.flat().sort(), ['a', 'b1', 'b2'])
-  t.equal(a.nextExpiryMs, 3_600_000)
-})
+t.test(
+  'a role that declines its guarantee is offered other headroom agents, one per second',
+  async t => {
+    const { a, at, join, refused } = allKept(3)
+    join('web')
+    const offered = [refused(3_600), refused(3_600), refused(3_600)]
+    t.equal(a.nextExpiryMs, 1_000)
+    for (at.ms of [999, 1_000, 2_000]) offered.push(refused(3_600))
+    t.strictSame(
+      offered.map(agents => agents.length),
+      [1, 1, 0, 0, 1, 0],
+    )
+    t.strictSame(offered.flat().sort(), ['a', 'b1', 'b2'])
+    t.equal(a.nextExpiryMs, 3_600_000)
+  },
+)
 
-t.test('short refusals do not hide kept agents from a role', async t => {
+t.test('short refusals do not hide headroom agents from a role', async t => {
   const { at, join, refused } = allKept(12)
   join('web')
   const seen = new Set<string>()

@@ -66,7 +66,7 @@ t.test('a share is divided by its weight, which can change', async t => {
   t.same(order(sorter), ['light', 'heavy'])
 })
 
-t.test('whose share is larger depends on what the cluster has, which changes', async t => {
+t.test('the dominant share follows changes of the cluster totals', async t => {
   const { sorter, totals } = sorterOf(scalars(10, 10), { cpus: 1, mem: 1 })
   sorter.change('cpus', 'used', scalars(2, 0), 1)
   sorter.change('mem', 'used', scalars(0, 3), 1)
@@ -77,7 +77,7 @@ t.test('whose share is larger depends on what the cluster has, which changes', a
   t.same(order(sorter), ['cpus', 'mem'])
 })
 
-t.test('equals that had equally much go by the number of offers, then by name', async t => {
+t.test('ties are broken by the number of offers, then by name', async t => {
   const { sorter } = sorterOf(scalars(10, 10), { c: 1, b: 1, a: 1 })
   t.same(order(sorter), ['a', 'b', 'c'])
   sorter.change('a', 'offered', scalars(1, 1), 1)
@@ -86,7 +86,7 @@ t.test('equals that had equally much go by the number of offers, then by name', 
   t.ok(sorter.isIdle('a'))
 })
 
-t.test('who had least of late comes first, whatever it was offered or holds now', async t => {
+t.test('the client with the least recent usage comes first, regardless of its offers', async t => {
   const { sorter } = sorterOf(scalars(100, 100), { a: 1, b: 1, c: 1 })
   const had = (name: string, cpus: number, ms: number) => {
     sorter.change(name, 'used', scalars(cpus, 0), 1)
@@ -111,7 +111,7 @@ t.test('who had least of late comes first, whatever it was offered or holds now'
   t.same(order(sorter).at(-1), 'c')
 })
 
-t.test('above a fair share, the moment decides', async t => {
+t.test('above the fair share, the current share decides', async t => {
   const { sorter } = sorterOf(scalars(100, 100), { old: 1, new: 1 })
   sorter.change('old', 'used', scalars(100, 0), 1)
   nowMs += 600_000
@@ -123,7 +123,7 @@ t.test('above a fair share, the moment decides', async t => {
   t.same(order(sorter), ['old', 'new'], 'who was without for long does not get all in return')
 })
 
-t.test('when others leave, a fair share is larger, and use of the past decides again', async t => {
+t.test('when clients leave, the fair share grows and past usage decides again', async t => {
   const { sorter } = sorterOf(scalars(100, 100), { old: 1, new: 1, c: 1, d: 1 })
   sorter.change('old', 'used', scalars(26, 0), 1)
   nowMs += 600_000
@@ -134,7 +134,7 @@ t.test('when others leave, a fair share is larger, and use of the past decides a
   t.same(order(sorter), ['new', 'old'])
 })
 
-t.test('a fair share that changes little by little is followed, too', async t => {
+t.test('gradual changes of the fair share are followed', async t => {
   const others = Object.fromEntries(Array.from({ length: 8 }, (_, i) => [`other ${i}`, 1]))
   const { sorter } = sorterOf(scalars(1_000, 1_000), { old: 1, new: 1, ...others })
   const last = () => order(sorter).slice(-2)
@@ -151,7 +151,7 @@ t.test('a fair share that changes little by little is followed, too', async t =>
   t.same(last(), ['new', 'old'])
 })
 
-t.test('a client is entitled to its part beside its active siblings', async t => {
+t.test("a client's entitlement is its weight among its active siblings", async t => {
   const { sorter } = sorterOf(scalars(10, 10), { a: 1, b: 3 })
   sorter.add('asleep', undefined, 4)
   sorter.add('small', undefined, 1)
@@ -168,7 +168,7 @@ t.test('a client is entitled to its part beside its active siblings', async t =>
   )
 })
 
-t.test('who is inactive or unknown is not served, and counts all the same', async t => {
+t.test('inactive and unknown clients are not served, but their usage is counted', async t => {
   const { sorter, totals } = sorterOf(scalars(10, 10), { a: 1, b: 1 })
   sorter.change('a', 'used', scalars(5, 1), 1)
   sorter.setActive('a', false)
@@ -183,7 +183,7 @@ t.test('who is inactive or unknown is not served, and counts all the same', asyn
   t.equal(sorter.share('a'), 0, 'a share of nothing is none')
 })
 
-t.test('the order that is kept is the order that sorting anew would give', async t => {
+t.test('the incrementally maintained order equals a full sort', async t => {
   const weights: Readonly<Record<string, number>> = { a: 1, b: 2, c: 0.5, d: 1, e: 1, f: 3, g: 1 }
   const name = fc.constantFrom(...Object.keys(weights))
   const amount = fc.integer({ min: 0, max: 5 })
@@ -255,7 +255,7 @@ t.test('the order that is kept is the order that sorting anew would give', async
   t.doesNotThrow(() => fc.assert(property, { numRuns: 100 }))
 })
 
-t.test('past use is still remembered after the clock has run for hours', async t => {
+t.test('past usage is retained after the clock has run for hours', async t => {
   const { sorter } = sorterOf(scalars(100, 100), { a: 1, b: 1, c: 1 })
   const had = (name: string, cpus: number) => {
     sorter.change(name, 'used', scalars(cpus, 0), 1)
@@ -273,7 +273,7 @@ t.test('past use is still remembered after the clock has run for hours', async t
   t.same(order(sorter), ['a', 'c', 'b'])
 })
 
-t.test('past use counts as if a new weight had always held', async t => {
+t.test('a new weight applies retroactively to past usage', async t => {
   const { sorter } = sorterOf(scalars(100, 100), { a: 1, b: 1, c: 1 })
   for (const [name, cpus] of Object.entries({ a: 30, b: 10, c: 5 })) {
     sorter.change(name, 'used', scalars(cpus, 0), 1)
@@ -287,7 +287,7 @@ t.test('past use counts as if a new weight had always held', async t => {
   t.same(order(sorter), ['b', 'c', 'a'])
 })
 
-t.test('use is measured against what the cluster has from then on', async t => {
+t.test('usage is measured against the cluster totals at that time', async t => {
   const { sorter, totals } = sorterOf(scalars(100, 100), { cpus: 1, mem: 1 })
   sorter.change('cpus', 'used', scalars(10, 0), 1)
   sorter.change('mem', 'used', scalars(0, 20), 1)

@@ -31,7 +31,7 @@ const offer = (good: string, lent = '') =>
     ),
   )
 
-t.test('GPUs, regions and constraints make agents unfit', async t => {
+t.test('GPUs, regions and constraints exclude agents', async t => {
   const options = {
     random: new SeededRandom(1),
     now: () => 0,
@@ -77,7 +77,7 @@ t.test('GPUs, regions and constraints make agents unfit', async t => {
   }
 })
 
-t.test('an offer contains one of the alternatives in full', async t => {
+t.test('an offer must contain one of the minimum alternatives in full', async t => {
   const minimum = parseAlternatives('cpus:1;mem:5|disk:3')
   const enough = ['cpus:1;mem:5', 'cpus:9', 'disk:3', 'mem:5;disk:2'].map(text =>
     isEnough(R(text), minimum),
@@ -86,7 +86,7 @@ t.test('an offer contains one of the alternatives in full', async t => {
   t.ok(isEnough(R('ports:[1-2]'), []))
 })
 
-t.test('what was refused is offered again only if it is more, or better', async t => {
+t.test('declined resources are reoffered only in a larger or better offer', async t => {
   const agent = new AgentSlot('a1', R('cpus:9;mem:900'), { hostname: 'h' })
   for (const [why, refused, now, isRefused] of [
     ['the same', offer('cpus:2;mem:10'), offer('cpus:2;mem:10'), true],

@@ -1,4 +1,4 @@
-// The books of an allocator, which a test fills as it likes.
+// An allocator state that tests can populate directly.
 
 import { SeededRandom } from '../../../src/base/random.ts'
 import { AgentSlot } from '../../../src/master/allocator/agent-slot.ts'

@@ -30,7 +30,7 @@ const revocable = (text: string) =>
       .map(each => ({ ...each, revocable: {} })),
   )
 
-t.test('a framework is hungry until it leaves room for another task', async t => {
+t.test('a framework may preempt until it leaves room for another task in an offer', async t => {
   const half = R('cpus:0.5;mem:10')
   for (const [why, need, left, mayPreempt] of [
     ['most tasks fit into one CPU', '', R('cpus:1;mem:10'), false],
@@ -62,40 +62,49 @@ t.test('a framework is hungry until it leaves room for another task', async t =>
   t.strictSame([helped.mayPreempt, helped.hasDemand], [true, true], 'it has launched something')
 })
 
-t.test('who fills its offers with small tasks gets room for some more of them', async t => {
-  const framework = slot()
-  const fair = Q('cpus:6;mem:10')
-  framework.recordResponse(R('mem:1'), true)
-  t.equal(framework.offerLimit(fair), undefined, 'nobody knows how large its tasks are')
-  framework.recordTask(Q('cpus:1;mem:2'))
-  framework.recordTask(Q('cpus:0.5;mem:5'))
-  t.equal(framework.offerLimit(fair), undefined)
-  framework.recordResponse(R('cpus:1;mem:4'), true)
-  t.strictSame(framework.offerLimit(fair), Q('cpus:6;mem:20'))
-  t.strictSame(framework.offerLimit(Q('')), Q('cpus:4;mem:20'))
-  framework.recordResponse(R('cpus:1;mem:4'), false)
-  t.equal(framework.offerLimit(fair), undefined, 'it has declined an offer')
-  framework.recordResponse(R('cpus:1;mem:5'), true)
-  t.equal(framework.offerLimit(fair), undefined, 'it has left room for another one')
-})
+t.test(
+  'a framework that fills its offers with small tasks gets offers limited to several tasks',
+  async t => {
+    const framework = slot()
+    const fair = Q('cpus:6;mem:10')
+    framework.recordResponse(R('mem:1'), true)
+    t.equal(framework.offerLimit(fair), undefined, 'nobody knows how large its tasks are')
+    framework.recordTask(Q('cpus:1;mem:2'))
+    framework.recordTask(Q('cpus:0.5;mem:5'))
+    t.equal(framework.offerLimit(fair), undefined)
+    framework.recordResponse(R('cpus:1;mem:4'), true)
+    t.strictSame(framework.offerLimit(fair), Q('cpus:6;mem:20'))
+    t.strictSame(framework.offerLimit(Q('')), Q('cpus:4;mem:20'))
+    framework.recordResponse(R('cpus:1;mem:4'), false)
+    t.equal(framework.offerLimit(fair), undefined, 'it has declined an offer')
+    framework.recordResponse(R('cpus:1;mem:5'), true)
+    t.equal(framework.offerLimit(fair), undefined, 'it has left room for another one')
+  },
+)
 
-t.test('memory alone is for frameworks that had a task without CPUs, or none', async t => {
-  const framework = slot()
-  const canUse = (text: string) => framework.canUse(R(text))
-  t.ok(canUse('mem:1'))
-  framework.recordTask(Q('cpus:1;mem:2'))
-  framework.recordTask(Q('cpus:1'))
-  t.strictSame(['mem:1', 'mem(a):1', 'cpus:1'].map(canUse), [false, true, true])
-  framework.recordTask(Q('mem:1'))
-  t.ok(canUse('mem:1'))
-  framework.recordTask(Q('cpus:1'))
-  t.ok(canUse('mem:1'))
-})
+t.test(
+  'memory without CPUs is usable only by frameworks with no task yet or a CPU-less task',
+  async t => {
+    const framework = slot()
+    const canUse = (text: string) => framework.canUse(R(text))
+    t.ok(canUse('mem:1'))
+    framework.recordTask(Q('cpus:1;mem:2'))
+    framework.recordTask(Q('cpus:1'))
+    t.strictSame(['mem:1', 'mem(a):1', 'cpus:1'].map(canUse), [false, true, true])
+    framework.recordTask(Q('mem:1'))
+    t.ok(canUse('mem:1'))
+    framework.recordTask(Q('cpus:1'))
+    t.ok(canUse('mem:1'))
+  },
+)
 
-t.test('a framework is served in its roles, unless it is away or wants nothing there', async t => {
-  const framework = slot(['b'])
-  const served = () => ['a', 'b', 'c'].filter(role => framework.isServed(role))
-  t.strictSame(served(), ['a'])
-  framework.active = false
-  t.strictSame(served(), [])
-})
+t.test(
+  'a framework is served in its roles unless it is inactive or has suppressed them',
+  async t => {
+    const framework = slot(['b'])
+    const served = () => ['a', 'b', 'c'].filter(role => framework.isServed(role))
+    t.strictSame(served(), ['a'])
+    framework.active = false
+    t.strictSame(served(), [])
+  },
+)

@@ -31,56 +31,68 @@ function cluster(cpus: Readonly<Record<string, number>>) {
   return { headroom, byId, kept, settle }
 }
 
-t.test('the agents with most keep what is wanted, and those with least give back first', t => {
-  const { headroom, byId, kept, settle } = cluster({ a: 2, b: 4, c: 3 })
-  t.strictSame(settle(0), [{}, []])
-  t.strictSame(settle(5), [{ b: 4, c: 1 }, []])
-  t.strictSame(new Map(headroom.sum), Q('cpus:5'))
-  t.strictSame(
-    headroom.on(agent => agent !== byId['b']),
-    Q('cpus:1'),
-  )
-  t.strictSame(settle(4.5), [{ b: 4, c: 0.5 }, ['c']])
-  t.strictSame(settle(3), [{ b: 3 }, ['c', 'b']])
-  headroom.consume(byId['b']!, Q('cpus:1;mem:5'))
-  headroom.consume(byId['a']!, Q('cpus:1'))
-  t.strictSame(kept(), { b: 2 })
-  headroom.remove(byId['b']!)
-  t.strictSame([kept(), new Map(headroom.sum)], [{}, Q('')])
-  t.end()
-})
+t.test(
+  'headroom is placed on the agents with most free, and released from the smallest first',
+  t => {
+    const { headroom, byId, kept, settle } = cluster({ a: 2, b: 4, c: 3 })
+    t.strictSame(settle(0), [{}, []])
+    t.strictSame(settle(5), [{ b: 4, c: 1 }, []])
+    t.strictSame(new Map(headroom.sum), Q('cpus:5'))
+    t.strictSame(
+      headroom.on(agent => agent !== byId['b']),
+      Q('cpus:1'),
+    )
+    t.strictSame(settle(4.5), [{ b: 4, c: 0.5 }, ['c']])
+    t.strictSame(settle(3), [{ b: 3 }, ['c', 'b']])
+    headroom.consume(byId['b']!, Q('cpus:1;mem:5'))
+    headroom.consume(byId['a']!, Q('cpus:1'))
+    t.strictSame(kept(), { b: 2 })
+    headroom.remove(byId['b']!)
+    t.strictSame([kept(), new Map(headroom.sum)], [{}, Q('')])
+    t.end()
+  },
+)
 
-t.test('an agent keeps no more than is free, and others keep the rest', async t => {
-  const { byId, settle } = cluster({ a: 4, b: 3 })
-  t.strictSame(settle(4), [{ a: 4 }, []])
-  const seat = { role: 'r', frameworkId: 'f' }
-  byId['a']!.change(seat, 'used', parseResources('cpus:3'), 1, 0)
-  t.strictSame(settle(4, ['a']), [{ a: 1, b: 3 }, []])
-  byId['b']!.inactiveReason = 'it is away'
-  t.strictSame(settle(4, ['b']), [{ a: 1 }, []])
-  byId['b']!.inactiveReason = undefined
-  t.strictSame(settle(4, ['b']), [{ a: 1, b: 3 }, []])
-})
+t.test(
+  "an agent's headroom never exceeds its free resources; other agents take the remainder",
+  async t => {
+    const { byId, settle } = cluster({ a: 4, b: 3 })
+    t.strictSame(settle(4), [{ a: 4 }, []])
+    const seat = { role: 'r', frameworkId: 'f' }
+    byId['a']!.change(seat, 'used', parseResources('cpus:3'), 1, 0)
+    t.strictSame(settle(4, ['a']), [{ a: 1, b: 3 }, []])
+    byId['b']!.inactiveReason = 'it is away'
+    t.strictSame(settle(4, ['b']), [{ a: 1 }, []])
+    byId['b']!.inactiveReason = undefined
+    t.strictSame(settle(4, ['b']), [{ a: 1, b: 3 }, []])
+  },
+)
 
-t.test('all agents are asked again once less was wanted than there is', async t => {
-  const { settle } = cluster({ a: 2 })
-  t.strictSame(settle(3), [{ a: 2 }, []])
-  t.strictSame(settle(1), [{ a: 1 }, ['a']])
-  t.strictSame(settle(2), [{ a: 2 }, []])
-})
+t.test(
+  'all agents are searched again after the required headroom dropped below what is free',
+  async t => {
+    const { settle } = cluster({ a: 2 })
+    t.strictSame(settle(3), [{ a: 2 }, []])
+    t.strictSame(settle(1), [{ a: 1 }, ['a']])
+    t.strictSame(settle(2), [{ a: 2 }, []])
+  },
+)
 
-t.test('headroom moves to an agent that keeps more already, some agents at a time', async t => {
-  const { byId, settle } = cluster({ a: 2, b: 2, c: 2 })
-  t.strictSame(settle(5), [{ a: 2, b: 2, c: 1 }, []])
-  byId['a']!.total = parseResources('cpus:4')
-  t.strictSame(settle(5, ['a']), [{ a: 4, c: 1 }, ['b']])
-  t.strictSame(settle(5, ['c']), [{ a: 4, c: 1 }, []], 'the smaller piece attracts nothing')
+t.test(
+  'headroom is consolidated on an agent that already has more, a few agents at a time',
+  async t => {
+    const { byId, settle } = cluster({ a: 2, b: 2, c: 2 })
+    t.strictSame(settle(5), [{ a: 2, b: 2, c: 1 }, []])
+    byId['a']!.total = parseResources('cpus:4')
+    t.strictSame(settle(5, ['a']), [{ a: 4, c: 1 }, ['b']])
+    t.strictSame(settle(5, ['c']), [{ a: 4, c: 1 }, []], 'the smaller piece attracts nothing')
 
-  const many = cluster(Object.fromEntries(Array.from({ length: 40 }, (_, i) => [`a${i}`, 1])))
-  many.settle(40)
-  many.byId['a0']!.total = parseResources('cpus:100')
-  many.settle(40, ['a0'])
-  t.equal(many.kept()['a0'], 32)
-  many.settle(40, ['a0'])
-  t.strictSame(many.kept(), { a0: 40 })
-})
+    const many = cluster(Object.fromEntries(Array.from({ length: 40 }, (_, i) => [`a${i}`, 1])))
+    many.settle(40)
+    many.byId['a0']!.total = parseResources('cpus:100')
+    many.settle(40, ['a0'])
+    t.equal(many.kept()['a0'], 32)
+    many.settle(40, ['a0'])
+    t.strictSame(many.kept(), { a0: 40 })
+  },
+)

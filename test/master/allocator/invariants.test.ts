@@ -1,5 +1,5 @@
-// Whatever happens to the allocator, it keeps its promises. They are checked against sums that are computed anew from all that
-// frameworks hold.
+// Allocator invariants under random operations, checked against sums recomputed from all
+// allocations.
 
 import { ok } from 'node:assert/strict'
 import t from 'tap'
@@ -303,7 +303,7 @@ function run(operations: readonly Operation[]): Cluster {
   return cluster
 }
 
-t.test('nothing is given twice, no limit is passed, and what is guaranteed is kept', async t => {
+t.test('nothing is allocated twice, limits hold, and guarantees have their headroom', async t => {
   const property = fc.property(fc.array(operation, { maxLength: 80 }), operations => {
     const cluster = run(operations)
     cluster.giveBack(cluster.held)
@@ -333,7 +333,7 @@ const CONTESTED: Operation[] = [
   { op: 'time', ms: 1_000 },
 ]
 
-t.test('offers that come back for somebody do not go to and fro', async t => {
+t.test('reclaimed offers do not oscillate between frameworks', async t => {
   const property = fc.property(fc.array(operation, { maxLength: 60 }), operations => {
     const cluster = run(operations)
     // Tasks take longer to end than the master needs for an allocation, so no time passes here.
@@ -367,7 +367,7 @@ const CPU_LEFT: Operation[] = [
   { op: 'suppress', framework: 'f3' },
 ]
 
-t.test('what `why` says is true: once the reasons have ended, the offer comes', async t => {
+t.test('`why` is accurate: once all reasons have ended, the offer is made', async t => {
   const property = fc.property(
     fc.array(operation, { maxLength: 60 }),
     framework,

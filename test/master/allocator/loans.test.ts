@@ -1,4 +1,4 @@
-// What is lent, what is kept for guarantees, and which loans come back for them.
+// Lending of headroom, and reclaiming of loans for quota guarantees.
 
 import t from 'tap'
 import { reclaimingRole, missingShare, propose } from '../../../src/master/allocator/above-share.ts'
@@ -39,7 +39,7 @@ function borrowed() {
   return { bed, wants, called: () => named(reclaimsForGuarantees(bed.books)) }
 }
 
-t.test('for a guarantee offers come back first, then the youngest loans', async t => {
+t.test('for a guarantee, offers are reclaimed first, then the most recent loans', async t => {
   const { bed, wants, called } = borrowed()
   for (const id of ['o1', 'o2']) {
     bed.addAgent(id, 'cpus:2')
@@ -56,7 +56,7 @@ t.test('for a guarantee offers come back first, then the youngest loans', async 
   ])
 })
 
-t.test('no loan is called for two roles, and free resources count once', async t => {
+t.test('no loan is reclaimed for two roles, and free resources count once', async t => {
   const { bed, wants, called } = borrowed()
   bed.addAgent('free', 'cpus:2')
   wants('a', 'cpus:1')
@@ -72,7 +72,7 @@ t.test('no loan is called for two roles, and free resources count once', async t
   ])
 })
 
-t.test('loans come back only from agents that the owner can use', async t => {
+t.test('loans are reclaimed only from agents that the owner can use', async t => {
   const { bed, wants, called } = borrowed()
   bed.addAgent('free', 'cpus:1')
   wants('a', 'cpus:1', onlyOn('a', 'old'))
@@ -83,7 +83,7 @@ t.test('loans come back only from agents that the owner can use', async t => {
   t.strictSame(called(), ['x middle lent cpus:1 for b'])
 })
 
-t.test('roles that can use the same agents are told from those that cannot', async t => {
+t.test('roles are grouped by the agents that they can use', async t => {
   const { bed, wants, called } = borrowed()
   bed.addAgent('gpu', 'cpus:2;gpus:1')
   bed.offer('x', 'gpu', lent('cpus:2'))
@@ -99,7 +99,7 @@ t.test('roles that can use the same agents are told from those that cannot', asy
   ])
 })
 
-t.test('nothing comes back for an owner that sleeps, or from the owner itself', async t => {
+t.test('nothing is reclaimed for an idle owner, or from the owner itself', async t => {
   const { bed, wants, called } = borrowed()
   const db = wants('db', 'cpus:1')
   bed.books.accounts.isIncomplete = true
@@ -119,7 +119,7 @@ t.test('nothing comes back for an owner that sleeps, or from the owner itself', 
   )
 })
 
-t.test('what comes back grows each second for which the owner goes on wanting', async t => {
+t.test("the reclaimed amount grows each second while the owner's demand lasts", async t => {
   const { bed, wants } = borrowed()
   const db = wants('db', 'cpus:5')
   const idle = bed.join('idle', {}, 'db')
@@ -142,7 +142,7 @@ t.test('what comes back grows each second for which the owner goes on wanting', 
   t.equal(at(6_000), 5, 'never more than the guarantee')
 })
 
-t.test('an old offer is taken back only for somebody who would get it', async t => {
+t.test('a stale offer is rescinded only if another framework would receive it', async t => {
   const after = (change: (bed: Bed) => unknown, terms = {}, total = ALL) => {
     const bed = new Bed()
     bed.addAgent('a', total)
@@ -180,7 +180,7 @@ t.test('a bound that leaves no CPUs or no memory leaves only what is reserved', 
   t.equal(left('mem:800;disk:5', 'disk:0'), 'mem:800')
 })
 
-t.test('a role may have what its limit allows and the guarantees of others leave', async t => {
+t.test('a role is bounded by its limit and by the guarantees of other roles', async t => {
   const bed = new Bed()
   const agent = bed.addAgent('a', ALL)
   const { options } = bed.join('f')
@@ -203,57 +203,63 @@ t.test('a role may have what its limit allows and the guarantees of others leave
   t.strictSame(bounds('f'), [undefined, undefined, ALL])
 })
 
-t.test('headroom is lent as far as its owners sleep, beside all that is not kept', async t => {
-  const bed = new Bed()
-  const agent = bed.addAgent('a', R(`${ALL};disk(f):9`).add(lent('mem:5')))
-  const loan = (most: string, role = 'f') => told(loanFor(bed.books, agent, role, Q(most)))
-  t.equal(loan(ALL), '', 'nothing is kept')
-  bed.quota('db', 'cpus:3;mem:100')
-  t.equal(loan(ALL), 'cpus:5;mem:700 + lent cpus:3', 'the agent has revocable memory itself')
-  t.equal(loan('cpus:1'), 'cpus:5;mem:700 + lent cpus:1')
-  t.equal(loan('mem:100'), '')
-  t.equal(loan(ALL, 'db/x'), '', 'the owner borrows nothing')
-  bed.quota('f', '', 'cpus:4')
-  t.equal(loan(ALL), 'cpus:1;mem:700 + lent cpus:3')
-
-  t.equal(shown(lendable(bed.books)), 'cpus:3;mem:100')
-  bed.quota('strict', 'cpus:1', '', false)
-  t.equal(shown(lendable(bed.books)), 'cpus:3;mem:100')
-  const db = bed.join('db')
-  t.equal(shown(lendable(bed.books)), '')
-  bed.join('f', BORROWS)
-  bed.use('f', 'a', lent('cpus:2'))
-  t.equal(shown(neededHeadroom(bed.books)), 'cpus:4;mem:100')
-  db.hasDemand = false
-  t.equal(shown(neededHeadroom(bed.books)), 'cpus:2;mem:100')
-})
-
-t.test('an owner that declines too little waits only if loans have to come back', async t => {
-  const waits = (left: string, guarantee: string, change?: (bed: Bed) => unknown) => {
+t.test(
+  'headroom of idle owners is lent, together with the resources that are not headroom',
+  async t => {
     const bed = new Bed()
-    bed.addAgent('a', 'cpus:4;mem:800')
-    bed.join('x', BORROWS)
-    bed.use('x', 'a', lent('cpus:4'))
+    const agent = bed.addAgent('a', R(`${ALL};disk(f):9`).add(lent('mem:5')))
+    const loan = (most: string, role = 'f') => told(loanFor(bed.books, agent, role, Q(most)))
+    t.equal(loan(ALL), '', 'nothing is kept')
+    bed.quota('db', 'cpus:3;mem:100')
+    t.equal(loan(ALL), 'cpus:5;mem:700 + lent cpus:3', 'the agent has revocable memory itself')
+    t.equal(loan('cpus:1'), 'cpus:5;mem:700 + lent cpus:1')
+    t.equal(loan('mem:100'), '')
+    t.equal(loan(ALL, 'db/x'), '', 'the owner borrows nothing')
+    bed.quota('f', '', 'cpus:4')
+    t.equal(loan(ALL), 'cpus:1;mem:700 + lent cpus:3')
+
+    t.equal(shown(lendable(bed.books)), 'cpus:3;mem:100')
+    bed.quota('strict', 'cpus:1', '', false)
+    t.equal(shown(lendable(bed.books)), 'cpus:3;mem:100')
     const db = bed.join('db')
-    db.lastTaskSize = Q('cpus:2;mem:100')
-    bed.quota('db', guarantee)
-    change?.(bed)
-    return awaitsLoans(bed.books, db, 'db', R(left))
-  }
-  t.ok(waits('cpus:1;mem:100', 'cpus:2'))
-  t.ok(waits('cpus:1;mem:1', 'cpus:2;mem:50'), 'one of what it lacks is lent')
-  t.notOk(waits('cpus:2;mem:100', 'cpus:3'), 'its task had room')
-  t.notOk(waits('cpus:2;mem:1', 'cpus:3'), 'it is promised no memory')
-  t.notOk(waits('cpus:2;mem:1', 'cpus:3;mem:50'), 'its memory is free')
-  t.notOk(waits('cpus:1;mem:100', 'cpus:1'), 'it has left all that it is promised')
-  t.notOk(waits('cpus:1;mem:100', ''))
-  t.notOk(waits('cpus:1;mem:100', 'cpus:2', bed => bed.books.lenders.clear()))
-  const declined = (bed: Bed) => {
-    bed.join('twin', {}, 'db')
-    bed.framework('db').hasDemand = false
-  }
-  t.notOk(waits('cpus:1;mem:100', 'cpus:2', declined))
-})
+    t.equal(shown(lendable(bed.books)), '')
+    bed.join('f', BORROWS)
+    bed.use('f', 'a', lent('cpus:2'))
+    t.equal(shown(neededHeadroom(bed.books)), 'cpus:4;mem:100')
+    db.hasDemand = false
+    t.equal(shown(neededHeadroom(bed.books)), 'cpus:2;mem:100')
+  },
+)
+
+t.test(
+  'an owner that declines a too small offer keeps its demand only if loans must be reclaimed',
+  async t => {
+    const waits = (left: string, guarantee: string, change?: (bed: Bed) => unknown) => {
+      const bed = new Bed()
+      bed.addAgent('a', 'cpus:4;mem:800')
+      bed.join('x', BORROWS)
+      bed.use('x', 'a', lent('cpus:4'))
+      const db = bed.join('db')
+      db.lastTaskSize = Q('cpus:2;mem:100')
+      bed.quota('db', guarantee)
+      change?.(bed)
+      return awaitsLoans(bed.books, db, 'db', R(left))
+    }
+    t.ok(waits('cpus:1;mem:100', 'cpus:2'))
+    t.ok(waits('cpus:1;mem:1', 'cpus:2;mem:50'), 'one of what it lacks is lent')
+    t.notOk(waits('cpus:2;mem:100', 'cpus:3'), 'its task had room')
+    t.notOk(waits('cpus:2;mem:1', 'cpus:3'), 'it is promised no memory')
+    t.notOk(waits('cpus:2;mem:1', 'cpus:3;mem:50'), 'its memory is free')
+    t.notOk(waits('cpus:1;mem:100', 'cpus:1'), 'it has left all that it is promised')
+    t.notOk(waits('cpus:1;mem:100', ''))
+    t.notOk(waits('cpus:1;mem:100', 'cpus:2', bed => bed.books.lenders.clear()))
+    const declined = (bed: Bed) => {
+      bed.join('twin', {}, 'db')
+      bed.framework('db').hasDemand = false
+    }
+    t.notOk(waits('cpus:1;mem:100', 'cpus:2', declined))
+  },
+)
 
 /** Two roles share an agent. `offer` is what `f` gets if all that is free goes to it. */
 function shared(total: string | Resources = ALL, terms: Partial<FrameworkOptions> = BORROWS) {
@@ -268,7 +274,7 @@ function shared(total: string | Resources = ALL, terms: Partial<FrameworkOptions
   return { bed, f, offer }
 }
 
-t.test('a role gets the larger of its share and its guarantee for good', async t => {
+t.test('a role gets the larger of its share and its guarantee as non-revocable', async t => {
   t.equal(shared().offer(), 'cpus:4;mem:400 + lent cpus:4;mem:400')
   t.equal(shared(ALL, {}).offer(), ALL, 'it takes no loans')
   t.equal(shared('cpus:3;gpus:3').offer(), 'cpus:1.5;gpus:1 + lent cpus:1.5;gpus:2')
@@ -289,7 +295,7 @@ t.test('a role gets the larger of its share and its guarantee for good', async t
   t.equal(alone.offer(), 'cpus:19', 'there is no other role')
 })
 
-t.test('who declines an offer in two parts may borrow all of it', async t => {
+t.test('a framework that declines a split offer may borrow all of it', async t => {
   const mixed = lent('cpus:4;mem:400', 'cpus:4;mem:400')
   const { bed, f, offer } = shared()
   bed.refuse('f', 'a', mixed)
@@ -308,7 +314,7 @@ t.test('who declines an offer in two parts may borrow all of it', async t => {
   t.equal(own.offer(), 'mem:800 + lent cpus:8;mem:2')
 })
 
-t.test('a role that has its share of one resource misses nothing', async t => {
+t.test('a role that has its share of one resource has no deficit', async t => {
   const { bed } = shared()
   bed.use('f', 'a', 'cpus:1;mem:399')
   t.equal(shown(missingShare(bed.books, 'f')), 'cpus:3;mem:1')
@@ -316,7 +322,7 @@ t.test('a role that has its share of one resource misses nothing', async t => {
   t.equal(missingShare(bed.books, 'f'), undefined)
 })
 
-t.test('an agent whose loans come back for a role is lent to that role only', async t => {
+t.test('an agent being reclaimed for a role is lent to that role only', async t => {
   const agent = shared().bed.agent('a')
   const keptFor = () => [
     reclaimingRole(agent, 'f', lent('cpus:1')),
@@ -328,7 +334,7 @@ t.test('an agent whose loans come back for a role is lent to that role only', as
   t.strictSame(keptFor(), ['g', undefined, undefined])
 })
 
-t.test('a framework that is alone borrows nothing, however many roles it has', async t => {
+t.test('a single framework borrows nothing, however many roles it has', async t => {
   const { bed, offer } = shared()
   bed.books.frameworks.delete('g')
   bed.books.shares.leave('g', 'g')

@@ -10,7 +10,7 @@ const refusal = (text: string, untilMs: number) => ({
   wasUnanswered: false,
 })
 
-t.test('a refusal stands beside others until it expires or one covers it', async t => {
+t.test('a refusal is retained until it expires or another one subsumes it', async t => {
   const refusals = new Refusals()
   const kept = () => refusals.of('a1').map(({ untilMs }) => untilMs)
   t.ok(refusals.add('a1', refusal('cpus:4;mem:100', 100), 0))
@@ -23,7 +23,7 @@ t.test('a refusal stands beside others until it expires or one covers it', async
   t.same(kept(), [300, 400], 'the first has expired')
 })
 
-t.test('expiries are taken in the order of their times', async t => {
+t.test('expiries are returned in time order', async t => {
   const expiries = new Expiries(() => [])
   for (const [untilMs, agent] of [
     [30, 'c'],

@@ -23,7 +23,7 @@ const visited = (visit: (each: (seat: FrameworkRole) => boolean) => boolean) => 
   return seen
 }
 
-t.test('a part is divided among siblings that have frameworks, by weight', async t => {
+t.test('a share is divided by weight among siblings that have frameworks', async t => {
   const shares = sharesOf(['eng/dev d', 'eng/test t', 'eng e', 'ops o', 'ops p'], {
     ops: 2,
     'eng/dev': 4,
@@ -45,53 +45,60 @@ t.test('a part is divided among siblings that have frameworks, by weight', async
   t.strictSame(parts(), [36, 0, 0, 0, 0])
 })
 
-t.test('offers without room for a task count for what a role lacks, and not for its needs', t => {
-  const shares = sharesOf(['eng/dev d', 'eng e', 'ops o'])
-  const of = (role: string) => ({
-    lacks: shares.deficit(role),
-    needs: shares.effectiveDeficit(role),
-    together: shares.subtreeDeficit(role, Q('')),
-  })
-  const dev = seat('eng/dev', 'd')
-  shares.change(dev, 'used', Q('cpus:2;mem:1'), 1)
-  shares.change(dev, 'offered', Q('mem:3'), 1)
-  t.notOk(shares.hasOffers(dev))
-  t.strictSame(of('eng/dev'), {
-    lacks: Q('cpus:7;mem:5'),
-    needs: Q('cpus:7;mem:8'),
-    together: Q('cpus:7;mem:8'),
-  })
-  shares.change(dev, 'offered', Q('cpus:1'), 1)
-  t.ok(shares.hasOffers(dev))
-  t.strictSame(of('eng/dev'), {
-    lacks: Q('cpus:6;mem:5'),
-    needs: Q('cpus:6;mem:5'),
-    together: Q('cpus:6;mem:5'),
-  })
-  t.strictSame(of('eng'), {
-    lacks: Q('cpus:9;mem:9'),
-    needs: Q('cpus:9;mem:9'),
-    together: Q('cpus:15;mem:14'),
-  })
-  t.strictSame(shares.subtreeDeficit('eng', Q('cpus:20;mem:5')), Q('cpus:17;mem:14'))
-  shares.change(dev, 'used', Q('cpus:10'), 1)
-  t.strictSame(shares.effectiveDeficit('eng/dev').get('cpus'), -4_000, 'it has more than its part')
-  t.strictSame(
-    ['eng/dev', 'eng', 'no'].map(role => shares.uses(role)),
-    [Q('cpus:12;mem:1'), Q(''), Q('')],
-  )
-  t.strictSame(
-    ['eng/dev', 'eng', 'ops', 'no'].map(role => shares.share(role)),
-    [13 / 36, 13 / 36, 0, 0],
-  )
-  t.strictSame(
-    [dev, seat('eng', 'e'), seat('no', 'e')].map(each => shares.isIdle(each)),
-    [false, true, false],
-  )
-  t.end()
-})
+t.test(
+  'offers too small for a task count for the deficit, but not for the effective deficit',
+  t => {
+    const shares = sharesOf(['eng/dev d', 'eng e', 'ops o'])
+    const of = (role: string) => ({
+      lacks: shares.deficit(role),
+      needs: shares.effectiveDeficit(role),
+      together: shares.subtreeDeficit(role, Q('')),
+    })
+    const dev = seat('eng/dev', 'd')
+    shares.change(dev, 'used', Q('cpus:2;mem:1'), 1)
+    shares.change(dev, 'offered', Q('mem:3'), 1)
+    t.notOk(shares.hasOffers(dev))
+    t.strictSame(of('eng/dev'), {
+      lacks: Q('cpus:7;mem:5'),
+      needs: Q('cpus:7;mem:8'),
+      together: Q('cpus:7;mem:8'),
+    })
+    shares.change(dev, 'offered', Q('cpus:1'), 1)
+    t.ok(shares.hasOffers(dev))
+    t.strictSame(of('eng/dev'), {
+      lacks: Q('cpus:6;mem:5'),
+      needs: Q('cpus:6;mem:5'),
+      together: Q('cpus:6;mem:5'),
+    })
+    t.strictSame(of('eng'), {
+      lacks: Q('cpus:9;mem:9'),
+      needs: Q('cpus:9;mem:9'),
+      together: Q('cpus:15;mem:14'),
+    })
+    t.strictSame(shares.subtreeDeficit('eng', Q('cpus:20;mem:5')), Q('cpus:17;mem:14'))
+    shares.change(dev, 'used', Q('cpus:10'), 1)
+    t.strictSame(
+      shares.effectiveDeficit('eng/dev').get('cpus'),
+      -4_000,
+      'it has more than its part',
+    )
+    t.strictSame(
+      ['eng/dev', 'eng', 'no'].map(role => shares.uses(role)),
+      [Q('cpus:12;mem:1'), Q(''), Q('')],
+    )
+    t.strictSame(
+      ['eng/dev', 'eng', 'ops', 'no'].map(role => shares.share(role)),
+      [13 / 36, 13 / 36, 0, 0],
+    )
+    t.strictSame(
+      [dev, seat('eng', 'e'), seat('no', 'e')].map(each => shares.isIdle(each)),
+      [false, true, false],
+    )
+    t.end()
+  },
+)
 
-t.test('an equal part is that of one active framework', async t => {
+t.test('the equal part is the share of one active framework', async t => {
   const shares = sharesOf([])
   t.strictSame(shares.equalPart, Q('cpus:36;mem:36'))
   for (const id of ['e', 'f', 'g', 'h', 'i']) shares.enter('eng', id, id !== 'i')
@@ -101,7 +108,7 @@ t.test('an equal part is that of one active framework', async t => {
   t.strictSame(shares.equalPart, Q('cpus:12;mem:12'))
 })
 
-t.test('a few frameworks are sorted as all of them are served', async t => {
+t.test('sorting a subset of frameworks matches the full allocation order', async t => {
   const names = [
     'eng/dev d',
     'eng/dev c',
@@ -148,16 +155,19 @@ t.test('a few frameworks are sorted as all of them are served', async t => {
   t.ok(shares.some(({ role }) => role === 'ops'))
 })
 
-t.test('teams share all of their department while its own frameworks want nothing', async t => {
-  let nowMs = 0
-  const shares = new RoleShares(() => nowMs, new Map())
-  shares.changeTotal(Q(''), Q('cpus:100'))
-  for (const role of ['eng', 'eng/new', 'eng/old']) shares.enter(role, 'f', true)
-  shares.change(seat('eng/old', 'f'), 'used', Q('cpus:35'), 1)
-  nowMs = 600_000
-  shares.change(seat('eng/new', 'f'), 'used', Q('cpus:45'), 1)
-  const order = () => visited(each => shares.some(each))
-  t.strictSame(order(), ['eng f', 'eng/old f', 'eng/new f'], 'both have more than a third')
-  shares.setActive('eng', 'f', false)
-  t.strictSame(order(), ['eng/new f', 'eng/old f'], 'neither has more than half')
-})
+t.test(
+  "child roles share all of their parent's part while its own frameworks are inactive",
+  async t => {
+    let nowMs = 0
+    const shares = new RoleShares(() => nowMs, new Map())
+    shares.changeTotal(Q(''), Q('cpus:100'))
+    for (const role of ['eng', 'eng/new', 'eng/old']) shares.enter(role, 'f', true)
+    shares.change(seat('eng/old', 'f'), 'used', Q('cpus:35'), 1)
+    nowMs = 600_000
+    shares.change(seat('eng/new', 'f'), 'used', Q('cpus:45'), 1)
+    const order = () => visited(each => shares.some(each))
+    t.strictSame(order(), ['eng f', 'eng/old f', 'eng/new f'], 'both have more than a third')
+    shares.setActive('eng', 'f', false)
+    t.strictSame(order(), ['eng/new f', 'eng/old f'], 'neither has more than half')
+  },
+)

@@ -1,4 +1,4 @@
-// Which loans come back for a role that is below its share, and when.
+// Which loans are reclaimed for a role below its fair share, and when.
 
 import t from 'tap'
 import { Balance } from '../../../src/master/allocator/balance.ts'
@@ -46,7 +46,7 @@ function cluster({ losses = { a: [4, 1, 3, 2] }, need, terms, options }: Setting
   return { bed, small, calls, next, at }
 }
 
-t.test('a call names the task, its agent, and the role for which it ends', async t => {
+t.test('a reclaim names the task, its agent, and the role it is for', async t => {
   const { bed, calls, small } = cluster({ need: 0.25 })
   const found = calls.next(new Set()).map(it => ({ ...it, resources: told(it.resources) }))
   t.strictSame(found, [
@@ -65,7 +65,7 @@ t.test('a call names the task, its agent, and the role for which it ends', async
   t.notOk(small.mayPreempt, 'it has declined what came back for it')
 })
 
-t.test('a role gets room for four tasks, and for four times what it uses', async t => {
+t.test('a role reclaims room for four tasks, and four times its usage', async t => {
   t.strictSame(cluster({ need: 0.25 }).next(), ['a1'])
   t.strictSame(cluster({ need: 0.5 }).next(), ['a1', 'a2'])
   t.strictSame(cluster({ need: 3 }).next(), ['a1', 'a2', 'a3', 'a4'])
@@ -80,7 +80,7 @@ t.test('a role gets room for four tasks, and for four times what it uses', async
 })
 
 t.test(
-  'the agent that loses least for what it gives is called, unless it gives little',
+  'the agent with the least lost work per resource is chosen, unless it frees little',
   async t => {
     const first = (losses: Record<string, number[]>) => cluster({ losses }).next()[0]
     t.equal(first({ a: [5], b: [3, 4] }), 'b3')
@@ -90,33 +90,36 @@ t.test(
   },
 )
 
-t.test('no task ends for a framework that does not wait, or would not get the agent', async t => {
-  type Cluster = ReturnType<typeof cluster>
-  const cases: readonly (readonly [string, Setting, ((c: Cluster) => unknown)?])[] = [
-    ['shares are not lent', { options: { borrowersOn: undefined } }],
-    ['it wants no offers', { terms: { suppressed: new Set(['small']) } }],
-    ['it wants another host', { terms: onlyOn('small', 'own') }],
-    ['it wants larger offers', { terms: { minimum: new Map([['small', [Q('cpus:5')]]]) } }],
-    ['its tasks are too large', { need: 5 }],
-    ['it is not hungry', {}, ({ small }) => (small.mayPreempt = false)],
-    ['it has an offer', {}, ({ bed }) => bed.offer('small', 'own', units(0.1))],
-    ['it has its share of memory', {}, ({ bed }) => bed.use('small', 'own', 'mem:400')],
-    ['it has refused the agent', {}, ({ bed }) => bed.refuse('small', 'a', units(4))],
-    ['the agent is away', {}, ({ bed }) => (bed.agent('a').inactiveReason = 'away')],
-    ['the agent is for another role', {}, ({ bed }) => (bed.agent('a').reclaimingFor = 'x')],
-    ['agents are missing', {}, ({ bed }) => (bed.books.accounts.isIncomplete = true)],
-    ['all tasks end already', {}, ({ bed }) => bed.tasks.map(task => (task.isEnding = true))],
-  ]
-  for (const [why, setting, change] of cases) {
-    const c = cluster(setting)
-    change?.(c)
-    t.strictSame(c.next(), [], why)
-  }
-  t.strictSame(cluster().next(['small']), [], 'its guarantee comes back already')
-  t.equal(cluster().next(['other']).length, 4)
-})
+t.test(
+  'no task is preempted for a framework that has no demand or would not get the agent',
+  async t => {
+    type Cluster = ReturnType<typeof cluster>
+    const cases: readonly (readonly [string, Setting, ((c: Cluster) => unknown)?])[] = [
+      ['shares are not lent', { options: { borrowersOn: undefined } }],
+      ['it wants no offers', { terms: { suppressed: new Set(['small']) } }],
+      ['it wants another host', { terms: onlyOn('small', 'own') }],
+      ['it wants larger offers', { terms: { minimum: new Map([['small', [Q('cpus:5')]]]) } }],
+      ['its tasks are too large', { need: 5 }],
+      ['it is not hungry', {}, ({ small }) => (small.mayPreempt = false)],
+      ['it has an offer', {}, ({ bed }) => bed.offer('small', 'own', units(0.1))],
+      ['it has its share of memory', {}, ({ bed }) => bed.use('small', 'own', 'mem:400')],
+      ['it has refused the agent', {}, ({ bed }) => bed.refuse('small', 'a', units(4))],
+      ['the agent is away', {}, ({ bed }) => (bed.agent('a').inactiveReason = 'away')],
+      ['the agent is for another role', {}, ({ bed }) => (bed.agent('a').reclaimingFor = 'x')],
+      ['agents are missing', {}, ({ bed }) => (bed.books.accounts.isIncomplete = true)],
+      ['all tasks end already', {}, ({ bed }) => bed.tasks.map(task => (task.isEnding = true))],
+    ]
+    for (const [why, setting, change] of cases) {
+      const c = cluster(setting)
+      change?.(c)
+      t.strictSame(c.next(), [], why)
+    }
+    t.strictSame(cluster().next(['small']), [], 'its guarantee comes back already')
+    t.equal(cluster().next(['other']).length, 4)
+  },
+)
 
-t.test('no task ends that gives memory alone to a framework that needs CPUs', async t => {
+t.test('no task is preempted to free only memory for a framework that needs CPUs', async t => {
   for (const [task, called] of [
     ['mem:1', ['t']],
     ['cpus:1;mem:1', []],
@@ -130,7 +133,7 @@ t.test('no task ends that gives memory alone to a framework that needs CPUs', as
   }
 })
 
-t.test('what is free on the agent counts beside what comes back', async t => {
+t.test('free resources of the agent count in addition to reclaimed ones', async t => {
   const { bed, next } = cluster({ losses: { a: [1, 2], b: [3, 4] }, need: 2 })
   bed.end('a2')
   bed.end('b4')
@@ -138,7 +141,7 @@ t.test('what is free on the agent counts beside what comes back', async t => {
   t.strictSame(next(), ['a1'])
 })
 
-t.test('after a look in vain the next one comes a second later, or with a new wish', async t => {
+t.test('after an unsuccessful search the next runs a second later, or on new demand', async t => {
   for (const [nowMs, wakes, count] of [
     [5_999, false, 0],
     [6_000, false, 4],
@@ -157,7 +160,7 @@ t.test('after a look in vain the next one comes a second later, or with a new wi
   t.strictSame([next(), next()], [['a1'], []], 'something is on its way')
 })
 
-t.test('a role waits ten seconds for each loan that is late, then others are called', async t => {
+t.test('a role waits ten seconds per pending reclaim, then reclaims other loans', async t => {
   const { bed, at } = cluster({ losses: { a: [1], b: [2], c: [3], d: [4] }, need: 0.25 })
   t.strictSame([1_000, 10_999, 11_000, 30_999, 31_000].map(at), [['a1'], [], ['b2'], [], ['c3']])
   t.strictSame(at(31_001), [])
@@ -165,7 +168,7 @@ t.test('a role waits ten seconds for each loan that is late, then others are cal
   t.strictSame(at(31_002), ['d4'], 'nothing comes from agents that are away')
 })
 
-t.test('what is on its way back is not called again, and counts for the share', async t => {
+t.test('pending reclaims are not repeated, and count towards the share', async t => {
   const { small, next } = cluster({ losses: { a: [1], b: [2, 3, 4] }, need: 0.25 })
   t.strictSame(next(), ['a1'])
   small.lastTaskSize = Q(units(0.75))
@@ -176,37 +179,43 @@ t.test('what is on its way back is not called again, and counts for the share', 
   t.strictSame([0, 10_000, 60_000].map(third.at), [['a1', 'a2'], ['b3', 'b4'], []])
 })
 
-t.test('each role that waits is served once in a look, whatever comes for others', async t => {
-  const { bed, calls } = cluster({ losses: { a: [1], b: [2], c: [3], d: [4] }, need: 0.25 })
-  bed.join('twin', {}, 'small').lastTaskSize = Q(units(0.5))
-  bed.join('third').lastTaskSize = Q(units(0.25))
-  const found = calls.next(new Set()).map(({ forRole, agentId }) => `${agentId} for ${forRole}`)
-  t.strictSame(found, ['a for small', 'b for third'])
+t.test(
+  'each waiting role is served once per search, regardless of reclaims for others',
+  async t => {
+    const { bed, calls } = cluster({ losses: { a: [1], b: [2], c: [3], d: [4] }, need: 0.25 })
+    bed.join('twin', {}, 'small').lastTaskSize = Q(units(0.5))
+    bed.join('third').lastTaskSize = Q(units(0.25))
+    const found = calls.next(new Set()).map(({ forRole, agentId }) => `${agentId} for ${forRole}`)
+    t.strictSame(found, ['a for small', 'b for third'])
 
-  const late = cluster({ losses: { a: [1], b: [2], c: [3], d: [4] }, need: 0.25 })
-  late.next()
-  late.bed.join('third').lastTaskSize = Q(units(0.25))
-  t.strictSame(late.next(), ['b2'])
-})
+    const late = cluster({ losses: { a: [1], b: [2], c: [3], d: [4] }, need: 0.25 })
+    late.next()
+    late.bed.join('third').lastTaskSize = Q(units(0.25))
+    t.strictSame(late.next(), ['b2'])
+  },
+)
 
-t.test('an agent is kept for the role until the last task that was named has ended', async t => {
-  const { bed, calls, next } = cluster({ need: 0.5 })
-  const agent = bed.agent('a')
-  const ended = (taskId: string) => {
-    agent.reclaimedFor = undefined
-    bed.end(taskId)
+t.test(
+  'an agent stays assigned to the role until the last preempted task has terminated',
+  async t => {
+    const { bed, calls, next } = cluster({ need: 0.5 })
+    const agent = bed.agent('a')
+    const ended = (taskId: string) => {
+      agent.reclaimedFor = undefined
+      bed.end(taskId)
+      calls.ended(agent)
+      return [agent.reclaimedFor, agent.reclaimingFor]
+    }
+    t.strictSame(next(), ['a1', 'a2'])
+    t.strictSame(ended('a1'), ['small', 'small'])
+    t.strictSame(ended('a2'), ['small', undefined])
+    agent.reclaimedFor = 'small'
     calls.ended(agent)
-    return [agent.reclaimedFor, agent.reclaimingFor]
-  }
-  t.strictSame(next(), ['a1', 'a2'])
-  t.strictSame(ended('a1'), ['small', 'small'])
-  t.strictSame(ended('a2'), ['small', undefined])
-  agent.reclaimedFor = 'small'
-  calls.ended(agent)
-  t.equal(agent.reclaimedFor, 'small', 'the end of another task changes nothing')
-})
+    t.equal(agent.reclaimedFor, 'small', 'the end of another task changes nothing')
+  },
+)
 
-t.test('an agent is offered again if its task has ended before it was told', async t => {
+t.test('an agent is offered again if its task terminated before it was killed', async t => {
   const { bed, small, next } = cluster({ need: 0.25 })
   const agent = bed.agent('a')
   const look = () => {
@@ -221,14 +230,17 @@ t.test('an agent is offered again if its task has ended before it was told', asy
   t.strictSame(look(), [undefined, true])
 })
 
-t.test('of many agents with loans 64 are looked at, and the others next time', async t => {
-  const losses = Object.fromEntries(Array.from({ length: 70 }, (_, i) => [`${i}-`, [100 - i]]))
-  const { bed, at } = cluster({ losses, need: 0.25 })
-  t.strictSame(at(0), ['63-37'])
-  bed.end('0-100')
-  t.strictSame(at(10_000), ['69-31'])
-  t.notOk(bed.books.lenders.has(bed.agent('0-')), 'an agent without loans is forgotten')
-})
+t.test(
+  'a search covers 64 agents with loans, and the next search continues with others',
+  async t => {
+    const losses = Object.fromEntries(Array.from({ length: 70 }, (_, i) => [`${i}-`, [100 - i]]))
+    const { bed, at } = cluster({ losses, need: 0.25 })
+    t.strictSame(at(0), ['63-37'])
+    bed.end('0-100')
+    t.strictSame(at(10_000), ['69-31'])
+    t.notOk(bed.books.lenders.has(bed.agent('0-')), 'an agent without loans is forgotten')
+  },
+)
 
 /** As `cluster`, with agent `b`, of which `holder` has an offer since the time 5 s. */
 function withOffer(offer = lent(units(1), units(1)), holder = 'big', setting: Setting = {}) {
@@ -240,7 +252,7 @@ function withOffer(offer = lent(units(1), units(1)), holder = 'big', setting: Se
   return c
 }
 
-t.test('a loan that is only offered comes back before any task, after a second', async t => {
+t.test('an offered loan is reclaimed before any task, after a second', async t => {
   const { bed, calls } = withOffer()
   bed.nowMs = 6_000
   const found = calls.next(new Set()).map(it => ({ ...it, resources: told(it.resources) }))
@@ -266,7 +278,7 @@ t.test('a loan that is only offered comes back before any task, after a second',
   t.equal(first(forGood), 'a1', 'the offer is no loan')
 })
 
-t.test('a framework with two roles does not end its own tasks', async t => {
+t.test('a framework with two roles does not preempt its own tasks', async t => {
   const { bed, next } = cluster({ terms: { suppressed: new Set(['small']) } })
   bed.books.shares.enter('small', 'big', true)
   t.strictSame(next(), [])
@@ -308,7 +320,7 @@ t.test('a role gets no more than its share, and no role falls below its own', as
   t.equal(of({ 'eng/dev': 0, eng: 8 }, 'eng', 'eng/dev'), 2)
 })
 
-t.test('each move counts for the next one, and a copy goes its own way', async t => {
+t.test('each move affects the next one, and a copy is independent', async t => {
   const balance = new Balance(balanceOf({ a: 10, b: 0, c: 0 }).books)
   const both = (of: Balance) => [most(of, 'a', 'b'), most(of, 'a', 'c')]
   t.strictSame(both(balance), [4, 4])
@@ -326,7 +338,7 @@ t.test('each move counts for the next one, and a copy goes its own way', async t
   t.equal(most(rich, 'eng/a', 'ops'), 4, 'and takes nothing from it')
 })
 
-t.test('limits and guarantees bound what comes back for a share', async t => {
+t.test('limits and guarantees bound what is reclaimed for a share', async t => {
   const withQuota = (role: string, guarantees: string, limits = '') => {
     const bed = balanceOf({ a: 12, 'b/x': 0 })
     bed.quota(role, guarantees, limits)
@@ -346,7 +358,7 @@ t.test('limits and guarantees bound what comes back for a share', async t => {
   t.equal(most(owed.copy(), 'a', 'b/x'), 1)
 })
 
-t.test('a role spares a loan if it has enough of one of its resources', async t => {
+t.test('a role can spare a loan if it has enough of one of its resources', async t => {
   const bed = balanceOf({ a: 12, b: 0 })
   bed.addAgent('m', 'mem:100')
   bed.use('a', 'm', lent('mem:10'))

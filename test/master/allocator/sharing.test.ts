@@ -1,4 +1,4 @@
-// Roles that share a cluster. Many of these tests repeat what went wrong for users of Mesos.
+// Roles that share a cluster. Many of these tests reproduce problems of Mesos users.
 
 import t, { type Test } from 'tap'
 import { SeededRandom } from '../../../src/base/random.ts'
@@ -76,7 +76,7 @@ function parts(a: Allocator): Record<string, number> {
   return sums
 }
 
-t.test('teams share in what their department gets, whatever their number', async t => {
+t.test("child roles share their parent's allocation, whatever their number", async t => {
   const a = allocator()
   join(a, 'dev', 'eng/dev')
   join(a, 'test', 'eng/test')
@@ -101,7 +101,7 @@ t.test('weights count among siblings, and can be changed at any time', async t =
   t.same(parts(b), { sales: 20, eng: 4 }, 'the flag holds again')
 })
 
-t.test('what is reserved for a department is offered to its teams, and to nobody else', async t => {
+t.test('reservations of a parent role are offered only to it and its descendants', async t => {
   const a = allocator()
   join(a, 'other', 'engine')
   join(a, 'dev', 'eng/dev')
@@ -125,7 +125,7 @@ t.test('a guarantee is met first, however large the share of its role is', async
   t.match(shown(a.allocate()), [/^db .* 1$/], 'it has more than web, and less than its guarantee')
 })
 
-t.test('a role whose guarantee is not met is offered whole agents', async t => {
+t.test('a role whose guarantee is not met is offered entire agents', async t => {
   const a = allocator()
   join(a, 'db', 'db')
   a.addAgent('a1', R('cpus:4;mem:4000'), HOST)
@@ -138,7 +138,7 @@ t.test('a role whose guarantee is not met is offered whole agents', async t => {
   t.same(shown(a.allocate()), ['web a3 4'])
 })
 
-t.test('headroom is kept while its owner is away, also when agents come and go', async t => {
+t.test('headroom is maintained while its owner is inactive, and as agents come and go', async t => {
   const a = allocator()
   a.setQuota('db', quota('cpus:4;mem:1000'))
   join(a, 'web', 'web')
@@ -181,7 +181,7 @@ t.test('headroom is gathered on one agent, so that a large task fits', async t =
   t.equal(grants[0]?.resources.get('cpus'), 4)
 })
 
-t.test('who gets the rest of an agent gets ports, too', async t => {
+t.test('the remainder of an agent includes ports', async t => {
   const a = allocator()
   a.setQuota('small', quota('', 'cpus:1'))
   join(a, 'small', 'small')
@@ -193,7 +193,7 @@ t.test('who gets the rest of an agent gets ports, too', async t => {
   t.same(ports, [250, 750])
 })
 
-t.test('a limit holds for all roles below it, and what ends makes room for more', async t => {
+t.test('a limit covers all descendant roles, and terminated tasks free up quota', async t => {
   const a = allocator()
   a.setQuota('eng', quota('', 'cpus:3'))
   join(a, 'dev', 'eng/dev')
@@ -212,7 +212,7 @@ t.test('a limit holds for all roles below it, and what ends makes room for more'
   t.match(shown(a.allocate()), [/ 1$/], 'on the other agent, where nothing has changed')
 })
 
-t.test('conversions change what an agent has, and for whom', async t => {
+t.test("conversions change an agent's resources and the roles they are offered to", async t => {
   const a = allocator()
   join(a, 'db', 'db')
   join(a, 'web', 'web')
@@ -229,7 +229,7 @@ t.test('conversions change what an agent has, and for whom', async t => {
 })
 
 t.test(
-  'regions, refined reservations and revocable resources are for those who know them',
+  'regions, refined reservations and revocable resources require their capabilities',
   async t => {
     const abroad = {
       hostname: 'h',
@@ -287,7 +287,7 @@ t.test('a shared volume is offered again while others use it', async t => {
   t.ok(a.allocate()[0]?.resources.contains(volume))
 })
 
-t.test('what sleeps is lent, and comes back when its owner wakes', async t => {
+t.test('an idle guarantee is lent, and reclaimed when its owner has demand', async t => {
   const a = allocator()
   a.setQuota('db', quota('cpus:3'))
   join(a, 'plain', 'web')
@@ -355,10 +355,15 @@ function testWaiting(t: Test, promised: string): void {
   t.end()
 }
 
-t.test('what a role waits for is not lent and called again and again', t => testWaiting(t, ''))
-t.test('nor is it if the cluster is too small for all guarantees', t => testWaiting(t, 'cpus:10'))
+t.test('resources that a role waits for are not repeatedly lent and reclaimed', t =>
+  testWaiting(t, ''),
+)
+t.test(
+  'resources are not repeatedly lent and reclaimed if the cluster is too small for all guarantees',
+  t => testWaiting(t, 'cpus:10'),
+)
 
-t.test('what another role can use is not free for one that cannot', async t => {
+t.test('headroom that only another role can use does not count as free', async t => {
   const a = allocator()
   a.setQuota('web', quota('cpus:2'))
   a.setQuota('db', quota('cpus:2'))
@@ -378,7 +383,7 @@ t.test('what another role can use is not free for one that cannot', async t => {
   t.strictSame(back, [['db', 2]])
 })
 
-t.test('nothing lent comes back for tasks that a new master has not heard of yet', async t => {
+t.test('no loan is reclaimed while a new master is still missing agents', async t => {
   const a = allocator()
   a.setQuota('db', quota('cpus:2'))
   join(a, 'batch', 'batch', { takesRevocable: true })
@@ -412,31 +417,28 @@ function declinedRest(owner: string, promised: string): Allocator {
   return a
 }
 
-t.test(
-  'an owner that may want one more task does not end all tasks that use its guarantee',
-  async t => {
-    const a = allocator()
-    a.setQuota('db', quota('cpus:33'))
-    join(a, 'db', 'db')
-    a.addAgent('a1', R('cpus:1;mem:100'), HOST)
-    use(a, a.allocate())
-    a.suppress('db', [])
-    join(a, 'batch', 'batch', { takesRevocable: true })
-    a.addAgent('a2', R('cpus:32;mem:3200'), HOST)
-    t.same(shown(use(a, a.allocate())), ['batch a2 32'])
-    nowMs += 60_000
-    a.revive('db', [])
-    a.allocate()
-    const called = () => a.reclaims().reduce((sum, it) => sum + it.resources.get('cpus'), 0)
-    t.equal(called(), 4, 'room for a few tasks')
-    nowMs += 1_000
-    t.equal(called(), 16, 'it still wants more')
-    nowMs += 4_000
-    t.equal(called(), 32)
-  },
-)
+t.test('an owner that may need one more task does not preempt all borrowers', async t => {
+  const a = allocator()
+  a.setQuota('db', quota('cpus:33'))
+  join(a, 'db', 'db')
+  a.addAgent('a1', R('cpus:1;mem:100'), HOST)
+  use(a, a.allocate())
+  a.suppress('db', [])
+  join(a, 'batch', 'batch', { takesRevocable: true })
+  a.addAgent('a2', R('cpus:32;mem:3200'), HOST)
+  t.same(shown(use(a, a.allocate())), ['batch a2 32'])
+  nowMs += 60_000
+  a.revive('db', [])
+  a.allocate()
+  const called = () => a.reclaims().reduce((sum, it) => sum + it.resources.get('cpus'), 0)
+  t.equal(called(), 4, 'room for a few tasks')
+  nowMs += 1_000
+  t.equal(called(), 16, 'it still wants more')
+  nowMs += 4_000
+  t.equal(called(), 32)
+})
 
-t.test('an owner that asks again before it has its guarantee does not begin anew', async t => {
+t.test('reviving offers does not reset the reclaim ramp-up', async t => {
   const a = allocator()
   a.setQuota('db', quota('cpus:33'))
   join(a, 'db', 'db')
@@ -459,7 +461,7 @@ t.test('an owner that asks again before it has its guarantee does not begin anew
   t.equal(called(), 4, 'it had all that it wanted, and wants something new')
 })
 
-t.test('an owner still waits for its loans after it has declined too little', async t => {
+t.test('an owner still waits for its loans after declining a too small offer', async t => {
   const a = declinedRest('db', 'cpus:2')
   const [back] = a.reclaims()
   t.match(back, { frameworkId: 'batch', forRole: 'db' })
@@ -474,11 +476,11 @@ t.test('an owner still waits for its loans after it has declined too little', as
   t.same(a.reclaims(), [])
 })
 
-t.test('nobody loses a task for an owner who is promised only what it has declined', async t => {
+t.test('no task is preempted for an owner that declined its entire guarantee', async t => {
   t.same(declinedRest('db', 'mem:1000').reclaims(), [])
 })
 
-t.test('who waits for more gets loans back as soon as it is promised more', async t => {
+t.test('raising the guarantee of a waiting role reclaims loans immediately', async t => {
   const a = declinedRest('asleep', 'cpus:2')
   t.same(a.reclaims(), [])
   a.setQuota('asleep', undefined)
@@ -487,7 +489,7 @@ t.test('who waits for more gets loans back as soon as it is promised more', asyn
   t.match(a.reclaims(), [{ frameworkId: 'batch', forRole: 'db' }])
 })
 
-t.test('a guarantee whose role does not lend lies idle', async t => {
+t.test('a guarantee with lending disabled stays idle', async t => {
   const a = allocator()
   a.setQuota('db', quota('cpus:2', '', false))
   join(a, 'batch', 'batch', { takesRevocable: true })
@@ -497,7 +499,7 @@ t.test('a guarantee whose role does not lend lies idle', async t => {
   t.match(a.why({ frameworkId: 'batch' }), [{ code: 'guarantee', text: /role 'db'/, remedy }])
 })
 
-t.test('resources are kept for a guarantee no longer than it holds', async t => {
+t.test('removing a guarantee releases its headroom', async t => {
   const a = allocator()
   a.setQuota('db', quota('cpus:2', '', false))
   join(a, 'web', 'web')
@@ -508,7 +510,7 @@ t.test('resources are kept for a guarantee no longer than it holds', async t => 
   t.same(shown(a.allocate()), ['web a1 2'])
 })
 
-t.test('nobody loses a task for an owner who declines whatever it is offered', async t => {
+t.test('no task is preempted for an owner that declines every offer', async t => {
   const a = allocator()
   a.setQuota('db', quota('cpus:2'))
   join(a, 'db', 'db')
@@ -526,7 +528,7 @@ t.test('nobody loses a task for an owner who declines whatever it is offered', a
   t.match(a.reclaims(), [{ frameworkId: 'batch', forRole: 'db' }])
 })
 
-t.test('a full agent is explained by those who use it, not by what is left of it', async t => {
+t.test('a full agent is explained by its users, not by its leftover resources', async t => {
   const a = allocator()
   join(a, 'batch', 'batch')
   a.addAgent('a1', R('cpus:2;mem:1000'), HOST)
@@ -542,7 +544,7 @@ t.test('a full agent is explained by those who use it, not by what is left of it
   t.match(a.why({ role: 'batch' })[0], { code: 'used', text: /framework batch/ })
 })
 
-t.test('the rest of an agent is explained by those who have what it lacks', async t => {
+t.test('the leftover of an agent is explained by the holders of the missing resources', async t => {
   const a = allocator({ minimum: [] })
   join(a, 'f1', 'x')
   join(a, 'f2', 'x')
@@ -577,7 +579,7 @@ t.test('the rest of an agent is explained by those who have what it lacks', asyn
   t.same(a.why({ frameworkId: 'f3' }), [])
 })
 
-t.test('a reason names only those resources that it keeps away', async t => {
+t.test('a reason names only the resources that it blocks', async t => {
   const a = allocator()
   a.setQuota('eng', quota('', 'cpus:1'))
   a.setQuota('db', quota('cpus:1', '', false))
@@ -594,7 +596,7 @@ t.test('a reason names only those resources that it keeps away', async t => {
   }
 })
 
-t.test('who holds an offer without an answer loses it when somebody else waits', async t => {
+t.test('an unanswered offer is rescinded when another framework waits', async t => {
   const a = allocator()
   join(a, 'f1', 'x')
   a.addAgent('a1', R('cpus:2;mem:1000'), HOST)
@@ -612,7 +614,7 @@ t.test('who holds an offer without an answer loses it when somebody else waits',
 })
 
 t.test(
-  'an offer is left to its holder for a minute, and for good if nobody can use it',
+  'an unanswered offer stays for a minute, or indefinitely if no other framework can use it',
   async t => {
     for (const [atMs, terms, count] of [
       [59_999, {}, 0],
@@ -639,21 +641,18 @@ t.test(
   },
 )
 
-t.test(
-  'small frameworks get their turn beside one that declines and asks all the time',
-  async t => {
-    const a = allocator()
-    join(a, 'loud', 'x')
-    join(a, 'quiet', 'x')
-    a.addAgent('a1', R('cpus:2;mem:1000'), HOST)
-    const served = new Set<string>()
-    for (let i = 0; i < 4; i++) {
-      for (const { frameworkId, resources } of a.allocate()) {
-        served.add(frameworkId)
-        a.recover(frameworkId, 'a1', 'x', resources, { refuseSeconds: 0 })
-      }
-      a.revive('loud', [])
+t.test('small frameworks are served beside one that constantly declines and revives', async t => {
+  const a = allocator()
+  join(a, 'loud', 'x')
+  join(a, 'quiet', 'x')
+  a.addAgent('a1', R('cpus:2;mem:1000'), HOST)
+  const served = new Set<string>()
+  for (let i = 0; i < 4; i++) {
+    for (const { frameworkId, resources } of a.allocate()) {
+      served.add(frameworkId)
+      a.recover(frameworkId, 'a1', 'x', resources, { refuseSeconds: 0 })
     }
-    t.ok(served.has('quiet'))
-  },
-)
+    a.revive('loud', [])
+  }
+  t.ok(served.has('quiet'))
+})

@@ -1,4 +1,4 @@
-// Each reason that keeps an agent from a framework, with its words, its amounts and its remedy.
+// Each reason that prevents an offer, with its text, amounts and remedy.
 
 import t from 'tap'
 import { explain, why } from '../../../src/master/allocator/why.ts'
@@ -15,7 +15,7 @@ const codes = (bed: Bed, frameworkId = 'f') =>
     ({ code, amounts }) => `${code} ${shown(amounts)}`,
   )
 
-t.test('what concerns the whole framework is said before what concerns one agent', async t => {
+t.test('framework-wide reasons come before agent-specific ones', async t => {
   const bed = new Bed({ region: 'eu' })
   const domain = { fault_domain: { region: { name: 'us' }, zone: { name: 'z' } } }
   bed.addAgent('a', ALL).inactiveReason = 'the agent is drained'
@@ -44,7 +44,7 @@ t.test('what concerns the whole framework is said before what concerns one agent
 const LIMIT =
   "limit | role 'eng' has reached its quota limit | cpus:4 | raise the limit of role 'eng', or stop some of its tasks"
 
-t.test('a limit is named if it keeps the agent away, whoever has the agent now', async t => {
+t.test('a limit is reported if it blocks the agent, whoever currently holds it', async t => {
   const limited = (limits: string) => {
     const bed = new Bed()
     for (const id of ['a', 'b']) bed.addAgent(id, ALL)
@@ -66,7 +66,7 @@ t.test('a limit is named if it keeps the agent away, whoever has the agent now',
   t.strictSame(codes(roomy), [`used ${ALL}`])
 })
 
-t.test('a guarantee is named with its owners, and with all that would help', async t => {
+t.test('a guarantee is reported with its owners and all remedies', async t => {
   const kept = (owners: readonly string[], lenders: readonly string[], terms = {}) => {
     const bed = new Bed()
     bed.addAgent('a', 'cpus:1;mem:400')
@@ -93,7 +93,7 @@ t.test('a guarantee is named with its owners, and with all that would help', asy
   t.strictSame(kept(['f'], []), [], 'nothing is kept from its owner')
 })
 
-t.test('a role is not told that its own guarantee keeps something from it', async t => {
+t.test("a role's own guarantee is not reported as a reason", async t => {
   const bed = new Bed()
   bed.addAgent('a', 'cpus:3;mem:400')
   bed.join('f', { ...BORROWS, minimum: new Map([['eng/dev', [Q('cpus:2')]]]) }, 'eng/dev')
@@ -104,55 +104,61 @@ t.test('a role is not told that its own guarantee keeps something from it', asyn
   ])
 })
 
-t.test('an agent that would not do if it were empty is reserved, or too small', async t => {
-  const on = (total: string, usedByOthers = '') => {
+t.test(
+  'an agent that is unusable even when empty is reported as reserved or too small',
+  async t => {
+    const on = (total: string, usedByOthers = '') => {
+      const bed = new Bed({ minimum: [Q('cpus:1')] })
+      bed.addAgent('a', total)
+      bed.join('f')
+      bed.join('g')
+      bed.use('g', 'a', usedByOthers)
+      return said(bed)
+    }
+    const reserved = (role: string, amounts: string) =>
+      `reserved | the resources are reserved for role '${role}' | ${amounts} | unreserve them, or add the framework to role '${role}'`
+    t.strictSame(on('cpus(x):1;mem(x):5;cpus(y):2;mem(f):7'), [
+      reserved('x', 'cpus:1;mem:5'),
+      reserved('y', 'cpus:2'),
+    ])
+    t.strictSame(on('cpus:0.5;mem:9', 'mem:4'), [
+      "small | the free resources are below the minimum offer size | cpus:0.5;mem:9 | lower the minimum offer size (--min_allocatable_resources) for role 'f'",
+    ])
+    t.strictSame(on('cpus(f):1;cpus(x):1'), [])
+  },
+)
+
+t.test(
+  'the holders of a full agent are reported with the amounts the framework could use',
+  async t => {
     const bed = new Bed({ minimum: [Q('cpus:1')] })
-    bed.addAgent('a', total)
-    bed.join('f')
-    bed.join('g')
-    bed.use('g', 'a', usedByOthers)
-    return said(bed)
-  }
-  const reserved = (role: string, amounts: string) =>
-    `reserved | the resources are reserved for role '${role}' | ${amounts} | unreserve them, or add the framework to role '${role}'`
-  t.strictSame(on('cpus(x):1;mem(x):5;cpus(y):2;mem(f):7'), [
-    reserved('x', 'cpus:1;mem:5'),
-    reserved('y', 'cpus:2'),
-  ])
-  t.strictSame(on('cpus:0.5;mem:9', 'mem:4'), [
-    "small | the free resources are below the minimum offer size | cpus:0.5;mem:9 | lower the minimum offer size (--min_allocatable_resources) for role 'f'",
-  ])
-  t.strictSame(on('cpus(f):1;cpus(x):1'), [])
-})
+    const agent = bed.addAgent('a', 'cpus:6;cpus(g):2;cpus(h):1')
+    for (const id of ['f', 'g', 'h', 'i']) bed.join(id)
+    bed.offer('f', 'a', 'cpus:1')
+    bed.nowMs = 2_000
+    bed.offer('g', 'a', 'cpus:2;cpus(g):2')
+    bed.use('g', 'a', 'cpus:1')
+    bed.use('h', 'a', 'cpus(h):1')
+    bed.use('i', 'a', lent('cpus:2'))
+    bed.nowMs = 5_400
+    const offers = [
+      'offered | the resources have been offered to this framework for 5 s | cpus:1 | framework f must accept or decline the offer',
+      'offered | the resources have been offered to framework g for 3 s | cpus:2 | framework g must accept or decline the offer',
+      'used | tasks of framework g use it | cpus:1',
+    ]
+    const usual = [...offers, 'used | tasks of framework i use it | cpus:2']
+    t.strictSame(said(bed), usual)
+    agent.reclaimingFor = 'h'
+    t.strictSame(said(bed), usual)
+    agent.reclaimingFor = 'f'
+    t.strictSame(said(bed), [
+      ...offers,
+      "used | tasks of framework i use it, some of which are being preempted because role 'f' is below its share | cpus:2",
+    ])
+  },
+)
 
-t.test('holders of a full agent are named with what the framework could use', async t => {
-  const bed = new Bed({ minimum: [Q('cpus:1')] })
-  const agent = bed.addAgent('a', 'cpus:6;cpus(g):2;cpus(h):1')
-  for (const id of ['f', 'g', 'h', 'i']) bed.join(id)
-  bed.offer('f', 'a', 'cpus:1')
-  bed.nowMs = 2_000
-  bed.offer('g', 'a', 'cpus:2;cpus(g):2')
-  bed.use('g', 'a', 'cpus:1')
-  bed.use('h', 'a', 'cpus(h):1')
-  bed.use('i', 'a', lent('cpus:2'))
-  bed.nowMs = 5_400
-  const offers = [
-    'offered | the resources have been offered to this framework for 5 s | cpus:1 | framework f must accept or decline the offer',
-    'offered | the resources have been offered to framework g for 3 s | cpus:2 | framework g must accept or decline the offer',
-    'used | tasks of framework g use it | cpus:1',
-  ]
-  const usual = [...offers, 'used | tasks of framework i use it | cpus:2']
-  t.strictSame(said(bed), usual)
-  agent.reclaimingFor = 'h'
-  t.strictSame(said(bed), usual)
-  agent.reclaimingFor = 'f'
-  t.strictSame(said(bed), [
-    ...offers,
-    "used | tasks of framework i use it, some of which are being preempted because role 'f' is below its share | cpus:2",
-  ])
-})
-
-t.test('memory alone is explained by whatever keeps the CPUs away', async t => {
+t.test('free memory without CPUs is explained by the reason that blocks the CPUs', async t => {
   const needingCpus = (total: string) => {
     const bed = new Bed()
     bed.addAgent('a', total)
@@ -174,7 +180,7 @@ t.test('memory alone is explained by whatever keeps the CPUs away', async t => {
   t.strictSame(codes(small), ['refused mem:400'])
 })
 
-t.test('disk alone is explained by each resource that it lacks', async t => {
+t.test('free disk alone is explained by each missing resource', async t => {
   const bed = new Bed()
   bed.addAgent('a', 'cpus:1;disk:9')
   bed.join('f')
@@ -186,7 +192,7 @@ t.test('disk alone is explained by each resource that it lacks', async t => {
   t.strictSame(codes(bed), ['limit ', 'used cpus:1', 'refused disk:5'])
 })
 
-t.test('an offer that was never answered is told from one that was refused', async t => {
+t.test('an unanswered offer is distinguished from a declined one', async t => {
   const bed = new Bed()
   bed.addAgent('a', ALL)
   bed.nowMs = 900
@@ -197,7 +203,7 @@ t.test('an offer that was never answered is told from one that was refused', asy
   ])
 })
 
-t.test('nothing is lent on an agent whose loans come back for another role', async t => {
+t.test('nothing is lent on an agent that is being reclaimed for another role', async t => {
   const bed = new Bed()
   const agent = bed.addAgent('a', ALL)
   bed.join('f', BORROWS)
@@ -211,23 +217,20 @@ t.test('nothing is lent on an agent whose loans come back for another role', asy
   t.strictSame(said(bed, 'g'), [])
 })
 
-t.test(
-  'an agent is explained for those who are served, in their order, then for others',
-  async t => {
-    const bed = new Bed()
-    const agent = bed.addAgent('a', ALL)
-    bed.join('asleep', { suppressed: new Set(['asleep']) })
-    bed.join('f')
-    bed.join('g')
-    const rows = () =>
-      explain(bed.books, 'a').map(({ frameworkId, role, reason }) => [frameworkId, role, reason])
-    const asleep = ['asleep', 'asleep', "the framework suppressed offers for role 'asleep'"]
-    const both = (reason?: string) => [['g', 'g', reason], ['f', 'f', reason], asleep]
-    bed.use('f', 'a', 'cpus:1')
-    t.strictSame(rows(), both())
-    bed.use('f', 'a', 'cpus:3;mem:400')
-    t.strictSame(rows(), both('the agent has no free resources'))
-    agent.inactiveReason = 'the agent is drained'
-    t.strictSame(rows(), both('the agent is drained'))
-  },
-)
+t.test('an explanation lists served frameworks in allocation order, then the others', async t => {
+  const bed = new Bed()
+  const agent = bed.addAgent('a', ALL)
+  bed.join('asleep', { suppressed: new Set(['asleep']) })
+  bed.join('f')
+  bed.join('g')
+  const rows = () =>
+    explain(bed.books, 'a').map(({ frameworkId, role, reason }) => [frameworkId, role, reason])
+  const asleep = ['asleep', 'asleep', "the framework suppressed offers for role 'asleep'"]
+  const both = (reason?: string) => [['g', 'g', reason], ['f', 'f', reason], asleep]
+  bed.use('f', 'a', 'cpus:1')
+  t.strictSame(rows(), both())
+  bed.use('f', 'a', 'cpus:3;mem:400')
+  t.strictSame(rows(), both('the agent has no free resources'))
+  agent.inactiveReason = 'the agent is drained'
+  t.strictSame(rows(), both('the agent is drained'))
+})

@@ -3,53 +3,56 @@ import { Cluster, type FakeScheduler, MASTER, MULTI_ROLE, PARTITION_AWARE } from
 
 const errors = (scheduler: FakeScheduler) => scheduler.of('ERROR').map(e => e.error.message)
 
-t.test('a second scheduler takes over: the first is told so, its offers are void', async t => {
-  const c = await Cluster.start()
-  const agent = await c.registered()
-  const first = await c.subscribed({ failover_timeout: 60, roles: ['conf'], ...MULTI_ROLE })
-  await c.running(first, agent, 't1')
-  const old = await c.revived(first)
-  const second = await c.subscribed({
-    id: { value: first.id! },
-    name: 'renamed',
-    user: 'nobody',
-    checkpoint: true,
-    webui_url: 'http://x.test',
-    failover_timeout: 90,
-    roles: ['new1', 'new2'],
-    ...MULTI_ROLE,
-  })
-  t.equal(second.id, first.id)
-  t.same(errors(first), ['Framework failed over'])
-  t.same(first.of('RESCIND'), [])
-  await c.offer(second)
-  first.tell({ type: 'TEARDOWN', framework_id: { value: first.id! } })
-  second.accept([old], [])
-  await c.settle()
-  const [framework] = (await c.json(`/frameworks?framework_id=${first.id}`)).frameworks
-  t.match(framework, {
-    name: 'renamed',
-    user: 'tester',
-    checkpoint: false,
-    webui_url: 'http://x.test',
-    failover_timeout: 90,
-    roles: ['new1', 'new2'],
-    connected: true,
-    active: true,
-    recovered: false,
-    tasks: [{ id: 't1', role: 'conf' }],
-  })
-  t.ok(framework.reregistered_time > framework.registered_time)
-  t.match(agent.of('update_framework').at(-1)?.framework, { name: 'renamed', user: 'tester' })
-  // The task of the role that was left still runs and is heard of.
-  agent.update('t1', 'TASK_FINISHED')
-  await c.status(second, 't1', 'TASK_FINISHED')
-  second.say({ type: 'TEARDOWN' })
-  await c.settle()
-  t.same(await c.offeredToNewcomer(), { cpus: 4, mem: 4096 })
-})
+t.test(
+  'a second scheduler takes over: the first gets an error, and its offers are invalidated',
+  async t => {
+    const c = await Cluster.start()
+    const agent = await c.registered()
+    const first = await c.subscribed({ failover_timeout: 60, roles: ['conf'], ...MULTI_ROLE })
+    await c.running(first, agent, 't1')
+    const old = await c.revived(first)
+    const second = await c.subscribed({
+      id: { value: first.id! },
+      name: 'renamed',
+      user: 'nobody',
+      checkpoint: true,
+      webui_url: 'http://x.test',
+      failover_timeout: 90,
+      roles: ['new1', 'new2'],
+      ...MULTI_ROLE,
+    })
+    t.equal(second.id, first.id)
+    t.same(errors(first), ['Framework failed over'])
+    t.same(first.of('RESCIND'), [])
+    await c.offer(second)
+    first.tell({ type: 'TEARDOWN', framework_id: { value: first.id! } })
+    second.accept([old], [])
+    await c.settle()
+    const [framework] = (await c.json(`/frameworks?framework_id=${first.id}`)).frameworks
+    t.match(framework, {
+      name: 'renamed',
+      user: 'tester',
+      checkpoint: false,
+      webui_url: 'http://x.test',
+      failover_timeout: 90,
+      roles: ['new1', 'new2'],
+      connected: true,
+      active: true,
+      recovered: false,
+      tasks: [{ id: 't1', role: 'conf' }],
+    })
+    t.ok(framework.reregistered_time > framework.registered_time)
+    t.match(agent.of('update_framework').at(-1)?.framework, { name: 'renamed', user: 'tester' })
+    // The task of the role that was left still runs and is heard of.
+    agent.update('t1', 'TASK_FINISHED')
+    await c.status(second, 't1', 'TASK_FINISHED')
+    second.say({ type: 'TEARDOWN' })
+    await c.settle()
+    t.same(await c.offeredToNewcomer(), { cpus: 4, mem: 4096 })
+  },
+)
 
-t.test('a subscription that is repeated is answered again, with fresh offers', async t => {
+t.test('a repeated subscription is confirmed again, with fresh offers', async t => {
   const c = await Cluster.start()
   await c.registered()
   const scheduler = await c.subscribed()
@@ -71,7 +74,7 @@ t.test('a subscription that is repeated is answered again, with fresh offers', a
   t.equal((await c.json('/frameworks')).frameworks.length, 1)
 })
 
-t.test('what cannot be subscribed is refused with an error, and changes nothing', async t => {
+t.test('an invalid subscription gets an error and changes nothing', async t => {
   const c = await Cluster.start({ flags: { root_submissions: 'false' } })
   const known = await c.subscribed({ principal: 'p' })
   const cases: [object, RegExp][] = [
@@ -107,7 +110,7 @@ t.test('what cannot be subscribed is refused with an error, and changes nothing'
   t.equal((await c.json('/frameworks')).frameworks.length, 1)
 })
 
-t.test('an id from before is adopted, and never given to another', async t => {
+t.test('an existing framework id is adopted, and never assigned to another framework', async t => {
   const c = await Cluster.start()
   const first = await c.subscribed()
   const next = first.id!.replace('-0000', '-0001')
@@ -120,61 +123,70 @@ t.test('an id from before is adopted, and never given to another', async t => {
   )
 })
 
-t.test('a scheduler that subscribes as another framework has left its first one', async t => {
-  const c = await Cluster.start()
-  const scheduler = await c.subscribed()
-  const first = scheduler.id
-  scheduler.info = { name: 'second', user: 'tester', id: { value: 'other' } }
-  scheduler.subscribe()
-  await c.settle()
-  const { frameworks, completed_frameworks } = await c.json('/frameworks')
-  t.match(frameworks, [{ id: 'other', connected: true }])
-  t.match(completed_frameworks, [{ id: first }])
-})
+t.test(
+  'a scheduler that subscribes as another framework is disconnected from the first',
+  async t => {
+    const c = await Cluster.start()
+    const scheduler = await c.subscribed()
+    const first = scheduler.id
+    scheduler.info = { name: 'second', user: 'tester', id: { value: 'other' } }
+    scheduler.subscribe()
+    await c.settle()
+    const { frameworks, completed_frameworks } = await c.json('/frameworks')
+    t.match(frameworks, [{ id: 'other', connected: true }])
+    t.match(completed_frameworks, [{ id: first }])
+  },
+)
 
-t.test('a scheduler has failover_timeout to come back; then all that it had ends', async t => {
-  const c = await Cluster.start()
-  const agent = await c.registered()
-  const first = await c.subscribed({ failover_timeout: 60, ...PARTITION_AWARE })
-  const stranger = await c.registered()
-  await c.running(first, agent, 't1')
-  await c.revived(first)
-  c.world.crash(first.address)
-  await c.world.advance(59_000)
-  t.match((await c.json('/state')).frameworks, [
-    { connected: false, active: false, offers: { length: 0 }, tasks: [{ id: 't1' }] },
-  ])
-  const second = await c.subscribed({ id: { value: first.id! }, failover_timeout: 60 })
-  await c.world.advance(300_000)
-  t.match((await c.json('/state')).frameworks, [{ connected: true, tasks: [{ id: 't1' }] }])
-  // An update that nobody heard is repeated by its agent.
-  c.world.crash(second.address)
-  await c.world.advance(61_000)
-  const state = await c.json('/state')
-  t.same(state.frameworks, [])
-  t.match(state.completed_frameworks, [
-    { id: first.id, completed_tasks: [{ id: 't1', state: 'TASK_KILLED' }], tasks: { length: 0 } },
-  ])
-  t.same(agent.of('shutdown_framework'), [{ framework_id: { value: first.id } }])
-  t.same(stranger.of('shutdown_framework'), [], 'it has nothing of the framework')
-  t.same(await c.offeredToNewcomer(), { cpus: 8, mem: 8192 })
-  const late = c.scheduler({ id: { value: first.id! } })
-  late.subscribe()
-  await c.world.until(() => late.events.length > 0, 'an answer')
-  t.same(errors(late), ['Framework has been removed'])
-})
+t.test(
+  'a framework is removed if its scheduler does not reconnect within failover_timeout',
+  async t => {
+    const c = await Cluster.start()
+    const agent = await c.registered()
+    const first = await c.subscribed({ failover_timeout: 60, ...PARTITION_AWARE })
+    const stranger = await c.registered()
+    await c.running(first, agent, 't1')
+    await c.revived(first)
+    c.world.crash(first.address)
+    await c.world.advance(59_000)
+    t.match((await c.json('/state')).frameworks, [
+      { connected: false, active: false, offers: { length: 0 }, tasks: [{ id: 't1' }] },
+    ])
+    const second = await c.subscribed({ id: { value: first.id! }, failover_timeout: 60 })
+    await c.world.advance(300_000)
+    t.match((await c.json('/state')).frameworks, [{ connected: true, tasks: [{ id: 't1' }] }])
+    // An update that nobody heard is repeated by its agent.
+    c.world.crash(second.address)
+    await c.world.advance(61_000)
+    const state = await c.json('/state')
+    t.same(state.frameworks, [])
+    t.match(state.completed_frameworks, [
+      { id: first.id, completed_tasks: [{ id: 't1', state: 'TASK_KILLED' }], tasks: { length: 0 } },
+    ])
+    t.same(agent.of('shutdown_framework'), [{ framework_id: { value: first.id } }])
+    t.same(stranger.of('shutdown_framework'), [], 'it has nothing of the framework')
+    t.same(await c.offeredToNewcomer(), { cpus: 8, mem: 8192 })
+    const late = c.scheduler({ id: { value: first.id! } })
+    late.subscribe()
+    await c.world.until(() => late.events.length > 0, 'an answer')
+    t.same(errors(late), ['Framework has been removed'])
+  },
+)
 
-t.test('without failover_timeout a framework ends with its scheduler', async t => {
-  const c = await Cluster.start()
-  const scheduler = await c.subscribed({ failover_timeout: -5 })
-  c.world.crash(scheduler.address)
-  await c.settle()
-  const { frameworks, completed_frameworks } = await c.json('/frameworks')
-  t.same(frameworks, [])
-  t.match(completed_frameworks, [{ id: scheduler.id, failover_timeout: -5 }])
-})
+t.test(
+  'without failover_timeout a framework is removed when its scheduler disconnects',
+  async t => {
+    const c = await Cluster.start()
+    const scheduler = await c.subscribed({ failover_timeout: -5 })
+    c.world.crash(scheduler.address)
+    await c.settle()
+    const { frameworks, completed_frameworks } = await c.json('/frameworks')
+    t.same(frameworks, [])
+    t.match(completed_frameworks, [{ id: scheduler.id, failover_timeout: -5 }])
+  },
+)
 
-t.test('a failover_timeout of a month is a month', async t => {
+t.test('a failover_timeout of a month does not overflow the timer', async t => {
   const c = await Cluster.start()
   const scheduler = await c.subscribed({ failover_timeout: 30 * 86_400 })
   c.world.crash(scheduler.address)
@@ -192,7 +204,7 @@ t.test('a failover_timeout of a month is a month', async t => {
   t.equal((await c.json('/frameworks')).frameworks.length, 0)
 })
 
-t.test('TEARDOWN ends everything at once, and later calls are ignored', async t => {
+t.test('TEARDOWN removes the framework immediately, and later calls are ignored', async t => {
   const c = await Cluster.start()
   const agent = await c.registered()
   const scheduler = await c.subscribed()
@@ -213,7 +225,7 @@ t.test('TEARDOWN ends everything at once, and later calls are ignored', async t 
   t.same(c.log.messages('warn').filter(m => /not subscribed/.test(m)).length, 1)
 })
 
-t.test('UPDATE_FRAMEWORK changes what may be changed, all or nothing', async t => {
+t.test('UPDATE_FRAMEWORK changes the mutable fields atomically', async t => {
   const c = await Cluster.start()
   await c.registered()
   const scheduler = await c.subscribed({ roles: ['a', 'b'], ...MULTI_ROLE }, ['b'])
@@ -249,7 +261,7 @@ t.test('UPDATE_FRAMEWORK changes what may be changed, all or nothing', async t =
   t.match((await c.json('/frameworks')).frameworks, [{ name: 'good', roles: ['b'] }])
 })
 
-t.test('a role that is not suppressed any more forgets what it refused', async t => {
+t.test('unsuppressing a role clears its refusals', async t => {
   const c = await Cluster.start()
   await c.registered()
   const scheduler = await c.subscribed({ roles: ['a'], ...MULTI_ROLE })
@@ -265,7 +277,7 @@ t.test('a role that is not suppressed any more forgets what it refused', async t
   t.ok(await c.offer(scheduler))
 })
 
-t.test('calls that make no sense are dropped, and end nothing', async t => {
+t.test('invalid calls are dropped without side effects', async t => {
   const c = await Cluster.start()
   const scheduler = await c.subscribed()
   for (const call of [

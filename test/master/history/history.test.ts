@@ -1,4 +1,5 @@
-// The past that a master knows beyond its own term: agents tell it which tasks have ended, and its journal how the failed ones did.
+// History from before a master's election: completed tasks from agents, and failed tasks from the
+// journal.
 
 import t from 'tap'
 import { Actor } from '../../../src/actors/actor.ts'
@@ -59,7 +60,7 @@ async function shown(c: Cluster): Promise<Record<string, string>> {
   )
 }
 
-t.test('agents that a new master did not know tell what ended there', async t => {
+t.test('a new master fetches completed tasks from reregistered agents', async t => {
   const c = await Cluster.start({ disk: new MemoryDisk() })
   const { agent, asked } = await agentWith(
     c,
@@ -98,7 +99,7 @@ t.test('agents that a new master did not know tell what ended there', async t =>
   t.equal(asked.length, 3, 'it is asked once')
 })
 
-t.test('an agent is asked until there is room for no more', async t => {
+t.test('fetching stops when the lists of completed tasks are full', async t => {
   const c = await Cluster.start({
     disk: new MemoryDisk(),
     flags: { max_completed_tasks_per_framework: '2', max_completed_frameworks: '1' },
@@ -118,7 +119,7 @@ t.test('an agent is asked until there is room for no more', async t => {
   t.strictSame(await shown(c), { 'name A': 'a9 TASK_FINISHED, a10 TASK_FINISHED' })
 })
 
-t.test('a task that this master knows already is not told twice', async t => {
+t.test('a task that the master already knows is not added twice', async t => {
   const c = await Cluster.start({ disk: new MemoryDisk() })
   const tasks: Task[] = []
   const { agent } = await agentWith(c, [], tasks)
@@ -136,7 +137,7 @@ t.test('a task that this master knows already is not told twice', async t => {
   t.strictSame((await c.json('/frameworks')).frameworks[0].tasks.length, 1)
 })
 
-t.test('how tasks failed is known after a restart, though their agents are gone', async t => {
+t.test('failed tasks are restored after a restart although their agents are gone', async t => {
   const written = new OutputStore(1e6)
   const records = Array.from({ length: 11 }, (_, i) =>
     written.add({
@@ -196,7 +197,7 @@ class StdoutOnly extends Actor {
   ]
 }
 
-t.test('what an agent tells of failed tasks is looked into once', async t => {
+t.test('the output of a failed task reported by an agent is fetched once', async t => {
   const records: Uint8Array[] = []
   const journal = { read: async () => records, append: (it: Uint8Array) => void records.push(it) }
   const c = await Cluster.start({ disk: new MemoryDisk(), journal })
@@ -216,7 +217,7 @@ t.test('what an agent tells of failed tasks is looked into once', async t => {
   })
 })
 
-t.test('an agent without a past says so in few words', async t => {
+t.test('an agent without completed tasks may send a minimal response', async t => {
   const c = await Cluster.start({ disk: new MemoryDisk() })
   const agent = await c.registered({
     serves: [serve(AgentHistory, { completed: () => ({ left: 0 }) })],

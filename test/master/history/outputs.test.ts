@@ -1,4 +1,4 @@
-// The last output of failed tasks: whose is kept, whose is not, and what it costs when very many fail.
+// Retention of the last output of failed tasks, and its cost when many tasks fail.
 
 import t from 'tap'
 import type { FrameworkRecord } from '../../../src/master/state/records.ts'
@@ -31,7 +31,7 @@ const outputOf = (framework: string, id: string, said = 'x'.repeat(1000)): KeptO
   stdout: { data: Buffer.from(said).toString('base64'), total: said.length },
 })
 
-t.test('a framework that fails all the time does not displace what others said', async t => {
+t.test('a crash-looping framework does not evict the output of others', async t => {
   const kept = new OutputStore(20_000)
   kept.add(outputOf('quiet', 'q'))
   for (let i = 0; i < 100; i++) kept.add(outputOf('noisy', `n${i}`))
@@ -45,19 +45,16 @@ t.test('a framework that fails all the time does not displace what others said',
   t.match(kept.find('noisy', 'n99'), { stdout: { total: 5 } })
 })
 
-t.test(
-  'a record that was written down is the same again, and a damaged one is nothing',
-  async t => {
-    const bytes = new OutputStore(1e6).add(outputOf('f', 't'))
-    const later = new OutputStore(1e6)
-    later.restore(bytes)
-    t.same(later.find('f', 't'), outputOf('f', 't'))
-    t.equal(later.restore(bytes.subarray(9)), undefined)
-    t.equal(later.size, 1)
-  },
-)
+t.test('a persisted record is restored unchanged, and a damaged one is ignored', async t => {
+  const bytes = new OutputStore(1e6).add(outputOf('f', 't'))
+  const later = new OutputStore(1e6)
+  later.restore(bytes)
+  t.same(later.find('f', 't'), outputOf('f', 't'))
+  t.equal(later.restore(bytes.subarray(9)), undefined)
+  t.equal(later.size, 1)
+})
 
-t.test('only ends that nobody wished are looked into', async t => {
+t.test('output is fetched only for tasks that terminated abnormally', async t => {
   const bad = (last: Partial<TaskStatus>) => endedAbnormally(taskOf('f', 't', last))
   t.ok(bad({ state: 'TASK_LOST' }))
   t.ok(bad({ state: 'TASK_KILLED', healthy: false }))
@@ -79,7 +76,7 @@ const filesOf = (files: Readonly<Record<string, string>>) =>
     },
   }) as unknown as FilesRef
 
-t.test('the end of long, short, rotated and missing files', async t => {
+t.test('tails are read from long, short, rotated and missing files', async t => {
   const ends = async (files: Readonly<Record<string, string>>) => {
     const { stdout, stderr } = await readTails(filesOf(files), taskOf('f', 't'))
     t.equal(stderr, undefined)
@@ -93,7 +90,7 @@ t.test('the end of long, short, rotated and missing files', async t => {
   t.same(await ends({ stdout: 'new', 'stdout.1': long }), [joined.slice(-TAIL_BYTES), 30_006])
 })
 
-t.test('ten thousand tasks that fail at once cost a bounded amount', async t => {
+t.test('10,000 concurrent task failures cause a bounded amount of work', async t => {
   const timers: (() => unknown)[] = []
   const log = collectingLogger()
   const m = {

@@ -1,4 +1,4 @@
-// Several masters: one leads, the others say who, and one of them takes over.
+// Leader election, redirects and failover among several masters.
 
 import t from 'tap'
 import type { Address } from '../../../src/actors/pid.ts'
@@ -64,7 +64,7 @@ class Masters {
   }
 }
 
-t.test('one leads; the others send everyone there, and say who it is', async t => {
+t.test('one master leads; the others redirect to it and report it', async t => {
   const m = new Masters()
   await m.start(0, 1, 2)
   const lead = await m.leader()
@@ -99,7 +99,7 @@ t.test('one leads; the others send everyone there, and say who it is', async t =
   t.notOk('leader' in alone, 'nobody leads')
 })
 
-t.test('a leader that was paused answers nothing as the leader afterwards', async t => {
+t.test('a paused leader does not respond as the leader after it resumes', async t => {
   const m = new Masters()
   await m.start(0, 1, 2)
   const lead = await m.leader()
@@ -111,39 +111,45 @@ t.test('a leader that was paused answers nothing as the leader afterwards', asyn
   t.match(await asked, { status: 503 })
 })
 
-t.test('a load balancer finds the leader, and the last master says who is missing', async t => {
-  const m = new Masters()
-  await m.start(0, 1, 2)
-  const lead = await m.leader()
-  for (const i of [0, 1, 2]) t.equal((await m.get(i, '/leading')).status, i === lead ? 200 : 503)
-  const [last = 0, other = 0] = [0, 1, 2].filter(i => i !== lead)
-  await m.world.advance(2_000)
-  m.crash(lead)
-  m.crash(other)
-  await m.world.advance(8_000)
-  const { status, body } = await m.get(last, '/replicated-log/health')
-  t.equal(status, 503)
-  t.match(await m.get(last, '/health'), { status, body })
-  t.match(body, /1 of 3 masters vote .* does not answer, .* does not answer\.\n.*mesos-log restore/)
-  for (const i of [lead, other]) t.match(body, `${m.addresses[i]} does not answer`)
-  t.match(m.log.messages('error').join(), /1 of 3 masters vote/)
-  const { body: metrics } = await m.get(last, '/metrics/snapshot')
-  t.match(JSON.parse(metrics as string), {
-    'registrar/log/ensemble_size': 3,
-    'registrar/log/recovered': 1,
-    'registrar/log/voting': 1,
-  })
-  m.crash(last)
-  await m.start(last)
-  await m.world.advance(8_000)
-  t.equal((await m.get(last, '/health')).status, 200, 'a supervisor does not restart it for ever')
-  t.equal((await m.get(last, '/replicated-log/health')).status, 503)
-  await m.start(lead)
-  await m.world.advance(8_000)
-  t.equal((await m.get(last, '/replicated-log/health')).status, 200)
-})
+t.test(
+  'a load balancer finds the leader, and the last master reports the missing ones',
+  async t => {
+    const m = new Masters()
+    await m.start(0, 1, 2)
+    const lead = await m.leader()
+    for (const i of [0, 1, 2]) t.equal((await m.get(i, '/leading')).status, i === lead ? 200 : 503)
+    const [last = 0, other = 0] = [0, 1, 2].filter(i => i !== lead)
+    await m.world.advance(2_000)
+    m.crash(lead)
+    m.crash(other)
+    await m.world.advance(8_000)
+    const { status, body } = await m.get(last, '/replicated-log/health')
+    t.equal(status, 503)
+    t.match(await m.get(last, '/health'), { status, body })
+    t.match(
+      body,
+      /1 of 3 masters vote .* does not answer, .* does not answer\.\n.*mesos-log restore/,
+    )
+    for (const i of [lead, other]) t.match(body, `${m.addresses[i]} does not answer`)
+    t.match(m.log.messages('error').join(), /1 of 3 masters vote/)
+    const { body: metrics } = await m.get(last, '/metrics/snapshot')
+    t.match(JSON.parse(metrics as string), {
+      'registrar/log/ensemble_size': 3,
+      'registrar/log/recovered': 1,
+      'registrar/log/voting': 1,
+    })
+    m.crash(last)
+    await m.start(last)
+    await m.world.advance(8_000)
+    t.equal((await m.get(last, '/health')).status, 200, 'a supervisor does not restart it for ever')
+    t.equal((await m.get(last, '/replicated-log/health')).status, 503)
+    await m.start(lead)
+    await m.world.advance(8_000)
+    t.equal((await m.get(last, '/replicated-log/health')).status, 200)
+  },
+)
 
-t.test('another one takes over, with the registry, in less than a second', async t => {
+t.test('another master takes over with the registry in less than a second', async t => {
   const m = new Masters()
   await m.start(0, 1, 2)
   for (let round = 0; round < 5; round++) {
@@ -160,7 +166,7 @@ t.test('another one takes over, with the registry, in less than a second', async
   t.strictSame(m.log.messages('error'), [])
 })
 
-t.test('whoever asks any of them hears who leads, and when that changes', async t => {
+t.test('every master reports the leader, and changes of the leader', async t => {
   const m = new Masters()
   await m.start(0, 1, 2)
   const lead = await m.leader()
@@ -189,7 +195,7 @@ t.test('whoever asks any of them hears who leads, and when that changes', async 
   t.equal(heard.at(-1), `m${next}`)
 })
 
-t.test('whoever waits for another leader hears at once that the masters are others', async t => {
+t.test('a pending detect request returns immediately when the list of masters changes', async t => {
   const m = new Masters()
   await m.start(0, 1, 2)
   const lead = await m.leader()
@@ -213,7 +219,7 @@ t.test('whoever waits for another leader hears at once that the masters are othe
   )
 })
 
-t.test('a leader that stood still while another one was elected does nothing more', async t => {
+t.test('a leader that was paused while another was elected takes no further action', async t => {
   const m = new Masters()
   await m.start(0, 1, 2)
   const lead = await m.leader()

@@ -1,4 +1,4 @@
-// The actor that watches whether enough masters vote on the registry, and passes an operator's change of them on.
+// The actor that monitors the registry quorum and forwards membership changes.
 
 import t from 'tap'
 import { Actor } from '../../../src/actors/actor.ts'
@@ -60,7 +60,7 @@ function watched() {
 }
 
 t.test(
-  'a quorum is missing after two looks without it, and lost only if there was one',
+  'a quorum is missing after two failed polls, and lost only if it existed before',
   async t => {
     const { logger, world, log, membership, get } = watched()
     const health = async () => (await get('/replicated-log/health')).status
@@ -93,7 +93,7 @@ t.test(
   },
 )
 
-t.test('a log without a list of members is watched until it votes', async t => {
+t.test('a log without a member list is polled until it votes', async t => {
   const { world, log, membership, get } = watched()
   log.members = []
   await world.advance(5_500)
@@ -104,7 +104,7 @@ t.test('a log without a list of members is watched until it votes', async t => {
   t.strictSame([(await get('/replicated-log/health')).status, membership.lost], [200, undefined])
 })
 
-t.test('operators see the members and change them', async t => {
+t.test('operators can list and change the members', async t => {
   const { world, log, get } = watched()
   log.voting = [A, B]
   await world.advance(1_500)

@@ -1,9 +1,9 @@
-// Masters without a quorum say so, and name who is missing.
+// The error of a master without a quorum.
 
 import t from 'tap'
 import { missingQuorum } from '../../../src/master/leadership/quorum.ts'
 
-t.test('says who is missing, and which command helps', async t => {
+t.test('the error names the missing masters and a remedy', async t => {
   const of = (...all: ('VOTING' | 'EMPTY' | 'silent' | 'stranger')[]) =>
     missingQuorum(
       all.map((standing, i) => ({ member: `h${i + 1}:5050`, standing })),

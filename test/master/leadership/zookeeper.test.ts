@@ -94,7 +94,7 @@ class Watcher extends Scheduler {
   }
 }
 
-t.test('three start a new log together; one leads, the others say who', async t => {
+t.test('three masters initialize a new log; one leads, and the others report it', async t => {
   const m = new Masters()
   await m.start(1, 2)
   await m.world.advance(5_000)
@@ -111,7 +111,7 @@ t.test('three start a new log together; one leads, the others say who', async t 
   t.equal(m.zk.childrenOf('/mesos/log_replicas').length, 3)
 })
 
-t.test('a leader crashes: the next one has the registry, and frameworks find it', async t => {
+t.test('after a leader crash the next leader has the registry, and frameworks find it', async t => {
   const m = new Masters()
   await m.start(1, 2, 3)
   const first = await m.leader()
@@ -143,7 +143,7 @@ t.test('a leader crashes: the next one has the registry, and frameworks find it'
   )
 })
 
-t.test('one master too many ends, with an error that says why', async t => {
+t.test('a master beyond the maximum for the quorum exits with an error', async t => {
   const m = new Masters(1)
   await m.start(1)
   t.equal(await m.leader(), 1)
@@ -155,7 +155,7 @@ t.test('one master too many ends, with an error that says why', async t => {
   t.equal(await m.leader(), 1, 'who was there before goes on')
 })
 
-t.test('a master that is moved takes the place of one that is gone', async t => {
+t.test('a relocated master replaces one that is gone', async t => {
   const m = new Masters()
   await m.start(1, 2, 3)
   await m.leader()
@@ -169,17 +169,14 @@ t.test('a master that is moved takes the place of one that is gone', async t => 
   t.strictSame(m.world.fatalities, [])
 })
 
-t.test(
-  'who keeps the log: whoever is entered, and of those who are gone as many as fit',
-  async t => {
-    t.strictSame(nextMembers([], ['a', 'b'], 3), ['a', 'b'])
-    t.strictSame(nextMembers(['a', 'b', 'c'], ['b'], 3), ['b', 'a', 'c'])
-    t.strictSame(nextMembers(['a', 'b', 'c'], ['b', 'c', 'd'], 3), ['b', 'c', 'd'])
-    t.strictSame(nextMembers(['a', 'b', 'c'], ['a', 'd'], 3), ['a', 'd', 'b'])
-    t.strictSame(nextMembers(['a'], ['a', 'b', 'c', 'd'], 3), undefined)
-    t.strictSame(nextMembers([], ['a', 'a'], 1), ['a'], 'one that is entered twice is one')
-  },
-)
+t.test('log members are the registered masters, plus as many departed ones as fit', async t => {
+  t.strictSame(nextMembers([], ['a', 'b'], 3), ['a', 'b'])
+  t.strictSame(nextMembers(['a', 'b', 'c'], ['b'], 3), ['b', 'a', 'c'])
+  t.strictSame(nextMembers(['a', 'b', 'c'], ['b', 'c', 'd'], 3), ['b', 'c', 'd'])
+  t.strictSame(nextMembers(['a', 'b', 'c'], ['a', 'd'], 3), ['a', 'd', 'b'])
+  t.strictSame(nextMembers(['a'], ['a', 'b', 'c', 'd'], 3), undefined)
+  t.strictSame(nextMembers([], ['a', 'a'], 1), ['a'], 'one that is entered twice is one')
+})
 
 t.test('a master that does not see itself in a long list waits', async t => {
   const world = new World({ log: collectingLogger() })

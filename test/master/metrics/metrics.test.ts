@@ -3,7 +3,7 @@ import { bodyText } from '../../../src/actors/http.ts'
 import { parseResources } from '../../../src/resources/parse.ts'
 import { Cluster, executor, MULTI_ROLE, PARTITION_AWARE, task } from '../cluster.ts'
 
-t.test('what the master counts and has', async t => {
+t.test('counters and gauges follow the activity of the master', async t => {
   const c = await Cluster.start()
   const agent = await c.registered({ resources: 'cpus:4;mem:4096;disk:1000' })
   const scheduler = await c.subscribed(PARTITION_AWARE)
@@ -79,66 +79,69 @@ t.test('what the master counts and has', async t => {
   t.strictSame(c.world.leftovers(), [])
 })
 
-t.test('gauges tell who is here from who is away, and what each holds', async t => {
-  const c = await Cluster.start()
-  const agent = await c.registered({ resources: 'cpus:4;mem:4096' })
-  const scheduler = await c.subscribed({ checkpoint: true, failover_timeout: 1e6 })
-  const own = { executor: executor('e1', 'cpus:0.5;mem:64'), command: undefined }
-  await c.running(scheduler, agent, 't1', own)
-  const offer = await c.revived(scheduler)
-  scheduler.accept([offer], [task('t2', offer)], 1e6)
-  const idle = await c.subscribed({ name: 'idle' }, ['*'])
-  await c.settle()
-  const gauges = async (more: object) => {
-    t.match(await c.json('/metrics/snapshot'), {
-      'master/tasks_staging': 1,
-      'master/tasks_starting': 0,
-      'master/tasks_running': 1,
-      'master/tasks_killing': 0,
-      'master/cpus_used': 2.5,
-      'master/mem_used': 128,
-      'master/mem_percent': 128 / 4096,
-      'allocator/mesos/resources/cpus/offered_or_allocated': 2.5,
-      ...more,
+t.test(
+  'gauges distinguish connected from disconnected members, and report their resources',
+  async t => {
+    const c = await Cluster.start()
+    const agent = await c.registered({ resources: 'cpus:4;mem:4096' })
+    const scheduler = await c.subscribed({ checkpoint: true, failover_timeout: 1e6 })
+    const own = { executor: executor('e1', 'cpus:0.5;mem:64'), command: undefined }
+    await c.running(scheduler, agent, 't1', own)
+    const offer = await c.revived(scheduler)
+    scheduler.accept([offer], [task('t2', offer)], 1e6)
+    const idle = await c.subscribed({ name: 'idle' }, ['*'])
+    await c.settle()
+    const gauges = async (more: object) => {
+      t.match(await c.json('/metrics/snapshot'), {
+        'master/tasks_staging': 1,
+        'master/tasks_starting': 0,
+        'master/tasks_running': 1,
+        'master/tasks_killing': 0,
+        'master/cpus_used': 2.5,
+        'master/mem_used': 128,
+        'master/mem_percent': 128 / 4096,
+        'allocator/mesos/resources/cpus/offered_or_allocated': 2.5,
+        ...more,
+      })
+    }
+    const here = (who: string, count: number, away: number) => ({
+      [`master/${who}_active`]: count,
+      [`master/${who}_connected`]: count,
+      [`master/${who}_inactive`]: away,
+      [`master/${who}_disconnected`]: away,
     })
-  }
-  const here = (who: string, count: number, away: number) => ({
-    [`master/${who}_active`]: count,
-    [`master/${who}_connected`]: count,
-    [`master/${who}_inactive`]: away,
-    [`master/${who}_disconnected`]: away,
-  })
-  await gauges({ ...here('frameworks', 2, 0), ...here('slaves', 1, 0) })
-  c.world.crash(scheduler.address)
-  await c.settle()
-  await gauges({ ...here('frameworks', 1, 1), ...here('slaves', 1, 0) })
-  c.world.crash(agent.runtime.address)
-  await c.settle()
-  await gauges({ ...here('frameworks', 1, 1), ...here('slaves', 0, 1) })
-  idle.say({ type: 'DECLINE', decline: { offer_ids: [] } })
-  idle.say({ type: 'REVIVE' })
-  idle.say({ type: 'SUPPRESS' })
-  idle.say({ type: 'KILL', kill: { task_id: { value: 'x' } } })
-  idle.say({ type: 'REQUEST', request: { requests: [] } })
-  idle.accept([], [])
-  idle.subscribe()
-  await c.settle()
-  t.match(await c.json('/metrics/snapshot'), {
-    'master/messages_decline_offers': 2,
-    'master/messages_revive_offers': 2,
-    'master/messages_suppress_offers': 1,
-    'master/messages_kill_task': 1,
-    'master/messages_resource_request': 1,
-    'master/messages_launch_tasks': 2,
-    'master/messages_register_framework': 2,
-    'master/messages_reregister_framework': 1,
-  })
-})
+    await gauges({ ...here('frameworks', 2, 0), ...here('slaves', 1, 0) })
+    c.world.crash(scheduler.address)
+    await c.settle()
+    await gauges({ ...here('frameworks', 1, 1), ...here('slaves', 1, 0) })
+    c.world.crash(agent.runtime.address)
+    await c.settle()
+    await gauges({ ...here('frameworks', 1, 1), ...here('slaves', 0, 1) })
+    idle.say({ type: 'DECLINE', decline: { offer_ids: [] } })
+    idle.say({ type: 'REVIVE' })
+    idle.say({ type: 'SUPPRESS' })
+    idle.say({ type: 'KILL', kill: { task_id: { value: 'x' } } })
+    idle.say({ type: 'REQUEST', request: { requests: [] } })
+    idle.accept([], [])
+    idle.subscribe()
+    await c.settle()
+    t.match(await c.json('/metrics/snapshot'), {
+      'master/messages_decline_offers': 2,
+      'master/messages_revive_offers': 2,
+      'master/messages_suppress_offers': 1,
+      'master/messages_kill_task': 1,
+      'master/messages_resource_request': 1,
+      'master/messages_launch_tasks': 2,
+      'master/messages_register_framework': 2,
+      'master/messages_reregister_framework': 1,
+    })
+  },
+)
 
 /** How often offers are made is the allocator's business. */
 const VOLATILE = /allocation_run|\/events|_events_|offers\/|_offers_|uptime/
 
-t.test('operations, quota, drains and maintenance are measured, each under its names', async t => {
+t.test('operations, quota, drains and maintenance have their metrics', async t => {
   const c = await Cluster.start()
   const call = async (type: string, body: object) => {
     t.equal((await c.call(type, body)).status, 200)
@@ -344,7 +347,7 @@ t.test('operations, quota, drains and maintenance are measured, each under its n
   )
 })
 
-t.test('what is off is refused, and the master leads all the same', async t => {
+t.test('disabled features are refused, and the master still leads', async t => {
   const c = await Cluster.start()
   c.master.installFirewall({ disabled_endpoints: { paths: ['/state'] } })
   t.equal((await c.get('/master/state')).status, 403)

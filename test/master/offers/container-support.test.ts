@@ -4,7 +4,7 @@ import t from 'tap'
 import { bodyText } from '../../../src/actors/http.ts'
 import { Cluster } from '../cluster.ts'
 
-t.test('a change replaces open offers, and ends refusals', async t => {
+t.test('a change of container support replaces open offers and clears refusals', async t => {
   const c = await Cluster.start()
   const agent = await c.registered({ containerSupport: ['mesos'] })
   const scheduler = await c.subscribed()
@@ -22,7 +22,7 @@ t.test('a change replaces open offers, and ends refusals', async t => {
   t.ok(c.world.clock.now() - beforeMs < 1e6, 'in virtual time')
 })
 
-t.test('the HTTP API has no new key', async t => {
+t.test('the HTTP API does not expose container support', async t => {
   const c = await Cluster.start({ http: true })
   await c.registered({ containerSupport: ['mesos'] })
   t.notOk('container_support' in (await c.offer(await c.subscribed())))

@@ -1,11 +1,11 @@
-// One question, one answer: why does somebody get nothing?
+// `/why`: the reasons why a framework, role, agent or task gets no offer.
 
 import t from 'tap'
 import { whyText } from '../../../src/cli/operator/why.ts'
 import type { Why } from '../../../src/messages/why.ts'
 import { Cluster, MULTI_ROLE, PARTITION_AWARE, reborn, task } from '../cluster.ts'
 
-t.test('a framework without agents is told that there are none', async t => {
+t.test('without agents, the explanation says that none is registered', async t => {
   const c = await Cluster.start()
   await c.subscribed({ name: 'batch', roles: ['eng'], ...MULTI_ROLE })
   const why: Why = await c.json('/why?framework=batch')
@@ -20,13 +20,13 @@ t.test('a framework without agents is told that there are none', async t => {
   )
 })
 
-t.test('an agent without frameworks waits for them', async t => {
+t.test('without frameworks, the explanation says that none is subscribed', async t => {
   const c = await Cluster.start()
   const { id } = await c.registered()
   t.match(await c.json(`/why?agent=${id}`), { reasons: [{ code: 'no_frameworks' }] })
 })
 
-t.test('what is offered is said with its amount, and to whom else', async t => {
+t.test('current offers are reported with their amounts and frameworks', async t => {
   const c = await Cluster.start()
   await c.registered({ resources: 'cpus:4;mem:4096' })
   await c.registered({ resources: 'cpus:2;mem:1024' })
@@ -53,7 +53,7 @@ t.test('what is offered is said with its amount, and to whom else', async t => {
   t.match(why.reasons, [{ framework: 'two', role: 'ops', agents: 2, reason: /./ }])
 })
 
-t.test('a refusal is told once, with its end and what helps', async t => {
+t.test('a refusal is reported once, with its expiry and remedy', async t => {
   const c = await Cluster.start()
   await c.registered()
   await c.registered()
@@ -73,7 +73,7 @@ t.test('a refusal is told once, with its end and what helps', async t => {
   )
 })
 
-t.test('a task is said to wait for its agent, or how it ended', async t => {
+t.test('a task is reported as waiting for its agent, or with its terminal state', async t => {
   const c = await Cluster.start()
   const agent = await c.registered()
   const scheduler = await c.subscribed({ name: 'web' })
@@ -85,7 +85,7 @@ t.test('a task is said to wait for its agent, or how it ended', async t => {
   t.match(ended.reasons[0]!.reason, /^it is TASK_FAILED on host-1: out of memory$/)
 })
 
-t.test('a question without a subject, or about nobody, says so', async t => {
+t.test('a request without a subject, or for an unknown one, gets an error', async t => {
   const c = await Cluster.start()
   for (const [path, status, body] of [
     ['/why', 400, /^Expecting one of 'framework', 'role', 'agent' and 'task'/],
@@ -103,7 +103,7 @@ t.test('a question without a subject, or about nobody, says so', async t => {
   }
 })
 
-t.test('of many frameworks some are looked at, and the rest is counted', async t => {
+t.test('only some of many frameworks are examined, and the others are counted', async t => {
   const c = await Cluster.start()
   await c.registered({ resources: 'cpus:1;mem:32' })
   for (let i = 0; i < 10; i++) await c.subscribed({ name: 'same' })
@@ -118,7 +118,7 @@ t.test('of many frameworks some are looked at, and the rest is counted', async t
   t.equal(((await c.json('/why?role=*')) as Why).more_frameworks, 2)
 })
 
-t.test('an agent that was taken out of service says how it comes back', async t => {
+t.test('a deactivated agent is reported with the command that reactivates it', async t => {
   const c = await Cluster.start()
   const agent = await c.registered()
   const scheduler = await c.subscribed({ name: 'web' })
@@ -156,7 +156,7 @@ t.test('an agent that was taken out of service says how it comes back', async t 
   t.match(await reasons(), [drained])
 })
 
-t.test('a question about a task is answered with its agent and its state', async t => {
+t.test('a task is explained with its agent and its state', async t => {
   const c = await Cluster.start()
   const agent = await c.registered()
   const scheduler = await c.subscribed({ name: 'web', ...PARTITION_AWARE })

@@ -1,11 +1,11 @@
-// Frameworks are asked for the machines that they use, before maintenance begins.
+// Inverse offers to the frameworks that use a machine scheduled for maintenance.
 
 import t from 'tap'
 import type { MasterContext } from '../../../src/master/state/context.ts'
 import { scheduleInverseOffers } from '../../../src/master/offers/inverse-offers.ts'
 import { Cluster, request } from '../cluster.ts'
 
-t.test('many changes of the schedule or of tasks cost one search', async t => {
+t.test('many changes of the schedule or of tasks are batched into one round', async t => {
   const timers: (() => unknown)[] = []
   const machines = { size: 0, byKey: new Map() }
   const m = {
@@ -24,7 +24,7 @@ t.test('many changes of the schedule or of tasks cost one search', async t => {
   t.equal(timers.length, 2)
 })
 
-t.test('an inverse offer names the agent, and when it is needed', async t => {
+t.test('an inverse offer names the agent and its unavailability', async t => {
   const c = await Cluster.start()
   const agent = await c.registered()
   const scheduler = await c.subscribed()

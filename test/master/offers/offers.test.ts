@@ -9,7 +9,7 @@ const scalars = (offer: {
   resources?: { name: string; scalar?: { value: number } | undefined }[] | undefined
 }) => Object.fromEntries((offer.resources ?? []).map(({ name, scalar }) => [name, scalar?.value]))
 
-t.test('subscribing gives an id, a heartbeat and all that is free', async t => {
+t.test('subscribing yields an id, a heartbeat and offers of all free resources', async t => {
   const c = await Cluster.start()
   const agent = await c.registered({
     attributes: [{ name: 'rack', type: 'TEXT', text: { value: 'r1' } }],
@@ -48,7 +48,7 @@ t.test('subscribing gives an id, a heartbeat and all that is free', async t => {
   t.equal(scheduler.of('HEARTBEAT').length, 4)
 })
 
-t.test('a framework of one role sees no allocation', async t => {
+t.test('a single-role framework gets no allocation info', async t => {
   const c = await Cluster.start()
   await c.registered()
   const scheduler = await c.subscribed()
@@ -73,7 +73,7 @@ t.test('less than --min_allocatable_resources is not offered', async t => {
   t.equal(scheduler.offers.length, 2)
 })
 
-t.test('an offer that is declined twice, or never was, is ignored', async t => {
+t.test('declining an offer twice, or an unknown offer, is ignored', async t => {
   const c = await Cluster.start()
   await c.registered()
   const scheduler = await c.subscribed()
@@ -85,7 +85,7 @@ t.test('an offer that is declined twice, or never was, is ignored', async t => {
   t.equal((await c.json('/state')).frameworks[0].connected, true)
 })
 
-t.test('what is declined comes back when the refusal ends, not before', async t => {
+t.test('declined resources are reoffered when the refusal expires, not before', async t => {
   const c = await Cluster.start()
   await c.registered()
   const scheduler = await c.subscribed()
@@ -110,22 +110,25 @@ t.test('what is declined comes back when the refusal ends, not before', async t 
   t.ok(await c.offer(scheduler), 'a year is the longest, and REVIVE ends it')
 })
 
-t.test('what a task does not use is refused like a decline, or at once offered on', async t => {
-  const c = await Cluster.start()
-  await c.registered()
-  const scheduler = await c.subscribed()
-  const first = await c.offer(scheduler)
-  scheduler.accept([first], [task('t1', first)], 0)
-  const second = await c.offer(scheduler)
-  t.same(scalars(second), { cpus: 3, mem: 4064 })
-  const before = c.world.clock.now()
-  scheduler.accept([second], [task('t2', second)])
-  const third = await c.offer(scheduler)
-  t.same(scalars(third), { cpus: 2, mem: 4032 })
-  t.ok(c.world.clock.now() - before >= 5_000)
-})
+t.test(
+  'the unused part of an accepted offer is filtered like a decline, or reoffered immediately',
+  async t => {
+    const c = await Cluster.start()
+    await c.registered()
+    const scheduler = await c.subscribed()
+    const first = await c.offer(scheduler)
+    scheduler.accept([first], [task('t1', first)], 0)
+    const second = await c.offer(scheduler)
+    t.same(scalars(second), { cpus: 3, mem: 4064 })
+    const before = c.world.clock.now()
+    scheduler.accept([second], [task('t2', second)])
+    const third = await c.offer(scheduler)
+    t.same(scalars(third), { cpus: 2, mem: 4032 })
+    t.ok(c.world.clock.now() - before >= 5_000)
+  },
+)
 
-t.test('another framework is offered the rest of an offer at once', async t => {
+t.test('another framework is offered the remainder of an offer immediately', async t => {
   const c = await Cluster.start()
   await c.registered()
   const one = await c.subscribed({ name: 'one' })
@@ -172,57 +175,54 @@ const refusals = async (capabilities: object = PARTITION_AWARE) => {
   return { c, one, two, scheduler, offers: [...scheduler.unused] as const }
 }
 
-t.test(
-  'a task on offers that are not good is dropped, and all offers named are used up',
-  async t => {
-    const { c, one, two, scheduler, offers } = await refusals()
-    const [first, second] = [offers[0]!, offers[1]!]
-    const thief = await c.subscribed({ name: 'thief', ...PARTITION_AWARE })
-    const unknown = { ...first, id: { value: 'nobody-O9' } }
-    const cases: [string, () => void, string][] = [
-      [
-        'unknown',
-        () => scheduler.accept([unknown], [task('unknown', first)]),
-        'Offer nobody-O9 is no longer valid',
-      ],
-      ['none', () => scheduler.accept([], [task('none', first)]), 'No offers specified'],
-      [
-        'stolen',
-        () => thief.accept([first], [task('stolen', first)]),
-        `Offer ${first.id.value} has invalid framework ${scheduler.id} while framework ${thief.id} is expected`,
-      ],
-      [
-        'mixed',
-        () => scheduler.accept([first, second], [task('mixed', first)]),
-        `Aggregated offers must belong to one single agent. Offer ${second.id.value} uses agent ${second.agent_id.value} and agent ${first.agent_id.value}`,
-      ],
-      [
-        'late',
-        () => scheduler.accept([first], [task('late', first)]),
-        `Offer ${first.id.value} is no longer valid`,
-      ],
-    ]
-    for (const [id, accept, message] of cases) {
-      accept()
-      const of = id === 'stolen' ? thief : scheduler
-      const status = await c.status(of, id, 'TASK_DROPPED')
-      t.match(status, {
-        message: `Task launched with invalid offers: ${message}`,
-        source: 'SOURCE_MASTER',
-        reason: 'REASON_INVALID_OFFERS',
-        agent_id: first.agent_id,
-      })
-      t.equal(status.uuid, undefined)
-    }
-    t.same([...one.tasks, ...two.tasks], [])
-    thief.say({ type: 'TEARDOWN' })
-    scheduler.say({ type: 'TEARDOWN' })
-    await c.settle()
-    t.same(await c.offeredToNewcomer(), { cpus: 8, mem: 8192 })
-  },
-)
+t.test('a task on invalid offers is dropped, and all named offers are consumed', async t => {
+  const { c, one, two, scheduler, offers } = await refusals()
+  const [first, second] = [offers[0]!, offers[1]!]
+  const thief = await c.subscribed({ name: 'thief', ...PARTITION_AWARE })
+  const unknown = { ...first, id: { value: 'nobody-O9' } }
+  const cases: [string, () => void, string][] = [
+    [
+      'unknown',
+      () => scheduler.accept([unknown], [task('unknown', first)]),
+      'Offer nobody-O9 is no longer valid',
+    ],
+    ['none', () => scheduler.accept([], [task('none', first)]), 'No offers specified'],
+    [
+      'stolen',
+      () => thief.accept([first], [task('stolen', first)]),
+      `Offer ${first.id.value} has invalid framework ${scheduler.id} while framework ${thief.id} is expected`,
+    ],
+    [
+      'mixed',
+      () => scheduler.accept([first, second], [task('mixed', first)]),
+      `Aggregated offers must belong to one single agent. Offer ${second.id.value} uses agent ${second.agent_id.value} and agent ${first.agent_id.value}`,
+    ],
+    [
+      'late',
+      () => scheduler.accept([first], [task('late', first)]),
+      `Offer ${first.id.value} is no longer valid`,
+    ],
+  ]
+  for (const [id, accept, message] of cases) {
+    accept()
+    const of = id === 'stolen' ? thief : scheduler
+    const status = await c.status(of, id, 'TASK_DROPPED')
+    t.match(status, {
+      message: `Task launched with invalid offers: ${message}`,
+      source: 'SOURCE_MASTER',
+      reason: 'REASON_INVALID_OFFERS',
+      agent_id: first.agent_id,
+    })
+    t.equal(status.uuid, undefined)
+  }
+  t.same([...one.tasks, ...two.tasks], [])
+  thief.say({ type: 'TEARDOWN' })
+  scheduler.say({ type: 'TEARDOWN' })
+  await c.settle()
+  t.same(await c.offeredToNewcomer(), { cpus: 8, mem: 8192 })
+})
 
-t.test('an offer that is named twice is given back once', async t => {
+t.test('an offer that is named twice is recovered once', async t => {
   const { c, scheduler, offers } = await refusals({})
   const first = offers[0]!
   scheduler.accept([first, first], [task('twice', first)])
@@ -236,7 +236,7 @@ t.test('an offer that is named twice is given back once', async t => {
   t.same(await c.offeredToNewcomer(), { cpus: 8, mem: 8192 })
 })
 
-t.test('tasks that are invalid are errors, and the rest of the list runs', async t => {
+t.test('invalid tasks get TASK_ERROR, and the other tasks are launched', async t => {
   const c = await Cluster.start()
   const agent = await c.registered()
   const scheduler = await c.subscribed()
@@ -276,62 +276,59 @@ t.test('tasks that are invalid are errors, and the rest of the list runs', async
   )
 })
 
-t.test(
-  'operations that are not supported are refused, and said so where they have an id',
-  async t => {
-    const c = await Cluster.start()
-    const agent = await c.registered()
-    const scheduler = await c.subscribed()
-    const offer = await c.offer(scheduler)
-    const launch = (id: string, more: object = {}) => ({
-      type: 'LAUNCH' as const,
-      launch: { task_infos: [task(id, offer)] },
-      ...more,
-    })
-    scheduler.say({
-      type: 'ACCEPT',
-      accept: {
-        offer_ids: [offer.id],
-        operations: [
-          { type: 'RESERVE', id: { value: 'op1' }, reserve: { resources: [] } },
-          { type: 'UNRESERVE', unreserve: { resources: [] } },
-          launch('with-id', { id: { value: 'op2' } }),
-          {
-            type: 'LAUNCH_GROUP',
-            launch_group: {
-              executor: { executor_id: { value: 'e' } },
-              task_group: { tasks: [task('g', offer)] },
-            },
-          },
-          launch('good'),
-        ],
-      },
-    })
-    await c.settle()
-    t.same([...agent.tasks.keys()], ['good'])
-    t.match(
-      scheduler.of('UPDATE_OPERATION_STATUS').map(e => e.update_operation_status.status),
-      [
+t.test('unsupported operations are rejected, with a status if they have an id', async t => {
+  const c = await Cluster.start()
+  const agent = await c.registered()
+  const scheduler = await c.subscribed()
+  const offer = await c.offer(scheduler)
+  const launch = (id: string, more: object = {}) => ({
+    type: 'LAUNCH' as const,
+    launch: { task_infos: [task(id, offer)] },
+    ...more,
+  })
+  scheduler.say({
+    type: 'ACCEPT',
+    accept: {
+      offer_ids: [offer.id],
+      operations: [
+        { type: 'RESERVE', id: { value: 'op1' }, reserve: { resources: [] } },
+        { type: 'UNRESERVE', unreserve: { resources: [] } },
+        launch('with-id', { id: { value: 'op2' } }),
         {
-          operation_id: { value: 'op1' },
-          state: 'OPERATION_ERROR',
-          message:
-            /has an older version, which does not support operations. Upgrade it to use RESERVE$/,
-          agent_id: offer.agent_id,
+          type: 'LAUNCH_GROUP',
+          launch_group: {
+            executor: { executor_id: { value: 'e' } },
+            task_group: { tasks: [task('g', offer)] },
+          },
         },
+        launch('good'),
       ],
-    )
-    t.match(
-      scheduler.statuses.map(s => [s.task_id.value, s.state, s.reason]),
-      [
-        ['with-id', 'TASK_ERROR', 'REASON_TASK_INVALID'],
-        ['g', 'TASK_ERROR', 'REASON_TASK_GROUP_INVALID'],
-      ],
-    )
-  },
-)
+    },
+  })
+  await c.settle()
+  t.same([...agent.tasks.keys()], ['good'])
+  t.match(
+    scheduler.of('UPDATE_OPERATION_STATUS').map(e => e.update_operation_status.status),
+    [
+      {
+        operation_id: { value: 'op1' },
+        state: 'OPERATION_ERROR',
+        message:
+          /has an older version, which does not support operations. Upgrade it to use RESERVE$/,
+        agent_id: offer.agent_id,
+      },
+    ],
+  )
+  t.match(
+    scheduler.statuses.map(s => [s.task_id.value, s.state, s.reason]),
+    [
+      ['with-id', 'TASK_ERROR', 'REASON_TASK_INVALID'],
+      ['g', 'TASK_ERROR', 'REASON_TASK_GROUP_INVALID'],
+    ],
+  )
+})
 
-t.test('suppressed roles are not offered; roles of others drop the call', async t => {
+t.test('suppressed roles are not offered; a call with a foreign role is dropped', async t => {
   const c = await Cluster.start()
   const scheduler = await c.subscribed({ roles: ['a', 'b'], ...MULTI_ROLE }, ['a'])
   await c.registered()
@@ -368,7 +365,7 @@ t.test('an offer that is not answered in time is rescinded, and offered to the n
   )
 })
 
-t.test('offers/why says what keeps an offer from a framework', async t => {
+t.test('/offers/why reports what prevents an offer to a framework', async t => {
   const c = await Cluster.start()
   const agent = await c.registered()
   const busy = await c.subscribed({ name: 'busy' })
@@ -396,7 +393,7 @@ t.test('offers/why says what keeps an offer from a framework', async t => {
   ])
 })
 
-t.test('why a framework waits: the most frequent reason first, of a hundred agents', t => {
+t.test('reasons for a waiting framework are sorted by frequency, over at most 100 agents', t => {
   const agents = Array.from({ length: 150 }, (_, i) => {
     const holder = i === 0 ? 'waiting' : i < 41 ? 'other' : undefined
     const offers = holder ? new Map([['O', { frameworkId: holder }]]) : new Map()
@@ -424,7 +421,7 @@ t.test('why a framework waits: the most frequent reason first, of a hundred agen
   t.end()
 })
 
-t.test('what became of operations is told as far as the state of their agents tells', t => {
+t.test('the status of an unknown operation is derived from the state of its agent', t => {
   const m = {
     state: {
       recoveredAgents: new Map([['expected', {}]]),

@@ -1,4 +1,4 @@
-// Which offers and inverse offers the master takes back after a change, and which it leaves alone.
+// Which offers and inverse offers the master rescinds after a change.
 
 import t from 'tap'
 import { reclaimResources } from '../../../src/master/preemption/reclaim.ts'
@@ -43,7 +43,7 @@ async function offered(counts: Readonly<Record<string, number>>) {
   return { c, all }
 }
 
-t.test('a new quota takes back as many offers as it needs', async t => {
+t.test('a new quota rescinds as many offers as it needs', async t => {
   const cpus = (value: number) => ({ cpus: { value } })
   for (const [quota, expected] of [
     [{ limits: cpus(6) }, []],
@@ -60,26 +60,29 @@ t.test('a new quota takes back as many offers as it needs', async t => {
   }
 })
 
-t.test('a guarantee is lent unless its quota says otherwise, and ends with it', async t => {
-  const c = await Cluster.start()
-  await c.registered()
-  const capabilities = [...MULTI_ROLE.capabilities, { type: 'REVOCABLE_RESOURCES' }]
-  const guarantees = { cpus: { value: 3 } }
-  await called(c, 'UPDATE_QUOTA', { quota_configs: [{ role: 'db', guarantees, lend: false }] })
-  const batch = await c.subscribed({ roles: ['batch'], capabilities })
-  const cpus = async () => {
-    await c.settle()
-    return Resources.sum(batch.unused.map(({ resources }) => Resources.of(resources))).get('cpus')
-  }
-  t.equal(await cpus(), 1)
-  await called(c, 'REMOVE_QUOTA', { role: 'db' })
-  t.equal(await cpus(), 4)
-  const guarantee = [{ name: 'cpus', type: 'SCALAR', scalar: { value: 2e12 } }]
-  const quota_request = { role: 'db', guarantee, force: true }
-  t.match(await called(c, 'SET_QUOTA', { quota_request }), /^400 .*greater than 1 trillion/)
-})
+t.test(
+  'a guarantee is lent unless its quota disables lending, and ends with the quota',
+  async t => {
+    const c = await Cluster.start()
+    await c.registered()
+    const capabilities = [...MULTI_ROLE.capabilities, { type: 'REVOCABLE_RESOURCES' }]
+    const guarantees = { cpus: { value: 3 } }
+    await called(c, 'UPDATE_QUOTA', { quota_configs: [{ role: 'db', guarantees, lend: false }] })
+    const batch = await c.subscribed({ roles: ['batch'], capabilities })
+    const cpus = async () => {
+      await c.settle()
+      return Resources.sum(batch.unused.map(({ resources }) => Resources.of(resources))).get('cpus')
+    }
+    t.equal(await cpus(), 1)
+    await called(c, 'REMOVE_QUOTA', { role: 'db' })
+    t.equal(await cpus(), 4)
+    const guarantee = [{ name: 'cpus', type: 'SCALAR', scalar: { value: 2e12 } }]
+    const quota_request = { role: 'db', guarantee, force: true }
+    t.match(await called(c, 'SET_QUOTA', { quota_request }), /^400 .*greater than 1 trillion/)
+  },
+)
 
-t.test('a new weight takes back all offers if a framework is active in its role', async t => {
+t.test('a new weight rescinds all offers if a framework is active in its role', async t => {
   const { c, all } = await offered({ a: 1, b: 1, away: 0 })
   c.world.crash(all[2]!.address)
   await c.settle()
@@ -96,7 +99,7 @@ t.test('a new weight takes back all offers if a framework is active in its role'
   t.equal(c.books.allocator.share('a'), 1 / 4)
 })
 
-t.test('an offer for a role that its framework has left is taken back', async t => {
+t.test('an offer is rescinded when its framework leaves the role', async t => {
   const c = await Cluster.start()
   const scheduler = await c.subscribed({ roles: ['a', 'b'], ...MULTI_ROLE })
   for (const role of ['a', 'b']) {
@@ -117,7 +120,7 @@ const schedule = (c: Cluster, starts: Readonly<Record<string, number>>) => {
   return called(c, 'UPDATE_MAINTENANCE_SCHEDULE', { schedule: { windows } })
 }
 
-t.test('a schedule takes back the offers of machines whose time has changed', async t => {
+t.test('a schedule rescinds the offers of machines whose window has changed', async t => {
   const { c, all } = await offered({ m: 3 })
   const [scheduler] = all
   scheduler!.say({ type: 'REVIVE' })
@@ -177,7 +180,7 @@ async function scheduled() {
 const hosts = (events: readonly InverseOffer[][]) =>
   events.map(offers => offers.map(({ url }) => url?.address.hostname))
 
-t.test('a framework is asked for all machines that it uses in one event', async t => {
+t.test('a framework gets the inverse offers for all its machines in one event', async t => {
   const { c, tasks, executors, asked, begin } = await scheduled()
   await begin()
   const [ofTasks, ofExecutors] = [await asked(tasks), await asked(executors)]
@@ -196,51 +199,58 @@ t.test('a framework is asked for all machines that it uses in one event', async 
   t.strictSame(hosts(await asked(next)), [['host-1', 'host-2']])
 })
 
-t.test('nobody is asked who is away, or for an agent that is away', async t => {
-  const { c, agents, tasks, executors, asked, begin } = await scheduled()
-  c.world.crash(agents[0]!.runtime.address)
-  c.world.crash(executors.address)
-  await begin()
-  t.strictSame(hosts(await asked(tasks)), [['host-2']])
-  t.equal(c.books.state.inverseOffers.size, 1)
-  const back = await c.subscribed(executors.info)
-  t.strictSame(hosts(await asked(back)), [['host-2']])
-  c.world.crash(back.address)
-  await c.settle()
-  t.equal(c.books.state.inverseOffers.size, 1)
-})
+t.test(
+  'no inverse offer is sent to a disconnected framework, or for a disconnected agent',
+  async t => {
+    const { c, agents, tasks, executors, asked, begin } = await scheduled()
+    c.world.crash(agents[0]!.runtime.address)
+    c.world.crash(executors.address)
+    await begin()
+    t.strictSame(hosts(await asked(tasks)), [['host-2']])
+    t.equal(c.books.state.inverseOffers.size, 1)
+    const back = await c.subscribed(executors.info)
+    t.strictSame(hosts(await asked(back)), [['host-2']])
+    c.world.crash(back.address)
+    await c.settle()
+    t.equal(c.books.state.inverseOffers.size, 1)
+  },
+)
 
-t.test('an answer is shown with its time until the schedule changes', async t => {
-  const { c, tasks, asked, begin } = await scheduled()
-  await begin()
-  const [[first] = []] = await asked(tasks)
-  const answeredAt = c.books.nowSeconds()
-  tasks.say({ type: 'ACCEPT_INVERSE_OFFERS', accept_inverse_offers: {} })
-  const accept_inverse_offers = { inverse_offer_ids: [first!.id] }
-  tasks.say({ type: 'ACCEPT_INVERSE_OFFERS', accept_inverse_offers })
-  tasks.say({ type: 'DECLINE_INVERSE_OFFERS', decline_inverse_offers: accept_inverse_offers })
-  const answers = async () =>
-    (await c.json('/maintenance/status')).draining_machines.map(({ statuses }: { statuses: [] }) =>
-      statuses.map(({ status, timestamp: { nanoseconds } }) => [
-        status,
-        Math.round(Math.abs(nanoseconds / 1e9 - answeredAt)),
-      ]),
-    )
-  await c.world.advance(4_500)
-  t.strictSame(await asked(tasks), [])
-  await c.world.advance(500)
-  const again = await asked(tasks)
-  t.strictSame(hosts(again), [['host-1']], 'five seconds later')
-  t.strictSame(await answers(), [[['ACCEPT', 0]], []])
-  const inverse_offer_ids = [again[0]![0]!.id]
-  tasks.say({ type: 'DECLINE_INVERSE_OFFERS', decline_inverse_offers: { inverse_offer_ids } })
-  await c.settle()
-  await schedule(c, { 'host-1': 2, 'host-2': 1 })
-  t.strictSame(tasks.of('RESCIND_INVERSE_OFFER'), [], 'it has answered')
-  t.strictSame([hosts(await asked(tasks)), await answers()], [[['host-1']], [[], []]])
-})
+t.test(
+  'a response to an inverse offer is shown with its time until the schedule changes',
+  async t => {
+    const { c, tasks, asked, begin } = await scheduled()
+    await begin()
+    const [[first] = []] = await asked(tasks)
+    const answeredAt = c.books.nowSeconds()
+    tasks.say({ type: 'ACCEPT_INVERSE_OFFERS', accept_inverse_offers: {} })
+    const accept_inverse_offers = { inverse_offer_ids: [first!.id] }
+    tasks.say({ type: 'ACCEPT_INVERSE_OFFERS', accept_inverse_offers })
+    tasks.say({ type: 'DECLINE_INVERSE_OFFERS', decline_inverse_offers: accept_inverse_offers })
+    const answers = async () =>
+      (await c.json('/maintenance/status')).draining_machines.map(
+        ({ statuses }: { statuses: [] }) =>
+          statuses.map(({ status, timestamp: { nanoseconds } }) => [
+            status,
+            Math.round(Math.abs(nanoseconds / 1e9 - answeredAt)),
+          ]),
+      )
+    await c.world.advance(4_500)
+    t.strictSame(await asked(tasks), [])
+    await c.world.advance(500)
+    const again = await asked(tasks)
+    t.strictSame(hosts(again), [['host-1']], 'five seconds later')
+    t.strictSame(await answers(), [[['ACCEPT', 0]], []])
+    const inverse_offer_ids = [again[0]![0]!.id]
+    tasks.say({ type: 'DECLINE_INVERSE_OFFERS', decline_inverse_offers: { inverse_offer_ids } })
+    await c.settle()
+    await schedule(c, { 'host-1': 2, 'host-2': 1 })
+    t.strictSame(tasks.of('RESCIND_INVERSE_OFFER'), [], 'it has answered')
+    t.strictSame([hosts(await asked(tasks)), await answers()], [[['host-1']], [[], []]])
+  },
+)
 
-t.test('those agents hear of a framework on which it has a task or an executor', async t => {
+t.test('framework updates go to the agents that run its tasks or executors', async t => {
   const { c, agents, tasks, executors } = await scheduled()
   const idle = await c.registered()
   for (const scheduler of [tasks, executors]) {
@@ -267,7 +277,7 @@ const lent = (text: string) =>
       .map(each => ({ ...each, revocable: {} })),
   )
 
-t.test('for a loan only offers and tasks count that have some of it', async t => {
+t.test('a reclaim affects only offers and tasks that hold the lent resources', async t => {
   const c = await Cluster.start()
   const total = lent('cpus:6').add(parseResources('cpus:2'))
   const agent = await c.registered({ resources: JSON.stringify(total.list()) })
@@ -305,32 +315,26 @@ t.test('for a loan only offers and tasks count that have some of it', async t =>
   t.strictSame(await taken({ resources: lent('cpus:3') }), [0, ['last']])
 })
 
-t.test(
-  'a drain that ends with its agent is written once, and is kept by the next master',
-  async t => {
-    const c = await Cluster.start({ disk: new MemoryDisk(), syncMs: 5 })
-    const agent = await c.registered()
-    const agent_id = { value: agent.id }
-    const writes = t.capture(c.books, 'registry', c.books.registry.bind(c.books))
-    await Promise.all([1, 2].map(() => called(c, 'DRAIN_AGENT', { agent_id })))
-    await c.world.advance(500)
-    t.strictSame(
-      writes().map(({ args: [operation] }) => (operation as { type: string }).type),
-      ['drain_agent', 'drain_agent', 'mark_agent_drained'],
-    )
-    await c.failover()
-    t.equal(await called(c, 'REACTIVATE_AGENT', { agent_id }), '200', 'the agent is not back yet')
-    t.equal(await called(c, 'DEACTIVATE_AGENT', { agent_id }), '200')
-    t.equal(await called(c, 'DEACTIVATE_AGENT', { agent_id: { value: 'x' } }), '400 Unknown agent')
-    t.equal(await called(c, 'DRAIN_AGENT', { agent_id }), '200')
-    t.match(await c.json('/drains'), {
-      drains: [{ hostname: 'host-1', tasks: 0, until: undefined, waits_for: /^the agent is away/ }],
-    })
-    t.equal(await called(c, 'MARK_AGENT_GONE', { agent_id }), '200')
-    t.match(
-      await said(c, `/files/read?path=/x&agent_id=${agent.id}`),
-      /^404 Agent host-1.* is gone/,
-    )
-    t.strictSame([c.books.state.recoveredAgents.size, c.books.state.agentsExpected], [0, 0])
-  },
-)
+t.test('a drain that ends with its agent is written once, and survives a failover', async t => {
+  const c = await Cluster.start({ disk: new MemoryDisk(), syncMs: 5 })
+  const agent = await c.registered()
+  const agent_id = { value: agent.id }
+  const writes = t.capture(c.books, 'registry', c.books.registry.bind(c.books))
+  await Promise.all([1, 2].map(() => called(c, 'DRAIN_AGENT', { agent_id })))
+  await c.world.advance(500)
+  t.strictSame(
+    writes().map(({ args: [operation] }) => (operation as { type: string }).type),
+    ['drain_agent', 'drain_agent', 'mark_agent_drained'],
+  )
+  await c.failover()
+  t.equal(await called(c, 'REACTIVATE_AGENT', { agent_id }), '200', 'the agent is not back yet')
+  t.equal(await called(c, 'DEACTIVATE_AGENT', { agent_id }), '200')
+  t.equal(await called(c, 'DEACTIVATE_AGENT', { agent_id: { value: 'x' } }), '400 Unknown agent')
+  t.equal(await called(c, 'DRAIN_AGENT', { agent_id }), '200')
+  t.match(await c.json('/drains'), {
+    drains: [{ hostname: 'host-1', tasks: 0, until: undefined, waits_for: /^the agent is away/ }],
+  })
+  t.equal(await called(c, 'MARK_AGENT_GONE', { agent_id }), '200')
+  t.match(await said(c, `/files/read?path=/x&agent_id=${agent.id}`), /^404 Agent host-1.* is gone/)
+  t.strictSame([c.books.state.recoveredAgents.size, c.books.state.agentsExpected], [0, 0])
+})

@@ -57,7 +57,7 @@ function rounds(tookMs: number) {
   return { seen, until, soon: () => made.soon(), timers: () => timers.length }
 }
 
-t.test('one allocation covers what changes together, and a busy master rests after it', t => {
+t.test('one allocation covers concurrent changes, and a busy master pauses after it', t => {
   const { seen, until, soon } = rounds(5)
   soon()
   soon()
@@ -74,7 +74,7 @@ t.test('one allocation covers what changes together, and a busy master rests aft
   t.end()
 })
 
-t.test('what was refused is offered when the first refusal ends', t => {
+t.test('declined resources are offered when the first refusal expires', t => {
   const { seen, until, soon, timers } = rounds(0)
   for (const expiryMs of [900, 500, 700]) {
     seen.expiryMs = expiryMs

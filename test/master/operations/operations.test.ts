@@ -107,49 +107,62 @@ t.test('a task mounts a volume at another path than it was created with', async 
   t.match(text(await next(c, db)), '[v:data]:100', 'and is offered as it was created')
 })
 
-t.test('an operation with an id is followed until its framework has the result', async t => {
-  const c = await Cluster.start()
-  const db = await c.subscribed(DB)
-  const agent = await c.registered(MACHINE)
-  agent.store.waits = true
-  const [operation_id, agent_id] = [{ value: 'op' }, { value: agent.id! }]
-  db.operate([await c.offer(db)], reserve('cpus:1', 'op'))
-  await c.settle()
-  const ask = { operation_id, agent_id }
-  db.say({ type: 'RECONCILE_OPERATIONS', reconcile_operations: { operations: [ask] } })
-  await c.settle()
-  t.same(db.operationStatuses, [{ operation_id, state: 'OPERATION_PENDING', agent_id }])
+t.test(
+  'an operation with an id is tracked until its framework acknowledges the result',
+  async t => {
+    const c = await Cluster.start()
+    const db = await c.subscribed(DB)
+    const agent = await c.registered(MACHINE)
+    agent.store.waits = true
+    const [operation_id, agent_id] = [{ value: 'op' }, { value: agent.id! }]
+    db.operate([await c.offer(db)], reserve('cpus:1', 'op'))
+    await c.settle()
+    const ask = { operation_id, agent_id }
+    db.say({ type: 'RECONCILE_OPERATIONS', reconcile_operations: { operations: [ask] } })
+    await c.settle()
+    t.same(db.operationStatuses, [{ operation_id, state: 'OPERATION_PENDING', agent_id }])
 
-  agent.perform(agent.store.waiting.shift()!)
-  await c.settle()
-  const status = db.operationStatuses.at(-1)!
-  t.match(status, { operation_id, state: 'OPERATION_FINISHED', agent_id, uuid: { value: String } })
-  t.match(JSON.parse(await operator(c, 'GET_OPERATIONS')).get_operations.operations, [
-    { framework_id: { value: db.id }, agent_id, info: { type: 'RESERVE' }, latest_status: status },
-  ])
-  db.say({ type: 'RECONCILE_OPERATIONS', reconcile_operations: {} })
-  await c.settle()
-  t.same(db.operationStatuses.at(-1), { operation_id, state: 'OPERATION_FINISHED', agent_id })
+    agent.perform(agent.store.waiting.shift()!)
+    await c.settle()
+    const status = db.operationStatuses.at(-1)!
+    t.match(status, {
+      operation_id,
+      state: 'OPERATION_FINISHED',
+      agent_id,
+      uuid: { value: String },
+    })
+    t.match(JSON.parse(await operator(c, 'GET_OPERATIONS')).get_operations.operations, [
+      {
+        framework_id: { value: db.id },
+        agent_id,
+        info: { type: 'RESERVE' },
+        latest_status: status,
+      },
+    ])
+    db.say({ type: 'RECONCILE_OPERATIONS', reconcile_operations: {} })
+    await c.settle()
+    t.same(db.operationStatuses.at(-1), { operation_id, state: 'OPERATION_FINISHED', agent_id })
 
-  const [kept] = agent.store.operations.values()
-  agent.tellOperation(kept!)
-  await c.settle()
-  t.same(db.operationStatuses.at(-1), status, 'told again with its uuid')
-  const uuid = status.uuid!.value
-  const acknowledgement = { operation_id, agent_id, uuid }
-  db.say({
-    type: 'ACKNOWLEDGE_OPERATION_STATUS',
-    acknowledge_operation_status: acknowledgement,
-  })
-  await c.settle()
-  t.same(
-    [agent.store.operations.size, await operator(c, 'GET_OPERATIONS')],
-    [0, '{"type":"GET_OPERATIONS","get_operations":{}}'],
-  )
-  agent.tellOperation(kept!)
-  await c.settle()
-  t.equal(agent.of('operation_status_acknowledgement').length, 2, 'the first one may be lost')
-})
+    const [kept] = agent.store.operations.values()
+    agent.tellOperation(kept!)
+    await c.settle()
+    t.same(db.operationStatuses.at(-1), status, 'told again with its uuid')
+    const uuid = status.uuid!.value
+    const acknowledgement = { operation_id, agent_id, uuid }
+    db.say({
+      type: 'ACKNOWLEDGE_OPERATION_STATUS',
+      acknowledge_operation_status: acknowledgement,
+    })
+    await c.settle()
+    t.same(
+      [agent.store.operations.size, await operator(c, 'GET_OPERATIONS')],
+      [0, '{"type":"GET_OPERATIONS","get_operations":{}}'],
+    )
+    agent.tellOperation(kept!)
+    await c.settle()
+    t.equal(agent.of('operation_status_acknowledgement').length, 2, 'the first one may be lost')
+  },
+)
 
 t.test('an operation that cannot be performed is refused with the reason', async t => {
   const c = await Cluster.start()
@@ -207,30 +220,33 @@ t.test('an operation that cannot be performed is refused with the reason', async
   t.equal(text(await c.revived(db)), text(offer), 'nothing has changed')
 })
 
-t.test('what an agent could not do is not offered, and later operations still count', async t => {
-  const c = await Cluster.start()
-  const db = await c.subscribed(DB)
-  const agent = await c.registered(MACHINE)
-  agent.store.waits = true
-  db.operate([await c.offer(db)], reserve('cpus:1', 'bad'), reserve('mem:100', 'good'))
-  await c.settle()
-  const [bad, good] = agent.store.waiting
-  agent.store.trouble = 'the disk is full'
-  agent.perform(bad!)
-  agent.store.trouble = undefined
-  agent.perform(good!)
-  await c.settle()
-  t.match(db.operationStatuses, [
-    { operation_id: { value: 'bad' }, state: 'OPERATION_FAILED', message: 'the disk is full' },
-    { operation_id: { value: 'good' }, state: 'OPERATION_FINISHED' },
-  ])
-  t.equal(db.of('RESCIND').length, 1)
-  const offer = await c.offer(db)
-  t.equal(text(offer), 'cpus:4; disk:1000; mem(reservations: [(DYNAMIC,db)]):100; mem:924')
-})
+t.test(
+  'resources of a failed operation are not offered, and later operations still apply',
+  async t => {
+    const c = await Cluster.start()
+    const db = await c.subscribed(DB)
+    const agent = await c.registered(MACHINE)
+    agent.store.waits = true
+    db.operate([await c.offer(db)], reserve('cpus:1', 'bad'), reserve('mem:100', 'good'))
+    await c.settle()
+    const [bad, good] = agent.store.waiting
+    agent.store.trouble = 'the disk is full'
+    agent.perform(bad!)
+    agent.store.trouble = undefined
+    agent.perform(good!)
+    await c.settle()
+    t.match(db.operationStatuses, [
+      { operation_id: { value: 'bad' }, state: 'OPERATION_FAILED', message: 'the disk is full' },
+      { operation_id: { value: 'good' }, state: 'OPERATION_FINISHED' },
+    ])
+    t.equal(db.of('RESCIND').length, 1)
+    const offer = await c.offer(db)
+    t.equal(text(offer), 'cpus:4; disk:1000; mem(reservations: [(DYNAMIC,db)]):100; mem:924')
+  },
+)
 
 t.test(
-  'a task on a volume that cannot be made holds nothing, before its agent refuses it',
+  'a task on a volume that failed to be created holds no resources before its agent rejects it',
   async t => {
     const c = await Cluster.start()
     const db = await c.subscribed(DB)
@@ -258,7 +274,7 @@ t.test(
   },
 )
 
-t.test('an operation that got lost is repeated when its agent is back, and done once', async t => {
+t.test('a lost operation is resent when its agent reregisters, and applied once', async t => {
   const c = await Cluster.start()
   const db = await c.subscribed(DB)
   const agent = await c.registered(MACHINE)
@@ -312,7 +328,7 @@ t.test('a new master learns of reservations, volumes and results from agents', a
   t.equal(text(await c.offer(stranger)), 'cpus:4; disk:900; mem:1024', 'no other role sees it')
 })
 
-t.test('a framework is told what became of operations on an agent that is lost', async t => {
+t.test('a framework gets a status for operations on a lost agent', async t => {
   const c = await Cluster.start()
   const db = await c.subscribed(DB)
   const agent = await c.registered(MACHINE)
@@ -346,7 +362,7 @@ t.test('a volume grows and shrinks', async t => {
   t.equal(agent.store.resources.get('disk'), 1000)
 })
 
-t.test('tasks share a volume that is shared; it is not destroyed under them', async t => {
+t.test('tasks can share a shared volume, which cannot be destroyed while in use', async t => {
   const c = await Cluster.start()
   const capabilities = [...MULTI_ROLE.capabilities, { type: 'SHARED_RESOURCES' as const }]
   const db = await c.subscribed({ ...DB, capabilities })
@@ -376,7 +392,7 @@ t.test('tasks share a volume that is shared; it is not destroyed under them', as
   t.equal(agent.store.resources.reserved('db').get('disk'), 100)
 })
 
-t.test('operators take what is offered, as far as needed, and leave tasks alone', async t => {
+t.test('operator requests rescind offers as needed, and do not affect tasks', async t => {
   const c = await Cluster.start()
   const web = await c.subscribed({ ...MULTI_ROLE, roles: ['web'] })
   const agent = await c.registered(MACHINE)
@@ -404,7 +420,7 @@ t.test('operators take what is offered, as far as needed, and leave tasks alone'
   t.ok(agent.store.resources.equals(parseResources(MACHINE.resources)))
 })
 
-t.test('operators leave alone what tasks use on an agent that is away', async t => {
+t.test('operator requests cannot take resources in use on a disconnected agent', async t => {
   const c = await Cluster.start()
   const web = await c.subscribed({ ...MULTI_ROLE, roles: ['web'] })
   const agent = await c.registered(MACHINE)
@@ -418,7 +434,7 @@ t.test('operators leave alone what tasks use on an agent that is away', async t 
   t.equal(await reserveCpus(1), '202')
 })
 
-t.test('operators use forms, and are told what is wrong with them', async t => {
+t.test('the form endpoints apply operations, and report invalid input', async t => {
   const c = await Cluster.start()
   const agent = await c.registered(MACHINE)
   const old = await c.registered({ resources: 'cpus:1' })
@@ -450,7 +466,7 @@ t.test('operators use forms, and are told what is wrong with them', async t => {
   t.ok(agent.store.resources.equals(parseResources(MACHINE.resources)))
 })
 
-t.test('an operator takes back only offers of what is needed', async t => {
+t.test('an operator request rescinds only offers of the required resources', async t => {
   const c = await Cluster.start()
   const web = await c.subscribed({ ...MULTI_ROLE, roles: ['web'] })
   const agent = await c.registered(MACHINE)
@@ -470,7 +486,7 @@ t.test('an operator takes back only offers of what is needed', async t => {
   )
 })
 
-t.test('operations that go on, of frameworks and of operators', async t => {
+t.test('pending operations of frameworks and operators are listed', async t => {
   const c = await Cluster.start()
   const agent = await c.registered(MACHINE)
   const db = await c.subscribed(DB)
@@ -512,7 +528,7 @@ t.test('operations that go on, of frameworks and of operators', async t => {
   })
 })
 
-t.test('tasks and executors use what they hold, and not longer', async t => {
+t.test('resources of tasks and executors are in use only until they terminate', async t => {
   const c = await Cluster.start()
   const web = await c.subscribed({ checkpoint: true })
   const agent = await c.registered(MACHINE)

@@ -1,4 +1,4 @@
-// What becomes of operations when agents, schedulers or masters are away, and who is told.
+// Operation statuses when agents, schedulers or masters are disconnected.
 
 import t from 'tap'
 import type { OfferOperation, OperationState } from '../../../src/messages/operation.ts'
@@ -72,7 +72,7 @@ async function comesBack(c: Cluster, agent: FakeAgent): Promise<void> {
   await c.settle()
 }
 
-t.test('an agent is told who wants an operation', async t => {
+t.test('an agent is told who requested an operation', async t => {
   const { c, agent, db, operate } = await cluster()
   await operate(reserve('cpus:1'))
   const form = `slaveId=${agent.id}&resources=${JSON.stringify(reserved('mem:1'))}`
@@ -88,7 +88,7 @@ t.test('an agent is told who wants an operation', async t => {
   )
 })
 
-t.test('only the right acknowledgement of the right framework ends an operation', async t => {
+t.test('only a matching acknowledgement from its framework completes an operation', async t => {
   const { c, agent, agent_id, db, operate, perform, listed } = await cluster()
   const other = await c.subscribed({ name: 'other' }, ['*'])
   await operate(reserve('cpus:1', 'one'), reserve('cpus:1', 'two'), reserve('cpus:1', 'three'))
@@ -121,42 +121,45 @@ t.test('only the right acknowledgement of the right framework ends an operation'
   t.strictSame(await acknowledge(db, ofSecond), [2, 1, 5], 'the agent would not hear it')
 })
 
-t.test('a status that is no end leaves the operation open, and the first end counts', async t => {
-  const { c, agent, agent_id, db, operate, listed } = await cluster()
-  await operate(reserve('cpus:1', 'op'), reserve('mem:1'))
-  const status = async (at: number, state: OperationState, uuid?: number) => {
-    const operation_uuid = agent.store.waiting[at]!.uuid
-    const value = Buffer.alloc(16, uuid).toString('base64')
-    const status = { state, ...(uuid !== undefined && { uuid: { value } }) }
-    agent.say('operation_status', { agent_id, operation_uuid, status })
-    await c.settle()
-    return (await listed()).map(({ state }: { state: string }) => state.slice(10))
-  }
-  t.strictSame(await status(1, 'OPERATION_RECOVERING', 1), ['PENDING', 'RECOVERING'])
-  await status(0, 'OPERATION_PENDING', 0x41)
-  await status(0, 'OPERATION_RECOVERING', 0x42)
-  const uuid = db.operationStatuses[0]!.uuid!.value
-  db.say({
-    type: 'ACKNOWLEDGE_OPERATION_STATUS',
-    acknowledge_operation_status: { agent_id, operation_id: { value: 'op' }, uuid },
-  })
-  t.strictSame(await status(1, 'OPERATION_FINISHED'), ['RECOVERING'])
-  t.strictSame(
-    agent.of('operation_status_acknowledgement').map(({ status_uuid }) => status_uuid),
-    [uuid],
-    'a status without a name is not acknowledged',
-  )
-  await status(0, 'OPERATION_FAILED', 3)
-  t.strictSame(await status(0, 'OPERATION_FINISHED', 4), ['FAILED'])
-  t.equal(db.operationStatuses.at(-1)?.state, 'OPERATION_FAILED')
-  const { stored, total } = c.books.state.agents.get(agent.id!)!
-  t.strictSame(
-    [describe(stored.reserved()), total.equals(stored)],
-    ['mem(reservations: [(DYNAMIC,db)]):1', true],
-  )
-})
+t.test(
+  'a non-terminal status leaves the operation pending, and the first terminal status wins',
+  async t => {
+    const { c, agent, agent_id, db, operate, listed } = await cluster()
+    await operate(reserve('cpus:1', 'op'), reserve('mem:1'))
+    const status = async (at: number, state: OperationState, uuid?: number) => {
+      const operation_uuid = agent.store.waiting[at]!.uuid
+      const value = Buffer.alloc(16, uuid).toString('base64')
+      const status = { state, ...(uuid !== undefined && { uuid: { value } }) }
+      agent.say('operation_status', { agent_id, operation_uuid, status })
+      await c.settle()
+      return (await listed()).map(({ state }: { state: string }) => state.slice(10))
+    }
+    t.strictSame(await status(1, 'OPERATION_RECOVERING', 1), ['PENDING', 'RECOVERING'])
+    await status(0, 'OPERATION_PENDING', 0x41)
+    await status(0, 'OPERATION_RECOVERING', 0x42)
+    const uuid = db.operationStatuses[0]!.uuid!.value
+    db.say({
+      type: 'ACKNOWLEDGE_OPERATION_STATUS',
+      acknowledge_operation_status: { agent_id, operation_id: { value: 'op' }, uuid },
+    })
+    t.strictSame(await status(1, 'OPERATION_FINISHED'), ['RECOVERING'])
+    t.strictSame(
+      agent.of('operation_status_acknowledgement').map(({ status_uuid }) => status_uuid),
+      [uuid],
+      'a status without a name is not acknowledged',
+    )
+    await status(0, 'OPERATION_FAILED', 3)
+    t.strictSame(await status(0, 'OPERATION_FINISHED', 4), ['FAILED'])
+    t.equal(db.operationStatuses.at(-1)?.state, 'OPERATION_FAILED')
+    const { stored, total } = c.books.state.agents.get(agent.id!)!
+    t.strictSame(
+      [describe(stored.reserved()), total.equals(stored)],
+      ['mem(reservations: [(DYNAMIC,db)]):1', true],
+    )
+  },
+)
 
-t.test('operations on an agent that is given up end with what is known of them', async t => {
+t.test('operations on a removed agent end with their last known status', async t => {
   const { c, agent, agent_id, db, operate, perform, operator } = await cluster()
   await operate(reserve('cpus:1', 'done'), reserve('cpus:1', 'open'), reserve('cpus:1'))
   await operator('RESERVE_RESOURCES', { resources: reserved('mem:1') })
@@ -174,7 +177,7 @@ t.test('operations on an agent that is given up end with what is known of them',
   ])
 })
 
-t.test('an agent that is back has forgotten some operations, and finished others', async t => {
+t.test('a reregistering agent may have dropped some operations and finished others', async t => {
   const { c, agent, db, operate, perform, listed } = await cluster()
   await operate(...['gone', 'kept', 'unheard', 'lost'].map(id => reserve('cpus:1', id)))
   const uuids = agent.store.waiting.map(({ uuid }) => uuid)
@@ -199,7 +202,7 @@ t.test('an agent that is back has forgotten some operations, and finished others
   t.strictSame(told(db), ['gone OPERATION_FINISHED uuid', 'kept OPERATION_FINISHED uuid'])
 })
 
-t.test('an agent that is back in an older version drops what it was to do', async t => {
+t.test('pending operations are dropped if the agent reregisters with an older version', async t => {
   const { c, agent, db, operate, listed } = await cluster()
   await operate(reserve('cpus:1', 'op'))
   Object.assign(agent.options, { performs: false })
@@ -237,7 +240,7 @@ t.test('a result waits ten minutes for a framework that a new master does not kn
   t.equal(agent.store.operations.size, 0)
 })
 
-t.test('a framework reconciles its own operations, and hears where an unknown one was', async t => {
+t.test('a framework reconciles its own operations, and gets a status for unknown ones', async t => {
   const { c, agent_id, db, operate } = await cluster()
   await operate(reserve('cpus:1', 'one'), reserve('cpus:1'), reserve('cpus:1', 'two'))
   const other = await c.subscribed({ name: 'other' }, ['*'])
@@ -258,7 +261,7 @@ t.test('a framework reconciles its own operations, and hears where an unknown on
   ])
 })
 
-t.test('all of an ACCEPT with an invalid offer is refused, each part in its way', async t => {
+t.test('an ACCEPT with an invalid offer rejects each of its tasks and operations', async t => {
   const { c, db, offer, agent_id } = await cluster()
   const id = { value: 'launch' }
   const group = { executor: executor('e', 'cpus:1'), task_group: { tasks: [task('b', offer)] } }
@@ -286,7 +289,7 @@ t.test('all of an ACCEPT with an invalid offer is refused, each part in its way'
   t.strictSame([second?.agent_id, more], [agent_id, []])
 })
 
-t.test('a framework changes only what it was offered for the role of its offer', async t => {
+t.test('a framework can change only resources offered for the role of the offer', async t => {
   const { c, db, offer, operate, agent } = await cluster()
   agent.store.waits = false
   await operate(reserve('disk:300'), { type: 'CREATE', create: { volumes: [volume('v')] } })
@@ -356,18 +359,21 @@ t.test('each kind of operation is listed with its role, amounts and volumes', as
   t.match(await operator('RESERVE_RESOURCES', { resources: negative }), /^400 (?!Invalid RESERVE)/)
 })
 
-t.test('a failure is listed with its message, and leaves other tasks what they hold', async t => {
-  const { c, agent, db, offer, operate, perform, listed } = await cluster()
-  const launch = { task_infos: [task('t', offer)] }
-  await operate(reserve('cpus:1', 'op'), { type: 'LAUNCH', launch })
-  agent.store.trouble = 'the disk is full'
-  await perform()
-  t.match(await listed(), [{ state: 'OPERATION_FAILED', message: 'the disk is full' }])
-  t.match((await c.json('/slaves')).slaves, [{ used_resources: { cpus: 1 } }])
-  t.equal(db.unused.at(-1)?.resources?.find(({ name }) => name === 'cpus')?.scalar?.value, 3)
-})
+t.test(
+  'a failed operation is listed with its message, and does not affect other tasks',
+  async t => {
+    const { c, agent, db, offer, operate, perform, listed } = await cluster()
+    const launch = { task_infos: [task('t', offer)] }
+    await operate(reserve('cpus:1', 'op'), { type: 'LAUNCH', launch })
+    agent.store.trouble = 'the disk is full'
+    await perform()
+    t.match(await listed(), [{ state: 'OPERATION_FAILED', message: 'the disk is full' }])
+    t.match((await c.json('/slaves')).slaves, [{ used_resources: { cpus: 1 } }])
+    t.equal(db.unused.at(-1)?.resources?.find(({ name }) => name === 'cpus')?.scalar?.value, 3)
+  },
+)
 
-t.test('the end of a shared volume takes back each offer of it, and no other', async t => {
+t.test('destroying a shared volume rescinds only the offers that contain it', async t => {
   const c = await Cluster.start()
   const agent = await c.registered(MACHINE)
   const agent_id = { value: agent.id }
@@ -402,24 +408,27 @@ t.test('the end of a shared volume takes back each offer of it, and no other', a
   )
 })
 
-t.test('a drain waits for operations, and operators leave a lost agent for later', async t => {
-  const { c, agent, operate, perform, operator } = await cluster()
-  const state = async () => (await c.json('/drains')).drains[0].state
-  await operate(reserve('cpus:1', 'one'), reserve('cpus:1', 'two'))
-  await operator('DRAIN_AGENT', {})
-  await perform()
-  t.equal(await state(), 'draining')
-  await perform()
-  t.equal(await state(), 'drained', 'nobody has to acknowledge their ends')
-  c.world.crash(agent.runtime.address)
-  await c.settle()
-  const again = reborn(c, agent, agent.runtime.address)
-  t.equal(await operator('RESERVE_RESOURCES', { resources: reserved('mem:1') }), '202')
-  t.equal(await operator('REACTIVATE_AGENT', {}), '200')
-  t.strictSame([again.of('apply_operation'), again.of('drain')], [[], []])
-})
+t.test(
+  'a drain waits for operations, and operator requests for a lost agent are deferred',
+  async t => {
+    const { c, agent, operate, perform, operator } = await cluster()
+    const state = async () => (await c.json('/drains')).drains[0].state
+    await operate(reserve('cpus:1', 'one'), reserve('cpus:1', 'two'))
+    await operator('DRAIN_AGENT', {})
+    await perform()
+    t.equal(await state(), 'draining')
+    await perform()
+    t.equal(await state(), 'drained', 'nobody has to acknowledge their ends')
+    c.world.crash(agent.runtime.address)
+    await c.settle()
+    const again = reborn(c, agent, agent.runtime.address)
+    t.equal(await operator('RESERVE_RESOURCES', { resources: reserved('mem:1') }), '202')
+    t.equal(await operator('REACTIVATE_AGENT', {}), '200')
+    t.strictSame([again.of('apply_operation'), again.of('drain')], [[], []])
+  },
+)
 
-t.test('a role gives back its own reservations, the refined ones first', async t => {
+t.test("a role's own reservations are released, refined ones first", async t => {
   const c = await Cluster.start()
   const agents = [
     await c.registered({ ...MACHINE, resources: 'cpus:4;cpus(db):1;ports:[1-9]' }),
@@ -462,7 +471,7 @@ t.test('a role gives back its own reservations, the refined ones first', async t
   )
 })
 
-t.test('five of the volumes are named that keep a role from giving back', async t => {
+t.test('at most five of the volumes that block a release are named', async t => {
   const { c, operator } = await cluster()
   await operator('RESERVE_RESOURCES', { resources: reserved('disk:600') })
   await operator('CREATE_VOLUMES', { volumes: 'a b c d e f'.split(' ').map(id => volume(id)) })
@@ -472,7 +481,7 @@ t.test('five of the volumes are named that keep a role from giving back', async 
   )
 })
 
-t.test('an agent that returns gives back what tasks use when they have ended', async t => {
+t.test('a reregistered agent releases resources in use once their tasks terminate', async t => {
   const c = await Cluster.start()
   const agent = await c.registered(MACHINE)
   const db = await c.subscribed({ roles: ['db'], checkpoint: true, ...MULTI_ROLE })
@@ -494,47 +503,50 @@ t.test('an agent that returns gives back what tasks use when they have ended', a
   t.strictSame(await left(), [[], undefined])
 })
 
-t.test('a reservation is shown with who made it, and whether that framework is left', async t => {
-  const c = await Cluster.start()
-  const agent = await c.registered(MACHINE)
-  // An agent of today remembers origins, and has none yet.
-  c.books.state.agents.get(agent.id!)!.origins = []
-  const db = await c.subscribed({ name: 'db', roles: ['db/x', 'db'], ...MULTI_ROLE }, ['db/x'])
-  const web = await c.subscribed({ name: 'web', roles: ['ops', 'web/x'], ...MULTI_ROLE })
-  db.operate([await c.offer(db)], reserve('cpus:1'))
-  await c.settle()
-  const resources = reserved('mem:1').map(it => ({
-    ...it,
-    reservations: [{ type: 'DYNAMIC', role: 'web', principal: 'p' }],
-  }))
-  const form = `slaveId=${agent.id}&resources=${JSON.stringify(resources)}`
-  await said(c, '/reserve', form, { principal: 'p' })
-  const shown = async () =>
-    (await c.json('/holdings')).holdings.map(({ made, maker, principal, frameworks }: never) => ({
-      isRecent: Math.abs(made - c.books.nowSeconds()) < 5,
-      maker,
-      principal,
-      frameworks,
+t.test(
+  'a reservation is shown with its creator, and whether that framework still exists',
+  async t => {
+    const c = await Cluster.start()
+    const agent = await c.registered(MACHINE)
+    // An agent of today remembers origins, and has none yet.
+    c.books.state.agents.get(agent.id!)!.origins = []
+    const db = await c.subscribed({ name: 'db', roles: ['db/x', 'db'], ...MULTI_ROLE }, ['db/x'])
+    const web = await c.subscribed({ name: 'web', roles: ['ops', 'web/x'], ...MULTI_ROLE })
+    db.operate([await c.offer(db)], reserve('cpus:1'))
+    await c.settle()
+    const resources = reserved('mem:1').map(it => ({
+      ...it,
+      reservations: [{ type: 'DYNAMIC', role: 'web', principal: 'p' }],
     }))
-  const ofWeb = {
-    isRecent: true,
-    maker: { name: 'p' },
-    principal: 'p',
-    frameworks: [{ id: web.id, name: 'web' }],
-  }
-  const ofDb = (exists: object, frameworks: object[] = []) => ({
-    isRecent: true,
-    maker: { framework_id: db.id, name: 'db', ...exists },
-    principal: undefined,
-    frameworks,
-  })
-  t.strictSame(await shown(), [ofDb({ exists: true }, [{ id: db.id, name: 'db' }]), ofWeb])
-  db.say({ type: 'TEARDOWN' })
-  await c.settle()
-  t.strictSame(await shown(), [ofDb({ exists: false }), ofWeb])
-  c.books.state.removedFrameworks.clear()
-  t.strictSame(await shown(), [ofDb({}), ofWeb], 'a new master cannot know yet')
-})
+    const form = `slaveId=${agent.id}&resources=${JSON.stringify(resources)}`
+    await said(c, '/reserve', form, { principal: 'p' })
+    const shown = async () =>
+      (await c.json('/holdings')).holdings.map(({ made, maker, principal, frameworks }: never) => ({
+        isRecent: Math.abs(made - c.books.nowSeconds()) < 5,
+        maker,
+        principal,
+        frameworks,
+      }))
+    const ofWeb = {
+      isRecent: true,
+      maker: { name: 'p' },
+      principal: 'p',
+      frameworks: [{ id: web.id, name: 'web' }],
+    }
+    const ofDb = (exists: object, frameworks: object[] = []) => ({
+      isRecent: true,
+      maker: { framework_id: db.id, name: 'db', ...exists },
+      principal: undefined,
+      frameworks,
+    })
+    t.strictSame(await shown(), [ofDb({ exists: true }, [{ id: db.id, name: 'db' }]), ofWeb])
+    db.say({ type: 'TEARDOWN' })
+    await c.settle()
+    t.strictSame(await shown(), [ofDb({ exists: false }), ofWeb])
+    c.books.state.removedFrameworks.clear()
+    t.strictSame(await shown(), [ofDb({}), ofWeb], 'a new master cannot know yet')
+  },
+)
 
 t.test('a shared volume is in use until the last of its tasks has ended', async t => {
   const c = await Cluster.start()

@@ -1,4 +1,4 @@
-// Operators take agents out of service and put them back, against a real master and agents that do what a test says.
+// Draining, deactivation and maintenance, with a real master and scripted agents.
 
 import t from 'tap'
 import { MemoryDisk } from '../../../src/sim/memory-storage.ts'
@@ -27,7 +27,7 @@ const call = (c: Cluster, type: string, id: string, more = {}) =>
   post(c, '/api/v1', { type, [type.toLowerCase()]: { agent_id: { value: id }, ...more } })
 const OK = { status: 200, text: '' }
 
-t.test('a drained agent is offered no more, and again when it is put back', async t => {
+t.test('a drained agent is not offered until it is reactivated', async t => {
   const c = await Cluster.start({ disk: new MemoryDisk() })
   const agent = await c.registered()
   const scheduler = await c.subscribed({ checkpoint: true, failover_timeout: 1000 })
@@ -70,7 +70,7 @@ t.test('a drained agent is offered no more, and again when it is put back', asyn
 })
 
 t.test(
-  'a deactivated agent keeps its tasks; one that is away is deactivated all the same',
+  'a deactivated agent keeps its tasks, and a disconnected agent can be deactivated',
   async t => {
     const c = await Cluster.start()
     const agent = await c.registered()
@@ -93,7 +93,7 @@ t.test(
   },
 )
 
-t.test('an agent that is drained to be gone is told to end, and its tasks are over', async t => {
+t.test('an agent drained with mark_gone is shut down, and its tasks are gone', async t => {
   const c = await Cluster.start()
   const agent = await c.registered()
   const scheduler = await c.subscribed(PARTITION_AWARE)
@@ -123,7 +123,7 @@ t.test('an agent that is drained to be gone is told to end, and its tasks are ov
   t.match(await call(c, 'DRAIN_AGENT', other.id!), { status: 400, text: 'Unknown agent' })
 })
 
-t.test('an agent that is away is not DRAINED before it is back and empty', async t => {
+t.test('a disconnected agent is not DRAINED until it reconnects and is empty', async t => {
   const c = await Cluster.start()
   const agent = await c.registered()
   const scheduler = await c.subscribed(PARTITION_AWARE)
@@ -145,60 +145,53 @@ t.test('an agent that is away is not DRAINED before it is back and empty', async
   t.equal(await drainState(), 'DRAINED')
 })
 
-t.test(
-  'an agent that is out of reach is marked gone with its tasks, and not those of others',
-  async t => {
-    const c = await Cluster.start()
-    const scheduler = await c.subscribed(PARTITION_AWARE)
-    const small = { resources: 'cpus:1;mem:32' }
-    const agents = [await c.registered(small)]
-    await c.running(scheduler, agents[0]!, 't0')
-    agents.push(await c.registered(small))
-    await c.running(scheduler, agents[1]!, 't1')
-    const old = await c.subscribed({ name: 'old' })
-    agents.push(await c.registered(small))
-    await c.running(old, agents[2]!, 't2')
-    for (const agent of agents) agent.answersPings = false
-    await c.world.until(() => old.of('FAILURE').length === 3, 'all are given up', 100_000)
-    t.same(await call(c, 'DRAIN_AGENT', agents[1]!.id!), OK, 'it is drained when it is back')
-    for (const gone of [agents[0]!, agents[2]!]) {
-      t.same(await call(c, 'MARK_AGENT_GONE', gone.id!), OK)
-    }
-    await c.settle()
-    t.equal(scheduler.states('t0').at(-1), 'TASK_GONE_BY_OPERATOR')
-    t.equal(scheduler.states('t1').at(-1), 'TASK_UNREACHABLE')
-    t.same(
-      old.states('t2'),
-      ['TASK_RUNNING', 'TASK_LOST'],
-      'who was told of the end hears no other',
-    )
-    const [framework] = (await c.json(`/frameworks?framework_id=${scheduler.id}`)).frameworks
-    t.match(framework, {
-      unreachable_tasks: [{ id: 't1' }],
-      completed_tasks: [
-        {
-          id: 't0',
-          state: 'TASK_GONE_BY_OPERATOR',
-          statuses: [
-            { state: 'TASK_RUNNING' },
-            { state: 'TASK_UNREACHABLE' },
-            { state: 'TASK_GONE_BY_OPERATOR' },
-          ],
-        },
-      ],
-    })
-    await c.reregister(agents[1]!)
-    t.match(agents[1]!.of('reregistered').at(-1), { drain: { mark_gone: false } })
-  },
-)
+t.test('marking an unreachable agent gone affects only its own tasks', async t => {
+  const c = await Cluster.start()
+  const scheduler = await c.subscribed(PARTITION_AWARE)
+  const small = { resources: 'cpus:1;mem:32' }
+  const agents = [await c.registered(small)]
+  await c.running(scheduler, agents[0]!, 't0')
+  agents.push(await c.registered(small))
+  await c.running(scheduler, agents[1]!, 't1')
+  const old = await c.subscribed({ name: 'old' })
+  agents.push(await c.registered(small))
+  await c.running(old, agents[2]!, 't2')
+  for (const agent of agents) agent.answersPings = false
+  await c.world.until(() => old.of('FAILURE').length === 3, 'all are given up', 100_000)
+  t.same(await call(c, 'DRAIN_AGENT', agents[1]!.id!), OK, 'it is drained when it is back')
+  for (const gone of [agents[0]!, agents[2]!]) {
+    t.same(await call(c, 'MARK_AGENT_GONE', gone.id!), OK)
+  }
+  await c.settle()
+  t.equal(scheduler.states('t0').at(-1), 'TASK_GONE_BY_OPERATOR')
+  t.equal(scheduler.states('t1').at(-1), 'TASK_UNREACHABLE')
+  t.same(old.states('t2'), ['TASK_RUNNING', 'TASK_LOST'], 'who was told of the end hears no other')
+  const [framework] = (await c.json(`/frameworks?framework_id=${scheduler.id}`)).frameworks
+  t.match(framework, {
+    unreachable_tasks: [{ id: 't1' }],
+    completed_tasks: [
+      {
+        id: 't0',
+        state: 'TASK_GONE_BY_OPERATOR',
+        statuses: [
+          { state: 'TASK_RUNNING' },
+          { state: 'TASK_UNREACHABLE' },
+          { state: 'TASK_GONE_BY_OPERATOR' },
+        ],
+      },
+    ],
+  })
+  await c.reregister(agents[1]!)
+  t.match(agents[1]!.of('reregistered').at(-1), { drain: { mark_gone: false } })
+})
 
-t.test('an agent that cannot drain is not asked to', async t => {
+t.test('an agent without the draining capability cannot be drained', async t => {
   const c = await Cluster.start()
   const agent = await c.registered({ capabilities: [{ type: 'MULTI_ROLE' }] })
   t.match(await call(c, 'DRAIN_AGENT', agent.id!), { status: 400, text: /not capable of draining/ })
 })
 
-t.test('an agent that comes back while it is marked gone does not get onto the books', async t => {
+t.test('an agent that reregisters while being marked gone is not added to the state', async t => {
   const c = await Cluster.start({ disk: new MemoryDisk(), syncMs: 50 })
   const agent = await c.registered()
   await c.failover()
@@ -213,7 +206,7 @@ t.test('an agent that comes back while it is marked gone does not get onto the b
   t.match(agent.of('shutdown'), [{ message: 'Agent has been marked gone' }])
 })
 
-t.test('of two operators at once, the one who is late hears that things have changed', async t => {
+t.test('the later of two concurrent operator requests gets a conflict', async t => {
   const c = await Cluster.start({ disk: new MemoryDisk(), syncMs: 50 })
   const [one, two] = [await c.registered(), await c.registered()]
   await call(c, 'DEACTIVATE_AGENT', two.id!)
@@ -241,7 +234,7 @@ const windows = (...ids: object[]) => ({
   windows: [{ machine_ids: ids, unavailability: { start: { nanoseconds: 1e18 } } }],
 })
 
-t.test('the calls of operators read what the routes read', async t => {
+t.test('the operator API returns the same data as the routes', async t => {
   const c = await Cluster.start()
   await c.registered()
   t.same(await post(c, '/maintenance/schedule', windows(machine(1))), OK)
@@ -264,40 +257,46 @@ t.test('the calls of operators read what the routes read', async t => {
   })
 })
 
-t.test('frameworks on a machine of the schedule are asked for it, and offers say when', async t => {
-  const c = await Cluster.start()
-  const agent = await c.registered()
-  const scheduler = await c.subscribed()
-  await c.running(scheduler, agent, 't1')
-  t.same(await post(c, '/maintenance/schedule', windows(machine(1))), OK)
-  t.same(await c.json('/maintenance/schedule'), windows(machine(1)))
-  await c.world.until(() => scheduler.of('INVERSE_OFFERS').length > 0, 'it is asked')
-  const [{ inverse_offers: asked }] = scheduler.of('INVERSE_OFFERS') as never as [
-    { inverse_offers: { inverse_offers: { id: { value: string }; agent_id: unknown }[] } },
-  ]
-  const [one] = asked.inverse_offers
-  t.match(one, { agent_id: { value: agent.id }, unavailability: { start: { nanoseconds: 1e18 } } })
-  t.match(await c.revived(scheduler), { unavailability: { start: { nanoseconds: 1e18 } } })
-  t.match((await c.json('/maintenance/status')).draining_machines, [{ statuses: { length: 0 } }])
-  scheduler.say({
-    type: 'DECLINE_INVERSE_OFFERS',
-    decline_inverse_offers: { inverse_offer_ids: [one!.id], filters: { refuse_seconds: 3 } },
-  })
-  await c.settle()
-  t.match((await c.json('/maintenance/status')).draining_machines, [
-    { id: machine(1), statuses: [{ status: 'DECLINE' }] },
-  ])
-  t.match(await call(c, 'DRAIN_AGENT', agent.id!), {
-    status: 400,
-    text: /maintenance schedule under .*schedule --cancel \S+$/,
-  })
-  await c.world.until(() => scheduler.of('INVERSE_OFFERS').length > 1, 'it is asked again')
-  t.same(await post(c, '/maintenance/schedule', { windows: [] }), OK)
-  await c.settle()
-  t.equal(scheduler.of('RESCIND_INVERSE_OFFER').length, 1)
-})
+t.test(
+  'frameworks on a scheduled machine get inverse offers, and offers carry the unavailability',
+  async t => {
+    const c = await Cluster.start()
+    const agent = await c.registered()
+    const scheduler = await c.subscribed()
+    await c.running(scheduler, agent, 't1')
+    t.same(await post(c, '/maintenance/schedule', windows(machine(1))), OK)
+    t.same(await c.json('/maintenance/schedule'), windows(machine(1)))
+    await c.world.until(() => scheduler.of('INVERSE_OFFERS').length > 0, 'it is asked')
+    const [{ inverse_offers: asked }] = scheduler.of('INVERSE_OFFERS') as never as [
+      { inverse_offers: { inverse_offers: { id: { value: string }; agent_id: unknown }[] } },
+    ]
+    const [one] = asked.inverse_offers
+    t.match(one, {
+      agent_id: { value: agent.id },
+      unavailability: { start: { nanoseconds: 1e18 } },
+    })
+    t.match(await c.revived(scheduler), { unavailability: { start: { nanoseconds: 1e18 } } })
+    t.match((await c.json('/maintenance/status')).draining_machines, [{ statuses: { length: 0 } }])
+    scheduler.say({
+      type: 'DECLINE_INVERSE_OFFERS',
+      decline_inverse_offers: { inverse_offer_ids: [one!.id], filters: { refuse_seconds: 3 } },
+    })
+    await c.settle()
+    t.match((await c.json('/maintenance/status')).draining_machines, [
+      { id: machine(1), statuses: [{ status: 'DECLINE' }] },
+    ])
+    t.match(await call(c, 'DRAIN_AGENT', agent.id!), {
+      status: 400,
+      text: /maintenance schedule under .*schedule --cancel \S+$/,
+    })
+    await c.world.until(() => scheduler.of('INVERSE_OFFERS').length > 1, 'it is asked again')
+    t.same(await post(c, '/maintenance/schedule', { windows: [] }), OK)
+    await c.settle()
+    t.equal(scheduler.of('RESCIND_INVERSE_OFFER').length, 1)
+  },
+)
 
-t.test('only who uses a machine is asked for it, and only for that one', async t => {
+t.test('inverse offers go only to frameworks that use the machine', async t => {
   const c = await Cluster.start()
   const small = { resources: 'cpus:2;mem:64' }
   const [one, two] = [await c.registered(small), await c.registered(small)]
@@ -357,7 +356,7 @@ t.test('only who uses a machine is asked for it, and only for that one', async t
   t.same(two.of('shutdown'), [])
 })
 
-t.test('an agent that registers while its machine goes down is told to end', async t => {
+t.test('an agent that registers while its machine goes down is shut down', async t => {
   const c = await Cluster.start({ disk: new MemoryDisk(), syncMs: 50 })
   t.same(await post(c, '/maintenance/schedule', windows(machine(1))), OK)
   const down = post(c, '/machine/down', [machine(1)])
@@ -369,7 +368,7 @@ t.test('an agent that registers while its machine goes down is told to end', asy
   t.same((await c.json('/state')).slaves, [])
 })
 
-t.test('agents on a machine that goes down end, and none is taken before it is up', async t => {
+t.test('agents on a down machine are shut down, and refused until it is up', async t => {
   const c = await Cluster.start({ disk: new MemoryDisk() })
   const agent = await c.registered()
   const scheduler = await c.subscribed(PARTITION_AWARE)
@@ -397,66 +396,69 @@ t.test('agents on a machine that goes down end, and none is taken before it is u
   await c.register(agent)
 })
 
-t.test('a machine is found by its name, its address or both, or it is said why not', async t => {
-  const names = { hostname: 'Host-1' }
-  const address = { ip: '10.0.1.1' }
-  const both = { ...names, ...address }
-  for (const scheduled of [names, address, both]) {
-    for (const asked of [names, address, both]) {
-      const c = await Cluster.start()
-      const agent = await c.registered()
-      t.same(await post(c, '/maintenance/schedule', windows(scheduled)), OK)
-      t.same(await c.json('/maintenance/schedule'), windows(scheduled))
-      const scheduler = await c.subscribed()
-      t.match(await c.revived(scheduler), { unavailability: { start: { nanoseconds: 1e18 } } })
-      t.match(await call(c, 'DRAIN_AGENT', agent.id!), { status: 400, text: /schedule under/ })
-      t.same(await post(c, '/machine/down', [asked]), OK)
-      await c.settle()
-      t.equal(agent.of('shutdown').length, 1)
-      t.same((await c.json('/maintenance/status')).down_machines, [scheduled])
-      agent.id = undefined
-      agent.register()
-      await c.world.until(() => agent.of('shutdown').length > 1, 'it is refused')
+t.test(
+  'a machine is resolved by host name, address or both, or rejected with a reason',
+  async t => {
+    const names = { hostname: 'Host-1' }
+    const address = { ip: '10.0.1.1' }
+    const both = { ...names, ...address }
+    for (const scheduled of [names, address, both]) {
+      for (const asked of [names, address, both]) {
+        const c = await Cluster.start()
+        const agent = await c.registered()
+        t.same(await post(c, '/maintenance/schedule', windows(scheduled)), OK)
+        t.same(await c.json('/maintenance/schedule'), windows(scheduled))
+        const scheduler = await c.subscribed()
+        t.match(await c.revived(scheduler), { unavailability: { start: { nanoseconds: 1e18 } } })
+        t.match(await call(c, 'DRAIN_AGENT', agent.id!), { status: 400, text: /schedule under/ })
+        t.same(await post(c, '/machine/down', [asked]), OK)
+        await c.settle()
+        t.equal(agent.of('shutdown').length, 1)
+        t.same((await c.json('/maintenance/status')).down_machines, [scheduled])
+        agent.id = undefined
+        agent.register()
+        await c.world.until(() => agent.of('shutdown').length > 1, 'it is refused')
+      }
     }
-  }
-  const c = await Cluster.start()
-  await c.registered()
-  const wrong = { status: 400, text: /belong together: there is .*host-1","ip":"10\.0\.1\.1"/ }
-  for (const id of [
-    { ...names, ip: '10.0.1.9' },
-    { hostname: 'other', ...address },
-  ]) {
-    t.match(await post(c, '/maintenance/schedule', windows(id)), wrong)
-    t.match(await post(c, '/machine/down', [id]), wrong)
-  }
-  // A machine that got another address since can be left in the schedule.
-  const machines = [
-    { id: both, mode: 'DRAINING' as const, unavailability: windows().windows[0]!.unavailability },
-  ]
-  const scheduled = new Map(machines.map(known => [machineKey(known.id), known]))
-  const moved = new MachineNames(scheduled, [{ ...names, ip: '10.0.1.9' }])
-  t.equal(moved.validatePair(both), undefined)
-  t.match(moved.validatePair({ ...both, ip: '10.0.1.8' }), /belong together/)
-  // Machines of which no agent is known. Two may have one name.
-  const twins = [2, 3].map(n => ({ hostname: 'twin', ip: `10.0.9.${n}` }))
-  t.same(await post(c, '/maintenance/schedule', windows(...twins)), OK)
-  t.match(await post(c, '/machine/down', [{ hostname: 'twin' }]), {
-    status: 400,
-    text: /matches several machines in the schedule: .*10\.0\.9\.2.*10\.0\.9\.3/,
-  })
-  const [second, third] = twins.map(({ ip }) => ({ ip }))
-  t.match(await post(c, '/machine/down', [second, twins[0]]), {
-    status: 400,
-    text: /more than once/,
-  })
-  t.same(await post(c, '/machine/down', [second]), OK)
-  t.match(await post(c, '/machine/up', [third]), { status: 400, text: /not in DOWN mode/ })
-  t.same(await post(c, '/machine/up', [second]), OK)
-  t.same(await c.json('/maintenance/schedule'), windows(twins[1]!))
-})
+    const c = await Cluster.start()
+    await c.registered()
+    const wrong = { status: 400, text: /belong together: there is .*host-1","ip":"10\.0\.1\.1"/ }
+    for (const id of [
+      { ...names, ip: '10.0.1.9' },
+      { hostname: 'other', ...address },
+    ]) {
+      t.match(await post(c, '/maintenance/schedule', windows(id)), wrong)
+      t.match(await post(c, '/machine/down', [id]), wrong)
+    }
+    // A machine that got another address since can be left in the schedule.
+    const machines = [
+      { id: both, mode: 'DRAINING' as const, unavailability: windows().windows[0]!.unavailability },
+    ]
+    const scheduled = new Map(machines.map(known => [machineKey(known.id), known]))
+    const moved = new MachineNames(scheduled, [{ ...names, ip: '10.0.1.9' }])
+    t.equal(moved.validatePair(both), undefined)
+    t.match(moved.validatePair({ ...both, ip: '10.0.1.8' }), /belong together/)
+    // Machines of which no agent is known. Two may have one name.
+    const twins = [2, 3].map(n => ({ hostname: 'twin', ip: `10.0.9.${n}` }))
+    t.same(await post(c, '/maintenance/schedule', windows(...twins)), OK)
+    t.match(await post(c, '/machine/down', [{ hostname: 'twin' }]), {
+      status: 400,
+      text: /matches several machines in the schedule: .*10\.0\.9\.2.*10\.0\.9\.3/,
+    })
+    const [second, third] = twins.map(({ ip }) => ({ ip }))
+    t.match(await post(c, '/machine/down', [second, twins[0]]), {
+      status: 400,
+      text: /more than once/,
+    })
+    t.same(await post(c, '/machine/down', [second]), OK)
+    t.match(await post(c, '/machine/up', [third]), { status: 400, text: /not in DOWN mode/ })
+    t.same(await post(c, '/machine/up', [second]), OK)
+    t.same(await c.json('/maintenance/schedule'), windows(twins[1]!))
+  },
+)
 
 t.test(
-  'who did not hear that its machine is down does not bring back what is said to be over',
+  "an agent that missed its machine's shutdown cannot restore tasks reported as gone",
   async t => {
     const c = await Cluster.start({ disk: new MemoryDisk() })
     const agent = await c.registered()
@@ -474,7 +476,7 @@ t.test(
   },
 )
 
-t.test('what is no call, no schedule and no list of machines is named', async t => {
+t.test('invalid calls, schedules and machine lists are rejected with a reason', async t => {
   const c = await Cluster.start()
   const schedule = (list: object) => [
     '/api/v1',

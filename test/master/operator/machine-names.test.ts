@@ -1,4 +1,4 @@
-// Operators name machines by host name, address or both, in the schedule as well as in what they ask for.
+// Resolution of machine ids by host name, address or both.
 
 import t from 'tap'
 import { MachineNames } from '../../../src/master/operator/machine-names.ts'
@@ -15,7 +15,7 @@ const names = (scheduled: readonly MachineID[], agents: readonly MachineID[] = [
   return new MachineNames(new Map(scheduled.map(id => [machineKey(id), machine(id)])), agents)
 }
 
-t.test('the same machine, however it is named', async t => {
+t.test('a machine is resolved by any of its names', async t => {
   for (const scheduled of [A, { hostname: 'a' }, { ip: '10.0.0.1' }]) {
     const schedule = names([B, scheduled])
     for (const asked of [A, { hostname: 'A' }, { ip: '10.0.0.1' }, { hostname: 'a', ip: '' }]) {
@@ -25,7 +25,7 @@ t.test('the same machine, however it is named', async t => {
   t.strictSame(names([A], []).inSchedule([{ hostname: 'a' }]), [A], 'without agents, too')
 })
 
-t.test('a name and an address belong together as agents have them', async t => {
+t.test('registered agents determine which host name and address belong together', async t => {
   const schedule = names([{ hostname: 'old', ip: '10.0.0.1' }])
   t.equal(schedule.validatePair(A), undefined)
   t.equal(schedule.validatePair({ hostname: 'a' }), undefined)
@@ -38,7 +38,7 @@ t.test('a name and an address belong together as agents have them', async t => {
   t.match(schedule.validatePair({ hostname: 'c', ip: '10.0.0.2' }), /there is {"hostname":"b",/)
 })
 
-t.test('a name that may mean several machines, or none, is refused', async t => {
+t.test('an ambiguous or unknown name is rejected', async t => {
   const two = names([{ hostname: 'x', ip: '10.0.0.5' }, { hostname: 'x', ip: '10.0.0.6' }, A])
   const x = { hostname: 'x' }
   t.equal(

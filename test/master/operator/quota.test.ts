@@ -1,4 +1,4 @@
-// Quota and weights as operators set them, over both APIs, and what follows for offers.
+// Setting quota and weights over both APIs, and the effect on offers.
 
 import t, { type Test } from 'tap'
 import { bodyText } from '../../../src/actors/http.ts'
@@ -66,7 +66,7 @@ t.test('a quota is set, shown and replaced role by role', async t => {
   t.strictSame(await update(c, []), DONE)
 })
 
-t.test('what is no quota is refused whole, with the reason', async t => {
+t.test('an update with an invalid quota is rejected entirely, with the reason', async t => {
   const c = await Cluster.start()
   await c.registered(oneAgent)
   const role = 'qa'
@@ -129,7 +129,7 @@ t.test('what is no quota is refused whole, with the reason', async t => {
   t.match(await update(c, [{ role: '*', limits: { cpus: value(9) } }]), [400, /exceed cluster/])
 })
 
-t.test('the older form guarantees what it limits, and only once', async t => {
+t.test('a legacy request sets both guarantee and limit, and only once', async t => {
   const c = await Cluster.start()
   await c.registered(oneAgent)
   const scalar = (name: string, amount: number) => ({ name, type: 'SCALAR', scalar: value(amount) })
@@ -192,7 +192,7 @@ t.test('the older form guarantees what it limits, and only once', async t => {
   t.strictSame(await quotas(c), {})
 })
 
-t.test('weights are set, shown, and count more than --weights', async t => {
+t.test('weights are set and shown, and override --weights', async t => {
   const disk = new MemoryDisk()
   const c = await Cluster.start({ disk, flags: { weights: 'eng=2,ops=3' } })
   const set = (weight_infos: unknown) => call(c, 'UPDATE_WEIGHTS', { weight_infos })
@@ -235,7 +235,7 @@ t.test('weights are set, shown, and count more than --weights', async t => {
   t.strictSame(await c.json('/weights'), all, 'the next master knows them')
 })
 
-t.test('a page of another origin changes neither', async t => {
+t.test('cross-origin requests can change neither quota nor weights', async t => {
   const c = await Cluster.start()
   for (const [method, path] of [
     ['POST', '/quota'],
@@ -247,7 +247,7 @@ t.test('a page of another origin changes neither', async t => {
   }
 })
 
-t.test('a quota outlives its master, and the next one goes by it', async t => {
+t.test('a quota survives a failover, and the new master enforces it', async t => {
   const disk = new MemoryDisk()
   const c = await Cluster.start({ disk })
   const agent = await c.registered(oneAgent)
@@ -272,7 +272,7 @@ t.test('a quota outlives its master, and the next one goes by it', async t => {
   t.equal(metrics[`${prefix}/consumed`], 0)
 })
 
-t.test('a new master keeps limits that its missing agents fill', async t => {
+t.test('a new master does not exceed limits that tasks on missing agents may fill', async t => {
   const c = await Cluster.start({ disk: new MemoryDisk() })
   const [full, idle] = [await c.registered(oneAgent), await c.registered(oneAgent)]
   await update(c, [{ role: 'eng', limits: { cpus: value(2) } }])
@@ -300,7 +300,7 @@ t.test('a new master keeps limits that its missing agents fill', async t => {
   t.equal(dev.unused.length, 1, 'the limit has room again')
 })
 
-t.test('limits hold without agents that do not come back', async t => {
+t.test('limits apply without agents that never reregister', async t => {
   const c = await Cluster.start({ disk: new MemoryDisk() })
   const [idle] = [await c.registered(oneAgent), await c.registered(oneAgent)]
   await update(c, [{ role: 'eng', limits: { cpus: value(2) } }])
@@ -321,7 +321,7 @@ async function usersOf(t: Test) {
   return { c, agent, dev }
 }
 
-t.test('what roles below use counts, and a limit under it needs force', async t => {
+t.test('usage of descendant roles counts, and a limit below it requires force', async t => {
   const { c, agent, dev } = await usersOf(t)
   await c.running(dev, agent, 't1')
   await c.running(dev, agent, 't2')
@@ -339,7 +339,7 @@ t.test('what roles below use counts, and a limit under it needs force', async t 
   })
 })
 
-t.test('offers that a new quota forbids, or needs, are rescinded; others stay', async t => {
+t.test('a new quota rescinds only the offers that it forbids or needs', async t => {
   const { c, dev } = await usersOf(t)
   const offer = await c.offer(dev)
   const rescinded = () => dev.of('RESCIND').map(event => event.rescind.offer_id)

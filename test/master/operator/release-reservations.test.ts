@@ -1,4 +1,4 @@
-// Who holds what, and how it is given back: also on agents that are away, and when nobody is left who reserved it.
+// `/holdings` and `/give-back`, including disconnected agents and removed frameworks.
 
 import t from 'tap'
 import { bodyText } from '../../../src/actors/http.ts'
@@ -41,7 +41,7 @@ async function cluster() {
 
 const PLAIN = ['cpus:4', 'disk:1000', 'mem:1024']
 
-t.test('reservations and volumes are listed with those who may use them', async t => {
+t.test('reservations and volumes are listed with the frameworks that can use them', async t => {
   const { c, agent, db } = await cluster()
   const common = {
     agent_id: agent.id,
@@ -66,7 +66,7 @@ t.test('reservations and volumes are listed with those who may use them', async 
   })
 })
 
-t.test('nothing is given back if that would destroy data that has to stay', async t => {
+t.test('with keep_data nothing is released if a volume would be destroyed', async t => {
   const { c, giveBack, total } = await cluster()
   const before = total()
   const [status, why] = await giveBack('role=db&keep_data=true')
@@ -81,7 +81,7 @@ t.test('nothing is given back if that would destroy data that has to stay', asyn
   t.match(await c.json('/holdings'), { giving_back: { length: 0 } })
 })
 
-t.test('one call gives back what is free, and says what is in use', async t => {
+t.test('one call releases free reservations, and reports those in use', async t => {
   const { c, db, agent, giveBack, total } = await cluster()
   db.say({ type: 'REVIVE' })
   const offer = await c.offer(db)
@@ -104,24 +104,27 @@ host-1: cpus:1 is in use; stop its tasks first
   t.strictSame(await giveBack('role=db'), [200, "nothing is reserved for role 'db'\n"])
 })
 
-t.test('agents that are away give back when they return, also to a later master', async t => {
-  const { c, agent, giveBack, total } = await cluster()
-  await c.failover()
-  t.strictSame(await giveBack('role=db'), [
-    200,
-    '1 agent is disconnected; its reservations are released when it reconnects\n',
-  ])
-  await c.failover()
-  t.match(await c.json('/holdings'), {
-    giving_back: [{ agent_id: agent.id, hostname: agent.info.hostname, roles: ['db'] }],
-  })
-  await c.reregister(agent)
-  await c.world.advance(1_000)
-  t.strictSame(total(), PLAIN)
-  t.match(await c.json('/holdings'), { holdings: { length: 0 }, giving_back: { length: 0 } })
-})
+t.test(
+  'disconnected agents release their reservations on reregistration, even after a failover',
+  async t => {
+    const { c, agent, giveBack, total } = await cluster()
+    await c.failover()
+    t.strictSame(await giveBack('role=db'), [
+      200,
+      '1 agent is disconnected; its reservations are released when it reconnects\n',
+    ])
+    await c.failover()
+    t.match(await c.json('/holdings'), {
+      giving_back: [{ agent_id: agent.id, hostname: agent.info.hostname, roles: ['db'] }],
+    })
+    await c.reregister(agent)
+    await c.world.advance(1_000)
+    t.strictSame(total(), PLAIN)
+    t.match(await c.json('/holdings'), { holdings: { length: 0 }, giving_back: { length: 0 } })
+  },
+)
 
-t.test('a pending give-back destroys no volume that was created after it', async t => {
+t.test('a pending release destroys no volume that was created after it', async t => {
   const { c, agent, db, giveBack, total } = await cluster()
   const offer = db.unused.shift() ?? (await c.offer(db))
   const launch = { task_infos: [task('t', offer, { resources: reserved('cpus:1') })] }
@@ -147,7 +150,7 @@ t.test('a pending give-back destroys no volume that was created after it', async
   t.match(await c.json('/holdings'), { giving_back: { length: 0 } })
 })
 
-t.test('what cannot be given back is refused', async t => {
+t.test('invalid release requests are rejected', async t => {
   const { giveBack } = await cluster()
   for (const [form, why] of [
     ['', "Missing 'role' in the request body.\n"],

@@ -1,4 +1,5 @@
-// Lent resources come back when their owner wants them: offers first, then the tasks whose end costs least.
+// Lent resources are reclaimed for their owner: offers first, then the tasks that lose the least
+// work.
 
 import t from 'tap'
 import type { Reclaim } from '../../../src/master/allocator/types.ts'
@@ -11,7 +12,7 @@ import type { Offer } from '../../../src/messages/offer.ts'
 import fc from '../../properties.ts'
 import { Cluster, type FakeAgent, type FakeScheduler, MULTI_ROLE, task } from '../cluster.ts'
 
-t.test('the tasks that end give back enough, and none of them ends in vain', async t => {
+t.test('the preempted tasks free enough, and none is preempted needlessly', async t => {
   const borrower = fc.record({
     lent: fc
       .tuple(fc.nat(4), fc.nat(4))
@@ -69,7 +70,7 @@ t.test('small losses come first, and a small one is spared if a larger one suffi
   }
 })
 
-t.test('borrowers are running tasks with loans; long and large ones lose most', async t => {
+t.test('borrowers are running tasks with loans; old and large ones lose the most work', async t => {
   const resources = lent('cpus:1;mem:100')
   const since = (timestamp: number) => ({ task: { statuses: [{ timestamp }, { timestamp: 99 }] } })
   const record = { role: 'batch', resources, holdsResources: true, kill: undefined, ...since(40) }
@@ -104,46 +105,43 @@ async function borrowed(agent: FakeAgent, c: Cluster, scheduler: FakeScheduler, 
   await c.running(scheduler, agent, id, { resources })
 }
 
-t.test(
-  'a task on lent resources ends for their owner, is told for whom, and only once',
-  async t => {
-    const c = await Cluster.start()
-    const agent = await c.registered({
-      resources:
-        '[{"name":"cpus","type":"SCALAR","scalar":{"value":4},"revocable":{}},{"name":"mem","type":"SCALAR","scalar":{"value":4096},"revocable":{}}]',
-    })
-    const capabilities = [...MULTI_ROLE.capabilities, { type: 'REVOCABLE_RESOURCES' as const }]
-    const scheduler = await c.subscribed({ roles: ['batch'], capabilities })
-    await borrowed(agent, c, scheduler, 'old')
-    await c.world.advance(60_000)
-    await borrowed(agent, c, scheduler, 'young')
-    const reclaim: Reclaim = {
-      agentId: agent.id!,
-      frameworkId: scheduler.id!,
-      role: 'batch',
-      resources: lent('cpus:1'),
-      forRole: 'db',
-    }
-    // Which loans have to come back is the allocator's decision, with tests of its own.
-    Object.assign(c.books.allocator, { reclaims: () => [reclaim] })
-    await c.world.advance(20_000)
-    t.match(agent.of('kill_task'), [
-      {
-        task_id: { value: 'young' },
-        kill_policy: undefined,
-        why: {
-          reason: 'REASON_CONTAINER_PREEMPTED',
-          message: /^Role 'db' needs what it is guaranteed: cpus:1 of it/,
-        },
+t.test('a borrowing task is preempted once, with a message that names the owner', async t => {
+  const c = await Cluster.start()
+  const agent = await c.registered({
+    resources:
+      '[{"name":"cpus","type":"SCALAR","scalar":{"value":4},"revocable":{}},{"name":"mem","type":"SCALAR","scalar":{"value":4096},"revocable":{}}]',
+  })
+  const capabilities = [...MULTI_ROLE.capabilities, { type: 'REVOCABLE_RESOURCES' as const }]
+  const scheduler = await c.subscribed({ roles: ['batch'], capabilities })
+  await borrowed(agent, c, scheduler, 'old')
+  await c.world.advance(60_000)
+  await borrowed(agent, c, scheduler, 'young')
+  const reclaim: Reclaim = {
+    agentId: agent.id!,
+    frameworkId: scheduler.id!,
+    role: 'batch',
+    resources: lent('cpus:1'),
+    forRole: 'db',
+  }
+  // Which loans have to come back is the allocator's decision, with tests of its own.
+  Object.assign(c.books.allocator, { reclaims: () => [reclaim] })
+  await c.world.advance(20_000)
+  t.match(agent.of('kill_task'), [
+    {
+      task_id: { value: 'young' },
+      kill_policy: undefined,
+      why: {
+        reason: 'REASON_CONTAINER_PREEMPTED',
+        message: /^Role 'db' needs what it is guaranteed: cpus:1 of it/,
       },
-    ])
-    t.equal(agent.of('kill_task').length, 1, 'what is on its way back is not asked for again')
-    await c.reregister(agent)
-    t.match(agent.of('kill_task')[1], { task_id: { value: 'young' }, why: { message: /db/ } })
-  },
-)
+    },
+  ])
+  t.equal(agent.of('kill_task').length, 1, 'what is on its way back is not asked for again')
+  await c.reregister(agent)
+  t.match(agent.of('kill_task')[1], { task_id: { value: 'young' }, why: { message: /db/ } })
+})
 
-t.test('an offer with nothing of what has to come back is left alone', async t => {
+t.test('an offer without the reclaimed resources is not rescinded', async t => {
   const c = await Cluster.start()
   const lentOut = [...lent('cpus:1;mem:4096').list()]
   const agent = await c.registered({ resources: JSON.stringify(lentOut) })
@@ -167,7 +165,7 @@ t.test('an offer with nothing of what has to come back is left alone', async t =
   t.strictSame(scheduler.of('RESCIND'), [])
 })
 
-t.test('offers come back first, and only for what they lack a task ends', async t => {
+t.test('offers are rescinded first, and tasks are preempted only for the remainder', async t => {
   const c = await Cluster.start()
   const total = lent('cpus:4;mem:4096').list()
   const agent = await c.registered({ resources: JSON.stringify(total) })
@@ -206,44 +204,47 @@ t.test('offers come back first, and only for what they lack a task ends', async 
   t.strictSame(await told(forShare('one')), both, 'a task is told once')
 })
 
-t.test('what sleeps is lent, and is back within seconds when its owner wakes', async t => {
-  const c = await Cluster.start()
-  const agent = await c.registered({ resources: 'cpus:4;mem:4096' })
-  const quota = { quota_configs: [{ role: 'db', guarantees: { cpus: { value: 3 } } }] }
-  t.match(await c.call('UPDATE_QUOTA', quota), { status: 200 })
+t.test(
+  'an idle guarantee is lent, and reclaimed within seconds when its owner has demand',
+  async t => {
+    const c = await Cluster.start()
+    const agent = await c.registered({ resources: 'cpus:4;mem:4096' })
+    const quota = { quota_configs: [{ role: 'db', guarantees: { cpus: { value: 3 } } }] }
+    t.match(await c.call('UPDATE_QUOTA', quota), { status: 200 })
 
-  const plain = await c.subscribed({ name: 'plain', roles: ['web'], ...MULTI_ROLE })
-  const cpus = (offers: readonly Offer[]) =>
-    Resources.sum(offers.map(it => Resources.of(it.resources)))
-  await c.settle()
-  t.equal(cpus(plain.unused).get('cpus'), 1, 'who takes nothing lent sees nothing of it')
-  plain.say({ type: 'TEARDOWN' })
-  await c.settle()
+    const plain = await c.subscribed({ name: 'plain', roles: ['web'], ...MULTI_ROLE })
+    const cpus = (offers: readonly Offer[]) =>
+      Resources.sum(offers.map(it => Resources.of(it.resources)))
+    await c.settle()
+    t.equal(cpus(plain.unused).get('cpus'), 1, 'who takes nothing lent sees nothing of it')
+    plain.say({ type: 'TEARDOWN' })
+    await c.settle()
 
-  const capabilities = [...MULTI_ROLE.capabilities, { type: 'REVOCABLE_RESOURCES' as const }]
-  const batch = await c.subscribed({ name: 'batch', roles: ['batch'], capabilities })
-  await c.settle()
-  const offers = batch.unused.splice(0)
-  const loan = cpus(offers).revocable()
-  t.equal(loan.get('cpus'), 3)
-  const one = offers.find(offer => !Resources.of(offer.resources).revocable().isEmpty)!
-  const resources = Resources.of(one.resources).revocable().list()
-  batch.accept([one], [task('borrower', one, { resources: [...resources] })], 1000)
-  agent.onKill = id => agent.update(id, 'TASK_KILLED')
-  await c.settle()
-  agent.update('borrower', 'TASK_RUNNING')
-  await c.world.advance(60_000)
-  t.strictSame(agent.of('kill_task'), [], 'as long as the owner sleeps')
+    const capabilities = [...MULTI_ROLE.capabilities, { type: 'REVOCABLE_RESOURCES' as const }]
+    const batch = await c.subscribed({ name: 'batch', roles: ['batch'], capabilities })
+    await c.settle()
+    const offers = batch.unused.splice(0)
+    const loan = cpus(offers).revocable()
+    t.equal(loan.get('cpus'), 3)
+    const one = offers.find(offer => !Resources.of(offer.resources).revocable().isEmpty)!
+    const resources = Resources.of(one.resources).revocable().list()
+    batch.accept([one], [task('borrower', one, { resources: [...resources] })], 1000)
+    agent.onKill = id => agent.update(id, 'TASK_KILLED')
+    await c.settle()
+    agent.update('borrower', 'TASK_RUNNING')
+    await c.world.advance(60_000)
+    t.strictSame(agent.of('kill_task'), [], 'as long as the owner sleeps')
 
-  const db = await c.subscribed({ name: 'db', roles: ['db'], ...MULTI_ROLE })
-  await c.world.advance(6_000)
-  t.match(agent.of('kill_task'), [
-    { why: { reason: 'REASON_CONTAINER_PREEMPTED', message: /'db'/ } },
-  ])
-  t.ok(cpus(db.unused).nonRevocable().get('cpus') >= 3, 'the guarantee is met')
-})
+    const db = await c.subscribed({ name: 'db', roles: ['db'], ...MULTI_ROLE })
+    await c.world.advance(6_000)
+    t.match(agent.of('kill_task'), [
+      { why: { reason: 'REASON_CONTAINER_PREEMPTED', message: /'db'/ } },
+    ])
+    t.ok(cpus(db.unused).nonRevocable().get('cpus') >= 3, 'the guarantee is met')
+  },
+)
 
-t.test('a share is lent while its owner sleeps, and comes back with a reason', async t => {
+t.test('an idle share is lent, and reclaimed with a reason', async t => {
   const c = await Cluster.start()
   const agent = await c.registered({ resources: 'cpus:4;mem:4096' })
   agent.onKill = id => agent.update(id, 'TASK_KILLED')

@@ -51,7 +51,7 @@ class Written {
 
 const noPause = () => Promise.resolve()
 
-t.test('whatever was read before, the rest brings it to where the log is', async t => {
+t.test('catching up from any position yields the current registry', async t => {
   const step = fc.oneof(
     { weight: 5, arbitrary: fc.constant('append' as const) },
     fc.constantFrom('snapshot' as const, 'follow' as const, 'follow a part' as const),
@@ -79,7 +79,7 @@ t.test('whatever was read before, the rest brings it to where the log is', async
   )
 })
 
-t.test('it reads no entry twice, and no snapshot of what it knows', async t => {
+t.test('no entry is read twice, and redundant snapshots are skipped', async t => {
   const log = new Written()
   for (let i = 0; i < 601; i++) log.append([admit(i)])
   let pauses = 0
@@ -100,7 +100,7 @@ t.test('it reads no entry twice, and no snapshot of what it knows', async t => {
   await t.rejects(new Follower(log.read, pause).catchUp(log), /not a registry entry/)
 })
 
-t.test('others have the process between the pieces of a large snapshot', async t => {
+t.test('the follower yields between the pieces of a large snapshot', async t => {
   const log = new Written()
   log.append(Array.from({ length: 5_000 }, (_, i) => admit(i)))
   log.snapshot()
@@ -115,7 +115,7 @@ t.test('others have the process between the pieces of a large snapshot', async t
   t.equal(pauses, 12, 'and after each thousand operations')
 })
 
-t.test('one that missed what is truncated has to begin anew', async t => {
+t.test('a follower that missed truncated entries must start over', async t => {
   const log = new Written()
   log.append([admit(1)])
   const follower = new Follower(log.read, noPause)

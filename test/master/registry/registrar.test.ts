@@ -7,7 +7,7 @@ const failed = (c: Cluster, error: object): object => [
   ...c.world.fatalities.slice(1),
 ]
 
-t.test('a log that ends takes the master with it, though nothing is to be written', async t => {
+t.test('the master exits when its log terminates, even with no pending write', async t => {
   const disk = new MemoryDisk()
   const c = await Cluster.start({ disk })
   t.same(c.world.fatalities, [])
@@ -20,7 +20,7 @@ t.test('a log that ends takes the master with it, though nothing is to be writte
   )
 })
 
-t.test('a write that takes too long ends the master, naming the flag', async t => {
+t.test('a write timeout exits the master with an error that names the flag', async t => {
   for (const [flags, limitMs, text] of [
     [{}, 20_000, '20secs'],
     [{ registry_store_timeout: '3secs' }, 3_000, '3secs'],
@@ -44,7 +44,7 @@ t.test('a write that takes too long ends the master, naming the flag', async t =
   }
 })
 
-t.test('a registry that cannot be read in time ends the master, naming the flag', async t => {
+t.test('a read timeout exits the master with an error that names the flag', async t => {
   for (const [flags, limitMs, text] of [
     [{}, 60_000, '1mins'],
     [{ registry_fetch_timeout: '3secs' }, 3_000, '3secs'],
@@ -68,7 +68,7 @@ t.test('a registry that cannot be read in time ends the master, naming the flag'
   }
 })
 
-t.test('what is slow, but not too slow, is waited for', async t => {
+t.test('slow reads and writes within the timeout succeed', async t => {
   const disk = new MemoryDisk()
   const c = await Cluster.start({ disk })
   await c.settle()

@@ -18,7 +18,7 @@ import { RELEASED_ENTRIES, RELEASED_OPERATIONS, RELEASED_SNAPSHOT } from './rele
 const agent = (id: string, hostname = `${id}.example`) => ({ id: { value: id }, hostname })
 const master = { id: 'm1', ip: 1, port: 5050 }
 
-t.test('what the registry wrote it can read, however large', t => {
+t.test('entries of any size can be read back', t => {
   const attribute = { name: 'a', type: 'TEXT' as const, text: { value: 'x' } }
   const attributes = Array.from({ length: 600_000 }, () => attribute)
   const infos = [{ ...agent('S0'), attributes }]
@@ -30,7 +30,7 @@ t.test('what the registry wrote it can read, however large', t => {
   t.end()
 })
 
-t.test('a snapshot is unpacked in pieces, and a piece that is none is named', t => {
+t.test('a snapshot is unpacked in pieces, and an invalid piece is reported', t => {
   const agents = Array.from({ length: 1_500 }, (_, i) => agent(`S${i}`))
   const unreachable = [{ id: { value: 'U' }, time_ms: 3 }]
   const snapshot = { master, agents, unreachable, gone: [] }
@@ -48,7 +48,7 @@ t.test('a snapshot is unpacked in pieces, and a piece that is none is named', t 
   t.end()
 })
 
-t.test('the log keeps all that was done, by whom and why', t => {
+t.test('the log records each operation with its requester and cause', t => {
   const agent_id = { value: 'S0' }
   const cause = { by: 'slave(1)@10.0.0.1:5051', why: 'registration' }
   const machine_ids = [{ hostname: 'one', ip: '10.0.0.1' }]
@@ -130,7 +130,7 @@ t.test('agents are admitted, leave, and come back', async t => {
   t.notOk(r.apply({ type: 'prune', unreachable: ids('x'), gone: ids('S0') }))
 })
 
-t.test('an agent is on one list at a time, and nothing is left of one that is removed', async t => {
+t.test('an agent is on one list at a time, and removal deletes all its entries', async t => {
   const r = new Registry()
   const agent_id = { value: 'S0' }
   const of = { agent_id, time_ms: 7 }
@@ -158,7 +158,7 @@ t.test('an agent is on one list at a time, and nothing is left of one that is re
   }
 })
 
-t.test('what does not fit is refused, and changes nothing', async t => {
+t.test('an invalid operation is rejected and changes nothing', async t => {
   const r = new Registry()
   r.apply({ type: 'admit_agent', info: agent('S0') })
   r.apply({ type: 'admit_agent', info: agent('S1') })
@@ -185,25 +185,22 @@ t.test('what does not fit is refused, and changes nothing', async t => {
   t.same(r.snapshot(), before)
 })
 
-t.test(
-  'who is out of service stays so while it is away, and is forgotten with the agent',
-  async t => {
-    const r = new Registry()
-    const agent_id = { value: 'S0' }
-    r.apply({ type: 'admit_agent', info: agent('S0') })
-    t.ok(r.apply({ type: 'deactivate_agent', agent_id }))
-    t.notOk(r.apply({ type: 'deactivate_agent', agent_id }))
-    t.ok(r.apply({ type: 'drain_agent', agent_id, config: { mark_gone: true }, time_ms: 5 }))
-    t.throws(() => r.apply({ type: 'reactivate_agent', agent_id }), { message: /DRAINING state/ })
-    r.apply({ type: 'mark_agent_unreachable', agent_id, time_ms: 7 })
-    r.apply({ type: 'mark_agent_drained', agent_id })
-    const drain_info = { state: 'DRAINED', config: { mark_gone: true } }
-    t.same(r.snapshot().deactivated, [{ id: agent_id, drain_info, since_ms: 5 }])
-    t.same(Registry.of(r.snapshot()).snapshot(), r.snapshot())
-    r.apply({ type: 'prune', unreachable: [agent_id], gone: [] })
-    t.equal(r.snapshot().deactivated, undefined)
-  },
-)
+t.test('a deactivation survives unreachability, and is removed with the agent', async t => {
+  const r = new Registry()
+  const agent_id = { value: 'S0' }
+  r.apply({ type: 'admit_agent', info: agent('S0') })
+  t.ok(r.apply({ type: 'deactivate_agent', agent_id }))
+  t.notOk(r.apply({ type: 'deactivate_agent', agent_id }))
+  t.ok(r.apply({ type: 'drain_agent', agent_id, config: { mark_gone: true }, time_ms: 5 }))
+  t.throws(() => r.apply({ type: 'reactivate_agent', agent_id }), { message: /DRAINING state/ })
+  r.apply({ type: 'mark_agent_unreachable', agent_id, time_ms: 7 })
+  r.apply({ type: 'mark_agent_drained', agent_id })
+  const drain_info = { state: 'DRAINED', config: { mark_gone: true } }
+  t.same(r.snapshot().deactivated, [{ id: agent_id, drain_info, since_ms: 5 }])
+  t.same(Registry.of(r.snapshot()).snapshot(), r.snapshot())
+  r.apply({ type: 'prune', unreachable: [agent_id], gone: [] })
+  t.equal(r.snapshot().deactivated, undefined)
+})
 
 t.test('machines go down and up as their schedule allows', async t => {
   const r = new Registry()
@@ -233,7 +230,7 @@ t.test('machines go down and up as their schedule allows', async t => {
   t.same(r.snapshot(), new Registry().snapshot())
 })
 
-t.test('of machines that change together, each must fit, and each changes', async t => {
+t.test('a change of several machines is validated for each and applied to all', async t => {
   const r = new Registry()
   const [one, two, three] = ['one', 'two', 'three'].map(hostname => ({ hostname })) as [
     MachineID,
@@ -260,7 +257,7 @@ t.test('of machines that change together, each must fit, and each changes', asyn
   t.same(r.snapshot().down, [three])
 })
 
-t.test('a schedule finds the machine of an agent, and DOWN counts', async t => {
+t.test("an agent's machine is found in the schedule, and a DOWN entry wins", async t => {
   const agent = { hostname: 'Host', ip: '10.0.0.1' }
   const unavailability = { start: { nanoseconds: 1 } }
   const found = (...machines: [MachineID, Machine['mode']][]) => {
@@ -351,7 +348,7 @@ t.test('replaying the log, from the beginning or from a snapshot, gives the regi
   fc.assert(property, { numRuns: 50 })
 })
 
-t.test('replay says what each operation did', async t => {
+t.test('replay reports whether each operation changed the registry', async t => {
   const replay = new Replay()
   const entry: Entry = {
     version: 1,
@@ -370,7 +367,7 @@ t.test('replay says what each operation did', async t => {
   t.equal(replay.sequence, 2)
 })
 
-t.test('what is no entry is named, not guessed at', async t => {
+t.test('an invalid entry is reported as an error', async t => {
   const good = { version: 1, time_ms: 1, master_id: 'm1', sequence: 0 }
   t.match(decodeEntry(encode(good)), good)
   for (const [bad, message] of [
@@ -385,7 +382,7 @@ t.test('what is no entry is named, not guessed at', async t => {
 })
 
 t.test(
-  'a registry of the released master opens whole, and unchanged it stays readable there',
+  'a registry of the released version is read fully, and stays readable by that version',
   t => {
     const replay = new Replay()
     for (const bytes of RELEASED_ENTRIES.slice(0, -1)) replay.apply(decodeEntry(bytes))
@@ -405,39 +402,36 @@ t.test(
   },
 )
 
-t.test(
-  'quota and weights are replaced role by role, and nothing is left of what was removed',
-  t => {
-    const r = new Registry()
-    const guarantees = { cpus: { value: 4 } }
-    const limits = { mem: { value: 0 } }
-    t.ok(
-      r.apply({
-        type: 'update_quota',
-        configs: [
-          { role: 'a', guarantees },
-          { role: 'b', limits },
-        ],
-      }),
-    )
-    t.ok(r.apply({ type: 'update_quota', configs: [{ role: 'a', limits }] }))
-    t.ok(r.apply({ type: 'update_weights', weights: [{ role: 'a/b', weight: 2 }] }))
-    t.notOk(r.apply({ type: 'update_weights', weights: [{ role: 'a/b', weight: 2 }] }))
-    const { quotas, weights } = r.snapshot()
-    t.strictSame(quotas, [
-      { role: 'a', limits },
-      { role: 'b', limits },
-    ])
-    t.strictSame(weights, [{ role: 'a/b', weight: 2 }])
-    t.strictSame(Registry.of(r.snapshot()).snapshot(), r.snapshot())
-    t.ok(r.apply({ type: 'update_quota', configs: [{ role: 'a' }, { role: 'b', limits: {} }] }))
-    t.notOk(r.apply({ type: 'update_quota', configs: [{ role: 'a' }] }), 'there was none')
-    t.notOk('quotas' in r.snapshot())
-    t.end()
-  },
-)
+t.test('quota and weights are replaced per role, and removed ones leave no trace', t => {
+  const r = new Registry()
+  const guarantees = { cpus: { value: 4 } }
+  const limits = { mem: { value: 0 } }
+  t.ok(
+    r.apply({
+      type: 'update_quota',
+      configs: [
+        { role: 'a', guarantees },
+        { role: 'b', limits },
+      ],
+    }),
+  )
+  t.ok(r.apply({ type: 'update_quota', configs: [{ role: 'a', limits }] }))
+  t.ok(r.apply({ type: 'update_weights', weights: [{ role: 'a/b', weight: 2 }] }))
+  t.notOk(r.apply({ type: 'update_weights', weights: [{ role: 'a/b', weight: 2 }] }))
+  const { quotas, weights } = r.snapshot()
+  t.strictSame(quotas, [
+    { role: 'a', limits },
+    { role: 'b', limits },
+  ])
+  t.strictSame(weights, [{ role: 'a/b', weight: 2 }])
+  t.strictSame(Registry.of(r.snapshot()).snapshot(), r.snapshot())
+  t.ok(r.apply({ type: 'update_quota', configs: [{ role: 'a' }, { role: 'b', limits: {} }] }))
+  t.notOk(r.apply({ type: 'update_quota', configs: [{ role: 'a' }] }), 'there was none')
+  t.notOk('quotas' in r.snapshot())
+  t.end()
+})
 
-t.test('what is given back waits for its agent, and for no agent that never returns', t => {
+t.test('a pending release waits for its agent, and is dropped if the agent is removed', t => {
   const agent_id = { value: 'S0' }
   const ends: Operation[] = [
     { type: 'gave_back', agent_id },
@@ -462,7 +456,7 @@ t.test('what is given back waits for its agent, and for no agent that never retu
   t.end()
 })
 
-t.test('a registry in memory begins empty, and remembers nothing', async t => {
+t.test('an in-memory registry starts empty and persists nothing', async t => {
   const log = memoryLog()
   t.strictSame(await log.learned(), { begin: 1, end: 0 })
   t.strictSame(await log.recover(), { begin: 1, end: 0 })

@@ -1,4 +1,4 @@
-// What a registrar reads while its master stands by, and what is left to read when it is elected.
+// What the registrar of a standby master reads before and after its election.
 
 import t from 'tap'
 import type { Ref } from '../../../src/actors/protocol.ts'
@@ -86,7 +86,7 @@ class Standby {
   }
 }
 
-t.test('who stands by reads on, and when elected only what is left', async t => {
+t.test('a standby follows the log, and reads only the remainder when elected', async t => {
   const s = new Standby()
   s.admit('A', 'B')
   await s.world.advance(10)
@@ -102,13 +102,13 @@ t.test('who stands by reads on, and when elected only what is left', async t => 
   t.same(s.logger.messages('warn'), [])
 })
 
-t.test('elected before it could read anything, it reads all', async t => {
+t.test('a master elected before it read anything reads the entire log', async t => {
   const s = new Standby()
   s.admit('A', 'B')
   t.same(await s.elected(), ['A', 'B'])
 })
 
-t.test('what is truncated while it reads it reads from the snapshot', async t => {
+t.test('entries truncated during a read are recovered from the snapshot', async t => {
   const s = new Standby()
   s.admit('A')
   await s.world.advance(10)
@@ -121,7 +121,7 @@ t.test('what is truncated while it reads it reads from the snapshot', async t =>
   t.same(s.logger.messages('warn'), [])
 })
 
-t.test('what it cannot read it says once, and ends only when it has to lead', async t => {
+t.test('an unreadable entry is logged once, and is fatal only on election', async t => {
   const s = new Standby()
   s.admit('A')
   s.entries.push(new Uint8Array([1]))
@@ -138,7 +138,7 @@ const admit = (value: string): Operation => ({
   info: { id: { value }, hostname: value },
 })
 
-t.test('the log does not grow for ever: what a snapshot holds is truncated', async t => {
+t.test('entries covered by a snapshot are truncated', async t => {
   const s = new Standby()
   s.admit(...Array.from({ length: 998 }, (_, i) => `S${i}`))
   await s.elected()
@@ -157,7 +157,7 @@ t.test('the log does not grow for ever: what a snapshot holds is truncated', asy
   t.equal(s.entries.length, 1_002, 'the next snapshot is a thousand operations away')
 })
 
-t.test('many changes at once cost one write, and what changes nothing costs none', async t => {
+t.test('concurrent changes share one write, and no-op changes are not written', async t => {
   const s = new Standby()
   const early = { changed: false, error: 'Attempted to apply the operation before recovering' }
   t.same(await s.apply(admit('A')), [early])

@@ -1,4 +1,4 @@
-// What the master asks agents on behalf of people: how often, for how long, and what it keeps of the answers.
+// Requests that the master sends to agents on behalf of users: their rate, timeouts and caching.
 
 import t from 'tap'
 import { AskError, serve } from '../../../src/actors/protocol.ts'
@@ -63,7 +63,7 @@ async function measured() {
   return { c, asked, running, one, two, idle }
 }
 
-t.test('only those agents are asked that run what somebody wants to know', async t => {
+t.test('only the agents that run the requested tasks are queried', async t => {
   const { c, asked, one, two, idle } = await measured()
   for (const [query, tasks, agents] of [
     ['', 'ax ay bx bz', 'one two'],
@@ -86,7 +86,7 @@ t.test('only those agents are asked that run what somebody wants to know', async
   }
 })
 
-t.test('a long answer about the use of tasks is one document', async t => {
+t.test('a large usage response is one JSON document', async t => {
   const { c, running } = await measured()
   for (const hostname of ['one', 'two']) {
     running.set(
@@ -98,7 +98,7 @@ t.test('a long answer about the use of tasks is one document', async t => {
   t.strictSame([tasks.length, silent], [600, []])
 })
 
-t.test('a new master says which agents it cannot ask yet', async t => {
+t.test('a new master lists the agents that it cannot query yet', async t => {
   const { c, one, two, idle } = await measured()
   await c.failover()
   await c.reregister(one)
@@ -112,7 +112,7 @@ t.test('a new master says which agents it cannot ask yet', async t => {
   t.strictSame(await c.json(`/usage?agent=${idle.id}`), { tasks: [], silent: silent.slice(1) })
 })
 
-t.test('the figures of an agent that is silent are shown for half a minute', async t => {
+t.test('cached usage of an unresponsive agent is shown for 30 seconds', async t => {
   const { c, two } = await measured()
   const after = async (ms: number) => {
     await c.world.advance(ms)
@@ -132,7 +132,7 @@ t.test('the figures of an agent that is silent are shown for half a minute', asy
   t.match(await said(c, '/usage/history?framework=b'), /^400 Expecting 'framework=' and 'task='/)
 })
 
-t.test('an agent without running tasks may leave its list out', async t => {
+t.test('an agent without running tasks may omit its task list', async t => {
   const c = await Cluster.start()
   const agent = await c.registered({
     serves: [serve(AgentUsage, { now: () => ({}), history: () => ({}) })],
@@ -171,7 +171,7 @@ async function shell(opening: () => object | Promise<object> = () => ({ terminal
   return { c, agent, heard, form, open }
 }
 
-t.test('a terminal is of whoever opened it, and takes a new size without input', async t => {
+t.test('a terminal belongs to its opener, and can be resized without input', async t => {
   const { c, agent, heard, open } = await shell()
   const opened = open({ isOperator: true })
   await c.settle()
@@ -230,24 +230,27 @@ const inContainer = (value: string, parent?: string) => ({
   container_status: { container_id: { value, ...(parent && { parent: { value: parent } }) } },
 })
 
-t.test('a run of a task is told by its last container, and its end by its last status', async t => {
-  const runs = [
-    taskOf('t'),
-    taskOf('t', inContainer('a')),
-    taskOf('t', inContainer('b')),
-    taskOf('t', inContainer('a', 'p')),
-    taskOf('t', inContainer('a', 'q')),
-  ]
-  t.equal(new Set(runs.map(runKey)).size, runs.length)
-  const moved = taskOf('t', inContainer('a'), inContainer('b'), { container_status: {} }, {})
-  t.strictSame([containerOf(moved), runKey(moved)], [{ value: 'b' }, runKey(runs[2]!)])
-  t.strictSame([taskOf('t'), taskOf('t', {}, {}, { timestamp: 3 })].map(endTime), [0, 3])
-  const killed = (last: Partial<TaskStatus>) =>
-    endedAbnormally(
-      taskOf('t', { healthy: false }, { healthy: false }, { state: 'TASK_KILLED', ...last }),
-    )
-  t.strictSame([{}, { healthy: true }, { limitation: {} }].map(killed), [false, false, true])
-})
+t.test(
+  'a task run is identified by its last container, and its end time by its last status',
+  async t => {
+    const runs = [
+      taskOf('t'),
+      taskOf('t', inContainer('a')),
+      taskOf('t', inContainer('b')),
+      taskOf('t', inContainer('a', 'p')),
+      taskOf('t', inContainer('a', 'q')),
+    ]
+    t.equal(new Set(runs.map(runKey)).size, runs.length)
+    const moved = taskOf('t', inContainer('a'), inContainer('b'), { container_status: {} }, {})
+    t.strictSame([containerOf(moved), runKey(moved)], [{ value: 'b' }, runKey(runs[2]!)])
+    t.strictSame([taskOf('t'), taskOf('t', {}, {}, { timestamp: 3 })].map(endTime), [0, 3])
+    const killed = (last: Partial<TaskStatus>) =>
+      endedAbnormally(
+        taskOf('t', { healthy: false }, { healthy: false }, { state: 'TASK_KILLED', ...last }),
+      )
+    t.strictSame([{}, { healthy: true }, { limitation: {} }].map(killed), [false, false, true])
+  },
+)
 
 /** The files of an agent, by their last names. Those in `silent` are not answered in time. */
 function filesOf(
@@ -265,7 +268,7 @@ function filesOf(
   return { ask } as unknown as FilesRef
 }
 
-t.test('as much of the end of a stream is kept as the agent sends', async t => {
+t.test('the retained tail of a stream is as long as the agent sends', async t => {
   const ends = async (...files: Parameters<typeof filesOf>) =>
     Object.entries(await readTails(filesOf(...files), taskOf('t'))).map(
       ([name, { data, total }]) => `${name} ${atob(data).slice(0, 9)} ${total}`,
@@ -309,7 +312,7 @@ function outputs(maxBytes = 1e7) {
   return { made, agent, files, timers, rounds }
 }
 
-t.test('tasks that failed long ago take half of the places at most', async t => {
+t.test('tasks that failed long ago fill at most half of the queue', async t => {
   const { made, rounds } = outputs()
   for (let i = 0; i < 200; i++) made.failed(framework, taskOf(`old${i}`), true)
   for (let i = 0; i < 150; i++) made.failed(framework, taskOf(`new${i}`))
@@ -320,7 +323,7 @@ t.test('tasks that failed long ago take half of the places at most', async t => 
   t.strictSame(none.timers, [])
 })
 
-t.test('a record without output takes the place of an earlier run only', async t => {
+t.test('a record without output replaces only an earlier run', async t => {
   const { made, agent, files, rounds } = outputs()
   const failed = async (container: string) => {
     made.failed(framework, taskOf('t', inContainer(container)))
@@ -337,7 +340,7 @@ t.test('a record without output takes the place of an earlier run only', async t
   t.strictSame(await failed('b'), ['b', undefined, 'node', 7])
 })
 
-t.test('kept outputs fill their room to the last byte', async t => {
+t.test('retained outputs fill the size limit exactly', async t => {
   const of = (id: string, framework = 'F') => ({
     framework: { name: 'f', user: 'u' },
     task: { ...taskOf(id), framework_id: { value: framework } },

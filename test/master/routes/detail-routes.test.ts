@@ -1,4 +1,4 @@
-// One task, agents that are drained, and operations, as operators look at them closely.
+// The detail routes for tasks, drains and operations.
 
 import t from 'tap'
 import { shownCommand } from '../../../src/agent/api/task-command.ts'
@@ -9,33 +9,36 @@ import { Cluster, MULTI_ROLE } from '../cluster.ts'
 
 const SECOND = 1e9
 
-t.test('a task is shown with what comes next, and says why its command is not known', async t => {
-  const c = await Cluster.start()
-  const agent = await c.registered()
-  const scheduler = await c.subscribed({ checkpoint: true, failover_timeout: 60 })
-  const max_completion_time = { nanoseconds: 100 * SECOND }
-  await c.running(scheduler, agent, 't1', { max_completion_time })
-  const path = `/task?framework=${scheduler.id}&task=t1`
-  const first = await c.json(path)
-  const [running] = first.task.statuses
-  t.match(first, {
-    task: { id: 't1', state: 'TASK_RUNNING' },
-    framework: 'test',
-    hostname: 'host-1',
-    port: 5051,
-    no_command: "its agent's version does not report commands",
-    deadlines: [{ what: 'completion', time: running.timestamp + 100 }],
-  })
-  void scheduler.runtime.shutdown()
-  await c.world.advance(1000)
-  const left = (await c.json(path)).deadlines
-  t.match(left, [{ what: 'failover', text: /unless its framework 'test' is back/ }, {}])
-  t.equal(Math.round(left[0].time - c.master.clock.wall() / 1000), 59)
-  t.equal((await c.get('/task?framework=x&task=t1')).status, 404)
-  t.equal((await c.get('/task?task=t1')).status, 400)
-})
+t.test(
+  'a task is shown with its deadlines, and the reason if its command is unavailable',
+  async t => {
+    const c = await Cluster.start()
+    const agent = await c.registered()
+    const scheduler = await c.subscribed({ checkpoint: true, failover_timeout: 60 })
+    const max_completion_time = { nanoseconds: 100 * SECOND }
+    await c.running(scheduler, agent, 't1', { max_completion_time })
+    const path = `/task?framework=${scheduler.id}&task=t1`
+    const first = await c.json(path)
+    const [running] = first.task.statuses
+    t.match(first, {
+      task: { id: 't1', state: 'TASK_RUNNING' },
+      framework: 'test',
+      hostname: 'host-1',
+      port: 5051,
+      no_command: "its agent's version does not report commands",
+      deadlines: [{ what: 'completion', time: running.timestamp + 100 }],
+    })
+    void scheduler.runtime.shutdown()
+    await c.world.advance(1000)
+    const left = (await c.json(path)).deadlines
+    t.match(left, [{ what: 'failover', text: /unless its framework 'test' is back/ }, {}])
+    t.equal(Math.round(left[0].time - c.master.clock.wall() / 1000), 59)
+    t.equal((await c.get('/task?framework=x&task=t1')).status, 404)
+    t.equal((await c.get('/task?task=t1')).status, 400)
+  },
+)
 
-t.test('a drain says what is left, until when, and what it waits for', async t => {
+t.test('a drain shows its remaining tasks, its deadline, and what it waits for', async t => {
   const c = await Cluster.start()
   const agent = await c.registered()
   const scheduler = await c.subscribed({ checkpoint: true, failover_timeout: 1000 })
@@ -66,7 +69,7 @@ t.test('a drain says what is left, until when, and what it waits for', async t =
   t.match(await drain(), { state: 'drained', tasks: 0, left: { length: 0 }, waits_for: undefined })
 })
 
-t.test('a drain gives no task more time than it has', async t => {
+t.test('a drain never extends the grace period of a task', async t => {
   const c = await Cluster.start()
   const agent = await c.registered()
   const scheduler = await c.subscribed()

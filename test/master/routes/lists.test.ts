@@ -28,7 +28,7 @@ async function lists(flags: Readonly<Record<string, string>> = {}) {
 const ids = (page: { readonly rows: readonly { readonly id: string }[] }) =>
   page.rows.map(({ id }) => id)
 
-t.test('tasks are searched, filtered, sorted and cut into pages', async t => {
+t.test('tasks are searched, filtered, sorted and paginated', async t => {
   const { c, tasks } = await lists()
   const agent = await c.registered({ resources: 'cpus:16;mem:4096' })
   const scheduler = await c.subscribed({ name: 'shop' })
@@ -67,7 +67,7 @@ t.test('a task that uses a loan beside other resources shows their exact sum', a
   t.strictSame(amountsOf(list), { cpus: 0.3, gpus: 0, mem: 0, disk: 0 })
 })
 
-t.test('what cannot be asked is refused in words', async t => {
+t.test('invalid queries are rejected with a reason', async t => {
   const { c } = await lists()
   const refused = async (path: string) => {
     const { status, body } = await c.get(`/list/${path}`)
@@ -80,7 +80,7 @@ t.test('what cannot be asked is refused in words', async t => {
   t.match(await refused('tasks?sort=constructor'), /sorted by/)
 })
 
-t.test('agents show what they hold, and stay on the list when they are away', async t => {
+t.test('agents show their allocations, and stay listed while disconnected', async t => {
   const { c, agents, tasks, frameworks } = await lists({
     agent_ping_timeout: '1secs',
     max_agent_ping_timeouts: '2',
@@ -100,7 +100,7 @@ t.test('agents show what they hold, and stay on the list when they are away', as
   t.equal((await agents('state=active')).total, 1)
 })
 
-t.test('offers are listed, and completed frameworks', async t => {
+t.test('offers and completed frameworks are listed', async t => {
   const { c, frameworks } = await lists()
   const agent = await c.registered()
   const scheduler = await c.subscribed()
@@ -112,7 +112,7 @@ t.test('offers are listed, and completed frameworks', async t => {
   t.match((await frameworks('state=completed')).rows, [{ id: scheduler.id, tasks: 0 }])
 })
 
-t.test('an answer has a tag, which changes only with the rows', async t => {
+t.test('the ETag changes only when the rows change', async t => {
   const { c } = await lists()
   const first = await c.get('/list/tasks')
   const headers = { 'if-none-match': first.headers!['etag']! }
@@ -123,7 +123,7 @@ t.test('an answer has a tag, which changes only with the rows', async t => {
   t.equal((await c.get('/list/tasks', headers)).status, 200)
 })
 
-t.test('changes are noted only while somebody asks for lists', async t => {
+t.test('changes are tracked only while lists are requested', async t => {
   const { c, agents } = await lists()
   const { changes } = c.books.state
   await c.registered()
@@ -139,7 +139,7 @@ t.test('changes are noted only while somebody asks for lists', async t => {
   t.equal((await agents()).total, 2, 'everything is looked at again')
 })
 
-t.test('the overview counts everything, and forgets failures that are history', async t => {
+t.test('the overview counts everything, and omits old failures', async t => {
   const { c } = await lists({ cluster: 'prod' })
   const overview = async () => v.parse(Overview, await c.json('/list/overview'))
   const agent = await c.registered()
@@ -203,7 +203,7 @@ async function answered() {
   return { c, at, get, run, timers }
 }
 
-t.test('equal questions share an answer until the list changes', async t => {
+t.test('identical requests share a response until the list changes', async t => {
   const { c, get } = await answered()
   const first = await get('/list/agents?sort=id')
   t.match(first, { status: 200, headers: { 'cache-control': 'no-cache' } })
@@ -225,7 +225,7 @@ t.test('equal questions share an answer until the list changes', async t => {
   t.match(JSON.parse(bodyText(await get('/list/agents?sort=id'))), { total: 1 })
 })
 
-t.test('a master that is asked very much shows how things were a moment ago', async t => {
+t.test('a busy master serves slightly stale lists', async t => {
   const { c, at, get } = await answered()
   const total = async () => JSON.parse(bodyText(await get('/list/agents'))).total
   at.stepMs = 20
@@ -238,7 +238,7 @@ t.test('a master that is asked very much shows how things were a moment ago', as
   t.equal(await total(), 1)
 })
 
-t.test('lists are forgotten a minute after the last question', async t => {
+t.test('lists are dropped a minute after the last request', async t => {
   const { c, at, get, run, timers } = await answered()
   await get('/list/agents')
   const { changes } = c.books.state

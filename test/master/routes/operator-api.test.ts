@@ -109,7 +109,7 @@ t.test('GET_STATE and its parts, in JSON and in protobuf', async t => {
 const bytesOf = ({ body }: HttpResponse): Uint8Array =>
   body instanceof Uint8Array ? body : typeof body === 'object' ? body.joined() : Buffer.from(body!)
 
-t.test('the small questions of operators', async t => {
+t.test('simple read calls of the operator API', async t => {
   const c = await Cluster.start({ flags: { weights: 'eng=2' } })
   const scheduler = await c.subscribed({ roles: ['eng/dev'], ...MULTI_ROLE })
   t.strictSame(await asked(c, 'GET_HEALTH'), { healthy: true })
@@ -146,7 +146,7 @@ t.test('the small questions of operators', async t => {
   t.match(await c.get('/api/v1'), { status: 405, headers: { allow: 'POST' } })
 })
 
-t.test('an operator ends a framework, by a call or by a form', async t => {
+t.test('an operator tears down a framework by a call or a form', async t => {
   const c = await Cluster.start()
   const [one, two] = [await c.subscribed(), await c.subscribed()]
   const id = (scheduler: { id: string | undefined }) => ({ framework_id: { value: scheduler.id } })
@@ -170,7 +170,7 @@ t.test('an operator ends a framework, by a call or by a form', async t => {
   t.strictSame((await c.json('/frameworks')).frameworks, [])
 })
 
-t.test('an operator ends a framework whose scheduler did not come back', async t => {
+t.test('an operator tears down a disconnected framework', async t => {
   const c = await Cluster.start({ disk: new MemoryDisk() })
   const agent = await c.registered()
   const scheduler = await c.subscribed({ failover_timeout: 1e6 })
@@ -184,7 +184,7 @@ t.test('an operator ends a framework whose scheduler did not come back', async t
   t.strictSame((await c.json('/frameworks')).frameworks, [])
 })
 
-t.test('who subscribes gets the state, and then everything that happens', async t => {
+t.test('a subscriber gets a snapshot, then all events', async t => {
   const c = await Cluster.start()
   const agent = await c.registered()
   const listener = await listen(c)
@@ -234,7 +234,7 @@ t.test('who subscribes gets the state, and then everything that happens', async 
   t.match(listener.events.at(-1), { type: 'HEARTBEAT' })
 })
 
-t.test('who comes back gets one heartbeat at a time', async t => {
+t.test('a resubscribing client gets no duplicate heartbeats', async t => {
   const c = await Cluster.start()
   for (let i = 0; i < 3; i++) {
     await (await listen(c)).reader.return!()
@@ -248,7 +248,7 @@ t.test('who comes back gets one heartbeat at a time', async t => {
   )
 })
 
-t.test('who does not read is cut off, and others notice nothing', async t => {
+t.test('a subscriber that does not read is disconnected without affecting others', async t => {
   const c = await Cluster.start()
   const agent = await c.registered()
   const listener = await listen(c)
@@ -268,7 +268,7 @@ t.test('who does not read is cut off, and others notice nothing', async t => {
   t.match(listener.events.at(-1), { type: 'TASK_UPDATED' })
 })
 
-t.test('who asks for it hears of health, too', async t => {
+t.test('a subscriber with health=true gets health changes', async t => {
   const c = await Cluster.start()
   const agent = await c.registered()
   const listener = await listen(c, 'application/json', '/api/v1?health=true')
@@ -285,7 +285,7 @@ t.test('who asks for it hears of health, too', async t => {
   )
 })
 
-t.test('who asks for health also hears that a framework has lost its scheduler', async t => {
+t.test('a subscriber with health=true gets scheduler disconnections', async t => {
   const c = await Cluster.start()
   const usual = await listen(c)
   const listener = await listen(c, 'application/json', '/api/v1?health=true')
@@ -299,7 +299,7 @@ t.test('who asks for health also hears that a framework has lost its scheduler',
   t.equal(usual.events.at(-1)?.type, 'FRAMEWORK_ADDED')
 })
 
-t.test('one subscriber too many takes the place of the oldest', async t => {
+t.test('a subscriber above the limit evicts the oldest', async t => {
   const c = await Cluster.start({ flags: { max_operator_event_stream_subscribers: '2' } })
   const all = [await listen(c), await listen(c), await listen(c)]
   t.strictSame(

@@ -1,4 +1,4 @@
-// The parameters of the master's endpoints: what each means, where its limits are, and how a wrong one is refused.
+// The parameters of the master's endpoints: their meaning, limits and errors.
 
 import t from 'tap'
 import { Actor } from '../../../src/actors/actor.ts'
@@ -59,7 +59,7 @@ t.test('a master shows its own log, and no other file', async t => {
   }
 })
 
-t.test('a master that keeps no log has no files', async t => {
+t.test('a master without a retained log has no files', async t => {
   const c = await Cluster.start()
   t.strictSame(await c.json('/files/debug'), {})
   for (const how of ['browse', 'read', 'download']) {
@@ -78,7 +78,7 @@ class Echo extends Actor {
   ]
 }
 
-t.test('a part of a sandbox is named by whole numbers, and its agent has four seconds', async t => {
+t.test('sandbox reads require integer ranges, and time out after four seconds', async t => {
   const c = await Cluster.start()
   const agent = await c.registered()
   agent.runtime.spawn(new Echo(), 'files')
@@ -97,7 +97,7 @@ t.test('a part of a sandbox is named by whole numbers, and its agent has four se
   }
 })
 
-t.test('/tasks shows a hundred tasks unless it is told another number', async t => {
+t.test('/tasks returns 100 tasks by default', async t => {
   const c = await Cluster.start()
   await c.registered({ resources: 'cpus:200;mem:4096' })
   const scheduler = await c.subscribed()
@@ -152,7 +152,7 @@ t.test('an operator names the grace period of a kill in seconds', async t => {
   )
 })
 
-t.test('the command of a task comes from its agent, or it is said why not', async t => {
+t.test('the command of a task is fetched from its agent, or a reason is given', async t => {
   const c = await Cluster.start()
   const command = { shell: true, value: 'true' }
   const agent = await c.registered({
@@ -183,7 +183,7 @@ t.test('the command of a task comes from its agent, or it is said why not', asyn
   t.strictSame(await shown('t1'), without('its agent is disconnected'))
 })
 
-t.test('the deadlines of a task come in the order of their times, until it ends', async t => {
+t.test('the deadlines of a task are sorted by time, and disappear when it terminates', async t => {
   const c = await Cluster.start()
   const agent = await c.registered()
   const scheduler = await c.subscribed({ failover_timeout: 1e6 })
@@ -233,7 +233,7 @@ const failed = (id: string): Task => ({
   resources: [],
 })
 
-t.test('kept output is shown as text without a cut character, or as it is', async t => {
+t.test('retained output is served as text without a partial character, or as base64', async t => {
   const end = (bytes: readonly number[], total: number) => ({
     data: Buffer.from(bytes).toString('base64'),
     total,
@@ -278,7 +278,7 @@ t.test('kept output is shown as text without a cut character, or as it is', asyn
   )
 })
 
-t.test('a body that is no document of the right kind is refused with the reason', async t => {
+t.test('a body that is not a valid document is rejected with the reason', async t => {
   const c = await Cluster.start()
   const noText = Uint8Array.of(0xff)
   const quota = '400 Failed to parse set quota request JSON'
@@ -298,7 +298,7 @@ t.test('a body that is no document of the right kind is refused with the reason'
   t.match(master, /'\/master\/quota\/master\/x': Role 'master\/x' has no/)
 })
 
-t.test('a route that changes something needs more trust, and names its methods', async t => {
+t.test('a mutating route requires the readwrite realm, and lists its methods', async t => {
   const [get, other]: HttpHandler[] = [() => ({ status: 200 }), () => ({ status: 202 })]
   t.strictSame(
     [reads(get!), { GET: get! }, { GET: get!, PUT: other! }, { POST: other! }].map(realmOf),
@@ -357,7 +357,7 @@ t.test('a framework belongs to the principal that has subscribed it', async t =>
   t.equal((await c.json('/metrics/snapshot'))['master/messages_register_framework'], 4)
 })
 
-t.test('the operator API takes calls that name nothing, and brings machines up', async t => {
+t.test('the operator API accepts calls with empty lists, and brings machines up', async t => {
   const c = await Cluster.start()
   t.equal(await called(c, 'GET_WEIGHTS'), '200 {"type":"GET_WEIGHTS"}')
   t.equal(await called(c, 'UPDATE_WEIGHTS', {}), '200')

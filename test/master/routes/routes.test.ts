@@ -210,7 +210,7 @@ t.test('/state is sent once for each change', async t => {
 
 const LISTS = ['tasks', 'agents', 'frameworks', 'offers']
 
-t.test('what is kept of an answer for the next one is never out of date', async t => {
+t.test('cached parts of a response are never stale', async t => {
   const c = await Cluster.start()
   const told = async () => {
     const { slaves, recovered_slaves, frameworks, completed_frameworks } = await c.json('/state')
@@ -308,7 +308,7 @@ t.test('what is kept of an answer for the next one is never out of date', async 
   await changed('the end of a framework')
 })
 
-t.test('/roles adds up all that the roles of a hierarchy have', async t => {
+t.test('/roles sums the resources of a role hierarchy', async t => {
   const c = await Cluster.start({ flags: { weights: 'eng=2,idle=3,usual=1' } })
   const agent = await c.registered({
     resources: 'cpus(eng/dev):1;cpus:4;mem:1000;ports:[1-3,7-7];names:{a,b}',
@@ -338,7 +338,7 @@ t.test('/roles adds up all that the roles of a hierarchy have', async t => {
   t.equal(roles.length, 4)
 })
 
-t.test('/slaves and /frameworks show all, or the one asked for', async t => {
+t.test('/slaves and /frameworks return all entries, or the requested one', async t => {
   const c = await Cluster.start()
   const [one, two] = [
     await c.registered({ resources: 'cpus(a):1;cpus:3;mem:100' }),
@@ -375,7 +375,7 @@ t.test('/slaves and /frameworks show all, or the one asked for', async t => {
   ])
 })
 
-t.test('/tasks in order and in parts; what makes no sense is ignored', async t => {
+t.test('/tasks is sorted and paginated, and ignores invalid parameters', async t => {
   const c = await Cluster.start()
   const agent = await c.registered()
   const scheduler = await c.subscribed(PARTITION_AWARE)
@@ -407,7 +407,7 @@ t.test('/tasks in order and in parts; what makes no sense is ignored', async t =
   )
 })
 
-t.test('only so many ended tasks and frameworks are remembered', async t => {
+t.test('the number of retained completed tasks and frameworks is limited', async t => {
   const c = await Cluster.start({
     flags: {
       max_completed_tasks_per_framework: '2',
@@ -439,7 +439,7 @@ t.test('only so many ended tasks and frameworks are remembered', async t => {
   t.match((await c.json('/frameworks')).completed_frameworks, [{ id: second.id }])
 })
 
-t.test('small things: health, version, flags, the registry, and what is not there', async t => {
+t.test('health, version, flags, registry and unknown paths', async t => {
   const c = await Cluster.start()
   const agent = await c.registered()
   t.match(await c.get('/health'), { status: 200, body: undefined })
@@ -474,7 +474,7 @@ t.test('small things: health, version, flags, the registry, and what is not ther
   }
 })
 
-t.test('what an executor runs is shown as it was described, without secrets', t => {
+t.test("an executor's command is shown as submitted, without secrets", t => {
   const command = {
     shell: false,
     value: '/bin/x',
@@ -516,7 +516,7 @@ t.test('what an executor runs is shown as it was described, without secrets', t 
   t.end()
 })
 
-t.test('a master that is alone says who leads', async t => {
+t.test('a standalone master reports itself as the leader', async t => {
   const c = await Cluster.start()
   const { id } = await c.json('/state')
   t.same(await c.json('/leader'), {
@@ -527,7 +527,7 @@ t.test('a master that is alone says who leads', async t => {
   })
 })
 
-t.test('who asks about nobody is told so', async t => {
+t.test('requests for unknown objects get an error', async t => {
   const c = await Cluster.start()
   for (const [path, body] of [
     ['/offers/why?agent_id=x', "There is no agent 'x'.\n"],
@@ -578,7 +578,7 @@ class FakeFiles extends Actor {
   }
 }
 
-t.test('files of a sandbox, through the master', async t => {
+t.test('sandbox files are served through the master', async t => {
   const c = await Cluster.start()
   const agent = await c.registered()
   const files = new FakeFiles()
@@ -615,7 +615,7 @@ t.test('files of a sandbox, through the master', async t => {
   await refused(`/files/read?${id}&path=/x/stdout`, 502, /did not answer/)
 })
 
-t.test('files of an agent that is away: which one it is, and since when', async t => {
+t.test('a file request for a disconnected agent names the agent and the time', async t => {
   const c = await Cluster.start({ disk: new MemoryDisk() })
   const agent = await c.registered({ hostname: 'host-7' })
   const said = async (id = agent.id) => {
@@ -664,7 +664,7 @@ t.test("the master's own log is a file", async t => {
   }
 })
 
-t.test('/redirect leads to the dashboard, and nothing is below it', async t => {
+t.test('/redirect points to the dashboard, and has no subpaths', async t => {
   const c = await Cluster.start()
   t.match(await c.get('/redirect'), {
     status: 307,

@@ -27,7 +27,7 @@ const post = async (c: Cluster, call: object, headers: object = {}) => {
   return { status, body: String(body), stream }
 }
 
-t.test('a framework runs a task over HTTP, in either form', async t => {
+t.test('a framework runs a task over HTTP, in JSON and in protobuf', async t => {
   for (const form of ['json', 'protobuf'] as const) {
     const c = await Cluster.start({ http: true })
     const agent = await c.registered()
@@ -64,7 +64,7 @@ t.test('a framework runs a task over HTTP, in either form', async t => {
   }
 })
 
-t.test('heartbeats come at once and every 15 s', async t => {
+t.test('heartbeats are sent immediately and every 15 s', async t => {
   const c = await Cluster.start({ http: true })
   const scheduler = await c.subscribed()
   await c.world.advance(60_000)
@@ -98,7 +98,7 @@ t.test('a framework may change between HTTP and an actor', async t => {
   t.same(await c.offeredToNewcomer(), { cpus: 4, mem: 4096 })
 })
 
-t.test('when the stream is closed, the framework lives on for its failover_timeout', async t => {
+t.test('when the stream is closed, the framework remains for its failover_timeout', async t => {
   const c = await Cluster.start({ http: true })
   const agent = await c.registered()
   const scheduler = await c.subscribed({ failover_timeout: 60 })
@@ -120,7 +120,7 @@ t.test('when the stream is closed, the framework lives on for its failover_timeo
   t.same(errors(scheduler), ['Framework has been removed'])
 })
 
-t.test('a scheduler that reads nothing is cut off; others get their events', async t => {
+t.test('a scheduler that does not read is disconnected; others still get their events', async t => {
   const c = await Cluster.start({ http: true })
   const agent = await c.registered()
   const call = { type: 'SUBSCRIBE', subscribe: { framework_info: { user: 'u', name: 'deaf' } } }
@@ -149,7 +149,7 @@ t.test('a scheduler that reads nothing is cut off; others get their events', asy
   }, /unread/)
 })
 
-t.test('what is no call is answered with the reason', async t => {
+t.test('an invalid call is rejected with the reason', async t => {
   const c = await Cluster.start({ http: true })
   const known = await c.subscribed()
   const id = { framework_id: { value: known.id! } }
@@ -183,7 +183,7 @@ t.test('what is no call is answered with the reason', async t => {
   t.match(await post(c, { type: 'REVIVE', ...id }, stream), { status: 202, body: '' })
 })
 
-t.test('UPDATE_FRAMEWORK says whether it was taken', async t => {
+t.test('UPDATE_FRAMEWORK reports whether it was accepted', async t => {
   const c = await Cluster.start({ http: true })
   const scheduler = await c.subscribed({ roles: ['a'], ...MULTI_ROLE })
   const answerTo = async (more: object, beside: object = {}) => {
@@ -206,40 +206,49 @@ t.test('UPDATE_FRAMEWORK says whether it was taken', async t => {
   )
 })
 
-t.test('operations that are not built are refused, and unknown ones are called so', async t => {
-  const c = await Cluster.start({ http: true })
-  const agent = await c.registered()
-  const scheduler = await c.subscribed()
-  const offer = await c.offer(scheduler)
-  const statuses = () =>
-    scheduler
-      .of('UPDATE_OPERATION_STATUS')
-      .map(({ update_operation_status: { status } }) => [status.operation_id?.value, status.state])
-  const reserve = (id: string) => ({
-    type: 'RESERVE' as const,
-    id: { value: id },
-    reserve: { resources: [] },
-  })
-  const accept = (id: string) =>
-    scheduler.say({ type: 'ACCEPT', accept: { offer_ids: [offer.id], operations: [reserve(id)] } })
-  accept('o1')
-  accept('o2')
-  const operations = [undefined, agent.id!, 'nowhere'].map((on, i) => ({
-    operation_id: { value: `x${i}` },
-    ...(on !== undefined && { agent_id: { value: on } }),
-  }))
-  scheduler.say({ type: 'RECONCILE_OPERATIONS', reconcile_operations: { operations } })
-  await c.settle()
-  t.same(statuses(), [
-    ['o1', 'OPERATION_ERROR'],
-    ['o2', 'OPERATION_ERROR'],
-    ['x0', 'OPERATION_UNKNOWN'],
-    ['x1', 'OPERATION_UNKNOWN'],
-    ['x2', 'OPERATION_UNKNOWN'],
-  ])
-})
+t.test(
+  'unimplemented operations are rejected, and unknown ones are reported as unknown',
+  async t => {
+    const c = await Cluster.start({ http: true })
+    const agent = await c.registered()
+    const scheduler = await c.subscribed()
+    const offer = await c.offer(scheduler)
+    const statuses = () =>
+      scheduler
+        .of('UPDATE_OPERATION_STATUS')
+        .map(({ update_operation_status: { status } }) => [
+          status.operation_id?.value,
+          status.state,
+        ])
+    const reserve = (id: string) => ({
+      type: 'RESERVE' as const,
+      id: { value: id },
+      reserve: { resources: [] },
+    })
+    const accept = (id: string) =>
+      scheduler.say({
+        type: 'ACCEPT',
+        accept: { offer_ids: [offer.id], operations: [reserve(id)] },
+      })
+    accept('o1')
+    accept('o2')
+    const operations = [undefined, agent.id!, 'nowhere'].map((on, i) => ({
+      operation_id: { value: `x${i}` },
+      ...(on !== undefined && { agent_id: { value: on } }),
+    }))
+    scheduler.say({ type: 'RECONCILE_OPERATIONS', reconcile_operations: { operations } })
+    await c.settle()
+    t.same(statuses(), [
+      ['o1', 'OPERATION_ERROR'],
+      ['o2', 'OPERATION_ERROR'],
+      ['x0', 'OPERATION_UNKNOWN'],
+      ['x1', 'OPERATION_UNKNOWN'],
+      ['x2', 'OPERATION_UNKNOWN'],
+    ])
+  },
+)
 
-t.test('offer constraints hold agents back, and the master says so', async t => {
+t.test('offer constraints exclude agents, and the master reports that', async t => {
   const c = await Cluster.start({ http: true })
   const rack = (value: string) => [{ name: 'rack', type: 'TEXT' as const, text: { value } }]
   const r1 = await c.registered({ attributes: rack('r1') })

@@ -45,7 +45,7 @@ function shared(steps: number, stepMs: number) {
   return { state, seen, told, ask, wait, timers }
 }
 
-t.test('a state that has not changed is answered at once', async t => {
+t.test('an unchanged state is served immediately', async t => {
   const { state, seen, told, ask } = shared(10, 0)
   ask()
   ask()
@@ -54,7 +54,7 @@ t.test('a state that has not changed is answered at once', async t => {
   t.strictSame([told, seen.made, seen.hits], [[1, 1, 2], 2, 1])
 })
 
-t.test('a long answer leaves time for others, and says how things are at its end', async t => {
+t.test('a slow response yields to other events, and shows the state at its end', async t => {
   const { state, seen, told, ask, wait, timers } = shared(10_000, 0.1)
   ask()
   state.version++
@@ -66,20 +66,17 @@ t.test('a long answer leaves time for others, and says how things are at its end
   t.ok(seen.looks < 1_000, 'the clock is not looked at in each step')
 })
 
-t.test(
-  'after a long answer the next one is made later, once for all who ask meanwhile',
-  async t => {
-    const { state, seen, told, ask, wait } = shared(12, 0.25)
+t.test('after a slow response the next is delayed, and shared by all waiting requests', async t => {
+  const { state, seen, told, ask, wait } = shared(12, 0.25)
+  ask()
+  t.equal(seen.nowMs, 3)
+  for (let i = 0; i < 20; i++) {
+    state.version++
     ask()
-    t.equal(seen.nowMs, 3)
-    for (let i = 0; i < 20; i++) {
-      state.version++
-      ask()
-    }
-    t.strictSame(told, [1])
-    wait()
-    t.equal(seen.nowMs, 15)
-    t.strictSame(told.slice(1), Array(20).fill(21))
-    t.equal(seen.made, 2)
-  },
-)
+  }
+  t.strictSame(told, [1])
+  wait()
+  t.equal(seen.nowMs, 15)
+  t.strictSame(told.slice(1), Array(20).fill(21))
+  t.equal(seen.made, 2)
+})

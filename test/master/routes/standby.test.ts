@@ -1,4 +1,4 @@
-// Answers of a master that does not lead, to people and load balancers.
+// Responses of a standby master to users and load balancers.
 
 import t from 'tap'
 import { bodyText } from '../../../src/actors/http.ts'
@@ -49,7 +49,7 @@ async function standby() {
   return { get, known, log, info }
 }
 
-t.test('people are sent to the leader, with all that they asked for', async t => {
+t.test('requests are redirected to the leader with their path and query', async t => {
   const { get, known, info } = await standby()
   t.match(await get('/state'), NOBODY)
   t.match(await get('/redirect'), NOBODY)
@@ -70,7 +70,7 @@ t.test('people are sent to the leader, with all that they asked for', async t =>
   t.match(await get('/state'), { status: 503, body: 'Master has not finished recovery\n' })
 })
 
-t.test('the page learns who leads, and shows the log of this master', async t => {
+t.test('the dashboard can get the leader, and the log of this master', async t => {
   const { get, known, log } = await standby()
   const leader = async () => JSON.parse(bodyText(await get('/leader')))
   const masters = ['10.0.0.1:5050', '10.0.0.2:5050']

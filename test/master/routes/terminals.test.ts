@@ -94,7 +94,7 @@ function linesOf(c: Cluster, { stream }: HttpResponse) {
   }
 }
 
-t.test('passes on what is typed and what is said', async t => {
+t.test('input and output are relayed', async t => {
   const { c, shell, post, open } = await cluster()
   const ops = { principal: 'ops' }
   const response = await open('&rows=30&columns=90', ops)
@@ -118,7 +118,7 @@ t.test('passes on what is typed and what is said', async t => {
   t.equal((await post(path, 'ls\r', ops)).status, 404)
 })
 
-t.test('the shell ends when the browser leaves', async t => {
+t.test('the shell is closed when the browser disconnects', async t => {
   const { c, shell, open } = await cluster()
   const lines = linesOf(c, await open())
   await lines.next()
@@ -127,7 +127,7 @@ t.test('the shell ends when the browser leaves', async t => {
   t.strictSame(shell.closed, ['x'])
 })
 
-t.test('no more is asked for than the browser takes, or has shown', async t => {
+t.test('output is read only as fast as the browser consumes or displays it', async t => {
   const { c, shell, post, open } = await cluster()
   const much = Array.from({ length: 20 }, () => ({ data: 'A'.repeat(40_000) }))
   const lines = linesOf(c, await open())
@@ -148,7 +148,7 @@ t.test('no more is asked for than the browser takes, or has shown', async t => {
   t.equal(shell.typed.length, 0)
 })
 
-t.test('says why there is no terminal', async t => {
+t.test('a failure to open a terminal is reported with the reason', async t => {
   const { c, agent, runs, shell, post, form, open } = await cluster()
   t.strictSame((await post('/terminal', 'task=t1')).status, 400)
   t.equal((await open('&rows=1')).status, 400)
@@ -181,7 +181,7 @@ t.test('says why there is no terminal', async t => {
   t.match(saidBy(await post('/terminal', form('t3'))), [502, /not connected/])
 })
 
-t.test('there is a limit', async t => {
+t.test('the number of terminals is limited', async t => {
   const { c, open } = await cluster()
   const all = []
   for (let i = 0; i < 100; i++) all.push(linesOf(c, await open()))
@@ -190,7 +190,7 @@ t.test('there is a limit', async t => {
   t.equal((await open()).status, 200)
 })
 
-t.test('a window has a size, and no client shows what it was not sent', async t => {
+t.test('the window size and the acknowledged output are validated', async t => {
   const { c, shell, post, open } = await cluster()
   const wrong = [
     'rows=0&columns=1',
@@ -248,7 +248,7 @@ t.test('input that a program does not read is refused above a limit', async t =>
   t.strictSame(saidBy(await post(path, 'x')), [404, 'This terminal is closed.\n'])
 })
 
-t.test('why a shell ended', async t => {
+t.test('the reason why a shell ended is reported', async t => {
   const { c, shell, open } = await cluster()
   for (const [end, why] of [
     ['no shell', /^There is no shell in the container of task 't1': \/bin\/sh could not/],

@@ -1,4 +1,4 @@
-// The use of tasks, as the master hears it from agents; and tasks that an operator has killed.
+// Task usage as reported by agents, and tasks killed by an operator.
 
 import t from 'tap'
 import { bodyText } from '../../../src/actors/http.ts'
@@ -31,7 +31,7 @@ async function cluster() {
   return { c, questions, registered }
 }
 
-t.test('what is known, and who did not answer', async t => {
+t.test('/usage returns the known usage, and lists unresponsive agents', async t => {
   const { c, questions, registered } = await cluster()
   const one = await registered('one')
   const [a, b] = [
@@ -84,7 +84,7 @@ t.test('what is known, and who did not answer', async t => {
   )
 })
 
-t.test('what a task used', async t => {
+t.test('/usage/history returns the past usage of a task', async t => {
   const { c, registered } = await cluster()
   const one = await registered('one')
   const a = await c.subscribed({ name: 'a' })
@@ -135,7 +135,7 @@ t.test('an operator kills a task', async t => {
   t.match(await kill(`framework=${a.id}&task=t1`), [409, /has ended: it is TASK_KILLED/])
 })
 
-t.test('an agent that is away hears of the kill when it is back', async t => {
+t.test('a disconnected agent receives the kill when it reregisters', async t => {
   const { c, registered } = await cluster()
   const one = await registered('one')
   const a = await c.subscribed({ name: 'a', checkpoint: true })

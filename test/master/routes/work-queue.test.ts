@@ -1,4 +1,4 @@
-// Long work for people is done in portions, so that frameworks and agents notice nothing of it.
+// Long work for HTTP requests runs in time slices, so that it does not delay frameworks and agents.
 
 import t from 'tap'
 import { slicedResponse, rowsJson } from '../../../src/master/routes/sliced-response.ts'
@@ -30,7 +30,7 @@ function world() {
   return { m: m as never, at, timers, made, work, settle }
 }
 
-t.test('one work after the other, in short slices', async t => {
+t.test('jobs run one at a time, in short slices', async t => {
   const { m, timers, made, work, settle } = world()
   const portions = new WorkQueue(m)
   const done: string[] = []
@@ -79,7 +79,7 @@ t.test('after much work in a short time the master counts as busy', async t => {
   t.notOk(portions.isBusy, 'what was long ago is paid')
 })
 
-t.test('work that fails is reported, and the next begins', async t => {
+t.test('a failing job is rejected, and the next one starts', async t => {
   const { m, timers, work, settle } = world()
   const portions = new WorkQueue(m)
   const failing = portions.run(function* () {
@@ -93,7 +93,7 @@ t.test('work that fails is reported, and the next begins', async t => {
   t.equal(await next, 'b')
 })
 
-t.test('a busy master gives everybody the same long answer', async t => {
+t.test('a busy master shares one response among all requests', async t => {
   const { m, at, timers, settle } = world()
   let made = 0
   const ask = slicedResponse(m, function* () {

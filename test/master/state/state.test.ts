@@ -1,4 +1,4 @@
-// The master's notes about changes in its books, and about agents that it has removed.
+// Change tracking, and the memory of removed agents.
 
 import t from 'tap'
 import { BoundedRing } from '../../../src/base/bounded-ring.ts'
@@ -12,7 +12,7 @@ import type { Task } from '../../../src/messages/task.ts'
 
 const task = (name: string) => ({ name }) as Task
 
-t.test('changes are noted from a first question on, and each is told once', async t => {
+t.test('changes are tracked only after start, and each is returned once', async t => {
   const [one, two, old] = [task('one'), task('two'), task('old')]
   const framework = {
     unreachableTasks: new Map([['one', one]]),
@@ -57,7 +57,7 @@ t.test('changes are noted from a first question on, and each is told once', asyn
   t.equal(changes.take(), undefined)
 })
 
-t.test('with too many changes everything is looked at anew', async t => {
+t.test('too many changes stop tracking, which forces a full scan', async t => {
   const changes = new Changes()
   changes.start()
   for (let i = 0; i < 100_000; i++) changes.task(task(''), undefined)
@@ -66,7 +66,7 @@ t.test('with too many changes everything is looked at anew', async t => {
   t.equal(changes.take(), undefined)
 })
 
-t.test('ten thousand removed agents are known by name', async t => {
+t.test('the info of the last 10,000 removed agents is retained', async t => {
   const state = new MasterState(new BoundedRing(0))
   state.changes.start()
   const known = (id: string) => state.agentInfo(id)?.hostname

@@ -1,4 +1,5 @@
-// A task's way can be followed in the master's log by its id, at a price that does not grow with the number of tasks.
+// A task can be traced in the master's log by its id, at a cost that does not grow with the number
+// of tasks.
 
 import t from 'tap'
 import { collectingLogger } from '../../../src/base/log.ts'
@@ -40,22 +41,25 @@ t.test('equal steps share a line, others do not', async t => {
   ])
 })
 
-t.test('no task is left out of many, and nothing is gathered that is not logged', async t => {
-  const j = journal()
-  const ids = Array.from({ length: 220 }, (_, i) => `t${i}`)
-  for (const id of ids) j.journal.note('launched', taskOf(id))
-  t.equal(j.timers.length, 1)
-  const lines = j.flush()
-  t.equal(lines.length, 3)
-  t.same(
-    lines.flatMap(([, tasks]) => (tasks as string).split(' ')),
-    ids,
-  )
-  const quiet = journal('warn')
-  quiet.journal.note('launched', taskOf('a'))
-  t.equal(quiet.timers.length, 1, 'whatever is logged, a master does the same')
-  t.same(quiet.flush(), [])
-})
+t.test(
+  'no task is omitted under load, and nothing is batched if it would not be logged',
+  async t => {
+    const j = journal()
+    const ids = Array.from({ length: 220 }, (_, i) => `t${i}`)
+    for (const id of ids) j.journal.note('launched', taskOf(id))
+    t.equal(j.timers.length, 1)
+    const lines = j.flush()
+    t.equal(lines.length, 3)
+    t.same(
+      lines.flatMap(([, tasks]) => (tasks as string).split(' ')),
+      ids,
+    )
+    const quiet = journal('warn')
+    quiet.journal.note('launched', taskOf('a'))
+    t.equal(quiet.timers.length, 1, 'whatever is logged, a master does the same')
+    t.same(quiet.flush(), [])
+  },
+)
 
 t.test("the master's log has each step of a task once", async t => {
   const c = await Cluster.start()

@@ -75,7 +75,7 @@ t.test('a group goes to its agent in one message, and its executor is counted', 
   t.match(scheduler.of('FAILURE'), [{ failure: { executor_id: { value: 'pod' }, status: 0 } }])
 })
 
-t.test('why a group is refused, with all of its tasks', async t => {
+t.test('an invalid group is rejected with all of its tasks', async t => {
   const { c, agent, scheduler } = await cluster()
   const id = { value: 'x' }
   const shared = (share_cgroups: boolean) => ({

@@ -28,7 +28,7 @@ async function cluster(info: object = {}) {
   return { c, agent, scheduler }
 }
 
-t.test('all that a task was launched with is remembered, except secrets', t => {
+t.test('a task record retains its launch fields, except secrets', t => {
   const ids = { name: 'n', task_id: { value: 't1' }, agent_id: { value: 'S1' } }
   const cpus = { name: 'cpus', type: 'SCALAR' as const, scalar: { value: 1 } }
   const kept = {
@@ -79,7 +79,7 @@ t.test('all that a task was launched with is remembered, except secrets', t => {
   t.end()
 })
 
-t.test('a task is as its agent knows it, and as its scheduler was told', t => {
+t.test('a task has both its latest state and the state last sent to its scheduler', t => {
   const ids = { task_id: { value: 't1' }, agent_id: { value: 'S1' }, framework_id: { value: 'F' } }
   const known: Task = { ...ids, name: 'n', state: 'TASK_STAGING', resources: [], statuses: [] }
   const record = recordOf(known, '*', Resources.of([]))
@@ -112,7 +112,7 @@ t.test('a task is as its agent knows it, and as its scheduler was told', t => {
   t.end()
 })
 
-t.test('tasks are launched as older and more exact programs describe them', async t => {
+t.test('tasks are launched from both legacy and current task descriptions', async t => {
   const { c, agent, scheduler } = await cluster()
   const offer = await c.offer(scheduler)
   const exact = [{ name: 'cpus', type: 'SCALAR' as const, scalar: { value: 0.12345 } }]
@@ -184,7 +184,7 @@ t.test('a task runs, and each update is passed on and acknowledged in turn', asy
   )
 })
 
-t.test('a task that wavers for ever does not fill the memory', async t => {
+t.test('the status history of a flapping task is bounded', async t => {
   const { c, agent, scheduler } = await cluster()
   await c.running(scheduler, agent, 't1')
   for (let i = 0; i < 300; i++) {
@@ -197,7 +197,7 @@ t.test('a task that wavers for ever does not fill the memory', async t => {
   t.equal(task.state, 'TASK_RUNNING')
 })
 
-t.test('resources are free when the task has ended, before anybody acknowledged it', async t => {
+t.test('resources are freed when a task terminates, before the acknowledgement', async t => {
   const { c, agent, scheduler } = await cluster()
   scheduler.acknowledges = false
   const offer = await c.offer(scheduler)
@@ -222,27 +222,30 @@ t.test('resources are free when the task has ended, before anybody acknowledged 
   t.match((await c.json('/frameworks')).frameworks[0].tasks, [{ state: 'TASK_FAILED' }])
 })
 
-t.test('an update is repeated until acknowledged, and a wrong acknowledgement is none', async t => {
-  const { c, agent, scheduler } = await cluster()
-  scheduler.acknowledges = false
-  const offer = await c.offer(scheduler)
-  scheduler.accept([offer], [task('t1', offer)])
-  await c.world.until(() => agent.tasks.has('t1'), 't1 is there')
-  agent.update('t1', 'TASK_FINISHED')
-  const status = await c.status(scheduler, 't1', 'TASK_FINISHED')
-  scheduler.acknowledge({ ...status, agent_id: { value: 'nobody' } })
-  scheduler.acknowledge({ ...status, uuid: 'AAAAAAAAAAAAAAAAAAAAAA==' })
-  await c.settle()
-  t.equal((await c.json('/frameworks')).frameworks[0].tasks.length, 1)
-  t.same(uuids(agent.of('status_update_acknowledgement')), ['AAAAAAAAAAAAAAAAAAAAAA=='])
-  scheduler.acknowledge(status)
-  scheduler.acknowledge(status)
-  await c.settle()
-  t.equal((await c.json('/frameworks')).frameworks[0].tasks.length, 0)
-  t.equal(agent.of('status_update_acknowledgement').length, 3)
-})
+t.test(
+  'an update is repeated until acknowledged, and a wrong acknowledgement is ignored',
+  async t => {
+    const { c, agent, scheduler } = await cluster()
+    scheduler.acknowledges = false
+    const offer = await c.offer(scheduler)
+    scheduler.accept([offer], [task('t1', offer)])
+    await c.world.until(() => agent.tasks.has('t1'), 't1 is there')
+    agent.update('t1', 'TASK_FINISHED')
+    const status = await c.status(scheduler, 't1', 'TASK_FINISHED')
+    scheduler.acknowledge({ ...status, agent_id: { value: 'nobody' } })
+    scheduler.acknowledge({ ...status, uuid: 'AAAAAAAAAAAAAAAAAAAAAA==' })
+    await c.settle()
+    t.equal((await c.json('/frameworks')).frameworks[0].tasks.length, 1)
+    t.same(uuids(agent.of('status_update_acknowledgement')), ['AAAAAAAAAAAAAAAAAAAAAA=='])
+    scheduler.acknowledge(status)
+    scheduler.acknowledge(status)
+    await c.settle()
+    t.equal((await c.json('/frameworks')).frameworks[0].tasks.length, 0)
+    t.equal(agent.of('status_update_acknowledgement').length, 3)
+  },
+)
 
-t.test('an acknowledgement for another agent is none', async t => {
+t.test('an acknowledgement for another agent is ignored', async t => {
   const { c, agent, scheduler } = await cluster()
   const other = await c.registered()
   await c.running(scheduler, agent, 't1')
@@ -257,34 +260,37 @@ t.test('an acknowledgement for another agent is none', async t => {
   t.equal(metrics['master/invalid_status_update_acknowledgements'], 1)
 })
 
-t.test('a kill goes to the agent; of what is unknown the latest state is told', async t => {
-  const { c, agent, scheduler } = await cluster(PARTITION_AWARE)
-  await c.running(scheduler, agent, 't1')
-  scheduler.kill('t1', 'nobody')
-  await c.settle()
-  t.same(agent.of('kill_task'), [])
-  const policy = { grace_period: { nanoseconds: 1e9 } }
-  scheduler.say({ type: 'KILL', kill: { task_id: { value: 't1' }, kill_policy: policy } })
-  await c.settle()
-  t.same(agent.of('kill_task'), [
-    { framework_id: { value: scheduler.id }, task_id: { value: 't1' }, kill_policy: policy },
-  ])
-  scheduler.kill('nothing')
-  scheduler.kill('nothing2', 'nobody')
-  await c.settle()
-  t.match(scheduler.statuses.slice(-2), [
-    {
-      task_id: { value: 'nothing' },
-      state: 'TASK_UNKNOWN',
-      message: 'Reconciliation: Task is unknown',
-      source: 'SOURCE_MASTER',
-      reason: 'REASON_RECONCILIATION',
-    },
-    { task_id: { value: 'nothing2' }, state: 'TASK_UNKNOWN', agent_id: { value: 'nobody' } },
-  ])
-})
+t.test(
+  'a kill is forwarded to the agent; for an unknown task the latest state is sent',
+  async t => {
+    const { c, agent, scheduler } = await cluster(PARTITION_AWARE)
+    await c.running(scheduler, agent, 't1')
+    scheduler.kill('t1', 'nobody')
+    await c.settle()
+    t.same(agent.of('kill_task'), [])
+    const policy = { grace_period: { nanoseconds: 1e9 } }
+    scheduler.say({ type: 'KILL', kill: { task_id: { value: 't1' }, kill_policy: policy } })
+    await c.settle()
+    t.same(agent.of('kill_task'), [
+      { framework_id: { value: scheduler.id }, task_id: { value: 't1' }, kill_policy: policy },
+    ])
+    scheduler.kill('nothing')
+    scheduler.kill('nothing2', 'nobody')
+    await c.settle()
+    t.match(scheduler.statuses.slice(-2), [
+      {
+        task_id: { value: 'nothing' },
+        state: 'TASK_UNKNOWN',
+        message: 'Reconciliation: Task is unknown',
+        source: 'SOURCE_MASTER',
+        reason: 'REASON_RECONCILIATION',
+      },
+      { task_id: { value: 'nothing2' }, state: 'TASK_UNKNOWN', agent_id: { value: 'nobody' } },
+    ])
+  },
+)
 
-t.test('a kill that was lost with the connection is sent again when the agent is back', async t => {
+t.test('a kill lost with the connection is resent when the agent reregisters', async t => {
   const { c, agent, scheduler } = await cluster({ checkpoint: true })
   await c.running(scheduler, agent, 't1')
   await c.running(scheduler, agent, 't2')
@@ -309,7 +315,7 @@ t.test('a kill that was lost with the connection is sent again when the agent is
   )
 })
 
-t.test('reconciliation answers in six cases', async t => {
+t.test('reconciliation covers the six cases of Mesos', async t => {
   const { c, agent, scheduler } = await cluster(PARTITION_AWARE)
   const away = await c.registered()
   const old = await c.subscribed({ name: 'old', roles: [] })
@@ -365,7 +371,7 @@ t.test('reconciliation answers in six cases', async t => {
   t.same(await ask(scheduler), [])
 })
 
-t.test('reconciliation tells what was told, not what runs ahead', async t => {
+t.test('reconciliation reports the state last sent to the scheduler, not the latest', async t => {
   const { c, agent, scheduler } = await cluster()
   scheduler.acknowledges = false
   const offer = await c.offer(scheduler)
@@ -458,7 +464,7 @@ t.test("an executor's resources are held from its first task to its end", async 
   t.same(await c.offeredToNewcomer(), { cpus: 4, mem: 4096 })
 })
 
-t.test('updates of strangers are not believed', async t => {
+t.test('updates from unknown senders are ignored', async t => {
   const { c, agent, scheduler } = await cluster()
   const thief = await c.registered()
   await c.running(scheduler, agent, 't1')
@@ -485,7 +491,7 @@ t.test('updates of strangers are not believed', async t => {
 })
 
 t.test(
-  'what an agent or a scheduler says of somebody unknown is counted, and ends nothing',
+  'messages about unknown tasks, agents or frameworks are counted and have no effect',
   async t => {
     const { c, agent, scheduler } = await cluster()
     await c.running(scheduler, agent, 't1')
@@ -518,14 +524,14 @@ t.test(
   },
 )
 
-t.test('an update without a name of its own gets that of its message', async t => {
+t.test('a status without a uuid gets the uuid of its update', async t => {
   const { c, agent, scheduler } = await cluster()
   await c.running(scheduler, agent, 't1')
   const uuid = agent.update('t1', 'TASK_KILLING', { uuid: undefined })
   t.equal((await c.status(scheduler, 't1', 'TASK_KILLING')).uuid, uuid)
 })
 
-t.test('reconciliation looks for a task where the scheduler says that it is', async t => {
+t.test('reconciliation uses the agent id that the scheduler gives', async t => {
   const { c, agent, scheduler } = await cluster(PARTITION_AWARE)
   const other = await c.registered()
   await c.running(scheduler, agent, 't1')

@@ -28,7 +28,7 @@ const filters = (...all: Readonly<Record<string, number>>[]) => ({
   },
 })
 
-t.test('ids are good names of directories', async t => {
+t.test('ids must be valid directory names', async t => {
   for (const id of ['a', 'A.b-c_d', ' blanks are fine ', 'ünïcödé', '...', 'x'.repeat(255)]) {
     t.equal(validateId(id), undefined, id)
   }
@@ -41,14 +41,14 @@ t.test('ids are good names of directories', async t => {
   }
 })
 
-t.test('the roles of a framework, said in either way', async t => {
+t.test('the roles of a framework come from `role` or `roles`', async t => {
   t.same(rolesOf(framework()), ['*'])
   t.same(rolesOf(framework({ role: 'a' })), ['a'])
   t.same(rolesOf(framework({ ...multi, roles: ['a', 'b'] })), ['a', 'b'])
   t.same(rolesOf(framework(multi)), [])
 })
 
-t.test('what a framework may not say of itself', async t => {
+t.test('invalid FrameworkInfo is rejected', async t => {
   const cases: [object, string | undefined][] = [
     [{}, undefined],
     [{ ...multi, roles: ['a', 'b/c'] }, undefined],
@@ -112,7 +112,7 @@ t.test("offer constraints are for the framework's own roles", async t => {
   t.equal(validateConstrainedRoles(info, {}), undefined)
 })
 
-t.test('calls that nobody could serve are refused', async t => {
+t.test('invalid calls are rejected', async t => {
   const framework_id = { value: 'F' }
   const why = (call: object, principal?: string) => validateCall(call as Call, principal)
   const subscribe = (info: object, of?: object) => ({
@@ -153,7 +153,7 @@ t.test('calls that nobody could serve are refused', async t => {
   t.equal(operation({ uuid: uuid(0), agent_id: { value: 'S' } }), 'Not a valid UUID')
 })
 
-t.test('a machine is in one window of maintenance, under a name or an address', async t => {
+t.test('a machine may be in one maintenance window, by host name or address', async t => {
   const [a, b] = [{ hostname: 'a' }, { hostname: 'b', ip: '10.0.0.1' }]
   const window = (machine_ids: object[], nanoseconds = 0) => ({
     machine_ids,
@@ -177,25 +177,28 @@ t.test('root needs --root_submissions', async t => {
   t.match(validateFramework(root, { rootSubmissions: false }), /root_submissions/)
 })
 
-t.test('what cannot be changed: of a subscription the principal, of an update more', async t => {
-  const before = framework({ principal: 'p' })
-  t.match(validateChange(before, framework(), { strict: false }), /principal/)
-  t.equal(
-    validateChange(before, framework({ principal: 'p', user: 'x' }), { strict: false }),
-    undefined,
-  )
-  t.equal(
-    validateChange(before, framework({ principal: 'p', name: 'x', checkpoint: false }), {
-      strict: true,
-    }),
-    undefined,
-  )
-  t.equal(
-    validateChange(before, framework({ principal: 'p', user: 'x' }), { strict: true }),
-    "Updating 'FrameworkInfo.user' is unsupported; attempted to update from 'u' to 'x'",
-  )
-  t.equal(
-    validateChange(before, framework({ principal: 'p', checkpoint: true }), { strict: true }),
-    "Updating 'FrameworkInfo.checkpoint' is unsupported; attempted to update from 'false' to 'true'",
-  )
-})
+t.test(
+  'SUBSCRIBE cannot change the principal, and UPDATE_FRAMEWORK has more immutable fields',
+  async t => {
+    const before = framework({ principal: 'p' })
+    t.match(validateChange(before, framework(), { strict: false }), /principal/)
+    t.equal(
+      validateChange(before, framework({ principal: 'p', user: 'x' }), { strict: false }),
+      undefined,
+    )
+    t.equal(
+      validateChange(before, framework({ principal: 'p', name: 'x', checkpoint: false }), {
+        strict: true,
+      }),
+      undefined,
+    )
+    t.equal(
+      validateChange(before, framework({ principal: 'p', user: 'x' }), { strict: true }),
+      "Updating 'FrameworkInfo.user' is unsupported; attempted to update from 'u' to 'x'",
+    )
+    t.equal(
+      validateChange(before, framework({ principal: 'p', checkpoint: true }), { strict: true }),
+      "Updating 'FrameworkInfo.checkpoint' is unsupported; attempted to update from 'false' to 'true'",
+    )
+  },
+)

@@ -1,4 +1,4 @@
-// Validation of task groups, with the reasons of refusals.
+// Validation of task groups, with the error texts.
 
 import t from 'tap'
 import { validateGroup } from '../../../src/master/validation/group.ts'
@@ -45,7 +45,7 @@ const why = (executor: object, tasks: TaskInfo[], more?: Partial<TaskContext>) =
   return verdict.ok ? undefined : verdict.error
 }
 
-t.test('a group takes what its tasks need, and an executor that does not run yet', async t => {
+t.test('a group needs the resources of its tasks, and of its executor if that is new', async t => {
   const tasks = [member('a'), member('b', { resources: list('cpus:2;mem:20') })]
   const fresh = validateGroup(pod(), tasks, setting())
   const known = validateGroup(pod(), tasks, setting({ executor: () => pod() }))
@@ -57,7 +57,7 @@ t.test('a group takes what its tasks need, and an executor that does not run yet
   t.strictSame([known.newExecutor, describe(known.total)], [undefined, 'cpus:3; mem:30'])
 })
 
-t.test('what the executor of a group needs', async t => {
+t.test('the executor of a group is validated', async t => {
   const a = [member('a')]
   t.equal(why({}, a), undefined)
   t.match(
@@ -90,7 +90,7 @@ t.test('what the executor of a group needs', async t => {
   )
 })
 
-t.test('what the tasks of a group may be', async t => {
+t.test('the tasks of a group are validated', async t => {
   const refused = (task: object, executor = {}) => why(executor, [member('a'), member('b', task)])
   t.equal(why({}, []), 'Task group is empty')
   t.equal(why({}, [member('a'), member('a')]), "Task 'a' is invalid: Task has duplicate ID: a")
@@ -108,7 +108,7 @@ t.test('what the tasks of a group may be', async t => {
   t.equal(refused({ limits: {} }), undefined)
 })
 
-t.test('all tasks of a group share their control groups, or none does', async t => {
+t.test('all tasks of a group share their cgroups, or none does', async t => {
   const two = (a?: boolean, b?: boolean) =>
     why({}, [member('a', shared(a)), member('b', shared(b))])
   t.strictSame([two(), two(true), two(true, true), two(false, false)], Array(4).fill(undefined))
@@ -117,7 +117,7 @@ t.test('all tasks of a group share their control groups, or none does', async t 
   t.equal(why({}, [member('a', { ...shared(false), ...LIMITED })]), undefined)
 })
 
-t.test('a group has to fit into what is offered', async t => {
+t.test('a group must fit into the offered resources', async t => {
   const ports = (range: string) => ({ resources: list(`cpus:1;ports:[${range}]`) })
   t.equal(why({}, [member('a', ports('1-4')), member('b', ports('5-9'))]), undefined)
   t.match(

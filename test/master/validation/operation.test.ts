@@ -1,4 +1,4 @@
-// Which operations on reservations and volumes are refused, and why. A mistake here loses data, or keeps a framework from its own.
+// Validation of operations on reservations and volumes. A bug here can lose data.
 
 import t from 'tap'
 import {
@@ -42,7 +42,7 @@ const unreserve = (resources: Resource[]) => why({ type: 'UNRESERVE', unreserve:
 
 const OPERATOR = { framework: undefined }
 
-t.test('what can be reserved, and by whom', async t => {
+t.test('RESERVE validates the resources and the role', async t => {
   const good = reserved('cpus:1')
   t.equal(reserve([good, reserved('mem:10')]), undefined)
   t.equal(reserve([]), 'Invalid resources: the operation has no resources')
@@ -62,7 +62,7 @@ t.test('what can be reserved, and by whom', async t => {
   t.match(reserve([{ ...good, revocable: {} }]), /^Invalid resources: .*revocable/)
 })
 
-t.test('who reserves is named in the reservation, if it is known', async t => {
+t.test('RESERVE must name the principal, if there is one', async t => {
   const framework = { ...db, principal: 'p' }
   const by = (principal?: string) =>
     reserved('cpus:1', { reservations: [{ ...DYNAMIC, ...(principal && { principal }) }] })
@@ -72,7 +72,7 @@ t.test('who reserves is named in the reservation, if it is known', async t => {
   t.equal(reserve([by('q')]), undefined)
 })
 
-t.test('what is reserved for another role stays the same amount of the same things', async t => {
+t.test('a reservation update must keep the same resources and amounts', async t => {
   const moved = (text: string) => reserved(text, { reservations: [{ ...DYNAMIC, role: 'web' }] })
   const move = (to: Resource[], from: Resource[]) => reserve(to, OPERATOR, from)
   t.equal(move([moved('cpus:2')], [reserved('cpus:2')]), undefined)
@@ -88,14 +88,14 @@ t.test('what is reserved for another role stays the same amount of the same thin
   )
 })
 
-t.test('a reservation ends without its volumes, and only if it was made at run time', async t => {
+t.test('UNRESERVE requires a dynamic reservation without volumes', async t => {
   t.equal(unreserve([reserved('cpus:1')]), undefined)
   t.match(unreserve([reserved('cpus:1'), volume('v')]), /destroy the persistent volume first/)
   const fixed = plain('mem:1', { reservations: [{ type: 'STATIC', role: 'db' }] })
   t.match(unreserve([reserved('cpus:1'), fixed]), /is not dynamically reserved$/)
 })
 
-t.test('which volumes can be created', async t => {
+t.test('CREATE validates its volumes', async t => {
   const total = Resources.of([volume('old')])
   t.equal(create([volume('a'), volume('b')], { total }), undefined)
   t.equal(create([volume('a'), volume('a')], { total }), "Persistence ID 'a' is not unique")
@@ -122,7 +122,7 @@ t.test('which volumes can be created', async t => {
   t.equal(create([volume('a', { shared: {} })], OPERATOR), undefined)
 })
 
-t.test('who creates a volume is named in it, if it is known', async t => {
+t.test('CREATE must name the principal, if there is one', async t => {
   const framework = { ...db, principal: 'p' }
   const by = (id: string, principal?: string) => volume(id, {}, { persistence: { id, principal } })
   t.equal(create([by('a', 'p')], { framework }), undefined)
@@ -131,7 +131,7 @@ t.test('who creates a volume is named in it, if it is known', async t => {
   t.equal(create([by('a', 'q')]), undefined)
 })
 
-t.test('no volume is destroyed that is not there, or that a task uses', async t => {
+t.test('DESTROY rejects missing volumes and volumes in use', async t => {
   const total = Resources.of([volume('a'), volume('b')])
   t.equal(destroy([volume('a'), volume('b')], { total }), undefined)
   t.equal(destroy([volume('a'), volume('c')], { total }), 'Persistent volumes not found')
@@ -141,7 +141,7 @@ t.test('no volume is destroyed that is not there, or that a task uses', async t 
   t.match(destroy([reserved('disk:100')], { total }), /does not have DiskInfo$/)
 })
 
-t.test('which volumes can grow, and by what', async t => {
+t.test('GROW_VOLUME validates the volume and the addition', async t => {
   const grow = (of: Resource, addition: Resource) =>
     why({ type: 'GROW_VOLUME', grow_volume: { volume: of, addition } })
   const more = reserved('disk:50')
@@ -160,7 +160,7 @@ t.test('which volumes can grow, and by what', async t => {
   t.match(grow(volume('a', {}, path), more), /^Incompatible/, 'another disk')
 })
 
-t.test('which volumes can shrink, and by how much', async t => {
+t.test('SHRINK_VOLUME validates the volume and the amount', async t => {
   const shrink = (of: Resource, value: number) =>
     why({ type: 'SHRINK_VOLUME', shrink_volume: { volume: of, subtract: { value } } })
   t.equal(shrink(volume('a'), 99), undefined)

@@ -1,4 +1,4 @@
-// Validation of quotas and weights by themselves, whatever the cluster has.
+// Validation of quotas and weights, independently of the cluster state.
 
 import t from 'tap'
 import {
@@ -12,7 +12,7 @@ import { parseResources } from '../../../src/resources/parse.ts'
 const amounts = (all: Readonly<Record<string, number>>) =>
   Object.fromEntries(Object.entries(all).map(([name, value]) => [name, { value }]))
 
-t.test('guarantees and limits', async t => {
+t.test('guarantees and limits are validated', async t => {
   const why = (
     guarantees?: Readonly<Record<string, number>>,
     limits?: Readonly<Record<string, number>>,
@@ -61,7 +61,7 @@ t.test('guarantees and limits', async t => {
   t.equal(why({}, { cpus: 1 }, { lend: true }), undefined)
 })
 
-t.test('quota requests of the older form', async t => {
+t.test('legacy quota requests are validated', async t => {
   const [cpus, mem] = parseResources('cpus:1;mem:2').list()
   const why = (guarantee?: object[], role: string | undefined = 'eng') =>
     validateQuotaRequest({ ...(role && { role }), guarantee } as QuotaRequest)
@@ -81,7 +81,7 @@ t.test('quota requests of the older form', async t => {
   t.equal(why([cpus!, mem!, cpus!]), "QuotaInfo contains duplicate resource name 'cpus'")
 })
 
-t.test('weights', async t => {
+t.test('weights are validated', async t => {
   t.equal(validateWeight({ role: ' eng/dev ', weight: 0.1 }), undefined)
   t.match(validateWeight({ role: ' /x ', weight: 1 }), /^: Invalid role '\/x': /)
   for (const weight of [0, -1, Number.NaN]) {

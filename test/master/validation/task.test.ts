@@ -42,7 +42,7 @@ const allocated = (role: string, text: string) =>
 const disk = (info: object) => list('disk:1').map(resource => ({ ...resource, disk: info }))
 const revocable = (text: string) => list(text).map(resource => ({ ...resource, revocable: {} }))
 
-t.test('what a valid task needs', async t => {
+t.test('a valid task reports the resources that it needs', async t => {
   const simple = validateTask(task(), setting())
   t.ok(simple.ok && simple.needs.total.equals(parseResources('cpus:1;mem:100')))
   const first = validateTask(task(own()), setting())
@@ -56,11 +56,11 @@ t.test('what a valid task needs', async t => {
   t.ok(all.ok)
 })
 
-t.test('a description has a size', async t => {
+t.test('the size of a TaskInfo is limited', async t => {
   t.match(error({ data: 'A'.repeat(6 << 20) }), /^TaskInfo is described in \d+ bytes, and 4MB are/)
 })
 
-t.test('why a task is refused', async t => {
+t.test('invalid tasks are rejected with the reason', async t => {
   const cases: [string, object, string | RegExp | undefined][] = [
     ['empty id', { task_id: { value: '' } }, 'ID must not be empty'],
     ['bad id', { task_id: { value: '..' } }, "'..' is disallowed"],
@@ -306,7 +306,7 @@ t.test('why a task is refused', async t => {
   for (const [name, info, expected] of cases) t.match(error(info), expected, name)
 })
 
-t.test('secrets have what their type says, and nothing else', async t => {
+t.test('a secret must have exactly the field of its type', async t => {
   const secret = (of: object) => {
     const variables = [{ name: 'A', type: 'SECRET', secret: of }]
     return error({ command: { value: 'x', environment: { variables } } })
@@ -319,7 +319,7 @@ t.test('secrets have what their type says, and nothing else', async t => {
   t.match(secret({ type: 'VALUE', reference, value }), /must not have the 'reference' field set$/)
 })
 
-t.test('volumes have one source, and that is described', async t => {
+t.test('a volume must have exactly one valid source', async t => {
   const volumes = (...all: object[]) =>
     error({
       container: {
@@ -347,7 +347,7 @@ t.test('volumes have one source, and that is described', async t => {
   t.equal(csi({ static_provisioning: {} }), undefined)
 })
 
-t.test('why checks are refused', async t => {
+t.test('invalid checks are rejected with the reason', async t => {
   const health = 'Task uses invalid health check: '
   const check = 'Task uses invalid check: '
   const cases: [object, string | undefined][] = [
@@ -417,7 +417,7 @@ t.test('why checks are refused', async t => {
   for (const [info, expected] of cases) t.equal(error(info), expected, JSON.stringify(info))
 })
 
-t.test('why executors are refused', async t => {
+t.test('invalid executors are rejected with the reason', async t => {
   const cases: [object, string | RegExp | undefined][] = [
     [{}, undefined],
     [{ type: 'CUSTOM', framework_id: { value: 'F' } }, undefined],
@@ -475,20 +475,17 @@ t.test('why executors are refused', async t => {
   )
 })
 
-t.test(
-  'what is lent may be used together with other resources, since for its agent it is the same',
-  async t => {
-    const available = Resources.of([...list('cpus:1;mem:100'), ...revocable('cpus:2')])
-    const mixed = { resources: [...list('cpus:0.5;mem:100'), ...revocable('cpus:1')] }
-    const isLent = (name: string) => name === 'cpus'
-    t.equal(error(mixed, { available, isLent }), undefined)
-    t.match(error(mixed, { available }), /^Task mixes revocable and non-revocable resources: /)
-    const ofExecutor = { ...own({ resources: list('cpus:0.1') }), resources: revocable('cpus:2') }
-    t.equal(error(ofExecutor, { available, isLent }), undefined)
-  },
-)
+t.test('lent resources may be mixed with non-revocable ones', async t => {
+  const available = Resources.of([...list('cpus:1;mem:100'), ...revocable('cpus:2')])
+  const mixed = { resources: [...list('cpus:0.5;mem:100'), ...revocable('cpus:1')] }
+  const isLent = (name: string) => name === 'cpus'
+  t.equal(error(mixed, { available, isLent }), undefined)
+  t.match(error(mixed, { available }), /^Task mixes revocable and non-revocable resources: /)
+  const ofExecutor = { ...own({ resources: list('cpus:0.1') }), resources: revocable('cpus:2') }
+  t.equal(error(ofExecutor, { available, isLent }), undefined)
+})
 
-t.test('an id may be used again once its task is over', async t => {
+t.test('an id may be reused once its task has terminated', async t => {
   const on = (
     state: 'TASK_RUNNING' | 'TASK_FINISHED' | 'TASK_UNREACHABLE' | 'TASK_LOST',
     known: boolean,

@@ -1,4 +1,4 @@
-// Large answers are put together from messages that are encoded already, and of long lists only what has changed.
+// Large responses are assembled from encoded messages, and only changed records are encoded again.
 
 import t from 'tap'
 import { Compound, encodeCompound, joined, Runs } from '../../../src/master/views/compound.ts'
@@ -9,7 +9,7 @@ const inProtobuf = (message: Compound): number[] => [
   ...encodeCompound('protobuf', message).joined(),
 ]
 
-t.test('a message with others inside, in JSON', async t => {
+t.test('nested messages in JSON', async t => {
   const inner = new Compound('{"a":1}', [['none', 1, new Runs([])]])
   const runs = new Runs([joined(1, ['1', '2']), joined(1, ['3'])])
   const whole = new Compound('{}', [
@@ -46,7 +46,7 @@ t.test('in protobuf each inner message follows its number and its length', async
   }
 })
 
-t.test('a record is encoded again when something that decides about it is another', async t => {
+t.test('a record is encoded again when one of its sources changes', async t => {
   const kept = new EncodingCache<object>()
   const records = Array.from({ length: 130 }, (_, id) => ({ id }))
   const sources = new Map<object, unknown[]>()

@@ -1,4 +1,4 @@
-// Drains of agents as operators see them, with the reason why each is not over.
+// The status of drains, with what each is waiting for.
 
 import t from 'tap'
 import type { MasterContext } from '../../../src/master/state/context.ts'
@@ -58,7 +58,7 @@ function drain(
 }
 const waits = (...all: Parameters<typeof drain>) => drain(...all).waits_for
 
-t.test('a drain as a whole', async t => {
+t.test('a drain is shown with all its fields', async t => {
   t.strictSame(drain([RUNS]), {
     agent_id: 'S',
     ...{ hostname: 'node', port: 5052 },
@@ -92,7 +92,7 @@ t.test('a drain as a whole', async t => {
   t.strictSame([many.tasks, many.left.length], [21, 20])
 })
 
-t.test('a drain waits for one thing after the other, and names it', async t => {
+t.test('a drain reports each stage that it waits for', async t => {
   t.match(
     waits([RUNS], { connected: false }),
     /^the agent is away; its tasks are killed when it is/,

@@ -46,7 +46,7 @@ async function cluster() {
   return { c, call, agent, other, scheduler, drain_info }
 }
 
-t.test('an agent that is drained, as the operator API and /slaves show it', async t => {
+t.test('a drained agent in the operator API and in /slaves', async t => {
   const { c, call, agent, drain_info } = await cluster()
   const { registeredAtMs } = c.books.state.agents.get(agent.id!)!
   const { since_ms: since } = c.books.registryView.deactivated.get(agent.id!)!
@@ -118,7 +118,7 @@ t.test('an agent that is drained, as the operator API and /slaves show it', asyn
   t.strictSame([agents, awaited.length, awaited[0]], [[], 2, agent_info])
 })
 
-t.test('a framework, as the operator API and /frameworks show it', async t => {
+t.test('a framework in the operator API and in /frameworks', async t => {
   const { c, call, agent, other, scheduler } = await cluster()
   const { registeredAtMs, offers } = c.books.state.frameworks.get(scheduler.id!)!
   const registered_time = { nanoseconds: Math.round(registeredAtMs) * 1e6 }
@@ -226,7 +226,7 @@ t.test('a framework, as the operator API and /frameworks show it', async t => {
   })
 })
 
-t.test('the master, as the operator API shows it', async t => {
+t.test('the master in the operator API', async t => {
   const { c, call } = await cluster()
   const { start_time, elected_time, master_info } = await call('GET_MASTER')
   t.ok(start_time < elected_time)

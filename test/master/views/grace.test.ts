@@ -1,4 +1,4 @@
-// The latest end of a task that is being killed.
+// The deadline of a task that is being killed.
 
 import t from 'tap'
 import type { FrameworkRecord, TaskRecord } from '../../../src/master/state/records.ts'
@@ -23,7 +23,7 @@ const until = (kill: Kill, more: object = {}, statuses: object[] = []) =>
     kill,
   )
 
-t.test('the task has its own time, unless whoever kills it says otherwise', async t => {
+t.test('the grace period of the task applies unless the kill overrides it', async t => {
   const sinceMs = 10_000
   const own = { kill_policy: grace(20) }
   t.equal(until({ sinceMs }), 13, 'the usual time')
@@ -40,14 +40,14 @@ t.test('the task has its own time, unless whoever kills it says otherwise', asyn
   t.equal(until({}, {}, statuses), 63)
 })
 
-t.test('a drain shortens the time only', async t => {
+t.test('a drain can only shorten the grace period', async t => {
   const drain = (seconds: number) => ({ sinceMs: 0, maxGraceMs: seconds * 1_000 })
   t.equal(until(drain(5), { kill_policy: grace(20) }), 5)
   t.equal(until(drain(50), { kill_policy: grace(20) }), 20)
   t.equal(until(drain(50)), 3)
 })
 
-t.test('only its framework knows how long its own executor takes', async t => {
+t.test('the deadline is unknown with a custom executor', async t => {
   const by = (value: string) => ({ executor_id: { value } })
   t.equal(until({ sinceMs: 0 }, by('pod')), 3)
   t.equal(until({ sinceMs: 0 }, by('own')), undefined)

@@ -18,7 +18,7 @@ async function call(c: Cluster, type: string, id: string): Promise<void> {
   await c.settle()
 }
 
-t.test('agents, in and out of service', async t => {
+t.test('rows of active and inactive agents', async t => {
   const c = await Cluster.start({
     disk: new MemoryDisk(),
     flags: { cluster: 'prod', agent_ping_timeout: '1secs', max_agent_ping_timeouts: '2' },
@@ -110,7 +110,7 @@ t.test('agents, in and out of service', async t => {
   ])
 })
 
-t.test('frameworks, and agents that a new master waits for', async t => {
+t.test('rows of frameworks, and of recovered agents', async t => {
   const c = await Cluster.start({ disk: new MemoryDisk() })
   const one = await c.registered({ attributes: RACK })
   const [known, lost, ended] = [
@@ -188,7 +188,7 @@ t.test('frameworks, and agents that a new master waits for', async t => {
   })
 })
 
-t.test('tasks, from their first status to their last', t => {
+t.test('rows of tasks in each state', t => {
   const framework = { id: 'F', info: { name: 'shop', user: 'ann' } } as FrameworkRecord
   const host = { hostname: 'node', port: 5055 }
   const row = (

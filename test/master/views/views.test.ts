@@ -1,4 +1,4 @@
-// Roles, counts, lists and events as operators are shown them, in a cluster with more than one of everything.
+// Roles, counts, lists and events in a cluster with several agents, frameworks and roles.
 
 import t from 'tap'
 import { bodyText, type Pieces } from '../../../src/actors/http.ts'
@@ -32,7 +32,7 @@ const amounts = (cpus: number, mem: number) => ({ cpus, gpus: 0, mem, disk: 0 })
 const offerOf = ({ unused }: FakeScheduler, { id }: FakeAgent): Offer =>
   unused.find(({ agent_id }) => agent_id.value === id)!
 
-t.test('each role is shown with all that it and the roles below it have', async t => {
+t.test('each role is shown with its own resources and those of its descendants', async t => {
   const c = await Cluster.start({ flags: { weights: 'ops/idle=3,usual=1' } })
   const one = await c.registered({ resources: 'cpus:4;mem:100;ports:[1-9];cpus(eng/dev):2' })
   await c.registered({ resources: 'cpus(eng):1;ports(eng):[1-2];zones(eng):{a,b,c}' })
@@ -87,7 +87,7 @@ t.test('each role is shown with all that it and the roles below it have', async 
   })
 })
 
-t.test('sums keep each resource apart, and leave revocable ones to tasks', async t => {
+t.test('sums are per resource, and only tasks include revocable resources', async t => {
   const all = parseResources('cpus:1;gpus:2;mem:3;disk:4;other:5;ports:[1-2]')
   const own = { cpus: 1, gpus: 2, mem: 3, disk: 4 }
   const mixed = all.add(Resources.of([{ ...all.list()[0]!, revocable: {} }]))
@@ -102,7 +102,7 @@ t.test('sums keep each resource apart, and leave revocable ones to tasks', async
   t.strictSame(sums.amounts, { cpus: 9, gpus: 18, mem: 27, disk: 36 })
 })
 
-t.test('a framework is shown with all that it says of itself, and when it came', async t => {
+t.test('a framework is shown with all its info and its registration times', async t => {
   const c = await Cluster.start({ disk: new MemoryDisk() })
   const agent = await c.registered()
   const about = {
@@ -240,7 +240,7 @@ t.test('the summary counts the tasks of each framework on each agent', async t =
   )
 })
 
-t.test('lists that are watched say the same as lists that are made anew', async t => {
+t.test('incrementally updated lists equal rebuilt ones', async t => {
   const { c, one, two, a, b } = await busy({
     max_completed_tasks_per_framework: '1',
     max_completed_frameworks: '1',
@@ -308,7 +308,7 @@ t.test('lists that are watched say the same as lists that are made anew', async 
   t.notOk(runSteps(watched.refresh()), 'nobody has noted the changes')
 })
 
-t.test('long lists are made in steps, so that the master serves others between', async t => {
+t.test('long lists are built in steps, so that the master can serve other requests', async t => {
   const c = await Cluster.start()
   await c.registered({ resources: 'cpus:2000;mem:4096' })
   const scheduler = await c.subscribed()
@@ -322,7 +322,7 @@ t.test('long lists are made in steps, so that the master serves others between',
   t.equal(steps(), before + 3, 'one more for 64 tasks')
 })
 
-t.test('the overview names five of those that are away, and the latest failure', async t => {
+t.test('the overview names five disconnected members, and the latest failure', async t => {
   const c = await Cluster.start()
   const agent = await c.registered()
   const scheduler = await c.subscribed()
@@ -362,7 +362,7 @@ async function listen(c: Cluster) {
   }
 }
 
-t.test('an operator hears of an end before its status, and of no other state', async t => {
+t.test('subscribers see a terminal state ahead of its status, but no other state', async t => {
   const c = await Cluster.start()
   const agent = await c.registered()
   const scheduler = await c.subscribed(PARTITION_AWARE)
@@ -388,31 +388,36 @@ t.test('an operator hears of an end before its status, and of no other state', a
   t.strictSame(await states(), ['TASK_GONE_BY_OPERATOR TASK_GONE_BY_OPERATOR'])
 })
 
-t.test('an operator hears of frameworks that agents bring, and of their changes', async t => {
-  const c = await Cluster.start({ disk: new MemoryDisk() })
-  const agent = await c.registered()
-  const scheduler = await c.subscribed({ checkpoint: true })
-  await c.running(scheduler, agent, 't1')
-  await c.failover()
-  const heard = await listen(c)
-  await c.reregister(agent)
-  const [, added, ...rest] = await heard()
-  const { framework } = added.framework_added
-  t.strictSame(
-    [framework.recovered, framework.unregistered_time, 'offer_constraints' in framework],
-    [true, { nanoseconds: 0 }, false],
-  )
-  t.match(rest, [{ type: 'TASK_ADDED' }])
-  scheduler.subscribe()
-  const framework_info = { ...scheduler.info, name: 'renamed' }
-  scheduler.say({ type: 'UPDATE_FRAMEWORK', update_framework: { framework_info } })
-  t.strictSame(
-    (await heard()).map(({ framework_updated }) => framework_updated.framework.framework_info.name),
-    ['test', 'renamed'],
-  )
-})
+t.test(
+  'subscribers get events for frameworks recovered from agents, and for their updates',
+  async t => {
+    const c = await Cluster.start({ disk: new MemoryDisk() })
+    const agent = await c.registered()
+    const scheduler = await c.subscribed({ checkpoint: true })
+    await c.running(scheduler, agent, 't1')
+    await c.failover()
+    const heard = await listen(c)
+    await c.reregister(agent)
+    const [, added, ...rest] = await heard()
+    const { framework } = added.framework_added
+    t.strictSame(
+      [framework.recovered, framework.unregistered_time, 'offer_constraints' in framework],
+      [true, { nanoseconds: 0 }, false],
+    )
+    t.match(rest, [{ type: 'TASK_ADDED' }])
+    scheduler.subscribe()
+    const framework_info = { ...scheduler.info, name: 'renamed' }
+    scheduler.say({ type: 'UPDATE_FRAMEWORK', update_framework: { framework_info } })
+    t.strictSame(
+      (await heard()).map(
+        ({ framework_updated }) => framework_updated.framework.framework_info.name,
+      ),
+      ['test', 'renamed'],
+    )
+  },
+)
 
-t.test('equal reasons of several agents are one, with their sum and the latest end', async t => {
+t.test('equal reasons of several agents are merged, with their sum and latest expiry', async t => {
   const c = await Cluster.start()
   const agents = [await c.registered(), await c.registered(), await c.registered()]
   const picky = await c.subscribed({ name: 'picky', roles: ['eng/a', 'ops'], ...MULTI_ROLE }, [
@@ -462,7 +467,7 @@ t.test('equal reasons of several agents are one, with their sum and the latest e
   t.strictSame([suppressed!.code, 'amounts' in suppressed!], ['suppressed', false])
 })
 
-t.test('without a reason a framework is told that its offer comes next', async t => {
+t.test('without a blocking reason the explanation says that an offer is next', async t => {
   const c = await Cluster.start()
   const agent = await c.registered()
   // Between a change and the allocation that follows it.
@@ -487,7 +492,7 @@ t.test('without a reason a framework is told that its offer comes next', async t
   })
 })
 
-t.test('a framework that waits is told who has the offer, if that is the reason', async t => {
+t.test('the explanation names the framework that holds the offer', async t => {
   const reason = (rows: readonly (readonly [string, string?])[], holders: readonly string[]) => {
     const offers = new Map(holders.map(frameworkId => [frameworkId, { frameworkId }]))
     const m = {
@@ -510,7 +515,7 @@ t.test('a framework that waits is told who has the offer, if that is the reason'
   t.match(reason([['G', full], ['F']], ['G']), /^nothing is against an offer/)
 })
 
-t.test('a question about a task finds its last run, in whichever framework', async t => {
+t.test('the explanation of a task finds its last run, in any framework', async t => {
   const { c, one, a } = await busy()
   for (const message of ['first', 'second']) {
     one.update('a3', 'TASK_FAILED', { message })
@@ -531,7 +536,7 @@ t.test('a question about a task finds its last run, in whichever framework', asy
   t.match(await c.json('/why?agent=host-1'), { about: `agent host-1 (${one.id})`, agents: 1 })
 })
 
-t.test('each part of the state says the same in protobuf as in JSON', async t => {
+t.test('each part of the state is the same in protobuf and in JSON', async t => {
   const { c, one, a } = await busy()
   one.update('a3', 'TASK_FINISHED')
   await called(c, 'DRAIN_AGENT', { agent_id: { value: one.id } })
