@@ -335,7 +335,7 @@ export class Containerizer implements Processes {
   }
 
   addVolumes(containerId: string, volumes: readonly PersistentVolume[]): Promise<void> {
-    const tools = { entering: this.#exec, uses: this.#o.volumes }
+    const tools = { exec: this.#exec, uses: this.#o.volumes }
     return addVolumes(containerId, volumes, this.#containers.get(containerId), tools)
   }
 

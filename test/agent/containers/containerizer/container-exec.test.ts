@@ -50,7 +50,7 @@ function scene(plan: Partial<LaunchPlan> = {}, launcher: Partial<Launcher> = {})
     command: { environment: { variables } },
   }
   const containers = new Map([['c', container]])
-  const entering = new ContainerExec({
+  const exec = new ContainerExec({
     launcher: {
       entrance: (): Entrance => ({ front: ['enter'], env: { MARK: 'c' }, pid: 8 }),
       killTree: (pid: number, signal: string) => void done.push(`${signal} ${pid}`),
@@ -66,7 +66,7 @@ function scene(plan: Partial<LaunchPlan> = {}, launcher: Partial<Launcher> = {})
     },
     containers,
   })
-  return { world, runs, done, status, container, containers, entering }
+  return { world, runs, done, status, container, containers, exec }
 }
 
 const command = { environment: { variables: [{ name: 'B', value: 'own' }] } }
@@ -74,15 +74,15 @@ const PROGRAM = { containerId: 'c', argv: ['check', 'it'], env: { A: '0', C: '0'
 const { signal } = new AbortController()
 
 t.test("a command gets the container's environment, overridden by its own variables", async t => {
-  const { entering, runs, status } = scene(FULL)
+  const { exec, runs, status } = scene(FULL)
   status.is = 3
-  t.equal(await entering.exec({ ...PROGRAM, command }, signal), 3)
+  t.equal(await exec.exec({ ...PROGRAM, command }, signal), 3)
   const env = { A: 'container', B: 'own', C: '0', OF: 'image', MARK: 'c' }
   const argv = ['enter', 'setpriv', '--', 'check', 'it']
   t.strictSame(runs, [{ argv, env, cwd: '/box' }])
-  t.equal(await entering.exec(PROGRAM, AbortSignal.abort()), 9)
+  t.equal(await exec.exec(PROGRAM, AbortSignal.abort()), 9)
   const loud = { ...PROGRAM, env: { LD_PRELOAD: 'x' } }
-  await entering.exec(loud, signal)
+  await exec.exec(loud, signal)
   t.match(runs[2], { argv: ['enter', 'setpriv', '--', /env$/], env: { LD_PRELOAD: undefined } })
 })
 
@@ -90,7 +90,7 @@ t.test('a session joins the existing namespaces', async t => {
   const launched: unknown[] = []
   const prepared: LaunchSpec[] = []
   let end: (status: number) => void = () => {}
-  const { entering, done, container } = scene(FULL, {
+  const { exec, done, container } = scene(FULL, {
     prepare: spec => void prepared.push(spec),
     launch: async (...all) => {
       launched.push(all)
@@ -99,7 +99,7 @@ t.test('a session joins the existing namespaces', async t => {
     },
   })
   const terminal = { rows: 1, columns: 2 }
-  const joined = await entering.join({ ...PROGRAM, command, name: 'n', terminal, argv0: 'it' })
+  const joined = await exec.join({ ...PROGRAM, command, name: 'n', terminal, argv0: 'it' })
   const spec = {
     containerId: 'c..n',
     argv: ['check', 'it'],
@@ -125,12 +125,12 @@ t.test('a session joins the existing namespaces', async t => {
   t.equal(await joined.exited, 4)
   t.strictSame([...container.joined], [])
   t.strictSame(done, ['release c..n'])
-  await entering.join({ ...PROGRAM, name: 'm' })
+  await exec.join({ ...PROGRAM, name: 'm' })
   t.notOk('argv0' in (launched[1] as object[])[0]!)
 })
 
 t.test('a session that never ran exits with status 125', async t => {
-  const { entering, done } = scene(
+  const { exec, done } = scene(
     {},
     {
       launch: async () => ({
@@ -140,14 +140,14 @@ t.test('a session that never ran exits with status 125', async t => {
       }),
     },
   )
-  const joined = await entering.join({ ...PROGRAM, name: 'n' })
+  const joined = await exec.join({ ...PROGRAM, name: 'n' })
   t.equal(describeWaitStatus(await joined.exited), 'exited with status 125')
   t.strictSame(done, ['release c..n'])
 })
 
 t.test('a session is cleaned up if it fails to start, or if the container has exited', async t => {
   const failing = scene({}, { launch: () => Promise.reject(new Error('no room')) })
-  await t.rejects(failing.entering.join({ ...PROGRAM, name: 'n' }), { message: 'no room' })
+  await t.rejects(failing.exec.join({ ...PROGRAM, name: 'n' }), { message: 'no room' })
   t.strictSame(failing.done, ['release c..n'])
   const late = scene(
     {},
@@ -158,7 +158,7 @@ t.test('a session is cleaned up if it fails to start, or if the container has ex
       },
     },
   )
-  const { exited } = await late.entering.join({ ...PROGRAM, name: 'n' })
+  const { exited } = await late.exec.join({ ...PROGRAM, name: 'n' })
   t.equal(await exited, 9)
   t.strictSame(late.done, ['SIGKILL 2', 'release c..n'])
 })
@@ -177,7 +177,7 @@ t.test('a command waits up to two seconds for a starting container', async t => 
       },
     )
   const soon = opensAt(3)
-  const started = soon.entering.exec(PROGRAM, signal)
+  const started = soon.exec.exec(PROGRAM, signal)
   await soon.world.advance(39)
   t.strictSame([looks, soon.runs.length], [2, 0])
   await soon.world.advance(1)
@@ -185,21 +185,21 @@ t.test('a command waits up to two seconds for a starting container', async t => 
 
   const never = opensAt(Infinity)
   looks = 0
-  const refusal = t.rejects(never.entering.exec(PROGRAM, signal), refused)
+  const refusal = t.rejects(never.exec.exec(PROGRAM, signal), refused)
   await never.world.advance(10_000)
   await refusal
   t.equal(looks, 100)
 
   const ending = opensAt(Infinity)
-  const gone = t.rejects(ending.entering.exec(PROGRAM, signal), refused)
+  const gone = t.rejects(ending.exec.exec(PROGRAM, signal), refused)
   ending.containers.set('c', { ...ending.container, pid: 2 })
   looks = 0
   await ending.world.advance(10_000)
   await gone
   t.equal(looks, 0, 'another container has its name')
 
-  await t.rejects(scene({ isClosed: true }).entering.exec(PROGRAM, signal), refused)
-  await t.rejects(scene().entering.exec({ ...PROGRAM, containerId: 'x' }, signal), refused)
+  await t.rejects(scene({ isClosed: true }).exec.exec(PROGRAM, signal), refused)
+  await t.rejects(scene().exec.exec({ ...PROGRAM, containerId: 'x' }, signal), refused)
 })
 
 t.test(
@@ -211,7 +211,7 @@ t.test(
       use: (id: string) => used.push(`${id} mounts`),
     } as never
     const namespaces = new Set(['mount'] as const)
-    const add = async ({ entering: exec, container }: ReturnType<typeof scene>) => {
+    const add = async ({ exec, container }: ReturnType<typeof scene>) => {
       await addVolumes('c', [VOLUME], container, { exec, uses })
       return used.splice(0)
     }
@@ -220,7 +220,7 @@ t.test(
     t.strictSame(mounting.runs, [{ argv: ['enter', 'mount', 'data'], env: {}, cwd: '/' }])
     t.strictSame(await add(scene()), ['c links in /box'])
     t.strictSame(await add(scene({ namespaces, root: {} as never })), ['c links in nowhere'])
-    await addVolumes('c', [VOLUME], undefined, { exec: mounting.entering, uses })
+    await addVolumes('c', [VOLUME], undefined, { exec: mounting.exec, uses })
     t.strictSame(used.splice(0), ['c links in nowhere'])
 
     mounting.status.is = 1
@@ -228,10 +228,10 @@ t.test(
     await t.rejects(add(mounting), failed)
     await t.rejects(add(scene({ namespaces, isClosed: true })), failed)
     await t.rejects(add(scene({ namespaces }, { mounting: undefined! })), failed)
-    const { entering, runs } = scene({ namespaces })
+    const { exec, runs } = scene({ namespaces })
     const other: Mount = { ...MOUNT, at: { in: 'sandbox', path: 'other' } }
-    await entering.mount('c', [MOUNT, other])
+    await exec.mount('c', [MOUNT, other])
     t.match(runs, [{ argv: { 2: 'data' } }, { argv: { 2: 'other' } }])
-    await t.rejects(entering.mount('x', [MOUNT]), failed)
+    await t.rejects(exec.mount('x', [MOUNT]), failed)
   },
 )

@@ -46,7 +46,7 @@ function fetching(t: Test) {
   const downloads: { path: string; body: PassThrough; signal: AbortSignal }[] = []
   const get = async (
     { pathname: path }: URL,
-    { pace: { signal } }: { pace: { signal: AbortSignal } },
+    { stallTimer: { signal } }: { stallTimer: { signal: AbortSignal } },
   ) => {
     const body = new PassThrough()
     downloads.push({ path, body, signal })

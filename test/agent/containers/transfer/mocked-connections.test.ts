@@ -25,7 +25,7 @@ import { throughSocks } from '../../../../src/agent/containers/transfer/socks.ts
 import { resumableBody } from '../../../../src/agent/containers/transfer/resumable-body.ts'
 import { PretendedTime, replace, stateOf, systemError, turns } from '../../pretended-machine.ts'
 
-const paceOf = (stallMs = 60_000, minBytes = 1, stop = AbortSignal.any([])) =>
+const stallTimerOf = (stallMs = 60_000, minBytes = 1, stop = AbortSignal.any([])) =>
   new StallTimer({ stallMs, minBytes }, stop)
 
 /** Pauses end at once. Returns their lengths. */
@@ -79,15 +79,15 @@ function asking(t: Test, env: Environment = {}) {
   const trusted: unknown[] = []
   const certificates = { for: async (registry?: string) => trusted.push(registry) && 'trust' }
   const web = new WebClient(env, certificates as never)
-  const get = (url = 'http://h.test/', stallTimer = paceOf(), more: object = {}) =>
+  const get = (url = 'http://h.test/', stallTimer = stallTimerOf(), more: object = {}) =>
     web.get(new URL(url), { stallTimer, ...more })
   return { time, pauses, answers, requests, bodies, connections, sockets, trusted, web, get }
 }
 
 t.test('requests disable compression and tolerate slow or sloppy servers', async t => {
   const { get, requests, sockets, trusted } = asking(t)
-  const pace = paceOf()
-  t.equal((await get('http://h.test:81/a?b', pace)).text, '200')
+  const stallTimer = stallTimerOf()
+  t.equal((await get('http://h.test:81/a?b', stallTimer)).text, '200')
   const { createConnection: _, signal, ...options } = requests[0]!
   const headers = { accept: '*/*', 'accept-encoding': 'identity', 'user-agent': 'mesos-agent' }
   t.strictSame(options, {
@@ -96,7 +96,7 @@ t.test('requests disable compression and tolerate slow or sloppy servers', async
     maxHeaderSize: 300_000,
     insecureHTTPParser: true,
   })
-  t.equal(signal, pace.signal)
+  t.equal(signal, stallTimer.signal)
   const patience = { autoSelectFamilyAttemptTimeout: 3_000 }
   t.strictSame([sockets[0]!.options, trusted], [{ host: 'h.test', port: 81, ...patience }, []])
 })
@@ -133,9 +133,9 @@ t.test('the connection depends on the schemes of the URL and the proxy', async t
 
 t.test('a busy server or a broken connection gets four attempts', async t => {
   const { get, answers, pauses, bodies } = asking(t)
-  const outcome = async (given: Given[], pace = paceOf()): Promise<unknown[]> => {
+  const outcome = async (given: Given[], stallTimer = stallTimerOf()): Promise<unknown[]> => {
     answers.splice(0, answers.length, ...given)
-    const how = await get(undefined, pace).then(
+    const how = await get(undefined, stallTimer).then(
       ({ status }) => status,
       ({ message }) => message,
     )
@@ -155,7 +155,7 @@ t.test('a busy server or a broken connection gets four attempts', async t => {
   t.strictSame(await outcome([systemError('ECONNREFUSED')]), ['ECONNREFUSED'])
   t.strictSame(await outcome([{ status: 501 }]), [501])
   t.strictSame(await outcome([busy('15'), busy('x x'), busy('7 x')]), [200, 15_000, 2_000, 4_000])
-  t.strictSame(await outcome([busy(), busy()], paceOf(2_000)), [503, 1_000], 'the time is up')
+  t.strictSame(await outcome([busy(), busy()], stallTimerOf(2_000)), [503, 1_000], 'the time is up')
   replace(t, Date, 'now', () => Date.UTC(2030, 0, 1))
   const dates = [9, -9].map(second =>
     busy(new Date(Date.UTC(2030, 0, 1, 0, 0, second)).toUTCString()),
@@ -192,7 +192,7 @@ t.test('closes an error response', async t => {
   answers.push({ status: 404 })
   const reading = readUrl(new URL('http://h.test/'), {
     web,
-    stallTimer: paceOf(),
+    stallTimer: stallTimerOf(),
     hasChecksum: false,
   })
   await t.rejects(reading.next(), /^the server returned HTTP 404$/)
@@ -201,19 +201,19 @@ t.test('closes an error response', async t => {
 
 t.test('the stall timeout restarts after enough data', async t => {
   const time = new PretendedTime(t)
-  const pace = paceOf(1_000, 4)
+  const stallTimer = stallTimerOf(1_000, 4)
   const stream = new PassThrough()
-  const chunks = pace.read(stream)
+  const chunks = stallTimer.read(stream)
   const left: number[] = []
   for (const text of ['ab', 'cd', 'efg']) {
     const next = chunks.next()
     await time.pass(300)
     stream.write(text)
     await next
-    left.push(pace.leftMs)
+    left.push(stallTimer.leftMs)
   }
   t.strictSame([left, time.due], [[700, 1_000, 700], []])
-  pace.signal.addEventListener('abort', () => stream.destroy(new Error('ended')))
+  stallTimer.signal.addEventListener('abort', () => stream.destroy(new Error('ended')))
   const stalled = chunks.next().catch((error: unknown) => error)
   await time.pass(699)
   t.equal(await stateOf(stalled), 'pending')
@@ -221,14 +221,14 @@ t.test('the stall timeout restarts after enough data', async t => {
   t.type(await stalled, StallError)
 
   const stop = new AbortController()
-  const ended = paceOf(1_000, 1, stop.signal)
+  const ended = stallTimerOf(1_000, 1, stop.signal)
   const unread = new PassThrough()
   unread.write('x')
   for await (const _ of ended.read(unread)) break
   ended.end()
   t.ok(unread.destroyed && ended.signal.aborted)
   t.strictSame(getEventListeners(stop.signal, 'abort'), [])
-  t.equal(paceOf(1, 1, AbortSignal.abort('why')).signal.reason, 'why')
+  t.equal(stallTimerOf(1, 1, AbortSignal.abort('why')).signal.reason, 'why')
 })
 
 t.test('reconnects with backoff until data arrives', async t => {
@@ -255,7 +255,7 @@ t.test('reconnects with backoff until data arrives', async t => {
     try {
       for await (const chunk of resumableBody({
         first,
-        stallTimer: paceOf(),
+        stallTimer: stallTimerOf(),
         retry,
         hasChecksum: false,
       }))
@@ -378,7 +378,7 @@ t.test("FTP uses the URL's credentials, and closes its connection", async t => {
   )
   replace(t, client, 'close', () => said.push('close'))
   const web = new WebClient({}, { for: async () => 'trust' } as never)
-  const read = async (url: string, stallTimer = paceOf()): Promise<unknown[]> => {
+  const read = async (url: string, stallTimer = stallTimerOf()): Promise<unknown[]> => {
     await Readable.from(readUrl(new URL(url), { web, stallTimer, hasChecksum: false })).toArray()
     stallTimer.end()
     return said.splice(0)
@@ -392,13 +392,13 @@ t.test("FTP uses the URL's credentials, and closes its connection", async t => {
   ])
   for (const login of ['a%0A', 'a:%0D'])
     await t.rejects(read(`ftp://${login}@h.test/a`), /line break/)
-  const pace = paceOf()
+  const stallTimer = stallTimerOf()
   transfer.end = async file => {
-    pace.end()
+    stallTimer.end()
     said.push('given up')
     file.end()
   }
-  t.strictSame((await read('ftp://h.test/a', pace)).slice(2, 4), ['close', 'given up'])
+  t.strictSame((await read('ftp://h.test/a', stallTimer)).slice(2, 4), ['close', 'given up'])
   transfer.end = async file => Promise.reject(file.end() && new Error('cut'))
   await t.rejects(read('ftp://h.test/a'), /^cut$/)
 })

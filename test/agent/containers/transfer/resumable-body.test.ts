@@ -67,8 +67,8 @@ t.test("requests the remaining range with the server's validator", async t => {
     [answer('', { breaks: true }), answer('abc'), ['abc', {}]],
   ]
   await Promise.all(
-    cases.map(async ([first, next, found, isChecked]) => {
-      t.strictSame(await read(first, next, isChecked), found)
+    cases.map(async ([first, next, found, hasChecksum]) => {
+      t.strictSame(await read(first, next, hasChecksum), found)
     }),
   )
 })
@@ -100,7 +100,9 @@ t.test('rejects responses that do not continue the download', async t => {
     [half(), refused, refused],
   ]
   await Promise.all(
-    cases.map(([first, next, error, isChecked]) => t.rejects(read(first, next, isChecked), error)),
+    cases.map(([first, next, error, hasChecksum]) =>
+      t.rejects(read(first, next, hasChecksum), error),
+    ),
   )
 })
 

@@ -16,18 +16,13 @@ import { authority, serve, serveFtp, serveProxy, serveSocks, serveTls } from '..
 interface Reading {
   readonly env?: Environment
   readonly web?: WebClient
-  readonly isChecked?: boolean
+  readonly hasChecksum?: boolean
   readonly stallMs?: number
 }
 
 async function read(
   url: string,
-  {
-    env = {},
-    web = new WebClient(env),
-    isChecked: hasChecksum = false,
-    stallMs = 30_000,
-  }: Reading = {},
+  { env = {}, web = new WebClient(env), hasChecksum = false, stallMs = 30_000 }: Reading = {},
 ): Promise<string> {
   const stallTimer = new StallTimer({ stallMs, minBytes: 1 }, new AbortController().signal)
   const parts: Buffer[] = []
@@ -284,7 +279,7 @@ t.test('resumes after a broken connection', async t => {
   changes = false
   head = {}
   await t.rejects(tries(), /the connection broke after 12 of 20 bytes/, 'it may have changed')
-  t.equal(await tries({ isChecked: true }), content)
+  t.equal(await tries({ hasChecksum: true }), content)
   sent = 0
   t.equal(await tries(), content, 'nothing had been read that could have changed')
 })
