@@ -1,4 +1,5 @@
-// `extends`: a service inherits the settings of another service, in this file or in another file. Its own settings win.
+// `extends`: a service inherits the settings of another service, in this file or in another file.
+// Its own settings win.
 
 import { messageOf } from '../base/errors.ts'
 import type { Field } from './fields.ts'
@@ -23,7 +24,10 @@ export interface FileAccess {
 
 /** Longest chain of `extends`; no real file has a longer one. */
 const MAX_DEPTH = 20
-/** Limit on the number of copied values: a few lines that extend a large service could stand for billions. */
+/**
+ * Limit on the number of copied values: a few lines that extend a large service could stand for
+ * billions.
+ */
 const MAX_VALUES = 100_000
 
 /** Lists that are replaced as a whole. */
@@ -197,7 +201,10 @@ function normalize(key: string, node: Node): Node {
   return { kind: 'map', line: node.line, entries: new Map(entries) }
 }
 
-/** The identity of a list item in a merge: mounts with the same target are the same item, and so are equal texts. */
+/**
+ * The identity of a list item in a merge: mounts with the same target are the same item, and so are
+ * equal texts.
+ */
 function targetOf(key: string, item: Node): unknown {
   const text = textIn(item)
   if (text === undefined) return textIn(entriesOf(item).get('target')?.value) ?? item

@@ -3,7 +3,10 @@
 import type { Mount } from './draft.ts'
 import type { Field, Reader } from './fields.ts'
 
-/** Modes that need no note: `rw`, `ro`, and modes for the file systems of other platforms, which Compose ignores as well. */
+/**
+ * Modes that need no note: `rw`, `ro`, and modes for the file systems of other platforms, which
+ * Compose ignores as well.
+ */
 const NO_MODES = new Set(['cached', 'delegated', 'consistent', 'rw', 'ro'])
 
 const SOCKET_OR_DEVICE = /\.sock(et)?$|^\/(dev(?!\/shm\b)|proc|sys)(\/|$)/

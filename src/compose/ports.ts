@@ -33,7 +33,7 @@ export function readExposed(field: Field, reader: Reader): readonly Port[] {
     return (targets ?? []).map(target => ({
       target,
       protocol: protocol as 'tcp',
-      isOnMachine: false,
+      isHostPort: false,
     }))
   })
 }
@@ -58,7 +58,7 @@ function shortPorts(field: Field, reader: Reader): readonly Port[] {
     target,
     ...(published[i] !== undefined && { published: published[i] }),
     protocol: protocol as 'tcp',
-    isOnMachine: false,
+    isHostPort: false,
   }))
 }
 

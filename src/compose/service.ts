@@ -159,7 +159,8 @@ export function readService(field: Field, reader: Reader, sources: Sources): Dra
   })
   // If two files define a variable, the later one wins.
   for (const file of files.toReversed()) readEnvironmentFile(file, draft, reader, sources)
-  // A command without an image or an entry point goes to a shell as it is. All others are split into words.
+  // A command without an image or an entry point goes to a shell as it is. All others are split
+  // into words.
   const isSplit = draft.image !== undefined || draft.entrypoint !== undefined
   if (line && isSplit) words(line)
   if (build) noteBuild(build, draft, reader)

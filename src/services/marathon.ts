@@ -60,7 +60,7 @@ export interface MarathonOptions {
   /** Sends the requests of checks that agents cannot do. */
   readonly sendProbe: SendProbe
   /** Asks the master at this URL for an upper bound of the number of agents. */
-  readonly countAgents?: (masterPage: string) => Promise<number | undefined>
+  readonly countAgents?: (masterUrl: string) => Promise<number | undefined>
   /** Ends this process, so that another one leads. */
   readonly resign: () => void
 }
@@ -256,7 +256,7 @@ export class Marathon extends Scheduler {
   }
 
   async #countAgents(): Promise<number | undefined> {
-    const { masterPage: page } = this
+    const { masterUrl: page } = this
     const count = page === undefined ? undefined : this.#options.countAgents?.(page)
     return count && this.resume(count.catch(() => undefined))
   }
@@ -274,8 +274,8 @@ export class Marathon extends Scheduler {
   // Rounds of reconciliation
 
   /**
-   * Reconciles, stores the result, and acts on it. Events that wait in the mailbox are served first,
-   * so that many changes cost one decision and one write.
+   * Reconciles, stores the result, and acts on it. Events that wait in the mailbox are served
+   * first, so that many changes cost one decision and one write.
    */
   #commit(): Promise<void> {
     if (!this.#round) {

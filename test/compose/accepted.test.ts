@@ -41,7 +41,7 @@ volumes: {pg: {driver_opts: {size: 1g}}}
 networks: {backbone: {external: true, name: net-1}}
 `
 
-t.test('in Docker', async t => {
+t.test('tasks for the Docker containerizer are accepted', async t => {
   const { group, notes } = readCompose(SOURCE, { variables: () => undefined, directory: 'x' })
   t.strictSame(notes, [])
   for (const app of group?.apps ?? []) {
@@ -51,7 +51,7 @@ t.test('in Docker', async t => {
   }
 })
 
-t.test('by the agents themselves', async t => {
+t.test('tasks for the Mesos containerizer are accepted', async t => {
   const found = readCompose(
     SOURCE.replace(/ {2}options:[^]*?(?=\nvolumes)/, '').replace(', pids: 100', ''),
     {

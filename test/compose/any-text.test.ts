@@ -1,4 +1,4 @@
-// No text makes the reader of Compose files throw, or takes it long.
+// No input makes the Compose parser throw or run for long.
 
 import t from 'tap'
 import { readCompose } from '../../src/compose/compose.ts'
@@ -22,11 +22,11 @@ const files = fc
   .tuple(fc.constantFrom(...KEYS), values)
   .map(([key, value]) => `services: {web: {image: x, "${key}": ${value}\n}}`)
 
-t.test('any text becomes apps or refusals', async t => {
+t.test('any input results in apps or errors', async t => {
   const check = (source: string): void => {
     const { group, notes } = readCompose(source, { variables: () => 'x', readFile: () => 'A="b' })
-    const isRefused = notes.some(note => note.isError)
-    if (isRefused === (group !== undefined)) throw new Error('neither apps nor a refusal')
+    const isError = notes.some(note => note.isError)
+    if (isError === (group !== undefined)) throw new Error('neither apps nor a refusal')
     if (notes.some(note => note.line < 1 || note.message === ''))
       throw new Error('a note says nothing')
   }
@@ -34,7 +34,7 @@ t.test('any text becomes apps or refusals', async t => {
   t.pass()
 })
 
-t.test('large files are read once, and not again and again', async t => {
+t.test('large files are parsed only once', async t => {
   const many = (line: (i: number) => string, count = 20_000): string =>
     Array.from({ length: count }, (_, i) => line(i)).join('\n')
   const sources = [

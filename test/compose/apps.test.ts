@@ -1,4 +1,4 @@
-// The app that each key of a service leads to.
+// The app fields that each service key maps to.
 
 import t from 'tap'
 import type { ComposeOptions } from '../../src/compose/compose.ts'
@@ -9,7 +9,11 @@ const app = (keys: string, rest = '', more: Partial<ComposeOptions> = {}) =>
 const MESOS = { containerizer: 'mesos' } as const
 
 const COMMON = {
-  ...{ id: '/shop/web', instances: 1, cpus: 0.1, mem: 128, taskKillGracePeriodSeconds: 10 },
+  id: '/shop/web',
+  instances: 1,
+  cpus: 0.1,
+  mem: 128,
+  taskKillGracePeriodSeconds: 10,
   upgradeStrategy: { minimumHealthCapacity: 1, maximumOverCapacity: 1 },
 }
 const IMAGE = {
@@ -171,7 +175,7 @@ t.test('placement becomes constraints', async t => {
   t.equal(constraints('max_replicas_per_node: ~'), undefined)
 })
 
-t.test('the shares of an upgrade come to whole instances', async t => {
+t.test('update_config translates to whole numbers of instances', async t => {
   const shares = (replicas: number, update: string, keys = 'image: x') =>
     Object.values(
       app(`${keys}, deploy: {replicas: ${replicas}, update_config: {${update}}}`).upgradeStrategy!,
@@ -190,7 +194,10 @@ t.test('the shares of an upgrade come to whole instances', async t => {
 
 t.test('ports of a container with a network of its own', async t => {
   const port = (containerPort: number, servicePort = 0, more = {}) => ({
-    ...{ containerPort, hostPort: 0, servicePort, protocol: 'tcp' },
+    containerPort,
+    hostPort: 0,
+    servicePort,
+    protocol: 'tcp',
     ...more,
   })
   const cases: readonly (readonly [string, ...object[]])[] = [
@@ -212,7 +219,7 @@ t.test('ports of a container with a network of its own', async t => {
     t.strictSame(app(`image: x, ${keys}`).container?.portMappings, ports, keys)
 })
 
-t.test("ports of a service in its machine's network", async t => {
+t.test('ports of a service on the host network', async t => {
   t.strictSame(app('command: run, ports: [80, "8080:81", {target: 82, name: api}]'), {
     ...COMMAND,
     portDefinitions: [
@@ -249,11 +256,13 @@ t.test('volumes of the agent, of a driver, and directories', async t => {
   far: {driver: nfs, name: share, driver_opts: {server: a}}
   near: {driver: nfs}`
   const persistent = (containerPath: string, size: number, name = containerPath) => ({
-    ...{ containerPath, mode: 'RW' },
+    containerPath,
+    mode: 'RW',
     persistent: { type: 'root', size, name },
   })
   const external = (name: string, more = {}) => ({
-    ...{ provider: 'dvdi', name },
+    provider: 'dvdi',
+    name,
     options: { 'dvdi/driver': 'nfs', ...more },
   })
   const mounts = '["plain:/a", "plain:/b:ro", {source: tiny, target: /c}, "far:/d", "near:/e"]'
@@ -276,8 +285,12 @@ t.test('volumes of the agent, of a driver, and directories', async t => {
 t.test('health checks have the defaults of Docker', async t => {
   const checks = (keys: string) => app(`image: x, healthcheck: {${keys}}`).healthChecks
   const check = {
-    ...{ protocol: 'COMMAND', command: { value: 'a | b' }, delaySeconds: 0 },
-    ...{ intervalSeconds: 30, timeoutSeconds: 30, maxConsecutiveFailures: 3 },
+    protocol: 'COMMAND',
+    command: { value: 'a | b' },
+    delaySeconds: 0,
+    intervalSeconds: 30,
+    timeoutSeconds: 30,
+    maxConsecutiveFailures: 3,
   }
   t.strictSame(checks('test: a | b, disable: ~'), [check])
   t.strictSame(checks('test: [CMD-SHELL, a |, b]'), [check])
@@ -288,8 +301,10 @@ t.test('health checks have the defaults of Docker', async t => {
   t.strictSame(checks('test: a | b, interval: 5s, timeout: 2s, retries: 7, start_period: 1m'), [
     {
       ...check,
-      ...{ intervalSeconds: 5, timeoutSeconds: 2 },
-      ...{ maxConsecutiveFailures: 7, gracePeriodSeconds: 60 },
+      intervalSeconds: 5,
+      timeoutSeconds: 2,
+      maxConsecutiveFailures: 7,
+      gracePeriodSeconds: 60,
     },
   ])
   t.strictSame(checks('test: a | b, interval: 5ms, timeout: 1ms'), [

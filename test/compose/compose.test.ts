@@ -1,4 +1,4 @@
-// Compose files as people write them, and the apps that they become.
+// Typical Compose files, and the apps that they become.
 
 import t, { type Test } from 'tap'
 import { readApp } from '../../src/services/definition/read.ts'
@@ -85,7 +85,7 @@ volumes:
   for (const each of apps) t.match(readApp(each, { role: 'web' }), { app: { id: each.id } })
 })
 
-t.test('what a cluster cannot keep is named with its line', async t => {
+t.test('unsupported keys are reported with their line', async t => {
   const found = read(`services:
   web:
     build: .
@@ -214,16 +214,16 @@ services:
   ])
 })
 
-t.test('files that are none', async t => {
+t.test('invalid files are rejected', async t => {
   const refusals: readonly (readonly [string, string])[] = [
-    ['', "there is no 'services'"],
+    ['', "the file has no 'services' key"],
     ['services: {}', 'no service to deploy'],
-    ['services:\n  a: [', 'no YAML'],
-    ['a: 1\na: 2', "the key 'a' is there twice"],
+    ['services:\n  a: [', 'invalid YAML'],
+    ['a: 1\na: 2', "the key 'a' occurs twice"],
     ['a: &a [*a]', "anchor '&a'"],
-    ['services: 5', 'has to be a mapping'],
-    ['services: {a: {image: "${x"}}', "has to come '}'"],
-    ['services: {a: {image: x}, A: {image: x}}', "is /shop/a in the cluster, and so is 'a'"],
+    ['services: 5', 'must be a mapping'],
+    ['services: {a: {image: "${x"}}', "expected '}'"],
+    ['services: {a: {image: x}, A: {image: x}}', "maps to the id /shop/a, and so does 'a'"],
     [
       `a: &a [x, x, x, x, x, x, x, x, x, x]\n${'bcdefgh'
         .split('')
@@ -242,12 +242,12 @@ t.test('files that are none', async t => {
   }
 })
 
-t.test('instances that the file does not count stay', async t => {
+t.test('the number of instances is unchanged if the file has no replicas', async t => {
   t.equal(app(t, 'image: x', { instancesOf: () => 7 }).instances, 7)
   t.equal(app(t, 'image: x\nscale: 2', { instancesOf: () => 7 }).instances, 2)
 })
 
-t.test('only chosen profiles are deployed', async t => {
+t.test('only active profiles are deployed', async t => {
   const source = 'services: {a: {image: x}, b: {image: x, profiles: [debug]}}'
   const ids = (profiles: string[]) => read(source, { profiles }).group?.apps.map(({ id }) => id)
   t.strictSame(ids([]), ['/shop/a'])

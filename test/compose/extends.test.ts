@@ -1,4 +1,4 @@
-// Services that take over what others say, and files as people have them: other forms, other editors, other systems.
+// `extends`, and files in other formats and encodings.
 
 import t from 'tap'
 import { decodeText } from '../../src/base/text.ts'
@@ -34,7 +34,7 @@ const read = (source: string, more: Partial<ComposeOptions> = {}) => {
   })
 }
 
-t.test('a service takes over what another one says', async t => {
+t.test('a service inherits the settings of another', async t => {
   const { group, notes } = read(`
 services:
   web:
@@ -66,7 +66,7 @@ services:
   t.equal(group?.apps[0]?.container?.volumes?.length, 2)
 })
 
-t.test('mistakes stand where this file names the other one', async t => {
+t.test('errors in an extended file are reported at the line that refers to it', async t => {
   const { group, notes } = read(`services:
   a: {extends: {file: shared/common.yaml, service: odd}}
   b: {image: x, extends: {file: shared/common.yaml, service: loop}}
@@ -78,12 +78,12 @@ t.test('mistakes stand where this file names the other one', async t => {
   t.equal(group, undefined)
   const found = notes.map(({ line, path, message }) => `${line} ${path} ${message}`)
   const expected = [
-    /^2 services\.a\.secrets is not possible/,
-    /^3 services\.b\.extends leads in a circle/,
-    /^4 services\.c\.extends names the service 'nobody'/,
-    /^5 services\.d\.extends names the file 'none\.yaml', which cannot be read/,
-    /^6 services\.e\.extends names broken\.yaml:\d, which is no YAML/,
-    /^7 services\.f\.extends leads in a circle/,
+    /^2 services\.a\.secrets is not supported/,
+    /^3 services\.b\.extends is circular/,
+    /^4 services\.c\.extends refers to service 'nobody'/,
+    /^5 services\.d\.extends refers to 'none\.yaml', which cannot be read/,
+    /^6 services\.e\.extends refers to invalid YAML at broken\.yaml:\d/,
+    /^7 services\.f\.extends is circular/,
   ]
   t.match(found, expected)
   t.equal(found.length, expected.length)
@@ -93,16 +93,16 @@ t.test('a few lines do not become billions of values', async t => {
   const ports = Array.from({ length: 5_000 }, (_, i) => i + 1).join()
   const services = Array.from({ length: 5_000 }, (_, i) => `  s${i}: {extends: s, ports: [1]}`)
   const { notes } = read(`services:\n  s: {image: x, ports: [${ports}]}\n${services.join('\n')}`)
-  t.match(notes, [{ isRefused: true, message: /more than 100000 values/ }])
+  t.match(notes, [{ isError: true, message: /more than 100000 values/ }])
 })
 
-t.test('services at the top, as in the first form of these files', async t => {
+t.test('top-level services (Compose version 1) are rejected', async t => {
   const { notes } = read('web:\n  build: .\n  links: [db]\ndb:\n  image: redis\n')
-  t.match(notes, [{ line: 1, message: /stand below 'services:'/ }])
+  t.match(notes, [{ line: 1, message: /declared under 'services:'/ }])
   t.equal(notes.length, 1)
 })
 
-t.test('two services with one volume would not see the same files', async t => {
+t.test('two services cannot share a local volume', async t => {
   const source = (volume: string) => `services:
   app: {image: x, volumes: ["data:/a", "data:/b"]}
   cron:
@@ -138,7 +138,7 @@ t.test("files of Windows' editors", async t => {
   t.match(notes, [{ line: 2, message: /tab characters/ }])
 })
 
-t.test('each kind of value is put together in its own way', async t => {
+t.test('each type of value has its own merge rule', async t => {
   const files: Readonly<Record<string, string>> = { one: 'A=1', two: 'B=2' }
   const app = (keys: string, base = '') =>
     read(
@@ -174,7 +174,7 @@ t.test('each kind of value is put together in its own way', async t => {
   }
 })
 
-t.test('paths in another file begin at that file, which is read once', async t => {
+t.test('paths in an extended file are relative to it, and it is read once', async t => {
   const files: Readonly<Record<string, string>> = {
     'a/one.yaml': 'services: {s: {extends: {file: b/two.yaml, service: s}, env_file: [x, /y]}}',
     'a/b/two.yaml': 'services: {s: {image: x, env_file: [{path: z}, {required: false}]}}',
@@ -204,5 +204,5 @@ t.test('a service may extend through twenty others', async t => {
     return read(`services: {x-0: {image: x}, ${links.join()}, web: {extends: x-${length}}}`)
   }
   t.strictSame(chain(19).notes, [])
-  t.match(chain(20).notes[0], { path: 'services.web.extends', message: /too many services/ })
+  t.match(chain(20).notes[0], { path: 'services.web.extends', message: /more than 20 services/ })
 })

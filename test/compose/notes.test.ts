@@ -1,4 +1,4 @@
-// What people are told about the parts of a Compose file that a cluster refuses or leaves out.
+// Errors and warnings for the parts of a Compose file that are unsupported or ignored.
 
 import t, { type Test } from 'tap'
 import { beginnings, read, sentences, service } from './files.ts'
@@ -20,29 +20,29 @@ function check(t: Test, cases: readonly Case[], rest = ''): void {
 
 t.test('values of the wrong form are refused', async t => {
   check(t, [
-    ['user: [a]', '!user has to be a text'],
+    ['user: [a]', '!user must be a string'],
     ['user: ~, privileged: ~, scale: ~, labels: ~, deploy: ~, ports: ~, hostname: ~'],
-    ['privileged: maybe', "!privileged has to be true or false, not 'maybe'"],
-    ['privileged: constructor', '!privileged has to be true or false'],
-    ['scale: 1.5', "!scale has to be a whole number, not '1.5'"],
-    ['scale: x1', '!scale has to be a whole number'],
-    ['scale: 1234567890', '!scale has to be a whole number'],
-    ['cpus: 1x', "!cpus has to be a number, not '1x'"],
-    ['cpus: x1', '!cpus has to be a number'],
-    ['mem_limit: 1x', '!mem_limit has to be a size'],
-    ['stop_grace_period: 10', '!stop_grace_period has to be a duration'],
-    ['deploy: 5', '!deploy has to be a mapping'],
-    ['deploy: {mode: all}', "!deploy.mode has to be one of replicated, global, not 'all'"],
-    ['labels: [[a]]', '!labels[0] has to be a text'],
-    ['depends_on: [[a]]', '!depends_on[0] has to be a text'],
-    ['x-marathon: 5', '!x-marathon has to be a mapping'],
+    ['privileged: maybe', "!privileged must be true or false, not 'maybe'"],
+    ['privileged: constructor', '!privileged must be true or false'],
+    ['scale: 1.5', "!scale must be an integer, not '1.5'"],
+    ['scale: x1', '!scale must be an integer'],
+    ['scale: 1234567890', '!scale must be an integer'],
+    ['cpus: 1x', "!cpus must be a number, not '1x'"],
+    ['cpus: x1', '!cpus must be a number'],
+    ['mem_limit: 1x', '!mem_limit must be a size'],
+    ['stop_grace_period: 10', '!stop_grace_period must be a duration'],
+    ['deploy: 5', '!deploy must be a mapping'],
+    ['deploy: {mode: all}', "!deploy.mode must be one of replicated, global, not 'all'"],
+    ['labels: [[a]]', '!labels[0] must be a string'],
+    ['depends_on: [[a]]', '!depends_on[0] must be a string'],
+    ['x-marathon: 5', '!x-marathon must be a mapping'],
     ['x-other: 5'],
-    [`entrypoint: "a 'b"`, '!entrypoint has a quote that is not closed'],
+    [`entrypoint: "a 'b"`, '!entrypoint has an unclosed quote'],
   ])
 })
 
-t.test('an unknown key gets a guess only if a known one is near', async t => {
-  const unknown = 'is no key that is known here'
+t.test('an unknown key gets a suggestion only if a known one is similar', async t => {
+  const unknown = 'is an unknown key'
   t.strictSame(sentences(service('image: x, portz: 1')), [`!portz ${unknown}; is 'ports' meant?`])
   t.strictSame(sentences(service('image: x, qqqqqqqqq: 1')), [`!qqqqqqqqq ${unknown}`])
   t.strictSame(sentences(read('services: {web: {image: x}}\nqqqqqqqqq: 1')), [
@@ -50,29 +50,29 @@ t.test('an unknown key gets a guess only if a known one is near', async t => {
   ])
 })
 
-t.test('keys that a cluster has no use for', async t => {
+t.test('unsupported service keys are reported', async t => {
   check(t, [
     ['tty: true', 'tty has no effect: a service has no terminal'],
-    ['gpus: all', '!gpus has another form in a cluster'],
-    ['build: .', 'build is not done here: agents pull x. Push'],
+    ['gpus: all', '!gpus is not supported'],
+    ['build: .', 'build is skipped: agents pull x. Push'],
     ['pull_policy: never', "pull_policy has no effect as 'never'"],
     ['pull_policy: ~', "pull_policy has no effect as ''"],
     ['pull_policy: missing'],
     ['pull_policy: if_not_present'],
     ['network_mode: bridge'],
     ['network_mode: default'],
-    ['network_mode: none', "!network_mode is not possible as 'none'"],
-    ['pid: "service:db"', '!pid cannot share anything'],
-    ['ipc: "container:db"', '!ipc cannot share anything'],
+    ['network_mode: none', "!network_mode is not supported as 'none'"],
+    ['pid: "service:db"', '!pid cannot share a namespace'],
+    ['ipc: "container:db"', '!ipc cannot share a namespace'],
     ['hostname: "my-service:a"'],
     ['restart: unless-stopped'],
-    ['restart: on-failure', 'restart has the effect of always'],
-    ['restart: "on-failure:12"', 'restart has the effect of always'],
-    ['restart: "no"', '!restart is for programs that end'],
+    ['restart: on-failure', 'restart is treated as'],
+    ['restart: "on-failure:12"', 'restart is treated as'],
+    ['restart: "no"', '!restart is not supported'],
   ])
 })
 
-t.test('parts of deploy that a cluster has no use for', async t => {
+t.test('unsupported deploy keys are reported', async t => {
   const within = (key: string, cases: readonly Case[]): Case[] =>
     cases.map(([keys, ...notes]) => [
       `deploy: {${key}: {${keys}}}`,
@@ -83,21 +83,21 @@ t.test('parts of deploy that a cluster has no use for', async t => {
     ['deploy: {rollback_config: {}}', 'deploy.rollback_config has no effect'],
     ...within('restart_policy', [
       ['condition: any'],
-      ['condition: on-failure', 'condition has the effect of always'],
-      ['condition: none', '!condition is for programs that end'],
+      ['condition: on-failure', 'condition is treated as'],
+      ['condition: none', '!condition is not supported'],
       ['max_attempts: 3, window: 1s', 'max_attempts has no effect', 'window has no effect'],
     ]),
     ...within('update_config', [
       ['failure_action: pause', "failure_action has no effect as 'pause'"],
       ['failure_action: continue', "failure_action has no effect as 'continue'"],
       ['failure_action: rollback, max_failure_ratio: 0.5'],
-      ['failure_action: rollback, max_failure_ratio: 2', '!max_failure_ratio has to be between'],
+      ['failure_action: rollback, max_failure_ratio: 2', '!max_failure_ratio must be between'],
       ['max_failure_ratio: 1', 'max_failure_ratio has no effect without'],
       ['delay: 1s, monitor: 1s', 'delay has no effect'],
     ]),
     ...within('resources', [
-      ['reservations: {devices: []}', '!reservations.devices has another form'],
-      ['limits: {generic_resources: []}', '!limits.generic_resources has another form'],
+      ['reservations: {devices: []}', '!reservations.devices is not supported'],
+      ['limits: {generic_resources: []}', '!limits.generic_resources is not supported'],
     ]),
     ...within('placement', [
       ...[
@@ -107,9 +107,9 @@ t.test('parts of deploy that a cluster has no use for', async t => {
         'node.hostname >= a',
         'not node.hostname == a',
         'my.node.labels.a == b',
-      ].map((text): Case => [`constraints: ["${text}"]`, '!constraints[0] has to ask for']),
-      ['preferences: [{spread: node.id}]', '!preferences[0].spread has to be'],
-      ['preferences: [{spread: node.labels.a b}]', '!preferences[0].spread has to be'],
+      ].map((text): Case => [`constraints: ["${text}"]`, '!constraints[0] must use']),
+      ['preferences: [{spread: node.id}]', '!preferences[0].spread must be'],
+      ['preferences: [{spread: node.labels.a b}]', '!preferences[0].spread must be'],
     ]),
   ])
 })
@@ -118,18 +118,18 @@ t.test('a service may not reserve more than its limit', async t => {
   const both = (limits: string, reserved: string) =>
     `deploy: {resources: {limits: {${limits}}, reservations: {${reserved}}}}`
   check(t, [
-    [both('cpus: 1', 'cpus: 2'), '!services.web reserves more processors'],
+    [both('cpus: 1', 'cpus: 2'), '!services.web reserves more CPUs'],
     [both('memory: 1g', 'memory: 2g'), '!services.web reserves more memory'],
     [both('cpus: 1, memory: 1g', 'cpus: 1, memory: 1g')],
   ])
 })
 
-t.test('ports that are none, and addresses that are not kept', async t => {
+t.test('invalid ports and ignored bind addresses are reported', async t => {
   const short = ['0', '65536', '1-101', '80/sctp', 'x80', '80x', '1-2-3', '-80', '0:80', 'a:1:2']
   check(t, [
-    ...short.map((port): Case => [`ports: ["${port}"]`, '!ports[0] has to be like']),
+    ...short.map((port): Case => [`ports: ["${port}"]`, '!ports[0] must have the form']),
     ...['0', 'x80', '80x', '80/sctp'].map(
-      (port): Case => [`expose: ["${port}"]`, '!expose[0] has to be a port'],
+      (port): Case => [`expose: ["${port}"]`, '!expose[0] must be a port'],
     ),
     ['ports: ["1", "65535", "101-200"]'],
     ['ports: [~]'],
@@ -138,10 +138,10 @@ t.test('ports that are none, and addresses that are not kept', async t => {
     ['ports: ["[fe80::1]:80:80"]', 'ports[0] is not bound to [fe80::1]:'],
     ['ports: [{target: 80, host_ip: 127.0.0.1}]', 'ports[0].host_ip is not bound to 127.0.0.1:'],
     ['ports: [{published: 80}]', "!ports[0] needs a 'target'"],
-    ['ports: [{target: 80, published: x}]', '!ports[0].published has to be a port from 1'],
+    ['ports: [{target: 80, published: x}]', '!ports[0].published must be a port from 1'],
     ['ports: [{target: 80, published: ~, app_protocol: http}]'],
-    ['ports: [{target: 80, app_protocol: []}]', '!ports[0].app_protocol has to be a text'],
-    ['ports: [{target: 80, protocol: sctp}]', '!ports[0].protocol has to be one of tcp, udp'],
+    ['ports: [{target: 80, app_protocol: []}]', '!ports[0].app_protocol must be a string'],
+    ['ports: [{target: 80, protocol: sctp}]', '!ports[0].protocol must be one of tcp, udp'],
   ])
 })
 
@@ -151,16 +151,16 @@ t.test('mounts that would lose data, or that agents do not have', async t => {
     one('~'),
     one('"/a:/b:ro,cached", "/a:/c:ro,delegated,consistent"'),
     one('"/run/docker.sock:/run/docker.sock:rw"'),
-    one('"/a:/b"', 'volumes[0] is /a of whichever machine'),
+    one('"/a:/b"', 'volumes[0] mounts /a of the host'),
     one('"/a:/b:ro,z"', "volumes[0] is mounted without 'z'"),
     one('/data', 'volumes[0] is in the container'),
     one('{target: /data}', 'volumes[0] is in the container'),
-    one('"/a:/b:ro:x"', '!volumes[0] has to be like'),
-    one('"/a:b"', '!volumes[0] has to be like'),
-    one('".:/b"', "!volumes[0] names '.' beside this file"),
-    one('"~:/b"', "!volumes[0] names '~' beside this file"),
-    one('"a/b:/b"', "!volumes[0] names 'a/b' beside this file"),
-    one('"a.b:/b"', "!volumes[0] names the volume 'a.b', which has to stand below"),
+    one('"/a:/b:ro:x"', '!volumes[0] must have the form'),
+    one('"/a:b"', '!volumes[0] must have the form'),
+    one('".:/b"', "!volumes[0] refers to the relative path '.'"),
+    one('"~:/b"', "!volumes[0] refers to the relative path '~'"),
+    one('"a/b:/b"', "!volumes[0] refers to the relative path 'a/b'"),
+    one('"a.b:/b"', "!volumes[0] refers to volume 'a.b', which is not declared"),
     one('{source: /a, target: b}', "!volumes[0] needs a 'target'"),
     one('{type: bind, source: /a, target: /b}', 'volumes[0] is /a of whichever'),
     one('{source: /a, target: /b, read_only: ~}', 'volumes[0] is /a of whichever'),
@@ -168,33 +168,33 @@ t.test('mounts that would lose data, or that agents do not have', async t => {
       '{source: /a, target: /b, read_only: true, bind: {}, volume: {}, consistency: []}',
       'volumes[0].bind has no effect',
       'volumes[0].volume has no effect',
-      '!volumes[0].consistency has to be a text',
+      '!volumes[0].consistency must be a string',
     ),
     one('{type: tmpfs, target: /b, tmpfs: {size: 1}}', 'volumes[0].tmpfs has no effect'),
   ])
 })
 
-t.test('health checks that cannot be made', async t => {
+t.test('invalid health checks are reported', async t => {
   check(t, [
-    ['healthcheck: {interval: 1s}', "healthcheck has no 'test' of its own"],
-    ['healthcheck: {test: [curl]}', '!healthcheck.test has to be a text, or', 'healthcheck has no'],
+    ['healthcheck: {interval: 1s}', "healthcheck has no effect without 'test'"],
+    ['healthcheck: {test: [curl]}', '!healthcheck.test must be a string, or', 'healthcheck has no'],
     ['healthcheck: {test: a, start_interval: 1s}', 'healthcheck.start_interval has no effect'],
     ['healthcheck: {test: [NONE]}'],
     ['healthcheck: {disable: true}'],
   ])
 })
 
-t.test('files of variables have to be there, unless they are optional', async t => {
+t.test('env files must exist, unless they are optional', async t => {
   check(t, [
-    ['env_file: a.env', "!env_file names the file 'a.env', which cannot be read"],
-    ['env_file: [{path: a.env}]', "!env_file[0] names the file 'a.env'"],
-    ['env_file: [{path: a.env, required: true}]', "!env_file[0] names the file 'a.env'"],
+    ['env_file: a.env', "!env_file refers to 'a.env', which cannot be read"],
+    ['env_file: [{path: a.env}]', "!env_file[0] refers to 'a.env'"],
+    ['env_file: [{path: a.env, required: true}]', "!env_file[0] refers to 'a.env'"],
     ['env_file: [{path: a.env, required: false, format: raw}]'],
-    ['env_file: [{format: json}]', '!env_file[0].format has to be one of raw'],
+    ['env_file: [{format: json}]', '!env_file[0].format must be one of raw'],
   ])
 })
 
-t.test('dependencies that cannot be kept', async t => {
+t.test('unsupported dependencies are reported', async t => {
   const notesOf = (keys: string, expected: readonly string[]) =>
     beginnings(
       read(`services: {web: {image: x, ${keys}}, db: {image: x}, tool: {profiles: [p]}}`),
@@ -205,19 +205,19 @@ t.test('dependencies that cannot be kept', async t => {
     ['depends_on: {db: {restart: true}}', 'depends_on.db.restart has no effect'],
     [
       'depends_on: {db: {condition: service_completed_successfully}}',
-      '!depends_on.db.condition is not possible',
+      '!depends_on.db.condition is not supported',
     ],
     ['depends_on: {none: {required: false}}'],
     ['depends_on: {none: {required: true}}', "!depends_on.none needs 'none', which is not in the"],
-    ['depends_on: [tool]', "!depends_on[0] needs 'tool', which has a profile that is not chosen"],
+    ['depends_on: [tool]', "!depends_on[0] depends on 'tool', which is not in an active profile"],
     ['links: [db]'],
-    ['links: ["db:sql"]', "links[0] does not make the name 'sql' known"],
+    ['links: ["db:sql"]', "links[0] does not create the alias 'sql'"],
     ['links: [none]', "!links[0] needs 'none'"],
   ]
   for (const [keys, ...notes] of cases) t.strictSame(notesOf(keys, notes), notes, keys)
 })
 
-t.test('a variable that has a service as its host is told the name in the cluster', async t => {
+t.test('a variable that uses a service as its host gets a hint with the DNS name', async t => {
   const notesOf = (variable: string) =>
     sentences(read(`services: {web: {image: x, environment: ["${variable}"]}, my_db: {image: x}}`))
   const hosts = [
@@ -230,7 +230,7 @@ t.test('a variable that has a service as its host is told the name in the cluste
   for (const variable of hosts) {
     t.match(notesOf(variable), {
       length: 1,
-      0: /^environment\[0\] names 'my_db', which is no host .* write my-db\.shop\.marathon\.mesos,/,
+      0: /^environment\[0\] refers to the host 'my_db', which does not resolve .* use my-db\.shop\.marathon\.mesos,/,
     })
   }
   const others = [
@@ -247,20 +247,20 @@ t.test('a variable that has a service as its host is told the name in the cluste
 t.test('volumes, networks and other keys at the top of the file', async t => {
   const cases: readonly (readonly [keys: string, rest: string, ...notes: string[]])[] = [
     ['', 'version: "3"\nconfigs: {}\nsecrets: {}\nmodels: {}'],
-    ['', 'include: [a.yaml]', '!include is not read here'],
+    ['', 'include: [a.yaml]', '!include is not supported'],
     ['', 'volumes: {a: ~}', "volumes.a gets 1024 MiB of an agent's disk"],
     ['', 'volumes: {a: {driver: ~, external: ~}}', 'volumes.a gets 1024 MiB'],
     ['', 'volumes: {a: {driver: nfs, external: true, labels: {}}}', 'volumes.a.labels has no'],
     [
       '',
       'volumes: {a: {external: true, driver_opts: {size: 1g}}}',
-      "!volumes.a cannot be a volume that Docker has on one machine. Replace 'external' by 'name:' for a volume of the cluster that is independent of the project (unlike an external one, 'mesos down --volumes' deletes it",
+      "!volumes.a cannot be an external Docker volume, which exists on one host only. Replace 'external' by 'name:' for a cluster volume that is independent of the project (unlike an external one, 'mesos down --volumes' deletes it",
     ],
-    ['', 'volumes: {a: {driver_opts: {device: /x, size: 1g}}}', '!volumes.a is known to one'],
+    ['', 'volumes: {a: {driver_opts: {device: /x, size: 1g}}}', '!volumes.a exists on one'],
     ['networks: [default]', ''],
-    ['networks: [a]', '', "!networks names the network 'a', which has to stand below"],
-    ['networks: [a]', 'networks: {a: {driver: bridge}}', 'networks.a separates nothing'],
-    ['', 'networks: {a: {external: ~}}', 'networks.a separates nothing'],
+    ['networks: [a]', '', "!networks refers to network 'a', which is not declared"],
+    ['networks: [a]', 'networks: {a: {driver: bridge}}', 'networks.a provides no isolation'],
+    ['', 'networks: {a: {external: ~}}', 'networks.a provides no isolation'],
     ['', 'networks: {default: {driver: bridge}}', 'networks.default.driver has no effect'],
     ['', 'networks: {a: {external: true, ipam: {}}}', 'networks.a.ipam has no effect'],
     [
@@ -271,7 +271,7 @@ t.test('volumes, networks and other keys at the top of the file', async t => {
     [
       'networks: {a: ~, b: ~}',
       'networks: {a: {external: true}, b: {external: true}}',
-      '!networks.b cannot be a second network',
+      '!networks.b is not supported: a container can join only one',
     ],
     ['networks: [a, b]', 'networks: {a: {external: true}, b: {external: true, name: a}}'],
   ]
@@ -280,7 +280,7 @@ t.test('volumes, networks and other keys at the top of the file', async t => {
   t.match(sentences(service('image: x', 'name: "_"'))[0], /^! the name of the project /)
 })
 
-t.test('what a service lacks', async t => {
+t.test('a service needs an image or a command', async t => {
   const cases = [
     [service(''), "!services.web needs an 'image', or a 'command'"],
     [service('command: ~'), "!services.web needs an 'image', or a 'command'"],
@@ -289,9 +289,9 @@ t.test('what a service lacks', async t => {
     [service('image: "x$TAG"'), ' the variable TAG is not set'],
     [read('services: {_: {image: x}}'), '!services._ the name '],
     [read('services: {web: ~}'), "!services.web needs an 'image'"],
-    [read('a: {image: x}\nb: 1'), "! the services have to stand below 'services:'"],
-    [read('a: {build: x}'), "! the services have to stand below 'services:'"],
-    [read('volumes: {}\nname: a'), "! there is no 'services'"],
+    [read('a: {image: x}\nb: 1'), "! services must be declared under 'services:'"],
+    [read('a: {build: x}'), "! services must be declared under 'services:'"],
+    [read('volumes: {}\nname: a'), "! the file has no 'services' key"],
   ] as const
   for (const [found, note] of cases) t.strictSame(beginnings(found, [note]), [note])
 })
@@ -323,7 +323,7 @@ t.test('notes come in the order of the file, and 200 at most', async t => {
   t.equal(service(`image: x, networks: {default: {${keys.join()}}}`).notes.length, 200)
 })
 
-t.test('a file is refused however many notes come before its mistake', async t => {
+t.test('an error is reported however many warnings precede it', async t => {
   const options = Array.from({ length: 200 }, (_, i) => `a${i}: 1`)
   for (const key of ['secrets', 'unknown']) {
     const keys = `image: x, networks: {default: {${options.join()}}}, ${key}: a, gpus: 1`
@@ -335,6 +335,6 @@ t.test('a file is refused however many notes come before its mistake', async t =
 t.test('a command with an open quote is refused, unless a shell gets it as it is', async t => {
   const notes = (keys: string) => sentences(service(`command: "run # it's", ${keys}`))
   for (const keys of ['image: x', 'entrypoint: a'])
-    t.strictSame(notes(keys), ['!command has a quote that is not closed'])
+    t.strictSame(notes(keys), ['!command has an unclosed quote'])
   t.strictSame(notes(''), [])
 })

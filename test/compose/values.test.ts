@@ -42,7 +42,7 @@ t.test('a command line is split as by a shell', async t => {
   t.equal(joinWords(['ab', '--c=/d', 'e f', '', "it's"]), String.raw`ab --c=/d 'e f' '' 'it'\''s'`)
 })
 
-t.test('texts that look like numbers or truth values are such in JSON', async t => {
+t.test('numeric and boolean scalars are converted for JSON', async t => {
   t.strictSame(value('[true, false, 0, -120, 10.25]'), [true, false, 0, -120, 10.25])
   const texts = ['007', '1.', 'x1', '1x', 'untrue', '1234567890123456', 'nullable', 'annull']
   t.strictSame(value(`[${texts.join()}]`), texts)
@@ -57,7 +57,7 @@ t.test('texts that look like numbers or truth values are such in JSON', async t 
   t.strictSame(tree(''), { kind: 'nothing', line: 1 })
 })
 
-t.test('aliases stand for keys and values, and earlier merged keys count more', async t => {
+t.test('aliases work for keys and values, and earlier merged keys take precedence', async t => {
   t.strictSame(value('&k a: &v b\nc: *k\n*v : d'), { a: 'b', c: 'a', b: 'd' })
   t.strictSame(value('- &a {x: 1, y: 1}\n- &b {y: 2, z: 2}\n- {x: 3, <<: [*a, *b]}'), [
     { x: 1, y: 1 },
@@ -81,8 +81,8 @@ t.test('YAML that cannot be read is named with its line', async t => {
   const wrong: readonly (readonly [string, number, RegExp])[] = [
     ['a: 1\nb: 2\n---\nc: 3', 2, /more than one document/],
     ['a: 1\nb: *c', 2, /anchor '&c'/],
-    ['a: 1\n? [b]\n: 2', 2, /a key has to be a text/],
-    ['a: 1\nb: 2\na: 3', 3, /'a' is there twice/],
+    ['a: 1\n? [b]\n: 2', 2, /a key must be a string/],
+    ['a: 1\nb: 2\na: 3', 3, /'a' occurs twice/],
     ['a: 1\nb:\n  <<: 5', 3, /'<<' takes a mapping/],
     ['#'.repeat(1_000_001), 1, /longer than 1000000/],
   ]

@@ -21,9 +21,9 @@ t.test('each form of a variable', async t => {
   t.strictSame(expand('$B${A:-$C}', lookup), { text: 'a', unset: ['B'] })
 })
 
-t.test('mistakes say what is wrong', async t => {
+t.test('interpolation errors name their cause', async t => {
   const wrong = {
-    '${B:?set it}': 'B has to be set: set it',
+    '${B:?set it}': 'B must be set: set it',
     $1: "write '$$'",
     '${A': "'}'",
     '${A!b}': "':-'",
@@ -32,7 +32,7 @@ t.test('mistakes say what is wrong', async t => {
     t.match(expand(text, lookup).problem, message, text)
 })
 
-t.test('a file of variables', async t => {
+t.test('an env file is parsed', async t => {
   const source = `# comment
 PLAIN=some text # comment
 export QUOTED='$A # no comment'
@@ -64,19 +64,19 @@ t.test('a variable that is not set is named only where its value is used', async
     t.strictSame(expand(source, lookup), { text, unset }, source)
 })
 
-t.test('a text with a mistake stands for nothing', async t => {
+t.test('a value with an interpolation error is empty', async t => {
   const nested = (depth: number) => `${'${B:-'.repeat(depth)}x${'}'.repeat(depth)}`
   t.equal(expand(nested(10), lookup).text, 'x')
   const wrong = {
-    [nested(11)]: 'more than 10 variables stand in each other',
+    [nested(11)]: 'variables are nested more than 10 deep',
     '$C${B:-x': "a '${' has no '}'",
-    '${EMPTY:?}': 'the variable EMPTY has to be set',
+    '${EMPTY:?}': 'the variable EMPTY must be set',
   }
   for (const [source, mistake] of Object.entries(wrong))
-    t.strictSame(expand(source, lookup), { text: '', unset: [], mistake })
+    t.strictSame(expand(source, lookup), { text: '', unset: [], problem: mistake })
 })
 
-t.test('blanks, quotes and comments in a file of variables', async t => {
+t.test('spaces, quotes and comments in an env file', async t => {
   const lines: readonly (readonly [string, Record<string, string>])[] = [
     [' \t export  x.y-z \t=  b  ', { 'x.y-z': 'b' }],
     ['B:  "c"', { B: 'c' }],

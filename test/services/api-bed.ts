@@ -1,4 +1,4 @@
-// The scheduler's functions without a cluster: the test says what time it is, which offers come and which instances run.
+// Runs the scheduler's functions without a cluster: the test controls time, offers and instances.
 
 import { bodyText, type HttpHandler, type HttpResponse } from '../../src/actors/http.ts'
 import type { BodyStream } from '../../src/actors/http-stream.ts'
@@ -29,7 +29,7 @@ export interface Answer {
 
 export class ApiBed {
   nowMs = NOW
-  masterPage: string | undefined = 'http://master:5050/'
+  masterUrl: string | undefined = 'http://master:5050/'
   agentCount: number | undefined
   resigned = 0
   readonly state = new ServiceState(new Map())
@@ -101,7 +101,10 @@ export class ApiBed {
     return this.state.tree.apps.get(id)!
   }
 
-  /** Adds an app whose instances run, one for each of `instances`. They are named `web-0`, `web-1` and so on. */
+  /**
+   * Adds an app whose instances run, one for each of `instances`. They are named `web-0`, `web-1`
+   * and so on.
+   */
   async run(fields: object = {}, ...instances: readonly Partial<Instance>[]): Promise<App> {
     const given = { ...WEB, instances: instances.length, ...fields }
     const { status, text } = await this.ask('POST /v2/apps', given)
@@ -127,7 +130,10 @@ export class ApiBed {
     const { pathname: path, searchParams: query } = new URL(url, 'http://scheduler')
     const [, handler] = [...this.#routes].find(([start]) => path.startsWith(start))!
     const response = await handler({
-      ...{ method, path, query, clientIp: '10.0.0.7' },
+      method,
+      path,
+      query,
+      clientIp: '10.0.0.7',
       headers: { 'content-type': 'application/json', ...headers },
       body: Buffer.from(typeof body === 'string' ? body : (JSON.stringify(body) ?? '')),
     })

@@ -1,4 +1,4 @@
-// The scheduler before a scripted master: the calls that it makes, and the events that it tells. Time is virtual.
+// The scheduler against a scripted master, in virtual time: its calls and its events.
 
 import t, { type Test } from 'tap'
 import { collectingLogger } from '../../src/base/log.ts'
@@ -20,7 +20,10 @@ interface Stored {
   readonly frameworkId?: string
 }
 
-/** A scheduler that begins with what another one has stored. `events`: all that is told from its first moment on. */
+/**
+ * A scheduler that begins with what another one has stored. `events`: all that is told from its
+ * first moment on.
+ */
 async function started(t: Test, stored: Stored = {}, options: Partial<MarathonOptions> = {}) {
   const { apps = [], instances = [], frameworkId } = stored
   const world = new World({ log: collectingLogger() })
@@ -123,7 +126,7 @@ t.test('only a framework that was removed forgets its id and its instances', asy
   }
 })
 
-t.test('the master is asked about all tasks, soon and then at intervals', async t => {
+t.test('tasks are reconciled soon after the start, and then periodically', async t => {
   const [running, resting] = [instanceOf(), instanceOf({ goal: 'rest' })]
   const lists = async (instances: readonly Instance[], ...times: number[]) => {
     const { master, world } = await started(t, { apps: [appOf()], instances })
@@ -141,7 +144,7 @@ t.test('the master is asked about all tasks, soon and then at intervals', async 
 })
 
 t.test(
-  'kills that nobody has heard are sent to a new master, and again when agents are back',
+  'unconfirmed kills are resent to a new master, and again after agents re-register',
   async t => {
     const killed = { goal: 'stop', killedAtMs: Number.MAX_SAFE_INTEGER } as const
     const instances = [instanceOf(killed), instanceOf({ ...killed, state: 'TASK_KILLING' })]
@@ -153,7 +156,7 @@ t.test(
   },
 )
 
-t.test('a task that nobody wants is killed, unless it is over or out of reach', async t => {
+t.test('an unknown task is killed, unless it is terminal or unreachable', async t => {
   const instance = instanceOf()
   const { tell, events } = await started(t, { apps: [appOf()], instances: [instance] })
   for (const state of ['TASK_FAILED', 'TASK_UNREACHABLE', 'TASK_UNKNOWN'] as const)
@@ -171,21 +174,27 @@ t.test('a message of an executor becomes an event', async t => {
   master.say({ type: 'MESSAGE', message })
   await calls()
   t.match(events.at(-1), {
-    ...{ eventType: 'framework_message_event', slaveId: 'S1', executorId: 'E1', message: 'aGk=' },
+    eventType: 'framework_message_event',
+    slaveId: 'S1',
+    executorId: 'E1',
+    message: 'aGk=',
   })
 })
 
-t.test('an offer is declined for a long time, or used and wanted again at once', async t => {
-  const { master, calls } = await started(t, { apps: [appOf()] })
-  await calls()
-  master.offer(offerOf('small', 'S1', 0.1, 1), offerOf('large', 'S2', 4, 1024))
-  const answers = (await calls()).filter(({ type }) => type !== 'SUPPRESS')
-  t.match(answers, {
-    0: { decline: { offer_ids: [{ value: 'small' }], filters: { refuse_seconds: 120 } } },
-    1: { accept: { offer_ids: [{ value: 'large' }], filters: { refuse_seconds: 0 } } },
-    length: 2,
-  })
-})
+t.test(
+  'an unused offer is declined for long, and the rest of a used one is not filtered',
+  async t => {
+    const { master, calls } = await started(t, { apps: [appOf()] })
+    await calls()
+    master.offer(offerOf('small', 'S1', 0.1, 1), offerOf('large', 'S2', 4, 1024))
+    const answers = (await calls()).filter(({ type }) => type !== 'SUPPRESS')
+    t.match(answers, {
+      0: { decline: { offer_ids: [{ value: 'small' }], filters: { refuse_seconds: 120 } } },
+      1: { accept: { offer_ids: [{ value: 'large' }], filters: { refuse_seconds: 0 } } },
+      length: 2,
+    })
+  },
+)
 
 t.test('a failure delays the next start, and a drained agent ends that delay', async t => {
   const [first, second, third] = [instanceOf(), instanceOf(), instanceOf()]
@@ -207,40 +216,43 @@ t.test('a failure delays the next start, and a drained agent ends that delay', a
   t.equal(isHeld(), false)
 })
 
-t.test(
-  'health is told at the first result, and when the verdict of all checks changes',
-  async t => {
-    const patient = { ...COMMAND, maxConsecutiveFailures: 9 }
-    const verdicts = async (
-      app: App,
-      instance: Instance,
-      results: readonly (boolean | undefined)[],
-    ) => {
-      const { tell, events } = await started(t, { apps: [app], instances: [instance] })
-      const found = []
-      for (const healthy of results) {
-        await tell(instance.taskId, 'TASK_RUNNING', healthy === undefined ? {} : { healthy })
-        found.push(events.find(it => it['eventType'] === 'health_status_changed_event')?.['alive'])
-      }
-      return found
+t.test('health events are emitted for the first result and for each change', async t => {
+  const patient = { ...COMMAND, maxConsecutiveFailures: 9 }
+  const verdicts = async (
+    app: App,
+    instance: Instance,
+    results: readonly (boolean | undefined)[],
+  ) => {
+    const { tell, events } = await started(t, { apps: [app], instances: [instance] })
+    const found = []
+    for (const healthy of results) {
+      await tell(instance.taskId, 'TASK_RUNNING', healthy === undefined ? {} : { healthy })
+      found.push(events.find(it => it['eventType'] === 'health_status_changed_event')?.['alive'])
     }
-    const [one, two] = [[patient], [patient, CHECK]].map(healthChecks => appOf({ healthChecks }))
-    const none = undefined
-    t.strictSame(await verdicts(one!, instanceOf(), [none, true, true, false]), [
-      none,
-      true,
-      none,
-      false,
-    ])
-    const checked = instanceOf({ health: [GOOD, GOOD], ports: [1] })
-    t.strictSame(await verdicts(two!, checked, [false, false, true]), [false, none, true])
-  },
-)
+    return found
+  }
+  const [one, two] = [[patient], [patient, CHECK]].map(healthChecks => appOf({ healthChecks }))
+  const none = undefined
+  t.strictSame(await verdicts(one!, instanceOf(), [none, true, true, false]), [
+    none,
+    true,
+    none,
+    false,
+  ])
+  const checked = instanceOf({ health: [GOOD, GOOD], ports: [1] })
+  t.strictSame(await verdicts(two!, checked, [false, false, true]), [false, none, true])
+})
 
 t.test('a new leader goes on with the checks of the last one', async t => {
   const ready: ReadinessCheck = {
-    ...{ name: 'r', protocol: 'HTTP', path: '/', portName: 'api', preserveLastResponse: false },
-    ...{ intervalSeconds: 5, timeoutSeconds: 1, httpStatusCodesForReady: [200] },
+    name: 'r',
+    protocol: 'HTTP',
+    path: '/',
+    portName: 'api',
+    preserveLastResponse: false,
+    intervalSeconds: 5,
+    timeoutSeconds: 1,
+    httpStatusCodesForReady: [200],
   }
   const portDefinitions = [{ port: 0, protocol: 'tcp', name: 'api', labels: {} }] as const
   const apps = [appOf({ healthChecks: CHECKS, readinessChecks: [ready], portDefinitions })]
@@ -252,7 +264,7 @@ t.test('a new leader goes on with the checks of the last one', async t => {
   })
 })
 
-t.test('an answer about an instance that has ended meanwhile is dropped', async t => {
+t.test('a check result for a terminated instance is dropped', async t => {
   const instance = instanceOf({ ports: [1] })
   const answers: (() => void)[] = []
   const { tell, calls, scheduler } = await started(
@@ -267,7 +279,7 @@ t.test('an answer about an instance that has ended meanwhile is dropped', async 
   t.match(await tell('odd', 'TASK_RUNNING'), [{ type: 'KILL' }], 'the scheduler goes on')
 })
 
-t.test('an app on every agent follows the agents that come and go', async t => {
+t.test('a global app follows agents that join and leave', async t => {
   const { master, types, scheduler } = await started(t, { apps: [appOf(EVERYWHERE)] })
   const wanted = async () => {
     await types()
@@ -283,12 +295,12 @@ t.test('an app on every agent follows the agents that come and go', async t => {
   t.equal(await wanted(), 2)
 })
 
-t.test('offers are still wanted when an app runs on every agent that is known', async t => {
+t.test('offers are not suppressed while a global app exists', async t => {
   const { types } = await started(t, { apps: [appOf(EVERYWHERE)], instances: [instanceOf()] })
   t.equal(await types(), 'SUBSCRIBE')
 })
 
-t.test('a new spread waits for offers, five seconds at most', async t => {
+t.test('a rebalance waits at most five seconds for offers', async t => {
   const { master, send, types } = await started(t, { apps: [appOf()], instances: [instanceOf()] })
   await types()
   let answered = 0
@@ -303,7 +315,7 @@ t.test('a new spread waits for offers, five seconds at most', async t => {
   t.equal(answered, 2)
 })
 
-t.test('a master that does not say how many agents it has holds no change up', async t => {
+t.test('an unknown number of agents does not block a change', async t => {
   const countAgents = () => Promise.reject(new Error('no answer'))
   for (const options of [{ countAgents }, {}]) {
     const { send, calls } = await started(t, {}, options)
@@ -317,7 +329,7 @@ t.test('a master that does not say how many agents it has holds no change up', a
   }
 })
 
-t.test('a failed check is told, and a task of a forgotten version is heard', async t => {
+t.test('a failed check is an event, and a task of a deleted version is still tracked', async t => {
   const [checked, orphan] = [instanceOf(), instanceOf({ version: 'forgotten' })]
   const apps = [appOf({ instances: 2, healthChecks: [COMMAND] })]
   const { tell, events } = await started(t, { apps, instances: [checked, orphan] })
@@ -327,7 +339,7 @@ t.test('a failed check is told, and a task of a forgotten version is heard', asy
   t.match(events, { 0: { taskId: orphan.taskId }, length: 2 })
 })
 
-t.test('a deployment that is not done in time is led back, and says why', async t => {
+t.test('a deployment that times out is rolled back, with the reason', async t => {
   const settings = { ...DEFAULT_SETTINGS, limits: { timeoutMs: 5_000 } }
   const { send, calls, events, changes } = await started(t, { apps: [appOf()] }, { settings })
   void send('PUT /v2/apps/web', { cmd: 'next' })
@@ -341,25 +353,28 @@ t.test('a deployment that is not done in time is led back, and says why', async 
   t.ok(events.some(({ eventType }) => eventType === 'deployment_info'))
 })
 
-t.test('a failed deployment whose way back is closed ends, and the scheduler goes on', async t => {
-  const settings = { ...DEFAULT_SETTINGS, limits: { timeoutMs: 5_000 } }
-  const apps = [appOf({ dependencies: ['/db'] }), appOf({ id: '/db', instances: 0 })]
-  const { send, calls, events, changes } = await started(t, { apps }, { settings })
-  void send('PUT /v2/apps/web', { cmd: 'next', dependencies: [] })
-  await calls(1_000)
-  // With this, the earlier /web would close a circle.
-  void send('PUT /v2/apps/db', { dependencies: ['/web'] })
-  await calls(1_000)
-  events.length = 0
-  await calls(4_000)
-  t.match(
-    events.filter(({ eventType }) => /^deployment_(failed|info)/.test(String(eventType))),
-    { 0: { eventType: 'deployment_failed' }, length: 1 },
-  )
-  t.equal(changes.findLast(({ table }) => table === 'deployments')?.value, undefined, 'stored')
-  void send('PUT /v2/apps/web', { cmd: 'mended' })
-  await calls(100)
-  t.match(changes.findLast(({ table }) => table === 'deployments')?.value, {
-    after: { '/web': { cmd: 'mended' } },
-  })
-})
+t.test(
+  'a failed deployment that cannot be rolled back ends, and the scheduler continues',
+  async t => {
+    const settings = { ...DEFAULT_SETTINGS, limits: { timeoutMs: 5_000 } }
+    const apps = [appOf({ dependencies: ['/db'] }), appOf({ id: '/db', instances: 0 })]
+    const { send, calls, events, changes } = await started(t, { apps }, { settings })
+    void send('PUT /v2/apps/web', { cmd: 'next', dependencies: [] })
+    await calls(1_000)
+    // With this, the earlier /web would close a circle.
+    void send('PUT /v2/apps/db', { dependencies: ['/web'] })
+    await calls(1_000)
+    events.length = 0
+    await calls(4_000)
+    t.match(
+      events.filter(({ eventType }) => /^deployment_(failed|info)/.test(String(eventType))),
+      { 0: { eventType: 'deployment_failed' }, length: 1 },
+    )
+    t.equal(changes.findLast(({ table }) => table === 'deployments')?.value, undefined, 'stored')
+    void send('PUT /v2/apps/web', { cmd: 'mended' })
+    await calls(100)
+    t.match(changes.findLast(({ table }) => table === 'deployments')?.value, {
+      after: { '/web': { cmd: 'mended' } },
+    })
+  },
+)

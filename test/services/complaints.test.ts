@@ -1,4 +1,4 @@
-// Complaints of Marathon's users, each as a test. Time is virtual.
+// Problems that Marathon's users have reported, each as a test in virtual time.
 
 import t, { type Test } from 'tap'
 import { bodyText } from '../../src/actors/http.ts'

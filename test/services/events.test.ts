@@ -1,4 +1,5 @@
-// The event stream: each kind of event that programs wait for, from the life of an app. Time is virtual.
+// The event stream: each kind of event that programs wait for, from the life of an app. Time is
+// virtual.
 
 import t from 'tap'
 import { WELL } from '../../src/sim/virtual-probes.ts'
@@ -61,8 +62,15 @@ t.test('the life of an app, as events', async t => {
     { uri: '/v2/apps/shop/web', appDefinition: { healthChecks: [] } },
   ])
   t.match(first, {
-    ...{ appId, taskStatus: 'TASK_RUNNING', taskId: /^shop_web\.instance-/, host: String },
-    ...{ slaveId: String, ports: [Number], ipAddresses: [], version: String, message: String },
+    appId,
+    taskStatus: 'TASK_RUNNING',
+    taskId: /^shop_web\.instance-/,
+    host: String,
+    slaveId: String,
+    ports: [Number],
+    ipAddresses: [],
+    version: String,
+    message: String,
     timestamp: /^2026-.*Z$/,
   })
   t.match(find('instance_changed_event')[1], { condition: 'Running', runSpecId: appId })

@@ -64,7 +64,7 @@ t.test('each flag has its effect', t => {
   t.end()
 })
 
-t.test('settings that nobody gives are absent', async t => {
+t.test('settings without a flag are absent', async t => {
   const { values } = parseFlags(marathonFlags, { argv: [], env: {}, readFile: () => '' }) as {
     values: MarathonFlags
   }
@@ -83,7 +83,7 @@ t.test('numbers that make no sense are refused', async t => {
   for (const flag of wrong) t.match(settings(`--${flag}`), [flag.split('=')[0]], flag)
 })
 
-t.test('an old start script goes on, unless it relies on something that is not here', async t => {
+t.test('flags of Marathon are accepted, unless their effect is unsupported', async t => {
   const verdict = (flag: string): string => {
     const input = { argv: [`--${flag}`], env: {}, readFile: () => '', foreign }
     const parsed = parseFlags(marathonFlags, input)
@@ -98,7 +98,7 @@ t.test('an old start script goes on, unless it relies on something that is not h
     [/proxy/, 'https_port=443', 'access_control_allow_origin=a'],
     [/--credentials/, 'http_credentials=a:b'],
     [/--cluster_secret/, 'mesos_authentication'],
-    [/no plugins/, 'plugin_dir=a'],
+    [/Plugins are not supported/, 'plugin_dir=a'],
     [/Prometheus/, 'reporter_graphite=a'],
     [/\/v2\/events/, 'event_subscriber=http_callback'],
     [/fetch/, 'artifact_store=a'],

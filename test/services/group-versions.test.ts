@@ -1,4 +1,4 @@
-// The way back to earlier versions of a group.
+// Rollbacks to earlier versions of a group.
 
 import t from 'tap'
 import { Services } from './services.ts'

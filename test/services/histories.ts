@@ -1,5 +1,5 @@
-// Services through random histories: people change apps while schedulers, masters and agents die. When all is quiet again, exactly what was
-// asked for runs.
+// Services through random histories: people change apps while schedulers, masters and agents die.
+// When all is quiet again, exactly what was asked for runs.
 
 import t from 'tap'
 import { SeededRandom } from '../../src/base/random.ts'

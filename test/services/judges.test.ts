@@ -87,7 +87,7 @@ t.test('instances that end without a reason', async t => {
     decide: () => {
       const [one] = [...state.instances.values()]
       state.put({ ...one!, goal: 'stop' })
-      return { kills: [one!], events: [], failed: [], againAtMs: Infinity }
+      return { kills: [one!], events: [], failed: [], wakeAtMs: Infinity }
     },
   }
   judgeKills(marathon, text => problems.push(text))

@@ -2,7 +2,7 @@ import t from 'tap'
 import type { LogThreshold } from '../../src/base/log.ts'
 import { logControl } from '../../src/services/state/log-control.ts'
 
-t.test('after a level for a while, the level last set for good holds again', t => {
+t.test('a temporary log level reverts to the last permanent one', t => {
   const log = {
     level: 'info' as LogThreshold,
     setLevel: (level: LogThreshold) => {

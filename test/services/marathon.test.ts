@@ -1,4 +1,4 @@
-// Marathon's API and behaviour on a whole cluster, in virtual time: what people do with curl.
+// Marathon's API and behaviour on a simulated cluster.
 
 import t from 'tap'
 import { bodyText } from '../../src/actors/http.ts'
@@ -84,7 +84,7 @@ t.test('tasks of an agent that never comes back are replaced, and not shown any 
   await bed.stop()
 })
 
-t.test('a clock that is set back holds no app back', async t => {
+t.test('a clock that is set back delays no app', async t => {
   let starts = 0
   const program = () => (++starts === 1 ? { durationMs: 1_000, exitCode: 1 } : {})
   const bed = new Services({ program })
@@ -98,7 +98,7 @@ t.test('a clock that is set back holds no app back', async t => {
   await bed.stop()
 })
 
-t.test('the death of the scheduler ends no task, and starts none twice', async t => {
+t.test('a scheduler crash kills no task, and starts none twice', async t => {
   const bed = new Services({ agents: 3, commitMs: 50 })
   await bed.advance(2_000)
   await bed.ask('POST', '/v2/apps', { ...WEB, instances: 6 })
@@ -120,9 +120,10 @@ t.test('the death of the scheduler ends no task, and starts none twice', async t
   await bed.stop()
 })
 
-t.test('an instance that is ended while it is written down never starts', async t => {
-  // Rounds of upkeep take no virtual time. On a busy machine they pause, and one round then has both the launch and the kill.
-  t.capture(Throttle.prototype, 'restMs', () => 20)
+t.test('an instance that is stopped while it is being stored never starts', async t => {
+  // Rounds of upkeep take no virtual time. On a busy machine they pause, and one round then has
+  // both the launch and the kill.
+  t.capture(Throttle.prototype, 'remainingMs', () => 20)
   const killed = new Set<string>()
   const crossed: string[] = []
   let dropped = 0
@@ -171,7 +172,7 @@ t.test('an instance that is ended while it is written down never starts', async 
   t.ok(dropped > 0, 'some changes came before the launch')
 })
 
-t.test('a kill that is lost with its master is soon asked for again', async t => {
+t.test('a kill that is lost with its master is retried soon', async t => {
   const bed = new Services()
   await bed.advance(5_000)
   await bed.post({ id: '/web', cmd: 'x', cpus: 0.1, mem: 32 })
@@ -189,7 +190,7 @@ t.test('a kill that is lost with its master is soon asked for again', async t =>
   await bed.stop()
 })
 
-t.test('a version that never gets healthy leads back to the one before', async t => {
+t.test('a version that never becomes healthy is rolled back', async t => {
   const ask = ({ page }: Probe) => Promise.resolve(page?.path === '/bad' ? 500 : 200)
   const bed = new Services({ ask, settings: { limits: { maxFailures: 3 } } })
   await bed.advance(2_000)
@@ -210,7 +211,7 @@ t.test('a version that never gets healthy leads back to the one before', async t
   await bed.stop()
 })
 
-t.test('a version that ends right after its start leads back, too', async t => {
+t.test('a version that exits right after its start is rolled back', async t => {
   const program = (command: string) => (command === 'bad' ? { durationMs: 500, exitCode: 1 } : {})
   const bed = new Services({ program })
   await bed.advance(2_000)
@@ -252,7 +253,7 @@ t.test('an upgrade that was stopped half way goes on when it is asked for again'
   await bed.stop()
 })
 
-t.test('people who wait are told why, and what holds the lock', async t => {
+t.test('pending apps report why, and a lock names its deployment', async t => {
   const bed = new Services()
   await bed.advance(2_000)
   await bed.ask('POST', '/v2/apps', { ...WEB, cpus: 100 })
@@ -280,7 +281,7 @@ t.test('people who wait are told why, and what holds the lock', async t => {
   await bed.stop()
 })
 
-t.test('mistakes get their status and name their place', async t => {
+t.test('errors have the right status and name their path', async t => {
   const bed = new Services()
   await bed.advance(2_000)
   const status = async (method: string, path: string, body?: unknown, headers = {}) =>
@@ -309,7 +310,8 @@ t.test('mistakes get their status and name their place', async t => {
   t.equal(await status('DELETE', '/v2/queue/none/delay'), 404)
   t.equal(await status('GET', '/v2/events'), 405)
   t.match(await bed.json('GET', '/v2/info'), {
-    ...{ name: 'marathon', elected: true },
+    name: 'marathon',
+    elected: true,
     marathon_config: { mesos_leader_ui_url: /^http:\/\/.+:5050\/$/ },
   })
   t.equal(bodyText(await bed.ask('GET', '/ping')), 'pong')
@@ -326,7 +328,10 @@ t.test('a deployment waits until new instances are ready', async t => {
   await bed.advance(2_000)
   const readinessChecks = [
     {
-      ...{ portName: 'api', path: '/ready', intervalSeconds: 5, timeoutSeconds: 1 },
+      portName: 'api',
+      path: '/ready',
+      intervalSeconds: 5,
+      timeoutSeconds: 1,
       preserveLastResponse: true,
     },
   ]
@@ -352,7 +357,7 @@ t.test('a deployment waits until new instances are ready', async t => {
   await bed.stop()
 })
 
-t.test('the leader makes checks that the agent has no room for, and ends who fails', async t => {
+t.test('the leader runs the checks that the agent cannot, and kills failing instances', async t => {
   const down = new Set<number>()
   const ask = ({ port }: Probe) => Promise.resolve(down.has(port) ? 500 : 200)
   const bed = new Services({ ask })
@@ -380,7 +385,7 @@ t.test('the leader makes checks that the agent has no room for, and ends who fai
   await bed.stop()
 })
 
-t.test('a deployment that is led back ends nothing that it had not come to', async t => {
+t.test('a rollback does not touch apps that the deployment had not reached', async t => {
   const bed = new Services({ agents: 2 })
   await bed.advance(2_000)
   await bed.ask('PUT', '/v2/apps/shop/web', { ...WEB, id: '/shop/web' })
@@ -428,7 +433,7 @@ t.test(
   },
 )
 
-t.test('an upgrade that is broken off does not judge old instances by the new checks', async t => {
+t.test('a cancelled upgrade does not apply the new checks to old instances', async t => {
   const bed = new Services({ agents: 2, ask: () => Promise.resolve(500) })
   await bed.advance(2_000)
   await bed.ask('PUT', '/v2/apps/shop/web', { ...WEB, id: '/shop/web' })

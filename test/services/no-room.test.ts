@@ -1,4 +1,4 @@
-// Unhealthy instances of an app that has room for only a part of its instances.
+// Apps for whose instances the cluster has too little room.
 
 import t from 'tap'
 import { Services } from './services.ts'
@@ -24,7 +24,7 @@ async function halfPlaced() {
   return { bed, falls, left }
 }
 
-t.test('they are replaced, a quarter of those that run at a time', async t => {
+t.test('unhealthy instances are replaced, a quarter of the running ones at a time', async t => {
   const { bed, falls, left } = await halfPlaced()
   t.equal(await left(), 4)
   falls()

@@ -1,4 +1,4 @@
-// Instances that clients may still look for go on to serve for a moment after a kill.
+// Instances keep serving for a moment after a kill, so that clients can switch.
 
 import t from 'tap'
 import { Services } from './services.ts'
@@ -66,7 +66,7 @@ t.test('an app may name another delay, also while it runs', async t => {
   await bed.stop()
 })
 
-t.test('nobody waits for an app without ports, or one that is removed', async t => {
+t.test('an app without ports, or a removed one, has no delay', async t => {
   const { bed, alive } = await serving({ portDefinitions: [] })
   await bed.ask('PUT', '/v2/apps/web', { instances: 1 })
   await bed.advance(200)
@@ -97,7 +97,7 @@ t.test('an instance that fails its checks ends at once', async t => {
   await bed.stop()
 })
 
-t.test('whoever empties an agent gives its instances the same time', async t => {
+t.test('a drain gives instances the same delay', async t => {
   const { bed, alive } = await serving()
   const agent_id = { value: (await bed.tasks('/web'))[0]!.slaveId }
   void bed.cluster.request('/api/v1', { type: 'DRAIN_AGENT', drain_agent: { agent_id } })

@@ -1,4 +1,4 @@
-// Texts that are kept for the next answer.
+// The cache of serialized apps and tasks.
 
 import t from 'tap'
 import { bodyText, Pieces } from '../../src/actors/http.ts'
@@ -8,7 +8,7 @@ import type { App } from '../../src/services/model/app.ts'
 import { ApiBed } from './api-bed.ts'
 import { appOf, GOOD, several } from './reconcile/samples.ts'
 
-t.test('a long answer is right, also when something has changed', t => {
+t.test('a long response is correct, also after a change', t => {
   const { state, s: service } = new ApiBed()
   const plant = (app: App) => state.setTree({ ...state.tree, apps: new Map([[app.id, app]]) })
   const embed = new Set(['tasks', 'readiness'])
@@ -31,7 +31,7 @@ t.test('a long answer is right, also when something has changed', t => {
   t.end()
 })
 
-t.test('an answer is sent in pieces', t => {
+t.test('a response is sent in chunks', t => {
   const { body } = streamJson(listText(Array.from({ length: 30_000 }, () => ['"12345"'])))
   t.ok(body instanceof Pieces && body.pieces.length > 2)
   t.equal(JSON.parse(bodyText({ body: body! })).length, 30_000)

@@ -169,4 +169,4 @@ export function locate(
 export const overrideText = ({ override }: ComposeFile): string =>
   override === undefined ? '' : `${override}: note: is not read; ${SEVERAL}\n`
 
-const isNote = (isRefused: boolean): string => (isRefused ? '' : 'note:')
+const isNote = (isError: boolean): string => (isError ? '' : 'note:')

@@ -72,8 +72,9 @@ export async function groups(
 }
 
 /**
- * The volumes that the removal of a group destroys: by default, as in Marathon, those that belong to
- * its apps because they have no name. `wipe=true` adds all named ones, and `wipe=false` keeps all.
+ * The volumes that the removal of a group destroys: by default, as in Marathon, those that belong
+ * to its apps because they have no name. `wipe=true` adds all named ones, and `wipe=false` keeps
+ * all.
  */
 function wipedWith(
   service: ServiceContext,

@@ -6,7 +6,9 @@ import type { ReadOptions } from './options.ts'
 import { omitUndefined } from './omit-undefined.ts'
 import type { Problems } from './problems.ts'
 
-/** Files with these extensions are unpacked if they are named in `uris`, the old form of `fetch`. */
+/**
+ * Files with these extensions are unpacked if they are named in `uris`, the old form of `fetch`.
+ */
 const ARCHIVE = /\.(tar|tar\.gz|tar\.bz2|tar\.xz|gz|tgz|tbz2|txz|zip)$/
 const EXECUTOR = /^(|\/\/cmd|\/?[^/]+(\/[^/]+)*)$/
 

@@ -1,7 +1,10 @@
 // Ids of apps and groups: paths in one tree.
 
 const SEGMENT = /^[a-z0-9]+(-+[a-z0-9]+)*(\.[a-z0-9]+(-+[a-z0-9]+)*)*$/
-/** Maximum length of an id. Task ids contain the id, and name directories: with their other parts they must stay below 255 characters. */
+/**
+ * Maximum length of an id. Task ids contain the id, and name directories: with their other parts
+ * they must stay below 255 characters.
+ */
 const MAX_ID_LENGTH = 190
 /** The routes of the API use these as the last part of a path. */
 const RESERVED = new Set(['restart', 'tasks', 'versions'])

@@ -89,7 +89,10 @@ interface Parts {
   readonly getter: (value: unknown) => Parts
 }
 
-/** Warns of unknown fields, and reports lists in the place of objects, which the schema would accept. An empty list counts as an empty object. */
+/**
+ * Warns of unknown fields, and reports lists in the place of objects, which the schema would
+ * accept. An empty list counts as an empty object.
+ */
 function inspect(schema: unknown, json: unknown, problems: Problems, wrong: Set<unknown>): void {
   let guesses = 0
   const warn = (name: string, path: string, known: readonly string[]): void => {

@@ -112,7 +112,8 @@ function givenMappings(
     }
     problems.add('/ipAddress/discovery/ports', `must be absent if ${path.slice(1)} is given`)
   }
-  // Old clients list service ports beside the mappings; each service port beyond the number of mappings adds a port.
+  // Old clients list service ports beside the mappings; each service port beyond the number of
+  // mappings adds a port.
   const services = given.portDefinitions?.map(({ port = 0 }) => port) ?? given.ports ?? []
   const mappings = current ?? (services.length > 0 ? [] : [{}])
   const more = services.slice(mappings.length).map(servicePort => ({ servicePort }))

@@ -28,7 +28,10 @@ export class Problems {
     if (!fields.some(field => this.#skipped.has(field))) this.add(path, message)
   }
 
-  /** Throws if there were errors, and returns the warnings otherwise. If `strict`, warnings are errors. */
+  /**
+   * Throws if there were errors, and returns the warnings otherwise. If `strict`, warnings are
+   * errors.
+   */
   throwIfInvalid(strict = false): readonly Warning[] {
     if (strict) for (const { path, message } of this.#warnings) this.add(path, message)
     if (this.#errors.size > 0) {
@@ -41,6 +44,9 @@ export class Problems {
 export const validationError = (details: readonly Detail[]): RequestError =>
   new RequestError(422, 'Object is not valid', details)
 
-/** Prefixes a path inside a definition with the definition's place in the request: `/apps(0)` and `/id` give `/apps(0)/id`. */
+/**
+ * Prefixes a path inside a definition with the definition's place in the request: `/apps(0)` and
+ * `/id` give `/apps(0)/id`.
+ */
 export const joinPath = (place: string, path: string): string =>
   path === '/' ? place : place + path

@@ -24,8 +24,8 @@ export interface Progress {
   /** The reason for a failure, for display. */
   readonly reason?: string
   /**
-   * The definitions that a failed deployment is rolled back to. An app that did not exist before is not among them: it stays, shown as
-   * failed. Empty: nothing is to be done.
+   * The definitions that a failed deployment is rolled back to. An app that did not exist before is
+   * not among them: it stays, shown as failed. Empty: nothing is to be done.
    */
   readonly rollbackTo: Readonly<Record<AppId, App>>
   /** When to call `advance` again, even if nothing has happened by then. */
@@ -60,7 +60,7 @@ export function advance(
   }
   for (const id of affected(deployment)) if (!decisions.has(id)) decideAt(id, step)
   const next = step === deployment.currentStep ? deployment : { ...deployment, currentStep: step }
-  const common = { deployment: next, decisions, back: {} }
+  const common = { deployment: next, decisions, rollbackTo: {} }
   if (step === steps.length) return { ...common, state: 'done' }
   const { reason, atMs } = failureOf(next, decisions, limits, nowMs)
   if (reason !== undefined)
@@ -72,7 +72,10 @@ export function advance(
   return { ...common, state: 'running', ...(wakeAtMs !== Infinity && { wakeAtMs }) }
 }
 
-/** An app's action, and the index of its step. StartApplication does nothing, so it gets no `AppStep`. */
+/**
+ * An app's action, and the index of its step. StartApplication does nothing, so it gets no
+ * `AppStep`.
+ */
 interface AppStep {
   readonly step: number
   readonly action: Action['action']
@@ -99,7 +102,10 @@ const keptUntilStep = ({ before, kept = {} }: Deployment, id: AppId): App | null
 export const unfinished = ({ steps, currentStep }: Deployment): ReadonlySet<AppId> =>
   new Set(steps.slice(currentStep).flatMap(actions => actions.map(({ app }) => app)))
 
-/** For a deployment that replaces others: the definitions still in force for the apps that the replaced ones had not finished. */
+/**
+ * For a deployment that replaces others: the definitions still in force for the apps that the
+ * replaced ones had not finished.
+ */
 export function keptFrom(
   replaced: readonly Deployment[],
   ids: readonly AppId[],
@@ -136,7 +142,9 @@ function targetFor(
   return { app, change, facts, ...(previous && { previous }) }
 }
 
-/** The reason why the deployment has failed by now; otherwise the time at which it will time out. */
+/**
+ * The reason why the deployment has failed by now; otherwise the time at which it will time out.
+ */
 function failureOf(
   deployment: Deployment,
   decisions: ReadonlyMap<AppId, Decision>,

@@ -247,7 +247,11 @@ export function rollBack(
 /** Rolls back a failed deployment. New apps stay, and so do all if a rollback is not possible. */
 export function rollBackFailed(
   s: ServiceContext,
-  { deployment, rollbackTo, reason = 'failed' }: Pick<Progress, 'deployment' | 'back' | 'reason'>,
+  {
+    deployment,
+    rollbackTo,
+    reason = 'failed',
+  }: Pick<Progress, 'deployment' | 'rollbackTo' | 'reason'>,
 ): readonly ServiceEvent[] {
   try {
     return rollBack(s, { ...deployment, before: rollbackTo }, reason).events

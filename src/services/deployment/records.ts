@@ -13,7 +13,10 @@ export const FAILURE_STATES: ReadonlySet<TaskState> = new Set<TaskState>([
   'TASK_KILLED',
 ])
 
-/** The deployment after a failure of an instance; the same object if the failure does not count against it. */
+/**
+ * The deployment after a failure of an instance; the same object if the failure does not count
+ * against it.
+ */
 export function countFailure(
   deployment: Deployment,
   { appId, version, state }: Failure,
@@ -25,8 +28,8 @@ export function countFailure(
 }
 
 /**
- * The running deployments that lock any of these apps: those that affect one of them. No lock is stored anywhere, so none can be left
- * behind.
+ * The running deployments that lock any of these apps: those that affect one of them. No lock is
+ * stored anywhere, so none can be left behind.
  */
 export function deploymentsLocking(
   deployments: Iterable<Deployment>,

@@ -4,7 +4,10 @@
 /** `/shop/web`: absolute, lower case. */
 export type AppId = string
 
-/** Time of a change, ISO 8601 in UTC with milliseconds. It names a version of an app or of the whole tree. */
+/**
+ * Time of a change, ISO 8601 in UTC with milliseconds. It names a version of an app or of the whole
+ * tree.
+ */
 export type Version = string
 
 export type EnvironmentValue = string | { readonly secret: string }
@@ -68,7 +71,10 @@ export interface ReadinessCheck {
 
 export type Protocol = 'tcp' | 'udp' | 'udp,tcp'
 
-/** A port of an app in host mode. `port` is its service port; with `requirePorts` also its host port. */
+/**
+ * A port of an app in host mode. `port` is its service port; with `requirePorts` also its host
+ * port.
+ */
 export interface PortDefinition {
   readonly port: number
   readonly protocol: Protocol
@@ -265,11 +271,14 @@ export const fixedHostPorts = ({
   ).filter(port => port !== 0)
 
 /**
- * Indexes of the health checks that an agent does: the `healthy` of a task's status is the result of each of them. The leader does all others.
+ * Indexes of the health checks that an agent does: the `healthy` of a task's status is the result
+ * of each of them. The leader does all others.
  *
- * An agent does one check for each task, and cannot reach Docker containers with a network of their own. Commands can be joined into one
- * check, and only the agent can run them, so they come first; then a check that the app wants on the agent; then any other. The more checks
- * agents do, the less depends on a leader that may be busy. An agent probes the loopback address, so an instance has to listen there, too.
+ * An agent does one check for each task, and cannot reach Docker containers with a network of their
+ * own. Commands can be joined into one check, and only the agent can run them, so they come first;
+ * then a check that the app wants on the agent; then any other. The more checks agents do, the less
+ * depends on a leader that may be busy. An agent probes the loopback address, so an instance has to
+ * listen there, too.
  */
 export function agentChecks(app: Omit<App, 'version' | 'versionInfo'>): readonly number[] {
   const protocols = app.healthChecks.map(({ protocol }) => protocol)

@@ -24,8 +24,9 @@ export function capacity(app: App): Capacity {
 }
 
 /**
- * Capacity during an upgrade. If as many instances have to serve as may run, none could be replaced,
- * so one more may run. Instead, one less has to serve if there must not be an extra instance.
+ * Capacity during an upgrade. If as many instances have to serve as may run, none could be
+ * replaced, so one more may run. Instead, one less has to serve if there must not be an extra
+ * instance.
  */
 export function upgradeCapacity(app: App): Capacity {
   const { minHealthy, maxTotal } = capacity(app)

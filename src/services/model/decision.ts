@@ -8,7 +8,8 @@ import type { Failure, Instance } from './instance.ts'
 export type Change = Action['action'] | null
 
 /**
- * Orders instances of an app: first those whose end makes the spread by GROUP_BY more even. Ties keep their order.
+ * Orders instances of an app: first those whose end makes the spread by GROUP_BY more even. Ties
+ * keep their order.
  */
 export type Rank = (app: App, instances: readonly Instance[]) => readonly Instance[]
 
@@ -20,7 +21,10 @@ export interface DecisionInputs {
   readonly sinceMs?: number
   /** The definition that the deployment replaces. */
   readonly before?: App
-  /** The definition that an instance was started with. Without it, instances of other versions are judged by the checks of `before`. */
+  /**
+   * The definition that an instance was started with. Without it, instances of other versions are
+   * judged by the checks of `before`.
+   */
   readonly definitionOf?: (instance: Instance) => App | undefined
   /** Until when the back-off holds new instances (`Backoffs.until`). */
   readonly backoffUntilMs?: number
@@ -32,7 +36,9 @@ export interface DecisionInputs {
   readonly replicaOf?: (instance: Instance) => number | undefined
   /** Why there would be no room for the new version if this old instance were stopped. */
   readonly whyNoRoom?: (instance: Instance, old: readonly Instance[]) => string | undefined
-  /** The new version keeps failing, so `Decision.restore` may replace old instances that are lost. */
+  /**
+   * The new version keeps failing, so `Decision.restore` may replace old instances that are lost.
+   */
   readonly isFailing?: boolean
   /** `--task_launch_timeout`. */
   readonly launchTimeoutMs?: number
@@ -44,12 +50,15 @@ export interface Kill {
   readonly instance: Instance
   /**
    * - `asked`: somebody has set its goal to `stop`.
-   * - `surplus`: there are more than the app shall have. `old`: an upgrade replaces it. `removed`: its app is removed.
+   * - `surplus`: there are more than the app shall have. `old`: an upgrade replaces it. `removed`:
+   *   its app is removed.
    * - `unhealthy`: after failed health checks. `late`: it did not start in time.
    * - `again`: the previous kill is not confirmed.
    */
   readonly why: 'asked' | 'surplus' | 'old' | 'removed' | 'unhealthy' | 'late' | 'again'
-  /** Set if the instance is to blame: it becomes the app's last failure, and is passed to `counted`. */
+  /**
+   * Set if the instance is to blame: it becomes the app's last failure, and is passed to `counted`.
+   */
   readonly failure?: Failure
 }
 

@@ -27,8 +27,8 @@ export interface Deployment {
   /** The earlier settings of groups that the deployment changes or removes, for a rollback. */
   readonly groupsBefore?: Readonly<Record<string, Pick<Group, 'dependencies' | 'enforceRole'>>>
   /**
-   * Definitions in force until an app's step comes, if they differ from `before` because another deployment was replaced before it reached these
-   * apps. null: no instance was started yet.
+   * Definitions in force until an app's step comes, if they differ from `before` because another
+   * deployment was replaced before it reached these apps. null: no instance was started yet.
    */
   readonly kept?: Readonly<Record<AppId, App | null>>
   /** The affected apps in their target state; null for an app that is removed. */

@@ -10,8 +10,9 @@ export interface Result {
 }
 
 /**
- * The instance after one more result of the app's health check with this index, if the leader does that check. Failures before the first
- * success and inside the grace period are shown, but do not count.
+ * The instance after one more result of the app's health check with this index, if the leader does
+ * that check. Failures before the first success and inside the grace period are shown, but do not
+ * count.
  */
 export function applyCheckResult(
   app: App,

@@ -18,5 +18,7 @@ export const taskNumber = (id: string): number => Number(id.slice(id.lastIndexOf
 export const instanceOfTask = (id: string): string | undefined =>
   /^(.+\.instance-[^.]+)\._app\.\d+$/.exec(id)?.[1]
 
-/** `/shop/web` as `web.shop`: the name of the app's tasks, by which service discovery finds them. */
+/**
+ * `/shop/web` as `web.shop`: the name of the app's tasks, by which service discovery finds them.
+ */
 export const serviceName = (id: AppId): string => id.slice(1).split('/').toReversed().join('.')

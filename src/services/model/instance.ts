@@ -1,5 +1,6 @@
-// An instance of an app: the slot that a task fills. When its task ends, the instance ends as well and another one takes its place; only
-// one with persistent volumes stays, and gets a new task on the same agent.
+// An instance of an app: the slot that a task fills. When its task ends, the instance ends as well
+// and another one takes its place; only one with persistent volumes stays, and gets a new task on
+// the same agent.
 
 import type { TaskState } from '../../messages/status.ts'
 import { type App, type AppId, isResident, type Version } from './app.ts'
@@ -25,7 +26,10 @@ export interface Instance {
   /** `shop_web.instance-<uuid>`. */
   readonly id: string
   readonly appId: AppId
-  /** Version of the app's configuration that the instance was started with. A change of `instances` alone makes no new one. */
+  /**
+   * Version of the app's configuration that the instance was started with. A change of `instances`
+   * alone makes no new one.
+   */
   readonly version: Version
   /** `<instance>._app.<n>`; `n` counts the tasks that the instance has had. */
   readonly taskId: string
@@ -34,7 +38,8 @@ export interface Instance {
    * - `run`: the instance counts, and is replaced if it ends.
    * - `stop`: it is being killed, or waits for that, and is not replaced automatically.
    * - `expunge`: it was given up while unreachable, and is killed if it comes back.
-   * - `rest`: it is idle: it has no task, and keeps a reservation beside its volumes for the next one.
+   * - `rest`: it is idle: it has no task, and keeps a reservation beside its volumes for the next
+   *   one.
    */
   readonly goal: 'run' | 'stop' | 'expunge' | 'rest'
   readonly agentId: string
@@ -56,7 +61,9 @@ export interface Instance {
   readonly startedAtMs?: number
   /** Since when the master says that the agent is unreachable. */
   readonly unreachableSinceMs?: number
-  /** A rebalance has chosen the instance to move. It is replaced as if it were of another version. */
+  /**
+   * A rebalance has chosen the instance to move. It is replaced as if it were of another version.
+   */
   readonly moves?: true
   /** Its agent is being drained, and waits for the instance's replacement. */
   readonly isDraining?: true

@@ -6,7 +6,10 @@ import { Pattern } from '../../base/pattern/pattern.ts'
 const MAX_LENGTH = 10_000
 const LIMITS = { maxMemory: 16 * MAX_LENGTH, maxSize: MAX_LENGTH }
 
-/** The value of LIKE or UNLIKE; it matches whole texts only. Throws an `Error` that says what is wrong with it. */
+/**
+ * The value of LIKE or UNLIKE; it matches whole texts only. Throws an `Error` that says what is
+ * wrong with it.
+ */
 export function constraintPattern(regex: string): Pattern {
   if (regex.length > MAX_LENGTH) {
     throw new Error(`a regular expression must not be longer than ${MAX_LENGTH} characters`)

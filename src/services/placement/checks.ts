@@ -25,8 +25,9 @@ const AGENT_KILL_THRESHOLD = 1_000
 type Target = Pick<HealthCheck, 'port' | 'portIndex'>
 
 /**
- * Where the leader finds a port of an instance, for the checks that it does itself: on the host or, if the host has no such port, at the
- * instance's own address. Undefined while that is not known. `portName` is for readiness checks.
+ * Where the leader finds a port of an instance, for the checks that it does itself: on the host or,
+ * if the host has no such port, at the instance's own address. Undefined while that is not known.
+ * `portName` is for readiness checks.
  */
 export function addressToCheck(
   app: App,
@@ -42,7 +43,9 @@ export function addressToCheck(
   return at === undefined || number === undefined ? undefined : { host: at, port: number }
 }
 
-/** The port as the instance itself sees it, since agents probe from inside the instance's network. */
+/**
+ * The port as the instance itself sees it, since agents probe from inside the instance's network.
+ */
 const insidePort = (check: Target, ports: readonly Port[]): number =>
   check.port ?? ports[check.portIndex ?? 0]?.inside ?? 0
 

@@ -13,10 +13,16 @@ import { isOnHost } from '../model/app.ts'
 import { secretOf } from './environment.ts'
 import type { Port } from './ports.ts'
 
-/** The network of apps in bridge mode that do not run in Docker: operators configure a CNI network with this name. */
+/**
+ * The network of apps in bridge mode that do not run in Docker: operators configure a CNI network
+ * with this name.
+ */
 const BRIDGE = 'mesos-bridge'
 
-/** Undefined if the app needs no `ContainerInfo`: it has no container, no TTY, and uses the host's network. */
+/**
+ * Undefined if the app needs no `ContainerInfo`: it has no container, no TTY, and uses the host's
+ * network.
+ */
 export function containerInfo(app: App, ports: readonly Port[]): ContainerInfo | undefined {
   const { container, tty } = app
   if (!container && !tty && isOnHost(app)) return undefined
@@ -70,7 +76,9 @@ function imageOf(app: App, docker: NonNullable<Container['docker']>) {
   return { type: 'DOCKER' as const, docker: { name, ...config }, cached: !forcePullImage }
 }
 
-/** The networks of an app that is not on its host's. A port that names no network is mapped in all. */
+/**
+ * The networks of an app that is not on its host's. A port that names no network is mapped in all.
+ */
 function networkInfos(app: App, ports: readonly Port[]): NetworkInfo[] {
   if (isOnHost(app)) return []
   return app.networks.map(({ mode, name, labels = {} }) => {
@@ -129,7 +137,10 @@ function externalVolume({ containerPath, mode, external }: ExternalVolume): Volu
   return { container_path: containerPath, mode, source: { type: 'DOCKER_VOLUME', docker_volume } }
 }
 
-/** An agent that cannot mount a CSI volume reports an error. Sent as a Docker volume, it would silently become a new, local volume. */
+/**
+ * An agent that cannot mount a CSI volume reports an error. Sent as a Docker volume, it would
+ * silently become a new, local volume.
+ */
 function csiVolume(
   container_path: string,
   mode: Volume['mode'],

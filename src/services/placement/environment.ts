@@ -15,7 +15,10 @@ export interface TaskContext {
   readonly enforcesRole: boolean
 }
 
-/** Longer labels are left out: they are meant for other readers, and could make the environment too large for the kernel. */
+/**
+ * Longer labels are left out: they are meant for other readers, and could make the environment too
+ * large for the kernel.
+ */
 const MAX_LABEL = 512
 
 export function environment(app: App, context: TaskContext): EnvironmentVariable[] {

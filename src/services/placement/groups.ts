@@ -1,7 +1,8 @@
-// GROUP_BY: instances are spread evenly over the values of a field, such as racks; with a second GROUP_BY, also over the hosts of each rack.
+// GROUP_BY: instances are spread evenly over the values of a field, such as racks; with a second
+// GROUP_BY, also over the hosts of each rack.
 //
-// A group may have its share at once, and need not wait until all others have as many. Only groups whose agents have room get a share: a full
-// rack would otherwise hold up all the others.
+// A group may have its share at once, and need not wait until all others have as many. Only groups
+// whose agents have room get a share: a full rack would otherwise hold up all the others.
 
 import type { Space } from '../../framework/packing.ts'
 import { type Site, siteOf, valueOf } from '../model/site.ts'
@@ -12,7 +13,10 @@ export interface Grouping {
   readonly min: number
 }
 
-/** How far the groups grow: each smaller group is filled up to `level` instances, and `rest` of the groups get one more. */
+/**
+ * How far the groups grow: each smaller group is filled up to `level` instances, and `rest` of the
+ * groups get one more.
+ */
 interface Share {
   readonly level: number
   rest: number
@@ -24,7 +28,10 @@ interface Share {
 const mayGrow = (count: number, { level, rest }: Share): boolean =>
   count < level || (count === level && rest > 0)
 
-/** Whether an agent meets all needs except GROUP_BY. Once false, the answer stays false for the round of offers. */
+/**
+ * Whether an agent meets all needs except GROUP_BY. Once false, the answer stays false for the
+ * round of offers.
+ */
 type HasRoom = (space: Space) => boolean
 
 export class Groups {
@@ -63,7 +70,10 @@ export class Groups {
     this.#children.get(value)?.add(site)
   }
 
-  /** Why an agent that has room gets none of the `missing` instances now: other groups come first. Undefined if it may have one. */
+  /**
+   * Why an agent that has room gets none of the `missing` instances now: other groups come first.
+   * Undefined if it may have one.
+   */
   refusal(space: Space, missing: number, hasRoom: HasRoom): string | undefined {
     const { field } = this.#grouping
     const value = valueOf(siteOf(space), field)!

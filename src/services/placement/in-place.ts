@@ -52,7 +52,9 @@ export function whyNotInPlace(
   return constraintViolation(app, first) ?? unsupported(app, space.offer) ?? maintenance?.message
 }
 
-/** Whether an outdated instance has the port, also one of another app that swaps ports with this. */
+/**
+ * Whether an outdated instance has the port, also one of another app that swaps ports with this.
+ */
 function isVacated({ state }: ServiceContext, { agentId }: Instance, port: number): boolean {
   return [...state.instances.values()].some(instance => {
     if (instance.agentId !== agentId || !instance.ports.includes(port)) return false
@@ -61,7 +63,9 @@ function isVacated({ state }: ServiceContext, { agentId }: Instance, port: numbe
   })
 }
 
-/** For an app without volumes: why no agent has room, even when these old instances have stopped. */
+/**
+ * For an app without volumes: why no agent has room, even when these old instances have stopped.
+ */
 export function whyNowhere(
   s: ServiceContext,
   app: App,

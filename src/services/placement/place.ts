@@ -32,7 +32,8 @@ export interface Placed {
  * `space`, and a new instance is added to `instances`.
  *
  * GROUP_BY may refuse an offer now and want it later in the same round, when other groups have
- * their share. So a caller with more instances to place tries all spaces again, until none is taken.
+ * their share. So a caller with more instances to place tries all spaces again, until none is
+ * taken.
  */
 export function place(app: App, space: Space, placing: PlacementContext): Placed | OfferMismatch {
   const { replica, instances, random } = placing
@@ -79,8 +80,8 @@ interface Placement {
 }
 
 /**
- * A task is launched only on volumes that their agent has confirmed. So a volume whose creation was lost
- * is certain to have no data, and can be created elsewhere.
+ * A task is launched only on volumes that their agent has confirmed. So a volume whose creation was
+ * lost is certain to have no data, and can be created elsewhere.
  */
 function withVolumes(placement: Placement, replica: Replica, uuid: string): Placed {
   const { app, space, placing, taken } = placement

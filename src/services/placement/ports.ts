@@ -28,7 +28,10 @@ interface PortRequest {
 }
 
 export interface Port extends PortRequest {
-  /** The port at which clients reach the instance: the host port or, if there is none, the port in the container's network. */
+  /**
+   * The port at which clients reach the instance: the host port or, if there is none, the port in
+   * the container's network.
+   */
   readonly number: number
   /** The port as the instance itself sees it. */
   readonly inside: number
@@ -39,7 +42,7 @@ function portRequests(app: App): readonly PortRequest[] {
     return (app.portDefinitions ?? []).map(({ port, ...rest }) => ({
       ...rest,
       host: app.requirePorts ? port : 0,
-      known: port,
+      declared: port,
       networkNames: [],
     }))
   }
@@ -47,14 +50,15 @@ function portRequests(app: App): readonly PortRequest[] {
     ...rest,
     host: hostPort,
     container: containerPort,
-    known: containerPort,
+    declared: containerPort,
   }))
 }
 
 /**
- * Chooses ports out of `free`. Ports that are not fixed are taken in sequence from a random start, so that a port is seldom used again soon after
- * the end of an instance whose clients may still be calling. An instance that comes back to its volumes gets the ports that are `reserved` for
- * it. Returns a string with the reason if the ports are not available.
+ * Chooses ports out of `free`. Ports that are not fixed are taken in sequence from a random start,
+ * so that a port is seldom used again soon after the end of an instance whose clients may still be
+ * calling. An instance that comes back to its volumes gets the ports that are `reserved` for it.
+ * Returns a string with the reason if the ports are not available.
  */
 export function choosePorts(
   app: App,

@@ -1,4 +1,5 @@
-// Chooses instances of an app that have to move, so that it is spread evenly again: over the values of its GROUP_BY constraints, or else over agents.
+// Chooses instances of an app that have to move, so that it is spread evenly again: over the values
+// of its GROUP_BY constraints, or else over agents.
 
 import { Space } from '../../framework/packing.ts'
 import { type App, isResident, isGlobalApp } from '../model/app.ts'
@@ -43,7 +44,9 @@ export function misplaced(
   return [...moved]
 }
 
-/** Takes instances one at a time from the largest group, as long as that makes the spread more even. */
+/**
+ * Takes instances one at a time from the largest group, as long as that makes the spread more even.
+ */
 function* surplus(groups: readonly Group[]): IterableIterator<Instance> {
   for (;;) {
     let [from, to]: (Group | undefined)[] = []
@@ -59,7 +62,10 @@ function* surplus(groups: readonly Group[]): IterableIterator<Instance> {
   }
 }
 
-/** How many more instances fit, for each value of the field. Counting stops at the total number of instances, since no group needs more. */
+/**
+ * How many more instances fit, for each value of the field. Counting stops at the total number of
+ * instances, since no group needs more.
+ */
 function roomsBy(
   field: string,
   app: App,

@@ -22,8 +22,8 @@ export const ownIn = (resources: Resources, reservation: string): Resources =>
 
 /**
  * The part of an offer that the app may use, without volumes. `roles` are those of
- * `acceptedResourceRoles`, where `*` stands for unreserved resources. An instance with volumes takes
- * no reservations of others, since it could not release them.
+ * `acceptedResourceRoles`, where `*` stands for unreserved resources. An instance with volumes
+ * takes no reservations of others, since it could not release them.
  */
 export function usableFor(
   app: App,

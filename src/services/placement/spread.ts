@@ -1,5 +1,5 @@
-// How the instances of an app are spread over agents, racks or whatever else constraints name. They are counted once, so that a constraint
-// costs the same with 10,000 instances as with one.
+// How the instances of an app are spread over agents, racks or whatever else constraints name. They
+// are counted once, so that a constraint costs the same with 10,000 instances as with one.
 
 import type { Space } from '../../framework/packing.ts'
 import { isTerminal } from '../../messages/status.ts'
@@ -12,13 +12,16 @@ import { AGENT, type Site, siteOf, valueOf } from '../model/site.ts'
 export class Spread {
   readonly #sites: Site[]
   readonly #spaces: Iterable<Space>
-  /** By field, then by value: how many instances there are. Values come in the order of their first instance. */
+  /**
+   * By field, then by value: how many instances there are. Values come in the order of their first
+   * instance.
+   */
   readonly #counts = new Map<string, Map<string, number>>()
   #groups: Groups | undefined
 
   /**
-   * `instances`: of one app, in all versions. `spaces`: agents that the app may have, for GROUP_BY. `OfferedAgents` has those of this round and
-   * of earlier ones.
+   * `instances`: of one app, in all versions. `spaces`: agents that the app may have, for GROUP_BY.
+   * `OfferedAgents` has those of this round and of earlier ones.
    */
   constructor(instances: Iterable<Instance>, spaces: Iterable<Space>) {
     this.#sites = Array.from(instances).filter(isCounted)
@@ -45,8 +48,9 @@ export class Spread {
   }
 
   /**
-   * Why GROUP_BY allows no new instance on this agent now. `hasRoom`: whether an agent meets the app's other needs. Of several GROUP_BY constraints,
-   * the one with the fewest values comes first, since a rack has many hosts, and a host is in one rack.
+   * Why GROUP_BY allows no new instance on this agent now. `hasRoom`: whether an agent meets the
+   * app's other needs. Of several GROUP_BY constraints, the one with the fewest values comes first,
+   * since a rack has many hosts, and a host is in one rack.
    */
   uneven(
     { constraints, instances }: App,
@@ -56,7 +60,7 @@ export class Spread {
     if (!this.#groups) {
       const [first, ...rest] = constraints
         .filter(([, operator]) => operator === 'GROUP_BY')
-        .map(([field, , least = '']) => ({ field, least: Number(least) }))
+        .map(([field, , min = '']) => ({ field, min: Number(min) }))
         .map(grouping => ({ grouping, size: this.#valuesOf(grouping.field).size }))
         .toSorted((a, b) => a.size - b.size)
         .map(({ grouping }) => grouping)
@@ -82,7 +86,10 @@ function count(counts: Map<string, number>, value: string | undefined): void {
   if (value !== undefined) counts.set(value, (counts.get(value) ?? 0) + 1)
 }
 
-/** Constraints that count instances, GROUP_BY excepted. In a round of offers they only become stricter. */
+/**
+ * Constraints that count instances, GROUP_BY excepted. In a round of offers they only become
+ * stricter.
+ */
 export function countViolation(app: App, site: Site, spread: Spread): string | undefined {
   if (isGlobalApp(app) && spread.counts(AGENT).has(site.agentId))
     return 'this agent already runs an instance'

@@ -12,7 +12,10 @@ import { isReservedForReplica, ownIn } from './reservation.ts'
 import { type Disk, disksFor } from './volumes.ts'
 
 export interface Allocation {
-  /** Resources of the task, without volumes. Those that an instance lacked so far are not reserved yet. */
+  /**
+   * Resources of the task, without volumes. Those that an instance lacked so far are not reserved
+   * yet.
+   */
   readonly task: Resources
   /** Resources of the app's custom executor; otherwise empty. */
   readonly executor: Resources

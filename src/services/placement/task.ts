@@ -56,7 +56,9 @@ export function taskInfo(app: App, info: LaunchInfo): TaskInfo {
   }
 }
 
-/** With an image, `args` are for its entrypoint. Without one, they are a program and its arguments. */
+/**
+ * With an image, `args` are for its entrypoint. Without one, they are a program and its arguments.
+ */
 function command(app: App, info: LaunchInfo): CommandInfo {
   const { cmd, args = [], container } = app
   const [program = ''] = args

@@ -126,7 +126,9 @@ export function createVolume(
   return [...reserve(reserved), { type: 'CREATE', ...create }]
 }
 
-/** Empty if the volume has the size of its claim. Shrinking changes the accounting, not the data. */
+/**
+ * Empty if the volume has the size of its claim. Shrinking changes the accounting, not the data.
+ */
 export function resizeVolume({ binding, existing, addition }: Disk): readonly OfferOperation[] {
   if (!existing || !isResizable(existing)) return []
   const surplus = sizeOf(existing) - binding.claim.persistent.size

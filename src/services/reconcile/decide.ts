@@ -34,8 +34,8 @@ const NOTHING: Decision = {
 }
 
 /**
- * The function keeps no state, so it may be called at any time, and a new leader goes on where the last one stopped. `instances` are all instances of
- * the app, of any version.
+ * The function keeps no state, so it may be called at any time, and a new leader goes on where the
+ * last one stopped. `instances` are all instances of the app, of any version.
  */
 export function decide(
   app: App,
@@ -118,11 +118,13 @@ function remove(
 /**
  * Kills instances that have failed too many health checks.
  *
- * If many fail at once, mostly something else is to blame: a database, or a leader that is too busy to check. So at most a quarter of an app
- * may be missing at the same time, and at least one instance. An instance is missing until its replacement has passed the checks. An instance
- * that has never served is no loss, and is killed at once.
+ * If many fail at once, mostly something else is to blame: a database, or a leader that is too busy
+ * to check. So at most a quarter of an app may be missing at the same time, and at least one
+ * instance. An instance is missing until its replacement has passed the checks. An instance that
+ * has never served is no loss, and is killed at once.
  *
- * Instances that find no room could be missing for ever. When they have waited for `NO_ROOM_MS`, only instances that have been placed count.
+ * Instances that find no room could be missing for ever. When they have waited for `NO_ROOM_MS`,
+ * only instances that have been placed count.
  */
 function killFailing(app: App, sets: InstanceSets, nowMs: number, facts: DecisionInputs): void {
   const { failing, current, old, stopping } = sets
@@ -142,7 +144,9 @@ function killFailing(app: App, sets: InstanceSets, nowMs: number, facts: Decisio
   })
 }
 
-/** Which replicas run follows from the number of instances alone, never from their age or health. */
+/**
+ * Which replicas run follows from the number of instances alone, never from their age or health.
+ */
 function killScaledAway(app: App, sets: InstanceSets, { replicaOf }: DecisionInputs): void {
   if (!replicaOf) return
   const isSurplus = (instance: Instance): boolean => (replicaOf(instance) ?? -1) >= app.instances
@@ -178,8 +182,9 @@ function killSurplus(
 }
 
 /**
- * Kills instances of other versions, as long as enough others remain. Instances that do not run are no loss. An unhealthy old instance counts until a
- * new one takes its place: if the checks are wrong, an upgrade does not end everything at once.
+ * Kills instances of other versions, as long as enough others remain. Instances that do not run are
+ * no loss. An unhealthy old instance counts until a new one takes its place: if the checks are
+ * wrong, an upgrade does not end everything at once.
  */
 function replaceOld(
   app: App,
@@ -258,6 +263,9 @@ function isScaled(app: App, sets: InstanceSets, { sinceMs = 0 }: DecisionInputs)
   return isComplete && all.every(isOk)
 }
 
-/** One success is enough: a deployment would never end if thousands of instances had to pass their checks at the same moment. */
+/**
+ * One success is enough: a deployment would never end if thousands of instances had to pass their
+ * checks at the same moment.
+ */
 const hasPassed = (app: App, instance: Instance): boolean =>
   instance.isReady && wasHealthy(app, instance)

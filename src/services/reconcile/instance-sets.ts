@@ -8,7 +8,10 @@ import type { DecisionInputs, Kill } from '../model/decision.ts'
 import { type KillingCheck, failedCheck, killingChecks } from '../model/health.ts'
 import { failureOf } from './status.ts'
 
-/** A kill is repeated after this time. If the agent has said that the task is being killed, its grace period comes on top. */
+/**
+ * A kill is repeated after this time. If the agent has said that the task is being killed, its
+ * grace period comes on top.
+ */
 export const KILL_RETRY_MS = 10_000
 const LAUNCH_TIMEOUT_MS = 300_000
 
@@ -18,7 +21,10 @@ interface VersionChecks {
 }
 
 export class InstanceSets {
-  /** Instances that count, of the app's present version: launched, running, or unreachable for a short time only. */
+  /**
+   * Instances that count, of the app's present version: launched, running, or unreachable for a
+   * short time only.
+   */
   current: Instance[] = []
   /** Instances that count, but are to be replaced. */
   old: Instance[] = []

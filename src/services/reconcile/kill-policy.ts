@@ -1,4 +1,5 @@
-// The kill policy that the scheduler sends with a kill. Other kills, such as those of a drain, use the policy in the task.
+// The kill policy that the scheduler sends with a kill. Other kills, such as those of a drain, use
+// the policy in the task.
 
 import { WITHOUT_DELAY } from '../../messages/kill-delay.ts'
 import type { KillPolicy } from '../../messages/task.ts'
@@ -8,7 +9,10 @@ import type { Instance } from '../model/instance.ts'
 import { isHealthy } from '../model/health.ts'
 import type { ServiceState } from '../state/state.ts'
 
-/** An unhealthy instance, or an instance of a removed app, gets no shutdown delay, because clients do not look for it. */
+/**
+ * An unhealthy instance, or an instance of a removed app, gets no shutdown delay, because clients
+ * do not look for it.
+ */
 export function killPolicy(
   state: Pick<ServiceState, 'tree' | 'definitionOf'>,
   instance: Instance,

@@ -8,8 +8,9 @@ import { valueOf } from '../model/site.ts'
 const SPREADING = new Set<Operator>(['GROUP_BY', 'UNIQUE', 'MAX_PER'])
 
 /**
- * Orders instances of an app so that those killed first leave the others evenly spread, as GROUP_BY wants it. Ties keep their order. As for launches,
- * the GROUP_BY with the fewest values comes first.
+ * Orders instances of an app so that those killed first leave the others evenly spread, as GROUP_BY
+ * wants it. Ties keep their order. As for launches, the GROUP_BY with the fewest values comes
+ * first.
  */
 export function rank(app: App, instances: readonly Instance[]): readonly Instance[] {
   return app.constraints

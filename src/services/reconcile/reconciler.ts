@@ -102,7 +102,9 @@ function dropApp(s: ServiceContext, id: AppId): void {
   s.queue.delete(fallbackKey(id))
 }
 
-/** Returns the last decision if nothing has changed since. Otherwise makes and applies a new one. */
+/**
+ * Returns the last decision if nothing has changed since. Otherwise makes and applies a new one.
+ */
 function reconcileApp(
   s: ServiceContext,
   { app: definition, change, facts, previous }: AppTarget,
@@ -131,7 +133,7 @@ function reconcileApp(
   const fallbackHeldMs = fallback && decided.restore ? s.backoffs.until(fallback, nowMs) : undefined
   const dueMs = Math.min(recoversAtMs, fallbackHeldMs ?? Infinity)
   const decision =
-    dueMs < (decided.wakeAtMs ?? Infinity) ? { ...decided, againAtMs: dueMs } : decided
+    dueMs < (decided.wakeAtMs ?? Infinity) ? { ...decided, wakeAtMs: dueMs } : decided
   s.orphans.delete(app.id)
   s.decisions.set(app.id, { app, change, decision })
   enqueue(s, app.id, app, decision, backoffUntilMs)

@@ -5,13 +5,19 @@ import { type Failure, type Instance, toIdle } from '../model/instance.ts'
 import { afterResult, withHealth } from '../model/health.ts'
 
 export interface StatusEffect {
-  /** The next state of the instance: the same object if nothing changed, and absent if it has ended and leaves nothing behind. */
+  /**
+   * The next state of the instance: the same object if nothing changed, and absent if it has ended
+   * and leaves nothing behind.
+   */
   readonly instance?: Instance
   /** The task must not run any more, and is to be killed. */
   readonly kill: boolean
   /** The instance's task has terminated unexpectedly. */
   readonly failure?: Failure
-  /** For `Backoffs`: a failure makes the delay grow, unless the task was killed; an agent that is drained resets it. */
+  /**
+   * For `Backoffs`: a failure makes the delay grow, unless the task was killed; an agent that is
+   * drained resets it.
+   */
   readonly delay?: 'grow' | 'reset'
 }
 
@@ -32,7 +38,10 @@ const PROGRESS: readonly TaskState[] = [
   'TASK_KILLING',
 ]
 
-/** `checks`: the health checks that the agent does (`agentChecks` of the instance's version of the app). */
+/**
+ * `checks`: the health checks that the agent does (`agentChecks` of the instance's version of the
+ * app).
+ */
 export function applyStatus(
   instance: Instance,
   status: TaskStatus,
@@ -121,7 +130,10 @@ function withAddresses(instance: Instance, { container_status: container }: Task
   return found.length === 0 || isSame ? instance : { ...instance, ipAddresses: found }
 }
 
-/** Agents report the first result, and each failure. The answer to a reconciliation repeats the last result. */
+/**
+ * Agents report the first result, and each failure. The answer to a reconciliation repeats the last
+ * result.
+ */
 function withAgentHealth(
   instance: Instance,
   { healthy: alive, reason, message }: TaskStatus,

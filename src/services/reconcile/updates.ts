@@ -64,7 +64,9 @@ export function forgetTasks({ state }: ServiceContext): void {
   }
 }
 
-/** Counts a failure against the instance's version, its agent, and the deployment of that version. */
+/**
+ * Counts a failure against the instance's version, its agent, and the deployment of that version.
+ */
 export function recordFailure(s: ServiceContext, instance: Instance, failure: Failure): void {
   const { state } = s
   state.failed(failure)

@@ -14,8 +14,9 @@ export class Backoffs {
   readonly #delays = new Map<AppId, Map<Version, Delay>>()
 
   /**
-   * An instance of this version has failed. During a delay no instance is started. So an instance that fails during a delay was started earlier, and
-   * says nothing new: an agent that dies with fifty instances causes the same delay as a single failure.
+   * An instance of this version has failed. During a delay no instance is started. So an instance
+   * that fails during a delay was started earlier, and says nothing new: an agent that dies with
+   * fifty instances causes the same delay as a single failure.
    */
   failed(app: App, nowMs: number, version: Version = app.versionInfo.lastConfigChangeAt): void {
     const delays = this.#delays.get(app.id) ?? new Map<Version, Delay>()
@@ -30,7 +31,10 @@ export class Backoffs {
     this.#delays.set(app.id, delays)
   }
 
-  /** Forgets the delays of all versions: after a restart, by request, because an agent is drained, or because the app is removed. */
+  /**
+   * Forgets the delays of all versions: after a restart, by request, because an agent is drained,
+   * or because the app is removed.
+   */
   reset(id: AppId): void {
     this.#delays.delete(id)
   }
@@ -42,6 +46,9 @@ export class Backoffs {
   }
 }
 
-/** A delay whose start is in the future counts as over: the machine's clock was set back, and the app would wait that much longer. */
+/**
+ * A delay whose start is in the future counts as over: the machine's clock was set back, and the
+ * app would wait that much longer.
+ */
 const lasts = ({ lengthMs, untilMs }: Delay, nowMs: number): boolean =>
   nowMs < untilMs && nowMs >= untilMs - lengthMs

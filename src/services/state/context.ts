@@ -60,7 +60,9 @@ export interface Host {
   commit(): Promise<void>
   /** Upper bound of the number of agents; undefined if it is unknown. */
   countAgents(): Promise<number | undefined>
-  /** Revives offers. Resolves on the first offers for which `isEnough` holds, or after a timeout. */
+  /**
+   * Revives offers. Resolves on the first offers for which `isEnough` holds, or after a timeout.
+   */
   refreshOffers(isEnough?: () => boolean): Promise<void>
   /** Ends this process, so that another one leads. */
   resign(): void

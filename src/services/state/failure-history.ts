@@ -42,7 +42,10 @@ export class FailureHistory {
     if (isEarly) history.agents.set(agentId, next(history.agents.get(agentId)))
   }
 
-  /** The app works again. `replacements` were launched after the last failure, and clear their agents. */
+  /**
+   * The app works again. `replacements` were launched after the last failure, and clear their
+   * agents.
+   */
   recovered(id: AppId, replacements: readonly Instance[]): void {
     const history = this.#apps.get(id)
     if (!history) return

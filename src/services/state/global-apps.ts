@@ -34,7 +34,10 @@ export class GlobalApps {
     return this.#ids
   }
 
-  /** The app with one instance for each agent; the same object while their number is the same. Other apps are returned as they are. */
+  /**
+   * The app with one instance for each agent; the same object while their number is the same. Other
+   * apps are returned as they are.
+   */
   sized(app: App, nowMs: number): App {
     if (!isGlobalApp(app) || app.instances === 0) return app
     const agents = this.#agents.get(app.id) ?? new Map<string, number>()
@@ -70,7 +73,10 @@ export class GlobalApps {
   }
 }
 
-/** Whether an instance shows that its agent is present. An instance that has just ended does, too: the agent is offered again soon. */
+/**
+ * Whether an instance shows that its agent is present. An instance that has just ended does, too:
+ * the agent is offered again soon.
+ */
 function provesAgentPresent(app: App, instance: Instance, nowMs: number): boolean {
   const { state, goal } = instance
   if (state === 'TASK_GONE_BY_OPERATOR') return false

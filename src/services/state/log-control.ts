@@ -1,4 +1,5 @@
-// The log level of this process. It is set permanently, or for a time after which the permanent level returns.
+// The log level of this process. It is set permanently, or for a time after which the permanent
+// level returns.
 
 import type { Timer } from '../../actors/clock.ts'
 import type { Logger } from '../../base/log.ts'

@@ -12,12 +12,19 @@ const FIRST_OFFER_TIMEOUT_MS = seconds(10)
 export class OfferedAgents {
   /** For how long an agent is remembered after its last offer. */
   readonly memoryMs: number
-  /** Since when offers are requested. Infinity while they are suppressed or no master is connected. */
+  /**
+   * Since when offers are requested. Infinity while they are suppressed or no master is connected.
+   */
   requestedSinceMs = -Infinity
-  /** Last offers by agent and role, since there is an offer for each role. The oldest come first. */
+  /**
+   * Last offers by agent and role, since there is an offer for each role. The oldest come first.
+   */
   readonly #seen = new Map<string, { readonly space: Space; readonly atMs: number }>()
 
-  /** `declineMs`: for how long unusable offers are declined. An agent that has not been offered again by then has no room any more. */
+  /**
+   * `declineMs`: for how long unusable offers are declined. An agent that has not been offered
+   * again by then has no room any more.
+   */
   constructor(declineMs: number = minutes(2)) {
     this.memoryMs = declineMs + LATE_MS
   }

@@ -60,5 +60,7 @@ export const DEFAULT_SETTINGS: Settings = {
  * Agents need about this long to re-register with a new master, which forwards no kill before that.
  */
 export const AGENTS_BACK_MS = seconds(2)
-/** A new leader first waits for the agents, which may register with a new master at the same time. */
+/**
+ * A new leader first waits for the agents, which may register with a new master at the same time.
+ */
 export const FIRST_RECONCILIATION_MS = seconds(15)

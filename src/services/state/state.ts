@@ -41,7 +41,10 @@ export class ServiceState {
   #frameworkId: string | undefined
   /** Ids that the master has removed. Reservations that were made under them are still ours. */
   readonly #formerIds: Set<string>
-  /** Pending writes, by table and key. If a record changes several times, only the last change is stored. */
+  /**
+   * Pending writes, by table and key. If a record changes several times, only the last change is
+   * stored.
+   */
   readonly #changes = new Map<string, Change>()
 
   constructor(tables: Tables, maxVersions = DEFAULT_VERSIONS) {
@@ -171,7 +174,10 @@ export class ServiceState {
     for (const [id, version] of Object.entries(past)) this.#forgetUnused(id, version)
   }
 
-  /** Versions of an app that are still stored, the newest first. Versions of a deleted app with the same id are left out. */
+  /**
+   * Versions of an app that are still stored, the newest first. Versions of a deleted app with the
+   * same id are left out.
+   */
   versionsOf(id: AppId): readonly Version[] {
     const without = this.treeVersions.find(
       version => !Object.hasOwn(this.#trees.get(version)!.apps, id),
@@ -184,7 +190,10 @@ export class ServiceState {
     return this.#versions.get(id)?.get(version)
   }
 
-  /** The definition that an instance was started with, including later changes that needed no restart. */
+  /**
+   * The definition that an instance was started with, including later changes that needed no
+   * restart.
+   */
   definitionOf({ appId, version }: Instance): App | undefined {
     const app = this.#tree.apps.get(appId)
     if (app?.versionInfo.lastConfigChangeAt === version) return app
@@ -275,7 +284,10 @@ export class ServiceState {
     if (this.failures.delete(id)) this.#record('failures', id)
   }
 
-  /** Forgets a version of an app that is gone, unless a stored version of the tree still refers to it. */
+  /**
+   * Forgets a version of an app that is gone, unless a stored version of the tree still refers to
+   * it.
+   */
   #forgetUnused(id: AppId, version: Version): void {
     const versions = this.#versions.get(id)
     if (this.#tree.apps.has(id) || !versions?.has(version)) return

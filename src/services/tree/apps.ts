@@ -123,7 +123,10 @@ export function restartApp(tree: Tree, id: AppId, context: EditContext): Change 
   return edit.done()
 }
 
-/** Sets numbers of instances, as a kill with `scale=true` does. Apps that do not exist are passed over. */
+/**
+ * Sets numbers of instances, as a kill with `scale=true` does. Apps that do not exist are passed
+ * over.
+ */
 export function scaleApps(
   tree: Tree,
   to: ReadonlyMap<AppId, number>,

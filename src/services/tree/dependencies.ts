@@ -1,4 +1,5 @@
-// The order that dependencies give to apps. A dependency is an app or a whole group; a group's dependencies apply to all its apps.
+// The order that dependencies give to apps. A dependency is an app or a whole group; a group's
+// dependencies apply to all its apps.
 
 import { parentOf } from '../definition/ids.ts'
 import type { AppId, Tree } from '../model/app.ts'
@@ -7,8 +8,9 @@ import type { AppId, Tree } from '../model/app.ts'
 export type Levels = (id: AppId) => number
 
 /**
- * A group stands for two points in time: `ready`, when all its dependencies are deployed, and `done`, when all its members are. So the number of
- * edges grows with the tree, even if large groups depend on each other.
+ * A group stands for two points in time: `ready`, when all its dependencies are deployed, and
+ * `done`, when all its members are. So the number of edges grows with the tree, even if large
+ * groups depend on each other.
  */
 type Node = `app ${string}` | `ready ${string}` | `done ${string}`
 

@@ -5,7 +5,8 @@ import type { Draft } from '../definition/options.ts'
 import { agentChecks, type HealthCheck } from '../model/app.ts'
 
 /**
- * Fields that can change while instances run on, each with the reason. All others are part of a task, so their change needs new instances.
+ * Fields that can change while instances run on, each with the reason. All others are part of a
+ * task, so their change needs new instances.
  */
 export const IN_PLACE = {
   instances: 'counts instances, and is no part of any',
@@ -27,7 +28,10 @@ export const IN_PLACE = {
 type Name = keyof Draft
 const OWN = new Set(['version', 'versionInfo'])
 
-/** `place`: the change needs no restart. It applies to running instances at once, or concerns only new ones. */
+/**
+ * `place`: the change needs no restart. It applies to running instances at once, or concerns only
+ * new ones.
+ */
 export type Difference = 'none' | 'place' | 'restart'
 
 export function difference(before: Draft, after: Draft): Difference {
@@ -46,11 +50,17 @@ function holdsInPlace(name: Name, before: Draft, after: Draft): boolean {
   return Object.hasOwn(IN_PLACE, name)
 }
 
-/** Checks that are part of a task, with their indexes in the list, since results are stored by index. */
+/**
+ * Checks that are part of a task, with their indexes in the list, since results are stored by
+ * index.
+ */
 const checksOnAgent = (app: Draft): readonly (readonly [number, HealthCheck])[] =>
   agentChecks(app).map(index => [index, app.healthChecks[index]!] as const)
 
-/** Whether instances certainly look at their labels, which are in their environment as `MARATHON_APP_LABEL_…`. */
+/**
+ * Whether instances certainly look at their labels, which are in their environment as
+ * `MARATHON_APP_LABEL_…`.
+ */
 function readsLabels({ cmd = '', args = [], env, healthChecks }: Draft): boolean {
   const texts = [cmd, ...args, ...Object.values(env), ...healthChecks.map(c => c.command?.value)]
   return texts.some(text => typeof text === 'string' && text.includes('MARATHON_APP_LABEL'))

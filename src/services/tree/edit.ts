@@ -71,7 +71,10 @@ export class Edit {
     return { ...this.context, group: from, role: isEnforced ? name : this.context.role }
   }
 
-  /** Does a part of the change. Its validation errors are collected, with the place of that part in the request. */
+  /**
+   * Does a part of the change. Its validation errors are collected, with the place of that part in
+   * the request.
+   */
   at(place: string, part: () => void): void {
     try {
       part()
@@ -117,8 +120,8 @@ export class Edit {
   }
 
   /**
-   * Restores an earlier version of an app. That version keeps its `lastConfigChangeAt`, so instances that were started with
-   * it are up to date again.
+   * Restores an earlier version of an app. That version keeps its `lastConfigChangeAt`, so
+   * instances that were started with it are up to date again.
    */
   restore(app: App): void {
     this.#places.set(app.id, '')

@@ -1,4 +1,5 @@
-// External volumes have names in a store outside of the cluster, so two apps with the same name would write to the same volume.
+// External volumes have names in a store outside of the cluster, so two apps with the same name
+// would write to the same volume.
 
 import type { App } from '../model/app.ts'
 

@@ -1,4 +1,5 @@
-// Changes of groups with all that is in them. All functions throw `Invalid`, and leave the given tree as it is.
+// Changes of groups with all that is in them. All functions throw `Invalid`, and leave the given
+// tree as it is.
 
 import * as v from 'valibot'
 import { changeApp } from '../definition/change.ts'
@@ -108,7 +109,10 @@ function scale(edit: Edit, id: string, by: number): void {
   }
 }
 
-/** Applies a request body to a group. A given list replaces the existing list; an absent list changes nothing. */
+/**
+ * Applies a request body to a group. A given list replaces the existing list; an absent list
+ * changes nothing.
+ */
 function apply(edit: Edit, id: string, json: unknown, place: string): void {
   const problems = new Problems()
   const { apps, groups, dependencies, enforceRole } = parse(GroupDefinition, json, problems)

@@ -24,8 +24,8 @@ export function affected(before: Tree, after: Tree): Pick<Deployment, 'before' |
 }
 
 /**
- * Removed apps are stopped first. Then each app comes after those that it depends on, and apps that do not depend on each other come
- * together. Throws `Invalid` for a dependency cycle.
+ * Removed apps are stopped first. Then each app comes after those that it depends on, and apps that
+ * do not depend on each other come together. Throws `Invalid` for a dependency cycle.
  *
  * `unfinished`: apps whose instances have to be brought up to date, whatever `changed` says.
  */

@@ -18,8 +18,9 @@ export function changedGroups(before: Tree, after: Tree): Pick<Deployment, 'grou
 }
 
 /**
- * Restores the apps and groups that the deployment changed to their earlier definitions, in the current tree. All others stay. Throws `Invalid`
- * if these definitions do not fit with later changes, for example because dependencies would form a cycle.
+ * Restores the apps and groups that the deployment changed to their earlier definitions, in the
+ * current tree. All others stay. Throws `Invalid` if these definitions do not fit with later
+ * changes, for example because dependencies would form a cycle.
  */
 export function revert(
   tree: Tree,

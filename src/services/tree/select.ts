@@ -27,7 +27,10 @@ export function selectApps(tree: Tree, { cmd = '', id = '', label = '' }: Query)
 /** A word, an operator or a bracket. Special characters in a word are escaped with a backslash. */
 const TOKEN = /\s*(?:(==|!=|[(),])|((?:\\.|[^\s\\(),=!])+))/sy
 
-/** Whether labels meet a selector: `a`, `a==b`, `a!=b`, `a in (x,y)`, `a notin (x)`; a comma means "and". */
+/**
+ * Whether labels meet a selector: `a`, `a==b`, `a!=b`, `a in (x,y)`, `a notin (x)`; a comma means
+ * "and".
+ */
 export function labelSelector(selector: string): Selects {
   const tokens = split(selector)
   const all: Selects[] = []

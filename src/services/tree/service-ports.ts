@@ -25,7 +25,10 @@ export class ServicePorts {
     this.#max = max
   }
 
-  /** Gives a number to each port without one: the app's earlier numbers are reused first, in their order. */
+  /**
+   * Gives a number to each port without one: the app's earlier numbers are reused first, in their
+   * order.
+   */
   assign(draft: Draft, before: App | undefined): Draft {
     const wanted = servicePorts(draft)
     if (!wanted.includes(0)) return draft
@@ -72,7 +75,10 @@ export class ServicePorts {
   }
 }
 
-/** Service ports of these apps that another app has, too. A load balancer can serve only one app on a port. */
+/**
+ * Service ports of these apps that another app has, too. A load balancer can serve only one app on
+ * a port.
+ */
 export function* sharedPorts(
   apps: ReadonlyMap<AppId, App>,
   ids: ReadonlySet<AppId>,

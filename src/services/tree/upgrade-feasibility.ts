@@ -7,7 +7,8 @@ const isOnHostname = ([field]: Constraint): boolean => field === 'hostname' || f
 
 /** The reason why no agent can have two instances; undefined if one can. */
 function whyOnePerAgent(app: Draft): string | undefined {
-  // Instances with data are replaced in place, and so are instances of apps that run on every agent.
+  // Instances with data are replaced in place, and so are instances of apps that run on every
+  // agent.
   if (app.instances === 0 || isResident(app) || isGlobalApp(app)) return undefined
   const alone = app.constraints.find(
     constraint =>
@@ -22,7 +23,10 @@ function whyOnePerAgent(app: Draft): string | undefined {
 /** Whether upgrades of the app may find no place if there are few agents. */
 export const needsAgents = (app: Draft): boolean => whyOnePerAgent(app) !== undefined
 
-/** Says which `minimumHealthCapacity` would work; undefined if the present one may. `agents`: how many there are, if that is known. */
+/**
+ * Says which `minimumHealthCapacity` would work; undefined if the present one may. `agents`: how
+ * many there are, if that is known.
+ */
 export function upgradeProblem(app: Draft, agents = Number.POSITIVE_INFINITY): string | undefined {
   const { instances, upgradeStrategy, constraints } = app
   const why = whyOnePerAgent(app)

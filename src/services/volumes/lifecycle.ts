@@ -12,7 +12,9 @@ import { type Instance, isReachable, reservationOf } from '../model/instance.ts'
 import { isAssigned, operationId, type VolumeRecord } from '../model/volume.ts'
 import type { ServiceContext } from '../state/context.ts'
 
-/** A volume that its agent has not confirmed by then has no data, and is created again elsewhere. */
+/**
+ * A volume that its agent has not confirmed by then has no data, and is created again elsewhere.
+ */
 const CREATE_TIMEOUT_MS = minutes(1)
 
 /** The apps that claim volumes, by the volumes' names. */

@@ -1,4 +1,5 @@
-// An app runs its lowest replicas. Where something else decides which ones run, they are renumbered.
+// An app runs its lowest replicas. Where something else decides which ones run, they are
+// renumbered.
 
 import type { App } from '../model/app.ts'
 import type { Instance } from '../model/instance.ts'
@@ -23,7 +24,9 @@ export function moveReplicasLast(s: ServiceContext, app: App, chosen: ReadonlySe
     if (!chosen.has(high)) swap(s.state, app, lower.pop()!, high)
 }
 
-/** A global app runs the replicas of the agents that are there, and new ones on agents without any. */
+/**
+ * A global app runs the replicas of the agents that are there, and new ones on agents without any.
+ */
 export function renumberByAgent(s: ServiceContext, app: App): void {
   const { volumes } = s.state
   const present = new Set<number>()

@@ -4,7 +4,7 @@ import t from 'tap'
 import { idsOf, ApiBed, timeAt, WEB } from '../api-bed.ts'
 import { GOOD, ILL, NOW } from '../reconcile/samples.ts'
 
-t.test('a new app is answered with itself, and a change with its deployment', async t => {
+t.test('creating an app returns the app, and an update returns its deployment', async t => {
   const bed = new ApiBed()
   await bed.run({ id: '/other' })
   const made = await bed.ask('POST /v2/apps', WEB)
@@ -23,7 +23,7 @@ t.test('a new app is answered with itself, and a change with its deployment', as
   t.equal(await bed.status('DELETE /v2/apps/web'), 200)
 })
 
-t.test('a change keeps the fields that it does not name, unless it is told otherwise', async t => {
+t.test('an update is partial by default', async t => {
   for (const path of ['/v2/apps/web', '/v2/apps']) {
     const bed = new ApiBed()
     await bed.run({ mem: 64 })
@@ -40,14 +40,14 @@ t.test('a change keeps the fields that it does not name, unless it is told other
   }
 })
 
-t.test('of a list of apps, PUT makes new ones and PATCH does not', async t => {
+t.test('with a list of apps, PUT creates missing ones and PATCH does not', async t => {
   const bed = new ApiBed()
   t.equal(await bed.status('PATCH /v2/apps', [WEB]), 404)
   t.equal(await bed.status('PUT /v2/apps', [WEB]), 200)
   t.equal(bed.app().cmd, 'serve')
 })
 
-t.test('lists of apps are chosen by command, id, label or group', async t => {
+t.test('apps are filtered by command, id, label or group', async t => {
   const bed = new ApiBed()
   await bed.run({ id: '/shop/a/web', labels: { tier: 'front' } })
   await bed.run({ id: '/shop/db', cmd: 'store' })
@@ -77,7 +77,7 @@ t.test('an app has its versions, the newest first', async t => {
   t.equal(bed.app().cmd, 'serve')
 })
 
-t.test('a list shows of each app the parts that are asked for', async t => {
+t.test('embed selects the parts of each app', async t => {
   const bed = new ApiBed()
   await bed.run({}, {})
   const parts = async (path: string) => {
@@ -103,7 +103,9 @@ t.test('a list shows of each app the parts that are asked for', async t => {
   t.ok(app.taskStats)
   t.strictSame(app.lastTaskFailure, {
     ...failure,
-    ...{ state: 'TASK_FAILED', slaveId: 'a', timestamp: timeAt(0) },
+    state: 'TASK_FAILED',
+    slaveId: 'a',
+    timestamp: timeAt(0),
   })
 })
 
@@ -186,7 +188,7 @@ t.test('a dry run shows the steps and the apps, and changes nothing', async t =>
   t.equal(bed.state.tree, tree)
 })
 
-t.test('an upgrade is refused for want of agents only if their number is known', async t => {
+t.test('an upgrade is rejected for lack of agents only if their number is known', async t => {
   const unique = { instances: 2, constraints: [['hostname', 'UNIQUE']] }
   const lines = ['PUT /v2/groups?dryRun=true', 'PUT /v2/groups?force=true']
   const statuses = [

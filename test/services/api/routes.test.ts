@@ -4,7 +4,7 @@ import t from 'tap'
 import { errorResponse } from '../../../src/services/api/responses.ts'
 import { ApiBed, timeAt, WEB } from '../api-bed.ts'
 
-t.test('each path names the methods that it takes', async t => {
+t.test('each path lists its allowed methods', async t => {
   const bed = new ApiBed()
   await bed.run({}, {})
   const allowed = {
@@ -35,7 +35,7 @@ t.test('each path names the methods that it takes', async t => {
   t.equal(await bed.status('GET /v2/apps/web/tasks/web-0'), 405)
 })
 
-t.test('an answer names what does not exist', async t => {
+t.test('a 404 names the missing object', async t => {
   const bed = new ApiBed()
   await bed.run({}, {})
   const missing = {
@@ -65,7 +65,7 @@ t.test('an answer names what does not exist', async t => {
   }
 })
 
-t.test('a definition has to be JSON, and to say so', async t => {
+t.test('a definition must be JSON, with that content type', async t => {
   const bed = new ApiBed()
   const put = (type: string) => bed.ask('PUT /v2/apps', [], { 'content-type': type })
   for (const type of ['Application/JSON; charset=utf-8', 'application/vnd.a-b+json'])
@@ -96,11 +96,15 @@ t.test('a parameter is set by true, or by its name alone', async t => {
     t.equal(await new ApiBed().status(`POST /v2/apps?${query}`, { ...WEB, odd: 1 }), status, query)
 })
 
-t.test('the process tells of itself and of its leader', async t => {
+t.test('/v2/info and /v2/leader describe the process and its leader', async t => {
   const bed = new ApiBed()
   const zk = { zk: 'zk://a/b', zk_timeout: 5 }
   t.strictSame(await bed.get('/v2/info'), {
-    ...{ name: 'marathon', version: '1', elected: true, leader: '[::1]:8080', frameworkId: null },
+    name: 'marathon',
+    version: '1',
+    elected: true,
+    leader: '[::1]:8080',
+    frameworkId: null,
     marathon_config: { ...zk, mesos_zk: 1, mesos_leader_ui_url: 'http://master:5050/' },
     zookeeper_config: zk,
     http_config: { http_port: 8080 },
@@ -109,7 +113,7 @@ t.test('the process tells of itself and of its leader', async t => {
   for (const name of ['backup', 'restore']) {
     t.match(await bed.ask(`DELETE /v2/leader?${name}=file`), {
       status: 400,
-      json: { message: `'${name}' is not possible here` },
+      json: { message: `'${name}' is not supported` },
     })
   }
   t.equal(bed.resigned, 0)
@@ -139,7 +143,7 @@ t.test("the level of the log is read and set by Marathon's names", async t => {
   ])
 })
 
-t.test('a stream gets the events that it asks for, until its client goes', async t => {
+t.test('a stream gets the requested events until its client disconnects', async t => {
   const bed = new ApiBed()
   const accept = 'text/html, text/event-stream'
   t.match(await bed.ask('GET /v2/events', '', { accept: 'text/html' }), { status: 405 })

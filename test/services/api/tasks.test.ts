@@ -1,4 +1,4 @@
-// Tasks as they are shown and ended, and the lists of what waits: deployments and the queue.
+// Listing and killing tasks, and the lists of deployments and pending instances.
 
 import t from 'tap'
 import { offerOf } from '../placement/given.ts'
@@ -13,9 +13,18 @@ t.test('a task is shown with all that is known of it', async t => {
   const bed = new ApiBed()
   await bed.run({}, { stagedAtMs: NOW, startedAtMs: NOW + 5, ports: [31_000] })
   const plain = {
-    ...{ id: task('web-0'), appId: '/web', host: 'host-1', slaveId: 'agent-1', role: '*' },
-    ...{ ports: [31_000], servicePorts: [10_000], ipAddresses: [], localVolumes: [] },
-    ...{ state: 'TASK_RUNNING', stagedAt: timeAt(0), version: timeAt(0) },
+    id: task('web-0'),
+    appId: '/web',
+    host: 'host-1',
+    slaveId: 'agent-1',
+    role: '*',
+    ports: [31_000],
+    servicePorts: [10_000],
+    ipAddresses: [],
+    localVolumes: [],
+    state: 'TASK_RUNNING',
+    stagedAt: timeAt(0),
+    version: timeAt(0),
   }
   t.strictSame(await bed.get('/v2/tasks'), { tasks: [{ ...plain, startedAt: timeAt(5) }] })
   const { startedAtMs: _, ...instance } = bed.state.instances.get('web-0')!
@@ -23,7 +32,9 @@ t.test('a task is shown with all that is known of it', async t => {
   const failed = { alive: false, consecutiveFailures: 2, lastFailureMs: NOW }
   bed.state.put({
     ...instance,
-    ...{ region: 'eu', zone: 'a', localVolumes: [volume] },
+    region: 'eu',
+    zone: 'a',
+    localVolumes: [volume],
     health: [{ ...GOOD, lastSuccessMs: NOW }, undefined, { ...failed, lastFailureCause: '500' }],
   })
   const never = { firstSuccess: null, lastSuccess: null, lastFailure: null, lastFailureCause: null }
@@ -31,15 +42,23 @@ t.test('a task is shown with all that is known of it', async t => {
   t.strictSame((await bed.get('/v2/apps/web/tasks')).tasks, [
     {
       ...plain,
-      ...{ region: 'eu', zone: 'a', localVolumes: [{ runSpecId: '/web', ...volume }] },
+      region: 'eu',
+      zone: 'a',
+      localVolumes: [{ runSpecId: '/web', ...volume }],
       healthCheckResults: [
         {
-          ...{ ...result, alive: true, consecutiveFailures: 0 },
-          ...{ firstSuccess: '1970-01-01T00:00:00.000Z', lastSuccess: timeAt(0) },
+          ...result,
+          alive: true,
+          consecutiveFailures: 0,
+          firstSuccess: '1970-01-01T00:00:00.000Z',
+          lastSuccess: timeAt(0),
         },
         {
-          ...{ ...result, alive: false, consecutiveFailures: 2 },
-          ...{ lastFailure: timeAt(0), lastFailureCause: '500' },
+          ...result,
+          alive: false,
+          consecutiveFailures: 2,
+          lastFailure: timeAt(0),
+          lastFailureCause: '500',
         },
       ],
     },
@@ -77,7 +96,7 @@ t.test('load balancers get a line for each service port', async t => {
   t.match(await lines('/v2/tasks', 'application/json, text/plain'), /^\{"tasks"/)
 })
 
-t.test('tasks of an app are ended all, by host, or one by one', async t => {
+t.test('tasks of an app are killed all, by host, or one by one', async t => {
   const cases = {
     '': ['web-0', 'web-1'],
     '?host=b': ['web-1'],
@@ -97,7 +116,7 @@ t.test('tasks of an app are ended all, by host, or one by one', async t => {
   }
 })
 
-t.test('tasks of several apps are ended by their ids', async t => {
+t.test('tasks of several apps are killed by their ids', async t => {
   const bed = new ApiBed()
   await bed.run({}, {}, {})
   await bed.run({ id: '/db' }, {})
@@ -117,19 +136,19 @@ t.test('tasks of several apps are ended by their ids', async t => {
   for (const body of [null, {}, { ids: 'a' }, { ids: ['a', 1] }]) {
     t.match(await bed.ask('POST /v2/tasks/delete', body), {
       status: 422,
-      json: { details: [{ path: '/ids', errors: ['expected a list of texts'] }] },
+      json: { details: [{ path: '/ids', errors: ['expected a list of strings'] }] },
     })
   }
 })
 
-t.test('with scale, each app gets as much smaller as it loses tasks', async t => {
+t.test('scale=true reduces each app by its killed tasks', async t => {
   const bed = new ApiBed()
   await bed.run({}, {}, {}, {})
   await bed.run({ id: '/db' }, {}, {})
   await bed.run({ id: '/all', labels: { MARATHON_ON_EVERY_AGENT: 'true' } }, {})
   const end = (query: string, ...ids: string[]) =>
     bed.ask(`POST /v2/tasks/delete?scale=true${query}`, { ids })
-  t.match(await end('&wipe=true', 'web-0'), { status: 400, text: /exclude each other/ })
+  t.match(await end('&wipe=true', 'web-0'), { status: 400, text: /mutually exclusive/ })
   t.match(await end('', 'web-0', 'all-0'), { status: 422, text: /\/all runs on every agent/ })
   t.strictSame(stopped(bed), [])
   t.match(await end('', 'web-0', 'web-2', 'db-1'), { json: { deploymentId: String } })
@@ -141,7 +160,7 @@ t.test('with scale, each app gets as much smaller as it loses tasks', async t =>
   t.equal(bed.app().instances, 0)
 })
 
-t.test('a deployment shows its steps, and who is not ready', async t => {
+t.test('a deployment shows its steps and its unready instances', async t => {
   const bed = new ApiBed()
   const readinessChecks = [{ name: 'warm', portName: 'api' }]
   const fields = { readinessChecks, portDefinitions: [{ name: 'api' }] }
@@ -152,7 +171,10 @@ t.test('a deployment shows its steps, and who is not ready', async t => {
   const unready = (id: string) => ({ name: 'warm', taskId: task(id), ready: false })
   t.strictSame(await bed.get('/v2/deployments'), [
     {
-      ...{ id: 'd1', version: timeAt(0), affectedApps: ['/web'], affectedPods: [] },
+      id: 'd1',
+      version: timeAt(0),
+      affectedApps: ['/web'],
+      affectedPods: [],
       steps: [{ actions: [action('Start')] }, { actions: [action('Scale')] }],
       currentActions: [
         {
@@ -164,12 +186,13 @@ t.test('a deployment shows its steps, and who is not ready', async t => {
           waitsFor: '2 not ready',
         },
       ],
-      ...{ currentStep: 2, totalSteps: 2 },
+      currentStep: 2,
+      totalSteps: 2,
     },
   ])
 })
 
-t.test('a deployment is led back, or stopped where it is', async t => {
+t.test('a deployment is rolled back, or stopped where it is', async t => {
   const bed = new ApiBed()
   await bed.run({}, {})
   await bed.ask('PUT /v2/apps/web', { cmd: 'next' })
@@ -185,7 +208,7 @@ t.test('a deployment is led back, or stopped where it is', async t => {
   t.equal(bed.s.queue.size, 0, 'the instance that runs is enough')
 })
 
-t.test('the queue tells which offers were of no use, and why', async t => {
+t.test('the queue reports declined offers with their reasons', async t => {
   const bed = new ApiBed()
   await bed.run({ instances: 3, cpus: 3, mem: 1000 })
   const entry = async (query = '') => (await bed.get(`/v2/queue/${query}`)).queue[0]
@@ -194,7 +217,10 @@ t.test('the queue tells which offers were of no use, and why', async t => {
   const { app, processedOffersSummary: before, ...first } = await entry()
   t.equal(app.id, '/web')
   t.strictSame(first, {
-    ...{ count: 3, role: '*', since: timeAt(0), waitsFor: '3 to be placed' },
+    count: 3,
+    role: '*',
+    since: timeAt(0),
+    waitsFor: '3 to be placed',
     delay: { timeLeftSeconds: 0, overdue: true },
   })
   t.match(before, { processedOffersCount: 0, unusedOffersCount: 0, lastUsedOfferAt: undefined })
@@ -214,14 +240,18 @@ t.test('the queue tells which offers were of no use, and why', async t => {
   t.match(last, { count: 2, since: timeAt(0), waitsFor: /no offer suits: .* has 6\b/ })
   // What was left of the third offer was tried for the next instance.
   t.strictSame(counts, {
-    ...{ processedOffersCount: 5, unusedOffersCount: 4 },
-    ...{ lastUsedOfferAt: timeAt(3_000), lastUnusedOfferAt: timeAt(4_000) },
+    processedOffersCount: 5,
+    unusedOffersCount: 4,
+    lastUsedOfferAt: timeAt(3_000),
+    lastUnusedOfferAt: timeAt(4_000),
   })
   t.strictSame(rows(rejectSummaryLastOffers), ['0/1', '1/1', '0/0', '0/0'])
   t.strictSame(rows(rejectSummaryLaunchAttempt), ['0/5', '2/5', '2/3', '0/1'])
   t.match(last.lastUnusedOffers[0], {
-    ...{ offer: { hostname: 'h' }, reason: ['InsufficientMemory'] },
-    ...{ message: /has 5/, timestamp: timeAt(1_000) },
+    offer: { hostname: 'h' },
+    reason: ['InsufficientMemory'],
+    message: /has 5/,
+    timestamp: timeAt(1_000),
   })
   for (let i = 0; i < 10; i++) bed.offer(offerOf('small', { resources: 'cpus:1' }))
   t.equal((await entry('?embed=lastUnusedOffers')).lastUnusedOffers.length, 10)
@@ -229,7 +259,7 @@ t.test('the queue tells which offers were of no use, and why', async t => {
   t.match((await entry()).waitsFor, /\(no master is connected\)$/)
 })
 
-t.test('an app that has failed waits, unless somebody ends its delay', async t => {
+t.test('a failed app is in backoff until its delay is reset', async t => {
   const bed = new ApiBed()
   const app = await bed.run({ instances: 1, backoffSeconds: 10 })
   bed.offer(offerOf('small', { resources: 'cpus:0.01' }))

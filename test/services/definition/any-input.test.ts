@@ -1,4 +1,5 @@
-// Definitions of any kind are read, or refused with reasons; and what is read can be shown and read again.
+// Definitions of any kind are read, or refused with reasons; and what is read can be shown and read
+// again.
 
 import t from 'tap'
 import { changeApp } from '../../../src/services/definition/change.ts'
@@ -46,7 +47,10 @@ function collect(value: unknown): void {
 for (const { json } of Object.values(SAMPLES)) collect(json)
 const names = [...known.keys()]
 
-/** Definitions out of parts of the samples, here and there with something else in the place of a value. */
+/**
+ * Definitions out of parts of the samples, here and there with something else in the place of a
+ * value.
+ */
 const mixed = fc
   .array(
     fc

@@ -8,7 +8,8 @@ import { appOf } from '../reconcile/samples.ts'
 import { BRIDGE, check as times, HOST, port } from './sample.ts'
 
 const OPTIONS: ReadOptions = {
-  ...{ role: 'data', network: 'usual' },
+  role: 'data',
+  network: 'usual',
   features: new Set(['secrets', 'external_volumes']),
 }
 const read = (fields: object) => readApp({ id: 'a', cmd: 'x', ...fields }, OPTIONS)
@@ -78,9 +79,14 @@ t.test('checks', async t => {
   const command = { value: 'true' }
   const portDefinitions = [{ port: 0, protocol: 'tcp', name: 'http-api', labels: {} }]
   const ready = {
-    ...{ name: 'readinessCheck', protocol: 'HTTP', path: '/', portName: 'http-api' },
-    ...{ intervalSeconds: 30, timeoutSeconds: 10 },
-    ...{ httpStatusCodesForReady: [200], preserveLastResponse: false },
+    name: 'readinessCheck',
+    protocol: 'HTTP',
+    path: '/',
+    portName: 'http-api',
+    intervalSeconds: 30,
+    timeoutSeconds: 10,
+    httpStatusCodesForReady: [200],
+    preserveLastResponse: false,
   }
   const others = { name: 'a', protocol: 'HTTPS', path: '/a', httpStatusCodesForReady: [204] }
   check(t, [
@@ -120,7 +126,9 @@ t.test('containers and volumes', async t => {
       {
         secrets,
         container: {
-          ...{ type: 'MESOS', linuxInfo: { a: 1 }, volumes: [{ containerPath: 'a', secret: 's' }] },
+          type: 'MESOS',
+          linuxInfo: { a: 1 },
+          volumes: [{ containerPath: 'a', secret: 's' }],
           docker: { ...docker, forcePullImage: true, pullConfig: { secret: 's' } },
         },
       },
@@ -180,15 +188,19 @@ t.test('mappings in host mode are warned of where they stand', async t => {
   t.strictSame(warned({ portMappings: [] }), [])
 })
 
-t.test('twenty unknown fields get a guess, and parts of answers count only at the top', async t => {
-  const healthChecks = Array.from({ length: 21 }, () => ({ pth: '/' }))
-  const { warnings } = read({ ['x'.repeat(41)]: 1, healthChecks })
-  t.equal(warnings.filter(({ message }) => message.endsWith('do you mean path?')).length, 20)
-  t.match(read({ healthChecks: [{ version: 1, toString: 1 }], tasks: [] }).warnings, {
-    ...{ 0: { path: '/healthChecks(0)/version' }, 1: { path: '/healthChecks(0)/toString' } },
-    length: 2,
-  })
-})
+t.test(
+  'twenty unknown fields get a suggestion, and read-only fields are accepted only at the top level',
+  async t => {
+    const healthChecks = Array.from({ length: 21 }, () => ({ pth: '/' }))
+    const { warnings } = read({ ['x'.repeat(41)]: 1, healthChecks })
+    t.equal(warnings.filter(({ message }) => message.endsWith('did you mean path?')).length, 20)
+    t.match(read({ healthChecks: [{ version: 1, toString: 1 }], tasks: [] }).warnings, {
+      0: { path: '/healthChecks(0)/version' },
+      1: { path: '/healthChecks(0)/toString' },
+      length: 2,
+    })
+  },
+)
 
 t.test('a change keeps ports, networks and strategies that it does not name', async t => {
   const change = (own: object, given: object) => {

@@ -5,7 +5,7 @@ import { readApp } from '../../../src/services/definition/read.ts'
 const table = (json: object): readonly unknown[] =>
   portTable(readApp({ id: 'a', cmd: 'x', ...json }, { role: '*', network: 'n' }).app)
 
-t.test('three kinds of ports confuse everybody', async t => {
+t.test('the port table has container, host and service ports', async t => {
   const facts = { protocol: 'tcp', containerPort: 'as hostPort' }
   t.strictSame(table({ ports: [8080] }), [
     { ...facts, variable: 'PORT0', hostPort: 'random', servicePort: 8080 },

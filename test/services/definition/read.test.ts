@@ -39,7 +39,7 @@ t.test('absent fields get the defaults of the contract', async t => {
   })
 })
 
-t.test('all mistakes are reported at once, each with its place', async t => {
+t.test('all errors are reported together, each with its path', async t => {
   const found = mistakes({
     id: '/Shop/web',
     instances: -1,
@@ -70,12 +70,12 @@ t.test('all mistakes are reported at once, each with its place', async t => {
     '/upgradeStrategy/minimumHealthCapacity',
   ])
   t.equal(found['/cpus'], 'must be a number from 0, not "a lot"')
-  t.match(found['/constraints(0)'], /do you mean UNIQUE\?/)
+  t.match(found['/constraints(0)'], /did you mean UNIQUE\?/)
   t.equal(found['/upgradeStrategy/minimumHealthCapacity'], 'must be a number from 0 to 1, not 1.5')
   t.match(found['/healthChecks(0)/portIndex'], /less than 1/)
 })
 
-t.test('a field of the wrong type causes no second mistake', async t => {
+t.test('a field of the wrong type causes no second error', async t => {
   t.strictSame(mistakes({ id: '/a', cmd: ['x'] }), { '/cmd': 'must be text, not a list' })
   t.strictSame(mistakes({ id: 5.5, cmd: 'x' }), {})
   t.strictSame(mistakes({ id: {}, cmd: 'x' }), { '/id': 'must be text, not an object' })
@@ -83,7 +83,7 @@ t.test('a field of the wrong type causes no second mistake', async t => {
   t.strictSame(mistakes(null), { '/': 'must be an object, not null' })
 })
 
-t.test('the answer has the shape that clients know', async t => {
+t.test("the error response has Marathon's format", async t => {
   t.plan(3)
   try {
     readApp({ cmd: 'x' }, OPTIONS)
@@ -97,15 +97,15 @@ t.test('the answer has the shape that clients know', async t => {
   }
 })
 
-t.test('unknown fields are warned of, with the name that was probably meant', async t => {
+t.test('unknown fields cause a warning with a suggestion', async t => {
   const json = { id: 'a', cmd: 'x', instnaces: 3, healthChecks: [{ intervalSecond: 5 }], foo: 1 }
   t.strictSame(readApp(json, OPTIONS).warnings, [
-    { path: '/instnaces', message: 'is no known field, and is ignored: do you mean instances?' },
+    { path: '/instnaces', message: 'is an unknown field, and is ignored: did you mean instances?' },
     {
       path: '/healthChecks(0)/intervalSecond',
-      message: 'is no known field, and is ignored: do you mean intervalSeconds?',
+      message: 'is an unknown field, and is ignored: did you mean intervalSeconds?',
     },
-    { path: '/foo', message: 'is no known field, and is ignored' },
+    { path: '/foo', message: 'is an unknown field, and is ignored' },
   ])
   t.strictSame(Object.keys(mistakes(json, { strict: true })), [
     '/instnaces',
@@ -116,7 +116,7 @@ t.test('unknown fields are warned of, with the name that was probably meant', as
   t.strictSame(readApp(answered, { ...OPTIONS, strict: true }).warnings, [], 'parts of answers')
 })
 
-t.test('a role is the default one or the group at the top', async t => {
+t.test('a role is the default role or the top-level group', async t => {
   const role = (json: object): string =>
     readApp({ id: '/shop/web', cmd: 'x', ...json }, { role: 'main' }).app.role
   t.equal(role({}), 'main')
@@ -135,7 +135,7 @@ t.test('an app with data is upgraded in place, and its agent waited for', async 
 t.test('a label that limits deployments is a whole number', async t => {
   const found = (text: string): Record<string, unknown> =>
     mistakes({ id: '/a', cmd: 'x', labels: { MARATHON_DEPLOYMENT_MAX_FAILURES: text } })
-  const message = /must be a whole number, not 'few'/
+  const message = /must be an integer, not 'few'/
   t.match(found('few'), { '/labels/MARATHON_DEPLOYMENT_MAX_FAILURES': message })
   t.strictSame(found('3'), {})
 })

@@ -1,4 +1,4 @@
-// Definitions with one mistake each.
+// Definitions with one error each.
 
 import t from 'tap'
 import type { ReadOptions } from '../../../src/services/definition/options.ts'

@@ -1,4 +1,4 @@
-// The rules of a definition at their edges: what is just accepted, what is just refused, and what its author is told.
+// Boundary cases of the validation rules, and their error messages.
 
 import t, { type Test } from 'tap'
 import { idProblem, resolveId } from '../../../src/services/definition/ids.ts'
@@ -30,7 +30,7 @@ function check(t: Test, cases: readonly Case[], options = ALL): void {
   }
 }
 
-t.test('a value of the wrong type is told what would be right', async t => {
+t.test('a type error names the expected type', async t => {
   check(t, [
     [{ tty: 'yes' }, '/tty must be true or false, not "yes"'],
     [{ tty: 1 }, '/tty must be true or false, not 1'],
@@ -54,26 +54,26 @@ t.test('a value of the wrong type is told what would be right', async t => {
     [{ check: 5 }, '/check must be an object, not 5'],
     [{ healthChecks: [[{}]] }, '/healthChecks(0) must be an object, not a list'],
     [{ env: { A: ['a'] } }, '/env/A must be an object, not a list'],
-    [{ labels: { constructor: 'a' } }, '/labels/constructor has a name that cannot be used'],
-    [{ labels: { prototype: 'a' } }, '/labels/prototype has a name that cannot be used'],
+    [{ labels: { constructor: 'a' } }, '/labels/constructor is a reserved name'],
+    [{ labels: { prototype: 'a' } }, '/labels/prototype is a reserved name'],
   ])
   t.strictSame(mistakes('app'), { '/': 'must be an object, not "app"' })
 })
 
-t.test('objects and lists may stand 64 deep in each other', async t => {
+t.test('JSON may be nested 64 levels deep', async t => {
   const lists = (depth: number): unknown => (depth === 0 ? 1 : [lists(depth - 1)])
   const objects = (depth: number): unknown => (depth === 0 ? 1 : { a: objects(depth - 1) })
   check(t, [
     [mesos({ linuxInfo: lists(63) })],
-    [mesos({ linuxInfo: lists(64) }), `/container/linuxInfo${'(0)'.repeat(63)} must not have more`],
+    [mesos({ linuxInfo: lists(64) }), `/container/linuxInfo${'(0)'.repeat(63)} must not be nested`],
     [
       mesos({ linuxInfo: objects(64) }),
-      `/container/linuxInfo${'/a'.repeat(63)} must not have more`,
+      `/container/linuxInfo${'/a'.repeat(63)} must not be nested`,
     ],
   ])
 })
 
-t.test('a rule says nothing while a field that it needs cannot be read', async t => {
+t.test('a rule is skipped if one of its fields has a type error', async t => {
   const persistent = mesos({ volumes: [{ containerPath: 'a', persistent: { size: 1 } }] })
   const single = { labels: { MARATHON_SINGLE_INSTANCE_APP: 'true' } }
   const cases: readonly (readonly [field: string, others: object])[] = [
@@ -101,7 +101,7 @@ t.test('a rule says nothing while a field that it needs cannot be read', async t
   }
 })
 
-t.test('a place has each of its mistakes once', async t => {
+t.test('each error is reported once per path', async t => {
   const problems = new Problems()
   for (const message of ['a', 'b', 'a']) problems.add('/', message)
   const error = t.throws(() => problems.throwIfInvalid()) as RequestError
@@ -119,7 +119,7 @@ t.test('ids', async t => {
   t.equal(resolveId('/a', '/g'), '/a')
   check(t, [
     [{ id: ' ' }, '/id must name the app'],
-    [{ dependencies: ['B'] }, '/dependencies(0) may have lower-case'],
+    [{ dependencies: ['B'] }, '/dependencies(0) may have only lower-case'],
   ])
 })
 
@@ -149,7 +149,7 @@ t.test('resources and roles', async t => {
     [{ resourceLimits: { cpus: 0.5 } }, '/resourceLimits/cpus must be 1 or more'],
     [{ gpus: 1, ...mesos() }],
     [{ role: 'a' }, '/role must be "data", not "a"'],
-    [{ id: '/g/a', role: 'a' }, '/role must be "data" or "g", the group at the top, not "a"'],
+    [{ id: '/g/a', role: 'a' }, '/role must be "data" or "g", its top-level group, not "a"'],
     [{ acceptedResourceRoles: ['*', 'data'] }],
     [{ acceptedResourceRoles: [] }, '/acceptedResourceRoles must have "*", "data" or both'],
     [{ acceptedResourceRoles: ['b'] }, '/acceptedResourceRoles must have only "*" and "data", not'],
@@ -183,11 +183,11 @@ t.test('constraints', async t => {
     one(['a', 'IS', 'b']),
     one(['a', 'GROUP_BY']),
     one(['a', 'MAX_PER', '123456789']),
-    ...['', '0', '1x', '1234567890'].map(value => one(['a', 'MAX_PER', value], 'needs a whole')),
+    ...['', '0', '1x', '1234567890'].map(value => one(['a', 'MAX_PER', value], 'needs a positive')),
     one(['a', 'UNLIKE'], 'needs a regular expression'),
-    one(['a', 'UNLIKE', '('], 'needs another regular expression'),
+    one(['a', 'UNLIKE', '('], 'has an invalid regular expression'),
     one(['a', 'LIKE', `[${'a'.repeat(9_998)}]`]),
-    one(['a', 'LIKE', 'a'.repeat(10_001)], 'needs another regular expression: a regular expr'),
+    one(['a', 'LIKE', 'a'.repeat(10_001)], 'has an invalid regular expression: a regular expr'),
   ])
   t.match(mistakes({ id: 'a', cmd: 'x', constraints: [['a', 'QQQQQQ']] })['/constraints(0)'], /IS$/)
 })
@@ -249,7 +249,7 @@ t.test('ports', async t => {
         ipAddress: { networkName: 'n', discovery: { ports: [{}] } },
         ...mesos({ portMappings: [{}] }),
       },
-      '/ipAddress/discovery/ports must not stand beside container/portMappings',
+      '/ipAddress/discovery/ports must be absent if container/portMappings is given',
     ],
   ])
 })
@@ -263,7 +263,7 @@ t.test('checks', async t => {
     [{ ports: [], healthChecks: [{ port: 80 }, { command: { value: 'a' } }] }],
     [
       { healthChecks: [{ protocol: 'MESOS_TCP' }, {}, { protocol: 'MESOS_HTTP' }] },
-      '/healthChecks must have at most one that the agent does, not MESOS_TCP, MESOS_HTTP:',
+      '/healthChecks must have at most one MESOS_ check, not MESOS_TCP, MESOS_HTTP:',
     ],
     [{ check: { http: {}, tcp: {} } }, '/check must have one of'],
     [{ check: { http: { portIndex: 1 } } }, '/check/http/portIndex must be less than 1'],
@@ -284,7 +284,7 @@ t.test('volumes', async t => {
   const onPath = (...constraint: string[]) => ({ type: 'path', constraints: [constraint] })
   const csi = { external: { provider: 'csi', name: 'v' } }
   check(t, [
-    one({ containerPath: '', hostPath: '/a' }, '/containerPath must say where'),
+    one({ containerPath: '', hostPath: '/a' }, '/containerPath must not be empty'),
     one({}, ' must have one of persistent, external, secret, hostPath, not 0'),
     one({ hostPath: '' }, '/hostPath must not be empty'),
     one({ secret: 's' }),
@@ -315,7 +315,7 @@ t.test('labels that limit deployments are whole numbers from first to last', asy
   const label = 'MARATHON_DEPLOYMENT_TIMEOUT_SECONDS'
   check(t, [
     [{ labels: { [label]: '120' } }],
-    [{ labels: { [label]: '120s' } }, `/labels/${label} must be a whole number`],
-    [{ labels: { [label]: '-1' } }, `/labels/${label} must be a whole number`],
+    [{ labels: { [label]: '120s' } }, `/labels/${label} must be an integer`],
+    [{ labels: { [label]: '-1' } }, `/labels/${label} must be an integer`],
   ])
 })

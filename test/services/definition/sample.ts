@@ -1,4 +1,5 @@
-// Definitions as people write them: in old forms and new ones, by hand, from templates and from user interfaces.
+// Definitions as people write them: in old forms and new ones, by hand, from templates and from
+// user interfaces.
 
 import type { ReadOptions } from '../../../src/services/definition/options.ts'
 

@@ -14,7 +14,10 @@ const web2 = appOf({}, V2)
 const old = appOf({ id: '/old' })
 const fresh = appOf({ id: '/new' }, V2)
 
-/** The old app goes, the new one comes, and the database is upgraded before the web servers that use it. */
+/**
+ * The old app goes, the new one comes, and the database is upgraded before the web servers that use
+ * it.
+ */
 const deployment = deploymentOf(
   { '/old': old, '/db': db, '/web': web, '/new': null },
   { '/old': null, '/db': db2, '/web': web2, '/new': fresh },
@@ -81,12 +84,12 @@ t.test('an upgraded app is judged with its earlier version; a new one has none',
   t.strictSame(facts.get('/new'), { sinceMs: NOW })
 })
 
-t.test('the deployment is looked at again when the first app wants that', async t => {
+t.test('the deployment wakes up at the earliest deadline of its apps', async t => {
   const look = ({ app }: AppTarget): Decision =>
     decisionOf(false, app.id === '/db' ? { wakeAtMs: NOW + 7000 } : { wakeAtMs: NOW + 9000 })
   t.equal(advance(deployment, look, NOW).wakeAtMs, NOW + 7000)
   t.equal(advance(deployment, look, NOW, { timeoutMs: 5000 }).wakeAtMs, NOW + 5000)
-  t.notOk('againAtMs' in advance(deployment, () => decisionOf(false), NOW))
+  t.notOk('wakeAtMs' in advance(deployment, () => decisionOf(false), NOW))
 })
 
 /** An upgrade of one app after so many failures of its new version. */
@@ -99,7 +102,7 @@ function failing(failures: number, app: App = web2, fields: Partial<Deployment> 
   return next
 }
 
-t.test('a version that fails again and again leads back to the one before', async t => {
+t.test('a version that keeps failing is rolled back', async t => {
   const limits = { maxFailures: 3 }
   t.equal(go(failing(3), [], NOW, limits).state, 'running')
   const { state, reason, rollbackTo } = go(failing(4), [], NOW, limits)
@@ -119,7 +122,7 @@ t.test('an app sets its own limits by labels', async t => {
   t.strictSame([state, reason], ['failed', '/web is not done after 60 s: 1 starting'])
 })
 
-t.test('an app with one version stays, and a way back has no limits', async t => {
+t.test('a new app is not rolled back, and a rollback has no limits', async t => {
   const steps = [[{ action: 'ScaleApplication' as const, app: '/new' }]]
   const first = deploymentOf({ '/new': null }, { '/new': fresh }, steps)
   const { state, rollbackTo } = go(first, [], NOW + 60_000, { timeoutMs: 60_000 })

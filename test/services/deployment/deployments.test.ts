@@ -1,4 +1,5 @@
-// Deployments from their beginning to their end, the events about them, and what is placed meanwhile.
+// Deployments from their beginning to their end, the events about them, and what is placed
+// meanwhile.
 
 import t from 'tap'
 import { checkChanges, failedChecks } from '../../../src/services/state/check-events.ts'
@@ -30,8 +31,14 @@ const types = (bed: ApiBed): string[] => bed.heard().map(({ eventType }) => even
 const moving = ({ state }: ApiBed): string[] =>
   idsOf([...state.instances.values()].filter(({ moves }) => moves))
 const failureOf = (version: string): Failure => ({
-  ...{ appId: '/web', taskId: 't', agentId: 'a', host: 'h' },
-  ...{ state: 'TASK_FAILED', message: '', atMs: NOW, version },
+  appId: '/web',
+  taskId: 't',
+  agentId: 'a',
+  host: 'h',
+  state: 'TASK_FAILED',
+  message: '',
+  atMs: NOW,
+  version,
 })
 
 t.test('events of a deployment have its plan, and its step or its reason', async t => {
@@ -43,8 +50,11 @@ t.test('events of a deployment have its plan, and its step or its reason', async
     steps,
   )
   const plan = {
-    ...{ id: 'd1', version: V2, steps: [{ actions: steps[0] }, { actions: [] }] },
-    ...{ original: { apps: [old] }, target: { apps: [next] } },
+    id: 'd1',
+    version: V2,
+    steps: [{ actions: steps[0] }, { actions: [] }],
+    original: { apps: [old] },
+    target: { apps: [next] },
   }
   const group = { groupId: '/', version: V2 }
   t.strictSame(deploymentEvents(deployment, 'info'), [
@@ -70,8 +80,13 @@ t.test('events about health name the instance and the check', async t => {
   t.equal(conditionOf({ state: 'TASK_GONE_BY_OPERATOR' }), 'GoneByOperator')
   t.strictSame(healthChanged(instance, false), [
     {
-      ...{ eventType: 'instance_health_changed_event', instanceId: 'i', runSpecId: '/web' },
-      ...{ agentId: 'agent-1', host: 'host-1', runSpecVersion: V1, healthy: false },
+      eventType: 'instance_health_changed_event',
+      instanceId: 'i',
+      runSpecId: '/web',
+      agentId: 'agent-1',
+      host: 'host-1',
+      runSpecVersion: V1,
+      healthy: false,
     },
     { eventType: 'health_status_changed_event', ...own, version: V1, alive: false },
   ])
@@ -89,7 +104,7 @@ t.test('events about health name the instance and the check', async t => {
   ])
 })
 
-t.test('each step and each end of a deployment is told once', async t => {
+t.test('each step and the end of a deployment cause one event', async t => {
   const bed = new ApiBed()
   const end = ['deployment_step_success', 'deployment_success', 'group_change_success']
   await bed.ask('POST /v2/apps', WEB)
@@ -187,7 +202,7 @@ t.test('instances are marked to move for as long as their deployment runs', asyn
   t.strictSame(moving(bed), [])
 })
 
-t.test('a deployment that fails leads old apps back, and leaves new ones', async t => {
+t.test('a failed deployment rolls back existing apps, and keeps new ones', async t => {
   const bed = new ApiBed({ limits: { maxFailures: 1 } })
   await bed.run({}, {})
   await bed.run({ id: '/gone' }, {})
@@ -254,7 +269,7 @@ t.test('instances of an app that is gone are killed again and again, or forgotte
   const bed = new ApiBed()
   bed.put({ id: 'runs' })
   bed.put({ id: 'rests', goal: 'rest' })
-  t.match(bed.settle(), { kills: [{ id: 'runs' }], againAtMs: NOW + 10_000 })
+  t.match(bed.settle(), { kills: [{ id: 'runs' }], wakeAtMs: NOW + 10_000 })
   t.strictSame(
     [types(bed), [...bed.state.instances.keys()]],
     [['instance_changed_event'], ['runs']],
@@ -282,21 +297,18 @@ t.test('new instances go where the fewest of their version are', async t => {
   t.equal(bed.s.queue.size, 0)
 })
 
-t.test(
-  'the rest of an offer is wanted at once only if the limit has kept instances out',
-  async t => {
-    const isCut = async (agents: number, app: object) => {
-      const bed = new ApiBed({ maxInstancesPerOffer: 1 })
-      await bed.run(app)
-      const offers = Array.from({ length: agents }, (_, i) => offerOf(`h${i}`))
-      return bed.offer(...offers, offerOf('full', { resources: 'mem:1' })).isCut
-    }
-    t.equal(await isCut(5, { instances: 6 }), true)
-    t.equal(await isCut(4, { instances: 6 }), false)
-    t.equal(await isCut(5, { instances: 5 }), false)
-    t.equal(await isCut(5, { instances: 6, cpus: 99 }), false)
-  },
-)
+t.test('offers are revived immediately only if the limit per offer was reached', async t => {
+  const isCut = async (agents: number, app: object) => {
+    const bed = new ApiBed({ maxInstancesPerOffer: 1 })
+    await bed.run(app)
+    const offers = Array.from({ length: agents }, (_, i) => offerOf(`h${i}`))
+    return bed.offer(...offers, offerOf('full', { resources: 'mem:1' })).isCut
+  }
+  t.equal(await isCut(5, { instances: 6 }), true)
+  t.equal(await isCut(4, { instances: 6 }), false)
+  t.equal(await isCut(5, { instances: 5 }), false)
+  t.equal(await isCut(5, { instances: 6, cpus: 99 }), false)
+})
 
 t.test('a task knows whether its group enforces its role', async t => {
   for (const enforceRole of [true, false]) {
@@ -330,7 +342,7 @@ t.test(
   },
 )
 
-t.test('an app wants no instances before its step, and then those of its new version', async t => {
+t.test('an app gets no instances before its step, and then those of its new version', async t => {
   const bed = new ApiBed()
   const web = { ...WEB, dependencies: ['/db'] }
   const wanted = () => [...bed.s.queue.values()].map(({ app }) => `${app.id} ${app.cmd}`)
@@ -359,5 +371,5 @@ t.test('all apps are decided anew when the clock is set back', async t => {
   bed.settle()
   bed.nowMs -= 3_600_000
   bed.settle()
-  t.notOk('heldUntilMs' in bed.s.queue.get('/web')!)
+  t.notOk('backoffUntilMs' in bed.s.queue.get('/web')!)
 })

@@ -1,4 +1,5 @@
-// Tasks of all definitions that people write are accepted by the master, and by an agent that has what they need.
+// Tasks of all definitions that people write are accepted by the master, and by an agent that has
+// what they need.
 
 import t from 'tap'
 import { SAMPLES } from '../definition/samples.ts'

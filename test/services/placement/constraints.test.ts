@@ -1,4 +1,4 @@
-// Where instances may run: each operator, and what users of such constraints have met.
+// Placement constraints: each operator, and problems that users have reported.
 
 import t from 'tap'
 import { parseAttributes } from '../../../src/resources/parse.ts'
@@ -49,7 +49,7 @@ t.test('constraints on the agent alone', async t => {
   }
 })
 
-t.test('a pattern is wrong, or would take others for ever', async t => {
+t.test('invalid and pathological patterns are handled', async t => {
   const like = (pattern: string, host: string) =>
     new Round().place(appWith({ constraints: [['hostname', 'LIKE', pattern]] }), spaceOf(host))
   t.match(like('(a', 'h1'), { reason: 'UnfulfilledConstraint', message: /missing \)/ })

@@ -1,4 +1,4 @@
-// Choices of agents, ports and disks at their limits, and which instances move to even a spread out.
+// Boundary cases of matching offers: agents, ports, disks and rebalancing.
 
 import t from 'tap'
 import { SeededRandom } from '../../../src/base/random.ts'
@@ -122,7 +122,8 @@ t.test('an agent without a domain has no region, and attributes may lack values'
     type,
   }))
   t.strictSame(siteOf(spaceOf('h', { more: { attributes } })), {
-    ...{ agentId: 'S-h', host: 'h' },
+    agentId: 'S-h',
+    host: 'h',
     attributes: { SCALAR: '0', RANGES: '[]', SET: '{}', TEXT: '' },
   })
 })
@@ -226,7 +227,9 @@ t.test('free ports follow each other across ranges, and kept ones come first', a
 
 t.test('each volume gets a disk of its own, which may be just large enough', async t => {
   const disk = (type: 'PATH' | 'MOUNT', root: string, value: number, more = {}): Resource => ({
-    ...{ name: 'disk', type: 'SCALAR', scalar: { value } },
+    name: 'disk',
+    type: 'SCALAR',
+    scalar: { value },
     disk: { source: { type, [type.toLowerCase()]: { root }, ...more } },
   })
   const free = Resources.of([
@@ -236,7 +239,8 @@ t.test('each volume gets a disk of its own, which may be just large enough', asy
   const roots = (...wanted: readonly Partial<PersistentVolume['persistent']>[]) => {
     const volumes = wanted.map(
       (more, i): PersistentVolume => ({
-        ...{ containerPath: `v${i}`, mode: 'RW' },
+        containerPath: `v${i}`,
+        mode: 'RW',
         persistent: { type: 'mount', size: 10, constraints: [], ...more },
       }),
     )
@@ -263,7 +267,7 @@ t.test('CLUSTER with a value does not follow instances that run elsewhere', asyn
   t.ok('instance' in new Round([on('a')]).place(app, agent('b')))
 })
 
-t.test('an offer without processors and without a place for a volume lacks processors', async t => {
+t.test('an offer without CPUs and without disk for a volume is declined for CPUs', async t => {
   const space = spaceOf('h', { resources: 'mem:999', role: 'shop' })
   t.match(new Round().place(appWith({ ...VOLUME, role: 'shop' }), space), {
     reason: 'InsufficientCpus',

@@ -108,7 +108,9 @@ export class Round {
     })
   }
 
-  /** Offers all spaces again and again, until as many instances are placed or none fits any more. */
+  /**
+   * Offers all spaces again and again, until as many instances are placed or none fits any more.
+   */
   fill(app: App, count: number, spaces: readonly Space[]): Instance[] {
     const placed: Instance[] = []
     for (let before = -1; before < placed.length && placed.length < count; ) {

@@ -12,13 +12,25 @@ import { CHECK, COMMAND, instanceOf } from '../reconcile/samples.ts'
 import { appWith, docker } from './given.ts'
 
 const portOf = (host: number, more: Partial<Port> = {}): Port => ({
-  ...{ host, number: host, inside: 80, declared: 0 },
-  ...{ protocol: 'tcp', labels: {}, networkNames: [], ...more },
+  host,
+  number: host,
+  inside: 80,
+  declared: 0,
+  protocol: 'tcp',
+  labels: {},
+  networkNames: [],
+  ...more,
 })
 const mapped = (host_port: number) => ({ host_port, container_port: 80, protocol: 'tcp' })
 const SEAT: LaunchInfo = {
-  ...{ taskId: 't', host: 'h', agentId: 'a', ports: [], enforcesRole: true },
-  ...{ resources: [], ofExecutor: [], shutdownDelayMs: 0 },
+  taskId: 't',
+  host: 'h',
+  agentId: 'a',
+  ports: [],
+  enforcesRole: true,
+  resources: [],
+  ofExecutor: [],
+  shutdownDelayMs: 0,
 }
 const BRIDGE: readonly Network[] = [{ mode: 'container/bridge' }]
 const mesos = (more: Partial<Container> = {}): Container => ({
@@ -31,12 +43,16 @@ t.test('a plain task has no field that its app does not ask for', async t => {
   const app = appWith()
   const seat = { ...SEAT, ports: [portOf(1)] }
   t.strictSame(taskInfo(app, seat), {
-    ...{ name: 'web.shop', task_id: { value: 't' }, agent_id: { value: 'a' }, resources: [] },
+    name: 'web.shop',
+    task_id: { value: 't' },
+    agent_id: { value: 'a' },
+    resources: [],
     kill_policy: { drain_delay: { nanoseconds: 300e9 } },
     command: { shell: true, value: 'serve', environment: { variables: environment(app, seat) } },
     labels: { labels: [] },
     discovery: {
-      ...{ visibility: 'FRAMEWORK', name: 'web.shop' },
+      visibility: 'FRAMEWORK',
+      name: 'web.shop',
       ports: { ports: [{ number: 1, protocol: 'tcp' }] },
     },
   })
@@ -60,9 +76,13 @@ t.test('an executor of the app gets its arguments and its container', async t =>
   const { executor, container } = taskInfo({ ...app, args: ['a', 'b'] }, SEAT)
   const value = "chmod ug+rx '/own' && exec '/own' "
   t.strictSame(executor, {
-    ...{ type: 'CUSTOM', executor_id: { value: 'marathon-t' }, name: 'web.shop', resources: [] },
+    type: 'CUSTOM',
+    executor_id: { value: 'marathon-t' },
+    name: 'web.shop',
+    resources: [],
     command: {
-      ...{ shell: true, value: `${value}a b` },
+      shell: true,
+      value: `${value}a b`,
       environment: { variables: environment(app, SEAT) },
     },
     container: { type: 'MESOS' },
@@ -144,7 +164,8 @@ t.test('external volumes have only the options that are given', async t => {
   }
   t.strictSame(source('RW', 'dvdi'), [
     {
-      ...{ container_path: 'b', mode: 'RW' },
+      container_path: 'b',
+      mode: 'RW',
       source: { type: 'DOCKER_VOLUME', docker_volume: { name: 'v' } },
     },
   ])
@@ -153,7 +174,8 @@ t.test('external volumes have only the options that are given', async t => {
     t.strictSame(source(mode, 'csi', { pluginName: 'p' })?.[0]?.source?.csi_volume, {
       plugin_name: 'p',
       static_provisioning: {
-        ...{ volume_id: 'v', volume_context: {} },
+        volume_id: 'v',
+        volume_context: {},
         volume_capability: { mount: {}, access_mode: { mode: access[mode] } },
       },
     })
@@ -163,7 +185,9 @@ t.test('external volumes have only the options that are given', async t => {
 t.test('checks on the agent keep to the settings of the app', async t => {
   const patient = { ...COMMAND, maxConsecutiveFailures: 2_000, gracePeriodSeconds: 7 }
   t.match(healthCheck(appWith({ healthChecks: [patient] }), []), {
-    ...{ consecutive_failures: 2_000, grace_period_seconds: 7, delay_seconds: 15 },
+    consecutive_failures: 2_000,
+    grace_period_seconds: 7,
+    delay_seconds: 15,
   })
   t.match(healthCheck(appWith({ healthChecks: [{ ...CHECK, path: '/a' }] }), [portOf(1)]), {
     http: { port: 80, path: /^\/a$/ },
@@ -173,11 +197,13 @@ t.test('checks on the agent keep to the settings of the app', async t => {
   const times = { delaySeconds: 1, intervalSeconds: 2, timeoutSeconds: 3 }
   const pace = { delay_seconds: 1, interval_seconds: 2, timeout_seconds: 3 }
   t.strictSame(checkInfo({ ...times, http: {} }, [portOf(1)]), {
-    ...{ ...pace, type: 'HTTP' },
+    ...pace,
+    type: 'HTTP',
     http: { port: 80, path: '/' },
   })
   t.strictSame(checkInfo({ ...times, exec: { command: { shell: 'a' } } }, []), {
-    ...{ ...pace, type: 'COMMAND' },
+    ...pace,
+    type: 'COMMAND',
     command: { command: { shell: true, value: 'a' } },
   })
 })

@@ -1,4 +1,4 @@
-// Environment, ports, containers and checks of a task, and what users of ports have met.
+// Environment, ports, containers and checks of a task.
 
 import t from 'tap'
 import type { CommandInfo } from '../../../src/messages/command.ts'
@@ -51,7 +51,7 @@ const port = (number: number, more = {}) => ({
   ...more,
 })
 
-t.test('the environment, of which the user has the last word', async t => {
+t.test("the app's env overrides generated variables", async t => {
   const app = appWith({
     env: { PORT: '80', MARATHON_APP_ID: 'mine', PASSWORD: { secret: 'db' } },
     secrets: { db: { source: 'pässword' } },
@@ -311,49 +311,52 @@ t.test('commands, arguments, and executors of the user', async t => {
   t.equal(space.resources.get('cpus'), 2)
 })
 
-t.test('the agent does one health check, so that no busy leader kills what is well', async t => {
-  const healthOf = (changes: Partial<App>, defaults?: Defaults) =>
-    launched(appWith({ portDefinitions: [port(10_001), port(10_002)], ...changes }), defaults)
-      .health_check
-  const second = Number(
-    environmentOf(launched(appWith({ portDefinitions: [port(1), port(2)] })))['PORT1'],
-  )
-  t.same(healthOf({ healthChecks: [check({ path: 'ok', portIndex: 1 })] }), {
-    type: 'HTTP',
-    http: { protocol: 'IPv4', scheme: 'http', port: second, path: '/ok' },
-    delay_seconds: 0,
-    interval_seconds: 60,
-    timeout_seconds: 20,
-    grace_period_seconds: 300,
-    consecutive_failures: 1000,
-  })
-  const zero = { maxConsecutiveFailures: 0 }
-  t.match(healthOf({ healthChecks: [check({ protocol: 'HTTPS', port: 443, ...zero })] }), {
-    http: { scheme: 'https', port: 443, path: '/' },
-    consecutive_failures: 0xffff_ffff,
-  })
-  t.match(
-    healthOf({
-      healthChecks: [check(), check({ protocol: 'MESOS_TCP', ipProtocol: 'IPv6' })],
-    }),
-    { type: 'TCP', tcp: { protocol: 'IPv6' }, delay_seconds: 15, consecutive_failures: 1000 },
-  )
-  t.match(healthOf({ healthChecks: [check({ protocol: 'MESOS_TCP', ...zero })] }), {
-    consecutive_failures: 0xffff_ffff,
-  })
-  const commands = ['a', 'b'].map(value =>
-    check({ protocol: 'COMMAND', command: { value }, intervalSeconds: value === 'a' ? 9 : 5 }),
-  )
-  t.match(healthOf({ healthChecks: [check(), ...commands] }), {
-    type: 'COMMAND',
-    command: { shell: true, value: '(a\n) && (b\n)' },
-    interval_seconds: 5,
-    timeout_seconds: 40,
-  })
-  t.match(healthOf({ healthChecks: commands.slice(0, 1) }), { command: { value: 'a' } })
-  t.equal(healthOf({}), undefined)
-  t.equal(healthOf({ healthChecks: [check()], executor: '/mine' }), undefined)
-})
+t.test(
+  'the agent runs one health check, so that a busy leader kills no healthy instance',
+  async t => {
+    const healthOf = (changes: Partial<App>, defaults?: Defaults) =>
+      launched(appWith({ portDefinitions: [port(10_001), port(10_002)], ...changes }), defaults)
+        .health_check
+    const second = Number(
+      environmentOf(launched(appWith({ portDefinitions: [port(1), port(2)] })))['PORT1'],
+    )
+    t.same(healthOf({ healthChecks: [check({ path: 'ok', portIndex: 1 })] }), {
+      type: 'HTTP',
+      http: { protocol: 'IPv4', scheme: 'http', port: second, path: '/ok' },
+      delay_seconds: 0,
+      interval_seconds: 60,
+      timeout_seconds: 20,
+      grace_period_seconds: 300,
+      consecutive_failures: 1000,
+    })
+    const zero = { maxConsecutiveFailures: 0 }
+    t.match(healthOf({ healthChecks: [check({ protocol: 'HTTPS', port: 443, ...zero })] }), {
+      http: { scheme: 'https', port: 443, path: '/' },
+      consecutive_failures: 0xffff_ffff,
+    })
+    t.match(
+      healthOf({
+        healthChecks: [check(), check({ protocol: 'MESOS_TCP', ipProtocol: 'IPv6' })],
+      }),
+      { type: 'TCP', tcp: { protocol: 'IPv6' }, delay_seconds: 15, consecutive_failures: 1000 },
+    )
+    t.match(healthOf({ healthChecks: [check({ protocol: 'MESOS_TCP', ...zero })] }), {
+      consecutive_failures: 0xffff_ffff,
+    })
+    const commands = ['a', 'b'].map(value =>
+      check({ protocol: 'COMMAND', command: { value }, intervalSeconds: value === 'a' ? 9 : 5 }),
+    )
+    t.match(healthOf({ healthChecks: [check(), ...commands] }), {
+      type: 'COMMAND',
+      command: { shell: true, value: '(a\n) && (b\n)' },
+      interval_seconds: 5,
+      timeout_seconds: 40,
+    })
+    t.match(healthOf({ healthChecks: commands.slice(0, 1) }), { command: { value: 'a' } })
+    t.equal(healthOf({}), undefined)
+    t.equal(healthOf({ healthChecks: [check()], executor: '/mine' }), undefined)
+  },
+)
 
 t.test('the leader checks containers where others reach them', async t => {
   const alone = { ...mapping(82), hostPort: undefined as never }

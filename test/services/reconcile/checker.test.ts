@@ -10,9 +10,14 @@ import { appOf, CHECK, COMMAND, instanceOf } from './samples.ts'
 
 const PLACE = { host: 'host-1', port: 31_000 }
 const READY: ReadinessCheck = {
-  ...{ name: 'ready', protocol: 'HTTP', path: '/ready', portName: 'api' },
-  ...{ intervalSeconds: 5, timeoutSeconds: 2 },
-  ...{ httpStatusCodesForReady: [200, 204], preserveLastResponse: false },
+  name: 'ready',
+  protocol: 'HTTP',
+  path: '/ready',
+  portName: 'api',
+  intervalSeconds: 5,
+  timeoutSeconds: 2,
+  httpStatusCodesForReady: [200, 204],
+  preserveLastResponse: false,
 }
 
 const turn = (): Promise<void> => new Promise(resolve => setImmediate(resolve))
@@ -97,7 +102,7 @@ const checking = (check: Partial<HealthCheck> = {}, instance: Partial<Instance> 
 const waiting = (check: Partial<ReadinessCheck> = {}) =>
   new Watched({ readinessChecks: [{ ...READY, ...check }] }, { isReady: false })
 
-t.test('a check asks for a page or a mere connection', async t => {
+t.test('a check is an HTTP request or a TCP connection', async t => {
   const cases: readonly (readonly [Partial<HealthCheck>, object])[] = [
     [{ path: '/a' }, { page: { scheme: 'http', path: '/a' } }],
     [{ protocol: 'MESOS_HTTPS', path: 'a/' }, { page: { scheme: 'https', path: '/a/' } }],
@@ -120,15 +125,15 @@ t.test('statuses from 200 to 399 are healthy, and those below may be ignored', a
   t.strictSame([portless.asked, portless.told], [[], ill('the instance has no such port')])
 })
 
-t.test('an answer that does not come in time is a failure', async t => {
+t.test('a timeout is a failure', async t => {
   const watched = await checking().watch('never')
   t.strictSame(watched.pauses, [20_000])
   await watched.runTimers()
-  t.strictSame(watched.told, [{ index: 1, alive: false, cause: 'no answer within 20 s' }])
+  t.strictSame(watched.told, [{ index: 1, alive: false, cause: 'no response within 20 s' }])
   t.strictSame(watched.pauses, [60_000])
 })
 
-t.test('a check goes on once, for as long as its instance runs', async t => {
+t.test('each check runs once per interval while its instance runs', async t => {
   const watched = await checking().watch()
   await watched.watch()
   t.strictSame([watched.asked.length, watched.pauses], [1, [60_000]])
@@ -157,7 +162,7 @@ t.test('a check ends when it is taken away, or becomes that of the agent', async
     t.strictSame([(await idle.watch()).told, idle.pauses], [[], []])
 })
 
-t.test('a new instance is asked until it answers with a status for ready', async t => {
+t.test('a new instance is probed until it is ready', async t => {
   const watched = await waiting({ protocol: 'HTTPS' }).watch({ status: 201 })
   const page = { scheme: 'https', path: '/ready' }
   t.strictSame(watched.asked, [{ ...PLACE, page, keepsBody: false }])
@@ -169,7 +174,7 @@ t.test('a new instance is asked until it answers with a status for ready', async
   t.strictSame([watched.told, watched.pauses], [['ready'], []])
 })
 
-t.test('nobody is asked who is ready by now, or has no check any more', async t => {
+t.test('a ready instance, or one without a check, is not probed', async t => {
   const [ready, changed] = [waiting(), waiting()]
   for (const watched of [ready, changed]) await watched.watch({ status: 503 })
   ready.instance = { ...ready.instance!, isReady: true }
@@ -180,13 +185,16 @@ t.test('nobody is asked who is ready by now, or has no check any more', async t 
   }
 })
 
-t.test('the last answer is kept until there is none, or the instance is ready or gone', async t => {
-  const loading = { status: 503, body: 'loading' }
-  for (const end of [{ status: 200 }, new Error('refused'), undefined]) {
-    const watched = await waiting({ preserveLastResponse: true }).watch(loading)
-    t.strictSame([...watched.s.responses], [['web', loading]])
-    if (!end) watched.instance = undefined
-    await watched.runTimers(end)
-    t.equal(watched.s.responses.size, 0)
-  }
-})
+t.test(
+  'the last response is retained until a probe has none, or the instance is ready or gone',
+  async t => {
+    const loading = { status: 503, body: 'loading' }
+    for (const end of [{ status: 200 }, new Error('refused'), undefined]) {
+      const watched = await waiting({ preserveLastResponse: true }).watch(loading)
+      t.strictSame([...watched.s.responses], [['web', loading]])
+      if (!end) watched.instance = undefined
+      await watched.runTimers(end)
+      t.equal(watched.s.responses.size, 0)
+    }
+  },
+)

@@ -1,5 +1,5 @@
-// A cluster of a few agents that does what is decided for one app, while tasks fail and agents are lost. Each decision is held against the
-// promises made to the app's owner.
+// A cluster of a few agents that does what is decided for one app, while tasks fail and agents are
+// lost. Each decision is held against the promises made to the app's owner.
 
 import { ok } from 'node:assert/strict'
 import type { TaskState, TaskStatus } from '../../../src/messages/status.ts'
@@ -197,7 +197,10 @@ export class Cluster {
     if (kill) this.#kill(task.taskId)
   }
 
-  /** No start may lead to more tasks than allowed. Tasks that were given up with their agent do not count. */
+  /**
+   * No start may lead to more tasks than allowed. Tasks that were given up with their agent do not
+   * count.
+   */
   #judgeStart(): void {
     const { instances, upgradeStrategy, unreachableStrategy } = this.app
     const patienceMs =
@@ -216,7 +219,10 @@ export class Cluster {
     ok(running <= allowed, `${running} tasks, and ${allowed} are allowed`)
   }
 
-  /** No kill may leave fewer healthy instances than promised, nor end a healthy one of the right version that is needed. */
+  /**
+   * No kill may leave fewer healthy instances than promised, nor end a healthy one of the right
+   * version that is needed.
+   */
   #judgeKills(): void {
     const killed = this.decision.kill.filter(({ why }) => why === 'surplus' || why === 'old')
     // Which replicas stay must not depend on their health, or a stale volume could take over.

@@ -1,4 +1,4 @@
-// Decisions by the rules that people know from Marathon.
+// Decisions follow Marathon's rules.
 
 import t from 'tap'
 import type { App } from '../../../src/services/model/app.ts'
@@ -63,9 +63,9 @@ t.test('how many serve and how many run during an upgrade', async t => {
     [{ labels: { MARATHON_SINGLE_INSTANCE_APP: 'true' }, ...shares(1, 1) }, 0, 1],
   ]
   for (const [fields, keep, cap] of table) {
-    t.strictSame(upgradeCapacity(appOf(fields)), { keep, cap })
+    t.strictSame(upgradeCapacity(appOf(fields)), { minHealthy: keep, maxTotal: cap })
   }
-  t.strictSame(capacity(appOf({ instances: 4, ...shares(1, 0) })), { keep: 4, cap: 4 })
+  t.strictSame(capacity(appOf({ instances: 4, ...shares(1, 0) })), { minHealthy: 4, maxTotal: 4 })
 })
 
 t.test('the only instance of an app is started when the one before has ended', async t => {
@@ -126,8 +126,8 @@ t.test('an unreachable instance is replaced, then given up; earlier, it may come
   const app = appOf({ unreachableStrategy: strategy })
   const lost = instanceOf(away)
   const after = (seconds: number): Decision => decide(app, [lost], null, NOW + seconds * 1000)
-  t.match(after(59), { start: 0, expunge: [], againAtMs: NOW + 60_000 })
-  t.match(after(60), { start: 1, expunge: [], againAtMs: NOW + 600_000 })
+  t.match(after(59), { start: 0, expunge: [], wakeAtMs: NOW + 60_000 })
+  t.match(after(60), { start: 1, expunge: [], wakeAtMs: NOW + 600_000 })
   t.match(after(600), { start: 1, expunge: [{ id: lost.id, goal: 'expunge' }] })
   const back = instanceOf({ id: lost.id })
   const replacement = instanceOf(staged)
@@ -193,8 +193,8 @@ t.test('a removed app loses all instances, also those on agents out of reach', a
   t.equal(decide(app, [], 'StopApplication', NOW).isDone, true)
 })
 
-t.test('people are told why nothing is started after failures', async t => {
-  const facts = { heldUntilMs: NOW + 5000 }
+t.test('waitsFor reports a backoff', async t => {
+  const facts = { backoffUntilMs: NOW + 5000 }
   const { start, waitsFor, wakeAtMs } = decide(appOf(), [], null, NOW, facts)
   t.strictSame([start, wakeAtMs], [1, NOW + 5000])
   t.equal(waitsFor, '1 in back-off, because earlier instances have failed')

@@ -1,4 +1,4 @@
-// Upkeep at its edges: instances out of reach, deadlines to the millisecond, and which instance goes first.
+// Boundary cases of reconciliation: unreachable instances, exact deadlines, and the order of kills.
 
 import t from 'tap'
 import type { TaskStatus } from '../../../src/messages/status.ts'
@@ -49,7 +49,7 @@ const decided = (
 const kills = ({ kill }: Decision): string =>
   kill.map(({ instance, why }) => `${instance.id} ${why}`).join()
 
-t.test('an app that is as it shall be needs nothing', async t => {
+t.test('an app in its desired state needs no action', async t => {
   const nothing = {
     start: 0,
     replicas: [],
@@ -69,15 +69,17 @@ t.test(
   async t => {
     const app = appOf({ ...PATIENT, ...NO_ROOM })
     t.match(decided(app, [{ ...ending, ...away(59_999) }]), {
-      ...{ start: 0, againAtMs: NOW + 1, waitsFor: /^1 unreachable \(host-1\)$/ },
+      start: 0,
+      wakeAtMs: NOW + 1,
+      waitsFor: /^1 unreachable \(host-1\)$/,
     })
-    t.match(decided(app, [{ ...ending, ...away(60_000) }]), { start: 1, againAtMs: undefined })
+    t.match(decided(app, [{ ...ending, ...away(60_000) }]), { start: 1, wakeAtMs: undefined })
     t.match(decided(app, [{ ...away(), goal: 'expunge' }]), { start: 1, expunge: { length: 0 } })
     t.match(decided(app, [{ state: 'TASK_KILLING' }]), { start: 0, waitsFor: '1 being killed' })
     const back = decided(app, [{ goal: 'expunge', killedAtMs: NOW - 10_000 }])
     t.match(back, {
       kill: [{ why: 'again', instance: { goal: 'expunge' } }],
-      againAtMs: NOW + 10_000,
+      wakeAtMs: NOW + 10_000,
     })
     t.equal(decided(app, [ending]).wakeAtMs, NOW + 10_000)
   },
@@ -91,7 +93,7 @@ t.test('an app with data waits for a lost agent, whatever its strategy says', as
   })
 })
 
-t.test('a removed app waits for nobody who is out of reach', async t => {
+t.test('a removed app does not wait for unreachable instances', async t => {
   const all = [
     away(),
     away(60_000),
@@ -108,13 +110,13 @@ t.test('a removed app waits for nobody who is out of reach', async t => {
 
 t.test('a launch is given up at its deadline, and is to blame', async t => {
   const staged = (ms: number) => [{ state: 'TASK_STARTING', stagedAtMs: NOW - ms } as const]
-  t.match(decided(appOf(), staged(299_999)), { kill: { length: 0 }, againAtMs: NOW + 1 })
+  t.match(decided(appOf(), staged(299_999)), { kill: { length: 0 }, wakeAtMs: NOW + 1 })
   t.match(decided(appOf(NO_ROOM), staged(300_000)), {
     start: 0,
     kill: [{ why: 'late', failure: { message: 'not running 300 s after its launch' } }],
   })
   t.notOk('failure' in decided(appOf({ instances: 0 }), [{}]).kill[0]!)
-  const held = { heldUntilMs: NOW + 5 }
+  const held = { backoffUntilMs: NOW + 5 }
   t.equal(decided(appOf({ instances: 2 }), staged(299_999), null, held).wakeAtMs, NOW + 1)
   t.equal(decided(appOf(VOLUME), [{ goal: 'rest' }], null, held).wakeAtMs, NOW + 5)
 })
@@ -139,7 +141,7 @@ t.test('an instance that moves is replaced like one of another version', async t
   t.equal(decision.isDone, false)
 })
 
-t.test('of ill instances that have served a quarter may be missing', async t => {
+t.test('at most a quarter of the instances are killed as unhealthy at a time', async t => {
   const app = appOf({ instances: 8, healthChecks: [CHECK] })
   const count = (ill: number, well: number, more: readonly Instance[] = [], of = app) =>
     decide(
@@ -180,11 +182,11 @@ t.test('the least useful instances go first', async t => {
 
 t.test('an app on every agent is upgraded in its places', async t => {
   const app = appOf({ instances: 3, labels: { MARATHON_ON_EVERY_AGENT: 'true' } })
-  t.strictSame(upgradeCapacity(app), { keep: 2, cap: 3 })
-  t.strictSame(upgradeCapacity(appOf({ ...VOLUME, instances: 4 })), { keep: 2, cap: 4 })
+  t.strictSame(upgradeCapacity(app), { minHealthy: 2, maxTotal: 3 })
+  t.strictSame(upgradeCapacity(appOf({ ...VOLUME, instances: 4 })), { minHealthy: 2, maxTotal: 4 })
 })
 
-t.test('people are told of three hosts, and of versions only in an upgrade', async t => {
+t.test('waitsFor names three hosts, and versions only in an upgrade', async t => {
   const lost = ['a', 'b', 'c'].map(host => ({ ...away(), host }))
   t.equal(
     decided(appOf({ ...PATIENT, instances: 3 }, V2), lost).waitsFor,
@@ -199,13 +201,13 @@ t.test('instances of an app that is gone are killed when they are due', async t 
     put: [],
     kill: [],
     forget: [],
-    againAtMs: NOW + 5_000,
+    wakeAtMs: NOW + 5_000,
   })
   const due = [instanceOf({ killedAtMs: NOW }), instanceOf({ goal: 'stop' })]
   t.equal(stopOrphans(due, NOW).kill.length, 2)
 })
 
-t.test('statuses change only what they tell of', async t => {
+t.test('a status update changes only the fields that it has', async t => {
   const { startedAtMs: _, ...staged } = instanceOf({ state: 'TASK_STAGING' })
   const after = (instance: Instance, state: TaskStatus['state'], more: Partial<TaskStatus> = {}) =>
     applyStatus(instance, statusOf(instance, state, more), NOW)

@@ -10,7 +10,7 @@ t.test('running instances are killed, and again until they have ended', t => {
   const first = stopOrphans([running], NOW)
   t.strictSame(first.kill, [{ ...running, goal: 'stop', killedAtMs: NOW }])
   t.equal(first.wakeAtMs, NOW + 10_000)
-  t.match(stopOrphans(first.put, NOW + 9_999), { put: [], kill: [], againAtMs: NOW + 10_000 })
+  t.match(stopOrphans(first.put, NOW + 9_999), { put: [], kill: [], wakeAtMs: NOW + 10_000 })
   t.match(stopOrphans(first.put, NOW + 10_000), { kill: [{ killedAtMs: NOW + 10_000 }] })
   const back = instanceOf({ state: 'TASK_RUNNING', goal: 'expunge', killedAtMs: NOW })
   t.equal(stopOrphans([back], NOW + 10_000).kill.length, 1)
@@ -24,7 +24,7 @@ t.test('others are remembered until their agent is back, or forgotten', t => {
     put: [{ ...away, goal: 'expunge' }],
     kill: [],
     forget: [resting],
-    againAtMs: Infinity,
+    wakeAtMs: Infinity,
   })
   t.end()
 })

@@ -1,4 +1,5 @@
-// Random histories of one app: tasks that start, fail, get lost and come back, in upgrades and without.
+// Random histories of one app: tasks that start, fail, get lost and come back, in upgrades and
+// without.
 
 import { ok } from 'node:assert/strict'
 import t from 'tap'

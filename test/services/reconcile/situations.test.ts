@@ -1,4 +1,4 @@
-// Situations that have cost people who ran services on Mesos their nights, and how they end here.
+// Incidents that operators of services on Mesos have reported.
 
 import t from 'tap'
 import type { App } from '../../../src/services/model/app.ts'
@@ -88,7 +88,7 @@ t.test('a smaller app first gives up instances that do not serve', async t => {
   t.strictSame(new Set(kill.map(({ instance }) => instance.id)), new Set(idle.map(({ id }) => id)))
 })
 
-t.test('the way back from a version that never started touches no old instance', async t => {
+t.test('a rollback from a version that never started touches no old instance', async t => {
   const old = several(4, healthy)
   const broken = several(4, { ...staged, version: V2 })
   const { start, kill } = upgrade(appOf(FOUR, V1), [...old, ...broken], appOf(FOUR, V2))
@@ -155,23 +155,17 @@ t.test('an unhealthy instance is replaced before its machine confirms the kill',
   t.equal(kill[0]!.failure?.message, 'failed its health check: 500')
 })
 
-t.test(
-  'a leader that finds everything ill ends a quarter, and waits for its replacement',
-  async t => {
-    const app = appOf({ ...FOUR, instances: 12 })
-    const { kill, start } = decide(app, several(12, { health: [GOOD, ILL] }), null, NOW)
-    t.strictSame([kill.length, start], [3, 3])
-    const fresh = several(3, { startedAtMs: NOW })
-    t.strictSame(
-      decide(app, [...several(9, { health: [GOOD, ILL] }), ...fresh], null, NOW).kill,
-      [],
-    )
-    const cured = [...several(9, { health: [GOOD, ILL] }), ...several(3, healthy)]
-    t.equal(decide(app, cured, null, NOW).kill.length, 3)
-  },
-)
+t.test('if all instances are unhealthy, a quarter is killed and replaced first', async t => {
+  const app = appOf({ ...FOUR, instances: 12 })
+  const { kill, start } = decide(app, several(12, { health: [GOOD, ILL] }), null, NOW)
+  t.strictSame([kill.length, start], [3, 3])
+  const fresh = several(3, { startedAtMs: NOW })
+  t.strictSame(decide(app, [...several(9, { health: [GOOD, ILL] }), ...fresh], null, NOW).kill, [])
+  const cured = [...several(9, { health: [GOOD, ILL] }), ...several(3, healthy)]
+  t.equal(decide(app, cured, null, NOW).kill.length, 3)
+})
 
-t.test('a launch of which nothing is heard is killed until that is confirmed', async t => {
+t.test('a launch without a status is killed until that is confirmed', async t => {
   const lost = instanceOf({ ...staged, stagedAtMs: NOW - 300_000 })
   t.strictSame(decide(appOf(), [instanceOf(staged)], null, NOW).kill, [])
   const { kill, start, wakeAtMs } = decide(appOf(), [lost], null, NOW)

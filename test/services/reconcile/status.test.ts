@@ -13,7 +13,7 @@ const localVolumes = [{ containerPath: 'data', uuid: '1', persistenceId: '1' }]
 const { startedAtMs: _, ...unstarted } = instanceOf()
 const fresh = { ...unstarted, state: 'TASK_STAGING' as const }
 
-t.test('a task that goes on changes its instance; what is known already does not', async t => {
+t.test('a newer status changes the instance, and a repeated one does not', async t => {
   const started = applyStatus(fresh, statusOf(fresh, 'TASK_STARTING'), NOW).instance!
   t.equal(started.state, 'TASK_STARTING')
   const status = statusOf(started, 'TASK_RUNNING', { message: 'up' })
@@ -24,7 +24,7 @@ t.test('a task that goes on changes its instance; what is known already does not
   }
 })
 
-t.test('ends count as failures by their state', async t => {
+t.test('terminal states count as failures by their kind', async t => {
   const ends: Partial<Record<TaskState, [isFailure: boolean, delay: string | undefined]>> = {
     TASK_FAILED: [true, 'grow'],
     TASK_FINISHED: [true, 'grow'],
@@ -56,7 +56,7 @@ t.test('ends count as failures by their state', async t => {
   t.strictSame(failure, { ...expected, state: 'TASK_FAILED', message: 'exit 1' })
 })
 
-t.test('an end that was wanted is no failure', async t => {
+t.test('a requested kill is not a failure', async t => {
   const instance = instanceOf({ goal: 'stop' })
   t.strictSame(applyStatus(instance, statusOf(instance, 'TASK_FAILED'), NOW), { kill: false })
 })

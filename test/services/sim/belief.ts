@@ -1,5 +1,5 @@
-// The states that something may be in, as the only person knows who changes it. A request without an answer may take effect now, later, or
-// never.
+// The states that something may be in, as the only person knows who changes it. A request without
+// an answer may take effect now, later, or never.
 
 /** The states that may follow from a state. */
 export type Change<S> = (state: S) => readonly S[]

@@ -114,7 +114,10 @@ export class DataJudge {
     }
   }
 
-  /** At some time after `sinceMs`, these tasks were all the instances of an app, and none was missing. */
+  /**
+   * At some time after `sinceMs`, these tasks were all the instances of an app, and none was
+   * missing.
+   */
   serving(taskIds: readonly string[], sinceMs: number): void {
     const volumes = taskIds.flatMap(taskId => this.#writtenBy(taskId))
     for (const volume of volumes) {

@@ -144,7 +144,10 @@ export class DataPerson extends ServicePerson {
     if (volumes?.length) await this.#destroy(this.one(volumes).id)
   }
 
-  /** A volume whose creation was confirmed late has no replica. Resolves to all volumes that were shown. */
+  /**
+   * A volume whose creation was confirmed late has no replica. Resolves to all volumes that were
+   * shown.
+   */
   async destroyUnattached(): Promise<string[]> {
     const volumes = await this.#volumes()
     for (const { id, replica, state } of volumes ?? [])

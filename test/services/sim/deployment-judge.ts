@@ -1,5 +1,6 @@
-// When a deployment has ended successfully, every instance runs the wanted definition. That holds for
-// the apps of the deployments that it has replaced too, so all apps without a deployment are checked.
+// When a deployment has ended successfully, every instance runs the wanted definition. That holds
+// for the apps of the deployments that it has replaced too, so all apps without a deployment are
+// checked.
 
 import type { Marathon } from '../../../src/services/marathon.ts'
 import { FAILING_CMD } from './service-people.ts'

@@ -1,5 +1,6 @@
-// Faults of a cluster with schedulers. Those of agents and of the network are the ones of every simulated cluster (src/sim); those of masters
-// and of the schedulers' processes are here, since each of them has a log.
+// Faults of a cluster with schedulers. Those of agents and of the network are the ones of every
+// simulated cluster (src/sim); those of masters and of the schedulers' processes are here, since
+// each of them has a log.
 
 import type { Timer } from '../../../src/actors/clock.ts'
 import type { Address } from '../../../src/actors/pid.ts'
@@ -57,7 +58,9 @@ function newAgentId(f: Context): void {
   })
 }
 
-/** An operator drains an agent, and reactivates it later. `rest` reactivates those that are left. */
+/**
+ * An operator drains an agent, and reactivates it later. `rest` reactivates those that are left.
+ */
 function drain(f: Context): void {
   const value = agentIdOf(f.pick(f.cluster.agents))
   if (value === undefined) return

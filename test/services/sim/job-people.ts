@@ -1,4 +1,5 @@
-// People who add, change, run and delete jobs, each alone with some of them; and jobs that nobody changes.
+// People who add, change, run and delete jobs, each alone with some of them; and jobs that nobody
+// changes.
 
 import type { Change } from './belief.ts'
 import { Person, type PersonOptions } from './people.ts'

@@ -1,5 +1,6 @@
-// Why a scheduler of services ends instances: each kill needs a reason, and an upgrade leaves enough others in service. The reasons are
-// looked up in the state before the decision, by rules that share no code with it.
+// Why a scheduler of services ends instances: each kill needs a reason, and an upgrade leaves
+// enough others in service. The reasons are looked up in the state before the decision, by rules
+// that share no code with it.
 
 import type { ServiceState } from '../../../src/services/state/state.ts'
 import type { Effects } from '../../../src/services/reconcile/reconciler.ts'

@@ -16,7 +16,10 @@ export interface PersonOptions {
   readonly problem: (text: string) => void
 }
 
-/** Whether a correct request may be refused like that: there is no such thing, or something else holds it. */
+/**
+ * Whether a correct request may be refused like that: there is no such thing, or something else
+ * holds it.
+ */
 const isRefusal = ({ status, text }: Answer): boolean =>
   status === 404 ||
   status === 409 ||
@@ -79,7 +82,9 @@ export abstract class Person<S, Options extends PersonOptions = PersonOptions> {
     return isSuccess(answer) ? answer : undefined
   }
 
-  /** `untilMs`: the latest time at which the request may take effect; -Infinity if it never does. */
+  /**
+   * `untilMs`: the latest time at which the request may take effect; -Infinity if it never does.
+   */
   protected async send(
     method: string,
     path: string,

@@ -1,5 +1,5 @@
-// Bugs that the simulation of services has to find. Each is a small change of the sources, with which
-// `test/sim/planted.ts` builds a copy.
+// Bugs that the simulation of services has to find. Each is a small change of the sources, with
+// which `test/sim/planted.ts` builds a copy.
 
 import { edit, type Planted, type PlantedBug } from '../../sim/planted.ts'
 import type { FaultKind } from './faults.ts'
@@ -59,8 +59,8 @@ const BUGS: Readonly<Record<string, PlantedBug<FaultKind>>> = {
   'force abandons other apps': {
     about: 'a forced deployment succeeds while apps of the one that it replaced are outdated',
     edits: [
-      edit(DEPLOYMENTS, 'const merged = force &&', 'const merged = false &&'),
-      edit(DEPLOYMENTS, '&& dropApps(s, rival, taken)', '&& false'),
+      edit(DEPLOYMENTS, 'force && !isRemoval({ after })', 'false && !isRemoval({ after })'),
+      edit(DEPLOYMENTS, '&& dropApps(s, conflict, taken)', '&& false'),
     ],
     kinds: [],
     within: 100,

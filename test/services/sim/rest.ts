@@ -1,4 +1,5 @@
-// After the faults: everything comes to rest as it was asked for, then all is removed, and nothing may be left over.
+// After the faults: everything comes to rest as it was asked for, then all is removed, and nothing
+// may be left over.
 
 import { minutes, seconds } from '../../../src/base/duration.ts'
 import type { RegistrySnapshot } from '../../../src/master/registry/operations.ts'
@@ -7,7 +8,10 @@ import { SCHEDULES } from './job-people.ts'
 import { askLeader, stateOf } from './masters.ts'
 import type { Simulation } from './simulate.ts'
 
-/** Time to come to rest: for agents to come back, delays after failures, and questions to the master. */
+/**
+ * Time to come to rest: for agents to come back, delays after failures, and questions to the
+ * master.
+ */
 const REST_MS = minutes(30)
 /** Agents that are away for so long after all has been mended do not come back. */
 const GIVE_UP_MS = minutes(2)
@@ -64,7 +68,10 @@ async function read<T>(
   return found
 }
 
-/** Operators reactivate drained agents, and give up agents that others have replaced. Until then services wait for them that are not to be started elsewhere. */
+/**
+ * Operators reactivate drained agents, and give up agents that others have replaced. Until then
+ * services wait for them that are not to be started elsewhere.
+ */
 async function giveUpAgents(s: Simulation): Promise<void> {
   const text = await askLeader(s.masters, '/registrar(1)/registry')
   if (text === undefined) return
@@ -80,7 +87,9 @@ async function giveUpAgents(s: Simulation): Promise<void> {
   }
 }
 
-/** Only apps that fail or were stopped half way are put again: all others must finish by themselves. */
+/**
+ * Only apps that fail or were stopped half way are put again: all others must finish by themselves.
+ */
 async function finish(s: Simulation, apps: readonly ShownApp[]): Promise<void> {
   for (const person of s.people)
     for (const { id } of apps.filter(app => person.owns(app.id))) {
@@ -97,7 +106,8 @@ async function compare(s: Simulation): Promise<void> {
   let problems: readonly string[] = []
   const isAtRest = async () => {
     problems = await differences(s)
-    // A new master waits for the agents of the one before, and only then says which of them are away.
+    // A new master waits for the agents of the one before, and only then says which of them are
+    // away.
     if (problems.length > 0) await giveUpAgents(s)
     return problems.length === 0
   }

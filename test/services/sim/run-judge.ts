@@ -1,4 +1,5 @@
-// Runs of jobs, as the scheduler has written them down, compared with the processes that really ran.
+// Runs of jobs, as the scheduler has written them down, compared with the processes that really
+// ran.
 
 import type { Change } from '../../../src/failover/store.ts'
 import { type Job, type Overlap, overlapOf } from '../../../src/jobs/definition/job.ts'
@@ -22,7 +23,10 @@ export class RunJudge {
   readonly #runs = new Map<string, Run>()
   readonly #jobs = new Map<string, Job>()
   readonly #positions = new Map<string, number | undefined>()
-  /** Each run that there ever was, how its job treated overlapping runs when it was launched, and which launch that was. */
+  /**
+   * Each run that there ever was, how its job treated overlapping runs when it was launched, and
+   * which launch that was.
+   */
   readonly #known = new Map<string, { readonly overlap: Overlap; readonly launch: number }>()
   #launches = 0
   /** Runs that somebody has asked for, also of jobs that are gone. */
@@ -51,8 +55,9 @@ export class RunJudge {
   }
 
   /**
-   * Ended runs are forgotten after a while, but not here. An open one is removed with its job, or because an earlier attempt is back. If there are
-   * more runs than the scheduler keeps, a run may also have ended and been forgotten by one write.
+   * Ended runs are forgotten after a while, but not here. An open one is removed with its job, or
+   * because an earlier attempt is back. If there are more runs than the scheduler keeps, a run may
+   * also have ended and been forgotten by one write.
    */
   #note(key: string, run: Run | undefined): void {
     if (run?.cause === 'manual') this.#manual.add(`${run.job} ${run.dueMs}`)
@@ -89,7 +94,8 @@ export class RunJudge {
     if (!this.#runs.has(key)) return
     for (const other of this.#tasks().living) {
       if (other.job !== name || !this.#counts(other)) continue
-      // A task may begin long after its launch. The scheduler chose to let both run when it launched the later one.
+      // A task may begin long after its launch. The scheduler chose to let both run when it
+      // launched the later one.
       const theirs = this.#known.get(keyOf({ ...other, job: name })) ?? own
       const { overlap } = theirs.launch > own.launch ? theirs : own
       if (other.dueMs !== dueMs && overlap === 'parallel') continue

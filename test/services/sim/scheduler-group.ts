@@ -47,7 +47,11 @@ export class SchedulerGroup {
     this.servers = addresses.map(
       address =>
         new Server({
-          ...{ world, random, address, note, problem },
+          world,
+          random,
+          address,
+          note,
+          problem,
           group: addresses,
           boot: (runtime, log, members) => {
             const server = this.servers.find(each => each.address === address)!
@@ -80,7 +84,9 @@ export class SchedulerGroup {
     return runtime.spawn(scheduler, name)
   }
 
-  /** Asks one of the processes. There is no answer if it dies meanwhile, or nobody leads for long. */
+  /**
+   * Asks one of the processes. There is no answer if it dies meanwhile, or nobody leads for long.
+   */
   ask(method: string, path: string, body?: unknown): Promise<Answer> {
     const { random, world } = this.#o
     const { runtime } = this.servers[random.integer(this.servers.length)]!

@@ -1,5 +1,5 @@
-// A process with a replica of a log on a virtual disk: a master, or a process of a scheduler. When it ends by itself, its supervisor starts
-// it again.
+// A process with a replica of a log on a virtual disk: a master, or a process of a scheduler. When
+// it ends by itself, its supervisor starts it again.
 
 import type { Address } from '../../../src/actors/pid.ts'
 import type { Runtime } from '../../../src/actors/runtime/runtime.ts'
@@ -11,7 +11,10 @@ import type { UnsyncedFate } from '../../../src/sim/memory-storage.ts'
 import { VirtualDisk } from '../../../src/sim/virtual-disk.ts'
 import type { World } from '../../../src/sim/world.ts'
 
-/** How a process ends: with its machine, or `alone`. Then everything that it wrote is still in the machine's memory. */
+/**
+ * How a process ends: with its machine, or `alone`. Then everything that it wrote is still in the
+ * machine's memory.
+ */
 export type End = UnsyncedFate | 'alone'
 
 export interface ServerOptions {
@@ -86,7 +89,10 @@ export class Server {
     world.clock.delay(500 + random.next() * 2_000, () => this.start())
   }
 
-  /** Whether an actor may end the process with this error. If so, the supervisor starts the process again. */
+  /**
+   * Whether an actor may end the process with this error. If so, the supervisor starts the process
+   * again.
+   */
   explains(error: unknown): boolean {
     const isExplained =
       error instanceof LostLeadershipError ||

@@ -195,8 +195,8 @@ export class ServicePerson extends Person<Apps, ServiceOptions> {
     if (!answer) return false
     const { deploymentId: id } = JSON.parse(answer.text || '{}') as { deploymentId?: string }
     if (id === undefined) return true
-    // A request for what a running deployment leads to is answered with that deployment.
-    // Its rollback is unknown only if the response that first named it was lost, or it is a rollback.
+    // A request for what a running deployment leads to is answered with that deployment. Its
+    // rollback is unknown only if the response that first named it was lost, or it is a rollback.
     const isRepeat =
       this.#hasUnknownDeployment &&
       isDeepStrictEqual(before, this.belief.possible) &&

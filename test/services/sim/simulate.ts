@@ -1,5 +1,5 @@
-// Runs one seed: masters, agents, and the processes of both schedulers, with people who change services and jobs while faults strike; then
-// calm. Reports everything that did not hold.
+// Runs one seed: masters, agents, and the processes of both schedulers, with people who change
+// services and jobs while faults strike; then calm. Reports everything that did not hold.
 
 import type { Address } from '../../../src/actors/pid.ts'
 import { minutes, seconds } from '../../../src/base/duration.ts'
@@ -135,7 +135,10 @@ export class Simulation {
     const commandOf = (taskId: string) => this.tasks.all.get(taskId)?.command
     const mayBeStopped = (id: string) => this.people.some(person => person.mayBeStopped(id))
     this.marathon = new SchedulerGroup({
-      ...{ ...shared, world, name: 'marathon', paths: PATHS },
+      ...shared,
+      world,
+      name: 'marathon',
+      paths: PATHS,
       addresses: addresses(3, 8080, processes(0.4)),
       make: (store, _, end) => {
         const marathon = new Marathon({
@@ -155,7 +158,10 @@ export class Simulation {
     const parsed = parseFlags(chronosFlags, { argv: [], env: {}, readFile: () => '' })
     if (!parsed.ok) throw new Error(parsed.errors.join('\n'))
     this.chronos = new SchedulerGroup({
-      ...{ ...shared, world, name: 'chronos', paths: CHRONOS_PATHS },
+      ...shared,
+      world,
+      name: 'chronos',
+      paths: CHRONOS_PATHS,
       addresses: addresses(4, 4400, processes(0.6)),
       make: store => new Chronos({ store, master, flags: parsed.values }),
       stored: this.runs.stored,
@@ -253,7 +259,10 @@ export class Simulation {
     for (const text of failures.splice(0)) this.problem(text)
   }
 
-  /** Lets time pass until something has happened. False if it did not within this time, and nothing else has gone wrong. */
+  /**
+   * Lets time pass until something has happened. False if it did not within this time, and nothing
+   * else has gone wrong.
+   */
   async until(reached: () => Promise<boolean> | boolean, limitMs: number): Promise<boolean> {
     const { clock } = this.cluster.world
     for (const endMs = clock.now() + limitMs; clock.now() < endMs && this.holds; ) {

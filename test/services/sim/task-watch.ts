@@ -87,7 +87,10 @@ export class TaskWatch {
     }
   }
 
-  /** `serve N` runs until it is killed. `work SECONDS PART` takes up to that long, and fails in this part of all cases. */
+  /**
+   * `serve N` runs until it is killed. `work SECONDS PART` takes up to that long, and fails in this
+   * part of all cases.
+   */
   #behaviour(command: string): VirtualProgram {
     const { random } = this.#o
     const [name, first, second] = command.split(' ')

@@ -1,4 +1,5 @@
-// The records of a scheduler, seen from outside: whoever leads has read all that was ever acknowledged, and only one process writes.
+// The records of a scheduler, seen from outside: whoever leads has read all that was ever
+// acknowledged, and only one process writes.
 
 import type { Change, Store } from '../../../src/failover/store.ts'
 

@@ -7,8 +7,14 @@ import type { Failure } from '../../../src/services/model/instance.ts'
 import { appOf, deploymentOf, instanceOf } from '../reconcile/samples.ts'
 
 const FAILURE: Failure = {
-  ...{ appId: '/web', taskId: 't', agentId: 'a', host: 'h' },
-  ...{ state: 'TASK_FAILED', message: '', atMs: 0, version: 'v1' },
+  appId: '/web',
+  taskId: 't',
+  agentId: 'a',
+  host: 'h',
+  state: 'TASK_FAILED',
+  message: '',
+  atMs: 0,
+  version: 'v1',
 }
 
 /** Each change as `table key`, with a minus if the record is removed. */

@@ -1,4 +1,5 @@
-// Random changes of a small tree, one after the other. What must hold after each of them stands in `check`.
+// Random changes of a small tree, one after the other. What must hold after each of them stands in
+// `check`.
 
 import t, { type Test } from 'tap'
 import { ancestorGroups } from '../../../src/services/definition/ids.ts'

@@ -1,4 +1,4 @@
-// Changes of the tree in their less usual cases: ways back, versions of groups, ports, and what people are told.
+// Less common edits of the tree: rollbacks, group versions, ports and error messages.
 
 import t from 'tap'
 import { RequestError } from '../../../src/services/definition/request-error.ts'
@@ -118,23 +118,23 @@ t.test('refusals say what is wrong', async t => {
     [() => putApp(tree, '/a', { version }, terms), /no stored version v{60}$/],
     [() => putApps(tree, 5, terms), /^\/ must be a list of apps/],
     [() => putApps(tree, [null], terms), /^\/\(0\)\/id must name the app/],
-    [() => putApps(tree, [app('/a/b')], terms), /^\/\(0\)\/id .* \/a is an app, no group$/],
+    [() => putApps(tree, [app('/a/b')], terms), /^\/\(0\)\/id .* \/a is an app, not a group$/],
     [() => scaleApps(tree, new Map([['/a', 2]]), terms), /^\/instances must be 1 or 0, not 2/],
     [group({ version }), /no stored version v{60}$/],
-    [group({}, '/G'), /^\/id may have lower-case/],
+    [group({}, '/G'), /^\/id may have only lower-case/],
     [group({ id: '/g', scaleBy: 2 }), /^accepted$/],
-    [group({ version, apps: [], groups: [] }), /^\/version .* leave it out, or apps, groups$/],
+    [group({ version, apps: [], groups: [] }), /^\/version .* omit it, or omit apps, groups$/],
     [group({ enforceRole: true }, '/'), /^\/enforceRole must be absent/],
-    [group({ apps: [null] }), /^\/apps\(0\)\/id must name a part of the group$/],
-    [group({ apps: [app('B')] }), /^\/apps\(0\)\/id may have lower-case/],
+    [group({ apps: [null] }), /^\/apps\(0\)\/id must name a member of the group$/],
+    [group({ apps: [app('B')] }), /^\/apps\(0\)\/id may have only lower-case/],
     [group({ groups: [{ id: 'a/b' }] }), /^\/groups\(0\)\/id must be in \/g, not in \/g\/a/],
     [group({ groups: [{ id: 'a' }, { id: 'a' }] }), /^\/groups\(1\)\/id must be unique/],
-    [group({ dependencies: ['/g'], apps: [app('a')] }), /^\/dependencies must not go in a circle/],
+    [group({ dependencies: ['/g'], apps: [app('a')] }), /^\/dependencies must not form a cycle/],
   ]
   for (const [change, message] of cases) t.match(why(change), message)
 })
 
-t.test('a circle is named by its members, ten at most', async t => {
+t.test('a cycle is reported with at most ten members', async t => {
   const ring = (size: number): Tree => {
     const ids = Array.from({ length: size }, (_, i) => `/${i}`)
     const tree = treeOf({ apps: ['/first', ...ids].map(id => app(id)) })
@@ -144,21 +144,21 @@ t.test('a circle is named by its members, ten at most', async t => {
     )
     return { ...tree, apps: new Map(apps) }
   }
-  t.equal(dependencyProblem(ring(2)), 'must not go in a circle: /0 → /1 → /0')
+  t.equal(dependencyProblem(ring(2)), 'must not form a cycle: /0 → /1 → /0')
   t.match(dependencyProblem(ring(10)), /\/8 → \/9 → \/0$/)
   t.match(dependencyProblem(ring(12)), /\/8 → \/9 → … → \/0$/)
   t.equal(
     why(() => plan(EMPTY, ring(2))),
-    '/dependencies must not go in a circle: /0 → /1',
+    '/dependencies must not form a cycle: /0 → /1',
   )
   const tree = treeOf({ groups: [{ id: 'g', apps: [app('a')] }] })
   t.equal(
     why(() => patchGroup(tree, '/g', { dependencies: ['/g'] }, at('v2'))),
-    '/dependencies must not go in a circle: /g/a → /g → /g/a',
+    '/dependencies must not form a cycle: /g/a → /g → /g/a',
   )
 })
 
-t.test('the way back restores what has changed, and leaves the rest', async t => {
+t.test('a rollback restores what has changed, and nothing else', async t => {
   const first = treeOf({
     apps: [app('same'), app('a')],
     groups: [{ id: 'g', apps: [app('b')] }, { id: 'h' }],
@@ -191,11 +191,11 @@ t.test('the way back restores what has changed, and leaves the rest', async t =>
   t.strictSame([reverted.apps.has('/a'), reverted.groups.has('/a')], [true, false])
   t.match(
     why(() => revert(inside, affected(first, second), at('v4'))),
-    /\/a is a group, no app/,
+    /\/a is a group, not an app/,
   )
 })
 
-t.test('the way back is not refused for an upgrade that would be', async t => {
+t.test('a rollback is accepted where the same upgrade would be rejected', async t => {
   const unique = { constraints: [['hostname', 'UNIQUE']] }
   const first = treeOf({ apps: [app('a', unique)] })
   const change = putApp(first, '/a', { cmd: 'y' }, at('v2'))
@@ -282,16 +282,16 @@ t.test('groups are shown in the order of their ids, with the lists that are aske
   t.match(showGroup(tree, '/', { groups: false }), { apps: { length: 1 }, groups: undefined })
 })
 
-t.test('a selector that cannot be read is told what is missing', async t => {
+t.test('an invalid selector is reported with what was expected', async t => {
   const messages = {
-    'a==': 'a word must stand in place of its end',
-    'a,(': "a word must stand in place of '('",
-    'a is (b)': "==, !=, 'in' or 'notin' must stand in place of 'is'",
-    'a in b': "( must stand in place of 'b'",
-    'a in (b c)': ") or a comma must stand in place of 'c'",
-    'a==b c': "a comma must stand in place of 'c'",
-    'a==b \\,': "a comma must stand in place of ','",
-    [`a =${'b'.repeat(30)}`]: `'=${'b'.repeat(18)}' is no word or operator`,
+    'a==': 'expected a word, found the end',
+    'a,(': "expected a word, found '('",
+    'a is (b)': "expected ==, !=, 'in' or 'notin', found 'is'",
+    'a in b': "expected (, found 'b'",
+    'a in (b c)': "expected ) or a comma, found 'c'",
+    'a==b c': "expected a comma, found 'c'",
+    'a==b \\,': "expected a comma, found ','",
+    [`a =${'b'.repeat(30)}`]: `'=${'b'.repeat(18)}' is not a word or an operator`,
   }
   for (const [selector, message] of Object.entries(messages))
     t.equal(

@@ -44,7 +44,7 @@ t.test('the dependencies of a group bind all in it', async t => {
   t.strictSame(steps(EMPTY, tree).slice(1), ['Scale /b/z', 'Scale /a/x /a/c/y'])
 })
 
-t.test('circles are refused, wherever they lead through', async t => {
+t.test('dependency cycles are rejected, also through groups', async t => {
   const circles: readonly object[] = [
     { apps: [app('a', '/b'), app('b', '/c'), app('c', '/a')] },
     { groups: [{ id: 'a', dependencies: ['/b'], apps: [app('x')] }], apps: [app('b', '/a')] },

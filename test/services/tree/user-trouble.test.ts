@@ -1,4 +1,4 @@
-// Complaints of Marathon's users, as far as the tree of apps decides them.
+// Problems that Marathon's users have reported, as far as the tree of apps decides them.
 
 import t from 'tap'
 import type { RequestError } from '../../../src/services/definition/request-error.ts'
@@ -16,7 +16,7 @@ function actionOf(change: object, tree: Tree = TREE): string | undefined {
   return plan(tree, next)[0]?.[0]?.action
 }
 
-t.test('a label, constraint or check edit restarts everything', async t => {
+t.test('editing a label, constraint or check restarts nothing', async t => {
   const calm: Partial<Record<keyof App, unknown>> = {
     labels: { team: 'b' },
     constraints: [['rack', 'GROUP_BY']],
@@ -34,7 +34,7 @@ t.test('a label, constraint or check edit restarts everything', async t => {
   t.match(tree.apps.get('/a'), { version: 'v2', versionInfo: { lastConfigChangeAt: 'v1' } })
 })
 
-t.test('what tasks were started with still restarts them', async t => {
+t.test('editing what tasks were started with restarts them', async t => {
   t.equal(actionOf({ env: { A: 'b' } }), 'RestartApplication')
   t.equal(actionOf({ cmd: 'y' }), 'RestartApplication')
   const onAgent = [{ protocol: 'TCP', intervalSeconds: 5 }, CHECKS[1]]
@@ -43,7 +43,7 @@ t.test('what tasks were started with still restarts them', async t => {
   t.equal(actionOf({ labels: { team: 'b' } }, reader), 'RestartApplication', 'labels that are read')
 })
 
-t.test('UNIQUE or CLUSTER with full health capacity deadlocks an upgrade', async t => {
+t.test('an upgrade that UNIQUE or CLUSTER would deadlock is rejected', async t => {
   const unique = { ...json, constraints: [['hostname', 'UNIQUE']] }
   const tree = treeOf({ apps: [unique] })
   const upgrade = (agents: number, others: object = {}): unknown =>
@@ -71,7 +71,7 @@ t.test('UNIQUE or CLUSTER with full health capacity deadlocks an upgrade', async
   t.ok(putApp(port, '/a', { cmd: 'y', upgradeStrategy: { minimumHealthCapacity: 0 } }, at('v2')))
 })
 
-t.test('it is warned of as soon as the app is there', async t => {
+t.test('creating such an app causes a warning', async t => {
   const app = { cmd: 'x', ports: [80], requirePorts: true, constraints: [['hostname', 'IS', 'b']] }
   const { warnings } = putApp(TREE, '/b', app, at('v2'))
   t.match(warnings, [

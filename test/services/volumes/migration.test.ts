@@ -1,6 +1,6 @@
-// Volumes of a store without volume records. The fixture has the records that commit 9aa2847f wrote,
-// and the reservations of its agent: /shop/db runs, /scaled was scaled from 2 instances to 1, and
-// /stopped from 2 to 0.
+// Volumes of a store without volume records. The fixture has the records that commit 9aa2847f
+// wrote, and the reservations of its agent: /shop/db runs, /scaled was scaled from 2 instances to
+// 1, and /stopped from 2 to 0.
 
 import { readFileSync } from 'node:fs'
 import t, { type Test } from 'tap'
