@@ -4,10 +4,10 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import type { Random } from '../../../src/base/random.ts'
-import { DataJudge } from '../../services/sim/data-judge.ts'
-import { ALL_NAMES, DataPerson, volumeName } from '../../services/sim/data-people.ts'
+import { DataChecker } from '../../services/sim/data-checker.ts'
+import { ALL_NAMES, DataOperator, volumeName } from '../../services/sim/data-operator.ts'
 import type { Answer } from '../../services/sim/scheduler-group.ts'
-import type { AppWithStatus } from '../../services/sim/service-people.ts'
+import type { AppWithStatus } from '../../services/sim/service-operator.ts'
 import { ask } from './ask.ts'
 import type { Journal, Life } from './journal.ts'
 
@@ -51,8 +51,8 @@ export interface DataOptions {
 }
 
 export class DataServices {
-  readonly judge: DataJudge
-  readonly operator: DataPerson
+  readonly judge: DataChecker
+  readonly operator: DataOperator
   readonly #o: DataOptions
   readonly #tasks = new Map<string, Task>()
   /** By location of a volume: the last task that has started on it. */
@@ -67,9 +67,9 @@ export class DataServices {
     mkdirSync(bin)
     for (const name of ['serve', 'work'])
       writeFileSync(join(bin, name), program(journal.dir), { mode: 0o755 })
-    this.judge = new DataJudge(problem)
+    this.judge = new DataChecker(problem)
     const log = join(journal.dir, 'data-requests.log')
-    this.operator = new DataPerson(
+    this.operator = new DataOperator(
       {
         group: { ask: (...request) => this.#ask(...request), get: path => this.#get(path) },
         clock: { now: Date.now, delay: (ms, run) => setTimeout(run, ms) },

@@ -1,7 +1,7 @@
 // Listing and killing tasks, and the lists of deployments and pending instances.
 
 import t from 'tap'
-import { offerOf } from '../placement/given.ts'
+import { offerOf } from '../placement/fixtures.ts'
 import { idsOf, ApiBed, timeAt, WEB } from '../api-bed.ts'
 import { GOOD, NOW } from '../reconcile/samples.ts'
 

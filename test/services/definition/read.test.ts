@@ -2,7 +2,7 @@ import t from 'tap'
 import { RequestError } from '../../../src/services/definition/request-error.ts'
 import type { ReadOptions } from '../../../src/services/definition/options.ts'
 import { readApp } from '../../../src/services/definition/read.ts'
-import { mistakes } from './mistakes.ts'
+import { mistakes } from './errors.ts'
 
 const OPTIONS: ReadOptions = { role: '*' }
 

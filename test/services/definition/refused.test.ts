@@ -2,7 +2,7 @@
 
 import t from 'tap'
 import type { ReadOptions } from '../../../src/services/definition/options.ts'
-import { mistakes } from './mistakes.ts'
+import { mistakes } from './errors.ts'
 
 const image = { docker: { image: 'a' } }
 const bridge = { networks: [{ mode: 'container/bridge' }] }

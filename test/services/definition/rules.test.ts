@@ -5,7 +5,7 @@ import { idProblem, resolveId } from '../../../src/services/definition/ids.ts'
 import { RequestError } from '../../../src/services/definition/request-error.ts'
 import type { ReadOptions } from '../../../src/services/definition/options.ts'
 import { Problems } from '../../../src/services/definition/problems.ts'
-import { mistakes } from './mistakes.ts'
+import { mistakes } from './errors.ts'
 
 const ALL: Partial<ReadOptions> = {
   role: 'data',

@@ -12,7 +12,7 @@ import {
 import type { Failure } from '../../../src/services/model/instance.ts'
 import { rollBackFailed } from '../../../src/services/deployment/deployments.ts'
 import { recordFailure } from '../../../src/services/reconcile/updates.ts'
-import { offerOf } from '../placement/given.ts'
+import { offerOf } from '../placement/fixtures.ts'
 import { idsOf, ApiBed, timeAt, WEB } from '../api-bed.ts'
 import {
   appOf,

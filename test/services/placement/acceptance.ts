@@ -6,7 +6,7 @@ import { validateTask } from '../../../src/master/validation/task.ts'
 import { Resources } from '../../../src/resources/resources.ts'
 import type { ReadOptions } from '../../../src/services/definition/options.ts'
 import { readApp } from '../../../src/services/definition/read.ts'
-import { appWith, offerOf, Round, spaceOf, taskOf } from './given.ts'
+import { appWith, offerOf, Round, spaceOf, taskOf } from './fixtures.ts'
 
 const LARGE = 'cpus:99;mem:99999;disk:999999;ports:[1-65535]'
 

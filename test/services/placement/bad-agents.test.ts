@@ -3,7 +3,7 @@
 import t, { type Test } from 'tap'
 import { ApiBed, WEB } from '../api-bed.ts'
 import { type ServiceOptions, Services } from '../services.ts'
-import { offerOf } from './given.ts'
+import { offerOf } from './fixtures.ts'
 
 async function started(t: Test, options: ServiceOptions): Promise<Services> {
   const bed = new Services(options)

@@ -12,7 +12,7 @@ import { Spread } from '../../../src/services/placement/spread.ts'
 import type { App } from '../../../src/services/model/app.ts'
 import type { Instance } from '../../../src/services/model/instance.ts'
 import { SimulatedCluster } from '../../../src/sim/simulated-cluster.ts'
-import { appWith, countBy, NOW_MS } from './given.ts'
+import { appWith, countBy, NOW_MS } from './fixtures.ts'
 
 /** Keeps each app at its number of instances. */
 class Keeper extends Scheduler {

@@ -6,7 +6,7 @@ import { OfferedAgents } from '../../../src/services/state/offered-agents.ts'
 import { rank } from '../../../src/services/reconcile/kill-spread.ts'
 import type { Constraint } from '../../../src/services/model/app.ts'
 import type { Instance } from '../../../src/services/model/instance.ts'
-import { appWith, countBy, NOW_MS, offerOf, placed, Round, spaceOf } from './given.ts'
+import { appWith, countBy, NOW_MS, offerOf, placed, Round, spaceOf } from './fixtures.ts'
 
 const hostOf = ({ host }: Instance): string => host
 const rackOf = ({ attributes }: Instance): string => attributes['rack'] ?? ''

@@ -5,7 +5,7 @@ import { OfferDemand } from '../../../src/services/placement/demand.ts'
 import type { QueueEntry } from '../../../src/services/state/context.ts'
 import { ApiBed } from '../api-bed.ts'
 import { appOf, NOW } from '../reconcile/samples.ts'
-import { offerOf } from './given.ts'
+import { offerOf } from './fixtures.ts'
 
 function demanding() {
   const { s } = new ApiBed()

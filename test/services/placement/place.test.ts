@@ -3,7 +3,7 @@
 import t from 'tap'
 import type { Reason } from '../../../src/services/model/reason.ts'
 import type { App } from '../../../src/services/model/app.ts'
-import { appWith, NOW_MS, offerOf, placed, Round, spaceOf, taskOf } from './given.ts'
+import { appWith, NOW_MS, offerOf, placed, Round, spaceOf, taskOf } from './fixtures.ts'
 
 t.test('the task and its instance', async t => {
   const app = appWith({

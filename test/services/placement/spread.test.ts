@@ -3,7 +3,7 @@
 import t from 'tap'
 import type { Constraint } from '../../../src/services/model/app.ts'
 import fc from '../../properties.ts'
-import { appWith, countBy, Round, spaceOf } from './given.ts'
+import { appWith, countBy, Round, spaceOf } from './fixtures.ts'
 
 /** By rack, then by host: how many instances it can take. */
 const racks = fc.array(fc.array(fc.nat(6), { minLength: 1, maxLength: 4 }), {

@@ -6,7 +6,7 @@ import type { TaskInfo } from '../../../src/messages/task.ts'
 import { addressToCheck } from '../../../src/services/placement/checks.ts'
 import type { Defaults } from '../../../src/services/state/settings.ts'
 import type { App, HealthCheck, PortMapping } from '../../../src/services/model/app.ts'
-import { appWith, docker, launched, placed, Round, spaceOf, taskOf } from './given.ts'
+import { appWith, docker, launched, placed, Round, spaceOf, taskOf } from './fixtures.ts'
 
 const commandOf = ({ command, executor }: TaskInfo): CommandInfo =>
   command ?? executor?.command ?? {}

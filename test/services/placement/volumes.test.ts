@@ -3,7 +3,7 @@
 import t from 'tap'
 import type { App, PersistentVolume } from '../../../src/services/model/app.ts'
 import { claimsOf } from '../../../src/services/model/volume.ts'
-import { appWith, docker, offerOf, Round, spaceOf } from './given.ts'
+import { appWith, docker, offerOf, Round, spaceOf } from './fixtures.ts'
 
 const volume = (
   containerPath: string,

@@ -1,3 +1,3 @@
 // The random histories of one app, many more of them.
 
-await import('./promises.test.ts')
+await import('./invariants.test.ts')

@@ -8,15 +8,15 @@ import { checked } from '../../../src/base/checked.ts'
 import { describe } from '../../../src/resources/format.ts'
 import { Resources } from '../../../src/resources/resources.ts'
 import { type AgentHost, WORK_DIR } from '../../../src/sim/cluster.ts'
-import { DataJudge } from './data-judge.ts'
-import { volumeName } from './data-people.ts'
+import { DataChecker } from './data-checker.ts'
+import { volumeName } from './data-operator.ts'
 import type { Seen } from './task-watch.ts'
 
 /** The role of the scheduler of services. Volumes need one. */
 export const ROLE = 'services'
 
 export class DiskWatch {
-  readonly judge: DataJudge
+  readonly judge: DataChecker
   readonly #nowMs: () => number
   readonly #note: (text: string) => void
   readonly #problem: (text: string) => void
@@ -25,7 +25,7 @@ export class DiskWatch {
   readonly #created = new Map<string, { readonly atMs: number; readonly read: () => number }>()
 
   constructor(nowMs: () => number, note: (text: string) => void, problem: (text: string) => void) {
-    this.judge = new DataJudge(problem)
+    this.judge = new DataChecker(problem)
     this.#nowMs = nowMs
     this.#note = note
     this.#problem = problem

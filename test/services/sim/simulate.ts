@@ -14,18 +14,18 @@ import { Marathon } from '../../../src/services/marathon.ts'
 import { Cluster } from '../../../src/sim/cluster.ts'
 import { replacedByOperator } from '../../../src/sim/operator-faults.ts'
 import { Transcript } from '../../../src/sim/transcript.ts'
-import { DataPerson } from './data-people.ts'
-import { judgeDeployments } from './deployment-judge.ts'
+import { DataOperator } from './data-operator.ts'
+import { judgeDeployments } from './deployment-checker.ts'
 import { DiskWatch, ROLE } from './disk-watch.ts'
 import { FAULT_KINDS, type FaultKind, Faults } from './faults.ts'
-import { addSteadyJobs, JobPerson } from './job-people.ts'
-import { judgeKills } from './kill-judge.ts'
+import { addSteadyJobs, JobOperator } from './job-operator.ts'
+import { judgeKills } from './kill-checker.ts'
 import { masterAt } from './masters.ts'
-import { rest } from './rest.ts'
-import { RunJudge } from './run-judge.ts'
+import { rest } from './convergence.ts'
+import { RunChecker } from './run-checker.ts'
 import { SchedulerGroup } from './scheduler-group.ts'
 import type { Server } from './server.ts'
-import { ServicePerson } from './service-people.ts'
+import { ServiceOperator } from './service-operator.ts'
 import { TaskWatch } from './task-watch.ts'
 
 export interface SimulationOptions {
@@ -72,11 +72,11 @@ export class Simulation {
   readonly marathon: SchedulerGroup
   readonly chronos: SchedulerGroup
   readonly tasks: TaskWatch
-  readonly runs: RunJudge
+  readonly runs: RunChecker
   readonly disks: DiskWatch
-  readonly dataPerson: DataPerson
-  readonly people: readonly ServicePerson[]
-  readonly jobPeople: readonly JobPerson[]
+  readonly dataPerson: DataOperator
+  readonly people: readonly ServiceOperator[]
+  readonly jobPeople: readonly JobOperator[]
   readonly faults: Faults
   readonly problems: string[] = []
   readonly #o: SimulationOptions
@@ -96,7 +96,7 @@ export class Simulation {
       note: (text: string) => this.note(text),
       problem: (text: string) => this.problem(text),
     }
-    this.runs = new RunJudge(() => this.tasks, shared.problem)
+    this.runs = new RunChecker(() => this.tasks, shared.problem)
     const nowMs = () => this.cluster.world.clock.now()
     this.disks = new DiskWatch(nowMs, shared.note, shared.problem)
     this.tasks = new TaskWatch({
@@ -170,13 +170,13 @@ export class Simulation {
     const person = { ...shared, clock: world.clock, pauseMs }
     const services = { ...person, group: this.marathon, commandOf }
     const dataPauseMs = [seconds(3), seconds(8)][random.integer(2)]!
-    this.dataPerson = new DataPerson({ ...services, pauseMs: dataPauseMs }, this.disks.judge)
+    this.dataPerson = new DataOperator({ ...services, pauseMs: dataPauseMs }, this.disks.judge)
     this.people = [
       this.dataPerson,
-      new ServicePerson(services, ['/web', '/api']),
-      new ServicePerson(services, ['/shop/cart', '/shop/pay', '/shop/mail'], '/shop'),
+      new ServiceOperator(services, ['/web', '/api']),
+      new ServiceOperator(services, ['/shop/cart', '/shop/pay', '/shop/mail'], '/shop'),
     ]
-    this.jobPeople = [new JobPerson({ ...person, group: this.chronos }, ['load', 'report'])]
+    this.jobPeople = [new JobOperator({ ...person, group: this.chronos }, ['load', 'report'])]
     const some = FAULT_KINDS.filter(kind => random.next() < (kind === 'new agent id' ? 0.6 : 0.3))
     this.faults = new Faults({
       cluster: this.cluster,

@@ -6,7 +6,7 @@ import type { Instance } from '../../../src/services/model/instance.ts'
 import { GlobalApps } from '../../../src/services/state/global-apps.ts'
 import { OfferedAgents } from '../../../src/services/state/offered-agents.ts'
 import { ServiceState } from '../../../src/services/state/state.ts'
-import { offerOf } from '../placement/given.ts'
+import { offerOf } from '../placement/fixtures.ts'
 import { appOf, instanceOf, NOW, plant } from '../reconcile/samples.ts'
 
 const labels = { MARATHON_ON_EVERY_AGENT: 'true' }

@@ -18,7 +18,7 @@ import { disksFor } from '../../../src/services/placement/volumes.ts'
 import type { App, Constraint, PersistentVolume } from '../../../src/services/model/app.ts'
 import type { Instance } from '../../../src/services/model/instance.ts'
 import { instanceOf, VOLUME } from '../reconcile/samples.ts'
-import { appWith, countBy, NOW_MS, offerOf, placed, Round, spaceOf } from './given.ts'
+import { appWith, countBy, NOW_MS, offerOf, placed, Round, spaceOf } from './fixtures.ts'
 
 /** The first letter of a host's name is its rack. */
 const on = (host: string): Instance =>

@@ -1,7 +1,7 @@
 // Rollbacks to earlier versions of a group.
 
 import t from 'tap'
-import { Services } from './services.ts'
+import { Services } from '../services.ts'
 
 const app = (id: string) => ({ id, cmd: 'serve', cpus: 0.1, mem: 32 })
 

@@ -1,6 +1,6 @@
 import t from 'tap'
-import type { LogThreshold } from '../../src/base/log.ts'
-import { logControl } from '../../src/services/state/log-control.ts'
+import type { LogThreshold } from '../../../src/base/log.ts'
+import { logControl } from '../../../src/services/state/log-control.ts'
 
 t.test('a temporary log level reverts to the last permanent one', t => {
   const log = {

@@ -2,14 +2,14 @@
 
 import { readFileSync } from 'node:fs'
 import t from 'tap'
-import { changed } from '../sim/planted.ts'
-import { DataJudge } from './sim/data-judge.ts'
-import { PLANTED } from './sim/planted.ts'
+import { changed } from '../../sim/planted.ts'
+import { DataChecker } from './data-checker.ts'
+import { PLANTED } from './planted.ts'
 
 /** Two replicas run on the volumes `a` and `b` from time 0 on. */
 function twoReplicas() {
   const problems: string[] = []
-  const judge = new DataJudge(text => problems.push(text))
+  const judge = new DataChecker(text => problems.push(text))
   const start = (taskId: string, id: string, generation: number, createdMs = 0) =>
     judge.started(taskId, { name: '/db', id, location: id, createdMs, generation })
   judge.limit('/db', 2, 0)

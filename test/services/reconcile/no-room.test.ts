@@ -1,7 +1,7 @@
 // Apps for whose instances the cluster has too little room.
 
 import t from 'tap'
-import { Services } from './services.ts'
+import { Services } from '../services.ts'
 
 const check = { protocol: 'HTTP', intervalSeconds: 5, timeoutSeconds: 1, gracePeriodSeconds: 0 }
 /** Agents make the first check, and the leader the second. */

@@ -1,10 +1,10 @@
 // Somebody who changes things over HTTP, one after the other, and remembers what was acknowledged.
 
 import type { Random } from '../../../src/base/random.ts'
-import { Belief, type Change, MAX_DELAY_MS } from './belief.ts'
+import { PossibleStates, type Change, MAX_DELAY_MS } from './possible-states.ts'
 import { type Answer, isUndone, type SchedulerGroup } from './scheduler-group.ts'
 
-export interface PersonOptions {
+export interface OperatorOptions {
   readonly group: Pick<SchedulerGroup, 'ask' | 'get'>
   readonly clock: { now(): number; delay(ms: number, run: () => void): unknown }
   /** How long a request without an answer may be on its way. Default: as in the simulation. */
@@ -28,15 +28,15 @@ const isRefusal = ({ status, text }: Answer): boolean =>
 
 const isSuccess = ({ status }: Answer): boolean => status >= 200 && status < 300
 
-export abstract class Person<S, Options extends PersonOptions = PersonOptions> {
-  readonly belief: Belief<S>
+export abstract class Operator<S, Options extends OperatorOptions = OperatorOptions> {
+  readonly belief: PossibleStates<S>
   protected readonly o: Options
   #isActive = true
   #end: Promise<void> = Promise.resolve()
 
   constructor(options: Options, state: S) {
     this.o = options
-    this.belief = new Belief(state, options.maxDelayMs)
+    this.belief = new PossibleStates(state, options.maxDelayMs)
   }
 
   begin(): void {

@@ -1,14 +1,14 @@
 // The judge of the schedulers' simulation: which runs of a job may overlap.
 
 import t from 'tap'
-import { keyOf } from '../../src/jobs/runs/run.ts'
-import { RunJudge } from './sim/run-judge.ts'
+import { keyOf } from '../../../src/jobs/runs/run.ts'
+import { RunChecker } from './run-checker.ts'
 
 /** Launches two runs, each under its own policy, and lets their tasks begin in the given order. */
 function problemsOf(policies: readonly string[], order: readonly number[]) {
   const problems: string[] = []
   const living = new Set()
-  const judge = new RunJudge(
+  const judge = new RunChecker(
     () => ({ living, all: new Map() }) as never,
     text => problems.push(text),
   )

@@ -42,7 +42,7 @@ interface Volume extends Mount {
   readonly bounds: { readonly sinceMs: number; readonly replicas: number }[]
 }
 
-export class DataJudge {
+export class DataChecker {
   readonly #problem: (text: string) => void
   readonly #volumes = new Map<string, Volume>()
   readonly #requests: (DataRequest & { untilMs: number })[] = []

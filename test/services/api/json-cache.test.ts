@@ -1,12 +1,12 @@
 // The cache of serialized apps and tasks.
 
 import t from 'tap'
-import { bodyText, Pieces } from '../../src/actors/http.ts'
-import { showAppWithState } from '../../src/services/api/show.ts'
-import { streamJson, listText, objectText, appText } from '../../src/services/api/json-cache.ts'
-import type { App } from '../../src/services/model/app.ts'
-import { ApiBed } from './api-bed.ts'
-import { appOf, GOOD, several } from './reconcile/samples.ts'
+import { bodyText, Pieces } from '../../../src/actors/http.ts'
+import { showAppWithState } from '../../../src/services/api/show.ts'
+import { streamJson, listText, objectText, appText } from '../../../src/services/api/json-cache.ts'
+import type { App } from '../../../src/services/model/app.ts'
+import { ApiBed } from '../api-bed.ts'
+import { appOf, GOOD, several } from '../reconcile/samples.ts'
 
 t.test('a long response is correct, also after a change', t => {
   const { state, s: service } = new ApiBed()

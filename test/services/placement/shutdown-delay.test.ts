@@ -1,7 +1,7 @@
 // Instances keep serving for a moment after a kill, so that clients can switch.
 
 import t from 'tap'
-import { Services } from './services.ts'
+import { Services } from '../services.ts'
 
 const WEB = { id: '/web', cmd: 'serve $PORT', instances: 2, cpus: 0.1, mem: 32 }
 const DELAY_MS = 2_000

@@ -3,8 +3,8 @@
 
 import { minutes, seconds } from '../../../src/base/duration.ts'
 import type { RegistrySnapshot } from '../../../src/master/registry/operations.ts'
-import { ALL_NAMES } from './data-people.ts'
-import { SCHEDULES } from './job-people.ts'
+import { ALL_NAMES } from './data-operator.ts'
+import { SCHEDULES } from './job-operator.ts'
 import { askLeader, stateOf } from './masters.ts'
 import type { Simulation } from './simulate.ts'
 

@@ -1,16 +1,16 @@
 // An operator of services with volumes. Besides all that other operators do, this one renames and
 // resizes services and destroys volumes, and tells the data judge what each request permits.
 
-import type { Change } from './belief.ts'
-import type { DataJudge, DataRequest } from './data-judge.ts'
+import type { Change } from './possible-states.ts'
+import type { DataChecker, DataRequest } from './data-checker.ts'
 import type { Answer } from './scheduler-group.ts'
 import {
   type Act,
   type Apps,
   FAILING_CMD,
-  ServicePerson,
+  ServiceOperator,
   type ServiceOptions,
-} from './service-people.ts'
+} from './service-operator.ts'
 
 const GROUP = '/data'
 /** Two ids of one service: only one of them can exist at a time. */
@@ -37,15 +37,15 @@ interface ShownVolume {
   readonly state: string
 }
 
-export class DataPerson extends ServicePerson {
-  readonly #judge: DataJudge
+export class DataOperator extends ServiceOperator {
+  readonly #judge: DataChecker
   /** What the next request that is sent permits. */
   #permits: DataRequest | undefined
 
   readonly #common: object
 
   /** `common`: fields of all definitions. */
-  constructor(options: ServiceOptions, judge: DataJudge, common: object = {}) {
+  constructor(options: ServiceOptions, judge: DataChecker, common: object = {}) {
     super(options, Object.keys(NAMES), GROUP)
     this.#common = common
     this.#judge = judge

@@ -1,8 +1,8 @@
 // People who change apps. Each has some of them alone, so it is known what has to run in the end.
 
 import { isDeepStrictEqual } from 'node:util'
-import type { Change } from './belief.ts'
-import { Person, type PersonOptions } from './people.ts'
+import type { Change } from './possible-states.ts'
+import { Operator, type OperatorOptions } from './operator.ts'
 
 /** A field is absent after a rollback to a definition that the person cannot predict. */
 export interface Wanted {
@@ -14,7 +14,7 @@ export type Apps = Readonly<Record<string, Wanted>>
 
 export type Act = () => Promise<unknown>
 
-export interface ServiceOptions extends PersonOptions {
+export interface ServiceOptions extends OperatorOptions {
   /** The command of a task's process; undefined if it has never started. */
   readonly commandOf: (taskId: string) => string | undefined
 }
@@ -62,7 +62,7 @@ const CHECKS = [
 export const FAILING_CMD = 'work 3 1'
 
 /** Apps of one group, or apps at the top. */
-export class ServicePerson extends Person<Apps, ServiceOptions> {
+export class ServiceOperator extends Operator<Apps, ServiceOptions> {
   readonly #ids: readonly string[]
   /** The group that belongs to this person as a whole. */
   readonly #groupId: string | undefined

@@ -1,9 +1,9 @@
 // People who add, change, run and delete jobs, each alone with some of them; and jobs that nobody
 // changes.
 
-import type { Change } from './belief.ts'
-import { Person, type PersonOptions } from './people.ts'
-import type { RunJudge, Steady } from './run-judge.ts'
+import type { Change } from './possible-states.ts'
+import { Operator, type OperatorOptions } from './operator.ts'
+import type { RunChecker, Steady } from './run-checker.ts'
 import type { SchedulerGroup } from './scheduler-group.ts'
 
 export interface WantedJob {
@@ -64,13 +64,13 @@ export async function addSteadyJobs(
   }
 }
 
-export class JobPerson extends Person<Jobs> {
+export class JobOperator extends Operator<Jobs> {
   readonly #names: readonly string[]
   #commands = 0
   /** How many runs were asked for and acknowledged, by job. */
   readonly #asked = new Map<string, number>()
 
-  constructor(options: PersonOptions, names: readonly string[]) {
+  constructor(options: OperatorOptions, names: readonly string[]) {
     super(options, {})
     this.#names = names
   }
@@ -130,7 +130,7 @@ export class JobPerson extends Person<Jobs> {
   /** Compares what is there with what was acknowledged. */
   check(
     shown: readonly (WantedJob & { readonly name: string; readonly parents?: readonly string[] })[],
-    judge: RunJudge,
+    judge: RunChecker,
   ): void {
     const { problem } = this.o
     const own = shown.filter(({ name }) => this.#names.includes(name))

@@ -1,14 +1,14 @@
 // Rounds of offers and of reconciliation, when there are many.
 
 import t from 'tap'
-import type { OfferOperation } from '../../src/messages/operation.ts'
-import { withoutCancelled } from '../../src/services/placement/offers.ts'
-import { Throttle } from '../../src/services/reconcile/throttle.ts'
-import { OfferStats } from '../../src/services/state/offer-stats.ts'
-import { ApiBed } from './api-bed.ts'
-import { instanceOf, NOW, plant } from './reconcile/samples.ts'
-import { Services } from './services.ts'
-import { appWith, offerOf } from './placement/given.ts'
+import type { OfferOperation } from '../../../src/messages/operation.ts'
+import { withoutCancelled } from '../../../src/services/placement/offers.ts'
+import { Throttle } from '../../../src/services/reconcile/throttle.ts'
+import { OfferStats } from '../../../src/services/state/offer-stats.ts'
+import { ApiBed } from '../api-bed.ts'
+import { instanceOf, NOW, plant } from './samples.ts'
+import { Services } from '../services.ts'
+import { appWith, offerOf } from '../placement/fixtures.ts'
 
 /** An app that wants so many instances, and whoever places them. */
 function wanting(instances: number) {

@@ -2,8 +2,8 @@
 // virtual.
 
 import t from 'tap'
-import { WELL } from '../../src/sim/virtual-probes.ts'
-import { Services } from './services.ts'
+import { WELL } from '../../../src/sim/virtual-probes.ts'
+import { Services } from '../services.ts'
 
 interface StatusEffect {
   readonly eventType: string

@@ -12,7 +12,7 @@ interface Doubt<S> {
   readonly untilMs: number
 }
 
-export class Belief<S> {
+export class PossibleStates<S> {
   #possible: readonly S[]
   #doubts: readonly Doubt<S>[] = []
 

@@ -18,7 +18,7 @@ type Tasks = Pick<TaskWatch, 'living' | 'all'>
 /** Number of ended runs that the scheduler keeps of each job. */
 const KEPT = 20
 
-export class RunJudge {
+export class RunChecker {
   /** All runs that there ever were, as they were written down last. */
   readonly #runs = new Map<string, Run>()
   readonly #jobs = new Map<string, Job>()

@@ -3,7 +3,7 @@
 // checked.
 
 import type { Marathon } from '../../../src/services/marathon.ts'
-import { FAILING_CMD } from './service-people.ts'
+import { FAILING_CMD } from './service-operator.ts'
 
 export interface DeploymentJudgeOptions {
   /** The command of a task's process; undefined if it has never started. */

@@ -9,7 +9,7 @@ import type { Port } from '../../../src/services/placement/ports.ts'
 import { type LaunchInfo, taskInfo } from '../../../src/services/placement/task.ts'
 import type { App, Container, Network, Volume } from '../../../src/services/model/app.ts'
 import { CHECK, COMMAND, instanceOf } from '../reconcile/samples.ts'
-import { appWith, docker } from './given.ts'
+import { appWith, docker } from './fixtures.ts'
 
 const portOf = (host: number, more: Partial<Port> = {}): Port => ({
   host,

@@ -1,18 +1,18 @@
 // The checks of the schedulers' simulation find what they are for.
 
 import t from 'tap'
-import type { Change, Store } from '../../src/failover/store.ts'
-import { ServiceState } from '../../src/services/state/state.ts'
-import { Belief } from './sim/belief.ts'
-import { judgeKills } from './sim/kill-judge.ts'
-import { RunJudge } from './sim/run-judge.ts'
-import type { Seen } from './sim/task-watch.ts'
-import { StoreWatch } from './sim/watched-store.ts'
-import { ApiBed } from './api-bed.ts'
-import { Services } from './services.ts'
+import type { Change, Store } from '../../../src/failover/store.ts'
+import { ServiceState } from '../../../src/services/state/state.ts'
+import { PossibleStates } from './possible-states.ts'
+import { judgeKills } from './kill-checker.ts'
+import { RunChecker } from './run-checker.ts'
+import type { Seen } from './task-watch.ts'
+import { StoreWatch } from './watched-store.ts'
+import { ApiBed } from '../api-bed.ts'
+import { Services } from '../services.ts'
 
 t.test('a request without an answer may take effect late, and an acknowledged one must', t => {
-  const belief = new Belief(0)
+  const belief = new PossibleStates(0)
   belief.confirm(() => [1], 0)
   t.ok(belief.allows(1))
   t.notOk(belief.allows(0), 'an acknowledged change is lost')
@@ -48,7 +48,7 @@ t.test('a leader that has not read all writes, and two that write', async t => {
 t.test('due times without a run, with two, and runs that overlap', t => {
   const problems: string[] = []
   const living = new Set<Seen>()
-  const judge = new RunJudge(
+  const judge = new RunChecker(
     () => ({ living, all: new Map() }),
     text => problems.push(text),
   )

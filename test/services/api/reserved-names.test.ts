@@ -1,7 +1,7 @@
 // Groups whose names are also words in the routes of the API.
 
 import t from 'tap'
-import { Services } from './services.ts'
+import { Services } from '../services.ts'
 
 const app = (id: string) => ({ id, cmd: 'serve', instances: 0 })
 
