@@ -13,7 +13,7 @@ export async function killsTask(t: Test, browser: Browser, operated: Operated): 
   const stranger = await browser.newPage({ httpCredentials: STRANGER })
   await openTask(stranger, address)
   await kill(stranger)
-  await stranger.getByText('needs the name and the password of an operator').waitFor()
+  await stranger.getByText('requires a valid operator name and password').waitFor()
   await stranger.close()
 
   const context = await browser.newContext({ httpCredentials })
@@ -23,7 +23,7 @@ export async function killsTask(t: Test, browser: Browser, operated: Operated): 
   t.equal(scheduler.count('TASK_KILLED'), 0)
   await openTask(page, address)
   await kill(page)
-  await page.getByText('The agent was told.').waitFor()
+  await page.getByText('The kill request was sent to the agent.').waitFor()
   await until(() => scheduler.count('TASK_KILLED') === 1, 'the task is killed')
   await page.getByRole('button', { name: 'Close' }).click()
   await page.getByText('Killed').first().waitFor()

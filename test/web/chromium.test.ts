@@ -127,11 +127,11 @@ async function runIn(launched: Launched): Promise<void> {
       { code: 'refused', reason: 'declined for 5 s', role: '*', agents: 1, remedy: 'call REVIVE' },
     ]
     await page.getByRole('link', { name: 'node-1.example.org:5051' }).click()
-    await rows(page, 'Who is offered this agent').getByText('declined for 5 s').waitFor()
+    await rows(page, 'Who gets offers for this agent').getByText('declined for 5 s').waitFor()
     await page.getByRole('link', { name: 'Frameworks' }).click()
     t.match(await rows(page, 'Frameworks').first().innerText(), /framework 0/)
     await page.getByRole('link', { name: 'framework 0' }).first().click()
-    await rows(page, 'What it is offered').getByText('call REVIVE').waitFor()
+    await rows(page, 'What is offered').getByText('call REVIVE').waitFor()
     await page.getByRole('link', { name: 'Offers' }).click()
     t.match(await rows(page, 'Offers').first().innerText(), /node-0\.example\.org/)
   })
@@ -145,7 +145,7 @@ async function runIn(launched: Launched): Promise<void> {
     await page.getByText('second line').waitFor()
     t.match(await page.getByRole('list', { name: 'States of the task' }).innerText(), /Running/)
     await page.getByRole('link', { name: 'stderr' }).click()
-    await page.getByText(/Cannot read it: No such file/).waitFor()
+    await page.getByText(/Cannot read the file: No such file/).waitFor()
     await page.getByRole('link', { name: 'All files' }).click()
     await page.getByRole('link', { name: 'stdout', exact: true }).last().waitFor()
     t.match(await rows(page, 'Sandbox').innerText(), /stdout\s+32 B/)
@@ -165,7 +165,7 @@ async function runIn(launched: Launched): Promise<void> {
       const again = await fakeMaster(files, clusterOf(4), Number(port))
       try {
         again.recovering = 'The master has not finished recovery'
-        await page.getByRole('button', { name: 'Try now' }).click()
+        await page.getByRole('button', { name: 'Retry now' }).click()
         await page.getByRole('alert').getByText('The master has not finished recovery').waitFor()
         again.recovering = undefined
         await rows(page, 'Active tasks').nth(3).waitFor()
@@ -186,9 +186,9 @@ async function runIn(launched: Launched): Promise<void> {
         const { port, host } = new URL(leader.url)
         master.standby = {}
         const alert = page.getByRole('alert')
-        await alert.getByText('Nobody leads').waitFor()
+        await alert.getByText('No leader').waitFor()
         master.standby = { leader: { hostname: '127.0.0.1', port: Number(port) } }
-        await alert.getByText(/stands by; the leading master is/).waitFor()
+        await alert.getByText(/is on standby; the leading master is/).waitFor()
         await page.getByText('Standby', { exact: true }).waitFor()
         const link = alert.getByRole('link', { name: host })
         t.equal(await link.getAttribute('href'), `//${host}/#/agents`)
@@ -223,11 +223,11 @@ async function runIn(launched: Launched): Promise<void> {
       new Map([...files].map(([path, { body, type }]) => [path, asset(body, type)])),
     )
     const url = `http://127.0.0.1:${await server.listen('127.0.0.1', 0)}`
-    const shown = (position: number) => page.getByText(`after position ${position} of the log`)
+    const shown = (position: number) => page.getByText(`as of position ${position} of the log`)
     const move = async () => {
       await page.goto(url)
       await shown(7).waitFor()
-      t.ok(await page.getByText('This is the past, not the live cluster.').isVisible())
+      t.ok(await page.getByText('Historical view, not the live cluster.').isVisible())
       t.ok(await page.getByText('Past', { exact: true }).isVisible())
       t.equal(await page.getByRole('button', { name: 'Pause' }).count(), 0)
       t.equal(await page.getByRole('link', { name: 'Offers' }).count(), 0)
@@ -252,7 +252,7 @@ async function runIn(launched: Launched): Promise<void> {
       await page.getByRole('slider').press('ArrowRight')
       await shown(4).waitFor()
       await page.getByRole('button', { name: 'First position' }).click()
-      await page.getByText('The registry had no agents then.').waitFor()
+      await page.getByText('The registry had no agents at this position.').waitFor()
       t.ok(await page.getByRole('button', { name: 'Previous position' }).isDisabled())
       await page.getByRole('spinbutton').fill('99')
       await page.getByRole('spinbutton').press('Enter')

@@ -10,7 +10,7 @@ export async function entersTask(t: Test, browser: Browser, operated: Operated):
   const { address, master, agent, httpCredentials } = operated
   const stranger = await browser.newPage({ httpCredentials: STRANGER })
   const refused = await openTerminal(stranger, address)
-  await refused.getByText('needs the name and the password of an operator').waitFor()
+  await refused.getByText('requires a valid operator name and password').waitFor()
   await stranger.close()
   await refused.close()
 

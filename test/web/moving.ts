@@ -42,14 +42,14 @@ export async function movesByKeyboard(t: Test, page: Page): Promise<void> {
 
   await page.getByRole('button', { name: 'Kill the task' }).focus()
   await press('Enter')
-  await at('Leave it')
+  await at('Cancel')
   await press('Tab', 'Tab', 'Tab', 'Tab')
   t.ok(await page.evaluate('document.activeElement.matches("dialog *, body")'), 'it stays there')
   await press('Escape')
   await at('Kill the task…')
   t.equal(await page.getByRole('dialog').count(), 0)
   await press('Enter')
-  await at('Leave it')
+  await at('Cancel')
 
   await page.goBack()
   await at('web-38')

@@ -26,6 +26,7 @@ export async function showsRealCluster(t: Test, browser: Browser): Promise<void>
     page.on('pageerror', error => faults.push(error.message))
     await page.goto(`http://${cluster.address}/`)
     await page.getByText('test cluster').first().waitFor()
+    await page.getByText(/^mesos-ts \d+\.\d+\.\d+/).waitFor()
 
     await cluster.startAgent()
     await cluster.startAgent()
@@ -64,7 +65,7 @@ export async function showsRealCluster(t: Test, browser: Browser): Promise<void>
     const replay = cluster.command('mesos-log', ['replay', `--work_dir=${cluster.dir}`, '--serve'])
     const [, past] = await replay.says(/Dashboard of the past: (http:\S+)/)
     await page.goto(past!)
-    await page.getByText('This is the past, not the live cluster.').waitFor()
+    await page.getByText('Historical view, not the live cluster.').waitFor()
     const admitted = page.getByRole('region', { name: 'Admitted agents' }).locator('tbody tr')
     await until(async () => (await admitted.count()) === 2, 'two agents were admitted')
     await page.keyboard.press('ArrowLeft')

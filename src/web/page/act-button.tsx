@@ -118,12 +118,14 @@ export function Dialog({ world, question, onDone, onClose }: DialogProps) {
           </label>
         )}
         <p role="status" class={outcome?.isDone === false ? 'outcome bad' : 'outcome'}>
-          {isWaiting ? `Asking the ${world.peer ?? 'master'}…` : outcome && (outcome.text || done)}
+          {isWaiting
+            ? `Waiting for the ${world.peer ?? 'master'}…`
+            : outcome && (outcome.text || done)}
         </p>
         <div class="choices">
           {/* The safe choice comes first, and has the focus. */}
           <button ref={leave} type="button" onClick={close} autofocus>
-            {outcome?.isDone ? 'Close' : 'Leave it'}
+            {outcome?.isDone ? 'Close' : 'Cancel'}
           </button>
           {!outcome?.isDone && (
             <button type="submit" class={isFinal ? 'do final' : 'do'} disabled={isWaiting}>

@@ -54,7 +54,8 @@ export async function act(world: World, { path, type, body, method }: Deed): Pro
   try {
     reply = await world.post(path, type, body, method)
   } catch {
-    const text = 'No answer came, so nobody knows whether it was done. Look before you try again.'
+    const text =
+      'No response was received, so the change may or may not have been made. Check before you retry.'
     return { isDone: false, text }
   }
   const said = wordsIn(await reply.text())
@@ -82,13 +83,13 @@ export function whyNot(
 ): string {
   if (status === 401) return withoutCredentials(challenge)
   if (status === REDIRECTED || status === 503) {
-    return said || `This ${peer} does not lead any more. Nothing was done.`
+    return said || `This ${peer} is no longer the leader. Nothing was changed.`
   }
-  return said || `The ${peer} answered ${status}. Nothing was done.`
+  return said || `The ${peer} responded with HTTP ${status}. Nothing was changed.`
 }
 
 /** The message for a 401. A browser prompts for Basic credentials by itself, and cannot answer the challenge of a cluster secret. */
 const withoutCredentials = (challenge: string): string =>
   /^basic/i.test(challenge)
-    ? 'This needs the name and the password of an operator, and was given none that the master accepts. Try again, and the browser asks for them.'
-    : 'This cluster has a secret, which a browser cannot prove. Start the masters with --credentials, too, or use the command mesos with --cluster_secret.'
+    ? 'This action requires a valid operator name and password. Retry, and the browser will prompt for them.'
+    : 'This cluster authenticates with a cluster secret, which browsers do not support. Also start the masters with --credentials, or use the mesos command with --cluster_secret.'

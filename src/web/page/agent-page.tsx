@@ -30,19 +30,17 @@ export function AgentPage({ agentId, world }: AgentPageProps) {
   const isHere = agent !== undefined && !(agent.state in ABSENT)
   return (
     <>
-      <nav class="crumbs" aria-label="Where you are">
+      <nav class="crumbs" aria-label="Breadcrumb">
         <a href="#/agents">Agents</a>
       </nav>
       {agent ? (
         <AgentHead agent={agent} world={world} />
       ) : (
         <p class="empty">
-          {found
-            ? `The master knows no agent ${agentId} (any more).`
-            : (problem?.text ?? 'Asking the master…')}
+          {found ? `Agent ${agentId} was not found.` : (problem?.text ?? 'Loading…')}
         </p>
       )}
-      <TaskTables of={{ agent: agentId }} noneActive="Nothing runs on this agent." />
+      <TaskTables of={{ agent: agentId }} noneActive="This agent has no active tasks." />
       {isHere && <WhyOffers about="agent" id={agentId} />}
     </>
   )
@@ -51,10 +49,10 @@ export function AgentPage({ agentId, world }: AgentPageProps) {
 /** For each state of an absent agent: why the master has no connection to it, and what becomes of its tasks. */
 const ABSENT: Readonly<Record<string, string>> = {
   awaited:
-    'It has not come back since this master was elected. Its tasks are known when it is back; if it stays away, they are unreachable.',
+    'The agent has not re-registered since this master was elected. Its tasks are listed when it does; otherwise they become unreachable.',
   unreachable:
-    'The master does not hear it. Its tasks may run on, and count again when it is back.',
-  gone: 'An operator marked it gone. It never comes back under this id, and its tasks are over.',
+    'The master cannot reach the agent. Its tasks may still be running, and become active again when it reconnects.',
+  gone: 'An operator marked the agent as gone. It cannot register with this ID again, and its tasks count as terminated.',
 }
 
 function AgentHead({ agent, world }: { readonly agent: ListedAgent; readonly world: World }) {

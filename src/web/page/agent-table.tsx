@@ -145,7 +145,9 @@ export function AgentTables({ address, position }: AgentTablesProps) {
         columns={isPast ? pastColumns : columns}
         keyOf={keyOf}
         initialSort={byHost}
-        empty={isPast ? 'The registry had no agents then.' : <NoAgents address={address} />}
+        empty={
+          isPast ? 'The registry had no agents at this position.' : <NoAgents address={address} />
+        }
       />
       {(['unreachable', 'gone'] as const).map(away => (
         <ListTable

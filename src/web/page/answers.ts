@@ -127,13 +127,13 @@ export class Answers {
       entry.etag = undefined
       if (reply.status !== 200) {
         const said = wordsIn(await reply.text())
-        return failed(reply.status, said || `The ${peer} answered ${reply.status}.`)
+        return failed(reply.status, said || `The ${peer} responded with HTTP ${reply.status}.`)
       }
       const found = await reply.json()
       entry.etag = reply.etag
       return { value: found, problem: undefined }
     } catch {
-      return failed(0, `The ${peer} does not answer.`)
+      return failed(0, `The ${peer} is not responding.`)
     }
   }
 

@@ -40,27 +40,27 @@ export function App({ world, host }: AppProps) {
 
   return (
     <Ticking world={world} skewMs={feed.skewMs}>
-      <SkipLink />
-      <Header
-        feed={feed}
-        route={route}
-        host={host}
-        paused={paused}
-        onPause={() => setPaused(!paused)}
-      />
-      {overview?.past && <PastBar past={overview.past} wanted={position} onGo={goTo} />}
-      <Banner feed={feed} host={host} onRetry={retry} />
-      <main id="content" tabIndex={-1} class={stale(feed) ? 'stale' : ''}>
-        {overview ? (
-          <AddressContext.Provider value={address}>
-            <AnswersContext.Provider value={answers}>
+      <AnswersContext.Provider value={answers}>
+        <SkipLink />
+        <Header
+          feed={feed}
+          route={route}
+          host={host}
+          paused={paused}
+          onPause={() => setPaused(!paused)}
+        />
+        {overview?.past && <PastBar past={overview.past} wanted={position} onGo={goTo} />}
+        <Banner feed={feed} host={host} onRetry={retry} />
+        <main id="content" tabIndex={-1} class={stale(feed) ? 'stale' : ''}>
+          {overview ? (
+            <AddressContext.Provider value={address}>
               <View route={route} overview={overview} world={world} host={host} />
-            </AnswersContext.Provider>
-          </AddressContext.Provider>
-        ) : (
-          <p class="empty">{feed.connection.kind === 'connecting' ? 'Asking the master…' : ''}</p>
-        )}
-      </main>
+            </AddressContext.Provider>
+          ) : (
+            <p class="empty">{feed.connection.kind === 'connecting' ? 'Loading…' : ''}</p>
+          )}
+        </main>
+      </AnswersContext.Provider>
     </Ticking>
   )
 }

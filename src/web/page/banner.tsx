@@ -26,17 +26,17 @@ export function Banner({ feed, host, onRetry }: BannerProps) {
           <Standby host={host} leader={connection.leader} />
         ) : (
           <>
-            <strong>{host} answers, but not with the cluster’s state</strong>:{' '}
+            <strong>{host} did not return the cluster state</strong>:{' '}
             {connection.text || `HTTP ${connection.status}`}
           </>
         )}
         <span class="when"> … {when}.</span>
         {feed.confirmedAtMs !== undefined && (
-          <span> What you see is from {formatAgo(feed.confirmedAtMs, nowMs)}.</span>
+          <span> Last updated {formatAgo(feed.confirmedAtMs, nowMs)}.</span>
         )}
       </p>
       <button type="button" onClick={onRetry}>
-        Try now
+        Retry now
       </button>
     </div>
   )
@@ -46,14 +46,14 @@ function Standby({ host, leader }: { readonly host: string; readonly leader: Lea
   if (!leader)
     return (
       <>
-        <strong>Nobody leads</strong> at the moment: {host} stands by, and the masters have not
-        elected one of them
+        <strong>No leader</strong>: {host} is on standby, and the masters have not elected a leader
+        yet
       </>
     )
   const address = addressOf(leader)
   return (
     <>
-      <strong>{host} stands by</strong>; the leading master is{' '}
+      <strong>{host} is on standby</strong>; the leading master is{' '}
       {/* Links to the same view on the leader. */}
       <a href={`//${address}/${location.hash}`}>{address}</a>
     </>

@@ -48,7 +48,7 @@ function refusedProcesses({ refused }: Overview): Concern[] {
   return [
     {
       tone: 'bad',
-      text: `The master refuses ${first.address}${more}: ${first.reason}`,
+      text: `The master rejects ${first.address}${more}: ${first.reason}`,
     },
   ]
 }
@@ -62,7 +62,7 @@ function unreachable({ agents, tasks }: Overview): Concern[] {
   const text =
     lost === 0
       ? `${plural(away, 'agent')} ${are} unreachable`
-      : `${plural(away, 'agent')} ${are} unreachable, and with that ${plural(lost, 'task')}`
+      : `${plural(away, 'agent')} ${are} unreachable, affecting ${plural(lost, 'task')}`
   return [{ tone: 'bad', text, href: '#/agents' }]
 }
 
@@ -84,7 +84,7 @@ function disconnectedAgents({ agents, disconnected_agents: named }: Overview): C
 function unfitAgents({ agents }: Overview): Concern[] {
   const unfit = agents['unfit'] ?? 0
   if (unfit === 0) return []
-  const text = `${plural(unfit, 'agent')} cannot launch anything`
+  const text = `${plural(unfit, 'agent')} cannot launch tasks`
   return [{ tone: 'bad', text, href: '#/agents?agents.search=unfit' }]
 }
 
@@ -92,7 +92,7 @@ function awaitedAgents({ agents }: Overview): Concern[] {
   const awaited = agents['awaited'] ?? 0
   if (awaited === 0) return []
   const have = awaited === 1 ? 'has' : 'have'
-  const text = `${plural(awaited, 'agent')} ${have} not come back yet since the master started`
+  const text = `${plural(awaited, 'agent')} ${have} not re-registered since the master started`
   return [{ tone: 'unsure', text, href: '#/agents?agents.search=awaited' }]
 }
 
@@ -100,7 +100,7 @@ function disconnectedFrameworks({ disconnected_frameworks: named }: Overview): C
   return named.map(({ id, name, tasks, failover_timeout: seconds }) => {
     const fate =
       tasks > 0
-        ? `: ${plural(tasks, 'task')} will be killed unless it returns within ${formatDuration(seconds * 1000)} of leaving`
+        ? `: ${plural(tasks, 'task')} will be killed unless it reconnects within ${formatDuration(seconds * 1000)} of disconnecting`
         : ''
     return {
       tone: 'unsure',

@@ -30,22 +30,22 @@ export function DrainProgress({ drain, isNamed = false }: DrainProgressProps) {
         <strong>{isDone ? 'Drained' : 'Draining'}</strong>
         {since !== undefined && (
           <>
-            , begun <Ago atMs={since * 1000} />
+            , started <Ago atMs={since * 1000} />
           </>
         )}
         {isDone
-          ? ': nothing runs there. Reactivate it when the machine is ready.'
+          ? ': no tasks are running. Reactivate the agent when the machine is ready.'
           : `: ${tasks === 0 ? 'no task is' : `${plural(tasks, 'task')} ${tasks === 1 ? 'is' : 'are'}`} left`}
         {until !== undefined && tasks > 0 && (
           <>
-            , {tasks === 1 ? 'and' : 'the last of them'} is killed for good{' '}
+            , {tasks === 1 ? 'and' : 'the last one'} will be force-killed{' '}
             <Due atMs={until * 1000} />
           </>
         )}
         {!isDone && '.'}
       </p>
-      {why !== undefined && <p class="waits">It waits: {why}.</p>}
-      {drain.mark_gone && !isDone && <p>The agent is marked gone as soon as it is empty.</p>}
+      {why !== undefined && <p class="waits">Waiting: {why}.</p>}
+      {drain.mark_gone && !isDone && <p>The agent will be marked gone once it is drained.</p>}
       {left.length > 0 && (
         <ul class="left">
           {left.map(task => (
@@ -68,7 +68,7 @@ function Left({ task }: { readonly task: DrainingTask }) {
       of <a href={frameworkHref(task.framework_id)}>{task.framework}</a>
       {task.until !== undefined && (
         <>
-          , killed for good <Due atMs={task.until * 1000} />
+          , will be force-killed <Due atMs={task.until * 1000} />
         </>
       )}
     </li>

@@ -18,8 +18,8 @@ export function saidIn(message: string): Said {
   const [, limit, peak] = OUT_OF_MEMORY.exec(first) ?? []
   if (limit === undefined || peak === undefined) return { sentence: first, details }
   const largest = largestIn(details)
-  const who = largest === undefined ? '' : `; its largest processes were ${largest}`
-  const sentence = `It ran out of memory: its limit is ${amount(limit)}, and it had ${amount(peak)} when the system ended it${who}.`
+  const who = largest === undefined ? '' : `; the largest processes were ${largest}`
+  const sentence = `Out of memory: the task was killed at ${amount(peak)}, with a limit of ${amount(limit)}${who}.`
   return { sentence, details }
 }
 

@@ -25,11 +25,10 @@ export function FrameworkPage({ world, frameworkId }: FrameworkPageProps) {
   const { value: found, problem } = useAnswer<ListPage<ListedFramework>>(`list/frameworks?${id}`)
   const framework = found?.rows[0]
   if (!framework) {
-    if (!found) return <p class="empty">{problem?.text ?? 'Asking the master…'}</p>
+    if (!found) return <p class="empty">{problem?.text ?? 'Loading…'}</p>
     return (
       <p class="empty">
-        The master knows no framework {frameworkId} (any more).{' '}
-        <a href="#/frameworks">All frameworks</a>
+        Framework {frameworkId} was not found. <a href="#/frameworks">All frameworks</a>
       </p>
     )
   }
@@ -37,7 +36,7 @@ export function FrameworkPage({ world, frameworkId }: FrameworkPageProps) {
   const isOver = state === 'completed'
   return (
     <>
-      <nav class="crumbs" aria-label="Where you are">
+      <nav class="crumbs" aria-label="Breadcrumb">
         <a href="#/frameworks">Frameworks</a>
       </nav>
       <div class="title">
@@ -50,9 +49,9 @@ export function FrameworkPage({ world, frameworkId }: FrameworkPageProps) {
       </div>
       {state === 'disconnected' && (
         <p class="note">
-          Its scheduler is away. Unless it is back within{' '}
-          {formatDuration(framework.failover_timeout * 1000)} of leaving, the framework ends, and
-          its tasks are killed.
+          The scheduler is disconnected. Unless it reconnects within{' '}
+          {formatDuration(framework.failover_timeout * 1000)} of disconnecting, the framework is
+          removed and its tasks are killed.
         </p>
       )}
       <FrameworkFacts framework={framework} />
@@ -96,7 +95,7 @@ function FrameworkFacts({ framework }: { readonly framework: ListedFramework }) 
           </a>
         </Fact>
       )}
-      <Fact name="Uses">{amountsText(inUse(framework)) || 'nothing'}</Fact>
+      <Fact name="Resources in use">{amountsText(inUse(framework)) || 'nothing'}</Fact>
       <Fact name="Failover timeout">{formatDuration(framework.failover_timeout * 1000)}</Fact>
       {times.map(
         ([title, time]) =>

@@ -139,7 +139,7 @@ export function FrameworkTables({ total, address }: FrameworkTablesProps) {
         columns={completedColumns}
         keyOf={keyOf}
         initialSort={{ title: 'unregistered', descending: true }}
-        empty="No framework has ended yet."
+        empty="No completed frameworks."
       />
     </>
   )
@@ -149,7 +149,7 @@ export function FrameworkTables({ total, address }: FrameworkTablesProps) {
 export function NoFrameworks({ address }: { readonly address: string }) {
   return (
     <>
-      No frameworks yet. Run something:{' '}
+      No frameworks yet. Run a task:{' '}
       <code>mesos-execute --master={address} --name=hello --command='echo hello'</code>
     </>
   )

@@ -2,6 +2,7 @@
 // is.
 
 import type { ComponentChildren } from 'preact'
+import type { VersionInfo } from '../../base/version.ts'
 import type { Overview } from '../../messages/list.ts'
 import { addressText } from '../../lists/address.ts'
 import { formatNumber, plural } from './format.ts'
@@ -10,6 +11,7 @@ import { Since } from './now.tsx'
 import type { Feed } from './poller.ts'
 import type { Route } from './routes.ts'
 import { presentAgents, presentFrameworks } from './summary.ts'
+import { useAnswer } from './use-answer.ts'
 
 export interface HeaderProps {
   readonly feed: Feed
@@ -67,22 +69,23 @@ export function Header({ feed, route, host, paused, onPause }: HeaderProps) {
       </div>
       {overview && (
         <dl class="facts">
-          <Fact name={past ? 'Led' : 'Leader'}>
-            {past && !overview.leader ? 'nobody yet' : leaderAddress(overview, host)}
+          <Fact name="Leader">
+            {past && !overview.leader ? 'none yet' : leaderAddress(overview, host)}
           </Fact>
-          <Fact name="Version">{overview.version}</Fact>
+          {!past && <BuildVersion />}
+          <Fact name={past ? 'Version' : 'Mesos API'}>{overview.version}</Fact>
           <Fact name="Master">
             <Id id={overview.id} what="master id" />
           </Fact>
           {past ? (
             <Fact name="Log">{past.directory}</Fact>
           ) : (
-            <Fact name="Up">
+            <Fact name="Uptime">
               <Since atMs={overview.start_time * 1000} />
             </Fact>
           )}
           {overview.elected_time ? (
-            <Fact name="Leading for">
+            <Fact name="Leader for">
               <Since atMs={overview.elected_time * 1000} />
             </Fact>
           ) : undefined}
@@ -95,6 +98,19 @@ export function Header({ feed, route, host, paused, onPause }: HeaderProps) {
 /** `host:port` of the leading master, as one types it after `--master=`. */
 export const leaderAddress = ({ leader }: Overview, fallback: string): string =>
   leader ? addressText(leader) : fallback
+
+/** The master's own version: `mesos-ts 0.2.0 (1a2b3c4d)`. A build outside of git has no commit. */
+function BuildVersion() {
+  const { value } = useAnswer<VersionInfo>('version', 60_000)
+  if (!value) return null
+  const { git_tag: tag, git_sha: commit } = value
+  return (
+    <Fact name="Version">
+      {tag.replace('mesos-ts-', 'mesos-ts ')}
+      {commit && ` (${commit.slice(0, 8)})`}
+    </Fact>
+  )
+}
 
 /** Views without a count. */
 function Others({ page }: { readonly page: Route['page'] }) {

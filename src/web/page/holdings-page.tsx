@@ -14,7 +14,7 @@ import type { World } from './world.ts'
 export function HoldingsPage({ world }: { readonly world: World }) {
   const { value: held, problem } = useAnswer<Holdings>('holdings', 5000)
   const { value: running } = useAnswer<OperationList>('operations', 2000)
-  if (!held) return <p class="empty">{problem?.text ?? 'Asking the master…'}</p>
+  if (!held) return <p class="empty">{problem?.text ?? 'Loading…'}</p>
   const { holdings, giving_back: away } = held
   const operations = running?.operations ?? []
   return (
@@ -22,8 +22,8 @@ export function HoldingsPage({ world }: { readonly world: World }) {
       <h1 class="visually-hidden">Reservations</h1>
       {away.map(({ agent_id: id, roles, ...host }) => (
         <p class="note" key={id}>
-          <a href={agentHref(id)}>{addressText(host) || id}</a> is away, and gives back what it has
-          for {roles.join(', ')} when it returns.
+          <a href={agentHref(id)}>{addressText(host) || id}</a> is disconnected. Its reservations
+          for {roles.join(', ')} will be released when it reconnects.
         </p>
       ))}
       <DataTable
@@ -37,7 +37,7 @@ export function HoldingsPage({ world }: { readonly world: World }) {
       />
       {operations.length > 0 && (
         <DataTable
-          title="Operations under way"
+          title="Operations in progress"
           rows={operations}
           columns={operationColumns}
           keyOf={row => row.uuid}
@@ -77,7 +77,7 @@ function columnsOf(all: readonly Holding[], world: World): Column<Holding>[] {
       cell: row => row.volume ?? <span class="none">–</span>,
     },
     {
-      title: 'How much',
+      title: 'Resources',
       cell: row => <span class="amounts">{amountsText(row.amounts ?? {})}</span>,
     },
     {
@@ -87,7 +87,7 @@ function columnsOf(all: readonly Holding[], world: World): Column<Holding>[] {
       from: 'medium',
     },
     {
-      title: 'Who may use it',
+      title: 'Usable by',
       value: row => row.frameworks?.length ?? 0,
       cell: row => <Users row={row} />,
       from: 'medium',
@@ -95,21 +95,19 @@ function columnsOf(all: readonly Holding[], world: World): Column<Holding>[] {
     {
       title: 'Reserved by',
       value: row => row.principal,
-      cell: row => (row.static ? 'the agent’s flags' : (row.principal ?? '–')),
+      cell: row => (row.static ? 'agent flags' : (row.principal ?? '–')),
       from: 'medium',
     },
     {
       title: '',
       cell: row =>
-        !row.static && (
-          <ActButton world={world} title="Give back" ask={() => givingBack(row, all)} />
-        ),
+        !row.static && <ActButton world={world} title="Release" ask={() => givingBack(row, all)} />,
     },
   ]
 }
 
 function Users({ row: { frameworks = [] } }: { readonly row: Holding }) {
-  if (frameworks.length === 0) return <span class="badge unsure">nobody is left</span>
+  if (frameworks.length === 0) return <span class="badge unsure">no framework</span>
   return (
     <span class="links">
       {frameworks.slice(0, 3).map(({ id, name }) => (
@@ -136,14 +134,18 @@ const operationColumns: readonly Column<ListedOperation>[] = [
   },
   { title: 'Role', value: row => row.role, cell: row => row.role },
   {
-    title: 'What',
+    title: 'Resources',
     cell: row => (
       <span class="amounts">{[amountsText(row.amounts ?? {}), ...row.volumes].join(', ')}</span>
     ),
   },
-  { title: 'Asked by', value: row => row.framework, cell: row => row.framework ?? 'an operator' },
   {
-    title: 'Waits',
+    title: 'Requested by',
+    value: row => row.framework,
+    cell: row => row.framework ?? 'an operator',
+  },
+  {
+    title: 'Details',
     cell: row => <span class="reason">{row.message ?? row.waits_for}</span>,
   },
 ]

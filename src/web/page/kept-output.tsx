@@ -38,11 +38,11 @@ export function KeptOutput({ kept, file }: { readonly kept: ShownOutput; readonl
     <div class="output">
       <div class="output-head">
         <span class="output-status">
-          The sandbox cannot be read. This is the kept end of the output
+          The sandbox is unavailable. Showing the end of the output as saved by the master
           {isCut && `: the last ${formatBytes(length)} of ${formatBytes(end.total)}`}.
         </span>
       </div>
-      <pre tabIndex={0} aria-label={`Kept end of ${file}`}>
+      <pre tabIndex={0} aria-label={`Saved end of ${file}`}>
         {text}
         {text === '' && <span class="none">(empty)</span>}
       </pre>

@@ -23,7 +23,7 @@ function search(event: KeyboardEvent): void {
 
 export const SkipLink = () => (
   <a class="skip" href="#content" onClick={skipToContent}>
-    Skip to the content
+    Skip to content
   </a>
 )
 

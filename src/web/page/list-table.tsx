@@ -47,7 +47,7 @@ export function ListTable<K extends keyof Lists>(props: ListTableProps<K>) {
   }, [isBeyond, last])
   if (!shown) {
     if (empty === undefined && !problem) return null
-    return <p class="empty">{problem ? problem.text : 'Asking the master…'}</p>
+    return <p class="empty">{problem ? problem.text : 'Loading…'}</p>
   }
   if (shown.all === 0 && empty === undefined) return null
   return (

@@ -76,19 +76,19 @@ const columns: readonly Column<MachineRow>[] = [
     card: 'top',
   },
   {
-    title: 'Begins',
+    title: 'Start',
     kind: 'time',
     value: row => row.startMs,
     cell: row => <When atMs={row.startMs} />,
   },
   {
-    title: 'Ends',
+    title: 'End',
     kind: 'time',
     value: row => row.endMs,
     cell: row => (row.endMs === undefined ? 'never' : <When atMs={row.endMs} />),
   },
   {
-    title: 'Lasts',
+    title: 'Duration',
     value: row => (row.endMs === undefined ? undefined : row.endMs - row.startMs),
     cell: row => (row.endMs === undefined ? '–' : formatDuration(row.endMs - row.startMs)),
     from: 'medium',
@@ -98,15 +98,15 @@ const columns: readonly Column<MachineRow>[] = [
     value: row => row.declined,
     cell: row =>
       row.accepted + row.declined === 0
-        ? 'no answer'
-        : `${row.accepted} will leave, ${row.declined} will not`,
+        ? 'no response'
+        : `${row.accepted} accepted, ${row.declined} declined`,
   },
 ]
 
 function State({ row }: { readonly row: MachineRow }) {
   const nowMs = useNow()
   if (row.isDown) return <span class="badge ended">■ Down</span>
-  if (row.startMs <= nowMs) return <span class="badge unsure">? Due, and still up</span>
+  if (row.startMs <= nowMs) return <span class="badge unsure">? Due, still up</span>
   return <span class="badge waiting">◌ Scheduled</span>
 }
 
@@ -132,8 +132,8 @@ export function MaintenancePage() {
         {list.length === 0 && (
           <p class="empty">
             {drains
-              ? 'No agent is being drained. An agent’s page has a button for it.'
-              : (problem?.text ?? 'Asking the master…')}
+              ? 'No agents are draining. Start a drain from the agent’s page.'
+              : (problem?.text ?? 'Loading…')}
           </p>
         )}
         {list.map(drain => (
@@ -147,10 +147,10 @@ export function MaintenancePage() {
           columns={columns}
           keyOf={row => `${row.name} ${formatIso(row.startMs)}`}
           textOf={row => row.name}
-          initialSort={{ title: 'Begins', descending: false }}
+          initialSort={{ title: 'Start', descending: false }}
           empty={
             <>
-              No maintenance is planned. Plan some: <code>mesos maintenance schedule</code>
+              No maintenance is scheduled. To schedule it: <code>mesos maintenance schedule</code>
             </>
           }
         />

@@ -1,7 +1,7 @@
 // The masters: who leads, who votes on the registry, and who is behind; and the log file of the master that serves the page.
 
 import { type Column, DataTable } from './data-table.tsx'
-import { formatNumber } from './format.ts'
+import { formatNumber, plural } from './format.ts'
 import { Output } from './output.tsx'
 import { useAnswer } from './use-answer.ts'
 import type { World } from './world.ts'
@@ -34,12 +34,12 @@ export interface MasterRow {
 }
 
 const STANDINGS: Readonly<Record<string, string>> = {
-  VOTING: 'votes',
-  RECOVERING: 'recovers its log, and does not vote yet',
-  STARTING: 'is starting, and does not vote yet',
-  EMPTY: 'has an empty disk, and does not vote',
-  silent: 'does not answer',
-  stranger: 'does not have the leader among its masters',
+  VOTING: 'voting',
+  RECOVERING: 'recovering its log, not voting yet',
+  STARTING: 'starting, not voting yet',
+  EMPTY: 'empty log, not voting',
+  silent: 'not responding',
+  stranger: 'leader is missing from its member list',
 }
 
 /** A lag of up to this many positions is not shown, since writes may be in flight while the masters are asked for their positions. */
@@ -61,7 +61,7 @@ export function masterRows(
       address,
       leads: address === leading,
       vote: !isMember
-        ? 'is no member, and does not vote'
+        ? 'not a member, not voting'
         : known
           ? (STANDINGS[known.standing] ?? known.standing)
           : '…',
@@ -81,8 +81,8 @@ const columns: readonly Column<MasterRow>[] = [
     cell: row => <a href={`//${row.address}/`}>{row.address}</a>,
   },
   {
-    title: 'Leads',
-    cell: row => (row.leads ? <span class="badge good">● Leads</span> : 'stands by'),
+    title: 'Status',
+    cell: row => (row.leads ? <span class="badge good">● Leader</span> : 'Standby'),
     card: 'top',
   },
   {
@@ -105,7 +105,7 @@ const columns: readonly Column<MasterRow>[] = [
 export function MastersPage({ world }: { readonly world: World }) {
   const { value: leader } = useAnswer<LeaderAnswer>('leader')
   const { value: members, problem } = useAnswer<Members>('replicated-log/members')
-  if (!leader) return <p class="empty">Asking the master…</p>
+  if (!leader) return <p class="empty">Loading…</p>
   const rows = masterRows(leader, members ?? { members: [] })
   const voting = rows.filter(({ vote }) => vote === STANDINGS['VOTING']).length
   return (
@@ -119,11 +119,11 @@ export function MastersPage({ world }: { readonly world: World }) {
       )}
       {members && members.members.length > 0 && (
         <p class="note">
-          {formatNumber(voting)} of {formatNumber(members.members.length)} vote on the registry;{' '}
-          {formatNumber(members.quorum)} must.{' '}
+          {formatNumber(voting)} of {formatNumber(members.members.length)} masters are voting; the
+          quorum is {formatNumber(members.quorum)}.{' '}
           {voting > members.quorum
-            ? `${formatNumber(voting - members.quorum)} may fail.`
-            : members.members.length > 1 && 'None may fail now.'}
+            ? `The cluster tolerates ${plural(voting - members.quorum, 'failure')}.`
+            : members.members.length > 1 && 'The cluster cannot tolerate another failure.'}
         </p>
       )}
       {rows.length > 0 && (

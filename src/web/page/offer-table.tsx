@@ -65,9 +65,9 @@ export function OfferTable({ overview }: { readonly overview: Overview }) {
 }
 
 function whyNone(overview: Overview): string {
-  if (presentAgents(overview) === 0) return 'No offers: there are no agents to offer anything of.'
+  if (presentAgents(overview) === 0) return 'No offers: there are no agents.'
   if (presentFrameworks(overview) === 0) {
-    return 'No offers: there is no framework to offer anything to.'
+    return 'No offers: there are no frameworks.'
   }
-  return 'No offers are waiting for an answer: what is free was declined for now, or nothing is free.'
+  return 'No outstanding offers: all resources are in use or were recently declined.'
 }

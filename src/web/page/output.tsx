@@ -48,17 +48,17 @@ export function Output({ world, agentId, path }: OutputProps) {
         <Status view={view} />
         {view && view.startBytes > 0 && (
           <button type="button" class="quiet" onClick={onEarlier}>
-            Show {formatBytes(Math.min(stepBytes, view.startBytes))} before
+            Show {formatBytes(Math.min(stepBytes, view.startBytes))} earlier
           </button>
         )}
         {!atEnd && (
           <button type="button" class="quiet" onClick={() => setAtEnd(true)}>
-            To the end
+            Jump to end
           </button>
         )}
       </div>
       {/* Scrolls, so it must be reachable by keyboard. */}
-      <pre ref={box} tabIndex={0} aria-label={`Text of ${path}`} onScroll={onScroll}>
+      <pre ref={box} tabIndex={0} aria-label={`Contents of ${path}`} onScroll={onScroll}>
         {text}
         {text === '' && <span class="none">{view?.status === 'following' ? '(empty)' : ''}</span>}
       </pre>
@@ -71,7 +71,7 @@ function Status({ view }: { readonly view: TailView | undefined }) {
   if (view.status === 'failed') {
     return (
       <span class="output-status bad" role="status">
-        Cannot read it: {view.problem} … trying again.
+        Cannot read the file: {view.problem} … retrying.
       </span>
     )
   }
@@ -80,7 +80,7 @@ function Status({ view }: { readonly view: TailView | undefined }) {
     <span class="output-status">
       <span class="fresh live">Following</span> {part}
       {formatBytes(view.endBytes)}
-      {view.restarted && ' · the file was cut or written anew, shown from its new beginning'}
+      {view.restarted && ' · the file was truncated or replaced, and is shown from the start'}
     </span>
   )
 }

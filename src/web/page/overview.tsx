@@ -64,7 +64,7 @@ function Attention(props: {
     return (
       <p class="attention calm">
         <span class="badge good">
-          <span aria-hidden="true">✓</span> All well
+          <span aria-hidden="true">✓</span> Healthy
         </span>{' '}
         {plural(agents.active, 'agent')} active, no task failed in the last{' '}
         {formatDuration(recentMs)}.

@@ -30,11 +30,11 @@ export function PastBar({ past, wanted, onGo }: PastBarProps) {
     </button>
   )
   return (
-    <section class="past-bar" aria-label="The past">
+    <section class="past-bar" aria-label="Registry history">
       <p>
-        <strong>This is the past, not the live cluster.</strong> The registry as it was after
-        position {past.position} of the log, {formatIso(past.time_ms)} (<Ago atMs={past.time_ms} />
-        ). Nothing can be changed here.
+        <strong>Historical view, not the live cluster.</strong> The registry as of position{' '}
+        {past.position} of the log, {formatIso(past.time_ms)} (<Ago atMs={past.time_ms} />
+        ). This view is read-only.
       </p>
       <div class="slider">
         {step('First position', '«', first)}
@@ -110,7 +110,7 @@ function Operations({ past }: { readonly past: Past }) {
       {operations.map((operation, index) => (
         <li key={index} class="operation">
           <strong>{operation.what}</strong>
-          {!operation.learned && <em> (not known to be chosen)</em>}
+          {!operation.learned && <em> (not known to be committed)</em>}
           <span class="who">by {operation.who}</span>
           <ul>
             {operation.changes.map(change => (

@@ -23,7 +23,7 @@ export function PastView({ route, overview, past }: PastViewProps) {
     case 'overview':
       return (
         <>
-          <h1 class="visually-hidden">Overview of the past</h1>
+          <h1 class="visually-hidden">Historical overview</h1>
           <Counts overview={overview} />
           <AgentTables address="" position={past.position} />
         </>
@@ -31,7 +31,7 @@ export function PastView({ route, overview, past }: PastViewProps) {
     case 'agents':
       return (
         <>
-          <h1 class="visually-hidden">Agents of the past</h1>
+          <h1 class="visually-hidden">Historical agents</h1>
           <AgentTables address="" position={past.position} />
         </>
       )
@@ -40,7 +40,7 @@ export function PastView({ route, overview, past }: PastViewProps) {
     default:
       return (
         <p class="empty">
-          The registry knows agents only: frameworks, tasks and offers are not kept in the log.{' '}
+          The registry stores only agents, so there is no history of frameworks, tasks or offers.{' '}
           <a href="#/">Back to the overview</a>
         </p>
       )
@@ -69,21 +69,22 @@ function Agent({ position, agentId }: { readonly position: number; readonly agen
   const isAway = agent?.since !== undefined
   return (
     <>
-      <nav class="crumbs" aria-label="Where you are">
+      <nav class="crumbs" aria-label="Breadcrumb">
         <a href="#/agents">Agents</a>
       </nav>
       <h1>
         {(agent && addressText(agent)) || `Agent ${agentId}`}{' '}
         {agent && <MemberBadge state={stateName(agent.state)} />}
       </h1>
-      {!value && <p class="empty">{problem?.text ?? 'Asking for it…'}</p>}
+      {!value && <p class="empty">{problem?.text ?? 'Loading…'}</p>}
       {value && !agent && (
-        <p class="note">At position {position} the registry did not know this agent.</p>
+        <p class="note">At position {position} this agent was not in the registry.</p>
       )}
       {agent && isAway && (
         <p class="note">
           At position {position} this agent was {agent.state} (<SecondsAgo at={agent.since} />
-          ). Of such an agent the registry keeps the id only; go back to see what it had.
+          ). The registry stores only the ID of such an agent. Go to an earlier position to see its
+          resources.
         </p>
       )}
       {agent && !isAway && (

@@ -20,16 +20,16 @@ export const killing = ({ id, name, frameworkId, framework, host }: TaskMeant): 
   says: (
     <>
       <p>
-        <strong>{name || id}</strong> of framework <strong>{framework}</strong> on {host} gets
-        SIGTERM, and SIGKILL if it has not ended in time.
+        <strong>{name || id}</strong> of framework <strong>{framework}</strong> on {host} receives
+        SIGTERM, then SIGKILL if it does not exit within the grace period.
       </p>
       <p>
-        The framework is told that an operator killed it, and may start another one in its place.
+        The framework is notified that an operator killed the task, and may start a replacement.
       </p>
     </>
   ),
-  grace: { label: 'Seconds between SIGTERM and SIGKILL', usual: 'as the task says' },
-  done: 'The agent was told. The state of the task shows when it has ended.',
+  grace: { label: 'Seconds between SIGTERM and SIGKILL', usual: 'the task’s grace period' },
+  done: 'The kill request was sent to the agent. The task’s state changes when it exits.',
   deed: seconds => killTask(frameworkId, id, seconds),
 })
 
@@ -41,24 +41,24 @@ export interface FrameworkMeant {
 }
 
 export const tearingDown = ({ id, name, tasks }: FrameworkMeant): Question => ({
-  title: 'End the framework?',
-  verb: tasks === 0 ? 'End the framework' : `End it, and kill ${plural(tasks, 'task')}`,
+  title: 'Tear down the framework?',
+  verb: tasks === 0 ? 'Tear down the framework' : `Tear down and kill ${plural(tasks, 'task')}`,
   says: (
     <>
       <p>
-        <strong>{name}</strong> ends for good.{' '}
+        <strong>{name}</strong> is removed permanently.{' '}
         {tasks === 0
           ? 'It has no tasks.'
           : tasks === 1
             ? 'Its task is killed.'
-            : `All ${plural(tasks, 'task')} of it are killed.`}{' '}
-        Its scheduler is disconnected, and cannot come back under this id. What is reserved for its
-        roles stays reserved.
+            : `All ${plural(tasks, 'task')} are killed.`}{' '}
+        Its scheduler is disconnected and cannot register with this ID again. Reservations for its
+        roles remain.
       </p>
-      <p>This cannot be taken back.</p>
+      <p>This cannot be undone.</p>
     </>
   ),
-  done: 'The framework has ended.',
+  done: 'The framework was torn down.',
   deed: () => tearDown(id),
   isFinal: true,
 })
@@ -77,19 +77,19 @@ const count = (tasks: number): string => (tasks === 0 ? 'no task' : plural(tasks
 
 export const draining = ({ id, host, tasks, isAway }: AgentMeant): Question => ({
   title: 'Drain the agent?',
-  verb: tasks === 0 ? 'Drain the agent' : `Drain it, and kill ${count(tasks)}`,
+  verb: tasks === 0 ? 'Drain the agent' : `Drain and kill ${count(tasks)}`,
   says: (
     <>
       <p>
         <strong>{host}</strong> runs {count(tasks)}.{' '}
         {tasks > 0 && (tasks === 1 ? 'It is killed. ' : 'All of them are killed. ')}
-        Nothing is launched there until you reactivate the agent. Reservations and volumes stay.
+        No tasks are launched on the agent until you reactivate it. Reservations and volumes remain.
       </p>
-      {isAway && <p>The agent is away now: this happens when it is back.</p>}
+      {isAway && <p>The agent is disconnected: the drain starts when it reconnects.</p>}
     </>
   ),
-  grace: { label: 'Most seconds that a task may take to end', usual: 'as each task says' },
-  done: 'The agent is being drained. Its page shows what is left.',
+  grace: { label: 'Maximum grace period in seconds', usual: 'each task’s grace period' },
+  done: 'The agent is draining. Its page shows the remaining tasks.',
   deed: seconds => drain(id, seconds),
 })
 
@@ -98,11 +98,12 @@ export const deactivating = ({ id, host, tasks }: AgentMeant): Question => ({
   verb: 'Deactivate the agent',
   says: (
     <p>
-      <strong>{host}</strong> is offered to no framework until you reactivate it. No task ends
-      {tasks > 0 && `: ${count(tasks)} there ${tasks === 1 ? 'goes' : 'go'} on`}.
+      <strong>{host}</strong> is not offered to frameworks until you reactivate it. No tasks are
+      killed
+      {tasks > 0 && `: ${count(tasks)} ${tasks === 1 ? 'keeps' : 'keep'} running`}.
     </p>
   ),
-  done: 'The agent is offered to nobody.',
+  done: 'The agent was deactivated.',
   deed: () => deactivate(id),
 })
 
@@ -111,33 +112,33 @@ export const reactivating = ({ id, host }: AgentMeant): Question => ({
   verb: 'Reactivate the agent',
   says: (
     <p>
-      <strong>{host}</strong> is offered to frameworks again, which may launch tasks there at once.
+      <strong>{host}</strong> is offered to frameworks again, which may launch tasks on it
+      immediately.
     </p>
   ),
-  done: 'The agent is offered again.',
+  done: 'The agent was reactivated.',
   deed: () => reactivate(id),
 })
 
 export const markingGone = ({ id, host, tasks, isAway }: AgentMeant): Question => ({
-  title: 'Mark the agent gone for ever?',
-  verb: tasks === 0 ? 'Mark it gone' : `Mark it gone, and give up ${count(tasks)}`,
+  title: 'Mark the agent as permanently gone?',
+  verb: tasks === 0 ? 'Mark gone' : `Mark gone and abandon ${count(tasks)}`,
   says: (
     <>
       <p>
-        <strong>{host}</strong> never comes back under this id, and its reservations and volumes are
-        no longer offered. Their data is not deleted.{' '}
+        <strong>{host}</strong> can never register with this ID again, and its reservations and
+        volumes are no longer offered. Their data is not deleted.{' '}
         {tasks === 0
           ? isAway
-            ? 'The master knows of no task there.'
-            : 'It runs no task.'
-          : `Frameworks are told that ${count(tasks)} ${tasks === 1 ? 'is' : 'are'} gone.`}{' '}
-        The process of the agent ends{isAway && ' if it connects again'}, and with it whatever runs
-        there.
+            ? 'It has no known tasks.'
+            : 'It runs no tasks.'
+          : `Frameworks are notified that ${count(tasks)} ${tasks === 1 ? 'is' : 'are'} gone.`}{' '}
+        The agent shuts down{isAway && ' if it reconnects'}, and terminates all its tasks.
       </p>
-      <p>This cannot be taken back. Do it if the machine is lost.</p>
+      <p>This cannot be undone. Use it when the host is permanently lost.</p>
     </>
   ),
-  done: 'The agent is gone.',
+  done: 'The agent was marked gone.',
   deed: () => markGone(id),
   isFinal: true,
 })
@@ -152,13 +153,13 @@ export function givingBack(row: Holding, all: readonly Holding[]): Question {
   const volumes = these.filter(({ volume }) => volume !== undefined).length
   const deletes = volumes > 0 ? `, and delete ${plural(volumes, 'volume')}` : ''
   return {
-    title: 'Give it back?',
-    verb: `Give back ${plural(these.length, 'reservation')}${deletes}`,
+    title: 'Release the reservations?',
+    verb: `Release ${plural(these.length, 'reservation')}${deletes}`,
     says: (
       <>
         <p>
-          What <strong>{row.role}</strong> has on <strong>{addressText(row)}</strong> is offered to
-          everybody again:
+          These resources of <strong>{row.role}</strong> on <strong>{addressText(row)}</strong>{' '}
+          become available to all roles:
         </p>
         <ul class="plain">
           {these.slice(0, MAX_NAMED).map(one => (
@@ -166,14 +167,14 @@ export function givingBack(row: Holding, all: readonly Holding[]): Question {
               {one.volume !== undefined && `volume ${one.volume}, with all its data: `}
               {amountsText(one.amounts ?? {})}
               {one.role !== row.role && ` (${one.role})`}
-              {one.in_use && ' – in use, and kept as long as tasks use it'}
+              {one.in_use && ' – in use, and not released while tasks use it'}
             </li>
           ))}
           {these.length > MAX_NAMED && <li>and {formatNumber(these.length - MAX_NAMED)} more</li>}
         </ul>
       </>
     ),
-    done: 'It is given back.',
+    done: 'The reservations were released.',
     deed: () => giveBack(row.role, row.agent_id, volumes === 0),
     isFinal: volumes > 0,
   }

@@ -29,7 +29,7 @@ export interface RolesPageProps {
 
 export function RolesPage({ total }: RolesPageProps) {
   const { value, problem } = useAnswer<{ readonly roles: readonly Role[] }>('roles', 2000)
-  if (!value) return <p class="empty">{problem?.text ?? 'Asking the master…'}</p>
+  if (!value) return <p class="empty">{problem?.text ?? 'Loading…'}</p>
   return (
     <>
       <h1 class="visually-hidden">Roles</h1>
@@ -40,7 +40,7 @@ export function RolesPage({ total }: RolesPageProps) {
         keyOf={nameOf}
         textOf={nameOf}
         initialSort={{ title: 'Role', descending: false }}
-        empty="No roles: a role is there while a framework is in it, or something is set or reserved for it."
+        empty="No roles. A role is listed while it has a framework, a weight, a quota or a reservation."
       />
     </>
   )
@@ -122,7 +122,7 @@ function Quota({ role: { quota } }: { readonly role: Role }) {
           ...(guarantee[name] === undefined
             ? []
             : [`guaranteed ${amountsText({ [name]: guarantee[name] })}`]),
-          ...(most === undefined ? [] : [`at most ${amountsText({ [name]: most })}`]),
+          ...(most === undefined ? [] : [`limit ${amountsText({ [name]: most })}`]),
         ]
         return (
           <li key={name}>
@@ -141,12 +141,12 @@ export function RolePage({ name }: { readonly name: string }) {
   const role = value?.roles.find(one => one.name === name)
   return (
     <>
-      <nav class="crumbs" aria-label="Where you are">
+      <nav class="crumbs" aria-label="Breadcrumb">
         <a href="#/roles">Roles</a>
       </nav>
       <h1>{name}</h1>
       {value && !role && (
-        <p class="note">Nobody is in this role, and nothing is set or reserved for it.</p>
+        <p class="note">This role has no frameworks, weight, quota or reservations.</p>
       )}
       {role && (
         <dl class="facts boxed">

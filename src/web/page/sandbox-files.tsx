@@ -37,17 +37,17 @@ export function SandboxFiles({ row, path, virtualPath }: SandboxFilesProps) {
   const { value: listed, problem } = useAnswer<readonly FileEntry[]>(query, onceMs)
   const again = (
     <button type="button" class="quiet" onClick={() => answers.renew(query)}>
-      List again
+      Refresh
     </button>
   )
   if (problem) {
     return (
       <p class="empty">
-        Cannot list it: {problem.text} {again}
+        Cannot list the directory: {problem.text} {again}
       </p>
     )
   }
-  if (!listed) return <p class="empty">Asking the agent…</p>
+  if (!listed) return <p class="empty">Loading…</p>
   return (
     <>
       <DataTable
@@ -57,7 +57,7 @@ export function SandboxFiles({ row, path, virtualPath }: SandboxFilesProps) {
         keyOf={nameOf}
         textOf={nameOf}
         initialSort={{ title: 'Name', descending: false }}
-        empty="The folder is empty."
+        empty="The directory is empty."
       />
       <p>{again}</p>
     </>

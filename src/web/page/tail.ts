@@ -128,7 +128,9 @@ export class Tail {
     })
     const reply = await this.#world.get(`files/read?${query}`)
     if (reply.status !== 200) {
-      throw new Error((await reply.text()).trim() || `the master answered ${reply.status}`)
+      throw new Error(
+        (await reply.text()).trim() || `the master responded with HTTP ${reply.status}`,
+      )
     }
     return (await reply.json()) as { offset: number; data: string }
   }

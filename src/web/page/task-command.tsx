@@ -9,7 +9,7 @@ export interface CommandProps {
 }
 
 export function Command({ command, missing }: CommandProps) {
-  if (!command) return missing ? <p class="note">Its command is not known: {missing}.</p> : null
+  if (!command) return missing ? <p class="note">The command is unavailable: {missing}.</p> : null
   const { environment = [], uris = [] } = command
   return (
     <section class="command boxed" aria-label="Command">
@@ -18,7 +18,7 @@ export function Command({ command, missing }: CommandProps) {
       </pre>
       {uris.length > 0 && (
         <details>
-          <summary>Files that are fetched first: {uris.length}</summary>
+          <summary>Fetched URIs: {uris.length}</summary>
           <ul class="plain">
             {uris.map(uri => (
               <li key={uri}>

@@ -47,12 +47,11 @@ export function TaskPage({ route, world }: TaskPageProps) {
   if (problem?.status === 404) {
     return (
       <p class="empty">
-        The master knows no task {taskId} of framework {frameworkId} (any more).{' '}
-        <a href="#/">All tasks</a>
+        Task {taskId} of framework {frameworkId} was not found. <a href="#/">All tasks</a>
       </p>
     )
   }
-  if (!value) return <p class="empty">{problem?.text ?? 'Asking the master…'}</p>
+  if (!value) return <p class="empty">{problem?.text ?? 'Loading…'}</p>
   return <TaskView answer={value} route={route} world={world} />
 }
 
@@ -67,7 +66,7 @@ export function TaskView(props: {
   const life = <Timeline task={task} deadlines={deadlines} />
   return (
     <>
-      <nav class="crumbs" aria-label="Where you are">
+      <nav class="crumbs" aria-label="Breadcrumb">
         <a href="#/">Tasks</a>
         <a href={frameworkHref(task.framework_id)}>{answer.framework}</a>
       </nav>
@@ -212,7 +211,7 @@ function Sandbox({ task, route, world }: SandboxProps) {
     <section class={isTerminal(task.state) ? 'sandbox over' : 'sandbox'} aria-label="Output">
       <Tabs task={task} view={shown?.view ?? 'read'} path={shown?.path ?? ''} />
       {!shown ? (
-        <p class="empty">Asking the agent…</p>
+        <p class="empty">Loading…</p>
       ) : shown.view === 'read' ? (
         <Output
           key={`${row.agentId}${shown.path}`}

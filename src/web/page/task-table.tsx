@@ -179,7 +179,7 @@ export function TaskTables({ of, noneActive }: TaskTablesProps) {
         columns={completedColumns}
         keyOf={keyOf}
         initialSort={latestEnded}
-        empty="No task has ended yet."
+        empty="No completed tasks."
       />
     </>
   )

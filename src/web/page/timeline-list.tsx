@@ -20,8 +20,8 @@ export function Timeline({ task, deadlines = [] }: TimelineProps) {
     <>
       {steps.length === 0 && (
         <p class="note">
-          No report from the agent yet: it fetches files or an image, or has not been reached. Its
-          log says more.
+          No status update yet: the agent is fetching files or an image, or has not received the
+          task. See the agent’s log.
         </p>
       )}
       <ol class="timeline" aria-label="States of the task">

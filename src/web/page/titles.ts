@@ -15,7 +15,7 @@ function viewName(route: Route): string {
     case 'overview':
       return ''
     case 'unknown':
-      return 'No such view'
+      return 'Page not found'
     case 'task': {
       const { sandbox, taskId } = route
       if (sandbox === defaultSandbox) return `Task ${shortId(taskId)}`

@@ -20,7 +20,7 @@ export function Usage({ frameworkId, taskId }: { frameworkId: string; taskId: st
   const points = (name: 'cpus_used' | 'mem_used') =>
     samples.map(sample => ({ time: sample.time, value: sample[name] }))
   return (
-    <section class="charts" aria-label="Use of processors and memory">
+    <section class="charts" aria-label="CPU and memory usage">
       <UsageChart
         title="CPUs"
         points={points('cpus_used')}
@@ -63,7 +63,7 @@ export function UsageChart({ title, points, limit, limitName, format }: UsageCha
   const figures = [
     `now ${format(last.value)}`,
     `mean ${format(mean)}`,
-    `most ${format(peak)}`,
+    `peak ${format(peak)}`,
     ...(limit === undefined ? [] : [`${limitName} ${format(limit)}`]),
   ]
   return (

@@ -26,6 +26,7 @@ export function useAnswer<T>(path: string | undefined, everyMs = 1000): Answer<T
 /** For buttons: `renew('list/tasks')` asks again at once for all that may have changed. */
 export function useAnswers(): Answers {
   const answers = useContext(AnswersContext)
-  if (!answers) throw new Error('The page has no answers around this view.')
+  if (!answers)
+    throw new Error('This component must be rendered inside the cache’s context provider.')
   return answers
 }

@@ -61,7 +61,7 @@ export function View({ route, overview, world, host }: ViewProps) {
     case 'unknown':
       return (
         <p class="empty">
-          There is no view “{route.hash}”. <a href="#/">Back to the overview</a>
+          Page “{route.hash}” was not found. <a href="#/">Back to the overview</a>
         </p>
       )
   }

@@ -41,14 +41,14 @@ const agents: Column<WhyRow> = {
 const others: readonly Column<WhyRow>[] = [
   { title: 'Role', value: row => row.role ?? '', cell: row => row.role ?? '–', from: 'medium' },
   {
-    title: 'Why',
+    title: 'Reason',
     value: row => row.reason,
     cell: row => <span class="reason">{row.reason}</span>,
     card: 'line',
   },
-  { title: 'How much', value: amountsOf, cell: row => amountsOf(row) || '–', from: 'medium' },
+  { title: 'Resources', value: amountsOf, cell: row => amountsOf(row) || '–', from: 'medium' },
   {
-    title: 'What helps',
+    title: 'Suggested fix',
     value: row => row.remedy ?? '',
     cell: row =>
       row.remedy === undefined ? (
@@ -78,21 +78,19 @@ export function WhyOffers({ about, id }: WhyOffersProps) {
   const offers = offered.map(({ resources, ...offer }) => ({
     ...offer,
     code: 'offer',
-    reason: 'it is offered this now',
+    reason: 'currently offered',
     amounts: resources,
   }))
   const isAgent = about === 'agent'
   return (
     <DataTable
-      title={
-        isAgent ? 'Who is offered this agent, and why not' : 'What it is offered, and why not more'
-      }
+      title={isAgent ? 'Who gets offers for this agent' : 'What is offered, and what limits offers'}
       rows={[...offers, ...reasons].map((row, index) => ({ ...row, order: index + 1 }))}
       columns={[order, isAgent ? framework : agents, ...others]}
       keyOf={keyOf}
       textOf={textOf}
       initialSort={{ title: '#', descending: false }}
-      empty="There is no framework to offer it to."
+      empty="There are no frameworks to receive offers."
     />
   )
 }

@@ -14,12 +14,12 @@ t.test('each answer of the master is told in words', async t => {
   t.strictSame(await after(202, ''), { isDone: true, text: '' })
   t.strictSame(await after(202, 'It is away.\n'), { isDone: true, text: 'It is away.' })
   t.strictSame(await after(409, 'It has ended.\n'), { isDone: false, text: 'It has ended.' })
-  t.match(await after(401, '', { challenge: 'Basic realm="x"' }), { text: /name and the password/ })
+  t.match(await after(401, '', { challenge: 'Basic realm="x"' }), { text: /name and password/ })
   t.match(await after(401, '', { challenge: 'Bearer realm="x"' }), { text: /--credentials/ })
-  t.match(await after(0, ''), { isDone: false, text: /does not lead any more/ })
-  t.match(await after(500, ''), { isDone: false, text: /answered 500/ })
+  t.match(await after(0, ''), { isDone: false, text: /is no longer the leader/ })
+  t.match(await after(500, ''), { isDone: false, text: /responded with HTTP 500/ })
   world.answer = unreachable
-  t.match(await act(world, killTask('F', 't', '')), { text: /nobody knows whether it was done/ })
+  t.match(await act(world, killTask('F', 't', '')), { text: /may or may not have been made/ })
   t.strictSame(world.posted[0], {
     path: 'kill',
     type: 'application/x-www-form-urlencoded',
@@ -46,9 +46,14 @@ t.test('a refusal is told in the master’s own words, if it has any', async t =
   const why = (status: number, said: string) => whyNot({ status }, said)
   t.strictSame(
     [why(503, 'It recovers.'), why(0, 'Ask m2.'), why(404, 'No such task.'), why(404, '')],
-    ['It recovers.', 'Ask m2.', 'No such task.', 'The master answered 404. Nothing was done.'],
+    [
+      'It recovers.',
+      'Ask m2.',
+      'No such task.',
+      'The master responded with HTTP 404. Nothing was changed.',
+    ],
   )
-  t.match(why(503, ''), /does not lead any more/)
+  t.match(why(503, ''), /is no longer the leader/)
   t.match(why(401, 'x'), /--credentials/, 'without a scheme the browser can prove nothing')
 })
 
@@ -62,7 +67,10 @@ t.test(
       return [isDone, text]
     }
     t.strictSame(await after(200, '{"id":"D"}'), [true, ''])
-    t.strictSame(await after(300, ''), [false, 'The scheduler answered 300. Nothing was done.'])
+    t.strictSame(await after(300, ''), [
+      false,
+      'The scheduler responded with HTTP 300. Nothing was changed.',
+    ])
     t.strictSame(await after(409, '{"message":"It is locked."}\n'), [false, 'It is locked.'])
     t.strictSame(await after(409, '{ is missing\n'), [false, '{ is missing'])
     t.strictSame(await after(409, '42'), [false, '42'])

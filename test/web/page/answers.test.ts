@@ -61,7 +61,7 @@ t.test('an answer stays when the next one fails, with the reason', async t => {
   })
   world.answer = async () => reply(500, '')
   await world.advance(1000)
-  t.match(seen.at(-1), { problem: { status: 500, text: 'The master answered 500.' } })
+  t.match(seen.at(-1), { problem: { status: 500, text: 'The master responded with HTTP 500.' } })
   world.answer = unreachable
   await world.advance(2000)
   t.match(seen.at(-1), { value: ['well'], problem: { status: 0 } })

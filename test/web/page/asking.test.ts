@@ -13,7 +13,7 @@ t.test('nothing is done before a yes, and then once', async t => {
   const dialog = () => page.document.querySelector('dialog')
   await page.click('Deactivate…')
   t.equal(dialog()?.getAttribute('open'), '')
-  await page.click('Leave it')
+  await page.click('Cancel')
   t.equal(dialog(), null)
   t.strictSame(world.posted, [])
 
@@ -21,9 +21,9 @@ t.test('nothing is done before a yes, and then once', async t => {
   await page.fill(page.field('dialog input'), ' 5 ')
   master.answer = async () => reply(409, 'It is drained already.\n')
   await page.click('Drain the agent')
-  t.match(page.text, /It is drained already\. Leave it Drain the agent$/)
+  t.match(page.text, /It is drained already\. Cancel Drain the agent$/)
   t.equal(dialog()!.querySelector('p[role=status]')!.getAttribute('class'), 'outcome bad')
-  t.equal(page.focused, 'Leave it')
+  t.equal(page.focused, 'Cancel')
   t.match(JSON.parse(world.posted[0]!.body), {
     drain_agent: { max_grace_period: { nanoseconds: 5e9 } },
   })
@@ -33,7 +33,7 @@ t.test('nothing is done before a yes, and then once', async t => {
       ? new Promise(done => (answer = text => done(reply(200, text))))
       : Promise.resolve(reply(304, ''))
   await page.click('Drain the agent')
-  t.match(page.text, /Asking the master… Leave it Drain the agent$/)
+  t.match(page.text, /Waiting for the master… Cancel Drain the agent$/)
   t.equal(page.find('Drain the agent').getAttribute('disabled'), 'true')
   dialog()!.querySelector('form')!.dispatch('submit')
   t.equal(world.posted.length, 2, 'not twice')

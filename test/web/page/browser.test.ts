@@ -43,7 +43,7 @@ t.test('the dashboard gives up a master that says nothing for eight seconds', as
   await page.pass(7999)
   t.match(
     page.text,
-    /^Skip to the content Mesos Overview Frameworks Agents Offers .* Connecting Pause Asking the master…$/,
+    /^Skip to content Mesos Overview Frameworks Agents Offers .* Connecting Pause Loading…$/,
   )
   await page.pass(1)
   t.match(page.text, /Stale Pause Cannot reach here:8080 /)
@@ -70,7 +70,7 @@ t.test(
       return { status: 200, headers: new Map(), text: async () => overview }
     })
     t.match(requests()[0]!.args, ['list/overview', { cache: 'no-store', redirect: 'manual' }])
-    t.match(page.text, /Live Pause Leader .* Up \d+ \w+ /)
+    t.match(page.text, /Live Pause Leader .* Uptime \d+ \w+ /)
     await page.click('Pause')
     await page.pass(61_000)
     t.strictSame(
@@ -82,7 +82,7 @@ t.test(
 
 t.test('the page of a scheduler speaks of the scheduler', async t => {
   const { page } = await load(t, jobs, () => Promise.reject(new TypeError('Failed to fetch')))
-  t.match(page.text, /^Skip to the content Jobs Stale The scheduler does not answer\./)
+  t.match(page.text, /^Skip to content Jobs Stale The scheduler is not responding\./)
   t.equal(page.document.title, 'Jobs · here:8080')
 })
 
@@ -172,13 +172,10 @@ t.test('times follow the clock of the master, and the next try that of the brows
   const banner = () => wordsOf(page.document.querySelector('div[role=alert]'))
   world.answer = unreachable
   await page.pass(1000)
-  t.equal(
-    banner(),
-    'Cannot reach here:5050 … retrying in 1 s. What you see is from 1 s ago. Try now',
-  )
+  t.equal(banner(), 'Cannot reach here:5050 … retrying in 1 s. Last updated 1 s ago. Retry now')
   world.answer = () => new Promise(() => {})
   await page.pass(1000)
-  t.equal(banner(), 'Cannot reach here:5050 … retrying now. What you see is from 2 s ago. Try now')
+  t.equal(banner(), 'Cannot reach here:5050 … retrying now. Last updated 2 s ago. Retry now')
 })
 
 t.test(
@@ -207,7 +204,7 @@ t.test(
       'the browser sends no form',
     )
     await page.pass()
-    t.strictSame([wordsOf(outcome()), classOf(outcome())], ['Asking the master…', 'outcome'])
+    t.strictSame([wordsOf(outcome()), classOf(outcome())], ['Waiting for the master…', 'outcome'])
     await page.pass(10)
     t.match(said(page, 'title'), ['Draining'])
     const dialog = page.document.querySelector('dialog')!

@@ -11,7 +11,7 @@ const state = cluster({
   frameworks: [framework(0, { offers: [offer(0)] })],
 })
 const alertOf = (text: string) =>
-  /(?:Pause|Resume) Leader .*? Leading for \d+ s (.*? Try now )?/.exec(text)?.[1]?.trim()
+  /(?:Pause|Resume) Leader .*? Leader for \d+ s (.*? Retry now )?/.exec(text)?.[1]?.trim()
 
 t.test('a master that does not answer', async t => {
   const { page, master } = await open(state)
@@ -22,20 +22,20 @@ t.test('a master that does not answer', async t => {
   t.match(page.text, /Stale Pause/)
   t.equal(
     alertOf(page.text),
-    'Cannot reach here:5050 … retrying in 1 s. What you see is from 1 s ago. Try now',
+    'Cannot reach here:5050 … retrying in 1 s. Last updated 1 s ago. Retry now',
   )
   t.equal(page.document.getElementById('content')!.getAttribute('class'), 'stale')
   await page.pass(1000)
-  t.match(alertOf(page.text), / … retrying in 2 s\. What you see is from 2 s ago\./)
+  t.match(alertOf(page.text), / … retrying in 2 s\. Last updated 2 s ago\./)
   master.answer = undefined
-  await page.click('Try now')
+  await page.click('Retry now')
   t.equal(alertOf(page.text), undefined)
   t.match(page.text, /Live Pause/)
 })
 
 t.test('a master that never answered has no picture of before', async t => {
   const page = await open(state, '#/', [], unreachable).then(opened => opened.page)
-  t.match(page.text, /Stale Pause Cannot reach here:5050 … retrying in 1 s\. Try now$/)
+  t.match(page.text, /Stale Pause Cannot reach here:5050 … retrying in 1 s\. Retry now$/)
   t.equal(page.document.title, 'Mesos')
 })
 
@@ -46,7 +46,7 @@ t.test('a master that answers otherwise', async t => {
   const said = (why: string) =>
     t.match(
       alertOf(page.text),
-      `here:5050 answers, but not with the cluster’s state : ${why} … retrying in 2 s. What you`,
+      `here:5050 did not return the cluster state : ${why} … retrying in 2 s. Last updated`,
     )
   said('HTTP 500')
   master.answer = async () => reply(500, 'It recovers.\n')
@@ -63,7 +63,7 @@ t.test('a master that stands by names the one that leads, with the same view the
   t.match(page.text, /Standby Pause/)
   t.match(
     alertOf(page.text),
-    /^Nobody leads at the moment: here:5050 stands by, and the masters have not elected one of them … /,
+    /^No leader : here:5050 is on standby, and the masters have not elected a leader yet … /,
   )
   const linkTo = async (hostname: string, name: string) => {
     master.answer = standby({ id: 'other', hostname, port: 5050 })
@@ -71,7 +71,7 @@ t.test('a master that stands by names the one that leads, with the same view the
     return page.find(name).getAttribute('href')
   }
   t.equal(await linkTo('m2', 'm2:5050'), '//m2:5050/#/agents')
-  t.match(alertOf(page.text), /^here:5050 stands by ; the leading master is m2:5050 … /)
+  t.match(alertOf(page.text), /^here:5050 is on standby ; the leading master is m2:5050 … /)
   t.equal(await linkTo('::1', '[::1]:5050'), '//[::1]:5050/#/agents')
 })
 
@@ -130,8 +130,8 @@ t.test('the links at the top name the view and the counts', async t => {
   for (const [hash, names] of Object.entries(views)) t.strictSame(await current(hash), names, hash)
   await page.go('#/agents')
   t.equal(page.document.title, 'Agents · shop · Mesos')
-  t.match(page.text, /^Skip to the content shop Overview/)
-  await page.click('Skip to the content')
+  t.match(page.text, /^Skip to content shop Overview/)
+  await page.click('Skip to content')
   t.equal(page.document.activeElement.getAttribute('id'), 'content')
   t.equal(page.url, '#/agents')
 })

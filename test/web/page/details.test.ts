@@ -55,15 +55,15 @@ t.test('a running task shows its command, use, and what comes next', async t => 
   t.match(page, "/bin/serve '--name=a b'")
   t.match(page, /Environment: 2 MODE fast KEY not shown/)
   t.match(page, /in 2 min its time is over/)
-  t.match(page, 'CPUs now 1.5 · mean 1 · most 1.5 ')
-  t.match(page, 'Memory now 3 MB · mean 2 MB · most 3 MB · limit 32 MB')
+  t.match(page, 'CPUs now 1.5 · mean 1 · peak 1.5 ')
+  t.match(page, 'Memory now 3 MB · mean 2 MB · peak 3 MB · limit 32 MB')
   const limited = { ...usage, cpus_limit: 2, mem_limit: undefined, mem_requested: 2 ** 25 }
   const other = taskPage(task('TASK_RUNNING', now - 60), {}, { [history]: limited })
-  t.match(other, 'CPUs now 1.5 · mean 1 · most 1.5 · limit 2')
-  t.match(other, 'most 3 MB · requested 32 MB')
+  t.match(other, 'CPUs now 1.5 · mean 1 · peak 1.5 · limit 2')
+  t.match(other, 'peak 3 MB · requested 32 MB')
   t.match(page, 'node-0:5051')
   const old = taskPage(task('TASK_RUNNING', now), { no_command: 'its agent is away' })
-  t.match(old, 'Its command is not known: its agent is away.')
+  t.match(old, 'The command is unavailable: its agent is away.')
 })
 
 t.test('a failed task says first why it ended, and cannot be killed', async t => {
@@ -76,7 +76,7 @@ t.test('a failed task says first why it ended, and cannot be killed', async t =>
   t.notMatch(page, 'Kill the task')
   t.match(
     page,
-    /^Tasks shop t1 ✕ Failed ✕ It ran out of memory: its limit is 64 MB, and it had 63 MB when the system ended it\. stdout/,
+    /^Tasks shop t1 ✕ Failed ✕ Out of memory: the task was killed at 63 MB, with a limit of 64 MB\. stdout/,
   )
   t.match(page, /Counters MEMORY STATISTICS: anon 7/)
   const exited = taskPage(task('TASK_FAILED', now, { id: 'x' }))
@@ -95,7 +95,7 @@ t.test(
       taskMarkup(failed, {}, { [`files/browse?${files}`]: new Refused(status, ''), [output]: kept })
     const page = (status: number) => textOf(markup(status))
     t.match(markup(404), /aria-current="page"[^>]*>stderr</, 'the tab names the file that is shown')
-    t.match(page(404), /cannot be read\. .* the last 8 B of 2 KB\. no space/)
+    t.match(page(404), /is unavailable\. .* the last 8 B of 2 KB\. no space/)
     t.notMatch(page(0), 'no space', 'a master that does not answer says nothing about the sandbox')
   },
 )
@@ -160,8 +160,8 @@ t.test('an agent has the buttons of its state, also if it is away', async t => {
     /Address 10\.0\.0\.7:5051 Version 1\.2\.3 Ports \[1-2\]/,
   )
   const lost = page('unreachable', { since: now - 60 })
-  t.match(lost, /Unreachable Drain… .*Its tasks may run on.* Since 1 min ago/)
-  t.match(page('gone', { hostname: '' }), /Agent \S+ ■ Gone An operator marked it gone/)
+  t.match(lost, /Unreachable Drain… .*Its tasks may still be running.* Since 1 min ago/)
+  t.match(page('gone', { hostname: '' }), /Agent \S+ ■ Gone An operator marked the agent as gone/)
 })
 
 t.test('a framework links to its page only by http', async t => {
@@ -175,9 +175,9 @@ t.test('a framework links to its page only by http', async t => {
     html('#/frameworks/F', state, { 'list/frameworks?id=F': { rows: [framework(more)] } })
   t.match(
     textOf(page({})),
-    /shop \S Disconnected Tear down… Its scheduler is away\. Unless it is back within 1 min /,
+    /shop \S Disconnected Tear down… The scheduler is disconnected\. Unless it reconnects within 1 min /,
   )
-  t.match(textOf(page({})), /Roles web User u Host h Uses 1 CPU /)
+  t.match(textOf(page({})), /Roles web User u Host h Resources in use 1 CPU /)
   t.match(page({ webui_url: 'http://shop.example/' }), 'href="http://shop.example/"')
   t.notMatch(page({ webui_url: 'javascript:alert(1)' }), 'javascript')
 })
@@ -209,11 +209,11 @@ t.test('a drain names what is left, and what it waits for', async t => {
     const page = text(hash, shown)
     t.match(
       page,
-      /Draining , begun 1 min ago : 22 tasks are left, the last of them is killed for good in 1 min \. It waits: 22 tasks have not ended\./,
+      /Draining , started 1 min ago : 22 tasks are left, the last one will be force-killed in 1 min \. Waiting: 22 tasks have not ended\./,
       hash,
     )
     t.match(page, 'node-0:5051')
-    t.match(page, /Killing till of shop , killed for good in 30 s and 21 more/)
+    t.match(page, /Killing till of shop , will be force-killed in 30 s and 21 more/)
   }
 })
 
@@ -234,11 +234,11 @@ t.test('maintenance lists machines with what frameworks said', async t => {
     },
   }
   const page = text('#/maintenance', answered)
-  t.match(page, 'No agent is being drained')
+  t.match(page, 'No agents are draining')
   t.notMatch(page, 'a, a', 'an address that is the name, too, is there once')
   t.match(
     page,
-    /b ■ Down .*c \? Due, and still up .*a ◌ Scheduled in 10 min .* 1 h 0 will leave, 1 will not/,
+    /b ■ Down .*c \? Due, still up .*a ◌ Scheduled in 10 min .* 1 h 0 accepted, 1 declined/,
   )
 })
 
@@ -254,10 +254,10 @@ t.test('roles show their share, weight and quota', async t => {
   }
   const page = text('#/roles', { roles: { roles: [role] } })
   t.match(page, /web\/eu 50 % of cpus 2 1 4 CPUs, 1\.0 GB memory – – /)
-  t.match(page, '4 CPUs in use, guaranteed 1 CPU, at most 4 CPUs full')
-  t.match(page, '0 B memory in use, at most 1.0 GB memory')
+  t.match(page, '4 CPUs in use, guaranteed 1 CPU, limit 4 CPUs full')
+  t.match(page, '0 B memory in use, limit 1.0 GB memory')
   t.match(text('#/roles/web%2Feu', { roles: { roles: [role] } }), /Roles web\/eu Weight 2/)
-  t.match(text('#/roles/x', { roles: { roles: [role] } }), /Nobody is in this role/)
+  t.match(text('#/roles/x', { roles: { roles: [role] } }), /This role has no frameworks/)
 })
 
 t.test('reservations say who may use them, and all that giving back means', async t => {
@@ -290,14 +290,14 @@ t.test('reservations say who may use them, and all that giving back means', asyn
     holdings: { holdings, giving_back: [{ agent_id: 'S7', roles: ['old'] }] },
     operations: { operations },
   })
-  t.match(page, /S7 is away, and gives back what it has for old when it returns/)
-  t.match(page, 'nobody is left')
+  t.match(page, /S7 is disconnected\. Its reservations for old will be released when it reconnects/)
+  t.match(page, 'no framework')
   t.match(page, /db node-0:5051 data/)
-  t.equal(page.match(/Give back/g)?.length, 3, 'what is in the flags of an agent stays')
+  t.equal(page.match(/Release/g)?.length, 3, 'what is in the flags of an agent stays')
   const question = ask('givingBack', holdings[0], holdings)
   t.match(
     textOf(question.markup),
-    /volume data, with all its data: 100 MB disk – in use, .* 2 CPUs \(db\/eu\) Leave it Give back 2 reservations, and delete 1 volume$/,
+    /volume data, with all its data: 100 MB disk – in use, .* 2 CPUs \(db\/eu\) Cancel Release 2 reservations, and delete 1 volume$/,
   )
   t.match(question.deed(''), { path: 'give-back', body: /^role=db&agent=[^&]+$/ })
   const bare = holdings.filter(each => !('volume' in each))
@@ -321,9 +321,12 @@ t.test('masters show who leads, who votes and who is behind', async t => {
     ],
   }
   const page = text('#/masters', { leader, 'replicated-log/members': members })
-  t.match(page, '2 of 3 vote on the registry; 2 must. None may fail now.')
-  t.match(page, /m1:5050 ● Leads votes 1,000 m2:5050 stands by \? votes 400 \(600 behind\)/)
-  t.match(page, /m3:5050 stands by \? does not answer – m4:5050 stands by \? is no member/)
+  t.match(
+    page,
+    '2 of 3 masters are voting; the quorum is 2. The cluster cannot tolerate another failure.',
+  )
+  t.match(page, /m1:5050 ● Leader voting 1,000 m2:5050 Standby \? voting 400 \(600 behind\)/)
+  t.match(page, /m3:5050 Standby \? not responding – m4:5050 Standby \? not a member/)
   const alone = { leader, 'replicated-log/members': new Refused(404, '') }
   t.match(text('#/masters', alone), /keeps its registry in memory only/)
 })
@@ -333,16 +336,19 @@ t.test('a question names how many tasks end, and asks the master for just that',
   const says = (name: string, value: object) => textOf(ask(name, value).markup)
   t.match(
     says('draining', meant),
-    /runs 12 tasks\. All of them are killed\..*Drain it, and kill 12 tasks$/,
+    /runs 12 tasks\. All of them are killed\..*Drain and kill 12 tasks$/,
   )
-  t.match(says('draining', { ...meant, tasks: 0 }), /runs no task\. Nothing.*Drain the agent$/)
-  t.match(says('draining', { ...meant, isAway: true }), /this happens when it is back/)
-  t.match(says('deactivating', meant), /No task ends: 12 tasks there go on\./)
-  t.match(says('markingGone', meant), /12 tasks are gone.*cannot be taken back.*give up 12 tasks$/)
+  t.match(says('draining', { ...meant, tasks: 0 }), /runs no task\. No tasks.*Drain the agent$/)
+  t.match(says('draining', { ...meant, isAway: true }), /the drain starts when it reconnects/)
+  t.match(says('deactivating', meant), /No tasks are killed: 12 tasks keep running\./)
+  t.match(says('markingGone', meant), /12 tasks are gone.*cannot be undone.*abandon 12 tasks$/)
   const framework = { id: 'F', name: 'shop', tasks: 1 }
-  t.match(says('tearingDown', framework), /shop ends for good\. Its task is killed\..*kill 1 task$/)
+  t.match(
+    says('tearingDown', framework),
+    /shop is removed permanently\. Its task is killed\..*kill 1 task$/,
+  )
   const task = { id: 't/1', name: '', frameworkId: 'F', framework: 'shop', host: 'node-1' }
-  t.match(says('killing', task), /t\/1 of framework shop on node-1 gets SIGTERM/)
+  t.match(says('killing', task), /t\/1 of framework shop on node-1 receives SIGTERM/)
   const deed = (name: string, value: object, seconds = '') => ask(name, value).deed(seconds)
   t.match(deed('killing', task), { path: 'kill', body: 'framework=F&task=t%2F1' })
   t.match(deed('killing', task, '5'), { body: 'framework=F&task=t%2F1&grace=5' })

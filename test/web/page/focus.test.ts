@@ -82,7 +82,7 @@ t.test(
     then.known.instead = SILENCE
     then.known.overview = { past: { ...past, position: 8 } }
     await then.page.pass(1000)
-    t.strictSame(said(then.page, 'empty'), ['Asking the master…'])
+    t.strictSame(said(then.page, 'empty'), ['Loading…'])
   },
 )
 
@@ -145,9 +145,9 @@ t.test('the key / selects what is in the search, and is a letter in a question',
   const { page } = await visit('#/agents/S', { agents: [listedAgent()], tasks: named('a', 'b') })
   t.equal(await page.press('a'), false)
   await page.click('Drain…')
-  page.find('Leave it').focus()
+  page.find('Cancel').focus()
   t.equal(await page.press('/'), false)
-  await page.click('Leave it')
+  await page.click('Cancel')
   t.equal(await page.press('/'), true)
   t.ok(page.field('input[type=search]').isSelected)
 })

@@ -26,7 +26,7 @@ const open = (url: string, answers: Record<string, unknown>) => visit(url, { ans
 const openJob = (more: Partial<JobSummary> = {}, answers: Record<string, unknown> = {}) =>
   open('#/tidy', {
     [SUMMARY]: { jobs: [job('other'), job('tidy', more)] },
-    'v1/scheduler/job/tidy': { command: 'tidy.sh' },
+    'v1/scheduler/job/tidy': { command: 'cleanup.sh' },
     ...answers,
   })
 
@@ -44,7 +44,7 @@ t.test('jobs are listed by name, with their last and their next run', async t =>
   ]
   const { page } = await open('#/', { [SUMMARY]: { jobs: all } })
   const table = new Table(page, 'Jobs')
-  const usual = { 'Next run': '–', Schedule: 'R/PT1H', 'Waits because': '' }
+  const usual = { 'Next run': '–', Schedule: 'R/PT1H', 'Pending reason': '' }
   t.strictSame(table.rows, [
     {
       ...usual,
@@ -52,7 +52,7 @@ t.test('jobs are listed by name, with their last and their next run', async t =>
       State: '{unsure ? Waiting}',
       'Last run': '{bad ✕ Failure}',
       'Next run': 'in 20 min',
-      'Waits because': 'No room.',
+      'Pending reason': 'No room.',
     },
     {
       ...usual,
@@ -94,7 +94,7 @@ t.test('without jobs the page says how to add one, or why it knows of none', asy
     /^No jobs yet\. Add one: curl .* http:\/\/here:8080\/v1\/scheduler\/iso8601 -d/,
   )
   for (const [answer, why] of [
-    [SILENCE, 'Asking the scheduler…'],
+    [SILENCE, 'Loading…'],
     [new Refused(503, 'It recovers.'), 'It recovers.'],
   ] as const) {
     t.equal(await words('#/', answer), why)
@@ -104,14 +104,14 @@ t.test('without jobs the page says how to add one, or why it knows of none', asy
 
 t.test('a job shows its command and its next times in its own time zone', async t => {
   const { page } = await openJob()
-  const facts = { Runs: 'tidy.sh', 'Next run': '–', Schedule: 'R/PT1H' }
+  const facts = { Command: 'cleanup.sh', 'Next run': '–', Schedule: 'R/PT1H' }
   t.strictSame(factsOf(page), facts)
-  t.strictSame(outlineOf(page), ['Where you are', 'title', 'facts boxed', 'Runs 0'])
+  t.strictSame(outlineOf(page), ['Breadcrumb', 'title', 'facts boxed', 'Runs 0'])
   const coming = ['2027-03-28T01:15:00.000+01:00', '2027-03-28T03:15:00.000+02:00']
   const due = await openJob({}, { 'v1/scheduler/job/next/tidy?count=4': coming })
   t.strictSame(factsOf(due.page), {
     ...facts,
-    'Due at': '2027-03-28 01:15 +01:00, 2027-03-28 03:15 +02:00',
+    'Upcoming runs': '2027-03-28 01:15 +01:00, 2027-03-28 03:15 +02:00',
   })
 })
 
@@ -141,11 +141,11 @@ t.test(
       ...{
         Due: `${minutes} min ago`,
         Result,
-        Took: '–',
+        Duration: '–',
         Attempt: '1',
         Host: '',
         Task: `T${minutes}`,
-        Why: '',
+        Reason: '',
         ...more,
       },
     })
@@ -153,8 +153,8 @@ t.test(
       row(1, '{unsure ? Waiting}'),
       row(2, '{good ● Running}'),
       row(3, '{ended ■ Skipped}'),
-      row(4, '{done ✓ Success}', { Took: '3s', Host: 'node' }),
-      row(5, '{bad ✕ Failure}', { Attempt: '3', Host: 'box', Why: 'It broke.' }),
+      row(4, '{done ✓ Success}', { Duration: '3s', Host: 'node' }),
+      row(5, '{bad ✕ Failure}', { Attempt: '3', Host: 'box', Reason: 'It broke.' }),
       row(6, '{unsure ? Unknown}'),
     ])
     t.strictSame(await table.orders(), {
@@ -179,22 +179,22 @@ t.test('a job has only the buttons that would change something', async t => {
 })
 
 t.test('the questions about a job say what it does at present', async t => {
-  const once = 'Run the job now? tidy runs once more, as soon as there is room.'
-  const rest = 'Its schedule stays as it is. Leave it Run it'
+  const once = 'Run the job now? tidy runs once more, as soon as resources are available.'
+  const rest = 'Its schedule does not change. Cancel Run the job'
   const idle = await openJob()
   t.equal((await confirm(idle, 'Run now…')).asks, `${once} ${rest}`)
   t.match(await confirm(idle, 'Disable…'), {
-    asks: 'Let the job rest? tidy does not run until it is enabled again.',
-    sends: 'POST v1/scheduler/iso8601 {"command":"tidy.sh","disabled":true}',
+    asks: 'Disable the job? tidy does not run until it is enabled again.',
+    sends: 'POST v1/scheduler/iso8601 {"command":"cleanup.sh","disabled":true}',
     after: 'The job is disabled.',
   })
   t.equal(
     (await confirm(await openJob({ state: '2 running' }), 'Run now…')).asks,
-    `${once} It runs at present. ${rest}`,
+    `${once} It is currently running. ${rest}`,
   )
   t.match(await confirm(await openJob({ disabled: true, parents: ['other'] }), 'Enable…'), {
-    asks: 'Let the job run again? tidy runs again at its next time.',
-    sends: 'POST v1/scheduler/dependency {"command":"tidy.sh","disabled":false}',
+    asks: 'Enable the job? tidy runs again at its next scheduled time.',
+    sends: 'POST v1/scheduler/dependency {"command":"cleanup.sh","disabled":false}',
     after: 'The job is enabled.',
   })
 })

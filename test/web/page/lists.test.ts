@@ -391,17 +391,14 @@ t.test('an empty table says why it is empty, or what to do', async t => {
     return [tasks, ...said(page, 'empty')]
   }
   const one = { active: 1 }
-  t.strictSame(await empty({}), [
-    'No active tasks.',
-    'No offers: there are no agents to offer anything of.',
-  ])
+  t.strictSame(await empty({}), ['No active tasks.', 'No offers: there are no agents.'])
   t.match(await empty({ agents: one }), [
-    /^No frameworks yet\. Run something: mesos-execute --master=10\.0\.0\.1:5050 /,
-    /there is no framework to offer/,
+    /^No frameworks yet\. Run a task: mesos-execute --master=10\.0\.0\.1:5050 /,
+    /there are no frameworks/,
   ])
   t.match(await empty({ agents: one, frameworks: one }), [
     /^No active tasks\.$/,
-    /^No offers are waiting for an answer/,
+    /^No outstanding offers/,
   ])
 })
 
@@ -425,7 +422,7 @@ t.test('the overview counts agents and tasks, and shows how full the cluster is'
     'Completed tasks 0',
   ])
   t.strictSame(said(page, 'attention'), [
-    '{good ✓ All well} 2 agents active, no task failed in the last 15 min.',
+    '{good ✓ Healthy} 2 agents active, no task failed in the last 15 min.',
   ])
   const counts = partsNamed(page, 'Counts')[0]!.querySelectorAll('dl div')
   t.strictSame(
@@ -486,11 +483,11 @@ t.test('each trouble leads to the place where it can be seen', async t => {
     }),
     [
       '✕[1 task failed in the last 15 min; the latest, “till”: Gone by operator](#/tasks/F/T)',
-      '✕The master refuses a:1, and 2 more: no secret',
+      '✕The master rejects a:1, and 2 more: no secret',
       '✕[2 agents are unreachable](#/agents)',
       '?[1 agent disconnected: n0](#/agents/S0)',
-      '✕[2 agents cannot launch anything](#/agents?agents.search=unfit)',
-      '?[2 agents have not come back yet since the master started](#/agents?agents.search=awaited)',
+      '✕[2 agents cannot launch tasks](#/agents?agents.search=unfit)',
+      '?[2 agents have not re-registered since the master started](#/agents?agents.search=awaited)',
       '?[Framework “shop” is disconnected](#/frameworks/F)',
     ],
   )
@@ -513,8 +510,13 @@ t.test('the top of the page names the master, and counts what is behind each lin
   }
   const { page, known } = await visit('#/', { overview })
   const top = page.document.querySelector('header')!
-  const facts = { Leader: '10.0.0.1:5050', Version: '1.12.0', Master: 'M', Up: '1 h 30 min' }
-  t.strictSame(factsOf(page, top), { ...facts, 'Leading for': '20 min' })
+  const facts = {
+    Leader: '10.0.0.1:5050',
+    'Mesos API': '1.12.0',
+    Master: 'M',
+    Uptime: '1 h 30 min',
+  }
+  t.strictSame(factsOf(page, top), { ...facts, 'Leader for': '20 min' })
   t.strictSame(
     partsNamed(page, 'count', top).map(one => one.getAttribute('title')),
     ['1 framework', '2 agents', '0 offers'],
@@ -524,6 +526,16 @@ t.test('the top of the page names the master, and counts what is behind each lin
   known.overview = { ...overview, leader: undefined, elected_time: 0 }
   await page.pass(1000)
   t.strictSame(factsOf(page, top), { ...facts, Leader: 'here:5050' })
+})
+
+t.test('the header shows the version of the master, and its commit if known', async t => {
+  const shown = async (version: object) => {
+    const { page } = await visit('#/', { answers: { version } })
+    return factsOf(page, page.document.querySelector('header')!).Version
+  }
+  const git_tag = 'mesos-ts-0.2.0'
+  t.equal(await shown({ git_tag, git_sha: '1a2b3c4d'.repeat(5) }), 'mesos-ts 0.2.0 (1a2b3c4d)')
+  t.equal(await shown({ git_tag }), 'mesos-ts 0.2.0')
 })
 
 t.test('every view says that it waits for the master, and why the master refuses', async t => {
@@ -545,7 +557,7 @@ t.test('every view says that it waits for the master, and why the master refuses
     await waiting.page.go(view)
     t.strictSame(
       said(waiting.page, 'empty'),
-      Array.from({ length: places }, () => 'Asking the master…'),
+      Array.from({ length: places }, () => 'Loading…'),
       view,
     )
     await refused.page.go(view)
@@ -554,7 +566,7 @@ t.test('every view says that it waits for the master, and why the master refuses
   await refused.page.go('#/agents')
   t.equal(said(refused.page, 'empty').length, 3, 'tables that are mostly left out say it, too')
   await waiting.page.go('#/masters')
-  t.equal(wordsOf(viewOf(waiting.page)), 'Asking the master…')
+  t.equal(wordsOf(viewOf(waiting.page)), 'Loading…')
 })
 
 t.test('the past has agents with what they had, and nothing else', async t => {
@@ -584,7 +596,7 @@ t.test('the past has agents with what they had, and nothing else', async t => {
   const top = page.document.querySelector('header')!
   t.equal(wordsOf(top.querySelector('nav')), '[Overview](#/)[Agents2](#/agents)')
   t.strictSame(factsOf(page, top), {
-    Led: '10.0.0.1:5050',
+    Leader: '10.0.0.1:5050',
     Version: '1.12.0',
     Master: 'M',
     Log: '/log',
@@ -609,15 +621,15 @@ t.test('the past has agents with what they had, and nothing else', async t => {
     [],
   )
   await page.go('#/agents/S')
-  t.strictSame(outlineOf(page), ['Where you are', 'h1', 'facts boxed'])
+  t.strictSame(outlineOf(page), ['Breadcrumb', 'h1', 'facts boxed'])
   t.equal(wordsOf(viewOf(page).querySelector('h1')), 'node:5051 {good ● Active}')
   t.strictSame(factsOf(page), { ID: 'S', ...had, Attributes: 'rack:r1' })
   await page.go('#/agents/G')
-  t.strictSame(outlineOf(page), ['Where you are', 'h1', 'note'])
+  t.strictSame(outlineOf(page), ['Breadcrumb', 'h1', 'note'])
   known.overview = { ...overview, leader: undefined }
   known.instead = new Refused(400, 'The log ends before.')
   await page.go('#/agents/X')
   await page.pass(1000)
   t.strictSame(said(page, 'empty'), ['The log ends before.'])
-  t.match(factsOf(page, top), { Led: 'nobody yet' })
+  t.match(factsOf(page, top), { Leader: 'none yet' })
 })

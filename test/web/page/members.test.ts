@@ -39,7 +39,7 @@ t.test('an agent that is away has no use, no address and no offers, but a note',
     }
   }
   const here = {
-    parts: ['facts boxed', 'Resources', ...TASKS, 'Who is offered this agent, and why not 0'],
+    parts: ['facts boxed', 'Resources', ...TASKS, 'Who gets offers for this agent 0'],
     facts: { ID: 'S', Version: '1.2.3' },
     notes: [],
     buttons: 'Drain… Deactivate… Mark gone…',
@@ -55,13 +55,13 @@ t.test('an agent that is away has no use, no address and no offers, but a note',
   t.strictSame(await seen('awaited'), {
     ...away,
     notes: [
-      'It has not come back since this master was elected. Its tasks are known when it is back; if it stays away, they are unreachable.',
+      'The agent has not re-registered since this master was elected. Its tasks are listed when it does; otherwise they become unreachable.',
     ],
   })
   t.strictSame(await seen('gone', { since: minutesAgo(5) }), {
     ...away,
     notes: [
-      'An operator marked it gone. It never comes back under this id, and its tasks are over. Since 5 min ago.',
+      'An operator marked the agent as gone. It cannot register with this ID again, and its tasks count as terminated. Since 5 min ago.',
     ],
     buttons: '',
   })
@@ -112,47 +112,46 @@ t.test('the questions about an agent count its tasks, and know whether it is awa
   const call = (type: string) =>
     `POST api/v1 ${JSON.stringify({ type, [type.toLowerCase()]: { agent_id: { value: 'S' } } })}`
   const stays =
-    'Nothing is launched there until you reactivate the agent. Reservations and volumes stay.'
-  const field = 'Most seconds that a task may take to end Leave it'
+    'No tasks are launched on the agent until you reactivate it. Reservations and volumes remain.'
+  const field = 'Maximum grace period in seconds Cancel'
   t.strictSame(await asked('Drain', 'active', 1), {
-    asks: `Drain the agent? node:5051 runs 1 task. It is killed. ${stays} ${field} Drain it, and kill 1 task`,
+    asks: `Drain the agent? node:5051 runs 1 task. It is killed. ${stays} ${field} Drain and kill 1 task`,
     isFinal: false,
     sends: call('DRAIN_AGENT'),
-    after: 'Drain the agent? The agent is being drained. Its page shows what is left. Close',
+    after: 'Drain the agent? The agent is draining. Its page shows the remaining tasks. Close',
   })
   t.equal(
     (await asked('Drain', 'disconnected', 0)).asks,
-    `Drain the agent? node:5051 runs no task. ${stays} The agent is away now: this happens when it is back. ${field} Drain the agent`,
+    `Drain the agent? node:5051 runs no task. ${stays} The agent is disconnected: the drain starts when it reconnects. ${field} Drain the agent`,
   )
 
   t.match(await asked('Deactivate', 'active', 0), {
-    asks: 'No task ends. Leave it',
+    asks: 'No tasks are killed. Cancel',
     sends: call('DEACTIVATE_AGENT'),
   })
   t.match(await asked('Deactivate', 'active', 1), {
-    asks: 'No task ends: 1 task there goes on. Leave it',
+    asks: 'No tasks are killed: 1 task keeps running. Cancel',
   })
   t.match(await asked('Reactivate', 'deactivated', 0), {
     asks: 'node:5051 is offered to frameworks again',
     sends: call('REACTIVATE_AGENT'),
   })
 
-  const ends = (when: string) =>
-    `The process of the agent ends${when}, and with it whatever runs there.`
-  const final = 'This cannot be taken back. Do it if the machine is lost. Leave it Mark it gone'
+  const ends = (when: string) => `The agent shuts down${when}, and terminates all its tasks.`
+  const final = 'This cannot be undone. Use it when the host is permanently lost. Cancel Mark gone'
   const gone = async (state: AgentState, tasks: number) => {
     const { asks, isFinal, sends } = await asked('Mark gone', state, tasks)
     t.strictSame([isFinal, sends], [true, call('MARK_AGENT_GONE')])
     return asks!.split('Their data is not deleted. ')[1]
   }
-  t.equal(await gone('active', 0), `It runs no task. ${ends('')} ${final}`)
+  t.equal(await gone('active', 0), `It runs no tasks. ${ends('')} ${final}`)
   t.equal(
     await gone('unreachable', 0),
-    `The master knows of no task there. ${ends(' if it connects again')} ${final}`,
+    `It has no known tasks. ${ends(' if it reconnects')} ${final}`,
   )
   t.equal(
     await gone('active', 1),
-    `Frameworks are told that 1 task is gone. ${ends('')} ${final}, and give up 1 task`,
+    `Frameworks are notified that 1 task is gone. ${ends('')} ${final} and abandon 1 task`,
   )
 })
 
@@ -181,14 +180,14 @@ t.test('a drain says how far it is, on the page of its own agent only', async t 
   t.equal(await shown({ tasks: 2 }), 'Draining: 2 tasks are left.')
   t.equal(
     await shown({ tasks: 1, left: [task], until, mark_gone: true }),
-    `Draining: 1 task is left, and is killed for good in 20 min. The agent is marked gone as soon as it is empty. ${left}`,
+    `Draining: 1 task is left, and will be force-killed in 20 min. The agent will be marked gone once it is drained. ${left}`,
   )
   t.equal(
     await shown({ tasks: 3, left: [{ ...task, until }], waits_for: 'they are slow' }),
-    `Draining: 3 tasks are left. It waits: they are slow. ${left}, killed for good in 20 min and 2 more`,
+    `Draining: 3 tasks are left. Waiting: they are slow. ${left}, will be force-killed in 20 min and 2 more`,
   )
   const drained =
-    'Drained, begun 5 min ago: nothing runs there. Reactivate it when the machine is ready.'
+    'Drained, started 5 min ago: no tasks are running. Reactivate the agent when the machine is ready.'
   t.equal(await shown({ state: 'drained', since: minutesAgo(5), mark_gone: true }), drained)
   await page.go('#/maintenance')
   t.strictSame(said(page, 'Drains'), [`Drains 1 [S](#/agents/S) ${drained}`])
@@ -197,11 +196,17 @@ t.test('a drain says how far it is, on the page of its own agent only', async t 
 t.test('the facts of a framework leave out what it does not have', async t => {
   const answers = { 'why?framework=F': NO_REASONS }
   const { page } = await openFramework({}, answers)
-  const least = { ID: 'F', Roles: '', User: '–', Uses: 'nothing', 'Failover timeout': '1 min' }
+  const least = {
+    ID: 'F',
+    Roles: '',
+    User: '–',
+    'Resources in use': 'nothing',
+    'Failover timeout': '1 min',
+  }
   t.strictSame(factsOf(page), least)
   t.strictSame(outlineOf(page).slice(2), [
     'facts boxed',
-    'What it is offered, and why not more 0',
+    'What is offered, and what limits offers 0',
     ...TASKS,
   ])
   const ended = await openFramework(
@@ -231,7 +236,7 @@ t.test('the facts of a framework leave out what it does not have', async t => {
       Principal: 'ops',
       Host: 'box',
     },
-    ...{ 'Web page': '[https://shop/](https://shop/)', Uses: '2 CPUs, 64 MB memory' },
+    ...{ 'Web page': '[https://shop/](https://shop/)', 'Resources in use': '2 CPUs, 64 MB memory' },
     ...{ Registered: '9 min ago', 'Re-registered': '8 min ago', Unregistered: '7 min ago' },
   })
   t.strictSame(said(ended.page, 'title'), ['shop {ended ■ Completed}'])
@@ -252,13 +257,13 @@ t.test('a framework shows its own tasks only', async t => {
 t.test('the question before the end of a framework counts its tasks', async t => {
   const asked = async (tasks: number) => confirm(await openFramework({ tasks }), 'Tear down…')
   t.match(await asked(0), {
-    asks: /shop ends for good\. It has no tasks\. .* Leave it End the framework$/,
+    asks: /shop is removed permanently\. It has no tasks\. .* Cancel Tear down the framework$/,
     isFinal: true,
     sends: /^POST teardown frameworkId=F$/,
   })
   t.match(
     (await asked(2)).asks,
-    /shop ends for good\. All 2 tasks of it are killed\. .* End it, and kill 2 tasks$/,
+    /shop is removed permanently\. All 2 tasks are killed\. .* Tear down and kill 2 tasks$/,
   )
 })
 
@@ -282,47 +287,47 @@ const WHY = {
 
 t.test('an agent says to whom it is offered, and why not to others', async t => {
   const { page } = await openAgent({}, { 'why?agent=S': WHY })
-  const table = new Table(page, 'Who is offered this agent, and why not')
+  const table = new Table(page, 'Who gets offers for this agent')
   t.strictSame(table.rows, [
     {
       '#': '1',
       Framework: '[shop](#/frameworks/F)',
       Role: 'web',
-      Why: 'it is offered this now',
-      'How much': '2 CPUs',
-      'What helps': '–',
+      Reason: 'currently offered',
+      Resources: '2 CPUs',
+      'Suggested fix': '–',
     },
     {
       '#': '2',
       Framework: '[bank](#/frameworks/G)',
       Role: 'db',
-      Why: 'a quota is full',
-      'How much': '5 CPUs',
-      'What helps': 'raise it',
+      Reason: 'a quota is full',
+      Resources: '5 CPUs',
+      'Suggested fix': 'raise it',
     },
     {
       '#': '3',
       Framework: '–',
       Role: '–',
-      Why: 'nothing is free',
-      'How much': '–',
-      'What helps': '–',
+      Reason: 'nothing is free',
+      Resources: '–',
+      'Suggested fix': '–',
     },
   ])
   t.strictSame(await table.orders(), {
     '#': '3, then 1',
     Framework: '3, then 1',
     Role: '3, then 1',
-    Why: '2, then 3',
-    'How much': '3, then 2',
-    'What helps': '1, then 2',
+    Reason: '2, then 3',
+    Resources: '3, then 2',
+    'Suggested fix': '1, then 2',
   })
   t.strictSame(await table.finds('bank', 'free'), { bank: ['2'], free: ['3'] })
 })
 
 t.test('a framework says on how many agents each reason holds', async t => {
   const { page } = await openFramework({}, { 'why?framework=F': WHY })
-  const table = new Table(page, 'What it is offered, and why not more')
+  const table = new Table(page, 'What is offered, and what limits offers')
   t.strictSame(table.column('Agents'), ['2', '1,200', '1'])
   t.equal((await table.orders())['Agents'], '3, then 2')
 })

@@ -30,7 +30,7 @@ const roles = [
   role('db'),
 ]
 const QUOTA =
-  '2 CPUs in use, guaranteed 1 CPU, at most 2 CPUs{unsure full} 0 GPUs in use, guaranteed 1 GPU 64 MB memory in use, at most 128 MB memory'
+  '2 CPUs in use, guaranteed 1 CPU, limit 2 CPUs{unsure full} 0 GPUs in use, guaranteed 1 GPU 64 MB memory in use, limit 128 MB memory'
 
 t.test('roles are listed by name, with what they have', async t => {
   const resources = { total: amounts(8), used: amounts(), offered: amounts() }
@@ -80,7 +80,10 @@ t.test('the page of a role explains offers only if a framework is in it', async 
     Reserved: '10 MB disk',
     Quota: QUOTA,
   })
-  t.strictSame(outlineOf(page).slice(2), ['facts boxed', 'What it is offered, and why not more 0'])
+  t.strictSame(outlineOf(page).slice(2), [
+    'facts boxed',
+    'What is offered, and what limits offers 0',
+  ])
   await page.go('#/roles/db')
   t.strictSame(factsOf(page), {
     Weight: '1',
@@ -125,22 +128,22 @@ t.test('reservations are listed with their users and their maker', async t => {
   ])
   const table = new Table(page, 'Reservations and volumes')
   const three = '[f0](#/frameworks/F0)[f1](#/frameworks/F1)[f2](#/frameworks/F2)'
-  const plain = { Host: '[node](#/agents/S)', 'How much': '', 'In use': 'no', '': 'Give back…' }
+  const plain = { Host: '[node](#/agents/S)', Resources: '', 'In use': 'no', '': 'Release…' }
   t.strictSame(table.rows, [
     {
       ...plain,
       Role: '[a](#/roles/a)',
       Volume: '–',
-      'Who may use it': '{unsure nobody is left}',
+      'Usable by': '{unsure no framework}',
       'Reserved by': '–',
     },
     {
       ...plain,
       Role: '[b](#/roles/b)',
       Volume: 'data',
-      'How much': '100 MB disk',
+      Resources: '100 MB disk',
       'In use': 'yes',
-      'Who may use it': `${three} and 2 more`,
+      'Usable by': `${three} and 2 more`,
       'Reserved by': 'ops',
     },
     {
@@ -148,8 +151,8 @@ t.test('reservations are listed with their users and their maker', async t => {
       Role: '[c](#/roles/c)',
       Host: '[box](#/agents/R)',
       Volume: 'cache',
-      'Who may use it': three,
-      'Reserved by': 'the agent’s flags',
+      'Usable by': three,
+      'Reserved by': 'agent flags',
       '': '',
     },
   ])
@@ -158,7 +161,7 @@ t.test('reservations are listed with their users and their maker', async t => {
     Host: 'c, then b',
     Volume: 'c, then b',
     'In use': 'b, then c',
-    'Who may use it': 'a, then b',
+    'Usable by': 'a, then b',
     'Reserved by': 'c, then b',
   })
   t.strictSame(await table.finds('data', 'box'), { data: ['b'], box: ['c'] })
@@ -194,25 +197,25 @@ t.test('operations under way are listed with who asked, and what they wait for',
       },
     ],
   )
-  const table = new Table(page, 'Operations under way')
+  const table = new Table(page, 'Operations in progress')
   t.strictSame(table.rows, [
     {
       Operation: 'Create',
       State: 'Failed',
       Host: '[box](#/agents/S)',
       Role: 'b',
-      What: '5 MB disk, v, w',
-      'Asked by': 'shop',
-      Waits: 'No room.',
+      Resources: '5 MB disk, v, w',
+      'Requested by': 'shop',
+      Details: 'No room.',
     },
     {
       Operation: 'Reserve',
       State: 'Pending',
       Host: '[node](#/agents/S)',
       Role: 'a',
-      What: '1 CPU',
-      'Asked by': 'an operator',
-      Waits: 'the agent is away',
+      Resources: '1 CPU',
+      'Requested by': 'an operator',
+      Details: 'the agent is away',
     },
   ])
   const create = 'Create, then Reserve'
@@ -221,16 +224,19 @@ t.test('operations under way are listed with who asked, and what they wait for',
     State: create,
     Host: create,
     Role: 'Reserve, then Create',
-    'Asked by': 'Create, then Create',
+    'Requested by': 'Create, then Create',
   })
   t.strictSame(await table.finds('shop', 'node'), { shop: ['Create'], node: ['Reserve'] })
 })
 
 t.test('giving back names all that the role has on this agent, up to twenty', async t => {
   const asked = async (holdings: readonly Holding[]) => {
-    const { asks, isFinal, sends } = await confirm(await openHoldings(holdings), 'Give back…')
+    const { asks, isFinal, sends } = await confirm(await openHoldings(holdings), 'Release…')
     return [
-      asks!.replace('Give it back? What a has on node is offered to everybody again: ', ''),
+      asks!.replace(
+        'Release the reservations? These resources of a on node become available to all roles: ',
+        '',
+      ),
       isFinal,
       sends,
     ]
@@ -244,19 +250,19 @@ t.test('giving back names all that the role has on this agent, up to twenty', as
   ]
   const request = 'POST give-back role=a&agent=S'
   t.strictSame(await asked([holding('a', cpu), ...others]), [
-    '1 CPU Leave it Give back 1 reservation',
+    '1 CPU Cancel Release 1 reservation',
     false,
     `${request}&keep_data=true`,
   ])
   t.strictSame(await asked([holding('a', cpu), holding('a/b', { ...cpu, volume: 'v' })]), [
-    '1 CPU volume v, with all its data: 1 CPU (a/b) Leave it Give back 2 reservations, and delete 1 volume',
+    '1 CPU volume v, with all its data: 1 CPU (a/b) Cancel Release 2 reservations, and delete 1 volume',
     true,
     request,
   ])
   const many = async (length: number) =>
     (await asked(Array.from({ length }, () => holding('a', cpu))))[0]
-  t.equal(await many(20), `${'1 CPU '.repeat(20)}Leave it Give back 20 reservations`)
-  t.equal(await many(22), `${'1 CPU '.repeat(20)}and 2 more Leave it Give back 22 reservations`)
+  t.equal(await many(20), `${'1 CPU '.repeat(20)}Cancel Release 20 reservations`)
+  t.equal(await many(22), `${'1 CPU '.repeat(20)}and 2 more Cancel Release 22 reservations`)
 })
 
 t.test(
@@ -295,45 +301,45 @@ t.test(
       answers: { 'maintenance/schedule': schedule, 'maintenance/status': status },
     })
     const table = new Table(page, 'Machines')
-    const due = '{unsure ? Due, and still up}'
+    const due = '{unsure ? Due, still up}'
     t.strictSame(table.rows, [
       {
         Machine: 'a, 10.0.0.1',
         State: '{ended ■ Down}',
-        Begins: '30 min ago',
-        Ends: '10 min ago',
-        Lasts: '20 min',
-        Frameworks: 'no answer',
+        Start: '30 min ago',
+        End: '10 min ago',
+        Duration: '20 min',
+        Frameworks: 'no response',
       },
       {
         Machine: 'd',
         State: due,
-        Begins: '15 min ago',
-        Ends: 'in 1 h 15 min',
-        Lasts: '1 h 31 min',
-        Frameworks: '1 will leave, 2 will not',
+        Start: '15 min ago',
+        End: 'in 1 h 15 min',
+        Duration: '1 h 31 min',
+        Frameworks: '1 accepted, 2 declined',
       },
       {
         Machine: 'b',
         State: due,
-        Begins: 'just now',
-        Ends: 'never',
-        Lasts: '–',
-        Frameworks: 'no answer',
+        Start: 'just now',
+        End: 'never',
+        Duration: '–',
+        Frameworks: 'no response',
       },
       {
         Machine: 'c',
         State: '{waiting ◌ Scheduled}',
-        Begins: 'in 20 min',
-        Ends: 'in 30 min',
-        Lasts: '10 min',
-        Frameworks: '1 will leave, 1 will not',
+        Start: 'in 20 min',
+        End: 'in 30 min',
+        Duration: '10 min',
+        Frameworks: '1 accepted, 1 declined',
       },
     ])
     const first = 'a, 10.0.0.1'
     t.strictSame(await table.orders(), {
-      ...{ Machine: `${first}, then d`, State: `${first}, then c`, Begins: `c, then ${first}` },
-      ...{ Ends: `d, then ${first}`, Lasts: 'c, then d', Frameworks: `${first}, then d` },
+      ...{ Machine: `${first}, then d`, State: `${first}, then c`, Start: `c, then ${first}` },
+      ...{ End: `d, then ${first}`, Duration: 'c, then d', Frameworks: `${first}, then d` },
     })
     t.strictSame(await table.finds('10.0'), { '10.0': [first] })
   },
@@ -344,8 +350,8 @@ t.test('without a schedule, maintenance says how to plan one', async t => {
     answers: { 'maintenance/schedule': {}, drains: { drains: [] } },
   })
   t.strictSame(said(page, 'table-section'), [
-    'Drains 0 No agent is being drained. An agent’s page has a button for it.',
-    'Machines 0 No maintenance is planned. Plan some: mesos maintenance schedule',
+    'Drains 0 No agents are draining. Start a drain from the agent’s page.',
+    'Machines 0 No maintenance is scheduled. To schedule it: mesos maintenance schedule',
   ])
 })
 
@@ -372,22 +378,24 @@ t.test(
     const members = ['g:1', ...standings.map(({ member }) => member)]
     const { page } = await openMasters({ members, quorum: 2, standings }, ['b:1', 'a:1'])
     const table = new Table(page, 'Masters')
-    const row = (address: string, Registry: string, Position = '–', Leads = 'stands by') => ({
+    const row = (address: string, Registry: string, Position = '–', Status = 'Standby') => ({
       Master: `[${address}](//${address}/)`,
-      Leads,
+      Status,
       Registry,
       Position,
     })
     t.strictSame(table.rows, [
-      row('a:1', '{unsure ? is no member, and does not vote}'),
-      row('b:1', 'votes', '1,000', '{good ● Leads}'),
-      row('c:1', 'votes', '995'),
-      row('d:1', '{unsure ? votes}', '994 (6 behind)'),
-      row('e:1', '{unsure ? has an empty disk, and does not vote}'),
+      row('a:1', '{unsure ? not a member, not voting}'),
+      row('b:1', 'voting', '1,000', '{good ● Leader}'),
+      row('c:1', 'voting', '995'),
+      row('d:1', '{unsure ? voting}', '994 (6 behind)'),
+      row('e:1', '{unsure ? empty log, not voting}'),
       row('f:1', '{unsure ? NEWER}', '1,000'),
       row('g:1', '…'),
     ])
-    t.strictSame(said(page, 'note'), ['3 of 6 vote on the registry; 2 must. 1 may fail.'])
+    t.strictSame(said(page, 'note'), [
+      '3 of 6 masters are voting; the quorum is 2. The cluster tolerates 1 failure.',
+    ])
     t.strictSame(await table.orders(), { Master: 'g:1, then a:1', Position: 'b:1, then d:1' })
     t.strictSame(await table.finds('c:'), { 'c:': ['c:1'] })
     t.strictSame(said(page, 'output'), ['Following 9 B It leads.'])
@@ -404,10 +412,10 @@ t.test('a master without others is not warned of their failure', async t => {
     ]
   }
   const standings = [standing('b:1', 'VOTING', 3)]
-  t.strictSame(await seen({ members: [], quorum: 1, standings }), [[], ['votes']])
+  t.strictSame(await seen({ members: [], quorum: 1, standings }), [[], ['voting']])
   t.strictSame(await seen({ members: ['b:1'], quorum: 1, standings }), [
-    ['1 of 1 vote on the registry; 1 must.'],
-    ['votes'],
+    ['1 of 1 masters are voting; the quorum is 1.'],
+    ['voting'],
   ])
   t.strictSame(await seen(new Refused(503, 'It recovers.')), [[], 'no table'])
 })

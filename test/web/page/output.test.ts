@@ -47,17 +47,17 @@ t.test('follows a file, and says why it cannot', async t => {
   await page.pass(5000)
   t.equal(
     said(),
-    'Following 3 B · the file was cut or written anew, shown from its new beginningnew',
+    'Following 3 B · the file was truncated or replaced, and is shown from the startnew',
   )
   file.text = undefined
   await page.pass(5000)
-  t.equal(said(), 'Cannot read it: No such file. … trying again.new')
+  t.equal(said(), 'Cannot read the file: No such file. … retrying.new')
   t.equal((await openOutput('')).said(), 'Following 0 B(empty)')
 })
 
 t.test('stays at the end, unless one reads further up', async t => {
   const { page, said, box, file } = await openOutput('x'.repeat(100_000))
-  t.match(said(), /^Following from byte 67,232 of 98 KBShow 32 KB beforex/)
+  t.match(said(), /^Following from byte 67,232 of 98 KBShow 32 KB earlierx/)
   box().scrollHeight = 500
   file.text += 'y'
   await page.pass(5000)
@@ -69,10 +69,10 @@ t.test('stays at the end, unless one reads further up', async t => {
   file.text += 'z'
   await page.pass(5000)
   t.equal(box().scrollTop, 100)
-  await page.click('To the end')
+  await page.click('Jump to end')
   t.equal(box().scrollTop, 600)
-  await page.click('Show 32 KB before')
-  t.match(said(), /^Following from byte 34,464 of 98 KBShow 32 KB beforeTo the endx/)
+  await page.click('Show 32 KB earlier')
+  t.match(said(), /^Following from byte 34,464 of 98 KBShow 32 KB earlierJump to endx/)
 })
 
 t.test('the text that one reads stays in place when earlier text comes above it', async t => {
@@ -81,7 +81,7 @@ t.test('the text that one reads stays in place when earlier text comes above it'
     Object.assign(box(), { scrollTop: top, scrollHeight: 500, clientHeight: 100 })
     box().dispatch('scroll')
     await page.pass()
-    return said()!.includes('To the end')
+    return said()!.includes('Jump to end')
   }
   t.strictSame(
     [await scrollTo(376), await scrollTo(377)],
@@ -91,15 +91,15 @@ t.test('the text that one reads stays in place when earlier text comes above it'
   // The box is as high as its text is long.
   Object.defineProperty(box(), 'scrollHeight', { get: () => box().textContent.length })
   box().scrollTop = 10
-  page.find('Show 7 KB before').dispatch('click')
+  page.find('Show 7 KB earlier').dispatch('click')
   await page.pass()
   t.equal(box().scrollTop, 10 + 7232)
-  t.match(said(), /^Following 39 KBTo the endx/)
+  t.match(said(), /^Following 39 KBJump to endx/)
   file.text += 'y'
   await page.pass(1000)
   t.equal(box().scrollTop, 10 + 7232)
 })
 
 t.test('a file that has never been read is not called empty', async t => {
-  t.equal((await openOutput(undefined)).said(), 'Cannot read it: No such file. … trying again.')
+  t.equal((await openOutput(undefined)).said(), 'Cannot read the file: No such file. … retrying.')
 })

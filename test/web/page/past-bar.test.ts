@@ -33,10 +33,7 @@ t.test('buttons lead to the ends of the log, and no further', async t => {
   const names = ['First', 'Previous', 'Next', 'Last'] as const
   const disabled = () =>
     names.filter(name => page.find(`${name} position`).getAttribute('disabled') !== null)
-  t.match(
-    page.text,
-    /as it was after position 4 of the log, .* \( 1 min ago \). Nothing can be changed here\./,
-  )
+  t.match(page.text, /as of position 4 of the log, .* \( 1 min ago \). This view is read-only\./)
   t.strictSame(disabled(), [])
   const after = async (name: (typeof names)[number]) => {
     await page.click(`${name} position`)
@@ -46,8 +43,8 @@ t.test('buttons lead to the ends of the log, and no further', async t => {
   t.strictSame(await after('Next'), ['?position=4#/agents', []])
   t.strictSame(await after('Last'), ['?position=43#/agents', ['Next', 'Last']])
   t.strictSame(await after('First'), ['?position=3#/agents', ['First', 'Previous']])
-  t.match(page.text, 'after position 3 of the log')
-  t.match(page.text, /Past Led/, 'nothing to pause')
+  t.match(page.text, 'as of position 3 of the log')
+  t.match(page.text, /Past Leader/, 'nothing to pause')
 })
 
 t.test('a slider and a field', async t => {
@@ -106,7 +103,7 @@ t.test('the operations at a position, with their changes', async t => {
     [
       ['operation', said],
       ...changes,
-      ['operation', `${said.replace('S0', 'S0 (not known to be chosen)')}… and 2 more`],
+      ['operation', `${said.replace('S0', 'S0 (not known to be committed)')}… and 2 more`],
       ...changes,
       [null, '… and 2 more'],
       ['operation', '… and 4 more operations'],

@@ -65,17 +65,20 @@ t.test('an agent as the registry knew it', async t => {
   const gone = seen('#/agents/S1', [
     row({ hostname: '', port: undefined, state: 'gone', since: 1 }),
   ])
-  t.match(gone.text, /Agent S1 .*At position 7 this agent was gone \(.*\)\. Of such an agent the/)
+  t.match(
+    gone.text,
+    /Agent S1 .*At position 7 this agent was gone \(.*\)\. The registry stores only the ID/,
+  )
   t.notMatch(gone.text, /CPUs/)
-  t.match(seen('#/agents/S1', []).text, /At position 7 the registry did not know this agent\./)
+  t.match(seen('#/agents/S1', []).text, /At position 7 this agent was not in the registry\./)
   const waiting = seen('#/agents/S1').text
-  t.match(waiting, /Agent S1 Asking for it…/)
-  t.notMatch(waiting, /did not know/)
+  t.match(waiting, /Agent S1 Loading…/)
+  t.notMatch(waiting, /not in the registry/)
 })
 
 t.test('counts of agents, and nothing of what the log does not keep', async t => {
   const { text } = seen('#/', [])
-  t.match(text, /^Overview of the past Admitted agents .*Unreachable 3 Gone 2 CPUs 12 Memory/)
-  t.match(seen('#/agents', []).text, /^Agents of the past/)
-  t.match(seen('#/frameworks', []).text, /^The registry knows agents only.*Back to the overview$/)
+  t.match(text, /^Historical overview Admitted agents .*Unreachable 3 Gone 2 CPUs 12 Memory/)
+  t.match(seen('#/agents', []).text, /^Historical agents/)
+  t.match(seen('#/frameworks', []).text, /^The registry stores only agents.*Back to the overview$/)
 })

@@ -16,15 +16,15 @@ t.test('an empty cluster says what to do next', async t => {
   t.match(text(html('#/agents', empty)), /No agents yet\. Start one: mesos-agent --master=/)
   t.match(
     text(html('#/frameworks', empty)),
-    /No frameworks yet\. Run something: mesos-execute --master=/,
+    /No frameworks yet\. Run a task: mesos-execute --master=/,
   )
   t.match(text(html('#/offers', empty)), /No offers: there are no agents/)
   const idle = cluster({ slaves: [agent(0)] })
   const restarted = cluster({ recovered_slaves: [{ id: 'S0', hostname: 'node-0' }] })
-  t.match(text(html('#/', restarted)), /1 agent has not come back yet/)
+  t.match(text(html('#/', restarted)), /1 agent has not re-registered/)
   t.notMatch(text(html('#/', restarted)), /No agents yet/)
   t.match(text(html('#/agents', restarted)), /node-0 S0 ◌ Awaited/)
-  t.match(text(html('#/', idle)), /All well 1 agent active.*Run something: mesos-execute/)
+  t.match(text(html('#/', idle)), /Healthy 1 agent active.*Run a task: mesos-execute/)
 })
 
 t.test('addresses of what is gone say so', async t => {
@@ -35,10 +35,10 @@ t.test('addresses of what is gone say so', async t => {
     'list/frameworks?id=F': nobody,
     'list/agents?id=S': nobody,
   }
-  t.match(text(html('#/tasks/F/T', state, none)), /knows no task T of framework F/)
-  t.match(text(html('#/frameworks/F', state, none)), /knows no framework F/)
-  t.match(text(html('#/agents/S', state, none)), /knows no agent S/)
-  t.match(text(html('#/nowhere', state)), /no view “#\/nowhere”/)
+  t.match(text(html('#/tasks/F/T', state, none)), /Task T of framework F was not found/)
+  t.match(text(html('#/frameworks/F', state, none)), /Framework F was not found/)
+  t.match(text(html('#/agents/S', state, none)), /Agent S was not found/)
+  t.match(text(html('#/nowhere', state)), /Page “#\/nowhere” was not found/)
 })
 
 t.test('50,000 tasks draw one page, the latest first', async t => {

@@ -89,12 +89,12 @@ t.test('the list of services says how many run, and what they wait for', async t
 
 t.test('a service tells why it waits, how it failed, and what it was', async t => {
   const { page } = await open(services, '#/%2Fshop%2Fweb', SERVICES)
-  t.match(page.text, /Waits: 1 to be placed, 1 not healthy ✕ node-2: needs 0\.5 cpus, this offer/)
+  t.match(page.text, /Waiting: 1 to be placed, 1 not healthy ✕ node-2: needs 0\.5 cpus, this offer/)
   t.equal(page.text.match(/needs 0\.5 cpus/g)?.length, 1, 'each reason once')
   t.match(page.text, /Last failure .* on node-1: exited with 3/)
-  t.match(page.text, /web\.2 ● Running Not healthy node-2:31000/)
-  t.match(page.text, /1 instance of serve --old Go back…/)
-  t.match(page.text, /http 80 another one each time 10000 tcp/)
+  t.match(page.text, /web\.2 ● Running Unhealthy node-2:31000/)
+  t.match(page.text, /1 instance of serve --old Restore…/)
+  t.match(page.text, /http 80 random 10000 tcp/)
   t.equal(page.find('web.1').getAttribute('href'), 'http://m:5050/#/tasks/F1/web.1')
 })
 
@@ -108,31 +108,31 @@ t.test('each change of a service is asked for, and then one request', async t =>
   t.equal(page.field('dialog input').getAttribute('required'), 'true')
   await page.fill(page.field('dialog input'), '5')
   t.strictSame(world.posted, [])
-  await page.click('Scale it')
+  await page.click('Scale the service')
   t.strictSame(last(), ['PUT', 'v2/apps/shop/web', { instances: 5 }])
-  t.match(page.text, /The change has begun/)
+  t.match(page.text, /The deployment has started/)
   await page.click('Close')
-  await page.click('Spread…')
-  await page.click('Spread them')
+  await page.click('Rebalance…')
+  await page.click('Rebalance the instances')
   t.strictSame(last(), ['POST', 'v2/apps/shop/web/restart?rebalance=true', {}])
   await page.click('Close')
-  await page.click('Go back…')
-  await page.click('Go back')
+  await page.click('Restore…')
+  await page.click('Restore the version')
   t.strictSame(last(), ['PUT', 'v2/apps/shop/web', { version: older }])
   await page.click('Close')
   await page.click('Roll back…')
-  await page.click('Roll it back')
+  await page.click('Roll back')
   t.strictSame(last(), ['DELETE', 'v2/deployments/D1', {}])
   await page.click('Close')
 
   answers.set('v2/apps/shop/web?embed=app.status', { app: { ...web, deployments: [{ id: 'D1' }] } })
   await page.pass(2000)
   await page.click('Restart…')
-  t.match(page.text, /this change takes its place/)
+  t.match(page.text, /This change cancels and replaces/)
   world.answer = async () => reply(409, { message: 'It is locked.', deployments: [] })
   await page.click('Restart 3 instances')
   t.strictSame(last(), ['POST', 'v2/apps/shop/web/restart?force=true', {}])
-  t.match(page.text, /It is locked\. Leave it/)
+  t.match(page.text, /It is locked\. Cancel/)
 })
 
 t.test('1,000 services are asked for less often, and fill a page', async t => {
@@ -157,7 +157,7 @@ t.test('a service that is gone, none at all, and a scheduler that is away', asyn
   t.match(page.text, /No services yet\. Start one: curl/)
   world.answer = unreachable
   await page.pass(2000)
-  t.match(page.text, /Stale The scheduler does not answer\./)
+  t.match(page.text, /Stale The scheduler is not responding\./)
 })
 
 const job = {
@@ -168,7 +168,7 @@ const after = { ...job, name: 'report', parents: ['tidy'], state: 'idle', status
 const JOBS = {
   'v1/scheduler/cluster': { frameworkId: 'F2', dashboard: 'http://m:5050/' },
   'v1/scheduler/jobs/summary': { jobs: [job, after] },
-  'v1/scheduler/job/tidy': { command: 'tidy.sh' },
+  'v1/scheduler/job/tidy': { command: 'cleanup.sh' },
   'v1/scheduler/job/next/tidy?count=4': ['2027-01-01T02:00:00.000+02:00'],
   'v1/scheduler/job/history/tidy': [
     {
@@ -184,18 +184,18 @@ t.test('jobs tell their results, their next run, and why they wait', async t => 
   t.match(page.text, /tidy ● 1 running ✕ Failure in \d+ d .*R\/2026\/PT1H No offer has it/)
   await page.go('#/tidy')
   await page.pass(100)
-  t.match(page.text, /Waits: No offer has it Runs tidy\.sh/)
-  t.match(page.text, /Due at 2027-01-01 02:00 \+02:00/)
+  t.match(page.text, /Waiting: No offer has it Command cleanup\.sh/)
+  t.match(page.text, /Upcoming runs 2027-01-01 02:00 \+02:00/)
   t.match(page.text, /✕ Failure 3s 1 node-1 ct:1:0:tidy: exited with 1/)
   await page.click('Run now…')
-  await page.click('Run it')
+  await page.click('Run the job')
   await page.click('Close')
   await page.click('Kill…')
   await page.click('Kill 1')
-  await page.click('Leave it')
+  await page.click('Cancel')
   await page.click('Disable…')
-  await page.click('Disable it')
-  t.strictSame(JSON.parse(world.posted.at(-1)!.body), { command: 'tidy.sh', disabled: true })
+  await page.click('Disable the job')
+  t.strictSame(JSON.parse(world.posted.at(-1)!.body), { command: 'cleanup.sh', disabled: true })
   t.strictSame(
     world.posted.map(({ method = 'POST', path }) => `${method} ${path}`),
     [
@@ -205,7 +205,7 @@ t.test('jobs tell their results, their next run, and why they wait', async t => 
     ],
   )
   await page.go('#/none')
-  t.match(page.text, /There is no job none\. All jobs/)
+  t.match(page.text, /Job none was not found\. All jobs/)
 })
 
 t.test('a job that waits, rests or is disabled says so', async t => {
@@ -224,7 +224,7 @@ t.test('a job that has had all its runs', async t => {
   const { page } = await open(jobs, '#/tidy', { ...JOBS, ...summary })
   t.match(page.text, /tidy ■ Done/)
   await page.click('Enable…')
-  t.match(page.text, /has had all its runs\. When it is enabled, it can be run by hand/)
+  t.match(page.text, /has completed all scheduled runs\. Once enabled, it can be run manually/)
 })
 
 t.test('times follow the clock of the scheduler, not that of the browser', async t => {

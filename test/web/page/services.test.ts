@@ -60,7 +60,12 @@ t.test(
     ]
     const { page } = await open('#/', { [LIST]: { apps } })
     const table = new Table(page, 'Services')
-    const waiting = { Running: '1 of 2', Healthy: '–', 'Last failure': '–', 'Waits for': 'room' }
+    const waiting = {
+      Running: '1 of 2',
+      Healthy: '–',
+      'Last failure': '–',
+      'Pending reason': 'room',
+    }
     t.strictSame(table.rows, [
       { ...waiting, Name: '[/a](#/%2Fa)', State: '{unsure ? Waiting}', CPUs: '1', Mem: '1.0 GB' },
       {
@@ -71,12 +76,12 @@ t.test(
         CPUs: '2',
         Mem: '256 MB',
         'Last failure': '9 min ago',
-        'Waits for': '',
+        'Pending reason': '',
       },
       {
         ...waiting,
         Name: '[/c](#/%2Fc)',
-        State: '{waiting ◌ Changing}',
+        State: '{waiting ◌ Deploying}',
         CPUs: '4',
         Mem: '128 MB',
         'Last failure': '3 min ago',
@@ -88,7 +93,7 @@ t.test(
         Running: '0 of 0',
         CPUs: '0',
         Mem: '0 B',
-        'Waits for': '',
+        'Pending reason': '',
       },
     ])
     t.strictSame(await table.orders(), {
@@ -100,7 +105,7 @@ t.test(
       Mem: '/a, then /d',
       'Last failure': '/c, then /b',
     })
-    t.strictSame(await table.finds('idle', 'changing'), { idle: ['/d'], changing: ['/c'] })
+    t.strictSame(await table.finds('idle', 'deploying'), { idle: ['/d'], deploying: ['/c'] })
     t.strictSame(outlineOf(page), ['visually-hidden', 'Services 4'])
   },
 )
@@ -123,36 +128,36 @@ t.test('deployments are listed with the latest first, and a service has its own 
   const table = new Table(page, 'Deployments')
   const latest = {
     Services: '[/web](#/%2Fweb)[/db](#/%2Fdb)',
-    Begun: '3 min ago',
+    Started: '3 min ago',
     Step: '1 of 2',
-    Now: 'Kill all old tasks of /web: their end; Stop /db',
-    'Way back': 'Roll back…',
+    'Current action': 'Kill all old tasks of /web: their end; Stop /db',
+    Rollback: 'Roll back…',
   }
   t.strictSame(table.rows, [
     latest,
-    { ...latest, Services: '[/bank](#/%2Fbank)', Begun: '9 min ago', Now: '' },
+    { ...latest, Services: '[/bank](#/%2Fbank)', Started: '9 min ago', 'Current action': '' },
   ])
   t.strictSame(await table.orders(), {
     Services: '/bank, then /web/db',
-    Begun: '/web/db, then /bank',
+    Started: '/web/db, then /bank',
   })
   t.strictSame(await table.finds('db'), { db: ['/web/db'] })
   await page.go('#/%2Fweb')
   t.strictSame(table.rows, [latest])
   t.match(await confirm(opened, 'Roll back…'), {
-    asks: 'back? /web, /db: a new deployment begins',
+    asks: 'back? /web, /db: a new deployment restores',
     sends: 'DELETE v2/deployments/D%2F2 {}',
   })
 })
 
 t.test('a service that is well shows its facts and its instances, and no more', async t => {
   const { page, world } = await openService({ portTable: [] })
-  t.strictSame(outlineOf(page), ['Where you are', 'title', 'facts boxed', 'Instances 0'])
+  t.strictSame(outlineOf(page), ['Breadcrumb', 'title', 'facts boxed', 'Instances 0'])
   t.strictSame(factsOf(page), {
-    Runs: 'serve',
+    Command: 'serve',
     Running: '1 of 2',
     Healthy: '–',
-    'Each has': '0.5 CPUs, 64 MB',
+    'Per instance': '0.5 CPUs, 64 MB',
   })
   t.notOk(world.asked.includes(QUEUE))
   const container = { docker: { image: 'nginx' } }
@@ -165,7 +170,7 @@ t.test('a service that is well shows its facts and its instances, and no more', 
   t.strictSame(outlineOf(other.page), outlineOf(page))
   t.strictSame(factsOf(other.page), {
     ...factsOf(page),
-    Runs: 'nginx: -g on',
+    Command: 'nginx: -g on',
     'Last failure': '3 min ago on node: It broke. web.0',
   })
 })
@@ -202,7 +207,7 @@ t.test(
         Started: '1 min ago',
         Version: '2 min ago',
       },
-      { ...usual, Task: 'c', Health: 'Not healthy', Address: 'box', Started: '10 min ago' },
+      { ...usual, Task: 'c', Health: 'Unhealthy', Address: 'box', Started: '10 min ago' },
       {
         ...usual,
         Task: 'b',
@@ -247,16 +252,16 @@ t.test('each port has its three numbers', async t => {
   t.strictSame(table.rows, [
     {
       Port: 'http',
-      'The program listens at': '80',
-      'On agents': 'another one each time',
-      'For load balancers': '10000',
+      'Container port': '80',
+      'Host port': 'random',
+      'Service port': '10000',
       Protocol: 'tcp',
     },
     {
       Port: 'PORT1',
-      'The program listens at': '$PORT1',
-      'On agents': '53',
-      'For load balancers': '10001',
+      'Container port': '$PORT1',
+      'Host port': '53',
+      'Service port': '10001',
       Protocol: 'udp',
     },
   ])
@@ -272,8 +277,8 @@ t.test('versions are listed with the latest first, and each older one has a way 
   const opened = await openService({}, answers)
   const table = new Table(opened.page, 'Versions')
   t.strictSame(table.rows, [
-    { Version: '5 min ago', Runs: '', 'Way back': 'now' },
-    { Version: '9 min ago', Runs: '1 instance of old', 'Way back': 'Go back…' },
+    { Version: '5 min ago', Definition: '', Rollback: 'current' },
+    { Version: '9 min ago', Definition: '1 instance of old', Rollback: 'Restore…' },
   ])
   t.strictSame(await table.orders(), { Version: '9 min ago, then 5 min ago' })
   opened.known.answers = {
@@ -281,8 +286,8 @@ t.test('versions are listed with the latest first, and each older one has a way 
     'v2/apps/web?embed=app.status': { app: app({ deployments: [{}] }) },
   }
   await opened.page.pass(1000)
-  t.match(await confirm(opened, 'Go back…'), {
-    asks: `/web becomes what it was at ${ago(9)}, with as many instances as it had then. The deployment that is under way ends`,
+  t.match(await confirm(opened, 'Restore…'), {
+    asks: `/web returns to its definition of ${ago(9)}, including the number of instances. This change cancels and replaces`,
     sends: `PUT v2/apps/web?force=true {"version":"${ago(9)}"}`,
   })
 })
@@ -298,7 +303,7 @@ t.test('a service has only the buttons that would change something', async t => 
   }
   t.equal(
     await buttons({ labels: { MARATHON_ON_EVERY_AGENT: 'false' } }),
-    'Scale… Spread… Restart…',
+    'Scale… Rebalance… Restart…',
   )
   t.equal(await buttons({ instances: 0 }), 'Scale…')
   for (const more of [{ instances: 1 }, everywhere, { deployments: [{}] }]) {
@@ -309,14 +314,14 @@ t.test('a service has only the buttons that would change something', async t => 
 t.test('scaling and restarting say what happens to the instances', async t => {
   const opened = await openService()
   t.strictSame(await confirm(opened, 'Scale…', '7'), {
-    asks: 'Scale the service? /web has 2 instances. More are started where there is room; surplus ones are killed. With 0 it is suspended. Instances Leave it Scale it',
+    asks: 'Scale the service? /web has 2 instances. Scaling up starts instances where resources are available; scaling down kills instances. Enter 0 to suspend the service. Instances Cancel Scale the service',
     isFinal: false,
     sends: 'PUT v2/apps/web {"instances":7}',
     after:
-      'Scale the service? The change has begun. The page of the service shows how far it is. Close',
+      'Scale the service? The deployment has started. The service’s page shows its progress. Close',
   })
   t.match(await confirm(opened, 'Restart…'), {
-    asks: /upgrade strategy says\. Leave it Restart 2 instances$/,
+    asks: /upgrade strategy\. Cancel Restart 2 instances$/,
     sends: 'POST v2/apps/web/restart {}',
   })
   t.match(
@@ -331,8 +336,8 @@ t.test('scaling and restarting say what happens to the instances', async t => {
     ['2', 'numeric'],
   )
   opened.world.answer = () => new Promise(() => {})
-  await opened.page.click('Scale it')
-  t.match(opened.page.text, /Asking the scheduler… Leave it Scale it$/)
+  await opened.page.click('Scale the service')
+  t.match(opened.page.text, /Waiting for the scheduler… Cancel Scale the service$/)
 })
 
 t.test('a failing service shows the version that runs beside the wanted one', async t => {
@@ -345,11 +350,11 @@ t.test('a failing service shows the version that runs beside the wanted one', as
   t.match(new Table(list.page, 'Services').rows, [
     {
       State: '{bad ✕ Failing}',
-      'Waits for': /Wanted: .*serve.*Still running: 2 instances of .*web:1/,
+      'Pending reason': /Desired: .*serve.*Still running: 2 instances of .*web:1/,
     },
   ])
   const { page } = await openService(failing)
-  t.match(page.text, /Wanted ?serve ?Still running ?2 instances of web:1 ?, deployed 9 min ago/)
+  t.match(page.text, /Desired ?serve ?Still running ?2 instances of web:1 ?, deployed 9 min ago/)
 })
 
 t.test('removing a service keeps its volumes', async t => {
@@ -372,17 +377,20 @@ t.test('a service that waits names the last five reasons, each once, the latest 
   const why = async (words: string, queue: readonly object[]) => {
     const [section] = partsNamed(
       (await openService({ waitsFor: words }, { [QUEUE]: { queue } })).page,
-      'Why it waits',
+      'Pending reason',
     )
     return [wordsOf(section!.querySelector('p')), ...itemsOf(section)!]
   }
   const queue = [other, { app: { id: '/web' }, lastUnusedOffers }]
   t.strictSame(await why(waitsFor, queue), [
-    'Waits: 1 to be placed',
+    'Waiting: 1 to be placed',
     ...['a', 'f', 'e', 'd', 'c'].map((host, i) => `✕${host}: too small (${3 + i} min ago)`),
   ])
-  t.strictSame(await why(waitsFor, [other]), [`Waits: ${waitsFor}`])
-  t.equal((await why(`${waitsFor}, 1 not healthy`, queue))[0], `Waits: ${waitsFor}, 1 not healthy`)
+  t.strictSame(await why(waitsFor, [other]), [`Waiting: ${waitsFor}`])
+  t.equal(
+    (await why(`${waitsFor}, 1 not healthy`, queue))[0],
+    `Waiting: ${waitsFor}, 1 not healthy`,
+  )
 })
 
 t.test(
@@ -394,7 +402,7 @@ t.test(
       await page.pass(1000)
       return outlineOf(page)[0]
     }
-    t.equal(await after(new Refused(503, 'It recovers.')), 'Where you are')
+    t.equal(await after(new Refused(503, 'It recovers.')), 'Breadcrumb')
     t.equal(await after(new Refused(404, 'It does not exist.')), 'empty')
   },
 )
@@ -413,19 +421,13 @@ t.test(
         wordsOf(viewOf(page)),
       ]
     }
-    t.strictSame(await seen(SILENCE), [
-      'Connecting',
-      'fresh ',
-      undefined,
-      '',
-      'Asking the scheduler…',
-    ])
-    t.equal((await seen(SILENCE, '#/web')).at(-1), 'Asking the scheduler… [All services](#/)')
-    const refusal = 'The scheduler answered 500.'
+    t.strictSame(await seen(SILENCE), ['Connecting', 'fresh ', undefined, '', 'Loading…'])
+    t.equal((await seen(SILENCE, '#/web')).at(-1), 'Loading… [All services](#/)')
+    const refusal = 'The scheduler responded with HTTP 500.'
     t.strictSame(await seen(new Refused(500, '')), [
       'Stale',
       'fresh lost',
-      `${refusal} The page tries again by itself.`,
+      `${refusal} Retrying automatically.`,
       'stale',
       refusal,
     ])

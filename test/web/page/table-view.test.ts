@@ -38,7 +38,7 @@ t.test('sort of numbers is the plain sort, stable, and leaves the rows as they w
       )
       t.strictSame(rows, before)
     }),
-    { numRuns: 50 },
+    { numCommand: 50 },
   )
 })
 
@@ -54,7 +54,7 @@ t.test('pages put together are the rows, each at most a page long', async t => {
       t.ok(all.every(page => page.rows.length <= pageSize))
       t.ok(all.every(page => page.last - page.first + 1 === page.rows.length || page.first === 0))
     }),
-    { numRuns: 50 },
+    { numCommand: 50 },
   )
 })
 

@@ -131,7 +131,7 @@ t.test('any text arrives whole, wherever reads and writes cut it', async t => {
       t.equal(last()?.endBytes, bytes.length)
       t.equal(last()?.text, characters.join(''))
     }),
-    { numRuns: 60 },
+    { numCommand: 60 },
   )
 })
 
@@ -157,7 +157,7 @@ t.test(
       startBytes: 0,
       endBytes: 0,
       status: 'failed',
-      problem: 'the master answered 500',
+      problem: 'the master responded with HTTP 500',
       restarted: false,
     })
     t.equal(world.asked.length, 3, 'at 0, 1 and 3 s')

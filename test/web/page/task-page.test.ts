@@ -71,7 +71,7 @@ t.test('a task that runs begins with its facts, and one that is over with its ou
       outlineOf(page).slice(2),
     ]
   }
-  const [life, use] = ['States of the task', 'Use of processors and memory']
+  const [life, use] = ['States of the task', 'CPU and memory usage']
   const active = ['facts boxed', life, use, 'Output', 'Command']
   const over = ['Output', life, use, 'Command', 'facts boxed']
   t.strictSame(await seen('RUNNING', 'It is well.'), [
@@ -141,17 +141,17 @@ t.test('the question before a kill names the task and its machine', async t => {
   const named = await open(details('RUNNING', {}, { hostname: 'node', port: 5051 }))
   t.strictSame(await confirm(named, 'Kill the task…', ' 2.5 '), {
     asks:
-      'Kill the task? till of framework shop on node:5051 gets SIGTERM, and SIGKILL if it has not ended in time. ' +
-      'The framework is told that an operator killed it, and may start another one in its place. ' +
-      'Seconds between SIGTERM and SIGKILL Leave it Kill 1 task',
+      'Kill the task? till of framework shop on node:5051 receives SIGTERM, then SIGKILL if it does not exit within the grace period. ' +
+      'The framework is notified that an operator killed the task, and may start a replacement. ' +
+      'Seconds between SIGTERM and SIGKILL Cancel Kill 1 task',
     isFinal: false,
     sends: 'POST kill framework=F&task=T&grace=2.5',
     after:
-      'Kill the task? The agent was told. The state of the task shows when it has ended. Close',
+      'Kill the task? The kill request was sent to the agent. The task’s state changes when it exits. Close',
   })
   const nameless = await open(details('RUNNING', { name: '' }))
   t.match(said(nameless.page, 'title'), [/^T \{good/])
-  t.match((await confirm(nameless, 'Kill the task…')).asks, '? T of framework shop on S gets')
+  t.match((await confirm(nameless, 'Kill the task…')).asks, '? T of framework shop on S receives')
 })
 
 t.test('the life of a task has each step with its length and its reason', async t => {
@@ -191,7 +191,7 @@ t.test('the life of a task has each step with its length and its reason', async 
     '{ended ■ Killed} 26 min ago It was killed. REASON_KILL Counters anon 7',
   ])
   const { notes, steps } = await life('STAGING')
-  t.match(notes, [/^No report from the agent yet/])
+  t.match(notes, [/^No status update yet/])
   t.strictSame(steps, [])
 })
 
@@ -218,7 +218,7 @@ t.test('a command is shown as one would type it', async t => {
   )
   t.equal(
     await shown({ shell: true, value: 'a', uris: ['/one', '/two'] }),
-    'a Files that are fetched first: 2 /one /two',
+    'a Fetched URIs: 2 /one /two',
   )
   t.equal(
     await shown({ shell: true, value: 'a', environment: [{ name: 'A', value: '1' }] }),
@@ -247,8 +247,8 @@ t.test('charts show the use over time, and the value under the pointer', async t
   t.strictSame(lines(), plain)
   t.strictSame(Object.keys(lines(memory)), ['area', 'line'])
   t.strictSame(said(page, 'chart'), [
-    'CPUs now 0.5 · mean 1 · most 2 · requested 2.5 10 min ago10 minjust now',
-    'Memory now 1 MB · mean 1 MB · most 1 MB 10 min ago10 minjust now',
+    'CPUs now 0.5 · mean 1 · peak 2 · requested 2.5 10 min ago10 minjust now',
+    'Memory now 1 MB · mean 1 MB · peak 1 MB 10 min ago10 minjust now',
   ])
   // The picture is 800 wide on the screen, and begins at 100.
   picture.dispatch('pointermove', { clientX: 650 })
@@ -269,7 +269,7 @@ t.test('one sample has figures and no picture, and none has no chart', async t =
       mem_limit: 2048,
       mem_requested: 1024,
     }),
-    ['CPUs now 1 · mean 1 · most 1', 'Memory now 1 KB · mean 1 KB · most 1 KB · limit 2 KB'],
+    ['CPUs now 1 · mean 1 · peak 1', 'Memory now 1 KB · mean 1 KB · peak 1 KB · limit 2 KB'],
   )
   t.strictSame(await charts({ samples: [] }), [])
   t.strictSame(await charts({}), [])
@@ -296,10 +296,7 @@ t.test('tabs lead to the usual files, to all files, and to the one that is open'
   ])
   t.strictSame(await at('read'), ['stdout | stderr | All files', 'Loading…'])
   for (const folder of ['logs', 'stdout']) {
-    t.strictSame(await at(`browse/${folder}`), [
-      'stdout | stderr | *All files',
-      'Asking the agent…',
-    ])
+    t.strictSame(await at(`browse/${folder}`), ['stdout | stderr | *All files', 'Loading…'])
   }
 })
 
@@ -315,7 +312,7 @@ t.test('a failed task shows its errors, unless it has written none', async t => 
   t.strictSame(await shown('FAILED', [entry('stdout'), entry('stderr', 0)]), stdout)
   t.strictSame(await shown('FAILED', [entry('stdout')]), stdout)
   t.strictSame(await shown('FAILED', new Refused(404, 'It is gone.')), stdout)
-  t.strictSame(await shown('FAILED', SILENCE), ['stdout | stderr | All files', 'Asking the agent…'])
+  t.strictSame(await shown('FAILED', SILENCE), ['stdout | stderr | All files', 'Loading…'])
   t.strictSame(await shown('FAILED', both, `${HERE}/read/stdout`), stdout, 'the reader has chosen')
   t.strictSame(await shown('FINISHED', both), stdout)
 })
@@ -328,7 +325,7 @@ t.test('the kept end of the output stands in for a sandbox that is gone', async 
     return world.asked.includes(about('task/output')) ? sandboxOf(page) : 'not asked for'
   }
   const [onStdout, onStderr] = ['*stdout | stderr | All files', 'stdout | *stderr | All files']
-  const words = 'The sandbox cannot be read. This is the kept end of the output'
+  const words = 'The sandbox is unavailable. Showing the end of the output as saved by the master'
   const stdout = { data: 'Käse', total: 5 }
   const both = { stdout, stderr: { data: 'full', total: 2048 } }
   const errors = [onStderr, `${words}: the last 4 B of 2 KB. full`]
@@ -371,7 +368,7 @@ t.test('a list of files is renewed only on request', async t => {
   const { page } = await open(answers, `${HERE}/browse`)
   answers[listing()] = new Refused(503, 'The agent is away.')
   await page.pass(2000)
-  t.match(wordsOf(viewOf(page)), /Sandbox 0 The folder is empty\. List again$/)
-  await page.click('List again')
-  t.equal(sandboxOf(page)[1], 'Cannot list it: The agent is away. List again')
+  t.match(wordsOf(viewOf(page)), /Sandbox 0 The directory is empty\. Refresh$/)
+  await page.click('Refresh')
+  t.equal(sandboxOf(page)[1], 'Cannot list the directory: The agent is away. Refresh')
 })

@@ -77,12 +77,12 @@ t.test(
       concerns.map(concern => concern.text),
       [
         '2 tasks failed in the last 15 min; the latest, “latest”: exited with status 1',
-        'The master refuses 10.0.0.9:5051: it does not know the cluster secret',
-        '1 agent is unreachable, and with that 1 task',
+        'The master rejects 10.0.0.9:5051: it does not know the cluster secret',
+        '1 agent is unreachable, affecting 1 task',
         '4 agents disconnected: node:5050, node:5051, node:5052 and 1 more',
-        '1 agent cannot launch anything',
-        '1 agent has not come back yet since the master started',
-        'Framework “f” is disconnected: 1 task will be killed unless it returns within 1 min of leaving',
+        '1 agent cannot launch tasks',
+        '1 agent has not re-registered since the master started',
+        'Framework “f” is disconnected: 1 task will be killed unless it reconnects within 1 min of disconnecting',
       ],
     )
     t.equal(recentMs, RECENT_SECONDS * 1000, 'the page names the time that the master counts')
@@ -144,7 +144,7 @@ t.test('each view has a title of its own', async t => {
     '#/tasks/F/web-1/read/stderr': 'stderr of task web-1',
     '#/tasks/F/web-1/browse': 'Files of task web-1',
     '#/tasks/F/web-1/browse/logs': 'logs of task web-1',
-    '#/nowhere': 'No such view',
+    '#/nowhere': 'Page not found',
   }
   t.strictSame(
     Object.keys(titles).map(title),
@@ -166,13 +166,13 @@ t.test('the end of a task in a sentence, with counters apart', async t => {
   t.strictSame(said(' It ended.\n'), ['It ended.', ''])
   t.strictSame(said('It ended.\n\nanon 7\n\nfile 8\n'), ['It ended.', 'anon 7\n\nfile 8'])
   t.strictSame(said('Memory limit exceeded: Requested: 2048MB Maximum Used: 2047.5MB\n \nanon 7'), [
-    'It ran out of memory: its limit is 2.0 GB, and it had 2047.5MB when the system ended it.',
+    'Out of memory: the task was killed at 2047.5MB, with a limit of 2.0 GB.',
     'anon 7',
   ])
   const largest = 'LARGEST PROCESSES BEFORE: java 60MB, sh 2MB'
   t.match(
     said(`Memory limit exceeded: Requested: 64MB Maximum Used: 63MB\n\nanon 7\n\n${largest}`)[0],
-    /63 MB when the system ended it; its largest processes were java 60MB, sh 2MB\.$/,
+    /limit of 64 MB; the largest processes were java 60MB, sh 2MB\.$/,
   )
 })
 
@@ -242,7 +242,7 @@ t.test('every task has an address, whatever its ids and files are called', async
       const route: Route = { page: 'task', frameworkId: owner, taskId, sandbox }
       t.strictSame(parseRoute(taskHref(owner, taskId, sandbox)), route)
     }),
-    { numRuns: 100 },
+    { numCommand: 100 },
   )
 })
 
@@ -285,7 +285,7 @@ t.test('an address may lack its marks or have spare slashes, but no part too man
 
 t.test('only Mesos’ own message about memory is put in other words', async t => {
   const message = 'Memory limit exceeded: Requested: 1.5MB Maximum Used: 2MBit'
-  t.match(saidIn(message).sentence, 'its limit is 1.5MB, and it had 2MBit when')
+  t.match(saidIn(message).sentence, 'killed at 2MBit, with a limit of 1.5MB')
   t.strictSame(saidIn(`No: ${message}`), { sentence: `No: ${message}`, details: '' })
   t.strictSame(saidIn('one\ntwo\n\n  anon 7'), { sentence: 'one\ntwo', details: 'anon 7' })
 })

@@ -65,7 +65,7 @@ function Body<Info>({ world, pages, name }: Omit<FrameProps<Info>, 'host'> & { n
             <Mark />
             <span>{title}</span>
           </a>
-          <nav aria-label="Elsewhere">
+          <nav aria-label="Related pages">
             <ClusterLink />
           </nav>
           <div class="freshness">
@@ -78,7 +78,7 @@ function Body<Info>({ world, pages, name }: Omit<FrameProps<Info>, 'host'> & { n
       {problem && (
         <div class="banner" role="alert">
           <p>
-            <strong>{problem.text}</strong> The page tries again by itself.
+            <strong>{problem.text}</strong> Retrying automatically.
           </p>
         </div>
       )}

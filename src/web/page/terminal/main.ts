@@ -50,7 +50,7 @@ const typing = new Typing(
       if (reply.status === 204 || open === undefined) return undefined
       return whyNot(reply, (await reply.text()).trim())
     } catch {
-      return 'The master does not answer. What was typed may be lost.'
+      return 'The master is not responding. Your input may have been lost.'
     }
   },
   why => say(why),
@@ -64,7 +64,7 @@ function say(text: string, isOver = false): void {
 /** Runs a shell until its end. Returns why it ended, or why there was none. */
 async function run(): Promise<string> {
   if (!(await neighbours.hasRoom())) {
-    return 'This browser has four terminals of this master open already. Close one first.'
+    return 'This browser already has four terminals open on this master. Close one first.'
   }
   const { rows, cols } = terminal
   const wanted = { framework: frameworkId, task: taskId, rows: `${rows}`, columns: `${cols}` }
@@ -96,7 +96,7 @@ async function run(): Promise<string> {
   return LOST
 }
 
-const LOST = 'The connection to the master is lost, and the shell with it.'
+const LOST = 'The connection to the master was lost, which closed the shell.'
 
 function begin(name: string): void {
   open = name
@@ -112,7 +112,7 @@ async function start(): Promise<void> {
   isUsed = false
   say('Opening a shell…')
   terminal.reset()
-  const why = await run().catch(() => (open === undefined ? 'The master does not answer.' : LOST))
+  const why = await run().catch(() => (open === undefined ? 'The master is not responding.' : LOST))
   open = undefined
   neighbours.isOpen = false
   say(why, true)

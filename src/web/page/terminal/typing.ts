@@ -29,7 +29,7 @@ export class Typing {
 
   type(text: string): void {
     if (this.#text.length + text.length > MAX_WAITING) {
-      return this.#failed('This is too long to be typed. Put it into a file of the task.')
+      return this.#failed('The input is too long. Copy it into a file in the task instead.')
     }
     this.#text += text
     void this.#go()

@@ -239,11 +239,14 @@ t.test('without a shell, or without its end, the page says why', async t => {
   await lost.tell({ terminal: 'N' })
   lost.answer.close()
   await lost.pass()
-  t.match(lost.said.textContent, /^The connection to the master is lost, and the shell with it\.$/)
+  t.match(
+    lost.said.textContent,
+    /^The connection to the master was lost, which closed the shell\.$/,
+  )
   const silent = await open(OWN)
   silent.answer.error(new Error('reset'))
   await silent.pass()
-  t.equal(silent.said.textContent, 'The master does not answer.')
+  t.equal(silent.said.textContent, 'The master is not responding.')
 })
 
 t.test(
@@ -256,10 +259,10 @@ t.test(
       headers: { 'X-Requested-With': 'mesos' },
       redirect: 'manual',
     })
-    t.match(said.textContent, /^This needs the name and the password/)
+    t.match(said.textContent, /^This action requires a valid operator name/)
     t.equal(said.getAttribute('class'), 'over')
     const empty = await open(OWN, new Response(null))
-    t.equal(empty.said.textContent, 'The master answered 200. Nothing was done.')
+    t.equal(empty.said.textContent, 'The master responded with HTTP 200. Nothing was changed.')
   },
 )
 
@@ -277,7 +280,7 @@ t.test('input that does not arrive is reported while the shell lives', async t =
     '',
   ])
   t.strictSame(await after(() => Promise.reject(new Error('reset'))), [
-    'The master does not answer. What was typed may be lost.',
+    'The master is not responding. Your input may have been lost.',
     '',
   ])
 
@@ -291,7 +294,7 @@ t.test('input that does not arrive is reported while the shell lives', async t =
   const asked = master.requests.length
   refuse()
   await pass()
-  t.match(said.textContent, /^The connection to the master is lost/, 'the end says more')
+  t.match(said.textContent, /^The connection to the master was lost/, 'the end says more')
   t.equal(master.requests.length, asked, 'nothing is sent to a shell that has ended')
 })
 
@@ -307,7 +310,7 @@ t.test('the master hears of each 32 KiB that have been shown', async t => {
 
 t.test('a browser opens four terminals of a master, and no more', async t => {
   const fifth = await open(OWN, undefined, { neighbours: 4 })
-  t.match(fifth.said.textContent, /^This browser has four terminals/)
+  t.match(fifth.said.textContent, /^This browser already has four terminals/)
   t.strictSame(fifth.sent, [])
   const { browser, sent, tell } = await open(OWN, undefined, { neighbours: 3 })
   t.equal(sent.length, 1)

@@ -31,7 +31,7 @@ export function JobPage({ world, name }: ViewProps & { readonly name: string }) 
     job && `v1/scheduler/job/next/${encodeURIComponent(name)}?count=4`,
   )
   if (!job) {
-    const why = value ? `There is no job ${name}.` : (problem?.text ?? 'Asking the scheduler…')
+    const why = value ? `Job ${name} was not found.` : (problem?.text ?? 'Loading…')
     return (
       <p class="empty">
         {why} <a href="#/">All jobs</a>
@@ -40,7 +40,7 @@ export function JobPage({ world, name }: ViewProps & { readonly name: string }) 
   }
   return (
     <>
-      <nav class="crumbs" aria-label="Where you are">
+      <nav class="crumbs" aria-label="Breadcrumb">
         <a href="#/">Jobs</a>
       </nav>
       <div class="title">
@@ -61,11 +61,11 @@ export function JobPage({ world, name }: ViewProps & { readonly name: string }) 
       </div>
       {job.reason !== undefined && (
         <p class="attention">
-          <strong>Waits:</strong> {job.reason}
+          <strong>Waiting:</strong> {job.reason}
         </p>
       )}
       <dl class="facts boxed">
-        <Fact name="Runs">
+        <Fact name="Command">
           <code>{definition?.command}</code>
         </Fact>
         <Fact name="Next run">
@@ -74,7 +74,7 @@ export function JobPage({ world, name }: ViewProps & { readonly name: string }) 
         <Fact name="Schedule">
           <When job={job} />
         </Fact>
-        {coming.length > 0 && <Fact name="Due at">{coming.map(readingOf).join(', ')}</Fact>}
+        {coming.length > 0 && <Fact name="Upcoming runs">{coming.map(readingOf).join(', ')}</Fact>}
       </dl>
       <DataTable
         title="Runs"
@@ -83,7 +83,7 @@ export function JobPage({ world, name }: ViewProps & { readonly name: string }) 
         keyOf={keyOf}
         textOf={textOf}
         initialSort={{ title: 'Due', descending: true }}
-        empty="It has not run yet."
+        empty="The job has not run yet."
       />
     </>
   )
@@ -102,12 +102,12 @@ const RUNS: readonly Column<Run>[] = [
     value: ({ status }) => status,
     card: 'top',
   },
-  { title: 'Took', cell: ({ duration }) => duration.replace('N/A', '–') },
+  { title: 'Duration', cell: ({ duration }) => duration.replace('N/A', '–') },
   { title: 'Attempt', kind: 'number', cell: ({ attempt }) => attempt + 1 },
   { title: 'Host', cell: ({ host }) => host, value: ({ host = '' }) => host },
   { title: 'Task', cell: ({ taskId }) => <TaskLink id={taskId} />, card: 'line' },
   {
-    title: 'Why',
+    title: 'Reason',
     cell: ({ message, status }) => (
       <span class="reason">{status === 'Success' ? '' : message}</span>
     ),

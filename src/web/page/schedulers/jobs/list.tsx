@@ -52,7 +52,7 @@ const COLUMNS: readonly Column<JobSummary>[] = [
   { title: 'Next run', cell: row => <NextRun job={row} />, value: nextMs },
   { title: 'Schedule', cell: row => <When job={row} />, value: row => row.schedule, card: 'line' },
   {
-    title: 'Waits because',
+    title: 'Pending reason',
     cell: ({ reason }) => <span class="reason">{reason}</span>,
     card: 'line',
   },
@@ -63,7 +63,7 @@ const textOf = (job: JobSummary) => `${job.name} ${stateOf(job).text} ${job.stat
 
 export function JobList() {
   const { value, problem } = useAnswer<Summary>(SUMMARY)
-  if (!value) return <p class="empty">{problem?.text ?? 'Asking the scheduler…'}</p>
+  if (!value) return <p class="empty">{problem?.text ?? 'Loading…'}</p>
   return (
     <>
       <h1 class="visually-hidden">Jobs</h1>
@@ -87,4 +87,4 @@ export function JobList() {
 export const SUMMARY = 'v1/scheduler/jobs/summary'
 
 const firstSteps = () =>
-  `curl -H 'Content-Type: application/json' http://${location.host}/v1/scheduler/iso8601 -d '{"name":"tidy","schedule":"15 2 * * *","command":"tidy.sh"}'`
+  `curl -H 'Content-Type: application/json' http://${location.host}/v1/scheduler/iso8601 -d '{"name":"cleanup","schedule":"15 2 * * *","command":"cleanup.sh"}'`

@@ -5,11 +5,11 @@ import { isDone, isRunning, jobPath, type JobSummary } from './answers.ts'
 
 export const running = (job: JobSummary): Question => ({
   title: 'Run the job now?',
-  verb: 'Run it',
+  verb: 'Run the job',
   says: (
     <p>
-      <strong>{job.name}</strong> runs once more, as soon as there is room.
-      {isRunning(job) && ' It runs at present.'} Its schedule stays as it is.
+      <strong>{job.name}</strong> runs once more, as soon as resources are available.
+      {isRunning(job) && ' It is currently running.'} Its schedule does not change.
     </p>
   ),
   done: 'The run is queued.',
@@ -17,14 +17,14 @@ export const running = (job: JobSummary): Question => ({
 })
 
 export const killing = ({ name, state }: JobSummary): Question => ({
-  title: 'Kill what runs of the job?',
+  title: 'Kill the job’s running tasks?',
   verb: `Kill ${state.replace(' running', '')}`,
   says: (
     <p>
-      <strong>{name}</strong>: {state}. The job runs again at its next time.
+      <strong>{name}</strong>: {state}. The job runs again at its next scheduled time.
     </p>
   ),
-  done: 'The agents were told. The list of runs shows when they have ended.',
+  done: 'The kill requests were sent. The list of runs shows when the tasks have exited.',
   deed: () => ({
     path: `v1/scheduler/task/kill/${encodeURIComponent(name)}`,
     type: 'application/json',
@@ -37,21 +37,21 @@ export const killing = ({ name, state }: JobSummary): Question => ({
 export const switching = (job: JobSummary, definition: object): Question => {
   const { name, disabled, parents } = job
   return {
-    title: disabled ? 'Let the job run again?' : 'Let the job rest?',
-    verb: disabled ? 'Enable it' : 'Disable it',
+    title: disabled ? 'Enable the job?' : 'Disable the job?',
+    verb: disabled ? 'Enable the job' : 'Disable the job',
     says: isDone(job) ? (
       <p>
-        <strong>{name}</strong> has had all its runs. When it is enabled, it can be run by hand.
+        <strong>{name}</strong> has completed all scheduled runs. Once enabled, it can be run
+        manually.
       </p>
     ) : disabled ? (
       <p>
-        <strong>{name}</strong> runs again at its next time. Runs that were due meanwhile are not
-        made up for.
+        <strong>{name}</strong> runs again at its next scheduled time. Runs missed while it was
+        disabled are skipped.
       </p>
     ) : (
       <p>
-        <strong>{name}</strong> does not run until it is enabled again. What runs at present goes
-        on.
+        <strong>{name}</strong> does not run until it is enabled again. Current runs continue.
       </p>
     ),
     done: disabled ? 'The job is enabled.' : 'The job is disabled.',

@@ -105,7 +105,7 @@ export function programOf({ cmd, args, container }: Pick<App, 'cmd' | 'args' | '
 
 export function stateOf(app: App): { readonly tone: Tone; readonly text: string } {
   if (app.status?.state === 'failing') return { tone: 'bad', text: 'Failing' }
-  if (app.deployments.length > 0) return { tone: 'waiting', text: 'Changing' }
+  if (app.deployments.length > 0) return { tone: 'waiting', text: 'Deploying' }
   if (app.waitsFor) return { tone: 'unsure', text: 'Waiting' }
   if (outdatedVersions(app).length > 0) return { tone: 'unsure', text: 'Outdated' }
   if (app.instances === 0) return { tone: 'ended', text: 'Suspended' }

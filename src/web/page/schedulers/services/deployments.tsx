@@ -25,7 +25,7 @@ const columnsFor = (world: World): readonly Column<Deployment>[] => [
     value: row => row.affectedApps.join(),
   },
   {
-    title: 'Begun',
+    title: 'Started',
     kind: 'time',
     cell: row => <Ago atMs={Date.parse(row.version)} />,
     value: row => row.version,
@@ -33,7 +33,7 @@ const columnsFor = (world: World): readonly Column<Deployment>[] => [
   },
   { title: 'Step', cell: row => `${row.currentStep} of ${row.totalSteps}` },
   {
-    title: 'Now',
+    title: 'Current action',
     cell: row => (
       <span class="reason">
         {row.currentActions
@@ -47,7 +47,7 @@ const columnsFor = (world: World): readonly Column<Deployment>[] => [
     card: 'line',
   },
   {
-    title: 'Way back',
+    title: 'Rollback',
     cell: row => <ActButton world={world} title="Roll back" ask={() => rollingBack(row)} />,
     card: 'line',
   },
@@ -72,7 +72,7 @@ export function Deployments({ world, of }: { readonly world: World; readonly of?
       columns={columnsFor(world)}
       keyOf={keyOf}
       textOf={textOf}
-      initialSort={{ title: 'Begun', descending: true }}
+      initialSort={{ title: 'Started', descending: true }}
       empty=""
     />
   )

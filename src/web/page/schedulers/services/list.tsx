@@ -62,13 +62,13 @@ const COLUMNS: readonly Column<App>[] = [
     value: failedMs,
   },
   {
-    title: 'Waits for',
+    title: 'Pending reason',
     cell: row => (
       <span class="reason">
         {row.waitsFor}
         {outdatedVersions(row).length > 0 && (
           <div>
-            Wanted: <code>{programOf(row)}</code>. Still running: <Outdated app={row} />
+            Desired: <code>{programOf(row)}</code>. Still running: <Outdated app={row} />
           </div>
         )}
       </span>
@@ -112,7 +112,7 @@ export function ServiceList({ world }: ViewProps) {
     pauseMs(count.current),
   )
   count.current = value?.apps.length ?? 0
-  if (!value) return <p class="empty">{problem?.text ?? 'Asking the scheduler…'}</p>
+  if (!value) return <p class="empty">{problem?.text ?? 'Loading…'}</p>
   return (
     <>
       <h1 class="visually-hidden">Services</h1>

@@ -6,17 +6,17 @@ import type { App, PortRow } from './answers.ts'
 const COLUMNS: readonly Column<PortRow>[] = [
   { title: 'Port', cell: row => row.name ?? row.variable, value: row => row.variable, card: 'top' },
   {
-    title: 'The program listens at',
+    title: 'Container port',
     cell: ({ variable, containerPort: port }) =>
       port === 'as hostPort' ? <code>${variable}</code> : port,
     card: 'titled',
   },
   {
-    title: 'On agents',
-    cell: ({ hostPort: port }) => (port === 'random' ? 'another one each time' : port),
+    title: 'Host port',
+    cell: ({ hostPort: port }) => port,
     card: 'titled',
   },
-  { title: 'For load balancers', cell: ({ servicePort }) => servicePort, card: 'titled' },
+  { title: 'Service port', cell: ({ servicePort }) => servicePort, card: 'titled' },
   { title: 'Protocol', cell: ({ protocol }) => protocol, card: 'titled' },
 ]
 

@@ -17,25 +17,26 @@ const forced = ({ deployments }: App): string => (deployments.length > 0 ? '?for
 
 const Replaced = ({ app }: { readonly app: App }) =>
   app.deployments.length > 0 ? (
-    <p>The deployment that is under way ends, and this change takes its place.</p>
+    <p>This change cancels and replaces the deployment in progress.</p>
   ) : null
 
-const BEGUN = 'The change has begun. The page of the service shows how far it is.'
+const BEGUN = 'The deployment has started. The service’s page shows its progress.'
 
 export const scaling = (app: App): Question => ({
   title: 'Scale the service?',
-  verb: 'Scale it',
+  verb: 'Scale the service',
   says: (
     <>
       {runsEverywhere(app) ? (
         <p>
-          <strong>{app.id}</strong> has an instance on every agent. With 0 it is suspended, and with
-          1 it runs everywhere again.
+          <strong>{app.id}</strong> has an instance on every agent. Enter 0 to suspend it, or 1 to
+          resume it on all agents.
         </p>
       ) : (
         <p>
-          <strong>{app.id}</strong> has {plural(app.instances, 'instance')}. More are started where
-          there is room; surplus ones are killed. With 0 it is suspended.
+          <strong>{app.id}</strong> has {plural(app.instances, 'instance')}. Scaling up starts
+          instances where resources are available; scaling down kills instances. Enter 0 to suspend
+          the service.
         </p>
       )}
       <Replaced app={app} />
@@ -47,15 +48,15 @@ export const scaling = (app: App): Question => ({
 })
 
 export const moving = (app: App): Question => ({
-  title: 'Spread the instances evenly?',
-  verb: 'Spread them',
+  title: 'Rebalance the instances?',
+  verb: 'Rebalance the instances',
   says: (
     <p>
       Where too many instances of <strong>{app.id}</strong> run, some are replaced by new ones
-      elsewhere. The others run on.
+      elsewhere. The others keep running.
     </p>
   ),
-  done: 'Instances are moved where that helps. The page of the service shows how far it is.',
+  done: 'Instances are moved where this improves the balance. The service’s page shows the progress.',
   deed: () => deed(`${pathOf(app.id)}/restart?rebalance=true`),
 })
 
@@ -65,8 +66,8 @@ export const restarting = (app: App): Question => ({
   says: (
     <>
       <p>
-        New instances of <strong>{app.id}</strong> replace all that run, as its upgrade strategy
-        says.
+        New instances of <strong>{app.id}</strong> replace all running ones, according to its
+        upgrade strategy.
       </p>
       <Replaced app={app} />
     </>
@@ -77,12 +78,12 @@ export const restarting = (app: App): Question => ({
 
 export const removing = (app: App): Question => ({
   title: 'Remove the service?',
-  verb: 'Remove it',
+  verb: 'Remove the service',
   says: (
     <>
       <p>
         <strong>{app.id}</strong> is removed, and its instances are killed. No data is deleted: its
-        volumes stay until <code>mesos volume destroy</code> names them.
+        volumes remain until you run <code>mesos volume destroy</code>.
       </p>
       <Replaced app={app} />
     </>
@@ -93,13 +94,13 @@ export const removing = (app: App): Question => ({
 })
 
 export const goingBack = (app: App, version: string): Question => ({
-  title: 'Go back to this version?',
-  verb: 'Go back',
+  title: 'Restore this version?',
+  verb: 'Restore the version',
   says: (
     <>
       <p>
-        <strong>{app.id}</strong> becomes what it was at {formatIso(Date.parse(version))}, with as
-        many instances as it had then.
+        <strong>{app.id}</strong> returns to its definition of {formatIso(Date.parse(version))},
+        including the number of instances.
       </p>
       <Replaced app={app} />
     </>
@@ -109,14 +110,14 @@ export const goingBack = (app: App, version: string): Question => ({
 })
 
 export const rollingBack = ({ id, affectedApps }: Deployment): Question => ({
-  title: 'Roll the deployment back?',
-  verb: 'Roll it back',
+  title: 'Roll back the deployment?',
+  verb: 'Roll back',
   says: (
     <p>
-      <strong>{affectedApps.join(', ')}</strong>: a new deployment begins, and leads to what was
-      there before this one. Services that it has added are removed; their volumes are kept.
+      <strong>{affectedApps.join(', ')}</strong>: a new deployment restores the state before this
+      one. Services that this deployment added are removed; their volumes are kept.
     </p>
   ),
-  done: 'The way back has begun, as a deployment of its own.',
+  done: 'The rollback has started as a new deployment.',
   deed: () => deed(`v2/deployments/${encodeURIComponent(id)}`, 'DELETE'),
 })

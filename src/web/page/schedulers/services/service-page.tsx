@@ -31,14 +31,14 @@ export function ServicePage({ world, name }: ViewProps & { readonly name: string
   if (problem?.status === 404 || !value) {
     return (
       <p class="empty">
-        {problem?.text ?? 'Asking the scheduler…'} <a href="#/">All services</a>
+        {problem?.text ?? 'Loading…'} <a href="#/">All services</a>
       </p>
     )
   }
   const { app } = value
   return (
     <>
-      <nav class="crumbs" aria-label="Where you are">
+      <nav class="crumbs" aria-label="Breadcrumb">
         <a href="#/">Services</a>
       </nav>
       <div class="title">
@@ -57,7 +57,7 @@ export function ServicePage({ world, name }: ViewProps & { readonly name: string
         keyOf={keyOf}
         textOf={textOf}
         initialSort={{ title: 'Started', descending: true }}
-        empty="No instance runs."
+        empty="No instances are running."
       />
       <Ports app={app} />
       <Versions world={world} app={app} />
@@ -69,7 +69,7 @@ const Actions = ({ world, app }: { readonly world: World; readonly app: App }) =
   <div class="actions">
     <ActButton world={world} title="Scale" ask={() => scaling(app)} />
     {app.instances > 1 && !runsEverywhere(app) && app.deployments.length === 0 && (
-      <ActButton world={world} title="Spread" ask={() => moving(app)} />
+      <ActButton world={world} title="Rebalance" ask={() => moving(app)} />
     )}
     {app.instances > 0 && <ActButton world={world} title="Restart" ask={() => restarting(app)} />}
     {/* A leader of an older version has no `status`, and would delete the volumes too. */}
@@ -82,7 +82,7 @@ function Facts({ app }: { readonly app: App }) {
   const isOutdated = outdatedVersions(app).length > 0
   return (
     <dl class="facts boxed">
-      <Fact name={isOutdated || app.status?.state === 'failing' ? 'Wanted' : 'Runs'}>
+      <Fact name={isOutdated || app.status?.state === 'failing' ? 'Desired' : 'Command'}>
         <code>{programOf(app)}</code>
       </Fact>
       {isOutdated && (
@@ -96,7 +96,7 @@ function Facts({ app }: { readonly app: App }) {
       <Fact name="Healthy">
         <Healthy app={app} />
       </Fact>
-      <Fact name="Each has">
+      <Fact name="Per instance">
         {formatCpus(app.cpus)} CPUs, {formatMegabytes(app.mem)}
       </Fact>
       {failure && (
@@ -113,7 +113,7 @@ const startOf = ({ startedAt, stagedAt }: Task) => Date.parse(startedAt ?? stage
 
 function healthOf({ healthCheckResults: results }: Task): string {
   if (!results || results.length === 0) return ''
-  return results.every(({ alive }) => alive) ? 'Healthy' : 'Not healthy'
+  return results.every(({ alive }) => alive) ? 'Healthy' : 'Unhealthy'
 }
 
 const INSTANCES: readonly Column<Task>[] = [

@@ -31,17 +31,17 @@ const columnsFor = (world: World, app: App): readonly Column<string>[] => [
     value: version => version,
   },
   {
-    title: 'Runs',
+    title: 'Definition',
     cell: version => <Summary id={app.id} version={version} />,
     card: 'line',
   },
   {
-    title: 'Way back',
+    title: 'Rollback',
     cell: version =>
       version === app.version ? (
-        'now'
+        'current'
       ) : (
-        <ActButton world={world} title="Go back" ask={() => goingBack(app, version)} />
+        <ActButton world={world} title="Restore" ask={() => goingBack(app, version)} />
       ),
     card: 'top',
   },

@@ -18,9 +18,9 @@ export function WhyWaiting({ app: { id, waitsFor } }: { readonly app: App }) {
     reasons.set(text, timestamp)
   }
   return (
-    <section class="attention" aria-label="Why it waits">
+    <section class="attention" aria-label="Pending reason">
       <p>
-        <strong>Waits:</strong>{' '}
+        <strong>Waiting:</strong>{' '}
         {reasons.size > 0 ? waitsFor.replace(/ \(no offer suits: .*\)$/, '') : waitsFor}
       </p>
       <ul>
