@@ -39,9 +39,9 @@ export async function request(
 ): Promise<Response> {
   const response = await sendRequest(server, `${BASE}${path}`, options)
   if (response.status < 300) return { ...response, status: 200 }
-  const said = v.safeParse(ErrorBody, parseJson(response.text))
-  throw said.success
-    ? new UserError('invalid_request', said.output.message)
+  const body = v.safeParse(ErrorBody, parseJson(response.text))
+  throw body.success
+    ? new UserError('invalid_request', body.output.message)
     : statusError(server.address, response)
 }
 
@@ -71,15 +71,15 @@ export const JOB = {
   help: 'Job name, or a unique part of it.',
 }
 
-export async function resolveJob(server: Server, said: string): Promise<Job> {
-  const found = resolveOne(said, await listJobs(server), {
+export async function resolveJob(server: Server, query: string): Promise<Job> {
+  const found = resolveOne(query, await listJobs(server), {
     kind: 'job',
     idOf: ({ name }) => name,
     namesOf: () => [],
     hint: 'Use more of the name.',
   })
   if (found) return found
-  throw new UserError('not_found', `There is no job '${said}'.`, {
+  throw new UserError('not_found', `There is no job '${query}'.`, {
     hint: "List them with 'mesos job list'.",
   })
 }

@@ -155,12 +155,11 @@ export const dnsCommand: Command<typeof flags> = {
       old_cluster_secret: undefined,
     }
     return serve('dns', process, warnings, async ({ runtime, log, hostname }) => {
-      const [{ DnsService }, { listenForQuestions: listenForQueries }, { followMasters }] =
-        await Promise.all([
-          import('../../discovery/dns-service.ts'),
-          import('../dns/dns-sockets.ts'),
-          import('../dns/master-feed.ts'),
-        ])
+      const [{ DnsService }, { listenForQueries }, { followMasters }] = await Promise.all([
+        import('../../discovery/dns-service.ts'),
+        import('../dns/dns-sockets.ts'),
+        import('../dns/master-feed.ts'),
+      ])
       const own = parseAddress(runtime.address)!.host
       const options = await optionsOf(values, [own])
       const changed = await proxyOf(values, log)
@@ -170,7 +169,7 @@ export const dnsCommand: Command<typeof flags> = {
           ...(changed && { changed }),
           open: inputs => {
             const ip = values.ip ?? '0.0.0.0'
-            listenForQuestions({ ip, port: values.port }, inputs.query).then(resolve, reject)
+            listenForQueries({ ip, port: values.port }, inputs.query).then(resolve, reject)
             void followMasters({ master: values.master, caller: values, log, inputs })
           },
         })
