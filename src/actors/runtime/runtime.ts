@@ -101,7 +101,7 @@ export class Runtime {
       address: options.address,
       clock: options.clock,
       log: options.log.child({ actor: 'runtime' }),
-      complaints: warnings,
+      warnings,
       peers: this.#peers,
       isolate: options.isolate ?? false,
       cell: (id: string) => this.#cells.get(id),

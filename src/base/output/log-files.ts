@@ -71,7 +71,7 @@ export const pathOf = (
   kind: 'INFO' | 'WARNING' | 'ERROR',
 ): string => join(directory, `${program}.${kind}`)
 
-interface RotatedFileOptions extends Pick<LogFilesOptions, 'directory' | 'complain' | 'now'> {
+interface RotatedFileOptions extends Pick<LogFilesOptions, 'directory' | 'onError' | 'now'> {
   readonly path: string
   readonly maxBytes: number
 }

@@ -10,7 +10,7 @@ const QUEUE_BYTES = 4 * 1024 * 1024
 /** At exit, the process waits for the queue to drain, as long as the disk writes at least one line within this time. */
 const DRAIN_TIMEOUT_MS = 5_000
 
-type Files = Omit<LogFilesOptions, 'complain' | 'now'>
+type Files = Omit<LogFilesOptions, 'onError' | 'now'>
 
 interface WorkerData {
   readonly memory: SharedArrayBuffer

@@ -27,13 +27,12 @@ export const marathonCommand: Command<typeof flags> = {
   ],
   check: values => checkElection(values),
   run: async (values, { warnings }) => {
-    const [{ connects: probeTcp, replyOf: probeHttp }, { Marathon }, { agentsIn }, { PATHS }] =
-      await Promise.all([
-        import('../../actors/system/port-probe.ts'),
-        import('../../services/marathon.ts'),
-        import('../../services/deployment/agent-count.ts'),
-        import('../../services/api/routes.ts'),
-      ])
+    const [{ probeTcp, probeHttp }, { Marathon }, { agentsIn }, { PATHS }] = await Promise.all([
+      import('../../actors/system/port-probe.ts'),
+      import('../../services/marathon.ts'),
+      import('../../services/deployment/agent-count.ts'),
+      import('../../services/api/routes.ts'),
+    ])
     const { framework_name: name, failover_timeout, webui_url, master } = values
     const { mesos_authentication_principal: principal } = values
     return serveScheduler('marathon', values, warnings, {
@@ -56,8 +55,8 @@ export const marathonCommand: Command<typeof flags> = {
           sendProbe: async ({ host, port, page, keepsBody }, signal) => {
             const bytes = keepsBody ? MAX_BODY_BYTES : 0
             if (page)
-              return replyOf({ host, port, client: 'mesos-marathon', ...page }, signal, { bytes })
-            if (await connects({ host, port }, signal)) return { status: 200 }
+              return probeHttp({ host, port, client: 'mesos-marathon', ...page }, signal, { bytes })
+            if (await probeTcp({ host, port }, signal)) return { status: 200 }
             throw new Error('no connection')
           },
           countAgents: async page => {

@@ -175,8 +175,8 @@ t.test('hostOf strips the port', t => {
 t.test('a warning is logged once a minute, and says how many were left out', async t => {
   const log = collectingLogger()
   const clock = new VirtualClock()
-  const complaints = new RateLimitedWarnings(log, clock)
-  const warn = (peer: string, text = 'bad') => complaints.warn(peer, { why: text }, text)
+  const warnings = new RateLimitedWarnings(log, clock)
+  const warn = (peer: string, text = 'bad') => warnings.warn(peer, { why: text }, text)
   let read = 0
   const logged = () => {
     const latest = log.records.slice(read)

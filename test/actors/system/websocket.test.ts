@@ -243,7 +243,7 @@ t.test('connections with invalid data are closed, and the server goes on', async
     await once(nobody, 'message')
   }
   await serves()
-  t.equal(warnings() - before, 3, 'one line for each peer and complaint')
+  t.equal(warnings() - before, 3, 'one line for each peer and warning')
   t.match(server.runtime.dropped, { malformed: 7, unknown: 6 })
 
   const words = await stranger(port)

@@ -402,7 +402,8 @@ t.test('only the same principal can take over the address of a connected process
       await world.advance(500)
       t.strictSame(agent.probe.heard, ['first'])
       t.match(
-        log.records.find(({ fields }) => /as somebody else/.test(String(fields['reason'])))?.fields,
+        log.records.find(({ fields }) => /as another principal/.test(String(fields['reason'])))
+          ?.fields,
         { claimed: name },
       )
       world.network.partition([A], [name])

@@ -207,7 +207,7 @@ t.test('a leading byte-order mark is preserved, with and without the native add-
   deepEqual(decode(encode(value)), value)
   const script = `
     import { readFileSync } from 'node:fs'
-    import { decode } from '${new URL('../../src/actors/wire/codec.js', import.meta.url).href}'
+    import { decode } from '${new URL('../../../src/actors/wire/codec.js', import.meta.url).href}'
     console.log(JSON.stringify(decode(readFileSync(0))))`
   const output = execFileSync(process.execPath, ['--input-type=module', '-e', script], {
     env: { ...process.env, MSGPACKR_NATIVE_ACCELERATION_DISABLED: 'true' },

@@ -19,17 +19,17 @@ import { FileTail } from '../../../src/base/output/file-tail.ts'
 import { LogFiles } from '../../../src/base/output/log-files.ts'
 
 function made(directory: string, maxBytes = 1e6) {
-  const complaints: string[] = []
+  const errors: string[] = []
   const clock = { ms: 0 }
   const files = new LogFiles({
     directory,
     program: 'mesos-master',
     maxBytes,
-    onError: why => complaints.push(why),
+    onError: why => errors.push(why),
     now: () => clock.ms,
   })
   const read = (name: string) => readFileSync(join(directory, `mesos-master.${name}`), 'utf8')
-  return { files, complaints, clock, read }
+  return { files, errors, clock, read }
 }
 
 t.test('each file has the records of its level and above, in both formats', async t => {
@@ -66,10 +66,10 @@ t.test('a full or missing disk does not throw, and writing resumes when it is ba
   const directory = join(t.testdir(), 'logs')
   mkdirSync(directory)
   symlinkSync('/dev/full', join(directory, 'mesos-master.INFO'))
-  const { files, complaints, clock, read } = made(directory)
+  const { files, errors, clock, read } = made(directory)
   files.write('one\n', 'info')
   files.write('two\n', 'info')
-  t.match(complaints, [/mesos-master\.INFO, will retry: ENOSPC/])
+  t.match(errors, [/mesos-master\.INFO, will retry: ENOSPC/])
   rmSync(join(directory, 'mesos-master.INFO'))
   files.write('three\n', 'info')
   clock.ms += 10_000
@@ -77,8 +77,8 @@ t.test('a full or missing disk does not throw, and writing resumes when it is ba
   t.equal(read('INFO'), 'four\n')
   const gone = made(join(directory, 'mesos-master.INFO', 'below a file'))
   gone.files.write('five\n', 'info')
-  t.match(gone.complaints, [/ENOTDIR|EEXIST/])
-  t.equal(complaints.length, 1)
+  t.match(gone.errors, [/ENOTDIR|EEXIST/])
+  t.equal(errors.length, 1)
 })
 
 t.test("another program's log is shown as it is", async t => {
@@ -134,11 +134,11 @@ t.test(
   async t => {
     const directory = join(t.testdir(), 'logs')
     writeFileSync(directory, 'no directory')
-    const { files, complaints, clock, read } = made(directory)
+    const { files, errors, clock, read } = made(directory)
     files.write('one\n', 'info')
     clock.ms = 10_000
     files.write('two\n', 'info')
-    t.equal(complaints.length, 1)
+    t.equal(errors.length, 1)
     rmSync(directory)
     clock.ms = 19_999
     files.write('three\n', 'info')
@@ -149,6 +149,6 @@ t.test(
     files.close()
     writeFileSync(directory, 'no directory')
     files.write('five\n', 'info')
-    t.equal(complaints.length, 2, 'a new error is told again')
+    t.equal(errors.length, 2, 'a new error is told again')
   },
 )

@@ -13,12 +13,12 @@ import { SharedQueue } from '../../../src/base/output/shared-queue.ts'
 const program = pathToFileURL(resolve('dist/log-file-writer.js'))
 
 function made(directory: string, queueBytes = 2 ** 16, code = program) {
-  const complaints: string[] = []
+  const errors: string[] = []
   const files = { directory, program: 'x', maxBytes: 2 ** 30 }
-  const onError = (why: string) => complaints.push(why)
+  const onError = (why: string) => errors.push(why)
   const thread = new LogThread({ files, program: code, queueBytes, onError })
   const read = (name: string) => readFileSync(join(directory, `x.${name}`), 'utf8')
-  return { thread, complaints, read }
+  return { thread, errors, read }
 }
 
 t.test('items are dequeued intact and in order, also across the wraparound', t => {
@@ -42,13 +42,13 @@ t.test('items are dequeued intact and in order, also across the wraparound', t =
 })
 
 t.test('each line is written, in the files of its level', t => {
-  const { thread, complaints, read } = made(join(t.testdir(), 'logs'))
+  const { thread, errors, read } = made(join(t.testdir(), 'logs'))
   thread.write('fine é\n', 'info')
   thread.write('bad\n', 'error')
   t.ok(thread.drain(60_000))
   t.equal(read('INFO'), 'fine é\nbad\n')
   t.equal(read('ERROR'), 'bad\n')
-  t.strictSame(complaints, [])
+  t.strictSame(errors, [])
   t.end()
 })
 
@@ -66,13 +66,13 @@ t.test('a thread that is woken without a line goes on waiting for one', t => {
 })
 
 t.test('without its thread nothing is written, and each line counts as lost', async t => {
-  const { thread, complaints } = made(t.testdir(), undefined, new URL('file:///no/such/program.js'))
-  while (complaints.length === 0) await new Promise(setImmediate)
+  const { thread, errors } = made(t.testdir(), undefined, new URL('file:///no/such/program.js'))
+  while (errors.length === 0) await new Promise(setImmediate)
   thread.write('a line\n', 'info')
   t.equal(thread.lost, 1)
   t.ok(thread.drain(0), 'nobody waits for it')
-  t.match(complaints, [/^stopped writing the log to /])
-  t.equal(complaints.length, 1)
+  t.match(errors, [/^stopped writing the log to /])
+  t.equal(errors.length, 1)
 })
 
 t.test('a stalled disk does not block, and the log reports the lost lines', async t => {
@@ -81,11 +81,11 @@ t.test('a stalled disk does not block, and the log reports the lost lines', asyn
   const path = join(directory, 'x.INFO')
   // Nobody reads there yet, so the thread waits for as long as it takes to open the file.
   execFileSync('mkfifo', [path])
-  const { thread, complaints } = made(directory, 1_024)
+  const { thread, errors } = made(directory, 1_024)
   const line = (n: number) => `${n}\n`.padStart(50, '.')
   for (let n = 0; n < 100; n++) thread.write(line(n), 'info')
   t.notOk(thread.drain(10))
-  t.match(complaints, [/--log_dir is too slow/])
+  t.match(errors, [/--log_dir is too slow/])
   const { lost } = thread
   t.ok(lost > 50 && lost < 100, `${lost} lines were lost`)
 
@@ -99,5 +99,5 @@ t.test('a stalled disk does not block, and the log reports the lost lines', asyn
   const kept = Array.from({ length: 100 - lost }, (_, n) => line(n)).join('')
   const gap = `(${lost} lines were lost: the disk was too slow)\n`
   t.equal(text, `${kept}${gap}well again\n`)
-  t.equal(complaints.length, 1)
+  t.equal(errors.length, 1)
 })
