@@ -128,8 +128,8 @@ t.test('invalid values are rejected', async t => {
     ['--registry=zookeeper', /replicated_log/],
     ['--agent_ping_timout=15secs', /agent_ping_timeout/],
     ['--agent_removal_rate_limit=0/1secs', /'0\/1secs' is not a count per duration, such as/],
-    ['--agent_removal_rate_limit=1/0secs', /'1\/0secs' is not a number and a time/],
-    ['--agent_removal_rate_limit=10mins', /'10mins' is not a number and a time/],
+    ['--agent_removal_rate_limit=1/0secs', /'1\/0secs' is not a count per duration/],
+    ['--agent_removal_rate_limit=10mins', /'10mins' is not a count per duration/],
     ['--recovery_agent_removal_limit=101%', /'101%' is not a percentage/],
     ['--recovery_agent_removal_limit=x1%', /'x1%' is not a percentage/],
     ['--recovery_agent_removal_limit=-1%', /'-1%' is not a percentage/],
@@ -181,4 +181,32 @@ t.test('weights are parsed and validated', async t => {
   ] as const) {
     t.throws(() => parseWeights(text), { message }, text)
   }
+})
+
+t.test('rates and percentages are parsed strictly, and legacy flag names work', async t => {
+  const rate = (text: string) => configOf({ agent_removal_rate_limit: text }).agentRemovalRate
+  t.strictSame(rate('12/30secs'), { count: 12, perMs: 30_000 })
+  for (const text of ['x1/1secs', '1/', '/1secs', '1.5/1secs']) {
+    t.throws(() => rate(text), /is not a count per duration/, text)
+  }
+  const part = (text: string) =>
+    configOf({ recovery_agent_removal_limit: text }).recoveryRemovalLimit
+  t.strictSame(['6.25%', '100', '50'].map(part), [0.0625, 1, 0.5])
+  for (const text of ['1%x', '1.%', '1.x', '%'])
+    t.throws(() => part(text), /is not a percentage/, text)
+  const old = configOf({
+    slave_ping_timeout: '2secs',
+    max_slave_ping_timeouts: '3',
+    slave_reregister_timeout: '11mins',
+    slave_removal_rate_limit: '1/1secs',
+    recovery_slave_removal_limit: '25%',
+  })
+  t.match(old, {
+    agentPingTimeoutMs: 2_000,
+    maxAgentPingTimeouts: 3,
+    agentReregisterTimeoutMs: 660_000,
+    agentRemovalRate: { perMs: 1_000 },
+    recoveryRemovalLimit: 0.25,
+  })
+  t.strictSame(configOf({ weights: 'a=1, ,b=2' }).weights.size, 2)
 })

@@ -2,7 +2,7 @@
 // descendant roles.
 
 import { addQuantities, type Quantities, subtractQuantities } from '../../resources/quantities.ts'
-import { addTo, largest, NO_QUANTITIES } from './amounts.ts'
+import { addTo, maxAmounts, NO_QUANTITIES } from './amounts.ts'
 import type { Quota } from './types.ts'
 
 /**
@@ -100,7 +100,7 @@ export class Accounts {
    * forbid lending.
    */
   get headroom(): Quantities {
-    return largest(subtractQuantities(this.#missing, this.#lent), this.#strict)
+    return maxAmounts(subtractQuantities(this.#missing, this.#lent), this.#strict)
   }
 
   /** Lent resources that are not borrowed from guarantees. Only these are free for other roles once they are reclaimed. */

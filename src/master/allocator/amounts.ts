@@ -21,20 +21,20 @@ export function addTo(sums: Map<string, number>, amounts: Quantities, sign: 1 | 
 }
 
 /** The smaller of both amounts, for each name. */
-export function minAmounts(a: Quantities, state: Quantities): Quantities {
+export function minAmounts(a: Quantities, b: Quantities): Quantities {
   const out = new Map<string, number>()
   for (const [name, milli] of a) {
-    const both = Math.min(milli, state.get(name) ?? 0)
+    const both = Math.min(milli, b.get(name) ?? 0)
     if (both > 0) out.set(name, both)
   }
   return out
 }
 
 /** The larger of both amounts, for each name. */
-export function largest(a: Quantities, state: Quantities): Quantities {
-  if (state.size === 0) return a
+export function maxAmounts(a: Quantities, b: Quantities): Quantities {
+  if (b.size === 0) return a
   const out = new Map(a)
-  for (const [name, milli] of state) out.set(name, Math.max(milli, out.get(name) ?? 0))
+  for (const [name, milli] of b) out.set(name, Math.max(milli, out.get(name) ?? 0))
   return out
 }
 

@@ -178,9 +178,9 @@ export class DrfSorter<T> {
   }
 
   /** Whether `a` is served before `b`. Both are active clients. */
-  isBefore(a: string, state: string): boolean {
+  isBefore(a: string, b: string): boolean {
     this.#sort()
-    return compare(this.#clients.get(a)!, this.#clients.get(state)!) < 0
+    return compare(this.#clients.get(a)!, this.#clients.get(b)!) < 0
   }
 
   /** Calls `visit` with active clients, the next to be served first, until it returns true. It must not change the sorter. */
@@ -280,6 +280,6 @@ function shareOf<T>({ offered, used, weight }: Client<T>, totals: Vector): numbe
 const isZero = (milli: number): boolean => milli === 0
 
 /** Never 0, because names differ. */
-function compare<T>(a: Client<T>, state: Client<T>): number {
-  return a.priority - state.priority || a.count - state.count || (a.name < state.name ? -1 : 1)
+function compare<T>(a: Client<T>, b: Client<T>): number {
+  return a.priority - b.priority || a.count - b.count || (a.name < b.name ? -1 : 1)
 }

@@ -14,7 +14,7 @@ const MIN_SWEEP_SIZE = 1024
 
 export class Expiries {
   readonly #live: () => Iterable<Expiry>
-  readonly #heap = new Heap<Expiry>((a, state) => a.untilMs - state.untilMs)
+  readonly #heap = new Heap<Expiry>((a, b) => a.untilMs - b.untilMs)
   #sweepAbove = MIN_SWEEP_SIZE
 
   /** `live`: the refusals that were not withdrawn. */

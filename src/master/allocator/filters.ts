@@ -14,15 +14,16 @@ import type { AllocatorOptions, Alternatives } from './types.ts'
 export type Mismatch = 'gpus' | 'region' | 'constraints'
 
 export function findMismatch(
-  { options: terms }: FrameworkSlot,
+  { options: framework }: FrameworkSlot,
   role: string,
   agent: AgentSlot,
   options: AllocatorOptions,
 ): Mismatch | undefined {
-  if (agent.gpus && !terms.takesGpus && options.filterGpus) return 'gpus'
+  if (agent.gpus && !framework.takesGpus && options.filterGpus) return 'gpus'
   const region = agent.traits.domain?.fault_domain?.region.name
-  if (region !== undefined && !terms.regionAware && isRemoteRegion(region, options)) return 'region'
-  return terms.constraints?.excludes(role, agent.traits) ? 'constraints' : undefined
+  if (region !== undefined && !framework.regionAware && isRemoteRegion(region, options))
+    return 'region'
+  return framework.constraints?.excludes(role, agent.traits) ? 'constraints' : undefined
 }
 
 /** A key: frameworks with the same key are unfit for the same agents. */

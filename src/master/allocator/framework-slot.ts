@@ -3,7 +3,7 @@
 import { fromMilli } from '../../resources/milli.ts'
 import { covers, type Quantities } from '../../resources/quantities.ts'
 import type { Resources } from '../../resources/resources.ts'
-import { ESSENTIAL, largest, NO_QUANTITIES } from './amounts.ts'
+import { ESSENTIAL, maxAmounts, NO_QUANTITIES } from './amounts.ts'
 import { Refusals } from './refusals.ts'
 import type { FrameworkOptions } from './types.ts'
 
@@ -86,7 +86,7 @@ export class FrameworkSlot {
   /** Called when a task or executor of the framework has ended. */
   recordTask(scalars: Quantities): void {
     this.#needsCpus = scalars.has('cpus') && (this.#needsCpus || this.#largest.size === 0)
-    this.#largest = largest(this.#largest, scalars)
+    this.#largest = maxAmounts(this.#largest, scalars)
   }
 
   /** Whether the framework can use these resources. If all its tasks needed CPUs, it has no use for memory alone. */

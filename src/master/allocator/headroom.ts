@@ -80,7 +80,7 @@ export class Headroom {
   #release(surplus: Quantities, released: Set<AgentSlot>): void {
     let left = surplus
     const smallestFirst = [...this.#byAgent].sort(
-      ([, a], [, state]) => relativeSize(a, this.#sum) - relativeSize(state, this.#sum),
+      ([, a], [, b]) => relativeSize(a, this.#sum) - relativeSize(b, this.#sum),
     )
     for (const [agent, held] of smallestFirst) {
       if (left.size === 0) return
@@ -99,7 +99,7 @@ export class Headroom {
       const size = relativeSize(agent.freeCommon, missing)
       if (size > 0) found.push({ agent, size })
     }
-    found.sort((a, state) => state.size - a.size)
+    found.sort((a, b) => b.size - a.size)
     let left = missing
     for (const { agent } of found) {
       if (left.size === 0) return

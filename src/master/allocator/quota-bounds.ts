@@ -4,7 +4,15 @@ import { type Quantities, subtractQuantities } from '../../resources/quantities.
 import { Resources } from '../../resources/resources.ts'
 import { topLevelRole } from './accounts.ts'
 import type { AgentSlot } from './agent-slot.ts'
-import { addTo, commonScalars, ESSENTIAL, largest, lend, NO_QUANTITIES, upTo } from './amounts.ts'
+import {
+  addTo,
+  commonScalars,
+  ESSENTIAL,
+  maxAmounts,
+  lend,
+  NO_QUANTITIES,
+  upTo,
+} from './amounts.ts'
 import type { AllocatorState } from './state.ts'
 import { findMismatch } from './filters.ts'
 import type { FrameworkSlot } from './framework-slot.ts'
@@ -107,7 +115,7 @@ export const lendable = (state: AllocatorState): Quantities =>
  */
 export function neededHeadroom(state: AllocatorState): Quantities {
   const { accounts, lenders } = state
-  return lenders.size === 0 ? accounts.headroom : largest(accounts.headroom, unlendable(state))
+  return lenders.size === 0 ? accounts.headroom : maxAmounts(accounts.headroom, unlendable(state))
 }
 
 /** Resources that roles lack of their guarantees, and that nobody may borrow: the role waits for them, or does not lend. */

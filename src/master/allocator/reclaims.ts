@@ -85,8 +85,8 @@ function loans(state: AllocatorState): Loan[] {
   }
   const sinceMs = ({ used, usedSinceMs }: Holding): number =>
     used.revocable().isEmpty ? Number.POSITIVE_INFINITY : usedSinceMs
-  return found.sort((a, state) => {
-    const [ofA, ofB] = [sinceMs(a.holding), sinceMs(state.holding)]
+  return found.sort((a, b) => {
+    const [ofA, ofB] = [sinceMs(a.holding), sinceMs(b.holding)]
     return ofA === ofB ? 0 : ofB - ofA
   })
 }

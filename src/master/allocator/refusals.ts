@@ -78,8 +78,6 @@ export class Refusals {
 }
 
 /** Whether `a` covers `b`: the same role, at least the same resources, at least as long. */
-function subsumes(a: Refusal, state: Refusal): boolean {
-  return (
-    a.role === state.role && a.untilMs >= state.untilMs && a.resources.contains(state.resources)
-  )
+function subsumes(a: Refusal, b: Refusal): boolean {
+  return a.role === b.role && a.untilMs >= b.untilMs && a.resources.contains(b.resources)
 }

@@ -188,10 +188,10 @@ export class RoleShares {
 
   /** Sorts a few active frameworks as `some` would visit them. */
   sort(members: readonly FrameworkRole[]): FrameworkRole[] {
-    return members.toSorted((a, state) => {
-      if (a.role === state.role)
-        return this.#order(this.#nodes.get(a.role)!.frameworks, a.frameworkId, state.frameworkId)
-      const [ofA, ofB] = [this.#path(a.role), this.#path(state.role)]
+    return members.toSorted((a, b) => {
+      if (a.role === b.role)
+        return this.#order(this.#nodes.get(a.role)!.frameworks, a.frameworkId, b.frameworkId)
+      const [ofA, ofB] = [this.#path(a.role), this.#path(b.role)]
       let depth = 0
       while (ofA[depth] === ofB[depth]) depth++
       const parent = ofA[depth - 1]
@@ -213,9 +213,9 @@ export class RoleShares {
     })
   }
 
-  #order<T>(sorter: DrfSorter<T>, a: string, state: string): number {
-    if (a === state) return 0
-    return sorter.isBefore(a, state) ? -1 : 1
+  #order<T>(sorter: DrfSorter<T>, a: string, b: string): number {
+    if (a === b) return 0
+    return sorter.isBefore(a, b) ? -1 : 1
   }
 
   /** The nodes from the top-level role down to this role. */

@@ -52,12 +52,12 @@ export class Totals {
    * For each resource: `fraction` of its total (at least `least`), minus `a` and `b`. The result may be negative. Resources without a total are left
    * out.
    */
-  partAbove(fraction: number, a: Vector, state: Vector, least: Quantities): Map<string, number> {
+  partAbove(fraction: number, a: Vector, b: Vector, least: Quantities): Map<string, number> {
     const left = new Map<string, number>()
     for (const [name, i] of this.#places) {
       const total = this.#exact[i] ?? 0
       const part = Math.max(Math.round(total * fraction), least.get(name) ?? 0)
-      if (total > 0) left.set(name, part - (a[i] ?? 0) - (state[i] ?? 0))
+      if (total > 0) left.set(name, part - (a[i] ?? 0) - (b[i] ?? 0))
     }
     return left
   }

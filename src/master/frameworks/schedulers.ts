@@ -5,8 +5,7 @@ import type { Pid } from '../../actors/pid.ts'
 import type { Ref } from '../../actors/protocol.ts'
 import type { Event, SchedulerEvents } from '../../messages/scheduler-api.ts'
 import type { MasterContext } from '../state/context.ts'
-import type { Scheduler } from '../state/scheduler.ts'
-import type { FrameworkRecord } from '../state/records.ts'
+import type { Scheduler, FrameworkRecord } from '../state/records.ts'
 
 /** A scheduler that is an actor. `Master.exited` disconnects its framework when the link to it ends. */
 export class ActorScheduler implements Scheduler {

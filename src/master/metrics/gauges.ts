@@ -6,7 +6,7 @@ import type { TaskState } from '../../messages/status.ts'
 import { Resources } from '../../resources/resources.ts'
 import type { Allocator } from '../allocator/allocator.ts'
 import type { Registry } from '../registry/registry.ts'
-import type { MasterState } from '../state/records.ts'
+import type { MasterState } from '../state/state.ts'
 
 export interface GaugeSources {
   readonly context: Context

@@ -2,7 +2,7 @@
 
 import type { NamedGauge } from '../../actors/metrics.ts'
 import { isFinal, type Operation, type OperationState } from '../../messages/operation.ts'
-import type { MasterState } from '../state/records.ts'
+import type { MasterState } from '../state/state.ts'
 
 const NAMES = {
   OPERATION_PENDING: 'pending',

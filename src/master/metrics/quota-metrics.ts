@@ -5,7 +5,7 @@ import { fromMilli } from '../../resources/milli.ts'
 import { isWithinRole } from '../../resources/roles.ts'
 import type { Allocator } from '../allocator/allocator.ts'
 import type { Registry } from '../registry/registry.ts'
-import type { MasterState } from '../state/records.ts'
+import type { MasterState } from '../state/state.ts'
 
 interface QuotaSources {
   readonly state: Pick<MasterState, 'offers'>

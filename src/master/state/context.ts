@@ -15,7 +15,8 @@ import type { TaskJournal } from './task-journal.ts'
 import type { MasterMetrics } from '../metrics/metrics.ts'
 import type { Operation } from '../registry/operations.ts'
 import type { Registry } from '../registry/registry.ts'
-import type { AgentRecord, FrameworkRecord, MasterState } from './records.ts'
+import type { AgentRecord, FrameworkRecord } from './records.ts'
+import type { MasterState } from './state.ts'
 
 export type ToAgent = (typeof AgentMaster)['entries']
 

@@ -771,7 +771,9 @@ t.test('a cloned agent does not get the id of a live agent', async t => {
   copy.reregister()
   await c.world.until(() => copy.of('shutdown').length > 0, 'it is refused')
   t.match(copy.of('shutdown'), [
-    { message: /^Agent .*-S0 lives on host-1 \(10\.0\.1\.1:5051\).*Start it again/ },
+    {
+      message: /^Agent .*-S0 is already running on host-1 \(10\.0\.1\.1:5051\).*Restart this agent/,
+    },
   ])
   t.match((await c.json('/slaves')).slaves, [{ pid: `slave(1)@${HOST}`, active: true }])
   agent.update('t1', 'TASK_FINISHED')

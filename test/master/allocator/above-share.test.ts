@@ -212,7 +212,12 @@ class World {
         this.allocator.markUsed(frameworkId, agentId, role, resources)
         const taskId = `t${++this.#number}`
         this.tasks.push({
-          ...{ frameworkId, agentId, role, resources, taskId, isEnding: false },
+          frameworkId,
+          agentId,
+          role,
+          resources,
+          taskId,
+          isEnding: false,
           loss: this.#number % 7,
         })
       }

@@ -2,7 +2,7 @@ import t from 'tap'
 import {
   addTo,
   commonScalars,
-  largest,
+  maxAmounts,
   minAmounts,
   lend,
   revocableUpTo,
@@ -46,8 +46,8 @@ t.test('sums drop names whose amount is zero', async t => {
 t.test('minimum and maximum are computed per resource name', async t => {
   const [a, b] = [Q('cpus:1;mem:5;gpus:2'), Q('cpus:3;mem:2;disk:7')]
   t.strictSame(minAmounts(a, b), Q('cpus:1;mem:2'))
-  t.strictSame(largest(a, b), Q('cpus:3;mem:5;gpus:2;disk:7'))
-  t.strictSame(largest(a, Q('')), a)
+  t.strictSame(maxAmounts(a, b), Q('cpus:3;mem:5;gpus:2;disk:7'))
+  t.strictSame(maxAmounts(a, Q('')), a)
 })
 
 t.test('a relative size is the sum of fractions, each capped at 1', async t => {

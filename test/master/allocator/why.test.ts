@@ -212,7 +212,7 @@ t.test('nothing is lent on an agent that is being reclaimed for another role', a
   t.strictSame(said(bed), [])
   agent.reclaimingFor = 'g'
   t.strictSame(said(bed), [
-    "returning | it is not lent until role 'g', which is below its share, has back what was lent on the agent | cpus:2;mem:200 | wait until the preempted tasks have terminated",
+    "returning | resources of the agent are being reclaimed for role 'g', which is below its fair share | cpus:2;mem:200 | wait until the preempted tasks have terminated",
   ])
   t.strictSame(said(bed, 'g'), [])
 })

@@ -173,7 +173,7 @@ t.test('a task is explained with its agent and its state', async t => {
     reasons: [{ ...common, ...reason }],
   })
   const remedy = 'check the agent log and the sandbox of the task'
-  const reason = 'it is launched on host-1, and the agent has not said yet that it runs'
+  const reason = 'the task was launched on host-1, and the agent has not reported it as running yet'
   t.strictSame(await why(), said({ code: 'staging', reason, remedy }))
   agent.update('t1', 'TASK_RUNNING')
   await c.settle()

@@ -412,7 +412,7 @@ t.test('reasons for a waiting framework are sorted by frequency, over at most 10
   t.same(whyNoOffer(m, 'waiting'), [
     { reason: 'nothing is free', agents: 58 },
     {
-      reason: "its free resources are offered to framework 'web' (other) at present",
+      reason: "the free resources are currently offered to framework 'web' (other)",
       agents: 40,
     },
     { reason: 'the agent is currently offered to this framework', agents: 1 },

@@ -500,7 +500,8 @@ t.test('pending operations of frameworks and operators are listed', async t => {
     uuid: uuids[index],
     state: 'OPERATION_PENDING',
     agent_id: agent.id,
-    ...{ hostname: 'host-1', port: 5051 },
+    hostname: 'host-1',
+    port: 5051,
     role: 'db',
     volumes: [],
     waits_for: 'the agent has not reported the result yet',
@@ -519,7 +520,7 @@ t.test('pending operations of frameworks and operators are listed', async t => {
   await c.settle()
   t.match((await shown())[0], {
     state: 'OPERATION_FINISHED',
-    waits_for: "'db' has not acknowledged the end",
+    waits_for: "'db' has not acknowledged the result",
   })
   c.world.crash(HOST)
   await c.settle()

@@ -189,8 +189,8 @@ t.test('a reregistering agent may have dropped some operations and finished othe
   t.strictSame(
     (await listed()).map(({ uuid, waits_for }: never) => [uuids.indexOf(uuid), waits_for]),
     [
-      [1, "'db' has not acknowledged the end"],
-      [2, "'db' has not acknowledged the end"],
+      [1, "'db' has not acknowledged the result"],
+      [2, "'db' has not acknowledged the result"],
       [3, 'the agent has not reported the result yet'],
     ],
   )
@@ -462,7 +462,7 @@ t.test("a role's own reservations are released, refined ones first", async t => 
   await c.settle()
   t.equal(
     await said(c, '/give-back', 'role=db&keep_data=true'),
-    '200 agents that are away: 2; they keep what they have, since it may be data',
+    '200 skipped 2 disconnected agents, whose volumes may hold data',
   )
   await c.world.advance(100_000)
   t.equal(

@@ -422,7 +422,10 @@ t.test(
     }
     const c = await Cluster.start()
     await c.registered()
-    const wrong = { status: 400, text: /belong together: there is .*host-1","ip":"10\.0\.1\.1"/ }
+    const wrong = {
+      status: 400,
+      text: /different machines; a registered agent has .*host-1","ip":"10\.0\.1\.1"/,
+    }
     for (const id of [
       { ...names, ip: '10.0.1.9' },
       { hostname: 'other', ...address },
@@ -437,7 +440,7 @@ t.test(
     const scheduled = new Map(machines.map(known => [machineKey(known.id), known]))
     const moved = new MachineNames(scheduled, [{ ...names, ip: '10.0.1.9' }])
     t.equal(moved.validatePair(both), undefined)
-    t.match(moved.validatePair({ ...both, ip: '10.0.1.8' }), /belong together/)
+    t.match(moved.validatePair({ ...both, ip: '10.0.1.8' }), /of different machines/)
     // Machines of which no agent is known. Two may have one name.
     const twins = [2, 3].map(n => ({ hostname: 'twin', ip: `10.0.9.${n}` }))
     t.same(await post(c, '/maintenance/schedule', windows(...twins)), OK)

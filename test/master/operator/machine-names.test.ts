@@ -52,6 +52,6 @@ t.test('an ambiguous or unknown name is rejected', async t => {
     /"10.0.0.1"}' appears more than once$/,
   )
   t.match(two.inSchedule([{ hostname: 'b' }]), /is not part of a maintenance schedule$/)
-  t.match(two.inSchedule([{ hostname: 'a', ip: '10.0.0.2' }]), /do not belong together/)
+  t.match(two.inSchedule([{ hostname: 'a', ip: '10.0.0.2' }]), /of different machines/)
   t.strictSame(two.inSchedule([]), [])
 })

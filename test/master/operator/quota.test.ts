@@ -291,7 +291,7 @@ t.test('a new master does not exceed limits that tasks on missing agents may fil
   t.equal(other.unused.length, 1, 'others need not wait')
   other.say({ type: 'TEARDOWN' })
   await c.settle()
-  t.match(await c.json('/why?role=eng'), { reasons: [{ reason: /waits for agents/ }] })
+  t.match(await c.json('/why?role=eng'), { reasons: [{ reason: /until more agents reregister/ }] })
   await c.reregister(full)
   await c.settle()
   t.strictSame(dev.unused, [])

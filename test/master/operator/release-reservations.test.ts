@@ -45,7 +45,8 @@ t.test('reservations and volumes are listed with the frameworks that can use the
   const { c, agent, db } = await cluster()
   const common = {
     agent_id: agent.id,
-    ...{ hostname: 'host-1', port: 5051 },
+    hostname: 'host-1',
+    port: 5051,
     role: 'db',
     static: false,
     in_use: false,

@@ -132,7 +132,7 @@ t.test('a borrowing task is preempted once, with a message that names the owner'
       kill_policy: undefined,
       why: {
         reason: 'REASON_CONTAINER_PREEMPTED',
-        message: /^Role 'db' needs what it is guaranteed: cpus:1 of it/,
+        message: /^Role 'db' reclaimed its quota guarantee: cpus:1 were/,
       },
     },
   ])

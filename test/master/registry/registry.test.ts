@@ -8,12 +8,13 @@ import {
   unpack,
 } from '../../../src/master/registry/entry.ts'
 import { type Machine, machineAt, machineKey } from '../../../src/master/registry/machines.ts'
-import type { Entry, Operation } from '../../../src/master/registry/operations.ts'
+import { type Entry, type Operation, agentsOf } from '../../../src/master/registry/operations.ts'
 import { memoryLog } from '../../../src/master/registry/registry-log.ts'
 import { Registry, RegistryError } from '../../../src/master/registry/registry.ts'
 import type { MachineID } from '../../../src/messages/values.ts'
 import fc from '../../properties.ts'
 import { RELEASED_ENTRIES, RELEASED_OPERATIONS, RELEASED_SNAPSHOT } from './released-registry.ts'
+import { RoleSettings } from '../../../src/master/registry/role-settings.ts'
 
 const agent = (id: string, hostname = `${id}.example`) => ({ id: { value: id }, hostname })
 const master = { id: 'm1', ip: 1, port: 5050 }
@@ -462,4 +463,41 @@ t.test('an in-memory registry starts empty and persists nothing', async t => {
   t.strictSame(await log.recover(), { begin: 1, end: 0 })
   t.strictSame([await log.append(new Uint8Array()), await log.append(new Uint8Array())], [1, 2])
   t.strictSame(await log.read(1, 2), [])
+})
+
+t.test('agentsOf returns the agents that an operation affects', async t => {
+  const [a, b] = [{ value: 'a' }, { value: 'b' }]
+  t.strictSame(
+    [
+      agentsOf({ type: 'deactivate_agent', agent_id: a }),
+      agentsOf({ type: 'update_agent', info: { hostname: 'h', id: b } }),
+      agentsOf({ type: 'admit_agent', info: { hostname: 'h' } }),
+      agentsOf({ type: 'prune', unreachable: [a], gone: [b] }),
+      agentsOf({ type: 'update_weights', weights: [] }),
+    ],
+    [['a'], ['b'], [], ['a', 'b'], []],
+  )
+})
+
+t.test('a batch update reports a change if any role or agent changed', async t => {
+  const sharing = new RoleSettings()
+  const limits = { cpus: { value: 1 } }
+  const [a, b] = [1, 2].map(weight => ({ role: `r${weight}`, weight }))
+  t.strictSame(
+    [
+      sharing.updateWeights([a!]),
+      sharing.updateWeights([b!, a!]),
+      sharing.updateQuota([{ role: 'a', limits }, { role: 'none' }]),
+      sharing.addPendingRelease(['S'], 'x'),
+      sharing.addPendingRelease(['T', 'S'], 'x'),
+      sharing.addPendingRelease(['S'], 'y'),
+      sharing.addPendingRelease(['S', 'T'], 'x'),
+      sharing.clearPendingRelease('U'),
+    ],
+    [true, true, true, true, true, true, false, false],
+  )
+  t.strictSame(sharing.snapshot().giving_back, [
+    { agent_id: { value: 'S' }, roles: ['x', 'y'] },
+    { agent_id: { value: 'T' }, roles: ['x'] },
+  ])
 })

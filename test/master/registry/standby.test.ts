@@ -126,7 +126,7 @@ t.test('an unreadable entry is logged once, and is fatal only on election', asyn
   s.admit('A')
   s.entries.push(new Uint8Array([1]))
   await s.world.advance(10_000)
-  t.match(s.logger.messages('warn'), [/what others write to the registry cannot be read/])
+  t.match(s.logger.messages('warn'), [/failed to read registry entries of the leader/])
   t.same(s.world.fatalities, [])
   void s.ref.ask('recover', { master }).catch(() => undefined)
   await s.world.until(() => s.world.fatalities.length > 0, 'it ends')

@@ -31,7 +31,7 @@ t.test(
     void scheduler.runtime.shutdown()
     await c.world.advance(1000)
     const left = (await c.json(path)).deadlines
-    t.match(left, [{ what: 'failover', text: /unless its framework 'test' is back/ }, {}])
+    t.match(left, [{ what: 'failover', text: /unless framework 'test' reconnects/ }, {}])
     t.equal(Math.round(left[0].time - c.master.clock.wall() / 1000), 59)
     t.equal((await c.get('/task?framework=x&task=t1')).status, 404)
     t.equal((await c.get('/task?task=t1')).status, 400)
@@ -63,7 +63,7 @@ t.test('a drain shows its remaining tasks, its deadline, and what it waits for',
   scheduler.acknowledges = false
   agent.update('t1', 'TASK_KILLED')
   const killed = await c.status(scheduler, 't1', 'TASK_KILLED')
-  t.equal((await drain()).waits_for, "'test' has not acknowledged the end of 1 task")
+  t.equal((await drain()).waits_for, "'test' has not acknowledged the final status of 1 task")
   scheduler.acknowledge(killed)
   await c.world.advance(1000)
   t.match(await drain(), { state: 'drained', tasks: 0, left: { length: 0 }, waits_for: undefined })

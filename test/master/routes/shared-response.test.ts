@@ -1,5 +1,6 @@
 import t from 'tap'
 import { SharedResponse } from '../../../src/master/routes/shared-response.ts'
+import { clock } from '../fake-clock.ts'
 
 /** An answer about a state that changes, whose every step takes some time. */
 function shared(steps: number, stepMs: number) {
@@ -79,4 +80,28 @@ t.test('after a slow response the next is delayed, and shared by all waiting req
   t.equal(seen.nowMs, 15)
   t.strictSame(told.slice(1), Array(20).fill(21))
   t.equal(seen.made, 2)
+})
+
+t.test('the pause after a response is four times its build time, at most 200 ms', t => {
+  const restAfter = (tookMs: number, laterMs = 0) => {
+    const { at, timers, m } = clock()
+    const state = { version: 1 }
+    let hits = 0
+    const context = { ...m, state, metrics: { count: () => hits++ } }
+    const answer = new SharedResponse(context as never, function* () {
+      yield void (at.ms += tookMs)
+    })
+    for (let i = 0; i < 2; i++) answer.take(() => {})
+    while (timers.length > 0) timers.shift()![1]()
+    state.version++
+    at.ms += laterMs
+    answer.take(() => {})
+    return [timers[0]?.[0], hits]
+  }
+  t.strictSame(restAfter(3), [12, 1])
+  t.strictSame(restAfter(3, 11), [1, 1])
+  t.strictSame(restAfter(3, 11.5), [undefined, 1])
+  t.strictSame(restAfter(10), [80, 1], 'after a pause it is made again')
+  t.strictSame(restAfter(100), [200, 1])
+  t.end()
 })

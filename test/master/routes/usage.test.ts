@@ -115,7 +115,7 @@ t.test('an operator kills a task', async t => {
   }
   t.match(await kill('task=t1'), [400, /Expecting 'framework='/])
   t.match(await kill(`framework=${a.id}&task=t1&grace=soon`), [400, /'soon' is no number/])
-  t.match(await kill(`framework=${a.id}&task=t1&grace=9999999`), [400, /below a million/])
+  t.match(await kill(`framework=${a.id}&task=t1&grace=9999999`), [400, /below 1000000/])
   t.match(await kill('framework=F&task=t1'), [404, /Framework 'F' has no task/])
   t.match(await kill(`framework=${a.id}&task=t2`), [404, /has no task 't2'/])
   t.equal((await kill(`framework=${a.id}&task=t1`, { origin: 'http://elsewhere' }))[0], 403)

@@ -3,6 +3,8 @@
 import t from 'tap'
 import { slicedResponse, rowsJson } from '../../../src/master/routes/sliced-response.ts'
 import { WorkQueue } from '../../../src/master/routes/work-queue.ts'
+import { inSlices } from '../../../src/master/routes/slices.ts'
+import { clock } from '../fake-clock.ts'
 
 /** A clock that stands still but for the work, and the timers that are set. */
 function world() {
@@ -117,4 +119,26 @@ t.test('a busy master shares one response among all requests', async t => {
   t.equal(made, 4)
   at.ms += 1_000
   t.not(await answer(), last)
+})
+
+t.test('a slice ends after four milliseconds, and short steps share one clock reading', t => {
+  const sliced = (steps: number, stepMs: number) => {
+    const { at, timers, m } = clock()
+    const seen: unknown[] = []
+    const work = function* () {
+      for (let i = 0; i < steps; i++) yield void (at.ms += stepMs)
+    }
+    inSlices(m as never, work(), {
+      spent: ms => seen.push(ms),
+      ended: (_, hasPaused) => seen.push(hasPaused),
+    })
+    while (timers.length > 0) timers.shift()![1]()
+    return { seen, looks: at.looks }
+  }
+  t.strictSame(sliced(1, 3).seen, [3, false])
+  t.strictSame(sliced(5, 2).seen, [4, 4, 2, true])
+  t.strictSame(sliced(2, 9).seen, [9, 9, 0, true])
+  t.strictSame(sliced(20, 0.5).seen, [5.5, 4, 0.5, true])
+  t.equal(sliced(1 + 2 + 4 + 8 + 16 * 3, 0).looks, 9)
+  t.end()
 })

@@ -3,11 +3,8 @@
 import t from 'tap'
 import { BoundedRing } from '../../../src/base/bounded-ring.ts'
 import { Changes, emptyChangeSet } from '../../../src/master/state/changes.ts'
-import {
-  type AgentRecord,
-  type FrameworkRecord,
-  MasterState,
-} from '../../../src/master/state/records.ts'
+import type { AgentRecord, FrameworkRecord } from '../../../src/master/state/records.ts'
+import { MasterState } from '../../../src/master/state/state.ts'
 import type { Task } from '../../../src/messages/task.ts'
 
 const task = (name: string) => ({ name }) as Task

@@ -80,3 +80,47 @@ t.test("the master's log has each step of a task once", async t => {
   )
   t.match(steps[0]!.fields, { agent_id: agent.id, framework_id: scheduler.id })
 })
+
+t.test('a log line has the task ids, their count and the reason', async t => {
+  const log = collectingLogger()
+  const timers: (readonly [number, () => void])[] = []
+  const journal = new TaskJournal(log, (ms, run) => timers.push([ms, run]))
+  const of = (id: string, agent = 'S', framework = 'F') => ({
+    task_id: { value: id },
+    agent_id: { value: agent },
+    framework_id: { value: framework },
+  })
+  const lines = () => {
+    const [[ms, run] = [0, () => {}]] = timers.splice(0)
+    const before = log.records.length
+    run()
+    return [ms, log.records.slice(before).map(({ fields }) => fields)] as const
+  }
+  const why = { reason: 'REASON_AGENT_DRAINING', message: 'drained' } as const
+  for (const task of [of('a'), of('b', 'S', 'G'), of('c')]) journal.note('launched', task)
+  for (const state of ['TASK_STARTING', 'TASK_RUNNING', 'TASK_KILLED'] as const) {
+    journal.noteStatus(of('a'), { ...of('a'), state, ...why })
+  }
+  const ids = { agent_id: 'S', framework_id: 'F' }
+  const single = { task_id: 'a', ...ids }
+  t.strictSame(lines(), [
+    100,
+    [
+      { task_id: 'a c', tasks: 2, ...ids },
+      { task_id: 'b', ...ids, framework_id: 'G' },
+      single,
+      single,
+      { ...single, ...why },
+    ],
+  ])
+  const many = (count: number, agents = 1) => {
+    const before = log.records.length
+    for (let i = 0; i < count; i++) journal.note('launched', of(`t${i}`, `S${i % agents}`))
+    const [ms] = lines()
+    return [ms, log.records.slice(before).map(({ fields }) => fields['tasks'])]
+  }
+  t.strictSame(many(50), [100, [50]])
+  t.strictSame(many(51), [100, [51]])
+  t.strictSame(many(102), [1_000, [100, 2]], 'under load it gathers for a second')
+  t.strictSame(many(204, 2), [1_000, [100, 100, 2, 2]])
+})

@@ -57,7 +57,7 @@ t.test('guarantees and limits are validated', async t => {
   )
   for (const ports of [why({ ports: 1 }), why({}, { ports: 1 })])
     t.match(ports, /Ports have no quota/)
-  t.match(why({}, { cpus: 1 }, { lend: false }), /there are no guarantees$/)
+  t.match(why({}, { cpus: 1 }, { lend: false }), /none are set$/)
   t.equal(why({}, { cpus: 1 }, { lend: true }), undefined)
 })
 

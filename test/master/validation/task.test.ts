@@ -1,8 +1,10 @@
 import t from 'tap'
-import { type TaskContext, validateTask } from '../../../src/master/validation/task.ts'
+import { type TaskContext, validateTask, sameJson } from '../../../src/master/validation/task.ts'
 import type { TaskInfo } from '../../../src/messages/task.ts'
 import { parseResources } from '../../../src/resources/parse.ts'
 import { Resources } from '../../../src/resources/resources.ts'
+import { validateId } from '../../../src/master/validation/framework.ts'
+import { overlap } from '../../../src/master/validation/resources.ts'
 
 const list = (text: string) => [...parseResources(text).list()]
 const setting = (more: Partial<TaskContext> = {}): TaskContext => ({
@@ -495,4 +497,29 @@ t.test('an id may be reused once its task has terminated', async t => {
   t.equal(on('TASK_UNREACHABLE', false), 'Task reuses the ID of an unreachable task: t')
   t.equal(on('TASK_LOST', false), undefined)
   t.equal(error({}, { available: Resources.empty })?.startsWith('Total resources'), true)
+})
+
+t.test('sameJson compares plain data deeply', async t => {
+  for (const [a, b, isSame] of [
+    [{ a: [1, { b: 2 }], c: 3 }, { c: 3, a: [1, { b: 2 }] }, true],
+    [{ a: undefined }, {}, true],
+    [{}, { a: 1 }, false],
+    [[1], [1, 2], false],
+    [1, {}, false],
+    ['a', ['a'], false],
+    [null, {}, false],
+  ] as const) {
+    t.strictSame([sameJson(a, b), sameJson(b, a)], [isSame, isSame], JSON.stringify([a, b]))
+  }
+})
+
+t.test('ports and set items are checked for overlap, and ids are measured in bytes', async t => {
+  const overlaps = (...texts: string[]) => overlap(texts.map(text => parseResources(text)))
+  t.notOk(overlaps('cpus:1;ports:[1-2]', 'cpus:1', 'cpus:1;ports:[3-4];zones:{a}'))
+  t.ok(overlaps('ports:[1-2]', 'cpus:1', 'ports:[5-6]', 'ports:[2-3]'))
+  t.ok(overlaps('zones:{a,b}', 'zones:{b}'))
+  t.strictSame(
+    ['€'.repeat(85), `${'€'.repeat(85)}x`, `${'€'.repeat(84)}xxx`].map(id => !validateId(id)),
+    [true, false, true],
+  )
 })

@@ -61,7 +61,8 @@ const waits = (...all: Parameters<typeof drain>) => drain(...all).waits_for
 t.test('a drain is shown with all its fields', async t => {
   t.strictSame(drain([RUNS]), {
     agent_id: 'S',
-    ...{ hostname: 'node', port: 5052 },
+    hostname: 'node',
+    port: 5052,
     state: 'draining',
     since: 5,
     mark_gone: true,
@@ -81,7 +82,8 @@ t.test('a drain is shown with all its fields', async t => {
   })
   t.strictSame(drain([], { state: 'DRAINED' }), {
     agent_id: 'S',
-    ...{ hostname: 'node', port: 5052 },
+    hostname: 'node',
+    port: 5052,
     state: 'drained',
     since: 5,
     mark_gone: true,
@@ -95,14 +97,14 @@ t.test('a drain is shown with all its fields', async t => {
 t.test('a drain reports each stage that it waits for', async t => {
   t.match(
     waits([RUNS], { connected: false }),
-    /^the agent is away; its tasks are killed when it is/,
+    /^the agent is disconnected; its tasks will be killed when it/,
   )
   t.equal(waits([RUNS, ENDED]), '1 task has not ended')
   t.equal(waits([RUNS, RUNS, ENDED]), '2 tasks have not ended')
-  t.equal(waits([ENDED]), "'the web' has not acknowledged the end of 1 task")
+  t.equal(waits([ENDED]), "'the web' has not acknowledged the final status of 1 task")
   t.equal(
     waits([ENDED, ENDED, { ...ENDED, of: 'db' }]),
-    "'the web' and 'the db', which is not connected have not acknowledged the ends of 3 tasks",
+    "'the web' and 'the db', which is not connected have not acknowledged the final status of 3 tasks",
   )
   t.equal(waits([], { operations: [true, false] }), '1 operation on its resources')
   t.equal(waits([], { operations: [false, false] }), '2 operations on its resources')

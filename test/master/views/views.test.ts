@@ -53,7 +53,11 @@ t.test('each role is shown with its own resources and those of its descendants',
     name,
     weight: 1,
     quota: { role: name, guarantee: {}, limit: {}, consumed: {}, ...quota },
-    ...{ resources: {}, allocated: {}, offered: {}, reserved: {}, frameworks: [] },
+    resources: {},
+    allocated: {},
+    offered: {},
+    reserved: {},
+    frameworks: [],
     ...more,
   })
   const second = { cpus: 1, ports: 2, zones: 3 }
@@ -504,15 +508,15 @@ t.test('the explanation names the framework that holds the offer', async t => {
     } as unknown as MasterContext
     return whyNoOffer(m, 'F')[0]?.reason
   }
-  const [full, small] = ['the agent has no free resources', 'what is free is too little']
-  const offered = "its free resources are offered to framework 'other' (G) at present"
+  const [full, small] = ['the agent has no free resources', 'the free resources are too small']
+  const offered = "the free resources are currently offered to framework 'other' (G)"
   t.equal(reason([['F', full]], ['G', 'F']), 'the agent is currently offered to this framework')
   t.equal(reason([['F', full]], ['G']), offered)
   t.equal(reason([['F'], ['F', small]], ['G']), offered)
   t.equal(reason([['F', full]], []), full)
   t.equal(reason([['F', `away; ${full}`]], ['G']), `away; ${full}`)
   t.equal(reason([['F', 'refused for another 120 s']], ['G']), 'refused')
-  t.match(reason([['G', full], ['F']], ['G']), /^nothing is against an offer/)
+  t.match(reason([['G', full], ['F']], ['G']), /^nothing prevents an offer/)
 })
 
 t.test('the explanation of a task finds its last run, in any framework', async t => {
