@@ -1,24 +1,24 @@
 // The launcher of an agent without `--launcher`.
 
-import { mkdirSync, rmdirSync, writeFileSync } from 'node:fs'
+import fs, { mkdirSync, rmdirSync, writeFileSync } from 'node:fs'
 import t from 'tap'
-import { newToken } from '../../src/agent/containers/guard/runtime-token.ts'
 import {
   recordCgroups,
   recordSurvival,
   recordToken,
 } from '../../src/agent/containers/guard/container-records.ts'
-import { CgroupTree } from '../../src/agent/containers/launchers/linux/cgroup-tree.ts'
+import { newToken } from '../../src/agent/containers/guard/runtime-token.ts'
 import {
   chooseLauncher,
   type LauncherChoice,
 } from '../../src/agent/containers/launchers/choose-launcher.ts'
-import { isolationOf } from '../../src/agent/options.ts'
+import { CgroupTree } from '../../src/agent/containers/launchers/linux/cgroup-tree.ts'
 import { containerRuntimeDir, pidPath } from '../../src/agent/machine/disk/paths.ts'
 import { readStat } from '../../src/agent/machine/processes/process-table.ts'
-import type { Logger } from '../../src/base/log.ts'
-import { silentLogger } from '../../src/base/log.ts'
+import { isolationOf } from '../../src/agent/options.ts'
+import { type Logger, silentLogger, collectingLogger } from '../../src/base/log.ts'
 import { skip, skipV2, HIERARCHY, V2 } from './containers.ts'
+import { replace } from './pretended-machine.ts'
 
 function choice(more: Partial<LauncherChoice> = {}) {
   const said: unknown[] = []
@@ -80,4 +80,15 @@ t.test('v2: agents that share a root each get their controllers', skipV2, async 
   await plain!.create('c', [])
   for (const id of ['a', 'b', 'c']) t.ok(await plain!.remove(id, []))
   for (const path of plain!.roots([])) rmdirSync(path)
+})
+
+t.test('the linux launcher is not chosen without its executables', t => {
+  const hierarchy = t.testdir({ 'cgroup.controllers': '' })
+  const log = collectingLogger()
+  const rest = { isolation: isolationOf('process'), runtimeDir: hierarchy, token: 'me', log }
+  replace(t, process, 'geteuid', () => 0)
+  replace(t, fs, 'existsSync', (path: string) => path.startsWith(hierarchy))
+  t.equal(chooseLauncher({ given: undefined, hierarchy, ...rest }), 'posix')
+  t.match(log.records, [{ fields: { why: /^The executable .* was not found/ } }])
+  t.end()
 })

@@ -1,33 +1,34 @@
 // The arguments and output of the docker command, and validation, without Docker.
 
 import t from 'tap'
-import { parseCgroups } from '../../src/agent/containers/docker/docker-cgroups.ts'
 import { whyNotInDocker } from '../../src/agent/containers/docker/demands.ts'
+import { parseCgroups } from '../../src/agent/containers/docker/docker-cgroups.ts'
+import {
+  DockerContainerizer,
+  type DockerContainerizerOptions,
+} from '../../src/agent/containers/docker/docker-containerizer.ts'
 import {
   messageIn,
   parseInspect,
   parseNames,
 } from '../../src/agent/containers/docker/docker-state.ts'
 import { dockerErrors, dockerFlags } from '../../src/agent/containers/docker/flags.ts'
-import { parseContainerizers } from '../../src/agent/containers/spec/containerizer-names.ts'
-import {
-  DockerContainerizer,
-  type DockerContainerizerOptions,
-} from '../../src/agent/containers/docker/docker-containerizer.ts'
 import { presenceOf } from '../../src/agent/containers/docker/presence.ts'
 import {
   runOptions,
   type RunSettings,
   splitEnvironment,
 } from '../../src/agent/containers/docker/run-options.ts'
-import { textToBase64 } from '../../src/base/base64.ts'
+import { parseContainerizers } from '../../src/agent/containers/spec/containerizer-names.ts'
 import type { LaunchSpec } from '../../src/agent/containers/spec/processes.ts'
 import { VolumeUse } from '../../src/agent/containers/spec/volume-use.ts'
 import { volumeAccess } from '../../src/agent/machine/volume-access.ts'
+import { textToBase64 } from '../../src/base/base64.ts'
 import { parseFlags } from '../../src/base/flags.ts'
 import type { CommandInfo } from '../../src/messages/command.ts'
 import type { ContainerInfo } from '../../src/messages/container.ts'
 import { parseResources } from '../../src/resources/parse.ts'
+import { inspected, SPEC, SETTINGS } from './containers/docker/fakes.ts'
 
 const SETTINGS: RunSettings = {
   token: 'abc',
@@ -533,4 +534,70 @@ t.test('flags', async t => {
     t.match(errors(`--docker_config=${json}`), [/docker_config.: the value is wrong/], json)
   }
   t.strictSame(errors(), [])
+})
+
+const stateWith = (State: object = {}) => parseInspect(inspected(State))[0]!
+
+t.test('unusual output of Docker is tolerated', async t => {
+  t.match(parseInspect(inspected({}, { Name: 'a/b' })), [{ name: 'a/b', isOutOfMemory: false }])
+  const signalOf = (StopSignal: string) =>
+    parseInspect(inspected({}, { Config: { StopSignal } }))[0]!.stopSignal
+  const signals = ['SIGRTMIN+3', 'SIGHUP x', 'x SIGHUP', 'A'.repeat(17)].map(signalOf)
+  t.strictSame(signals, ['SIGRTMIN+3', 'SIGTERM', 'SIGTERM', 'SIGTERM'])
+  t.equal(messageIn('  one \n\n\ntwo time= ü\x7f\nthree See \n'), 'one two time= ü three See')
+  const presence = presenceOf(undefined, { ...stateWith(), addresses: [] })
+  t.strictSame(Object.keys(presence), ['data', 'networks'], 'no label without an address')
+  const parsed = parseFlags(dockerFlags, {
+    argv: ['--containerizers=rkt'],
+    env: {},
+    readFile: () => '',
+  })
+  t.match(parsed, { ok: false, errors: [/is no containerizer/] })
+})
+
+t.test('volumes in the sandbox may lie in a persistent volume', async t => {
+  const mounts = (volume: object, isReadOnly = false): string[] => {
+    const volumes = [{ mode: 'RW', container_path: '/v', ...volume }] as never
+    const persistent = [{ id: 'p', path: '/data', containerPath: 'kept', isReadOnly }] as never
+    const spec = { ...SPEC, container: { ...SPEC.container!, volumes }, volumes: persistent }
+    const { words } = runOptions(spec, { ...SETTINGS, envPath: '/env' })
+    return words.filter(word => /^--(mount|volume)/.test(word)).slice(2)
+  }
+  const inside = (path: string) => ({ source: { sandbox_path: { path } } })
+  const bind = (source: string, more = '') => [
+    `--mount=type=bind,source=${source},target=/v${more}`,
+  ]
+  t.strictSame(mounts({ host_path: 'kept' }), bind('/data'))
+  t.strictSame(mounts({ host_path: 'kept/sub', mode: 'RO' }), bind('/data/sub', ',readonly'))
+  t.strictSame(mounts(inside('kept'), true), bind('/data', ',readonly'))
+  t.strictSame(mounts({ host_path: 'other' }), ['--volume=/box/other:/v:rw'])
+  t.strictSame(mounts({ host_path: '/kept' }), ['--volume=/kept:/v:rw'])
+  t.strictSame(mounts(inside('/other')), ['--volume=/box//other:/v:rw'])
+  const { words } = runOptions(
+    { ...SPEC, command: { shell: false, value: 'x' } },
+    { ...SETTINGS, envPath: '' },
+  )
+  const names = words.map(word => word.split('=')[0])
+  t.strictSame(
+    names.join(' '),
+    '--name --label --cpu-shares --memory --env-file --mount --network -- i x',
+  )
+})
+
+t.test('parameter and protocol names must match as a whole', async t => {
+  const ports = [
+    { name: 'other', type: 'RANGES' as const, ranges: { range: [{ begin: 2, end: 2 }] } },
+    { name: 'ports', type: 'RANGES' as const, ranges: { range: [{ begin: 1, end: 1 }] } },
+  ]
+  const why = (docker: object) =>
+    whyNotInDocker({ type: 'DOCKER', docker: { image: 'i-', ...docker } }, { value: 'x' }, ports)
+  const published = (host_port: number, protocol = 'udp') =>
+    why({ network: 'BRIDGE', port_mappings: [{ host_port, container_port: 1, protocol }] })
+  t.equal(published(1), undefined)
+  t.match(published(2), /not included in resources/)
+  t.match(published(1, 'sctp/udp'), /^Protocol/)
+  const keyed = (key: string) => why({ parameters: [{ key, value: '' }] })
+  for (const key of ['-label', 'label=x', '1'])
+    t.match(keyed(key), /not a valid Docker parameter/, key)
+  t.equal(keyed('log-opt'), undefined)
 })

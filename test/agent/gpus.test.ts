@@ -5,11 +5,11 @@ import { execFileSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import t, { type Test } from 'tap'
-import { findGpus } from '../../src/agent/machine/gpus.ts'
 import { agentFlags, agentFlagErrors, validateResources } from '../../src/agent/flags.ts'
+import { agentResources } from '../../src/agent/machine/default-resources.ts'
+import { findGpus } from '../../src/agent/machine/gpus.ts'
 import { parseFlags } from '../../src/base/flags.ts'
 import { parseResources } from '../../src/resources/parse.ts'
-import { agentResources } from '../../src/agent/machine/default-resources.ts'
 import { DEVICE_LISTS, placeOfGpus, skip } from './containers.ts'
 
 function files(t: Test, count: number) {
@@ -90,4 +90,22 @@ t.test('the GPU flags are validated', async t => {
     parseResources(JSON.stringify(agentResources(parseResources(text).list(), machine))).get('gpus')
   t.equal(gpus('cpus:1'), 2)
   t.equal(gpus('gpus:1'), 1)
+})
+
+t.test('GPUs are ordered by bus address, or else by minor number', t => {
+  const card = (minor: number) => ({ information: `Model: x\nDevice Minor: \t ${minor}\n` })
+  const top = t.testdir({
+    dev: { nvidia10: '', nvidia2: '', nvidia9: '', nvidiactl: '', nvidia3x: '', xnvidia4: '' },
+    driver: { '0000:01': card(10), '0000:02': card(2), '0000:03': card(7) },
+  })
+  const devices = `${top}/dev`
+  const named = (...minors: number[]) => minors.map(minor => `${devices}/nvidia${minor}`)
+  t.strictSame(findGpus(undefined, { devices, driver: `${top}/none` }), {
+    devices: named(2, 9, 10),
+    control: [`${devices}/nvidiactl`],
+  })
+  const files = { devices, driver: `${top}/driver` }
+  t.strictSame(findGpus([1, 0], files).devices, named(2, 10))
+  for (const number of [2, 3]) t.throws(() => findGpus([number], files), { code: 'not_found' })
+  t.end()
 })

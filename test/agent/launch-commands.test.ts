@@ -15,15 +15,18 @@ import {
   lateMount,
   mountArguments,
 } from '../../src/agent/containers/launchers/linux/mount-script.ts'
-import type { LinuxPrograms } from '../../src/agent/containers/launchers/linux/programs.ts'
-import { sizeWords } from '../../src/agent/containers/launchers/terminal.ts'
-import { shellQuote } from '../../src/agent/machine/processes/shell-quote.ts'
+import {
+  type LinuxPrograms,
+  linuxPrograms,
+} from '../../src/agent/containers/launchers/linux/programs.ts'
+import { sizeWords, inTerminal } from '../../src/agent/containers/launchers/terminal.ts'
 import {
   emptyPlan,
   type LaunchPlan,
   type Root,
 } from '../../src/agent/containers/spec/launch-plan.ts'
 import type { Mount } from '../../src/agent/containers/spec/mount.ts'
+import { shellQuote } from '../../src/agent/machine/processes/shell-quote.ts'
 
 const names = ['chmod', 'chown', 'head', 'mkdir', 'mount', 'nsenter', 'pivotRoot', 'rm'] as const
 const PROGRAMS = {
@@ -279,4 +282,29 @@ t.test('variables that could affect the wrappers are withheld from them', async 
 t.test('shell words are quoted, and terminal sizes formatted', async t => {
   t.equal(shellQuote(`it's "so"`), `'it'\\''s "so"'`)
   t.strictSame(sizeWords({ rows: 3, columns: 4 }), ['rows', '3', 'cols', '4'])
+})
+
+t.test('a pid namespace is killed with its unshare', async t => {
+  const { pidFlags } = linuxPrograms()
+  t.strictSame(pidFlags, ['--pid', '--fork', '--kill-child', '--mount-proc'])
+})
+
+t.test("a terminal is owned by the container's user", async t => {
+  const lines = (more: { uid?: number }): string[] => {
+    const options = { size: { rows: 3, columns: 4 }, noted: '/noted', ...more }
+    const command = inTerminal(['run', "it's"], options)
+    return command[5]!.replaceAll(/\/(usr\/)?bin\//g, '').split('\n')
+  }
+  const last = ['unset name', `exec 'run' 'it'\\''s'`]
+  t.strictSame(lines({}).slice(1), ['stty rows 3 cols 4 echo', ...last])
+  t.strictSame(lines({ uid: 0 }).slice(2), ['chown 0 "$name"', ...last])
+})
+
+t.test('only exact variable names are withheld from the wrappers', async t => {
+  const early = (names: string[]): string[] =>
+    Object.keys(splitEnvironment(Object.fromEntries(names.map(it => [it, ''])), false).initially)
+  const late = ['BLKID_FILE', 'LIBBLKID_DEBUG', 'BASH', 'BASH_ENV', 'RANDOM', 'PS3', 'EPOCHSECONDS']
+  t.strictSame(early(late), [])
+  const plain = ['ENVY', 'OLD_PRELOAD', 'MY_PWD', 'PS5', 'jobstatus', 'names', 'A', '_a1']
+  t.strictSame(early(plain), plain)
 })

@@ -7,6 +7,7 @@ import {
   recordSurvival,
   recordToken,
 } from '../../src/agent/containers/guard/container-records.ts'
+import { isComplete } from '../../src/agent/containers/launchers/linux/complete.ts'
 import { LINGER_SIGNAL } from '../../src/agent/containers/launchers/linux/init-script.ts'
 import {
   LinuxLauncher,
@@ -408,3 +409,14 @@ t.test(
     t.strictSame([guard.isClosed, time.due], [true, []])
   },
 )
+
+t.test('a launch is complete when its standard error is no longer the file of its status', t => {
+  const stats: Record<string, object> = { '/status': { ino: 1, dev: 1 } }
+  replace(t, fs, 'statSync', (path: string) => stats[path])
+  const complete = (ino: number, dev: number) => {
+    stats['/proc/5000000/fd/2'] = { ino, dev }
+    return isComplete(5_000_000, true, '/status')
+  }
+  t.strictSame([complete(1, 1), complete(1, 2), complete(2, 1)], [false, true, true])
+  t.end()
+})

@@ -8,6 +8,7 @@ import { CgroupTree } from '../../src/agent/containers/launchers/linux/cgroup-tr
 import { rehearse } from '../../src/agent/containers/launchers/linux/rehearsal.ts'
 import { IN_NAMESPACE } from './cgroup-namespace.ts'
 import { groupAt, HIERARCHY, place, skip, skipV2, V2 } from './containers.ts'
+import { PretendedMachine, stateOf } from './pretended-machine.ts'
 
 const root = `mesos_test_rehearsal_${process.pid}`
 
@@ -60,4 +61,45 @@ t.test('an agent in a container with cgroups v2 vacates its own cgroup', skipV2,
   t.equal(stdout, 'ready\n', stderr)
   for (const inside of ['init', 'mesos', '']) rmdirSync(`${group}/${inside}`)
   if (!before.includes(controller)) writeFileSync(`${V2}/cgroup.subtree_control`, `-${controller}`)
+})
+
+const HANDED = 'cgroup.subtree_control'
+
+t.test('the preflight check runs the cgroups isolators, and gives advice on failure', async t => {
+  const { time, top } = new PretendedMachine(t, { door: '' })
+  const asked: unknown[] = []
+  let [busy, door] = [0, `${top}/door`]
+  const tree = { create: () => {}, doors: () => [door], remove: () => busy-- <= 0 }
+  const trial = (...isolators: Isolator[]) => rehearse(tree as unknown as CgroupTree, [], isolators)
+  const noting = (name: Isolator['name']): Isolator => ({
+    name,
+    prepare: it => void asked.push([name, it]),
+  })
+  await trial(noting('cgroups/mem'), noting('posix/mem'), { name: 'cgroups/cpuset' } as Isolator)
+  const containerId = `agent.trial.${process.pid}`
+  const resources = { cpus: 0.1, memMb: 32 }
+  t.strictSame(asked, [['cgroups/mem', { containerId, resources, limits: {} }]])
+  t.equal(readFileSync(door, 'utf8'), '0\n')
+
+  const failing = (why: string) =>
+    trial({ name: 'cgroups/mem', prepare: () => Promise.reject(new Error(why)) })
+  await t.rejects(failing('memory.swap.max'), { code: 'not_permitted', hint: /swapaccount=1/ })
+  await t.rejects(failing(`EBUSY ${HANDED}`), {
+    code: 'not_permitted',
+    hint: /^A cgroup that must be empty/,
+  })
+  mkdirSync((door = `${top}/closed`))
+  await t.rejects(trial(), { code: 'not_permitted', hint: /^Remove the isolator/ })
+
+  for (const [tries, waitedMs] of [
+    [2, 10],
+    [Infinity, 500],
+  ] as const) {
+    busy = tries
+    const ended = failing('x').catch(() => 'ended')
+    await time.pass(waitedMs - 1)
+    t.equal(await stateOf(ended), 'pending')
+    await time.pass(1)
+    t.equal(await stateOf(ended), 'ended')
+  }
 })

@@ -103,3 +103,18 @@ t.test('the guard moves to the nearest ancestor cgroup that accepts it', async t
   t.equal(readFileSync(`${top}/cgroup.procs`, 'utf8'), '0\n')
   t.notOk(existsSync(`${top}/a/b/outlives.agent`))
 })
+
+t.test('the guard handles paths with spaces', async t => {
+  const token = randomBytes(12).toString('hex')
+  const top = t.testdir({
+    my: { 'other file': '' },
+    'my run': { guards: {}, containers: { a: {} } },
+    'my root': { a: {} },
+  })
+  writeFileSync(`${top}/my run/containers/a/cgroups`, `${token}\n${top}/my root/a\n`)
+  writeFileSync(`${top}/lease`, `1 1\n${top}/my root\n`)
+  const args = [`${top}/my run`, token, `${top}/lease`, '0']
+  execFileSync('/bin/sh', ['-c', GUARD, 'mesos-guard', ...args], { input: '', cwd: top })
+  t.strictSame(readdirSync(top).toSorted(), ['my', 'my run'])
+  t.strictSame(readdirSync(`${top}/my run/containers`), [])
+})

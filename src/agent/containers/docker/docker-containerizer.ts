@@ -8,6 +8,7 @@
 // a record of its own (docker-records.ts). The exit status is the one that Docker reports for the container, not the command's.
 
 import type { Clock } from '../../../actors/clock.ts'
+import { Backoff } from '../../../base/backoff.ts'
 import { messageOf, UserError } from '../../../base/errors.ts'
 import type { Logger } from '../../../base/log.ts'
 import type { SandboxFetch } from '../spec/processes.ts'
@@ -251,11 +252,8 @@ export class DockerContainerizer implements Processes {
   /** Removes a container that may still run. Its record stays until Docker confirms the removal, so that a guard can end it. */
   async #removeNow(id: string, name: string): Promise<void> {
     const { clock, docker, questions, log, records } = this.#o
-    for (
-      let waitMs = FIRST_RETRY_MS;
-      !this.#isClosed;
-      waitMs = Math.min(2 * waitMs, MAX_RETRY_MS)
-    ) {
+    const backoff = new Backoff({ firstMs: FIRST_RETRY_MS, maxMs: MAX_RETRY_MS })
+    while (!this.#isClosed) {
       const { ok, stderr } = await this.#resume(
         docker.run(['rm', '--force', '--volumes', '--', name]),
       )
@@ -264,7 +262,7 @@ export class DockerContainerizer implements Processes {
         { container_id: name, error: messageIn(stderr) },
         'failed to remove Docker container; retrying',
       )
-      await new Promise<void>(resolve => clock.delay(waitMs, resolve))
+      await new Promise<void>(resolve => clock.delay(backoff.nextMs(), resolve))
     }
   }
 

@@ -19,6 +19,7 @@ import {
   unlinkSync,
   writeSync,
 } from 'node:fs'
+import { codeOf } from '../../../base/errors.ts'
 import { OUTPUT_FLAGS, OUTPUT_MODE } from '../../machine/disk/output-files.ts'
 import type { Rotation } from './rotation.ts'
 
@@ -153,12 +154,10 @@ export class RotatingFile {
       act()
       return true
     } catch (error) {
-      const why = `'${this.#o.name}' could not be ${what}: ${codeOf(error)}`
+      const why = `'${this.#o.name}' could not be ${what}: ${codeOf(error) ?? String(error)}`
       if (!this.#warned.has(why)) this.#o.warn(why)
       this.#warned.add(why)
       return false
     }
   }
 }
-
-const codeOf = (error: unknown): string => (error as NodeJS.ErrnoException).code ?? String(error)

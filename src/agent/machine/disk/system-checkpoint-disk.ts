@@ -7,6 +7,7 @@
 import { readdirSync, readFileSync, statSync } from 'node:fs'
 import { mkdir, open, readlink, rename, rm, symlink } from 'node:fs/promises'
 import { dirname } from 'node:path'
+import { codeOf } from '../../../base/errors.ts'
 import type { Trash } from './trash.ts'
 import type { CheckpointDisk } from './checkpoint-disk.ts'
 
@@ -111,5 +112,3 @@ async function unlessMissing<T>(act: () => Promise<T>): Promise<T | undefined> {
     throw error
   }
 }
-
-const codeOf = (error: unknown): string | undefined => (error as NodeJS.ErrnoException).code

@@ -1,26 +1,16 @@
-// Parts of the linux launcher that need no container: the program that guards devices, copies of programs, files that stay open, and
-// control groups whose kernel a test plays.
+// Device allow lists: the files of cgroups v1, and the BPF program of v2.
 
 import childProcess from 'node:child_process'
-import { existsSync, mkdirSync, readdirSync, readFileSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { dirname } from 'node:path'
 import t from 'tap'
-import type { Isolator } from '../../src/agent/containers/isolators/isolator.ts'
-import { splitEnvironment } from '../../src/agent/containers/launchers/late-environment.ts'
-import type { CgroupTree } from '../../src/agent/containers/launchers/linux/cgroup-tree.ts'
-import { closed } from '../../src/agent/containers/launchers/linux/closed-program.ts'
 import {
   DeviceFiles,
   DevicePrograms,
-} from '../../src/agent/containers/launchers/linux/device-lists.ts'
-import { deviceProgram } from '../../src/agent/containers/launchers/linux/device-program.ts'
-import { PLAIN_PATH } from '../../src/agent/containers/launchers/linux/mount-script.ts'
-import { linuxPrograms } from '../../src/agent/containers/launchers/linux/programs.ts'
-import { rehearse } from '../../src/agent/containers/launchers/linux/rehearsal.ts'
-import { linkingOf } from '../../src/agent/containers/launchers/linux/toolbox.ts'
-import { inTerminal } from '../../src/agent/containers/launchers/terminal.ts'
-import type { Cgroups } from '../../src/agent/containers/spec/cgroups.ts'
-import { PretendedMachine, replace, stateOf } from './pretended-machine.ts'
+} from '../../../../../src/agent/containers/launchers/linux/device-lists.ts'
+import { deviceProgram } from '../../../../../src/agent/containers/launchers/linux/device-program.ts'
+import type { Cgroups } from '../../../../../src/agent/containers/spec/cgroups.ts'
+import { replace } from '../../../pretended-machine.ts'
 
 /** The sections of an ELF file by their names, as elf(5) describes them. */
 function sectionsOf(file: Buffer) {
@@ -172,106 +162,4 @@ t.test('v1: all devices are denied first, and then some are allowed', async t =>
     [lists.controllers, await lists.allowed('a')],
     [['devices'], ['c 1:3 rwm', 'c 1:5 r']],
   )
-})
-
-t.test('patched executables refer to no file or library of an image', async t => {
-  const copy = (text: string): string => closed(Buffer.from(text, 'latin1')).toString('latin1')
-  t.equal(copy('\xff/etc/passwd\0/etc/passwd\0'), '\xff/dev/null\0\0\0/dev/null\0\0\0')
-  t.equal(copy('/etc/ld.so.preload\0'), `${'/dev/null'.padEnd(16, '\0')}ad\0`)
-  t.equal(copy('/etc/nsswitch.co|nf'), `${'/dev/null'.padEnd(16, '\0')}|nf`, 'a path in pieces')
-  for (const path of [
-    '/lib/',
-    '/lib32/',
-    '/libx32/',
-    '/usr/lib64/',
-    '/usr/local/lib/',
-    '/lib/x86_64-linux-gnu/',
-    '/usr/lib/a.b/tls/',
-  ]) {
-    t.equal(copy(`\0${path}\0`), `\0${'/dev'.padEnd(path.length, '/')}\0`, path)
-  }
-  for (const text of ['/lib/libc.so.6\0', '/usr/share/\0', '/library/\0', '/etc/hosts\0']) {
-    t.equal(copy(text), text)
-  }
-})
-
-t.test('lines of ldd without a path are skipped', async t => {
-  const of = (...lines: string[]) => linkingOf(lines.join('\n'))
-  t.strictSame(of('libz.so => not found', 'see /etc/x (0x1)'), { loader: undefined, libraries: [] })
-  t.strictSame(of('a.so => /lib/a.so (0x1)', '    c.so => /lib/ld-musl.so.1 (0x2)'), {
-    loader: '/lib/ld-musl.so.1',
-    libraries: ['/lib/a.so'],
-  })
-  t.strictSame(of('/lib/loader (0x1)', '\tx => /lib/ld-other (0x2)'), {
-    loader: '/lib/loader',
-    libraries: ['/lib/ld-other'],
-  })
-  t.ok(PLAIN_PATH.test('/dev/.mesos/lib/libstdc++.so-6'))
-  for (const path of ['', 'a b', '$a', 'a;']) t.notOk(PLAIN_PATH.test(path), path)
-})
-
-t.test('a pid namespace is killed with its unshare', async t => {
-  const { pidFlags } = linuxPrograms()
-  t.strictSame(pidFlags, ['--pid', '--fork', '--kill-child', '--mount-proc'])
-})
-
-t.test("a terminal is owned by the container's user", async t => {
-  const lines = (more: { uid?: number }): string[] => {
-    const options = { size: { rows: 3, columns: 4 }, noted: '/noted', ...more }
-    const command = inTerminal(['run', "it's"], options)
-    return command[5]!.replaceAll(/\/(usr\/)?bin\//g, '').split('\n')
-  }
-  const last = ['unset name', `exec 'run' 'it'\\''s'`]
-  t.strictSame(lines({}).slice(1), ['stty rows 3 cols 4 echo', ...last])
-  t.strictSame(lines({ uid: 0 }).slice(2), ['chown 0 "$name"', ...last])
-})
-
-t.test('only exact variable names are withheld from the wrappers', async t => {
-  const early = (names: string[]): string[] =>
-    Object.keys(splitEnvironment(Object.fromEntries(names.map(it => [it, ''])), false).initially)
-  const late = ['BLKID_FILE', 'LIBBLKID_DEBUG', 'BASH', 'BASH_ENV', 'RANDOM', 'PS3', 'EPOCHSECONDS']
-  t.strictSame(early(late), [])
-  const plain = ['ENVY', 'OLD_PRELOAD', 'MY_PWD', 'PS5', 'jobstatus', 'names', 'A', '_a1']
-  t.strictSame(early(plain), plain)
-})
-
-const HANDED = 'cgroup.subtree_control'
-
-t.test('the preflight check runs the cgroups isolators, and gives advice on failure', async t => {
-  const { time, top } = new PretendedMachine(t, { door: '' })
-  const asked: unknown[] = []
-  let [busy, door] = [0, `${top}/door`]
-  const tree = { create: () => {}, doors: () => [door], remove: () => busy-- <= 0 }
-  const trial = (...isolators: Isolator[]) => rehearse(tree as unknown as CgroupTree, [], isolators)
-  const noting = (name: Isolator['name']): Isolator => ({
-    name,
-    prepare: it => void asked.push([name, it]),
-  })
-  await trial(noting('cgroups/mem'), noting('posix/mem'), { name: 'cgroups/cpuset' } as Isolator)
-  const containerId = `agent.trial.${process.pid}`
-  const resources = { cpus: 0.1, memMb: 32 }
-  t.strictSame(asked, [['cgroups/mem', { containerId, resources, limits: {} }]])
-  t.equal(readFileSync(door, 'utf8'), '0\n')
-
-  const failing = (why: string) =>
-    trial({ name: 'cgroups/mem', prepare: () => Promise.reject(new Error(why)) })
-  await t.rejects(failing('memory.swap.max'), { code: 'not_permitted', hint: /swapaccount=1/ })
-  await t.rejects(failing(`EBUSY ${HANDED}`), {
-    code: 'not_permitted',
-    hint: /^A cgroup that must be empty/,
-  })
-  mkdirSync((door = `${top}/closed`))
-  await t.rejects(trial(), { code: 'not_permitted', hint: /^Remove the isolator/ })
-
-  for (const [tries, waitedMs] of [
-    [2, 10],
-    [Infinity, 500],
-  ] as const) {
-    busy = tries
-    const ended = failing('x').catch(() => 'ended')
-    await time.pass(waitedMs - 1)
-    t.equal(await stateOf(ended), 'pending')
-    await time.pass(1)
-    t.equal(await stateOf(ended), 'ended')
-  }
 })
